@@ -41,7 +41,7 @@ impl Details {
             report["focus"] = json!(focus);
         }
         if let Some(real) = &self.real_clients {
-            report["real_clients"] = json!(real);
+            real.extend(report);
         }
         warnings::extend_json(report, &self.warnings);
     }

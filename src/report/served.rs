@@ -1,6 +1,7 @@
 //! What a report says about real clients. Brokers see no failed or refused sends.
 
 use serde::Serialize;
+use serde_json::{Value, json};
 
 use crate::session::Session;
 use crate::sim::time::SimTime;
@@ -22,6 +23,8 @@ pub(crate) struct RealClients {
     pub(super) records_aborted: u64,
     /// The names of the expectations that need a simulated client.
     pub(super) not_applicable: Vec<String>,
+    /// The names of the groups with real members.
+    pub(super) groups: Vec<String>,
     #[serde(skip)]
     pub(super) are_alone: bool,
 }
@@ -36,6 +39,9 @@ impl RealClients {
             .partitions()
             .map(|it| &simulation.partition_log(it).log);
         let logs: Vec<_> = logs.filter_map(|it| it.real_records()).collect();
+        let groups = (simulation.config().group_indices())
+            .filter(|&it| simulation.has_real_members(it))
+            .map(|it| simulation.config().groups[it.index()].name.clone());
         Some(Self {
             producer: simulation.config().producers[producer.index()].name.clone(),
             timeline_start_seconds: simulation.timeline_start().map(SimTime::as_seconds),
@@ -47,7 +53,19 @@ impl RealClients {
             records_reordered: tally.reordered,
             records_aborted: logs.iter().map(|it| it.aborted).sum(),
             not_applicable: session.not_applicable().to_vec(),
+            groups: groups.collect(),
             are_alone: simulation.config().producers.len() == 1,
         })
+    }
+
+    /// Adds itself to the JSON object of a report, and removes what brokers cannot know.
+    pub(super) fn extend(&self, report: &mut Value) {
+        report["real_clients"] = json!(self);
+        for group in &self.groups {
+            report["consumers"][group]["records_consumed"] = Value::Null;
+        }
+        if let Some(stages) = report["producers"][&self.producer]["latency_ms"].as_object_mut() {
+            stages.remove("accumulator");
+        }
     }
 }

@@ -77,7 +77,7 @@ fn of_run(text: &mut String, report: &Report, details: &Details) {
     }
     text.push_str(&diagnosis(details));
     keys(text, report);
-    consumers(text, report);
+    consumers(text, report, details);
 }
 
 /// Where traced keys are, for topics that have any.
@@ -136,7 +136,7 @@ fn record_story(text: &mut String, story: &RecordStory) {
 }
 
 /// Consumer groups: members, what they were given, and how far behind they are.
-fn consumers(text: &mut String, report: &Report) {
+fn consumers(text: &mut String, report: &Report, details: &Details) {
     if report.consumers.is_empty() {
         return;
     }
@@ -155,12 +155,15 @@ fn consumers(text: &mut String, report: &Report) {
             0 => String::new(),
             idle => format!(", {idle} idle"),
         };
+        let consumed = match &details.real_clients {
+            Some(real) if real.groups.contains(group) => "real consumers".to_owned(),
+            _ => number::count(summary.records_consumed) + " records consumed",
+        };
         let said = format!(
-            "{}: {}, {members}{idle}, generation {}; {} records consumed, {lag}",
+            "{}: {}, {members}{idle}, generation {}; {consumed}, {lag}",
             escaped(group),
             summary.state,
             summary.generation,
-            number::count(summary.records_consumed),
         );
         line(text, "  ", &said);
         let furthest = summary.lag.iter().max_by_key(|(_, lag)| **lag);

@@ -24,6 +24,7 @@ use kafka_protocol::protocol::{Message, Request};
 
 use super::context::text;
 use crate::insight::real_clients::Gauge;
+use crate::report::{Details, Format, Outcome, Report, render_detailed};
 use crate::sim::time::SimSpan;
 use client::{Cluster, PLAIN, fetch_request, frame, produce_request, records, topic};
 
@@ -223,6 +224,11 @@ fn a_group_passes_opaque_bytes_and_keeps_offsets() {
     let all = m::OffsetFetchRequest::default().with_group_id(text("g").into());
     let fetched = cluster.call(&mut stream, 7, &all.with_topics(None));
     assert_eq!(fetched.topics[0].partitions[0].committed_offset, 7);
+
+    let outcomes = [Outcome::Ran(Box::new(Report::of(&cluster.session)))];
+    let report = |format| render_detailed(&outcomes, &[Details::of(&cluster.session)], format);
+    assert!(report(Format::Text).contains("generation 1; real consumers"));
+    assert!(report(Format::Json).contains("\"records_consumed\": null"));
 }
 
 #[test]

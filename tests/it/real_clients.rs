@@ -152,3 +152,17 @@ fn process_faults_reach_the_command_and_its_children() {
     let report = std::fs::read_to_string(folder.path().join("report.json")).unwrap();
     assert!(!report.contains("command-refused"), "{report}");
 }
+
+#[test]
+fn notes_about_the_replaced_producer_are_left_out() {
+    let notes = |options: &[&str]| {
+        let mut serve = Command::new(KDRILL);
+        serve.args(["serve", "zombie-librdkafka"]).args(options);
+        let output = serve.args(["--", KDRILL, "--version"]).output();
+        text(&output.expect("it runs").stderr)
+            .matches("note: ")
+            .count()
+    };
+    // Each of the two producers has two notes.
+    assert_eq!((notes(&[]), notes(&["--as", "a"])), (4, 2));
+}

@@ -1,8 +1,9 @@
 //! Which metrics have no value when real clients replace a producer.
 
 use super::MetricId;
-use super::metric::{Metric, TopicFigure};
+use super::metric::{GroupFigure, Metric, TopicFigure};
 use crate::insight::ledger::LedgerField;
+use crate::sim::Simulation;
 use crate::sim::config::{Config, Peer};
 use crate::sim::ids::ProducerIndex;
 
@@ -18,6 +19,16 @@ impl MetricId {
             ),
             Some(Metric::Topic(_, TopicFigure::QueuedBytes)) => true,
             _ => self.subject.client(config) == Some(Peer::Producer(producer)),
+        }
+    }
+
+    /// Whether only the real members of a group know the value.
+    pub(super) fn needs_real_member(self, simulation: &Simulation) -> bool {
+        use GroupFigure::{BufferedRecords, ConsumeRate, RecordsConsumed};
+        match (self.released(), self.subject.client(simulation.config())) {
+            (Some(Metric::Group(group, RecordsConsumed | ConsumeRate | BufferedRecords)), _)
+            | (_, Some(Peer::Group(group))) => simulation.has_real_members(group),
+            _ => false,
         }
     }
 }

@@ -139,7 +139,9 @@ impl MetricId {
         let (simulation, config) = (reading.simulation, reading.simulation.config());
         let real = simulation.external_producer();
         if self.subject.background(simulation).is_some()
-            || real.is_some_and(|it| self.needs_client(it, config))
+            || real.is_some_and(|it| {
+                self.needs_client(it, config) || self.needs_real_member(simulation)
+            })
         {
             return None;
         }
