@@ -46,7 +46,7 @@ apis! {
     // librdkafka compresses only if version 0 is listed. As in Kafka 4, those below 3 are refused.
     Produce 0..=12 => produce::produce,
     Fetch 4..=12 => fetch::fetch,
-    ListOffsets 1..=6 => fetch::list_offsets,
+    ListOffsets 1..=8 => fetch::list_offsets,
     Metadata 0..=12 => metadata::metadata,
     OffsetCommit 2..=8 => offsets::commit,
     OffsetFetch 1..=7 => offsets::fetch,

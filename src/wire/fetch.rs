@@ -27,6 +27,7 @@ use kafka_protocol::messages::{
 use super::batch::{write_gap, write_marker};
 use super::context::{Code, Context, Plan, code, unsigned};
 use super::groups::exchange;
+use super::records::identify;
 use crate::kafka::error::ErrorCode;
 use crate::kafka::settings::{FetchSettings, IsolationLevel};
 use crate::sim::external::{ConsumerRequest, Details, ExternalRequest, Fetch, FetchPart};
@@ -39,6 +40,9 @@ const RESPONSE_BYTES_MAX: u32 = 8 << 20;
 /// The timestamps of `ListOffsets` that stand for the ends of a log.
 const LATEST: i64 = -1;
 const EARLIEST: i64 = -2;
+const EARLIEST_LOCAL: i64 = -4;
+/// Asks for the first record with the highest timestamp.
+const MAX_TIMESTAMP: i64 = -3;
 
 const fn isolation(level: i8) -> IsolationLevel {
     match level {
@@ -147,25 +151,33 @@ impl<'a> Led<'a> {
             .with_records(Some(out.freeze())))
     }
 
-    /// The offset and timestamp for a `ListOffsets` request. A time finds the start of a batch.
+    /// The offset and timestamp for a `ListOffsets` request.
     fn offset_at(&self, timestamp: i64, isolation: IsolationLevel) -> Option<(u64, i64)> {
-        let end = self.end_offset(isolation);
-        match timestamp {
-            LATEST => Some((end, -1)),
-            EARLIEST => Some((self.start_offset().min(end), -1)),
-            _ => {
-                let batches = self
-                    .partition
-                    .log
-                    .batches()
-                    .take_while(|it| it.base_offset < end);
-                batches.filter(|it| self.is_real(it)).find_map(|it| {
-                    let batch = self.context.shared.store.get(self.index, &it)?;
-                    (batch.max_timestamp >= timestamp)
-                        .then_some((it.base_offset, batch.first_timestamp))
-                })
-            }
-        }
+        let (end, store) = (self.end_offset(isolation), &self.context.shared.store);
+        let batches = || {
+            let readable = self
+                .partition
+                .log
+                .batches()
+                .take_while(|it| it.base_offset < end);
+            let real = readable.filter(|it| self.is_real(it));
+            real.filter_map(|it| Some((it.base_offset, store.get(self.index, &it)?)))
+        };
+        let wanted = match timestamp {
+            LATEST => return Some((end, -1)),
+            EARLIEST | EARLIEST_LOCAL => return Some((self.start_offset().min(end), -1)),
+            MAX_TIMESTAMP => batches().map(|it| it.1.max_timestamp).max()?,
+            ..0 => return None,
+            _ => timestamp,
+        };
+        let mut late_enough = batches().filter(|it| it.1.max_timestamp >= wanted);
+        late_enough.find_map(|(base_offset, batch)| {
+            let Some(records) = identify(batch) else {
+                return Some((base_offset, batch.first_timestamp));
+            };
+            let timestamps = records.into_iter().map(|it| it.0);
+            (base_offset..).zip(timestamps).find(|it| it.1 >= wanted)
+        })
     }
 }
 

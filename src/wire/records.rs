@@ -1,4 +1,4 @@
-//! The records inside a batch. They are read only to recognize a retry that was batched anew.
+//! The records inside a batch. They are read only for a rebatched retry or a search by time.
 
 use std::io::Read;
 
