@@ -248,8 +248,9 @@ impl Insight {
         self.views.update(simulation);
         self.check_up(simulation);
         self.diagnose(simulation);
-        self.judge
-            .close_open_windows(&self.sampler, simulation.now());
+        if simulation.is_timeline_played() {
+            (self.judge).close_open_windows(&self.sampler, simulation.now());
+        }
         self.judge.finish(simulation, self.ledger.total());
         self.audit = self.ledger.audit(simulation);
     }

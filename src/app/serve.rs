@@ -16,6 +16,7 @@ use crate::command::units;
 use crate::os::progress::termination_flag;
 use crate::os::{Exit, open_output, print_error};
 use crate::report::serve::Exporter;
+use crate::report::served::COMMAND_SUCCEEDS;
 use crate::report::{Details, Expected, Format, Outcome, Report, render_detailed};
 use crate::scenario::served::ADDED_PRODUCER;
 use crate::scenario::{Overrides, select};
@@ -83,16 +84,23 @@ impl ServerOptions {
     pub(crate) fn open(
         &self,
         scenario: &Path,
-        mut overrides: Overrides,
+        overrides: &Overrides,
         is_open_ended: bool,
     ) -> Result<(Session, Server), Exit> {
         let listen = self.listen()?;
-        if self.producer.is_none() {
-            overrides
-                .set
-                .insert(0, format!("producer.{ADDED_PRODUCER}={{}}"));
-        }
-        let loaded = select::open_one(scenario, &overrides).map_err(refuse)?;
+        let mut with_added = overrides.clone();
+        (with_added.set).insert(0, format!("producer.{ADDED_PRODUCER}={{}}"));
+        let loaded = match &self.producer {
+            None => select::open_one(scenario, &with_added).map_err(refuse)?,
+            Some(_) => select::open_one(scenario, overrides).map_err(|problem| {
+                match select::open_one(scenario, &with_added) {
+                    Ok(it) if it.config.producers.len() == 1 => {
+                        refuse("error: the scenario has no producer to replace; omit --as")
+                    }
+                    _ => refuse(problem),
+                }
+            })?,
+        };
         let served = loaded.served(
             self.producer.as_deref().unwrap_or(ADDED_PRODUCER),
             is_open_ended,
@@ -199,7 +207,7 @@ impl Headless<'_> {
 
 fn command_succeeds(status: ExitStatus) -> Expected {
     Expected {
-        name: "the command succeeds".to_owned(),
+        name: COMMAND_SUCCEEDS.to_owned(),
         held: Some(status.success()),
         observed: status.to_string(),
     }

@@ -23,6 +23,7 @@ use crate::tui::Start;
 /// The timeline starts at the first produced record. With a COMMAND, kdrill runs it with
 /// `KAFKA_BOOTSTRAP_SERVERS` set, ends when it exits, and fails if it or an expectation fails.
 #[derive(Args)]
+#[command(mut_arg("presenter", |it| it.hide(true)))]
 pub(super) struct Serve {
     /// Scenario file or library name.
     #[arg(value_name = "SCENARIO")]
@@ -88,7 +89,7 @@ impl Serve {
             ..Overrides::default()
         };
         let (session, server) =
-            (self.server).open(&self.scenario, overrides, is_shown || has_command)?;
+            (self.server).open(&self.scenario, &overrides, is_shown || has_command)?;
         let exporter = dashboard::serve(self.metrics_address)?;
         if is_shown {
             let extras = Extras {

@@ -28,6 +28,8 @@ pub(crate) enum Gauge {
 pub(crate) struct RealClients {
     /// The value of `bootstrap.servers`.
     pub(crate) bootstrap: String,
+    /// By error code. Each attempt counts.
+    pub(crate) batches_rejected: SortedMap<i16, u64>,
     tracks: [Track; Gauge::COUNT],
 }
 
@@ -48,6 +50,7 @@ impl RealClients {
         };
         Self {
             bootstrap,
+            batches_rejected: SortedMap::new(),
             tracks: std::array::from_fn(track),
         }
     }

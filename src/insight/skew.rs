@@ -91,6 +91,33 @@ pub enum Finding {
     Skewed(Skew),
 }
 
+impl Skew {
+    /// `None` if real clients write to the topic, whose keys and partitioner are unknown.
+    fn known_cause(&self, simulation: &Simulation) -> Option<&Cause> {
+        let is_real = simulation.has_real_records(self.spread.fullest.name().topic);
+        (!is_real).then_some(&self.cause)
+    }
+
+    /// [`Cause::words`], as far as the cause is known.
+    pub(crate) fn words(&self, simulation: &Simulation) -> String {
+        let known = self.known_cause(simulation);
+        let unknown = || "the keys or partitioner of a real client favor it".to_owned();
+        known.map_or_else(unknown, |it| it.words(simulation.config()))
+    }
+
+    /// [`Cause::brief`], likewise.
+    pub(crate) fn brief(&self, simulation: &Simulation) -> String {
+        let known = self.known_cause(simulation);
+        let unknown = || "real client's choice".to_owned();
+        known.map_or_else(unknown, |it| it.brief(simulation.config()))
+    }
+
+    /// [`Cause::name`], likewise.
+    pub(crate) fn name(&self, simulation: &Simulation) -> &'static str {
+        self.known_cause(simulation).map_or("unknown", Cause::name)
+    }
+}
+
 impl Cause {
     /// It in a few words: `key tenant-1 has 15.8 % of the records`.
     pub fn words(&self, config: &Config) -> String {

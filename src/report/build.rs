@@ -203,9 +203,9 @@ fn keys(session: &Session) -> BTreeMap<String, KeysSummary> {
     let simulation = session.simulation();
     let config = simulation.config();
     let of_topic = |topic| {
-        let split = simulation
-            .split_keys(topic)
-            .filter(|_| simulation.focus().has_topic(topic))?;
+        let split = simulation.split_keys(topic).filter(|_| {
+            simulation.focus().has_topic(topic) && !simulation.has_real_records(topic)
+        })?;
         let traced = simulation.traced_keys().iter().filter_map(|key| {
             let history = simulation.key_history(topic, key)?;
             let spans = history.spans.iter();

@@ -6,6 +6,7 @@
 use crate::text::strings::escaped_lines;
 use quick_junit::{NonSuccessKind, TestCase, TestCaseStatus, TestSuite};
 
+use super::served;
 use super::{Details, Expected, Outcome, Report, text};
 
 /// All outcomes as XML.
@@ -51,6 +52,11 @@ fn of_run(report: &Report, details: Option<&Details>) -> TestSuite {
         let mut skipped = TestCaseStatus::skipped();
         skipped.set_message("not applicable: it needs a simulated client");
         suite.add_test_case(case(name, skipped));
+    }
+    if real.is_some_and(|it| it.is_command_down) {
+        let mut skipped = TestCaseStatus::skipped();
+        skipped.set_message(served::COMMAND_IS_DOWN);
+        suite.add_test_case(case(served::COMMAND_SUCCEEDS, skipped));
     }
     if let Some(details) = details.filter(|it| !it.diagnosis.is_empty()) {
         suite.set_system_out(text::diagnosis(details).trim_start());

@@ -16,7 +16,7 @@ pub(crate) mod junit;
 mod model;
 mod openmetrics;
 pub mod serve;
-mod served;
+pub(crate) mod served;
 mod text;
 pub mod trace;
 mod warnings;

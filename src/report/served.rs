@@ -1,10 +1,17 @@
 //! What a report says about real clients. Brokers see no failed or refused sends.
 
+use std::collections::BTreeMap;
+
 use serde::Serialize;
 use serde_json::{Value, json};
 
+use crate::kafka::error::ErrorCode;
 use crate::session::Session;
 use crate::sim::time::SimTime;
+
+/// The name of the check on the exit status of `-- COMMAND`.
+pub(crate) const COMMAND_SUCCEEDS: &str = "the command succeeds";
+pub(super) const COMMAND_IS_DOWN: &str = "the timeline left the command paused or dead";
 
 #[derive(Clone, Debug, Serialize)]
 pub(crate) struct RealClients {
@@ -21,10 +28,14 @@ pub(crate) struct RealClients {
     pub(super) records_duplicated: u64,
     pub(super) records_reordered: u64,
     pub(super) records_aborted: u64,
-    /// The names of the expectations that need a simulated client.
+    /// By error name. Each attempt counts.
+    pub(super) batches_rejected: BTreeMap<String, u64>,
+    /// The expectations and the timeline's commands that need a simulated client.
     pub(super) not_applicable: Vec<String>,
     /// The names of the groups with real members.
     pub(super) groups: Vec<String>,
+    /// The timeline has left the command paused or dead, so it has no exit status.
+    pub(super) is_command_down: bool,
     #[serde(skip)]
     pub(super) are_alone: bool,
 }
@@ -35,10 +46,12 @@ impl RealClients {
         let simulation = session.simulation();
         let producer = simulation.external_producer()?;
         let tally = session.insight().ledger().of(producer);
-        let logs = simulation
-            .partitions()
-            .map(|it| &simulation.partition_log(it).log);
-        let logs: Vec<_> = logs.filter_map(|it| it.real_records()).collect();
+        let (records_appended, records_aborted) = simulation.real_records();
+        let rejected = session.real_clients()?.batches_rejected.iter();
+        let rejected = rejected.map(|(&code, &count)| {
+            let name = ErrorCode::from_code(code).map(|it| it.name().to_owned());
+            (name.unwrap_or_else(|| format!("error {code}")), count)
+        });
         let groups = (simulation.config().group_indices())
             .filter(|&it| simulation.has_real_members(it))
             .map(|it| simulation.config().groups[it.index()].name.clone());
@@ -46,13 +59,15 @@ impl RealClients {
             producer: simulation.config().producers[producer.index()].name.clone(),
             timeline_start_seconds: simulation.timeline_start().map(SimTime::as_seconds),
             records_received: simulation.producer_totals(producer).records_sent,
-            records_appended: logs.iter().map(|it| it.appended).sum(),
+            records_appended,
             records_acked: tally.acknowledged(),
             records_lost_acknowledged: tally.acknowledged_lost,
             records_duplicated: tally.duplicated,
             records_reordered: tally.reordered,
-            records_aborted: logs.iter().map(|it| it.aborted).sum(),
-            not_applicable: session.not_applicable().to_vec(),
+            records_aborted,
+            batches_rejected: rejected.collect(),
+            not_applicable: session.not_applicable(),
+            is_command_down: session.has_outlasted_application(),
             groups: groups.collect(),
             are_alone: simulation.config().producers.len() == 1,
         })

@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 
 use super::model::{Measured, RecordStory};
-use super::served::RealClients;
+use super::served::{COMMAND_IS_DOWN, RealClients};
 use super::{Details, Expected, Happening, Outcome, Report, warnings};
 use crate::insight::ledger::DuplicateCause;
 use crate::text::number;
@@ -274,6 +274,9 @@ fn not_applicable(text: &mut String, details: &Details) {
         }
         line(text, "  ", &escaped(name));
     }
+    if (details.real_clients.as_ref()).is_some_and(|it| it.is_command_down) {
+        let _written = writeln!(text, "\nNo exit status: {COMMAND_IS_DOWN}");
+    }
 }
 
 fn real_records(text: &mut String, real: &RealClients) {
@@ -293,6 +296,10 @@ fn real_records(text: &mut String, real: &RealClients) {
     record_line(text, "duplicated", real.records_duplicated);
     record_line(text, "reordered", real.records_reordered);
     record_line(text, "aborted", real.records_aborted);
+    for (error, &count) in &real.batches_rejected {
+        let said = format!("batches answered with {error}: {}", number::count(count));
+        line(text, "  ", &said);
+    }
     line(text, "  ", "Only the application knows which sends failed.");
 }
 
@@ -306,10 +313,14 @@ fn records(text: &mut String, report: &Report, details: &Details) {
     let _written = writeln!(text, "\nRecords{scope}");
     record_line(text, "accepted by send()", totals.records_sent);
     record_line(text, "acknowledged", totals.records_acked);
-    record_line(text, "failed", totals.records_failed);
+    let (failed, pending) = match details.real_clients {
+        Some(_) => ("failed, if simulated", "others unacknowledged"),
+        None => ("failed", "pending at the end"),
+    };
+    record_line(text, failed, totals.records_failed);
     record_line_if_any(text, "  failed but written", totals.records_failed_present);
     record_line_if_any(text, "abandoned on exit", totals.records_abandoned);
-    record_line(text, "pending at the end", totals.records_under_way);
+    record_line(text, pending, totals.records_under_way);
     record_line(text, "send() calls refused", totals.refusals);
     record_line_if_any(text, "  records dropped", totals.records_refused);
     record_line(

@@ -72,8 +72,8 @@ impl Loaded {
         {
             let name = escaped(name);
             return Err(format!(
-                "--as cannot replace `{name}`, because it has a `source`, and real consumers cannot \
-                 read simulated records"
+                "--as cannot replace `{name}`, because it has a `source`, and real consumers \
+                 cannot read simulated records"
             ));
         }
         if let Some(wider) = self.focused_on(&[Peer::Producer(producer)]) {

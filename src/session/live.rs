@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use super::Session;
+use crate::command::render_action;
 use crate::insight::real_clients::{Gauge, RealClients};
 use crate::sim::command::Command;
 use crate::sim::time::{SimSpan, SimTime};
@@ -50,10 +51,30 @@ impl Session {
         self.scenario.files()
     }
 
-    /// The names of the expectations that need a simulated client.
-    pub(crate) fn not_applicable(&self) -> &[String] {
-        let served = self.scenario.served.as_ref();
-        served.map_or(&[], |it| &it.not_applicable)
+    /// The expectations and the timeline's commands that need a simulated client.
+    pub(crate) fn not_applicable(&self) -> Vec<String> {
+        let served = self.scenario.served.iter();
+        let expectations = served.flat_map(|it| &it.not_applicable).cloned();
+        let commands = self
+            .scenario
+            .setup
+            .timeline
+            .iter()
+            .filter_map(|(at, operation)| {
+                self.simulation
+                    .check_operation_is_simulated(operation)
+                    .err()?;
+                let line = render_action(operation, &self.names);
+                Some(format!("the command at {at}: {line}"))
+            });
+        expectations.chain(commands).collect()
+    }
+
+    /// Notes a batch that a broker has answered with this error code.
+    pub(crate) fn count_rejected(&mut self, error: i16) {
+        if let Some(real) = &mut self.real_clients {
+            *real.batches_rejected.entry(error).or_default() += 1;
+        }
     }
 
     /// [`Session::advance_to`]. The scenario's duration counts from the first real record.

@@ -243,6 +243,8 @@ impl Session {
         operation: &Operation,
         line: &str,
     ) -> Result<(), CommandProblem> {
+        let simulated = self.simulation.check_operation_is_simulated(operation);
+        simulated.map_err(|why| problem(why, line))?;
         if !self.is_on_call() {
             return Ok(());
         }

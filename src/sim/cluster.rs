@@ -27,6 +27,7 @@ use crate::kafka::config::broker::dynamic::Level;
 use crate::sim::cluster::group::Group;
 use crate::sim::cluster::transaction::Transactions;
 use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicPartition};
+use crate::sim::log::batches::RealRecords;
 use crate::sim::log::partition::Partition;
 use crate::sim::protocol::consumer::ConsumerRequest;
 use crate::sim::runtime::context::Context;
@@ -60,6 +61,8 @@ pub struct Cluster {
     /// The places of partitions that went with their topics; a recreated topic takes its place
     /// again.
     deleted: SortedMap<TopicPartition, PartitionIndex>,
+    /// The counts of the deleted partitions that had real records.
+    deleted_real: Vec<RealRecords>,
     /// By topic: what was set on it.
     topic_configs: Arc<Vec<Level>>,
     dynamic: Dynamic,

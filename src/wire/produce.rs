@@ -69,7 +69,11 @@ pub(super) fn produce(context: &mut Context<'_>, request: ProduceRequest) -> Pla
         for (name, partitions) in topics {
             let partitions = partitions.into_iter().map(|(number, accepted)| {
                 let accepted = accepted.map(|it| (&done.parts[it.clone()], &fingerprints[it]));
-                outcome(context, accepted, &mut response.node_endpoints).with_index(number)
+                let outcome = outcome(context, accepted, &mut response.node_endpoints);
+                if outcome.error_code != 0 {
+                    context.session.count_rejected(outcome.error_code);
+                }
+                outcome.with_index(number)
             });
             let topic = TopicProduceResponse::default().with_name(name);
             let topic = topic.with_partition_responses(partitions.collect());

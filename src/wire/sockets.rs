@@ -102,7 +102,7 @@ impl Sockets {
         let mut listeners = Vec::new();
         for (index, &window) in (0..).zip(windows) {
             let port = listen.port.map_or(Some(0), |it| it.checked_add(index));
-            let port = port.ok_or_else(|| io::Error::other("the brokers' ports exceed 65535"))?;
+            let port = port.ok_or_else(|| io::Error::other("ports above 65535: lower --port"))?;
             let wanted = SocketAddr::new(listen.address, port);
             let _entered = runtime.enter();
             let listener = (reserve(wanted, window).and_then(start_listening))

@@ -106,8 +106,8 @@ impl Store {
         }
     }
 
-    /// Drops the oldest batches if that exceeds the limit. A retry that mixes the records of several
-    /// attempts is stored as one batch for each run of consecutive ordinals.
+    /// Drops the oldest batches if that exceeds the limit. A retry that mixes the records of
+    /// several attempts is stored as one batch for each run of consecutive ordinals.
     pub(super) fn insert(
         &mut self,
         partition: PartitionIndex,

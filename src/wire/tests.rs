@@ -3,6 +3,7 @@
 mod client;
 mod faults;
 mod malformed;
+mod reports;
 
 use std::net::TcpStream;
 
@@ -24,9 +25,10 @@ use kafka_protocol::protocol::{Message, Request};
 
 use super::context::text;
 use crate::insight::real_clients::Gauge;
-use crate::report::{Details, Format, Outcome, Report, render_detailed};
 use crate::sim::time::SimSpan;
-use client::{Cluster, PLAIN, fetch_request, frame, produce_request, records, topic};
+use client::{
+    Cluster, PLAIN, fetch_request, frame, produce_request, records, timed_request, topic,
+};
 
 /// A connection to the coordinator of a group (0) or transactional id (1).
 fn coordinator(cluster: &mut Cluster, key_type: i8, key: &str) -> TcpStream {
@@ -224,11 +226,8 @@ fn a_group_passes_opaque_bytes_and_keeps_offsets() {
     let all = m::OffsetFetchRequest::default().with_group_id(text("g").into());
     let fetched = cluster.call(&mut stream, 7, &all.with_topics(None));
     assert_eq!(fetched.topics[0].partitions[0].committed_offset, 7);
-
-    let outcomes = [Outcome::Ran(Box::new(Report::of(&cluster.session)))];
-    let report = |format| render_detailed(&outcomes, &[Details::of(&cluster.session)], format);
-    assert!(report(Format::Text).contains("generation 1; real consumers"));
-    assert!(report(Format::Json).contains("\"records_consumed\": null"));
+    let summary = &cluster.report()["consumers"]["g"];
+    assert!(summary["generation"] == 1 && summary["records_consumed"].is_null());
 }
 
 #[test]
@@ -360,6 +359,28 @@ fn records_beyond_the_limit_on_memory_are_out_of_range() {
         &m::ListOffsetsRequest::default().with_topics(topics),
     );
     assert_eq!(response.topics[0].partitions[0].offset, 1);
+}
+
+#[test]
+fn a_search_by_time_finds_a_record_inside_a_batch() {
+    let mut cluster = Cluster::new();
+    let mut stream = cluster.connect(1);
+    let request = timed_request(&[1_000, 4_000, 3_000]);
+    assert_eq!(cluster.produce(&mut stream, &request), (0, 0));
+    // -3 asks for the highest timestamp.
+    let expected = [
+        (0, (0, 1_000)),
+        (1_001, (1, 4_000)),
+        (-3, (1, 4_000)),
+        (4_001, (-1, -1)),
+    ];
+    for (time, found) in expected {
+        let wanted = vec![ListOffsetsPartition::default().with_timestamp(time)];
+        let wanted = ListOffsetsTopic::default().with_partitions(wanted);
+        let request = m::ListOffsetsRequest::default().with_topics(vec![wanted.with_name(topic())]);
+        let response = &cluster.call(&mut stream, 7, &request).topics[0].partitions[0];
+        assert_eq!((response.offset, response.timestamp), found, "{time}");
+    }
 }
 
 #[test]

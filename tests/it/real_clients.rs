@@ -73,6 +73,7 @@ fn wrong_options_are_refused_before_anything_runs() {
             KDRILL,
             "--as names no producer",
         ),
+        ("--as app", KDRILL, "omit --as"),
         ("", "no-such-program", "cannot start `no-such-program`"),
     ] {
         let output = serve(options, &[program, "--version"]);
@@ -151,6 +152,7 @@ fn process_faults_reach_the_command_and_its_children() {
     assert_eq!(serve.wait().unwrap().code(), Some(0));
     let report = std::fs::read_to_string(folder.path().join("report.json")).unwrap();
     assert!(!report.contains("command-refused"), "{report}");
+    assert!(report.contains("\"is_command_down\": true"), "{report}");
 }
 
 #[test]

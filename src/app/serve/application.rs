@@ -5,7 +5,7 @@ use std::io;
 use std::process::{Child, Command, ExitStatus};
 
 use crate::app::refuse;
-use crate::os::Exit;
+use crate::os::{Exit, print_error};
 use crate::sim::command::ProducerFault;
 use crate::text::strings::escaped;
 
@@ -41,6 +41,12 @@ impl Application {
     }
 
     pub(super) fn apply(&mut self, fault: ProducerFault) -> Result<(), Exit> {
+        print_error(match fault {
+            ProducerFault::Pause => "note: the timeline pauses the command",
+            ProducerFault::Resume => "note: the timeline resumes the command",
+            ProducerFault::Crash => "note: the timeline kills the command, and the run goes on",
+            ProducerFault::Restart => "note: the timeline restarts the command",
+        });
         match fault {
             ProducerFault::Pause => self.signal_group(Signal::Stop),
             ProducerFault::Resume => self.signal_group(Signal::Continue),

@@ -11,13 +11,17 @@ impl MetricId {
     /// Whether only the client of this producer knows the value, and no broker.
     pub(crate) fn needs_client(self, producer: ProducerIndex, config: &Config) -> bool {
         use LedgerField::{Acked, AckedPresent, Duplicated, LostAcknowledged, Reordered};
+        use TopicFigure::{KeysKeptSplit, QueuedBytes, SplitKeys, TopKeyShare};
         match self.released() {
             Some(Metric::LedgerOf(other, _)) if other != producer => false,
             Some(Metric::Ledger(field) | Metric::LedgerOf(_, field)) => !matches!(
                 field,
                 Acked | AckedPresent | LostAcknowledged | Duplicated | Reordered
             ),
-            Some(Metric::Topic(_, TopicFigure::QueuedBytes)) => true,
+            Some(
+                Metric::Topic(_, QueuedBytes | TopKeyShare | SplitKeys | KeysKeptSplit)
+                | Metric::Group(_, GroupFigure::OutOfOrderReads | GroupFigure::OutOfOrderKeys),
+            ) => true,
             _ => self.subject.client(config) == Some(Peer::Producer(producer)),
         }
     }

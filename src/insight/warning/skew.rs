@@ -27,7 +27,7 @@ pub(super) fn skewed_partitions(topic: TopicIndex, checkup: &Checkup<'_>) -> Opt
             names::partition(config, skew.spread.fullest),
             skew.spread.max_over_mean,
             names::topic(config, topic),
-            skew.cause.words(config),
+            skew.words(checkup.simulation),
         ))),
     }
 }

@@ -142,7 +142,7 @@ impl Case<'_> {
     pub(super) fn skew(self, topic: TopicIndex) -> Option<(PartitionIndex, String)> {
         let partitions = of_topic(self.insight.partitions(), topic);
         let other = || match skew::find(self.simulation, topic, partitions) {
-            Finding::Skewed(it) => Some((it.spread.fullest, it.cause.words(self.config()))),
+            Finding::Skewed(it) => Some((it.spread.fullest, it.words(self.simulation))),
             Finding::Even | Finding::TooFew => None,
         };
         sticky::find(self.simulation, partitions, self.insight.groups()).or_else(other)

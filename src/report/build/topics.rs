@@ -43,8 +43,8 @@ fn summary(session: &Session, topic: TopicIndex, partitions: &[PartitionView]) -
     let skew = match skew::find(simulation, topic, partitions) {
         Finding::Skewed(skew) => Some(SkewSummary {
             partition: names::partition(config, skew.spread.fullest),
-            cause: skew.cause.name(),
-            text: skew.cause.words(config),
+            cause: skew.name(simulation),
+            text: skew.words(simulation),
         }),
         Finding::Even | Finding::TooFew => None,
     };

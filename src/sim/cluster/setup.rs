@@ -95,6 +95,7 @@ impl Cluster {
             transactions,
             quorum,
             deleted: SortedMap::new(),
+            deleted_real: Vec::new(),
             topic_configs: Arc::new(config.topics.iter().map(own_configs).collect()),
             dynamic: Dynamic::new(config),
             background: Background::new(setup, queue),

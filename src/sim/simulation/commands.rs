@@ -110,14 +110,7 @@ impl Simulation {
         {
             return Ok(self.on_real_process_fault(*fault)?);
         }
-        if let Command::SetClient { producer, .. }
-        | Command::SetRate { producer, .. }
-        | Command::CloneProducer {
-            original: producer, ..
-        } = command
-        {
-            self.check_simulated(*producer)?;
-        }
+        self.check_command_is_simulated(command)?;
         let (mut ctx, cluster, producers) = self.split(at);
         let ctx = &mut ctx;
         match command {

@@ -9,13 +9,14 @@ mod process;
 use std::sync::Arc;
 
 use crate::kafka::settings::{Acks, JavaProducerSettings};
-use crate::sim::command::ProducerFault;
+use crate::sim::command::{Command, ProducerFault};
 use crate::sim::config::{ClientConfig, TOPICS_MAX, TopicConfig};
+use crate::sim::deploy::{Deploy, Target};
 use crate::sim::environment::ClientIndex;
 use crate::sim::fact::{Acknowledged, BrokerState, Flow};
 use crate::sim::ids::{BrokerIndex, ConsumerIndex, PartitionIndex, ProducerIndex, TopicIndex};
 use crate::sim::log::partition::Partition;
-use crate::sim::operation::{Address, Operation};
+use crate::sim::operation::{Address, Operation, Step};
 use crate::sim::protocol::consumer::{ConsumerRequest, ConsumerResponse};
 use crate::sim::protocol::external::{Details, Exchange, ExternalEvent, ExternalRequest};
 use crate::sim::protocol::metadata::Image;
@@ -25,7 +26,7 @@ use crate::sim::runtime::event::{Channel, Event, Message};
 use crate::sim::runtime::network::{Socket, Way};
 use crate::sim::runtime::queue::Rank;
 use crate::sim::simulation::Simulation;
-use crate::sim::time::SimTime;
+use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::ProcessState;
 
 /// Bytes of a TCP segment without payload.
@@ -37,6 +38,8 @@ pub(super) struct External {
     pub(super) end: SimTime,
     timeline: Vec<(SimTime, Operation)>,
     timeline_start: Option<SimTime>,
+    /// From that start to the last command.
+    timeline_span: SimSpan,
     connections: u32,
     /// The `JoinGroup` requests that may still be on their way, with their slots.
     joining: Vec<(RequestId, ConsumerIndex)>,
@@ -55,11 +58,13 @@ impl Simulation {
     ) {
         self.producers[producer.index()]
             .give_way(self.config.producers[producer.index()].client.clone());
+        let last = timeline.iter().map(|it| it.0).max();
         self.external = Some(Box::new(External {
             producer,
             end: self.end(),
             timeline: timeline.to_vec(),
             timeline_start: None,
+            timeline_span: last.map_or(SimSpan::ZERO, |it| it.since(SimTime::ZERO)),
             connections: 0,
             joining: Vec::new(),
             events: Vec::new(),
@@ -79,6 +84,54 @@ impl Simulation {
             return Err("kdrill cannot change what a real application does");
         }
         Ok(())
+    }
+
+    pub(super) fn check_command_is_simulated(&self, command: &Command) -> Result<(), &'static str> {
+        match *command {
+            Command::SetClient { producer, .. }
+            | Command::SetRate { producer, .. }
+            | Command::CloneProducer {
+                original: producer, ..
+            } => self.check_simulated(producer),
+            Command::Producer(producer, _) if self.external_producer() == Some(producer) => {
+                self.real_process().map(drop)
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Why a step of the operation would be refused because a real application is its target.
+    pub(crate) fn check_operation_is_simulated(
+        &self,
+        operation: &Operation,
+    ) -> Result<(), &'static str> {
+        operation.steps.iter().try_for_each(|step| match step {
+            Step::Command(command) => self.check_command_is_simulated(command),
+            Step::Deploy(Deploy {
+                target: Target::Producers(all),
+                ..
+            }) => all.iter().try_for_each(|&it| self.check_simulated(it)),
+            _ => Ok(()),
+        })
+    }
+
+    pub(crate) fn has_real_records(&self, topic: TopicIndex) -> bool {
+        let is_real = |&it| self.partition_log(it).log.has_real_records();
+        self.external.is_some() && self.cluster.topics()[topic.index()].iter().any(is_real)
+    }
+
+    /// The real records that were appended, and those that were aborted.
+    pub(crate) fn real_records(&self) -> (u64, u64) {
+        self.cluster.real_records()
+    }
+
+    /// Whether the run has reached the timeline's last command.
+    pub(crate) fn is_timeline_played(&self) -> bool {
+        let is_played = |it: &External| {
+            it.timeline_start
+                .is_some_and(|at| at + it.timeline_span <= self.now)
+        };
+        self.external.as_deref().is_none_or(is_played)
     }
 
     /// When the first real record came.

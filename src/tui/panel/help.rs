@@ -13,8 +13,8 @@ use crate::tui::model::{Model, Rehearsing};
 use crate::tui::msg::target::Target;
 use crate::tui::msg::{Msg, Scroll};
 use crate::tui::text;
-use crate::tui::view::Help;
 use crate::tui::view::action::Action;
+use crate::tui::view::{Help, TimeSource};
 
 /// Words of the prompt that only a rehearsal has, with what they do.
 pub(crate) const REHEARSAL_WORDS: [(&str, &str); 7] = [
@@ -94,6 +94,8 @@ static REHEARSAL_KEYS: MainKeys = [
     (&[Msg::Quit], "quit"),
 ];
 const START: Msg = Msg::Seek(Target::Moment(Moment::START));
+/// The first keys of the rows that do not apply to real clients.
+static NEEDS_REPLAY: [Msg; 3] = [Msg::TogglePause, Action::Controls.msg(), START];
 const END: Msg = Msg::Seek(Target::Moment(Moment::End));
 /// Two lines of examples. They name no client, so that they work in any scenario.
 const FAULTS: [&str; 2] = [
@@ -169,6 +171,7 @@ fn main_keys(model: &Model, width: u16) -> Vec<Line<'static>> {
     };
     let mut lines: Vec<_> = keys
         .iter()
+        .filter(|it| model.view().time != TimeSource::WallClock || !NEEDS_REPLAY.contains(&it.0[0]))
         .map(entry)
         // The user's configuration may have given a default key to another action.
         .filter(|(keys, _)| !keys.trim().is_empty())

@@ -94,10 +94,11 @@ impl<'a> RealBuffer<'a> {
             .real
             .value(gauge)
             .map_or(styles.tone.warn, |_| styles.text.dim);
+        let last = self.real.value(gauge).map_or("last ", |_| "");
         Line::from(vec![
             Span::styled(format!("{name} "), styles.text.dim),
             Span::styled(self.current(gauge), styles.text.strong),
-            Span::styled(format!(", {source} {age:.0} s ago"), style),
+            Span::styled(format!(", {last}{source} {age:.0} s ago"), style),
         ])
     }
 }

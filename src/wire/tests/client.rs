@@ -17,6 +17,7 @@ use kafka_protocol::records::{
 };
 
 use crate::insight::ledger::Tally;
+use crate::report::{Details, Format, Outcome, Report, render_detailed};
 use crate::scenario::{self, Overrides, Source};
 use crate::session::{Memory, Session};
 use crate::sim::time::SimSpan;
@@ -99,6 +100,14 @@ impl Cluster {
     pub(super) fn command(&mut self, line: &str) {
         self.session.command(line).unwrap();
         self.step();
+    }
+
+    /// Ends the run, and returns its JSON report.
+    pub(super) fn report(mut self) -> serde_json::Value {
+        self.session.end_live();
+        let outcomes = [Outcome::Ran(Box::new(Report::of(&self.session)))];
+        let text = render_detailed(&outcomes, &[Details::of(&self.session)], Format::Json);
+        serde_json::from_str(&text).unwrap()
     }
 
     pub(super) fn tally(&mut self) -> Tally {
@@ -219,10 +228,25 @@ pub(super) fn fetch_request(offset: i64) -> FetchRequest {
 pub(super) fn produce_request(
     acks: i16,
     values: &[&str],
+    producer: (i64, i16, i32),
+    transactional_id: Option<&str>,
+) -> ProduceRequest {
+    let records = values.iter().map(|&it| (it, 1_000));
+    request_of(acks, records, producer, transactional_id)
+}
+
+/// One plain batch for `t`, with a record for each timestamp.
+pub(super) fn timed_request(timestamps: &[i64]) -> ProduceRequest {
+    request_of(-1, timestamps.iter().map(|&it| ("a", it)), PLAIN, None)
+}
+
+fn request_of<'a>(
+    acks: i16,
+    values: impl Iterator<Item = (&'a str, i64)>,
     (producer_id, producer_epoch, sequence): (i64, i16, i32),
     transactional_id: Option<&str>,
 ) -> ProduceRequest {
-    let record = |(number, value): (i32, &&str)| Record {
+    let record = |(number, (value, timestamp)): (i32, (&str, i64))| Record {
         transactional: transactional_id.is_some(),
         control: false,
         delete_horizon: false,
@@ -232,7 +256,7 @@ pub(super) fn produce_request(
         timestamp_type: TimestampType::Creation,
         offset: number.into(),
         sequence: sequence + number,
-        timestamp: 1_000,
+        timestamp,
         key: None,
         value: Some(Bytes::copy_from_slice(value.as_bytes())),
         headers: [].into(),

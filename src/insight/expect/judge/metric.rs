@@ -209,6 +209,10 @@ impl MetricState {
             (Some(value), _) => format!("{} {}", reduce_word(self.reduce()), number(value)),
         };
         let text = match (self.window, until) {
+            (Window::At(SimTime::NEVER), _) => format!("{value} at the scenario's end"),
+            (Window::Reduced { from, .. }, Some(SimTime::NEVER)) => {
+                format!("{value} from {from} to the scenario's end")
+            }
             (Window::At(at), _) => format!("{value} at {at}"),
             (Window::Reduced { from, .. }, Some(to)) => format!("{value} from {from} to {to}"),
             (Window::Reduced { .. }, None) => format!("{value} so far"),

@@ -83,4 +83,14 @@ impl Cluster {
             partition.compaction = None;
         }
     }
+
+    /// The real records that were appended, and those that were aborted, also in deleted topics.
+    pub(crate) fn real_records(&self) -> (u64, u64) {
+        let kept = self
+            .partitions()
+            .iter()
+            .filter_map(|it| it.log.real_records());
+        let all = kept.chain(&self.deleted_real);
+        all.fold((0, 0), |sum, it| (sum.0 + it.appended, sum.1 + it.aborted))
+    }
 }

@@ -79,6 +79,7 @@ impl Cluster {
         self.partitions[index.index()].vacate();
         self.check_purgatory(ctx, index);
         let partition = &mut self.partitions[index.index()];
+        self.deleted_real.extend(partition.log.real_records());
         let name = (partition.topic, partition.number);
         *partition = Partition::new(name, &partition.settings, &[], 0, HistoryDetail::Sums);
         self.deleted.insert(index.name(), index);

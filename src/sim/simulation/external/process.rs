@@ -20,8 +20,7 @@ impl Simulation {
 
     /// Whether a fault has left that process paused or dead.
     pub(crate) fn is_real_process_down(&self) -> bool {
-        let state = self.external.as_ref().and_then(|it| it.process);
-        state.is_some_and(|it| it != ProcessState::Running)
+        (self.real_process()).is_ok_and(|it| it != ProcessState::Running)
     }
 
     /// The faults to carry out, in order.
@@ -34,19 +33,20 @@ impl Simulation {
         &mut self,
         fault: ProducerFault,
     ) -> Result<(), &'static str> {
-        let external = self.external.as_deref_mut();
-        let Some((Some(state), faults)) =
-            external.map(|it| (it.process.as_mut(), &mut it.process_faults))
-        else {
-            return Err("kdrill signals a real application only as its `-- COMMAND`, on Unix");
-        };
-        fault.check(*state)?;
-        *state = match fault {
-            ProducerFault::Pause => ProcessState::Paused,
-            ProducerFault::Resume | ProducerFault::Restart => ProcessState::Running,
-            ProducerFault::Crash => ProcessState::Exited,
-        };
-        faults.push(fault);
+        fault.check(self.real_process()?)?;
+        if let Some(external) = &mut self.external {
+            external.process = Some(match fault {
+                ProducerFault::Pause => ProcessState::Paused,
+                ProducerFault::Resume | ProducerFault::Restart => ProcessState::Running,
+                ProducerFault::Crash => ProcessState::Exited,
+            });
+            external.process_faults.push(fault);
+        }
         Ok(())
+    }
+
+    pub(super) fn real_process(&self) -> Result<ProcessState, &'static str> {
+        let state = self.external.as_ref().and_then(|it| it.process);
+        state.ok_or("kdrill signals a real application only as its `-- COMMAND`, on Unix")
     }
 }

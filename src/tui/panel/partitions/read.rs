@@ -138,7 +138,7 @@ fn why_records(scene: &Scene<'_>, topic: &[PartitionView]) -> Option<String> {
         return None;
     };
     let name = names::partition(scene.config(), skew.spread.fullest);
-    let cause = skew.cause.brief(scene.config());
+    let cause = skew.brief(scene.session.simulation());
     Some(format!("{name}: {cause}"))
 }
 

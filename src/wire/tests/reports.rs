@@ -1,0 +1,86 @@
+//! What a run says about real clients, and what it leaves unknown.
+
+use serde_json::json;
+
+use super::client::{Cluster, PLAIN, produce_request};
+use crate::sim::time::SimSpan;
+
+fn send(cluster: &mut Cluster, broker: i32, values: &[&str]) -> i16 {
+    let request = produce_request(-1, values, PLAIN, None);
+    cluster.produce(&mut cluster.connect(broker), &request).0
+}
+
+#[test]
+fn errors_are_counted_and_a_deleted_topic_keeps_its_appended_records() {
+    let mut cluster = Cluster::new();
+    assert_eq!(send(&mut cluster, 1, &["a", "b"]), 0);
+    assert_eq!(send(&mut cluster, 2, &["c"]), 6);
+    cluster.command("kafka-topics.sh --delete --topic t");
+    let real = &cluster.report()["real_clients"];
+    assert_eq!(real["records_appended"], 2);
+    assert_eq!(
+        real["batches_rejected"],
+        json!({ "NOT_LEADER_OR_FOLLOWER": 1 })
+    );
+}
+
+#[test]
+fn commands_inside_the_application_and_expectations_about_keys_do_not_apply() {
+    let more = r#"
+        [[producer.load]]
+        topic = "t"
+        rate = 1
+        [[timeline]]
+        at = "0s"
+        do = "rate app 5"
+        [[expect]]
+        name = "keys"
+        metric = "topic.t.kdrill-top-key-share"
+        below = 1"#;
+    let mut cluster = Cluster::with(more, 1 << 30);
+    for line in [
+        "rate app 9",
+        "set producer app linger.ms=9",
+        "producer crash app",
+    ] {
+        let refusal = cluster.session.command(line).unwrap_err().to_string();
+        assert!(refusal.contains("real application"), "{refusal}");
+    }
+    assert_eq!(
+        cluster.report()["real_clients"]["not_applicable"],
+        json!(["keys", "the command at 0.000s: rate app 5"])
+    );
+}
+
+#[test]
+fn an_expectation_about_the_end_waits_for_the_whole_timeline() {
+    let more = r#"
+        [[timeline]]
+        at = "20s"
+        do = "broker kill 3"
+        [[expect]]
+        metric = "topic.t.kdrill-records-in"
+        at = "60s"
+        equals = 1"#;
+    for (seconds, held) in [(1, None), (21, Some(true))] {
+        let mut cluster = Cluster::with(more, 1 << 30);
+        send(&mut cluster, 1, &["a"]);
+        cluster.skip(SimSpan::from_seconds(seconds));
+        let expected = &cluster.report()["expectations"][0];
+        assert_eq!(expected["held"].as_bool(), held, "{expected}");
+        let observed = expected["observed"].as_str().unwrap();
+        assert_eq!(observed.ends_with("at the scenario's end"), held.is_none());
+    }
+}
+
+#[test]
+fn the_cause_of_a_hot_partition_is_unknown() {
+    let mut cluster = Cluster::new();
+    cluster.command("kafka-topics.sh --alter --topic t --partitions 3");
+    // A spread counts from 1 MiB for each partition.
+    for letter in ["a", "b", "c", "d"] {
+        let value = letter.repeat(9_000);
+        assert_eq!(send(&mut cluster, 1, &[value.as_str(); 100]), 0);
+    }
+    assert_eq!(cluster.report()["topics"]["t"]["skew"]["cause"], "unknown");
+}
