@@ -60,7 +60,9 @@ def throughput(bootstrap: str, size: int, records: int) -> float:
     arguments = ["--bootstrap-server", bootstrap, "--topic", TOPIC, "--throughput=-1"]
     arguments += [f"--num-records={records}", f"--record-size={size}"]
     output = java.run_text("org.apache.kafka.tools.ProducerPerformance", arguments)
-    return float(re.findall(rf"^{records} records sent, ([\d.]+)", output, re.M)[-1])
+    return float(
+        re.findall(rf"^{records} records sent, ([\d.]+)", output, re.MULTILINE)[-1]
+    )
 
 
 def latencies(bootstrap: str) -> list[float]:
