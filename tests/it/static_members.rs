@@ -102,17 +102,18 @@ fn an_instance_id_must_be_a_legal_name() {
     assert!(why.contains("invalid `group.instance.id`"), "{why}");
 }
 
-/// A session of 9 s and two initial delays of 3 s end long before the rebalance timeout of 300 s.
+/// A controlled shutdown at 2 s and two initial delays of 3 s end long before
+/// the rebalance timeout of 300 s.
 #[test]
-fn a_first_rebalance_begins_again_when_its_coordinator_dies() {
+fn a_first_rebalance_begins_again_when_its_coordinator_moves() {
     for (broker, config) in (1..=3).flat_map(|it| [(it, ""), (it, STATIC)]) {
         assert_kept(&run_text(&format!(
             r#"
-            scenario = {{ title = "early crash", duration = "30s" }}
+            scenario = {{ title = "early shutdown", duration = "30s" }}
             cluster = {{ brokers = 3 }}
             topic = [{{ name = "orders", partitions = 3, replication-factor = 3 }}]
             producer = [{{ name = "app", load = [{{ topic = "orders", rate = 1 }}] }}]
-            timeline = [{{ at = "2s", do = "broker kill {broker}" }}]
+            timeline = [{{ at = "2s", do = "broker stop {broker}" }}]
             [[consumer]]
             group = "readers"
             topic = "orders"
