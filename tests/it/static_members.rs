@@ -102,18 +102,19 @@ fn an_instance_id_must_be_a_legal_name() {
     assert!(why.contains("invalid `group.instance.id`"), "{why}");
 }
 
-/// A controlled shutdown at 2 s and two initial delays of 3 s end long before
+/// A fault at 2 s, a broker session of 9 s and two initial delays of 3 s end long before
 /// the rebalance timeout of 300 s.
 #[test]
 fn a_first_rebalance_begins_again_when_its_coordinator_moves() {
-    for (broker, config) in (1..=3).flat_map(|it| [(it, ""), (it, STATIC)]) {
+    let faults = (1..=3).flat_map(|it| [format!("stop {it}"), format!("kill {it}")]);
+    for (fault, config) in faults.flat_map(|it| [(it.clone(), ""), (it, STATIC)]) {
         assert_kept(&run_text(&format!(
             r#"
-            scenario = {{ title = "early shutdown", duration = "30s" }}
+            scenario = {{ title = "early fault", duration = "30s" }}
             cluster = {{ brokers = 3 }}
             topic = [{{ name = "orders", partitions = 3, replication-factor = 3 }}]
             producer = [{{ name = "app", load = [{{ topic = "orders", rate = 1 }}] }}]
-            timeline = [{{ at = "2s", do = "broker stop {broker}" }}]
+            timeline = [{{ at = "2s", do = "broker {fault}" }}]
             [[consumer]]
             group = "readers"
             topic = "orders"
@@ -122,6 +123,30 @@ fn a_first_rebalance_begins_again_when_its_coordinator_moves() {
             [[expect]]
             metric = "consumer.readers.kdrill-generation"
             above = 0"#
+        )));
+    }
+}
+
+/// Heartbeats are 3 s apart, so the connection to the coordinator is idle when it closes. Commits
+/// are 5 s apart, so a group that still commits lags by about 5 records, and one that does not by
+/// about 100.
+#[test]
+fn members_find_the_next_coordinator_after_a_crash() {
+    for broker in 1..=3 {
+        assert_kept(&run_text(&format!(
+            r#"
+            scenario = {{ title = "crash", duration = "120s" }}
+            cluster = {{ brokers = 3 }}
+            topic = [{{ name = "orders", partitions = 3, replication-factor = 3 }}]
+            producer = [{{ name = "app", load = [{{ topic = "orders", rate = 1 }}] }}]
+            consumer = [{{ group = "readers", topic = "orders", members = 2 }}]
+            timeline = [{{ at = "20s", do = "broker kill {broker}" }}]
+            [[expect]]
+            metric = "consumer.readers.kdrill-generation"
+            equals = 1
+            [[expect]]
+            metric = "consumer.readers.kdrill-lag"
+            below = 20"#
         )));
     }
 }

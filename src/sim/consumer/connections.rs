@@ -272,6 +272,10 @@ impl Consumer {
         for sent in lost {
             self.on_lost(ctx, sent);
         }
+        // Also when the connection was idle or refused (`checkAndGetCoordinator`).
+        if lane == Lane::Bootstrap && self.membership.coordinator == Some(broker) {
+            self.on_coordinator_lost(ctx, About::Connect);
+        }
         self.metadata.request_update();
     }
 
