@@ -248,7 +248,7 @@ impl Insight {
         self.views.update(simulation);
         self.check_up(simulation);
         self.diagnose(simulation);
-        if simulation.is_timeline_played() {
+        if simulation.next_timeline_command().is_none() {
             (self.judge).close_open_windows(&self.sampler, simulation.now());
         }
         self.judge.finish(simulation, self.ledger.total());

@@ -215,7 +215,7 @@ fn command_succeeds(status: ExitStatus) -> Expected {
 
 /// A test that ends before its fault has proved nothing.
 fn timeline_is_played(session: &Session) -> Option<Expected> {
-    let next = session.timeline_ahead().next()?;
+    let next = session.simulation().next_timeline_command()?;
     let observed = match session.simulation().timeline_start() {
         None => NO_RECORD.to_owned(),
         Some(start) => format!(

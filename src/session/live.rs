@@ -102,14 +102,6 @@ impl Session {
         }
     }
 
-    /// The times of the timeline's commands that have not come yet, counted from its start.
-    pub(crate) fn timeline_ahead(&self) -> impl Iterator<Item = SimTime> {
-        let start = self.simulation.timeline_start();
-        let elapsed = start.map(|it| SimTime::ZERO + self.now().since(it));
-        let times = self.scenario.setup.timeline.iter().map(|it| it.0);
-        times.filter(move |at| elapsed.is_none_or(|it| it < *at))
-    }
-
     /// Whether the scenario's duration has passed, and its faults have left the real application
     /// paused or dead.
     pub(crate) fn has_outlasted_application(&self) -> bool {

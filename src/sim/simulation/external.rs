@@ -26,7 +26,7 @@ use crate::sim::runtime::event::{Channel, Event, Message};
 use crate::sim::runtime::network::{Socket, Way};
 use crate::sim::runtime::queue::Rank;
 use crate::sim::simulation::Simulation;
-use crate::sim::time::{SimSpan, SimTime};
+use crate::sim::time::SimTime;
 use crate::sim::view::ProcessState;
 
 /// Bytes of a TCP segment without payload.
@@ -38,8 +38,6 @@ pub(super) struct External {
     pub(super) end: SimTime,
     timeline: Vec<(SimTime, Operation)>,
     timeline_start: Option<SimTime>,
-    /// From that start to the last command.
-    timeline_span: SimSpan,
     connections: u32,
     /// The `JoinGroup` requests that may still be on their way, with their slots.
     joining: Vec<(RequestId, ConsumerIndex)>,
@@ -58,13 +56,11 @@ impl Simulation {
     ) {
         self.producers[producer.index()]
             .give_way(self.config.producers[producer.index()].client.clone());
-        let last = timeline.iter().map(|it| it.0).max();
         self.external = Some(Box::new(External {
             producer,
             end: self.end(),
             timeline: timeline.to_vec(),
             timeline_start: None,
-            timeline_span: last.map_or(SimSpan::ZERO, |it| it.since(SimTime::ZERO)),
             connections: 0,
             joining: Vec::new(),
             events: Vec::new(),
@@ -125,13 +121,13 @@ impl Simulation {
         self.cluster.real_records()
     }
 
-    /// Whether the run has reached the timeline's last command.
-    pub(crate) fn is_timeline_played(&self) -> bool {
-        let is_played = |it: &External| {
-            it.timeline_start
-                .is_some_and(|at| at + it.timeline_span <= self.now)
-        };
-        self.external.as_deref().is_none_or(is_played)
+    /// When the timeline's next command comes, counted from the first real record. `None` if no
+    /// command is left, or if all clients are simulated.
+    pub(crate) fn next_timeline_command(&self) -> Option<SimTime> {
+        let external = self.external.as_ref()?;
+        let elapsed = (external.timeline_start).map(|it| SimTime::ZERO + self.now.since(it));
+        let times = external.timeline.iter().map(|it| it.0);
+        times.filter(|at| elapsed.is_none_or(|it| it < *at)).min()
     }
 
     /// When the first real record came.
@@ -149,7 +145,7 @@ impl Simulation {
             return;
         };
         external.timeline_start = Some(self.now);
-        let timeline = std::mem::take(&mut external.timeline);
+        let timeline = external.timeline.clone();
         self.submit_timeline(&timeline, self.now.since(SimTime::ZERO));
     }
 

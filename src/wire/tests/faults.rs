@@ -165,5 +165,5 @@ fn the_timeline_starts_at_the_first_record() {
     assert!(cluster.try_connect(3).is_ok());
     cluster.skip(SimSpan::from_seconds(20));
     cluster.until(|it| it.try_connect(3).is_err());
-    assert_eq!(cluster.session.timeline_ahead().count(), 0);
+    assert_eq!(cluster.session.simulation().next_timeline_command(), None);
 }
