@@ -49,19 +49,23 @@ fn of_run(report: &Report, details: Option<&Details>) -> TestSuite {
     suite.add_test_cases(expectations.map(|it| case(&it.name, status(it))));
     let real = details.and_then(|it| it.real_clients.as_ref());
     for name in real.iter().flat_map(|it| &it.not_applicable) {
-        let mut skipped = TestCaseStatus::skipped();
-        skipped.set_message("not applicable: it needs a simulated client");
-        suite.add_test_case(case(name, skipped));
+        let status = skipped("not applicable: it needs a simulated client");
+        suite.add_test_case(case(name, status));
     }
     if real.is_some_and(|it| it.is_command_down) {
-        let mut skipped = TestCaseStatus::skipped();
-        skipped.set_message(served::COMMAND_IS_DOWN);
-        suite.add_test_case(case(served::COMMAND_SUCCEEDS, skipped));
+        let status = skipped(served::COMMAND_IS_DOWN);
+        suite.add_test_case(case(served::COMMAND_SUCCEEDS, status));
     }
     if let Some(details) = details.filter(|it| !it.diagnosis.is_empty()) {
         suite.set_system_out(text::diagnosis(details).trim_start());
     }
     suite
+}
+
+fn skipped(reason: &str) -> TestCaseStatus {
+    let mut status = TestCaseStatus::skipped();
+    status.set_message(reason);
+    status
 }
 
 fn status(expected: &Expected) -> TestCaseStatus {
