@@ -6,28 +6,28 @@ Both have six partitions with three replicas, and take turns in each round.
 """
 
 import argparse
-import json
+import os
 import re
 import statistics
-import subprocess
 import tempfile
 import time
-from collections.abc import Iterator
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack
 from pathlib import Path
-from typing import Any
 
 from confluent_kafka import Producer  # type: ignore[import-not-found]
 from harness import java
 from harness.cluster import Cluster
-from scenario.served import HOLD
+from scenario.served import Server
 
 TOPIC = "speed"
 ASSIGNMENT = [[1, 2, 3], [2, 3, 1], [3, 1, 2]] * 2
 SCENARIO = f"""\
 scenario = {{ format = 1, title = "Speed", duration = "1h" }}
 cluster = {{ brokers = 3 }}
-topic = [{{ name = "{TOPIC}", partitions = {len(ASSIGNMENT)}, replication-factor = 3 }}]
+[[topic]]
+name = "{TOPIC}"
+partitions = {len(ASSIGNMENT)}
+replication-factor = 3
 """
 # The brokers' default thread counts, which the harness otherwise lowers.
 THREADS = {"num.network.threads": "3", "num.io.threads": "8"}
@@ -36,23 +36,9 @@ WORKLOADS = {100: 3_000_000, 1_000: 400_000}
 SYNCHRONOUS_SENDS = 2_000
 
 
-@contextmanager
-def served(kdrill: Path, report: dict[str, Any]) -> Iterator[str]:
-    """Yields the bootstrap address, and then fills `report`."""
-    with ExitStack() as stack:
-        folder = Path(stack.enter_context(tempfile.TemporaryDirectory()))
-        scenario, output = folder / "speed.toml", folder / "report.json"
-        scenario.write_text(SCENARIO)
-        command = [str(kdrill), "serve", str(scenario), "--format=json", f"-o{output}"]
-        pipe = subprocess.PIPE
-        process = subprocess.Popen(
-            [*command, "--", *HOLD], stdin=pipe, stdout=pipe, stderr=pipe, text=True
-        )
-        stack.callback(process.kill)
-        assert process.stdout
-        yield process.stdout.readline().strip()
-        process.communicate()
-        report |= json.loads(output.read_text())
+def serve(stack: ExitStack) -> Server:
+    folder = stack.enter_context(tempfile.TemporaryDirectory())
+    return Server(stack, Path(folder, "speed.toml"), SCENARIO)
 
 
 def throughput(bootstrap: str, size: int, records: int) -> float:
@@ -81,15 +67,15 @@ def latencies(bootstrap: str) -> list[float]:
     return sorted(found)
 
 
-def compare(kdrill: Path, real: str, size: int, rounds: int) -> None:
+def compare(real: str, size: int, rounds: int) -> None:
     records, ours, theirs = WORKLOADS[size], [], []
     throughput(real, size, records)  # The brokers' JIT compilers need a round.
     for _ in range(rounds):
         theirs.append(throughput(real, size, records))
-        report: dict[str, Any] = {}
-        with served(kdrill, report) as bootstrap:
-            ours.append(throughput(bootstrap, size, records))
-        assert report["real_clients"]["records_acked"] == records
+        with ExitStack() as stack:
+            server = serve(stack)
+            ours.append(throughput(server.bootstrap, size, records))
+            assert server.report()["real_clients"]["records_acked"] == records
     ratio = statistics.median(ours) / statistics.median(theirs)
     print(f"{size}-byte records/s: kdrill reaches {ratio:.2f} × Kafka")
     for name, rates in [("kdrill", ours), ("Kafka", theirs)]:
@@ -103,15 +89,17 @@ def main() -> None:
     parser.add_argument("kdrill", type=Path, help="the binary to measure")
     parser.add_argument("--rounds", type=int, default=3)
     args = parser.parse_args()
+    os.environ["KDRILL"] = str(args.kdrill.resolve())
     # As in Kafka's scripts. The harness's options trade throughput for a quick start.
     java.JVM_OPTIONS[:] = ["-Xmx1g", "-XX:+UseG1GC", java.NO_LOG]
     with Cluster(THREADS, defaults=True) as cluster:
         cluster.create_topic(TOPIC, ASSIGNMENT)
         for size in WORKLOADS:
-            compare(args.kdrill, cluster.direct_bootstrap, size, args.rounds)
-    report: dict[str, Any] = {}
-    with served(args.kdrill, report) as bootstrap:
-        measured = latencies(bootstrap)
+            compare(cluster.direct_bootstrap, size, args.rounds)
+    with ExitStack() as stack:
+        server = serve(stack)
+        measured = latencies(server.bootstrap)
+        report = server.report()
     simulated = report["producers"]["real-app"]["latency_ms"]["total"]
     print("a synchronous send, in ms:")
     for percent in [50, 99]:
