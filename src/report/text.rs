@@ -313,15 +313,19 @@ fn records(text: &mut String, report: &Report, details: &Details) {
     let _written = writeln!(text, "\nRecords{scope}");
     record_line(text, "accepted by send()", totals.records_sent);
     record_line(text, "acknowledged", totals.records_acked);
-    let (failed, pending) = match details.real_clients {
-        Some(_) => ("failed, if simulated", "others unacknowledged"),
-        None => ("failed", "pending at the end"),
+    let [failed, pending, refused] = match details.real_clients {
+        Some(_) => [
+            "failed, if simulated",
+            "others unacknowledged",
+            "refused, if simulated",
+        ],
+        None => ["failed", "pending at the end", "send() calls refused"],
     };
     record_line(text, failed, totals.records_failed);
     record_line_if_any(text, "  failed but written", totals.records_failed_present);
     record_line_if_any(text, "abandoned on exit", totals.records_abandoned);
     record_line(text, pending, totals.records_under_way);
-    record_line(text, "send() calls refused", totals.refusals);
+    record_line(text, refused, totals.refusals);
     record_line_if_any(text, "  records dropped", totals.records_refused);
     record_line(
         text,

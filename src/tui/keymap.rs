@@ -148,6 +148,7 @@ fn needs_own_time(msg: &Msg, model: &Model) -> Option<&'static str> {
         Msg::StepBack | Msg::Seek(_) => "rewind or skip",
         Msg::Fork => "fork",
         Msg::Restart => "restart",
+        Msg::Save => "saved run",
         _ if Action::of(msg) == Some(Action::Controls) => "what-if",
         _ => return None,
     })

@@ -151,7 +151,8 @@ impl<'a> Ledger<'a> {
                 tally.abandoned(),
                 styles.tone.warn,
             )
-            .unless_zero(),
+            .unless_zero()
+            .of_client(),
         ]
     }
 
@@ -175,7 +176,9 @@ impl<'a> Ledger<'a> {
                 tally.acknowledged_lost,
                 styles.tone.bad,
             ),
-            item("failed but written", tally.failed_present, styles.tone.warn).unless_zero(),
+            item("failed but written", tally.failed_present, styles.tone.warn)
+                .unless_zero()
+                .of_client(),
             item("duplicated", tally.duplicated, styles.tone.bad),
             item("reordered", tally.reordered, styles.tone.bad),
         ]

@@ -84,3 +84,20 @@ fn the_cause_of_a_hot_partition_is_unknown() {
     }
     assert_eq!(cluster.report()["topics"]["t"]["skew"]["cause"], "unknown");
 }
+
+#[test]
+fn counts_that_only_a_client_knows_are_null() {
+    let mut cluster = Cluster::new();
+    assert_eq!(send(&mut cluster, 1, &["a"]), 0);
+    let report = cluster.report();
+    assert_eq!(report["totals"]["records_acked"], 1);
+    for pointer in [
+        "/totals/records_failed",
+        "/totals/refusals",
+        "/ledger/all/records_abandoned_present",
+        "/ledger/producers/app/records_failed_absent",
+        "/partitions/t-0/queued_bytes",
+    ] {
+        assert_eq!(report.pointer(pointer), Some(&json!(null)), "{pointer}");
+    }
+}
