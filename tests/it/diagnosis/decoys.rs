@@ -106,8 +106,16 @@ fn a_sample_of_diagnoses_names_the_harmful_fault() {
     assert!(misses.len() <= 4, "{}", misses.join("\n\n"));
 }
 
+/// At a true rate of 95%, more than 19 misses in 200 have a probability of 0.3%.
 #[test]
-#[ignore = "about 7,000 runs"]
+#[ignore = "about 1,400 runs; .ci/run runs it"]
+fn a_large_sample_of_diagnoses_names_the_harmful_fault() {
+    let misses = misses(200);
+    assert!(misses.len() <= 19, "{}", misses.join("\n\n"));
+}
+
+#[test]
+#[ignore = "about 7,000 runs; run it after a change to the diagnosis"]
 fn the_diagnosis_names_the_harmful_fault_in_950_of_1000_runs() {
     let misses = misses(1_000);
     println!("{}\n\n{} misses", misses.join("\n\n"), misses.len());
