@@ -28,6 +28,7 @@ mod telemetry;
 #[cfg(test)]
 mod tests;
 mod transactions;
+mod validation;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::io;
@@ -52,8 +53,6 @@ const EVENTS_PER_STEP: u64 = 20_000;
 const FRAMES_PER_STEP: usize = 64;
 /// The shortest sleep, so that busy simulated clients do not keep a core spinning.
 const SLEEP_MIN: Duration = Duration::from_micros(50);
-/// Problems that are kept for the user, at most.
-const PROBLEMS_MAX: usize = 20;
 
 /// The brokers' listeners and the connections of real clients.
 pub(crate) struct Server {
@@ -65,8 +64,6 @@ pub(crate) struct Server {
     numbers: BTreeMap<u32, u64>,
     /// The wall-clock time of a simulated time.
     clock: (Instant, SimTime),
-    /// Why connections were closed, each reason once, and how many of them were taken.
-    problems: (Vec<String>, usize),
 }
 
 struct Connection {
@@ -104,7 +101,6 @@ impl Server {
             connections: BTreeMap::new(),
             numbers: BTreeMap::new(),
             clock: (Instant::now(), session.now()),
-            problems: (Vec::new(), 0),
         })
     }
 
@@ -113,10 +109,10 @@ impl Server {
         self.shared.bootstrap()
     }
 
-    /// Why kdrill has closed connections since the last call, without repetitions.
-    pub(crate) fn take_problems(&mut self) -> &[String] {
-        let (all, taken) = &mut self.problems;
-        &all[std::mem::replace(taken, all.len())..]
+    /// Why kdrill has closed connections, and which topics it has created automatically, since the
+    /// last call and without repetitions.
+    pub(crate) fn take_notes(&mut self) -> &[String] {
+        self.shared.take_notes()
     }
 
     /// Serves requests for this much real time, or until the run ends.
@@ -244,8 +240,8 @@ impl Server {
             self.numbers.remove(&connection.channel.generation);
             session.live().close_connection(connection.channel);
         }
-        let known = &mut self.problems.0;
-        let problem = problem.map(|it| format!("closed a connection: {it}"));
-        known.extend(problem.filter(|it| known.len() < PROBLEMS_MAX && !known.contains(it)));
+        if let Some(problem) = problem {
+            self.shared.note(format!("closed a connection: {problem}"));
+        }
     }
 }

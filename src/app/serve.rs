@@ -185,8 +185,8 @@ impl Headless<'_> {
                 steps_since_signal += 1;
             }
             server.serve_for(session, STEP);
-            for problem in server.take_problems() {
-                print_error(&format!("note: {problem}"));
+            for note in server.take_notes() {
+                print_error(&format!("note: {note}"));
             }
             if let Some(exporter) = &self.exporter {
                 exporter.publish(session);

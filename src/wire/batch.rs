@@ -14,8 +14,10 @@ const PREFIX_BYTES: usize = 12;
 /// Where the leader epoch ends, and where the part under the checksum begins.
 const EPOCH_END: usize = 16;
 const CHECKED_FROM: usize = 21;
+const MAX_TIMESTAMP_FROM: usize = 35;
 const MAGIC: i8 = 2;
 const CODEC_MASK: i16 = 0x07;
+const LOG_APPEND_TIME: i16 = 0x08;
 const TRANSACTIONAL: i16 = 0x10;
 const CONTROL: i16 = 0x20;
 
@@ -27,6 +29,8 @@ pub(super) struct Batch {
     pub(super) is_transactional: bool,
     pub(super) first_timestamp: i64,
     pub(super) max_timestamp: i64,
+    /// With `LogAppendTime`, the timestamp that consumers see. The two above remain the client's.
+    pub(super) append_time: Option<i64>,
     pub(super) producer_id: i64,
     pub(super) epoch: i16,
     pub(super) base_sequence: i32,
@@ -54,6 +58,7 @@ impl Batch {
             is_transactional: attributes & TRANSACTIONAL != 0,
             first_timestamp: header.get_i64(),
             max_timestamp: header.get_i64(),
+            append_time: None,
             producer_id: header.get_i64(),
             epoch: header.get_i16(),
             base_sequence: header.get_i32(),
@@ -92,6 +97,21 @@ impl Batch {
     /// The records, as the client has compressed them.
     pub(super) fn records_bytes(&self) -> &[u8] {
         &self.bytes[HEADER_BYTES..]
+    }
+
+    /// Gives all its records this timestamp.
+    pub(super) fn set_append_time(&mut self, timestamp: i64) {
+        let (mut checked, mut bytes) = (self.bytes[CHECKED_FROM..].to_vec(), BytesMut::new());
+        let attributes = (&checked[..]).get_i16();
+        (&mut checked[..]).put_i16(attributes | LOG_APPEND_TIME);
+        (&mut checked[MAX_TIMESTAMP_FROM - CHECKED_FROM..]).put_i64(timestamp);
+        write_checked((0, 0), &checked, &mut bytes);
+        (self.bytes, self.append_time) = (bytes.freeze(), Some(timestamp));
+    }
+
+    /// The highest timestamp that consumers see.
+    pub(super) fn latest_timestamp(&self) -> i64 {
+        self.append_time.unwrap_or(self.max_timestamp)
     }
 
     /// A batch with the same header, but these uncompressed records.

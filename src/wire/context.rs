@@ -1,6 +1,7 @@
 //! What a request handler works with, and the translation between names and indexes.
 
 use std::collections::BTreeMap;
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use kafka_protocol::ResponseError;
 use kafka_protocol::messages::{BrokerId, TopicName};
@@ -17,6 +18,9 @@ use crate::sim::ids::{BrokerIndex, GroupIndex, PartitionIndex, TopicIndex, Topic
 
 /// The upper half of every topic id: "kdrill" and two zero bytes.
 const TOPIC_ID_PREFIX: u64 = 0x6b64_7269_6c6c_0000;
+
+/// Notes that are kept for the user, at most.
+const NOTES_MAX: usize = 100;
 
 /// An error code on the wire.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -46,6 +50,11 @@ pub(super) fn text(text: &str) -> StrBytes {
 /// A negative number of milliseconds or bytes counts as 0.
 pub(super) fn unsigned(value: i32) -> u32 {
     value.max(0) as u32
+}
+
+/// The clock that real records are stamped by, unlike the scenario's.
+pub(super) fn unix_time() -> Duration {
+    (SystemTime::now().duration_since(UNIX_EPOCH)).unwrap_or_default()
 }
 
 /// Builds a response from the request that the engine has completed.
@@ -92,6 +101,8 @@ pub(super) struct Shared {
     ports: Vec<u16>,
     topics: BTreeMap<String, TopicIndex>,
     pub(super) store: Store,
+    /// Each note once, and how many of them were taken.
+    notes: (Vec<String>, usize),
 }
 
 impl Shared {
@@ -101,7 +112,20 @@ impl Shared {
             ports,
             topics: BTreeMap::new(),
             store: Store::new(stored_max),
+            notes: (Vec::new(), 0),
         }
+    }
+
+    pub(super) fn note(&mut self, note: String) {
+        let known = &mut self.notes.0;
+        if known.len() < NOTES_MAX && !known.contains(&note) {
+            known.push(note);
+        }
+    }
+
+    pub(super) fn take_notes(&mut self) -> &[String] {
+        let (all, taken) = &mut self.notes;
+        &all[std::mem::replace(taken, all.len())..]
     }
 
     pub(super) fn bootstrap(&self) -> String {

@@ -27,7 +27,7 @@ use kafka_protocol::messages::{
 use super::batch::{write_gap, write_marker};
 use super::context::{Code, Context, Plan, code, unsigned};
 use super::groups::exchange;
-use super::records::identify;
+use super::records::summarize;
 use crate::kafka::error::ErrorCode;
 use crate::kafka::settings::{FetchSettings, IsolationLevel};
 use crate::sim::external::{ConsumerRequest, Details, ExternalRequest, Fetch, FetchPart};
@@ -166,16 +166,19 @@ impl<'a> Led<'a> {
         let wanted = match timestamp {
             LATEST => return Some((end, -1)),
             EARLIEST | EARLIEST_LOCAL => return Some((self.start_offset().min(end), -1)),
-            MAX_TIMESTAMP => batches().map(|it| it.1.max_timestamp).max()?,
+            MAX_TIMESTAMP => batches().map(|it| it.1.latest_timestamp()).max()?,
             ..0 => return None,
             _ => timestamp,
         };
-        let mut late_enough = batches().filter(|it| it.1.max_timestamp >= wanted);
+        let mut late_enough = batches().filter(|it| it.1.latest_timestamp() >= wanted);
         late_enough.find_map(|(base_offset, batch)| {
-            let Some(records) = identify(batch) else {
+            if let Some(timestamp) = batch.append_time {
+                return Some((base_offset, timestamp));
+            }
+            let Some(records) = summarize(batch) else {
                 return Some((base_offset, batch.first_timestamp));
             };
-            let timestamps = records.into_iter().map(|it| it.0);
+            let timestamps = records.into_iter().map(|it| it.timestamp);
             (base_offset..).zip(timestamps).find(|it| it.1 >= wanted)
         })
     }

@@ -39,8 +39,13 @@ pub(super) fn metadata(
             .collect()
     });
     let found: Vec<_> = named.iter().map(|it| find(context, it, creates)).collect();
-    let topics = found.iter().flatten().copied().collect();
+    let topics: Vec<_> = found.iter().flatten().copied().collect();
+    let mut missing = topics.clone();
+    missing.retain(|it| context.simulation().partitions_of(*it) == 0);
     Plan::new(ExternalRequest::Metadata(topics), move |context, done| {
+        for topic in missing {
+            note_if_created(context, topic);
+        }
         let Some(image) = &done.image else {
             return MetadataResponse::default();
         };
@@ -86,6 +91,21 @@ fn find(
         Some(name) if topic.topic_id.is_nil() && creates => context.reserve_topic(name),
         Some(name) if topic.topic_id.is_nil() => context.existing_topic(name),
         _ => (context.topic_with_id(topic.topic_id)).ok_or(ResponseError::UnknownTopicId.into()),
+    }
+}
+
+/// Such a topic is often a misspelled one, which the scenario's faults may miss.
+fn note_if_created(context: &mut Context<'_>, topic: TopicIndex) {
+    let simulation = context.simulation();
+    let first = simulation.metadata().partitions_of(topic).next();
+    if let Some(first) = first {
+        let note = format!(
+            "auto-created topic `{}` (partitions: {}, replication factor: {})",
+            simulation.config().topics[topic.index()].name,
+            simulation.partitions_of(topic),
+            simulation.partition_log(first).assignment().count()
+        );
+        context.shared.note(note);
     }
 }
 

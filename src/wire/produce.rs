@@ -1,17 +1,21 @@
 //! Produce.
 
+use std::ops::Range;
+
 use bytes::Bytes;
 use kafka_protocol::messages::produce_response::{
     LeaderIdAndEpoch, NodeEndpoint, PartitionProduceResponse, TopicProduceResponse,
 };
-use kafka_protocol::messages::{ProduceRequest, ProduceResponse};
+use kafka_protocol::messages::{ProduceRequest, ProduceResponse, TopicName};
 
 use super::batch::Batch;
-use super::context::{Code, Context, Plan, unsigned};
+use super::context::{Code, Context, Plan, unix_time, unsigned};
 use super::store::{Fingerprint, Origin, RUNS_MAX, Stored};
+use super::validation::{Invalid, Validator};
 use crate::kafka::error::ErrorCode;
+use crate::kafka::settings::TimestampType;
 use crate::kafka::transaction::TransactionVersion;
-use crate::sim::external::{ExternalRequest, Part, TxnAsk};
+use crate::sim::external::{ExternalRequest, Part, Request, TxnAsk};
 use crate::sim::ids::PartitionIndex;
 
 /// The first version that can name the new leader (KIP-951).
@@ -21,15 +25,28 @@ const TRANSACTIONS_V2: i16 = 12;
 /// The engine numbers the batches of a request in 16 bits.
 const PARTS_MAX: usize = u16::MAX as usize;
 
+/// A batch that has gone to the engine.
+struct Sent {
+    /// Its parts in the request.
+    parts: Range<usize>,
+    append_time: Option<i64>,
+    invalid: Option<Invalid>,
+}
+
+/// The batches of one topic, with their partition numbers.
+type Partitions = Vec<(i32, Result<Sent, Code>)>;
+
 pub(super) fn produce(context: &mut Context<'_>, request: ProduceRequest) -> Plan<ProduceResponse> {
     let (mut parts, mut topics, mut is_transactional) = (Vec::new(), Vec::new(), false);
     let (mut fingerprints, has_id) = (Vec::new(), request.transactional_id.is_some());
+    let now = unix_time().as_millis() as i64;
+    let mut validator = Validator::new(now);
     for topic in request.topic_data {
         let mut partitions = Vec::new();
         for data in topic.partition_data {
             let found = context.partition(&topic.name, data.index);
-            let accepted = found.and_then(|partition| {
-                let batch = Batch::parse(data.records.unwrap_or_default())?;
+            let sent = found.and_then(|partition| {
+                let mut batch = Batch::parse(data.records.unwrap_or_default())?;
                 if batch.is_transactional && !has_id {
                     return Err(ErrorCode::TransactionalIdAuthorizationFailed.into());
                 }
@@ -37,14 +54,24 @@ pub(super) fn produce(context: &mut Context<'_>, request: ProduceRequest) -> Pla
                     return Err(ErrorCode::RecordListTooLarge.into());
                 }
                 is_transactional |= batch.is_transactional;
-                let first = parts.len();
+                let settings = &context.simulation().partition_log(partition).settings;
+                let invalid = validator.check(&batch, (&topic.name, data.index), settings);
+                if settings.timestamp_type == TimestampType::LogAppendTime {
+                    batch.set_append_time(now);
+                }
+                let (first, append_time) = (parts.len(), batch.append_time);
+                let error = invalid.as_ref().map(|it| it.error);
                 for (part, fingerprint) in store(context, partition, batch) {
-                    parts.push(part);
+                    parts.push(Part { error, ..part });
                     fingerprints.push(fingerprint);
                 }
-                Ok(first..parts.len())
+                Ok(Sent {
+                    parts: first..parts.len(),
+                    append_time,
+                    invalid,
+                })
             });
-            partitions.push((data.index, accepted));
+            partitions.push((data.index, sent));
         }
         topics.push((topic.name, partitions));
     }
@@ -61,26 +88,35 @@ pub(super) fn produce(context: &mut Context<'_>, request: ProduceRequest) -> Pla
         transaction: id.map(|it| TxnAsk::Produce(it.as_str().into(), version)),
     };
     Plan::new(external, move |context, done| {
-        let mut response = ProduceResponse::default();
-        response.throttle_time_ms = done.throttle_ms as i32;
-        if !done.is_unanswered() {
-            context.session.live().acknowledge(&done);
-        }
-        for (name, partitions) in topics {
-            let partitions = partitions.into_iter().map(|(number, accepted)| {
-                let accepted = accepted.map(|it| (&done.parts[it.clone()], &fingerprints[it]));
-                let outcome = outcome(context, accepted, &mut response.node_endpoints);
-                if outcome.error_code != 0 {
-                    context.session.count_rejected(outcome.error_code);
-                }
-                outcome.with_index(number)
-            });
-            let topic = TopicProduceResponse::default().with_name(name);
-            let topic = topic.with_partition_responses(partitions.collect());
-            response.responses.push(topic);
-        }
-        response
+        respond(context, &done, topics, &fingerprints)
     })
+}
+
+fn respond(
+    context: &mut Context<'_>,
+    done: &Request,
+    topics: Vec<(TopicName, Partitions)>,
+    fingerprints: &[Fingerprint],
+) -> ProduceResponse {
+    let mut response = ProduceResponse::default();
+    response.throttle_time_ms = done.throttle_ms as i32;
+    if !done.is_unanswered() {
+        context.session.live().acknowledge(done);
+    }
+    for (name, partitions) in topics {
+        let partitions = partitions.into_iter().map(|(number, sent)| {
+            let all = (&done.parts[..], fingerprints);
+            let outcome = outcome(context, sent, all, &mut response.node_endpoints);
+            if outcome.error_code != 0 {
+                context.session.count_rejected(outcome.error_code);
+            }
+            outcome.with_index(number)
+        });
+        let topic = TopicProduceResponse::default().with_name(name);
+        let topic = topic.with_partition_responses(partitions.collect());
+        response.responses.push(topic);
+    }
+    response
 }
 
 /// One part, unless the store has cut the batch. The parts then share its size.
@@ -128,17 +164,19 @@ fn store(
     pieces.into_iter().map(part).collect()
 }
 
-/// `accepted` has the parts of one batch.
+/// `parts` and `fingerprints` are those of the whole request.
 fn outcome(
     context: &mut Context<'_>,
-    accepted: Result<(&[Part], &[Fingerprint]), Code>,
+    sent: Result<Sent, Code>,
+    (parts, fingerprints): (&[Part], &[Fingerprint]),
     endpoints: &mut Vec<NodeEndpoint>,
 ) -> PartitionProduceResponse {
     let mut response = PartitionProduceResponse::default().with_base_offset(-1);
-    let (parts, fingerprints) = match accepted {
-        Ok(accepted) => accepted,
+    let sent = match sent {
+        Ok(sent) => sent,
         Err(error) => return response.with_error_code(error.0),
     };
+    let (parts, fingerprints) = (&parts[sent.parts.clone()], &fingerprints[sent.parts]);
     for (part, fingerprint) in parts.iter().zip(fingerprints) {
         context.shared.store.settle(part, fingerprint);
     }
@@ -146,8 +184,12 @@ fn outcome(
     let log = &context.simulation().partition_log(part.partition).log;
     response.log_start_offset = log.start_offset() as i64;
     let Some(error) = part.error else {
+        response.log_append_time_ms = sent.append_time.unwrap_or(-1);
         return response.with_base_offset(part.base_offset.map_or(-1, |it| it as i64));
     };
+    if let Some(invalid) = sent.invalid.filter(|it| it.error == error) {
+        response.record_errors = invalid.records;
+    }
     if let Some((leader, epoch)) = part
         .current_leader
         .filter(|_| context.version >= NAMES_LEADER)

@@ -1,4 +1,5 @@
-//! The records inside a batch. They are read only for a rebatched retry or a search by time.
+//! The records inside a batch. They are read only for a rebatched retry, a search by time or a
+//! topic's rules.
 
 use std::io::Read;
 
@@ -16,6 +17,12 @@ const SNAPPY_MAGIC: &[u8] = b"\x82SNAPPY\0";
 /// A record's timestamp, and the checksum of its key, value and headers.
 pub(super) type RecordId = (i64, u32);
 
+/// What a topic's rules look at in a record.
+pub(super) struct Summary {
+    pub(super) timestamp: i64,
+    pub(super) has_key: bool,
+}
+
 struct Record<'a> {
     timestamp_delta: i64,
     /// The key, value and headers.
@@ -26,6 +33,13 @@ impl Record<'_> {
     fn id(&self, first_timestamp: i64) -> RecordId {
         let timestamp = first_timestamp.wrapping_add(self.timestamp_delta);
         (timestamp, crc32c::crc32c(self.body))
+    }
+
+    fn summary(&self, first_timestamp: i64) -> Summary {
+        Summary {
+            timestamp: first_timestamp.wrapping_add(self.timestamp_delta),
+            has_key: zigzag(&mut { self.body }).is_some_and(|length| length >= 0),
+        }
     }
 
     fn write(&self, offset_delta: i64, out: &mut Vec<u8>) {
@@ -41,10 +55,18 @@ impl Record<'_> {
 
 /// `None` if the records are malformed or too large.
 pub(super) fn identify(batch: &Batch) -> Option<Vec<RecordId>> {
+    read(batch, |it| it.id(batch.first_timestamp))
+}
+
+/// `None` if the records are malformed or too large.
+pub(super) fn summarize(batch: &Batch) -> Option<Vec<Summary>> {
+    read(batch, |it| it.summary(batch.first_timestamp))
+}
+
+fn read<T>(batch: &Batch, each: impl Fn(&Record<'_>) -> T) -> Option<Vec<T>> {
     let plain = decompress(batch.codec, batch.records_bytes())?;
     let records = split(&plain).filter(|it| it.len() == batch.records as usize)?;
-    let ids = records.iter().map(|it| it.id(batch.first_timestamp));
-    Some(ids.collect())
+    Some(records.iter().map(each).collect())
 }
 
 /// Cuts a batch into uncompressed ones with these numbers of records.
@@ -68,7 +90,7 @@ pub(super) fn check_records(bytes: &[u8]) {
     for codec in [None, Gzip, Snappy, Lz4, Zstd] {
         let plain = decompress(codec, bytes).unwrap_or_default();
         for record in split(&plain).unwrap_or_default() {
-            record.write(record.id(i64::MAX).0, &mut Vec::new());
+            record.write(record.summary(i64::MAX).timestamp, &mut Vec::new());
         }
     }
 }

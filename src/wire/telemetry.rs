@@ -3,8 +3,6 @@
 //! The body is OpenTelemetry's `MetricsData`. Five fields of it are needed, so it is read without
 //! a protobuf crate.
 
-use std::time::{SystemTime, UNIX_EPOCH};
-
 use bytes::Buf;
 use kafka_protocol::messages::{
     GetTelemetrySubscriptionsRequest, GetTelemetrySubscriptionsResponse, PushTelemetryRequest,
@@ -12,7 +10,7 @@ use kafka_protocol::messages::{
 };
 use uuid::Uuid;
 
-use super::context::{Context, Plan, text};
+use super::context::{Context, Plan, text, unix_time};
 use super::decode::varint;
 use crate::insight::real_clients::{Gauge, PUSH_INTERVAL};
 
@@ -66,8 +64,7 @@ pub(super) fn push(
 
 /// Notes the age of a batch, given its first timestamp.
 pub(super) fn estimate_queue_time(context: &mut Context<'_>, timestamp_ms: i64) {
-    let now = SystemTime::now().duration_since(UNIX_EPOCH);
-    let age = now.unwrap_or_default().as_secs_f64() - timestamp_ms as f64 / 1e3;
+    let age = unix_time().as_secs_f64() - timestamp_ms as f64 / 1e3;
     if age < QUEUE_SECONDS_MAX {
         (context.session).record_gauge(Gauge::EstimatedQueueTime, context.connection, age);
     }

@@ -4,6 +4,7 @@ mod client;
 mod faults;
 mod malformed;
 mod reports;
+mod validation;
 
 use std::net::TcpStream;
 
@@ -335,6 +336,25 @@ fn an_altered_topic_configuration_applies_to_the_next_batch() {
 }
 
 #[test]
+fn only_an_auto_created_topic_gets_a_note() {
+    let mut cluster = Cluster::new();
+    for (name, creates, count) in [
+        ("t", true, 0),
+        ("u", false, 0),
+        ("u", true, 1),
+        ("u", true, 0),
+    ] {
+        let wanted = MetadataRequestTopic::default().with_name(Some(text(name).into()));
+        let request = m::MetadataRequest::default().with_topics(Some(vec![wanted]));
+        let request = request.with_allow_auto_topic_creation(creates);
+        cluster.call(&mut cluster.connect(1), 12, &request);
+        // Kafka's defaults are one partition and one replica.
+        let note = "auto-created topic `u` (partitions: 1, replication factor: 1)";
+        assert_eq!(cluster.server.take_notes(), vec![note; count]);
+    }
+}
+
+#[test]
 fn records_beyond_the_limit_on_memory_are_out_of_range() {
     // A batch counts 61 + 1,009 + 300 bytes, so two fit.
     let mut cluster = Cluster::with("", 3_000);
@@ -365,7 +385,7 @@ fn records_beyond_the_limit_on_memory_are_out_of_range() {
 fn a_search_by_time_finds_a_record_inside_a_batch() {
     let mut cluster = Cluster::new();
     let mut stream = cluster.connect(1);
-    let request = timed_request(&[1_000, 4_000, 3_000]);
+    let request = timed_request(&[1_000, 4_000, 3_000].map(|it| (None, it)));
     assert_eq!(cluster.produce(&mut stream, &request), (0, 0));
     // -3 asks for the highest timestamp.
     let expected = [
@@ -375,11 +395,7 @@ fn a_search_by_time_finds_a_record_inside_a_batch() {
         (4_001, (-1, -1)),
     ];
     for (time, found) in expected {
-        let wanted = vec![ListOffsetsPartition::default().with_timestamp(time)];
-        let wanted = ListOffsetsTopic::default().with_partitions(wanted);
-        let request = m::ListOffsetsRequest::default().with_topics(vec![wanted.with_name(topic())]);
-        let response = &cluster.call(&mut stream, 7, &request).topics[0].partitions[0];
-        assert_eq!((response.offset, response.timestamp), found, "{time}");
+        assert_eq!(cluster.search(&mut stream, time), found, "{time}");
     }
 }
 

@@ -7,9 +7,10 @@ use std::time::Duration;
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 use kafka_protocol::messages::fetch_request::{FetchPartition, FetchTopic};
 use kafka_protocol::messages::fetch_response::PartitionData;
+use kafka_protocol::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
 use kafka_protocol::messages::produce_request::{PartitionProduceData, TopicProduceData};
 use kafka_protocol::messages::{
-    FetchRequest, ProduceRequest, RequestHeader, ResponseHeader, TopicName,
+    FetchRequest, ListOffsetsRequest, ProduceRequest, RequestHeader, ResponseHeader, TopicName,
 };
 use kafka_protocol::protocol::{Decodable, Encodable, HeaderVersion, Request};
 use kafka_protocol::records::{
@@ -153,8 +154,7 @@ impl Cluster {
         stream: &mut TcpStream,
         version: i16,
     ) -> Q::Response {
-        let closed =
-            |it: &mut Self| panic!("{} v{version}: {:?}", Q::KEY, it.server.take_problems());
+        let closed = |it: &mut Self| panic!("{} v{version}: {:?}", Q::KEY, it.server.take_notes());
         let mut length = self.read(stream, 4).unwrap_or_else(|| closed(self));
         let mut frame = self.read(stream, length.get_u32() as usize).unwrap();
         ResponseHeader::decode(&mut frame, Q::Response::header_version(version)).unwrap();
@@ -182,6 +182,15 @@ impl Cluster {
         let response = self.call(stream, 9, request);
         let partition = &response.responses[0].partition_responses[0];
         (partition.error_code, partition.base_offset)
+    }
+
+    /// The offset and timestamp that a search by time finds in `t`.
+    pub(super) fn search(&mut self, stream: &mut TcpStream, timestamp: i64) -> (i64, i64) {
+        let wanted = vec![ListOffsetsPartition::default().with_timestamp(timestamp)];
+        let wanted = ListOffsetsTopic::default().with_partitions(wanted);
+        let request = ListOffsetsRequest::default().with_topics(vec![wanted.with_name(topic())]);
+        let found = &self.call(stream, 7, &request).topics[0].partitions[0];
+        (found.offset, found.timestamp)
     }
 
     /// What a broker has of `t` from an offset on.
@@ -231,22 +240,22 @@ pub(super) fn produce_request(
     producer: (i64, i16, i32),
     transactional_id: Option<&str>,
 ) -> ProduceRequest {
-    let records = values.iter().map(|&it| (it, 1_000));
+    let records = values.iter().map(|&it| (None, it, 1_000));
     request_of(acks, records, producer, transactional_id)
 }
 
-/// One plain batch for `t`, with a record for each timestamp.
-pub(super) fn timed_request(timestamps: &[i64]) -> ProduceRequest {
-    request_of(-1, timestamps.iter().map(|&it| ("a", it)), PLAIN, None)
+/// One plain batch for `t`, with a record for each key and timestamp.
+pub(super) fn timed_request(records: &[(Option<&str>, i64)]) -> ProduceRequest {
+    request_of(-1, records.iter().map(|it| (it.0, "a", it.1)), PLAIN, None)
 }
 
 fn request_of<'a>(
     acks: i16,
-    values: impl Iterator<Item = (&'a str, i64)>,
+    values: impl Iterator<Item = (Option<&'a str>, &'a str, i64)>,
     (producer_id, producer_epoch, sequence): (i64, i16, i32),
     transactional_id: Option<&str>,
 ) -> ProduceRequest {
-    let record = |(number, (value, timestamp)): (i32, (&str, i64))| Record {
+    let record = |(number, (key, value, timestamp)): (i32, (Option<&str>, &str, i64))| Record {
         transactional: transactional_id.is_some(),
         control: false,
         delete_horizon: false,
@@ -257,7 +266,7 @@ fn request_of<'a>(
         offset: number.into(),
         sequence: sequence + number,
         timestamp,
-        key: None,
+        key: key.map(|it| Bytes::copy_from_slice(it.as_bytes())),
         value: Some(Bytes::copy_from_slice(value.as_bytes())),
         headers: [].into(),
     };
