@@ -41,6 +41,7 @@ pub(super) fn produce(context: &mut Context<'_>, request: ProduceRequest) -> Pla
     let (mut fingerprints, has_id) = (Vec::new(), request.transactional_id.is_some());
     let now = unix_time().as_millis() as i64;
     let mut validator = Validator::new(now);
+    let mut errors = Vec::new();
     for topic in request.topic_data {
         let mut partitions = Vec::new();
         for data in topic.partition_data {
@@ -60,9 +61,9 @@ pub(super) fn produce(context: &mut Context<'_>, request: ProduceRequest) -> Pla
                     batch.set_append_time(now);
                 }
                 let (first, append_time) = (parts.len(), batch.append_time);
-                let error = invalid.as_ref().map(|it| it.error);
                 for (part, fingerprint) in store(context, partition, batch) {
-                    parts.push(Part { error, ..part });
+                    parts.push(part);
+                    errors.push(invalid.as_ref().map(|it| it.error));
                     fingerprints.push(fingerprint);
                 }
                 Ok(Sent {
@@ -85,6 +86,7 @@ pub(super) fn produce(context: &mut Context<'_>, request: ProduceRequest) -> Pla
         acks: i8::try_from(request.acks).unwrap_or(i8::MAX),
         timeout_ms: unsigned(request.timeout_ms),
         parts,
+        invalid: errors,
         transaction: id.map(|it| TxnAsk::Produce(it.as_str().into(), version)),
     };
     Plan::new(external, move |context, done| {
@@ -188,6 +190,8 @@ fn outcome(
         return response.with_base_offset(part.base_offset.map_or(-1, |it| it as i64));
     };
     if let Some(invalid) = sent.invalid.filter(|it| it.error == error) {
+        let first = invalid.records.first();
+        response.error_message = first.and_then(|it| it.batch_index_error_message.clone());
         response.record_errors = invalid.records;
     }
     if let Some((leader, epoch)) = part

@@ -5,6 +5,7 @@
 
 use std::sync::Arc;
 
+use crate::kafka::error::ErrorCode;
 use crate::kafka::settings::FetchSettings;
 use crate::sim::ids::{ConsumerIndex, TopicIndex};
 use crate::sim::protocol::consumer::{ConsumerRequest, ConsumerResponse, Identity, MemberId};
@@ -27,6 +28,8 @@ pub(crate) enum ExternalRequest {
         acks: i8,
         timeout_ms: u32,
         parts: Vec<Part>,
+        /// See [`Details::Produce`].
+        invalid: Vec<Option<ErrorCode>>,
         transaction: Option<TxnAsk>,
     },
     Transactional(TxnAsk, Details),
@@ -44,6 +47,8 @@ pub(crate) enum Details {
     Errors(KnownErrors),
     /// The member that commits offsets in a transaction (KIP-447).
     Source(Identity),
+    /// By part: the error for its records, which a broker cannot read.
+    Produce(Vec<Option<ErrorCode>>),
     Fetch(FetchSettings),
     /// From `JoinGroup` v4, a new member joins twice (KIP-394).
     Join {
@@ -77,6 +82,16 @@ pub(crate) struct Exchange {
     pub(crate) generation: Option<Generation>,
     /// Set with [`ConsumerResponse::Assigned`].
     pub(crate) assignment: Opaque,
+}
+
+impl Exchange {
+    /// Why the records of this part of a Produce request are invalid.
+    pub(crate) fn invalid_records(&self, place: usize) -> Option<ErrorCode> {
+        match &self.details {
+            Details::Produce(invalid) => invalid[place],
+            _ => None,
+        }
+    }
 }
 
 /// The protocols that a real member offers.

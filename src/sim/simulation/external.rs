@@ -230,6 +230,7 @@ impl Simulation {
                 acks,
                 timeout_ms,
                 parts,
+                invalid,
                 transaction,
             } => {
                 (request.api, request.acks, request.timeout_ms) =
@@ -239,7 +240,7 @@ impl Simulation {
                     self.cluster.keep_batches(part.partition, channel.producer);
                 }
                 let is_idempotent = parts.iter().all(|it| it.producer_id >= 0);
-                request.parts = parts;
+                (request.parts, details) = (parts, Details::Produce(invalid));
                 self.note_guarantees(channel.producer, acks, is_idempotent);
             }
             ExternalRequest::Transactional(ask, given) => {

@@ -1,4 +1,4 @@
-//! A topic's rules for records. The errors are those of Kafka 4.3.1 for the same batches.
+//! A topic's rules for records. Error codes are Kafka's numbers.
 
 use kafka_protocol::messages::produce_response::PartitionProduceResponse;
 use kafka_protocol::records::{RecordBatchDecoder, TimestampType};
@@ -6,6 +6,7 @@ use kafka_protocol::records::{RecordBatchDecoder, TimestampType};
 use super::client::{Cluster, timed_request};
 use crate::wire::context::unix_time;
 
+const NOT_LEADER_OR_FOLLOWER: i16 = 6;
 const INVALID_TIMESTAMP: i16 = 32;
 const INVALID_RECORD: i16 = 87;
 const HOUR_MS: i64 = 3_600_000;
@@ -16,8 +17,8 @@ fn now() -> i64 {
 }
 
 /// A cluster in which `t` is created anew with this setting.
-fn cluster_with(more: &str, setting: &str) -> Cluster {
-    let mut cluster = Cluster::with(more, 1 << 30);
+fn cluster_with(setting: &str) -> Cluster {
+    let mut cluster = Cluster::new();
     cluster.command("kafka-topics.sh --delete --topic t");
     let create = "kafka-topics.sh --create --topic t --replica-assignment 1:2:3";
     cluster.command(&format!("{create} --config {setting}"));
@@ -39,12 +40,8 @@ fn verdict(cluster: &mut Cluster, records: &[(Option<&str>, i64)]) -> (i16, Vec<
 
 #[test]
 fn a_compacted_topic_rejects_a_batch_with_a_null_key() {
-    let acl = "[[acl]]\nprincipal = '*'\noperations = ['All']\ntopic = 't'\n";
-    for (more, policy) in [("", "compact"), (acl, "compact,delete")] {
-        let (mut cluster, now) = (
-            cluster_with(more, &format!("cleanup.policy={policy}")),
-            now(),
-        );
+    for policy in ["compact", "compact,delete"] {
+        let (mut cluster, now) = (cluster_with(&format!("cleanup.policy={policy}")), now());
         let mixed = [(KEY, now), (None, now), (None, now)];
         assert_eq!(verdict(&mut cluster, &mixed), (INVALID_RECORD, vec![1, 2]));
         let both = [(KEY, now * 1_000), (None, now)];
@@ -58,8 +55,16 @@ fn a_compacted_topic_rejects_a_batch_with_a_null_key() {
 }
 
 #[test]
+fn only_a_leader_validates_records() {
+    let mut cluster = Cluster::new();
+    let request = timed_request(&[(None, now() * 1_000)]);
+    let errors = [1, 2].map(|it| cluster.produce(&mut cluster.connect(it), &request).0);
+    assert_eq!(errors, [INVALID_TIMESTAMP, NOT_LEADER_OR_FOLLOWER]);
+}
+
+#[test]
 fn a_response_names_a_limited_number_of_records() {
-    let mut cluster = cluster_with("", "cleanup.policy=compact");
+    let mut cluster = cluster_with("cleanup.policy=compact");
     let (error, named) = verdict(&mut cluster, &vec![(None, 0); 10_001]);
     assert_eq!((error, named.len()), (INVALID_RECORD, 10_000));
 }
@@ -76,7 +81,7 @@ fn a_timestamp_may_be_an_hour_ahead_and_of_any_age_by_default() {
 #[test]
 fn a_topic_can_limit_the_age_of_a_timestamp() {
     let setting = format!("message.timestamp.before.max.ms={HOUR_MS}");
-    let (mut cluster, now) = (cluster_with("", &setting), now());
+    let (mut cluster, now) = (cluster_with(&setting), now());
     // -1 stands for no timestamp.
     let records = [now, now - 2 * HOUR_MS, -1].map(|it| (None, it));
     assert_eq!(
@@ -87,7 +92,7 @@ fn a_topic_can_limit_the_age_of_a_timestamp() {
 
 #[test]
 fn log_append_time_replaces_the_timestamps() {
-    let mut cluster = cluster_with("", "message.timestamp.type=LogAppendTime");
+    let mut cluster = cluster_with("message.timestamp.type=LogAppendTime");
     let before = now();
     let stamp = send(&mut cluster, &[(None, before * 1_000), (None, 5)]).log_append_time_ms;
     assert!((before..=now()).contains(&stamp), "{stamp}");

@@ -174,7 +174,7 @@ pub(super) fn request(ctx: &mut Context<'_>, id: RequestId) -> Result<(), ErrorC
             for (index, part) in request.parts.iter().enumerate() {
                 let topic = Resource::Topic(part.partition.name().topic);
                 let verdict = transactional.and_then(|()| check.require(Write, topic));
-                check.ctx.requests.get_mut(id).parts[index].error = verdict.err().or(part.error);
+                check.ctx.requests.get_mut(id).parts[index].error = verdict.err();
             }
         }
     }

@@ -47,7 +47,9 @@ impl Cluster {
         };
         let mut waiting = 0;
         for (place, part) in parts.iter_mut().enumerate() {
-            self.append(ctx, (at, acks, membership), producer, part);
+            let external = ctx.requests.get(id).external.as_ref();
+            let invalid = external.and_then(|it| it.invalid_records(place));
+            self.append(ctx, (at, acks, membership), producer, part, invalid);
             let partition = &mut self.partitions[part.partition.index()];
             let is_committed = partition.high_watermark_at(at) >= part.required_offset;
             if acks == -1 && part.error.is_none() && !is_committed {
@@ -97,6 +99,7 @@ impl Cluster {
         (at, acks, membership): (BrokerIndex, i8, Membership),
         producer: ProducerIndex,
         part: &mut Part,
+        invalid: Option<ErrorCode>,
     ) {
         if part.error.is_some() {
             return;
@@ -129,7 +132,7 @@ impl Cluster {
         } else if partition.compaction.is_some() && lacks_key(ctx, producer, part) {
             Some(ErrorCode::InvalidRecord)
         } else {
-            None
+            invalid
         };
         let is_stale = !partition.is_led_by(at);
         let verdict = refused.map_or_else(
