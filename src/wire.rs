@@ -40,7 +40,7 @@ use crate::sim::ids::BrokerIndex;
 use crate::sim::time::{SimSpan, SimTime};
 
 use apis::Accepted;
-use context::{Context, Shared};
+use context::{Context, Note, Shared};
 use sockets::{Frame, Inbound, Sockets, Writer};
 
 #[cfg(any(test, fuzzing))]
@@ -109,9 +109,8 @@ impl Server {
         self.shared.bootstrap()
     }
 
-    /// Why kdrill has closed connections, and which topics it has created automatically, since the
-    /// last call and without repetitions.
-    pub(crate) fn take_notes(&mut self) -> &[String] {
+    /// The notes since the last call, without repetitions.
+    pub(crate) fn take_notes(&mut self) -> &[Note] {
         self.shared.take_notes()
     }
 
@@ -241,7 +240,8 @@ impl Server {
             session.live().close_connection(connection.channel);
         }
         if let Some(problem) = problem {
-            self.shared.note(format!("closed a connection: {problem}"));
+            self.shared
+                .note_problem(format!("closed a connection: {problem}"));
         }
     }
 }

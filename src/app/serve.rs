@@ -186,7 +186,7 @@ impl Headless<'_> {
             }
             server.serve_for(session, STEP);
             for note in server.take_notes() {
-                print_error(&format!("note: {note}"));
+                print_error(&format!("note: {}", note.text));
             }
             if let Some(exporter) = &self.exporter {
                 exporter.publish(session);

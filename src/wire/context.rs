@@ -94,6 +94,14 @@ impl<R> Plan<R> {
     }
 }
 
+/// What the user should know about the real clients.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Note {
+    pub(crate) text: String,
+    /// False if the dashboard's events already say it.
+    pub(crate) is_problem: bool,
+}
+
 /// What all connections share.
 pub(super) struct Shared {
     host: String,
@@ -102,7 +110,7 @@ pub(super) struct Shared {
     topics: BTreeMap<String, TopicIndex>,
     pub(super) store: Store,
     /// Each note once, and how many of them were taken.
-    notes: (Vec<String>, usize),
+    notes: (Vec<Note>, usize),
 }
 
 impl Shared {
@@ -116,14 +124,21 @@ impl Shared {
         }
     }
 
-    pub(super) fn note(&mut self, note: String) {
+    pub(super) fn note(&mut self, note: Note) {
         let known = &mut self.notes.0;
         if known.len() < NOTES_MAX && !known.contains(&note) {
             known.push(note);
         }
     }
 
-    pub(super) fn take_notes(&mut self) -> &[String] {
+    pub(super) fn note_problem(&mut self, text: String) {
+        self.note(Note {
+            text,
+            is_problem: true,
+        });
+    }
+
+    pub(super) fn take_notes(&mut self) -> &[Note] {
         let (all, taken) = &mut self.notes;
         &all[std::mem::replace(taken, all.len())..]
     }

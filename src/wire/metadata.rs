@@ -10,7 +10,7 @@ use kafka_protocol::messages::{
     BrokerId, DescribeClusterRequest, DescribeClusterResponse, MetadataRequest, MetadataResponse,
 };
 
-use super::context::{Code, Context, Plan, text};
+use super::context::{Code, Context, Note, Plan, text};
 use crate::kafka::error::ErrorCode;
 use crate::sim::external::{ExternalRequest, Image};
 use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex};
@@ -99,13 +99,16 @@ fn note_if_created(context: &mut Context<'_>, topic: TopicIndex) {
     let simulation = context.simulation();
     let first = simulation.metadata().partitions_of(topic).next();
     if let Some(first) = first {
-        let note = format!(
+        let text = format!(
             "auto-created topic `{}` (partitions: {}, replication factor: {})",
             simulation.config().topics[topic.index()].name,
             simulation.partitions_of(topic),
             simulation.partition_log(first).assignment().count()
         );
-        context.shared.note(note);
+        context.shared.note(Note {
+            text,
+            is_problem: false,
+        });
     }
 }
 

@@ -110,15 +110,26 @@ fn respond(
             let all = (&done.parts[..], fingerprints);
             let outcome = outcome(context, sent, all, &mut response.node_endpoints);
             if outcome.error_code != 0 {
-                context.session.count_rejected(outcome.error_code);
+                note_rejected(context, &name, outcome.error_code);
             }
             outcome.with_index(number)
         });
-        let topic = TopicProduceResponse::default().with_name(name);
-        let topic = topic.with_partition_responses(partitions.collect());
-        response.responses.push(topic);
+        let topic = TopicProduceResponse::default().with_partition_responses(partitions.collect());
+        response.responses.push(topic.with_name(name));
     }
     response
+}
+
+/// Retriable errors are routine during faults, so they are only counted.
+fn note_rejected(context: &mut Context<'_>, topic: &str, code: i16) {
+    context.session.count_rejected(code);
+    if let Some(error) = ErrorCode::from_code(code).filter(|it| !it.is_retriable()) {
+        let text = format!(
+            "a broker rejected a batch for `{topic}` with {}",
+            error.name()
+        );
+        context.shared.note_problem(text);
+    }
 }
 
 /// One part, unless the store has cut the batch. The parts then share its size.

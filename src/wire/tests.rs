@@ -350,7 +350,7 @@ fn only_an_auto_created_topic_gets_a_note() {
         cluster.call(&mut cluster.connect(1), 12, &request);
         // Kafka's defaults are one partition and one replica.
         let note = "auto-created topic `u` (partitions: 1, replication factor: 1)";
-        assert_eq!(cluster.server.take_notes(), vec![note; count]);
+        assert_eq!(cluster.notes(), vec![note; count]);
     }
 }
 

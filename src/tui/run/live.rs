@@ -18,8 +18,8 @@ impl Run {
         let way = moved(self, |session| server.serve_for(session, elapsed));
         self.model.run = self.session.end().since(SimTime::ZERO);
         let _none = update(&mut self.model, Msg::Advanced(Advanced { elapsed, ..way }));
-        if let Some(note) = server.take_notes().last() {
-            self.model.notice = Some(Notice::Failed(Trouble::new(note.clone())));
+        if let Some(note) = server.take_notes().iter().rfind(|it| it.is_problem) {
+            self.model.notice = Some(Notice::Failed(Trouble::new(note.text.clone())));
         }
     }
 

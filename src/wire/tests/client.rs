@@ -111,6 +111,11 @@ impl Cluster {
         serde_json::from_str(&text).unwrap()
     }
 
+    pub(super) fn notes(&mut self) -> Vec<String> {
+        let notes = self.server.take_notes().iter();
+        notes.map(|it| it.text.clone()).collect()
+    }
+
     pub(super) fn tally(&mut self) -> Tally {
         self.step();
         self.session.insight().ledger().total()
@@ -154,7 +159,7 @@ impl Cluster {
         stream: &mut TcpStream,
         version: i16,
     ) -> Q::Response {
-        let closed = |it: &mut Self| panic!("{} v{version}: {:?}", Q::KEY, it.server.take_notes());
+        let closed = |it: &mut Self| panic!("{} v{version}: {:?}", Q::KEY, it.notes());
         let mut length = self.read(stream, 4).unwrap_or_else(|| closed(self));
         let mut frame = self.read(stream, length.get_u32() as usize).unwrap();
         ResponseHeader::decode(&mut frame, Q::Response::header_version(version)).unwrap();

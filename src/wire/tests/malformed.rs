@@ -32,7 +32,7 @@ fn a_malformed_frame_closes_only_its_connection() {
         let mut stream = cluster.connect(1);
         cluster.write(&mut stream, &bytes);
         assert_eq!(cluster.read(&mut stream, 1), None);
-        cluster.until(|it| it.server.take_notes().iter().any(|it| it.contains(problem)));
+        cluster.until(|it| it.notes().iter().any(|it| it.contains(problem)));
         assert_eq!(
             cluster
                 .call(&mut healthy, 3, &ApiVersionsRequest::default())

@@ -60,6 +60,9 @@ fn only_a_leader_validates_records() {
     let request = timed_request(&[(None, now() * 1_000)]);
     let errors = [1, 2].map(|it| cluster.produce(&mut cluster.connect(it), &request).0);
     assert_eq!(errors, [INVALID_TIMESTAMP, NOT_LEADER_OR_FOLLOWER]);
+    // The second error is retriable.
+    let note = "a broker rejected a batch for `t` with INVALID_TIMESTAMP";
+    assert_eq!(cluster.notes(), [note]);
 }
 
 #[test]
