@@ -5,7 +5,8 @@
     conformance/serve/run.py target/release/kdrill --all      # also needs Go and Node.js
 
 A case passes if the acknowledged records that its consumer misses are exactly those
-that kdrill reports as lost. Clients are installed in target/conformance/serve.
+that kdrill reports as lost, and if it reads as many twice as kdrill reports duplicated.
+Clients are installed in target/conformance/serve.
 """
 
 import argparse
@@ -118,9 +119,11 @@ def play(kdrill: Path, name: str, case: Case) -> bool:
     lost = real["records_lost_acknowledged"]
     passes = bool(acked) and missing == lost and (lost > 0) == case.loses
     passes &= surplus == 0 or not case.is_exactly_once
+    read_twice = len(read) - len(set(read))
+    passes &= read_twice == real["records_duplicated"]
     # The expectations of a library scenario are about its own producer.
     passes &= done.returncode == 0 or case.loses
-    counts = [len(acked), missing, lost, len(read) - len(set(read))]
+    counts = [len(acked), missing, lost, read_twice]
     counts += [real["records_duplicated"], real["records_aborted"]]
     print(f"{name:24}" + "".join(f"{it:>11}" for it in counts), flush=True)
     if not passes:

@@ -20,6 +20,8 @@ use unacknowledged::Unacknowledged;
 const OVERHEAD_BYTES: u64 = 300;
 /// A retry is recognized until so many newer batches have come.
 const ATTEMPTS_MAX: usize = 100_000;
+/// The equal batches among which an idempotent retry is sought: more than a client has in flight.
+const EQUAL_BATCHES_MAX: usize = 32;
 /// A batch is stored in at most so many pieces. One that would need more counts as new records.
 pub(super) const RUNS_MAX: usize = 64;
 
@@ -30,16 +32,18 @@ pub(super) struct Origin {
     pub(super) at: SimTime,
 }
 
-/// What all attempts to send a batch have in common. An epoch bump changes the sequence.
+/// What attempts to send a batch have in common, unless the client stamps each anew. An epoch bump
+/// changes the sequence.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Fingerprint {
     checksum: u32,
     partition: usize,
-    timestamp: i64,
     producer_id: i64,
     /// Only for transactions: what a new epoch sends is new.
     epoch: Option<i16>,
     records: u32,
+    /// Last, so that batches which differ only in this are neighbours.
+    timestamp: i64,
 }
 
 impl Fingerprint {
@@ -47,10 +51,10 @@ impl Fingerprint {
         Self {
             checksum: crc32c::crc32c(batch.records_bytes()),
             partition,
-            timestamp: batch.first_timestamp,
             producer_id: batch.producer_id,
             epoch: batch.is_transactional.then_some(batch.epoch),
             records: batch.records,
+            timestamp: batch.first_timestamp,
         }
     }
 }
@@ -60,6 +64,8 @@ struct Attempt {
     ordinal: u64,
     /// `None` once it has failed. Otherwise an equal batch on this connection is a new one.
     connection: Option<u64>,
+    /// The producer epoch and the first sequence.
+    sequence: (i16, i32),
 }
 
 /// Partition, first ordinal and number of records.
@@ -126,6 +132,8 @@ impl Store {
         let mut ordinal = own.next_ordinal;
         if let Some(earlier) = earlier.filter(|it| it.connection != Some(origin.connection)) {
             ordinal = earlier.ordinal;
+        } else if let Some(earlier) = self.restamped(fingerprint, &batch, origin) {
+            ordinal = earlier;
         } else if batch.producer_id < 0
             && let Some(runs) = (own.unacknowledged).find(&batch, origin, own.next_ordinal)
         {
@@ -139,6 +147,28 @@ impl Store {
             }
         }
         vec![self.place(fingerprint, ordinal, batch, origin)]
+    }
+
+    /// The ordinal of an earlier attempt with another timestamp, as `KafkaJS` sends them.
+    fn restamped(&self, fingerprint: Fingerprint, batch: &Batch, origin: Origin) -> Option<u64> {
+        let oldest = Fingerprint {
+            timestamp: i64::MIN,
+            ..fingerprint
+        };
+        let mut equal = self.attempts.range(oldest..fingerprint).map(|it| it.1);
+        if batch.producer_id >= 0 {
+            let mut recent = equal.rev().take(EQUAL_BATCHES_MAX);
+            let same = recent.find(|it| it.sequence == (batch.epoch, batch.base_sequence));
+            return same.map(|it| it.ordinal);
+        }
+        // Equal content proves nothing if the application has sent it twice before.
+        let first = equal.next()?.ordinal;
+        let is_unique = equal.next_back().is_none_or(|it| it.ordinal == first);
+        let own = &self.partitions[fingerprint.partition].unacknowledged;
+        let is_retry = is_unique
+            && batch.first_timestamp == batch.max_timestamp
+            && own.may_be_repeated((first, batch.records), origin);
+        is_retry.then_some(first)
     }
 
     fn place(
@@ -158,6 +188,7 @@ impl Store {
         let attempt = Attempt {
             ordinal,
             connection: Some(origin.connection),
+            sequence: (batch.epoch, batch.base_sequence),
         };
         if self.attempts.insert(fingerprint, attempt).is_none() {
             self.attempt_order.push_back(fingerprint);

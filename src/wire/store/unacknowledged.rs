@@ -25,6 +25,15 @@ struct Sent {
     ids: OnceCell<Vec<RecordId>>,
 }
 
+impl Sent {
+    /// Whether its client can have given up on it when a batch comes from `origin`.
+    fn is_given_up(&self, origin: Origin) -> bool {
+        self.origin.is_none_or(|first| {
+            first.connection != origin.connection && first.at + RETRY_DELAY_MIN <= origin.at
+        })
+    }
+}
+
 /// The batches without a producer id that one partition has not acknowledged, oldest first.
 #[derive(Default)]
 pub(super) struct Unacknowledged {
@@ -59,6 +68,10 @@ impl Unacknowledged {
         }
     }
 
+    pub(super) fn may_be_repeated(&self, range: Run, origin: Origin) -> bool {
+        (self.position(range)).is_some_and(|it| self.sent[it].is_given_up(origin))
+    }
+
     fn position(&self, range: Run) -> Option<usize> {
         let mut sent = self.sent.iter();
         sent.position(|it| (it.ordinal, it.batch.records) == range)
@@ -77,10 +90,7 @@ impl Unacknowledged {
         next_ordinal: u64,
     ) -> Option<Vec<Run>> {
         let may_be_repeated = |it: &&Sent| {
-            let is_given_up = |first: Origin| {
-                first.connection != origin.connection && first.at + RETRY_DELAY_MIN <= origin.at
-            };
-            it.origin.is_none_or(is_given_up)
+            it.is_given_up(origin)
                 && it.batch.first_timestamp <= batch.max_timestamp
                 && batch.first_timestamp <= it.batch.max_timestamp
         };

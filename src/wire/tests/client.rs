@@ -254,7 +254,8 @@ pub(super) fn timed_request(records: &[(Option<&str>, i64)]) -> ProduceRequest {
     request_of(-1, records.iter().map(|it| (it.0, "a", it.1)), PLAIN, None)
 }
 
-fn request_of<'a>(
+/// One batch for `t`, with these keys, values and timestamps.
+pub(super) fn request_of<'a>(
     acks: i16,
     values: impl Iterator<Item = (Option<&'a str>, &'a str, i64)>,
     (producer_id, producer_epoch, sequence): (i64, i16, i32),

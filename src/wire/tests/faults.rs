@@ -4,11 +4,13 @@ use std::io::Write;
 
 use kafka_protocol::messages::InitProducerIdRequest;
 
-use super::client::{Cluster, PLAIN, frame, produce_request, records};
+use super::client::{Cluster, PLAIN, frame, produce_request, records, request_of};
 use crate::sim::time::SimSpan;
 
 /// Longer than a broker's session of 9 s.
 const ELECTION: SimSpan = SimSpan::from_seconds(12);
+/// The default `retry.backoff.ms`.
+const BACKOFF: SimSpan = SimSpan::from_millis(100);
 
 #[test]
 fn a_dead_broker_closes_its_connections_and_its_port_until_it_is_back() {
@@ -93,25 +95,53 @@ fn a_truncated_record_is_lost_and_never_fetched() {
 
 #[test]
 fn a_retry_after_a_lost_response_is_a_duplicate_unless_it_is_idempotent() {
-    for (is_idempotent, duplicates) in [(false, 1), (true, 0)] {
+    // KafkaJS gives each attempt a new timestamp.
+    for (is_idempotent, later) in [(false, 0), (false, 300), (true, 0), (true, 300)] {
+        let duplicates = i64::from(!is_idempotent);
         let mut cluster = Cluster::new();
         let mut stream = cluster.connect(1);
         let init = InitProducerIdRequest::default().with_transactional_id(None);
         let id = cluster.call(&mut stream, 4, &init).producer_id.0;
         let producer = if is_idempotent { (id, 0, 0) } else { PLAIN };
-        let request = produce_request(-1, &["a"], producer, None);
+        let request = |at| request_of(-1, [(None, "a", at)].into_iter(), producer, None);
         cluster.command("responses swallow 1 --count 1");
-        cluster.write(&mut stream, &frame(9, &request));
+        cluster.write(&mut stream, &frame(9, &request(0)));
         cluster.until(|it| it.fetch(1, 0, 0).high_watermark == 1);
+        cluster.skip(BACKOFF);
         assert_eq!(
-            cluster.produce(&mut cluster.connect(1), &request),
+            cluster.produce(&mut cluster.connect(1), &request(later)),
             (0, duplicates)
         );
         let tally = cluster.tally();
         assert_eq!(
-            (tally.acknowledged(), tally.duplicated as i64),
+            (tally.acknowledged_present, tally.duplicated as i64),
             (1, duplicates)
         );
+    }
+}
+
+#[test]
+fn an_application_that_repeats_a_value_has_no_duplicates() {
+    for is_idempotent in [false, true] {
+        let mut cluster = Cluster::new();
+        let mut stream = cluster.connect(1);
+        let init = InitProducerIdRequest::default().with_transactional_id(None);
+        let id = cluster.call(&mut stream, 4, &init).producer_id.0;
+        let request = |it: i32| {
+            let producer = if is_idempotent { (id, 0, it) } else { PLAIN };
+            request_of(-1, [(None, "a", it.into())].into_iter(), producer, None)
+        };
+        cluster.produce(&mut stream, &request(0));
+        cluster.command("responses swallow 1 --count 1");
+        cluster.write(&mut stream, &frame(9, &request(1)));
+        cluster.until(|it| it.fetch(1, 0, 0).high_watermark == 2);
+        cluster.skip(BACKOFF);
+        assert_eq!(
+            cluster.produce(&mut cluster.connect(1), &request(2)),
+            (0, 2)
+        );
+        let tally = cluster.tally();
+        assert_eq!((tally.acknowledged_present, tally.duplicated), (2, 0));
     }
 }
 
