@@ -84,16 +84,6 @@ pub(crate) struct Exchange {
     pub(crate) assignment: Opaque,
 }
 
-impl Exchange {
-    /// Why the records of this part of a Produce request are invalid.
-    pub(crate) fn invalid_records(&self, place: usize) -> Option<ErrorCode> {
-        match &self.details {
-            Details::Produce(invalid) => invalid[place],
-            _ => None,
-        }
-    }
-}
-
 /// The protocols that a real member offers.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Protocols {

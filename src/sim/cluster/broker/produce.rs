@@ -12,6 +12,7 @@ use crate::sim::fact::{Appended, Flow};
 use crate::sim::ids::{BrokerIndex, ProducerIndex};
 use crate::sim::log::partition::{Partition, Verdict, Waiting};
 use crate::sim::log::transactions::producer_states::Verifying;
+use crate::sim::protocol::external::Details;
 use crate::sim::protocol::request::{Part, Request, RequestId};
 use crate::sim::protocol::transaction::TxnAsk;
 use crate::sim::runtime::context::Context;
@@ -47,8 +48,10 @@ impl Cluster {
         };
         let mut waiting = 0;
         for (place, part) in parts.iter_mut().enumerate() {
-            let external = ctx.requests.get(id).external.as_ref();
-            let invalid = external.and_then(|it| it.invalid_records(place));
+            let invalid = match ctx.requests.get(id).details() {
+                Some(Details::Produce(invalid)) => invalid[place],
+                _ => None,
+            };
             self.append(ctx, (at, acks, membership), producer, part, invalid);
             let partition = &mut self.partitions[part.partition.index()];
             let is_committed = partition.high_watermark_at(at) >= part.required_offset;
