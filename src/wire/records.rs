@@ -90,7 +90,8 @@ pub(super) fn check_records(bytes: &[u8]) {
     for codec in [None, Gzip, Snappy, Lz4, Zstd] {
         let plain = decompress(codec, bytes).unwrap_or_default();
         for record in split(&plain).unwrap_or_default() {
-            record.write(record.summary(i64::MAX).timestamp, &mut Vec::new());
+            assert_eq!(record.summary(i64::MAX).timestamp, record.id(i64::MAX).0);
+            record.write(record.id(i64::MAX).0, &mut Vec::new());
         }
     }
 }
