@@ -68,7 +68,7 @@ const FLOWS_AT_ONCE: usize = 128;
 pub use expect::judge::{Judgement, Outcome};
 
 use events::log::{EventLog, exception_of, producer_of};
-use expect::judge::Judge;
+use expect::judge::{Judge, Records};
 use expect::spec::Spec;
 use ledger::{Aborted, Account, Audit, Ledger};
 use metrics::MetricId;
@@ -78,6 +78,7 @@ use metrics::reading::Reading;
 use metrics::sampler::{Sampler, SeriesId, TooManySeries, Watched};
 use metrics::series::Series;
 use metrics::transactions::Transactions;
+use real_clients::Contents;
 use record_trace::batch_history::Diary;
 use transaction_history::TransactionHistory;
 use warning::{Checkup, Evidence, Warnings};
@@ -245,14 +246,30 @@ impl Insight {
 
     /// The run goes no further: looks a last time and decides every expectation that is open.
     pub fn finish(&mut self, simulation: &Simulation) {
+        self.finish_with(simulation, None);
+    }
+
+    /// [`Insight::finish`] with what is known of the records of real clients.
+    pub(crate) fn finish_with(&mut self, simulation: &Simulation, contents: Option<&Contents>) {
         self.views.update(simulation);
         self.check_up(simulation);
         self.diagnose(simulation);
         if simulation.next_timeline_command().is_none() {
             (self.judge).close_open_windows(&self.sampler, simulation.now());
         }
-        self.judge.finish(simulation, self.ledger.total());
         self.audit = self.ledger.audit(simulation);
+        self.judge.finish(Records {
+            simulation,
+            ledger: &self.ledger,
+            audit: &self.audit,
+            contents,
+        });
+    }
+
+    /// Real clients have produced or consumed records since the sample before this one. With
+    /// `may_end`, rates and averages end here unless more records follow.
+    pub(crate) fn note_traffic(&mut self, now: SimTime, may_end: bool) {
+        self.judge.note_traffic(&self.sampler, now, may_end);
     }
 
     /// Samples `metric` from `start` on, a multiple of the sample time. The run does not notice.
@@ -375,12 +392,7 @@ impl Insight {
 
     /// What became of every record that was sent, now.
     pub fn account(&self, simulation: &Simulation) -> Account {
-        let sent = self
-            .config
-            .producer_indices()
-            .map(|producer| simulation.producer_totals(producer).records_sent)
-            .sum();
-        self.ledger.account(sent)
+        (self.ledger).checked_account(simulation, self.config.producer_indices())
     }
 
     /// The latest facts, and marks for the time axis.

@@ -280,7 +280,10 @@ impl Session {
                 continue;
             }
             if self.end() <= self.now() {
-                self.finish();
+                // The server finishes a live run, because it has the records to compare.
+                if !self.is_live() {
+                    self.finish();
+                }
                 return Advance {
                     reached: self.now(),
                     progress: Progress::Ended,
@@ -312,7 +315,11 @@ impl Session {
     pub fn finish(&mut self) {
         if !self.is_finished {
             self.is_finished = true;
-            self.insight.finish(&self.simulation);
+            let contents = self
+                .real_clients
+                .as_ref()
+                .and_then(|it| it.contents.as_ref());
+            self.insight.finish_with(&self.simulation, contents);
             self.narrator.fire_due(self.simulation.now());
             if let Some(rehearsal) = &mut self.rehearsal {
                 rehearsal.conclude(self.attempt.log.entries(), self.simulation.now());
@@ -520,6 +527,7 @@ impl Session {
             self.output.log.extend(self.logs.routine(&self.simulation));
         }
         self.logs.observe(&self.output, &self.simulation);
+        self.note_refused_faults();
         if let Some(rehearsal) = &mut self.rehearsal {
             rehearsal.observe_batch(&self.output, self.simulation.focus());
         }
@@ -537,9 +545,7 @@ impl Session {
     fn sample_if_due(&mut self) {
         if self.next_sample <= self.now() {
             self.insight.sample(&self.simulation);
-            if let Some(real) = &mut self.real_clients {
-                real.sample(self.simulation.now());
-            }
+            self.sample_real_clients();
             if let Some(rehearsal) = &mut self.rehearsal {
                 rehearsal.evaluate(&self.insight, &self.attempt, &self.simulation);
             }

@@ -14,6 +14,7 @@ mod admin;
 mod apis;
 mod batch;
 mod configs;
+mod contents;
 mod context;
 mod decode;
 mod fetch;
@@ -34,8 +35,11 @@ use std::collections::{BTreeMap, VecDeque};
 use std::io;
 use std::time::{Duration, Instant};
 
+use crate::insight::real_clients::Usage;
 use crate::session::Session;
-use crate::sim::external::{Channel, ExternalEvent, Request, RequestId};
+use crate::sim::external::{
+    Channel, ConsumerRequest, ExternalEvent, ExternalRequest, Request, RequestId, TxnAsk,
+};
 use crate::sim::ids::BrokerIndex;
 use crate::sim::time::{SimSpan, SimTime};
 
@@ -53,6 +57,9 @@ const EVENTS_PER_STEP: u64 = 20_000;
 const FRAMES_PER_STEP: usize = 64;
 /// The shortest sleep, so that busy simulated clients do not keep a core spinning.
 const SLEEP_MIN: Duration = Duration::from_micros(50);
+/// How long the sockets of an application that has ended are read, at most.
+const DRAIN_STEP: Duration = Duration::from_millis(20);
+const DRAIN_STEPS: u32 = 25;
 
 /// The brokers' listeners and the connections of real clients.
 pub(crate) struct Server {
@@ -120,7 +127,7 @@ impl Server {
         loop {
             self.catch_up(session);
             let left = until.saturating_duration_since(Instant::now());
-            if left.is_zero() || session.is_over() {
+            if left.is_zero() || session.is_at_end() {
                 return;
             }
             let is_awaited = self.connections.values().any(|it| !it.pending.is_empty());
@@ -139,6 +146,29 @@ impl Server {
                 self.receive(session, inbound);
             }
         }
+    }
+
+    /// The application has ended. Reads what it left in the sockets, and closes its connections.
+    pub(crate) fn disconnect(&mut self, session: &mut Session) {
+        for _ in 0..DRAIN_STEPS {
+            self.serve_for(session, DRAIN_STEP);
+            if self.connections.is_empty() {
+                break;
+            }
+        }
+        while let Some(&number) = self.connections.keys().next() {
+            self.close(session, number, None);
+        }
+    }
+
+    /// Ends the run, compares the records of its clients, and decides the expectations.
+    pub(crate) fn finish(&self, session: &mut Session) {
+        session.end_live();
+        let contents = contents::compare(session, &self.shared.store, !self.connections.is_empty());
+        if let Some(real) = session.real_clients_mut() {
+            real.contents = Some(contents);
+        }
+        session.finish();
     }
 
     /// The simulated time that the wall clock has reached.
@@ -203,6 +233,9 @@ impl Server {
         let size = bytes.len() as u32 + 4;
         let mut context = Context::new(session, &mut self.shared, connection.broker, number);
         let (request, accepted) = apis::accept(&mut context, bytes)?;
+        if let Some(real) = session.real_clients_mut() {
+            note_usage(&mut real.usage, &request, connection.broker);
+        }
         connection.pending.push_back(Pending {
             id: session.live().send_request(channel, request, size),
             accepted,
@@ -219,6 +252,9 @@ impl Server {
         let Some(connection) = self.connections.get_mut(&number) else {
             return;
         };
+        if let Some(real) = session.real_clients_mut() {
+            real.usage.was_throttled |= request.throttle_ms > 0;
+        }
         if let Some(pending) = connection.pending.iter_mut().find(|it| it.id == id) {
             pending.response = Some(request);
         }
@@ -244,4 +280,24 @@ impl Server {
                 .note_problem(format!("closed a connection: {problem}"));
         }
     }
+}
+
+/// Any broker can serve metadata, so only leaders and coordinators count.
+fn note_usage(usage: &mut Usage, request: &ExternalRequest, broker: BrokerIndex) {
+    match request {
+        ExternalRequest::Produce { parts, .. } => {
+            usage.partitions.extend(parts.iter().map(|it| it.partition));
+        }
+        ExternalRequest::Consumer(ConsumerRequest::Fetch(fetch), _) => {
+            usage
+                .partitions
+                .extend(fetch.parts.iter().map(|it| it.partition));
+        }
+        ExternalRequest::Other
+        | ExternalRequest::Metadata(_)
+        | ExternalRequest::InitProducerId
+        | ExternalRequest::Transactional(TxnAsk::FindCoordinator(_), _) => return,
+        ExternalRequest::Transactional(..) | ExternalRequest::Consumer(..) => {}
+    }
+    usage.brokers.insert(broker);
 }

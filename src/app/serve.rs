@@ -1,35 +1,33 @@
 //! `kdrill serve`: real clients in a scenario, and the report of such a run.
 
 mod application;
+mod checks;
+mod processes;
 
 use std::ffi::OsString;
 use std::net::{IpAddr, Ipv4Addr};
 use std::path::Path;
 use std::process::ExitStatus;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use clap::Args;
 
 use super::{refuse, unwritten};
 use crate::command::units;
-use crate::os::progress::termination_flag;
+use crate::os::progress::supervise;
 use crate::os::{Exit, open_output, print_error};
 use crate::report::serve::Exporter;
-use crate::report::served::COMMAND_SUCCEEDS;
-use crate::report::{Details, Expected, Format, Outcome, Report, render_detailed};
+use crate::report::{Details, Format, Outcome, Report, render_detailed};
 use crate::scenario::served::ADDED_PRODUCER;
 use crate::scenario::{Overrides, select};
 use crate::session::{Memory, Session};
 use crate::wire::{Listen, Server};
 
-use application::Application;
+use application::{Application, Termination};
 
 /// Real time between two looks at the command and at signals.
 const STEP: Duration = Duration::from_millis(20);
-/// Steps that an interrupted command gets to end by itself.
-const GRACE_STEPS: u32 = 100;
-const NO_RECORD: &str = "no record was produced, so the timeline never started";
 
 #[derive(Clone, Debug, Args)]
 pub(crate) struct ServerOptions {
@@ -125,7 +123,7 @@ pub(crate) struct Headless<'a> {
 impl Headless<'_> {
     /// Serves until the command exits, or else until the scenario ends or a signal comes.
     pub(crate) fn run(self, mut session: Session, mut server: Server) -> Result<Exit, Exit> {
-        let interrupted = termination_flag();
+        let termination = Termination::listen();
         let destination = open_output(self.output, session.files())?;
         for note in &session.scenario().notes {
             print_error(&note.rendered);
@@ -137,23 +135,30 @@ impl Headless<'_> {
         let application = application::command(self.command, &bootstrap, keeps_stdout)
             .map(|it| Application::start(it, cfg!(unix) && session.live().control_real_process()));
         let application = application.transpose()?;
-        let status = self.serve(&mut session, &mut server, application, &interrupted)?;
-        // Requests with `acks=0` may still be in the sockets.
-        server.serve_for(&mut session, STEP);
-        session.end_live();
+        let status = self.serve(&mut session, &mut server, application, &termination)?;
+        let is_command_down = session.has_outlasted_application();
+        if let Some(real) = session.real_clients_mut() {
+            real.is_command_down = is_command_down;
+        }
+        let unplayed = checks::unplayed_timeline(&session);
+        let has_command = !self.command.is_empty();
+        if has_command {
+            server.disconnect(&mut session);
+            let _progress = supervise(&session.scenario().name, Some(termination.flag.clone()));
+            // After a signal, the report shows the run as far as it has come.
+            let _interrupted = session.settle_cluster();
+        } else {
+            // Requests with `acks=0` may still be in the sockets.
+            server.serve_for(&mut session, STEP);
+        }
+        server.finish(&mut session);
         let mut report = match self.format {
             Format::Csv => Report::with_series(&session),
             _ => Report::of(&session),
         };
-        if session.simulation().timeline_start().is_none() {
-            for expected in &mut report.expectations {
-                (expected.held, expected.observed) = (None, NO_RECORD.to_owned());
-            }
-        }
-        report.expectations.extend(status.map(command_succeeds));
-        report.expectations.extend(timeline_is_played(&session));
+        checks::add(&mut report.expectations, &session, status, unplayed);
         // Without a command, a signal is the usual way to end the run.
-        let exit = if !self.command.is_empty() && interrupted.load(Ordering::Relaxed) {
+        let exit = if has_command && termination.flag.load(Ordering::Relaxed) {
             Exit::Interrupted
         } else {
             Exit::of(&report)
@@ -172,17 +177,12 @@ impl Headless<'_> {
         session: &mut Session,
         server: &mut Server,
         mut application: Option<Application>,
-        interrupted: &AtomicBool,
+        termination: &Termination,
     ) -> Result<Option<ExitStatus>, Exit> {
-        let mut steps_since_signal = 0;
-        while !session.is_over() && !session.has_outlasted_application() {
-            if interrupted.load(Ordering::Relaxed) {
-                match &application {
-                    Some(it) if steps_since_signal == 0 => it.interrupt(),
-                    Some(_) if steps_since_signal < GRACE_STEPS => {}
-                    _ => break,
-                }
-                steps_since_signal += 1;
+        while !session.is_at_end() && !session.has_outlasted_application() {
+            if termination.flag.load(Ordering::Relaxed) {
+                let mut serve = || server.serve_for(session, STEP);
+                return Ok(application.and_then(|it| it.terminate(termination, &mut serve)));
             }
             server.serve_for(session, STEP);
             for note in server.take_notes() {
@@ -192,7 +192,9 @@ impl Headless<'_> {
                 exporter.publish(session);
             }
             if let Some(application) = &mut application {
-                if let Some(status) = application.exit_status() {
+                // Ctrl+C can end the command before its children.
+                let is_running = !termination.flag.load(Ordering::Relaxed);
+                if let Some(status) = is_running.then(|| application.exit_status()).flatten() {
                     return Ok(Some(status));
                 }
                 for fault in session.live().take_process_faults() {
@@ -203,29 +205,4 @@ impl Headless<'_> {
         let status = application.and_then(|mut it| it.kill());
         Ok(status.filter(|_| !session.has_outlasted_application()))
     }
-}
-
-fn command_succeeds(status: ExitStatus) -> Expected {
-    Expected {
-        name: COMMAND_SUCCEEDS.to_owned(),
-        held: Some(status.success()),
-        observed: status.to_string(),
-    }
-}
-
-/// A test that ends before its fault has proved nothing.
-fn timeline_is_played(session: &Session) -> Option<Expected> {
-    let next = session.simulation().next_timeline_command()?;
-    let observed = match session.simulation().timeline_start() {
-        None => NO_RECORD.to_owned(),
-        Some(start) => format!(
-            "the run ended {:.1} s after the first record, before the command at {next}",
-            session.now().since(start).as_seconds()
-        ),
-    };
-    Some(Expected {
-        name: "the whole timeline is played".to_owned(),
-        held: None,
-        observed,
-    })
 }

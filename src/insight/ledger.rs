@@ -6,7 +6,7 @@
 //!
 //! Invariants:
 //! - A healthy run of any length is two counters per (producer, partition).
-//! - `sent = acknowledged + failed + abandoned + under way`, see [`Ledger::account`].
+//! - `sent = acknowledged + failed + abandoned + under way`, see [`Account::imbalance`].
 //! - An entry that grows beyond [`RUNS_MAX`] settles its older half into plain numbers; what comes
 //!   later about settled ordinals is counted as what it says, and in [`Tally::late`].
 //!
@@ -18,6 +18,7 @@ mod aborted;
 mod audit;
 mod cause;
 mod entry;
+mod inspect;
 mod pending;
 mod prefix;
 mod resent;
@@ -274,6 +275,23 @@ impl Ledger {
     /// One producer's account, given how many records its accumulator took.
     pub fn account_of(&self, producer: ProducerIndex, records_sent: u64) -> Account {
         Account::new(self.of(producer), records_sent)
+    }
+
+    /// The account of these producers. Their pending records are counted by the clients themselves,
+    /// so a record that vanishes leaves an [imbalance](Account::imbalance).
+    pub(crate) fn checked_account(
+        &self,
+        simulation: &Simulation,
+        producers: impl Iterator<Item = ProducerIndex>,
+    ) -> Account {
+        let mut sum = Account::new(Tally::default(), 0);
+        for producer in producers {
+            let own = self.account_of(producer, simulation.producer_totals(producer).records_sent);
+            sum.tally = sum.tally.plus(own.tally);
+            sum.sent += own.sent;
+            sum.under_way += (simulation.records_pending(producer)).unwrap_or(own.under_way);
+        }
+        sum
     }
 
     #[cold]

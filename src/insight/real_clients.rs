@@ -1,9 +1,10 @@
-//! What is known of the buffers of real clients: their telemetry (KIP-714), and an estimate.
+//! What is known of real clients: their buffers, the parts of the cluster they use, and their records.
 
 use strum::{EnumCount, VariantArray};
 
 use super::metrics::series::Series;
-use crate::compact::SortedMap;
+use crate::compact::{SortedMap, SortedSet};
+use crate::sim::ids::{BrokerIndex, PartitionIndex};
 use crate::sim::time::{SimSpan, SimTime};
 
 /// How often clients are asked to push their metrics.
@@ -30,7 +31,61 @@ pub(crate) struct RealClients {
     pub(crate) bootstrap: String,
     /// By error code. Each attempt counts.
     pub(crate) batches_rejected: SortedMap<i16, u64>,
+    pub(crate) usage: Usage,
+    /// The first refusal of a command in the timeline, as the event log describes it.
+    pub(crate) refusal: Option<String>,
+    /// Set when the run is finished.
+    pub(crate) contents: Option<Contents>,
+    /// The timeline has left the command paused or dead, so it has no exit status.
+    pub(crate) is_command_down: bool,
     tracks: [Track; Gauge::COUNT],
+}
+
+/// The parts of the cluster that real clients depend on.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Usage {
+    pub(crate) partitions: SortedSet<PartitionIndex>,
+    /// The brokers that they have used as a leader or coordinator.
+    pub(crate) brokers: SortedSet<BrokerIndex>,
+    /// When they last produced or consumed a record.
+    pub(crate) last_record: Option<SimTime>,
+    pub(crate) was_throttled: bool,
+}
+
+/// The records of real clients, compared by topic, key and value.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Contents {
+    /// A broker received them, but neither they nor an equal record are in a log.
+    pub(crate) unwritten: Count,
+    /// The application never ended their transaction, and no equal record is committed.
+    pub(crate) left_open: Count,
+    /// Readable records that equal an earlier one, and are no retry of it.
+    pub(crate) repeated: Count,
+    /// If records are unwritten, the names of the errors that no retry can overcome.
+    pub(crate) rejections: Vec<&'static str>,
+}
+
+/// A number of records that may be incomplete.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Count {
+    pub(crate) found: u64,
+    /// Why there may be more, as a clause that follows "because".
+    pub(crate) gap: Option<String>,
+}
+
+impl Count {
+    pub(crate) const fn new(found: u64, gap: Option<String>) -> Self {
+        Self { found, gap }
+    }
+
+    pub(crate) fn plus(self, other: Self) -> Self {
+        Self::new(self.found + other.found, self.gap.or(other.gap))
+    }
+
+    /// `None` if not even one is known, although there may be some.
+    pub(crate) fn known(&self) -> Option<u64> {
+        (self.found > 0 || self.gap.is_none()).then_some(self.found)
+    }
 }
 
 #[derive(Clone, Debug)]
@@ -51,6 +106,10 @@ impl RealClients {
         Self {
             bootstrap,
             batches_rejected: SortedMap::new(),
+            usage: Usage::default(),
+            refusal: None,
+            contents: None,
+            is_command_down: false,
             tracks: std::array::from_fn(track),
         }
     }

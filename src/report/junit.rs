@@ -52,6 +52,10 @@ fn of_run(report: &Report, details: Option<&Details>) -> TestSuite {
         let status = skipped("not applicable: it needs a simulated client");
         suite.add_test_case(case(name, status));
     }
+    for name in real.iter().flat_map(|it| &it.lesson_expectations) {
+        let status = skipped("not applicable: it describes the library scenario's own clients");
+        suite.add_test_case(case(name, status));
+    }
     if real.is_some_and(|it| it.is_command_down) {
         let status = skipped(served::COMMAND_IS_DOWN);
         suite.add_test_case(case(served::COMMAND_SUCCEEDS, status));

@@ -14,7 +14,7 @@ pub(crate) const COMMAND_SUCCEEDS: &str = "the command succeeds";
 pub(super) const COMMAND_IS_DOWN: &str = "the timeline left the command paused or dead";
 
 /// The fields of a report's totals and ledgers that only a client can count.
-const CLIENT_COUNTS: [&str; 8] = [
+const CLIENT_COUNTS: [&str; 10] = [
     "records_abandoned",
     "records_abandoned_absent",
     "records_abandoned_present",
@@ -22,6 +22,8 @@ const CLIENT_COUNTS: [&str; 8] = [
     "records_failed_absent",
     "records_failed_present",
     "records_refused",
+    "records_unsent",
+    "records_unsent_backlog",
     "refusals",
 ];
 
@@ -40,10 +42,16 @@ pub(crate) struct RealClients {
     pub(super) records_duplicated: u64,
     pub(super) records_reordered: u64,
     pub(super) records_aborted: u64,
+    /// These three are `None` if they are unknown.
+    pub(super) records_unwritten: Option<u64>,
+    pub(super) records_left_open: Option<u64>,
+    pub(super) records_repeated: Option<u64>,
     /// By error name. Each attempt counts.
     pub(super) batches_rejected: BTreeMap<String, u64>,
     /// The expectations and the timeline's commands that need a simulated client.
     pub(super) not_applicable: Vec<String>,
+    /// The expectations of a library scenario, which describe its own clients.
+    pub(super) lesson_expectations: Vec<String>,
     /// The names of the groups with real members.
     pub(super) groups: Vec<String>,
     /// The timeline has left the command paused or dead, so it has no exit status.
@@ -59,7 +67,9 @@ impl RealClients {
         let producer = simulation.external_producer()?;
         let tally = session.insight().ledger().of(producer);
         let (records_appended, records_aborted) = simulation.real_records();
-        let rejected = session.real_clients()?.batches_rejected.iter();
+        let real = session.real_clients()?;
+        let contents = real.contents.as_ref();
+        let rejected = real.batches_rejected.iter();
         let rejected = rejected.map(|(&code, &count)| {
             let name = ErrorCode::from_code(code).map(|it| it.name().to_owned());
             (name.unwrap_or_else(|| format!("error {code}")), count)
@@ -77,9 +87,13 @@ impl RealClients {
             records_duplicated: tally.duplicated,
             records_reordered: tally.reordered,
             records_aborted,
+            records_unwritten: contents.and_then(|it| it.unwritten.known()),
+            records_left_open: contents.and_then(|it| it.left_open.known()),
+            records_repeated: contents.and_then(|it| it.repeated.known()),
+            lesson_expectations: session.served()?.of_lesson.clone(),
             batches_rejected: rejected.collect(),
             not_applicable: session.not_applicable(),
-            is_command_down: session.has_outlasted_application(),
+            is_command_down: real.is_command_down,
             groups: groups.collect(),
             are_alone: simulation.config().producers.len() == 1,
         })

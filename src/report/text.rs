@@ -264,17 +264,24 @@ fn expectation(text: &mut String, expected: &Expected) {
 }
 
 fn not_applicable(text: &mut String, details: &Details) {
-    let names = details
-        .real_clients
-        .iter()
-        .flat_map(|it| &it.not_applicable);
-    for (index, name) in names.enumerate() {
-        if index == 0 {
-            text.push_str("\nNot applicable, because they need a simulated client\n");
+    let Some(real) = &details.real_clients else {
+        return;
+    };
+    for (reason, names) in [
+        ("they need a simulated client", &real.not_applicable),
+        (
+            "they describe the library scenario's own clients",
+            &real.lesson_expectations,
+        ),
+    ] {
+        if !names.is_empty() {
+            let _written = writeln!(text, "\nNot applicable, because {reason}");
         }
-        line(text, "  ", &escaped(name));
+        for name in names {
+            line(text, "  ", &escaped(name));
+        }
     }
-    if (details.real_clients.as_ref()).is_some_and(|it| it.is_command_down) {
+    if real.is_command_down {
         let _written = writeln!(text, "\nNo exit status: {COMMAND_IS_DOWN}");
     }
 }
@@ -296,11 +303,21 @@ fn real_records(text: &mut String, real: &RealClients) {
     record_line(text, "duplicated", real.records_duplicated);
     record_line(text, "reordered", real.records_reordered);
     record_line(text, "aborted", real.records_aborted);
+    for (what, count) in [
+        ("received but never written", real.records_unwritten),
+        ("left in an open transaction", real.records_left_open),
+        ("same key and value stored again", real.records_repeated),
+    ] {
+        let count = count.map_or("unknown".to_owned(), number::count);
+        let _written = writeln!(text, "  {what:<34} {count:>15}");
+    }
     for (error, &count) in &real.batches_rejected {
         let said = format!("batches answered with {error}: {}", number::count(count));
         line(text, "  ", &said);
     }
-    line(text, "  ", "Only the application knows which sends failed.");
+    let limit = "Brokers cannot see records that never left the client. To check those, expect a \
+                 value for ledger.records-acked.";
+    line(text, "  ", limit);
 }
 
 fn records(text: &mut String, report: &Report, details: &Details) {
@@ -311,6 +328,9 @@ fn records(text: &mut String, report: &Report, details: &Details) {
         (None, None) => "",
     };
     let _written = writeln!(text, "\nRecords{scope}");
+    let unsent = details.unsent();
+    record_line_if_any(text, "due, but never sent", unsent.total());
+    record_line_if_any(text, "  in the application's backlog", unsent.backlog);
     record_line(text, "accepted by send()", totals.records_sent);
     record_line(text, "acknowledged", totals.records_acked);
     let [failed, pending, refused] = match details.real_clients {

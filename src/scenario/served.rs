@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use super::Loaded;
 use crate::insight::events::kind::FactKind;
-use crate::insight::expect::expectation::{Check, EventKind, Harm, Window};
-use crate::insight::expect::spec::Spec;
+use crate::insight::expect::expectation::{Check, EventKind, Window};
+use crate::insight::expect::spec::{Forbidden, Spec};
 use crate::insight::metrics::pattern;
 use crate::kafka::config::java;
 use crate::kafka::version::KafkaVersion;
@@ -28,11 +28,74 @@ pub(crate) struct Served {
     specs: Vec<Spec>,
     /// The names of those that need a simulated client.
     pub(crate) not_applicable: Vec<String>,
+    /// The names of those that describe a library scenario's own clients.
+    pub(crate) of_lesson: Vec<String>,
     /// Whether the run goes on after the scenario's duration.
     pub(crate) is_open_ended: bool,
 }
 
 impl Served {
+    /// Divides a scenario's expectations.
+    fn new(all: &[Spec], real: ProducerIndex, config: &Config, is_open_ended: bool) -> Self {
+        let mut served = Self {
+            specs: Vec::new(),
+            not_applicable: Vec::new(),
+            of_lesson: Vec::new(),
+            is_open_ended,
+        };
+        for spec in all {
+            let name = spec.expectation.name.clone();
+            let (seen, unseen): (Vec<_>, Vec<_>) = spec
+                .forbidden
+                .iter()
+                .partition(|it| is_seen_by_brokers(**it));
+            if spec.is_lesson {
+                served.of_lesson.push(name);
+            } else if !seen.is_empty() && !unseen.is_empty() {
+                // The list's own name would claim more than is judged.
+                served.specs.push(Spec::forbidding(seen));
+                served.not_applicable.push(Forbidden::describe(&unseen));
+            } else if applies(spec, real, config) {
+                served.specs.push(spec.clone());
+            } else {
+                served.not_applicable.push(name);
+            }
+        }
+        if !all.is_empty() && served.of_lesson.len() == all.len() {
+            served.specs.push(Spec {
+                only: Some(real),
+                ..Spec::forbidding(vec![Forbidden::AcknowledgedLoss])
+            });
+        }
+        served
+    }
+
+    /// Whether the scenario has expectations, but none that can be judged.
+    pub(crate) fn has_nothing_to_judge(&self) -> bool {
+        self.specs.is_empty() && !self.not_applicable.is_empty()
+    }
+
+    /// The latest time before the scenario's end that an expectation names.
+    pub(crate) fn last_time(&self, duration: SimSpan) -> SimTime {
+        let times = self
+            .specs
+            .iter()
+            .filter_map(|spec| match &spec.expectation.check {
+                Check::Metric(check) => match check.window {
+                    Window::At(end) | Window::Reduced { to: end, .. }
+                        if end < SimTime::ZERO + duration =>
+                    {
+                        Some(end)
+                    }
+                    Window::Reduced { from, .. } => Some(from),
+                    Window::At(_) => None,
+                },
+                Check::Event(check) => check.first_at.map(|(at, within)| at + within),
+                Check::Log { .. } | Check::No(_) => None,
+            });
+        times.max().unwrap_or_default()
+    }
+
     /// The expectations for a timeline that starts at `start`. Those about the scenario's end wait
     /// for the run's.
     pub(crate) fn specs(&self, start: SimTime, duration: SimSpan) -> Arc<[Spec]> {
@@ -79,13 +142,7 @@ impl Loaded {
         if let Some(wider) = self.focused_on(&[Peer::Producer(producer)]) {
             self = wider;
         }
-        let (specs, others): (Vec<_>, Vec<_>) =
-            (self.specs.iter().cloned()).partition(|it| applies(it, producer, &self.config));
-        let served = Served {
-            specs,
-            not_applicable: others.into_iter().map(|it| it.expectation.name).collect(),
-            is_open_ended,
-        };
+        let served = Served::new(&self.specs, producer, &self.config, is_open_ended);
         // Until the timeline starts, every time is out of reach.
         self.specs = served.specs(SimTime::ZERO + DURATION_MAX, self.config.duration);
         self.served = Some(Arc::new(served));
@@ -170,7 +227,13 @@ fn applies(spec: &Spec, real: ProducerIndex, config: &Config) -> bool {
                 .map(|it| &*config.topics[it.topic.index()].name);
             own.script.is_empty() && topics.all(|it| Some(it) != topic)
         }
-        Check::No(harms) => (harms.iter())
-            .all(|it| matches!(it, Harm::AcknowledgedLoss | Harm::Duplicate | Harm::Reorder)),
+        Check::No(_) => spec.forbidden.iter().all(|it| is_seen_by_brokers(*it)),
     }
+}
+
+const fn is_seen_by_brokers(item: Forbidden) -> bool {
+    !matches!(
+        item,
+        Forbidden::SplitKey | Forbidden::OutOfOrderRead | Forbidden::FailedPresent
+    )
 }

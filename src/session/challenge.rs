@@ -21,7 +21,7 @@ use crate::sim::config::Config;
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Check {
     pub(crate) name: String,
-    pub(crate) holds: bool,
+    pub(crate) outcome: Outcome,
     pub(crate) observed: String,
 }
 
@@ -33,6 +33,10 @@ pub(crate) struct Assessment {
 }
 
 impl Check {
+    pub(crate) fn holds(&self) -> bool {
+        self.outcome == Outcome::Held
+    }
+
     /// The observed value of a metric is followed by its unit.
     fn of(judgement: &Judgement, spec: &Spec, config: &Config) -> Self {
         let unit = match &spec.expectation.check {
@@ -45,7 +49,7 @@ impl Check {
             .map(MetricUnit::symbol);
         Self {
             name: judgement.name.clone(),
-            holds: judgement.outcome == Outcome::Held,
+            outcome: judgement.outcome,
             observed: match unit.filter(|it| !it.is_empty()) {
                 Some(unit) => format!("{}, in {unit}", judgement.observed),
                 None => judgement.observed.clone(),
@@ -57,7 +61,7 @@ impl Check {
 impl Assessment {
     pub(crate) fn failures(&self) -> impl Iterator<Item = &Check> {
         let all = self.goals.iter().chain(&self.constraints);
-        all.filter(|it| !it.holds)
+        all.filter(|it| !it.holds())
     }
 
     pub(crate) fn is_solved(&self) -> bool {
@@ -125,7 +129,7 @@ impl Session {
         let limits = limits.filter_map(|(limit, seen)| {
             seen.map(|(value, holds)| Check {
                 name: limit.rule(),
-                holds,
+                outcome: Outcome::of(holds),
                 observed: limit.show(&value),
             })
         });
@@ -169,7 +173,7 @@ impl Session {
         }
         Check {
             name: "only allowed changes".to_owned(),
-            holds: forbidden.is_empty(),
+            outcome: Outcome::of(forbidden.is_empty()),
             observed: forbidden.join(", "),
         }
     }

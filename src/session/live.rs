@@ -1,16 +1,27 @@
 //! A run with real clients, which follows the wall clock and never goes back.
 
+mod faults;
+
 use std::path::PathBuf;
 
 use super::Session;
 use crate::command::render_action;
 use crate::insight::real_clients::{Gauge, RealClients};
+use crate::os::interrupt::Interrupted;
+use crate::scenario::served::Served;
 use crate::sim::command::Command;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::{Advance, Simulation};
 
 /// How far the end of an open-ended run stays ahead, and the steps in which it moves.
 const LEAD: SimSpan = SimSpan::from_seconds(5);
+
+/// Added to the timeouts that a cluster needs to settle, for elections and catching up.
+const SETTLE_MARGIN: SimSpan = SimSpan::from_seconds(15);
+/// Longer timeouts are not waited for. Records that depend on one remain at risk.
+const SETTLE_MAX: SimSpan = SimSpan::from_seconds(600);
+/// The span of kdrill's own rates.
+const RATE_WINDOW: SimSpan = SimSpan::from_seconds(1);
 
 /// Why time cannot be paused, scaled or turned back.
 pub(crate) const TIME_IS_REAL: &str = "real clients are connected, so time is real";
@@ -37,6 +48,43 @@ impl Session {
 
     pub(crate) fn real_clients(&self) -> Option<&RealClients> {
         self.real_clients.as_deref()
+    }
+
+    pub(crate) fn real_clients_mut(&mut self) -> Option<&mut RealClients> {
+        self.real_clients.as_deref_mut()
+    }
+
+    pub(crate) fn served(&self) -> Option<&Served> {
+        self.scenario.served.as_deref()
+    }
+
+    /// Whether no more time is left. A live run is not finished by that alone.
+    pub(crate) fn is_at_end(&self) -> bool {
+        self.end() <= self.now()
+    }
+
+    pub(super) fn sample_real_clients(&mut self) {
+        let Some(real) = &mut self.real_clients else {
+            return;
+        };
+        let (now, sample) = (self.simulation.now(), self.scenario.config.sample);
+        real.sample(now);
+        if real.usage.last_record.is_some_and(|it| now <= it + sample) {
+            // Traffic that stops at a fault is an outage, and not the end of a test.
+            let is_open_ended = self.served().is_some_and(|it| it.is_open_ended);
+            let may_end = is_open_ended && self.timeline_end() + RATE_WINDOW < now;
+            self.insight.note_traffic(now, may_end);
+        }
+    }
+
+    /// The run's time for one that counts from the first real record.
+    fn after_start(&self, at: SimTime) -> SimTime {
+        let start = self.simulation.timeline_start().unwrap_or_default();
+        start + at.since(SimTime::ZERO)
+    }
+
+    fn timeline_end(&self) -> SimTime {
+        self.after_start(self.simulation.timeline_times().max().unwrap_or_default())
     }
 
     /// Notes a value that came on a connection.
@@ -116,9 +164,30 @@ impl Session {
         let _reached = self.advance_to(self.now(), u64::MAX);
     }
 
+    /// Without waiting for the wall clock, plays what is left of the timeline, and then as long as
+    /// the cluster needs to fence a broker and to shrink an ISR.
+    pub(crate) fn settle_cluster(&mut self) -> Result<(), Interrupted> {
+        let (Some(served), Some(_)) = (self.served(), self.simulation.timeline_start()) else {
+            return Ok(());
+        };
+        let config = self.simulation.config();
+        let timeouts = config.brokers.iter().map(|broker| {
+            let settings = &broker.settings;
+            // A leader checks its ISR at half of `replica.lag.time.max.ms`.
+            let shrink = settings.replication.lag_time_max_ms.saturating_mul(3) / 2;
+            shrink.max(settings.controller.broker_session_timeout_ms)
+        });
+        let span =
+            SimSpan::from_millis(timeouts.max().unwrap_or(0)).min(SETTLE_MAX) + SETTLE_MARGIN;
+        let expected = self.after_start(served.last_time(config.duration));
+        let until = self.now().max(self.timeline_end()).max(expected) + span;
+        self.simulation.set_end(until + LEAD);
+        self.run_to("settling", until)
+    }
+
     /// Ends the run at its next sample, so that expectations see its last state.
     pub(crate) fn end_live(&mut self) {
-        if !self.is_finished {
+        if !self.is_at_end() {
             self.simulation.set_end(self.next_sample);
             let _ended = self.advance_to(self.next_sample, u64::MAX);
         }

@@ -74,6 +74,8 @@ pub struct Producer {
     stalled: VecDeque<Message>,
     looks: Looks,
     application: Option<Application>,
+    /// The application of a process that has crashed. Its loads still call for records.
+    crashed: Option<Box<Application>>,
     settings: ClientConfig,
     given: Vec<(String, String)>,
     keys: Vec<LoadKeys>,
@@ -113,6 +115,7 @@ struct Earlier {
     client: Counts,
     application: AppCounts,
     abandoned: u64,
+    unsent: u64,
 }
 
 impl Producer {
@@ -127,6 +130,7 @@ impl Producer {
             given: producer.given.clone(),
             client: None,
             application: None,
+            crashed: None,
             keys,
             start: producer.start,
             incarnation: 0,
@@ -332,7 +336,10 @@ impl Producer {
             _ if self.is_deploying() && (is_closed || wish != Wish::None) => {
                 self.replace_process(ctx);
             }
-            Wish::Exit => self.end_process(ctx, ProcessState::Exited),
+            Wish::Exit => {
+                self.end_process(ctx, ProcessState::Exited);
+                self.end_demand(ctx.now);
+            }
             Wish::ExitOnFailure => {
                 self.next_client = NextClient::NoneAfterFailedSend;
                 self.end_process(ctx, ProcessState::Exited);
@@ -346,6 +353,7 @@ impl Producer {
     }
 
     fn start_process(&mut self, ctx: &mut Context<'_>) {
+        self.end_demand(ctx.now);
         self.state = ProcessState::Running;
         self.looks.go_on(ctx.now, monitor::From::Here);
         self.rate_set = None;
@@ -476,6 +484,7 @@ impl Producer {
         self.stop_source(ctx);
         if let Some(application) = self.application.take() {
             self.earlier.application.add(application.counts_at(ctx.now));
+            self.crashed = Some(Box::new(application));
         }
         self.state = state;
         for message in std::mem::take(&mut self.stalled) {
@@ -490,6 +499,13 @@ impl Producer {
                 records_lost,
             },
         );
+    }
+
+    /// The loads of the process that has ended call for no more records.
+    fn end_demand(&mut self, now: SimTime) {
+        if let Some(application) = self.crashed.take() {
+            self.earlier.unsent += application.unsent(now).total();
+        }
     }
 
     /// What the client holds is lost; its sockets close.

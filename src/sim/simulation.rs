@@ -18,6 +18,7 @@ pub(crate) mod health;
 mod links;
 pub(crate) mod monitoring;
 mod operations;
+mod outcomes;
 mod partition_views;
 mod prefetch;
 pub(crate) mod reading;

@@ -5,6 +5,7 @@
 
 pub(crate) mod queues;
 pub(crate) mod quorum;
+pub(crate) mod unsent;
 
 use std::sync::Arc;
 

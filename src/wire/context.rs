@@ -184,6 +184,14 @@ impl<'a> Context<'a> {
         self.session.simulation()
     }
 
+    /// Records have arrived from the client, or are on their way to it.
+    pub(super) fn note_records(&mut self) {
+        let now = self.session.now();
+        if let Some(real) = self.session.real_clients_mut() {
+            real.usage.last_record = Some(now);
+        }
+    }
+
     pub(super) fn broker_id(&self, broker: BrokerIndex) -> BrokerId {
         BrokerId(self.simulation().config().brokers[broker.index()].id as i32)
     }

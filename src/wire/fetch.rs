@@ -230,6 +230,9 @@ pub(super) fn fetch(context: &mut Context<'_>, request: FetchRequest) -> Plan<Fe
             }
             _ => BTreeMap::new(),
         });
+        if parts.iter().flatten().any(|(_, part)| part.from < part.to) {
+            context.note_records();
+        }
         let mut slots = slots.into_iter();
         let topics = request.topics.into_iter().map(|topic| {
             let partitions = topic

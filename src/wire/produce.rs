@@ -46,8 +46,9 @@ pub(super) fn produce(context: &mut Context<'_>, request: ProduceRequest) -> Pla
         let mut partitions = Vec::new();
         for data in topic.partition_data {
             let found = context.partition(&topic.name, data.index);
+            let bytes = data.records.unwrap_or_default();
             let sent = found.and_then(|partition| {
-                let mut batch = Batch::parse(data.records.unwrap_or_default())?;
+                let mut batch = Batch::parse(bytes.clone())?;
                 if batch.is_transactional && !has_id {
                     return Err(ErrorCode::TransactionalIdAuthorizationFailed.into());
                 }
@@ -72,6 +73,9 @@ pub(super) fn produce(context: &mut Context<'_>, request: ProduceRequest) -> Pla
                     invalid,
                 })
             });
+            if sent.is_err() {
+                context.shared.store.keep_refused(&topic.name, &bytes);
+            }
             partitions.push((data.index, sent));
         }
         topics.push((topic.name, partitions));
@@ -82,6 +86,7 @@ pub(super) fn produce(context: &mut Context<'_>, request: ProduceRequest) -> Pla
     };
     let id = request.transactional_id.filter(|_| is_transactional);
     context.session.start_timeline();
+    context.note_records();
     let external = ExternalRequest::Produce {
         acks: i8::try_from(request.acks).unwrap_or(i8::MAX),
         timeout_ms: unsigned(request.timeout_ms),
@@ -102,6 +107,7 @@ fn respond(
 ) -> ProduceResponse {
     let mut response = ProduceResponse::default();
     response.throttle_time_ms = done.throttle_ms as i32;
+    context.note_records();
     if !done.is_unanswered() {
         context.session.live().acknowledge(done);
     }

@@ -1,5 +1,5 @@
-//! The records inside a batch. They are read only for a rebatched retry, a search by time or a
-//! topic's rules.
+//! The records inside a batch. They are read only for a rebatched retry, a search by time, a
+//! topic's rules, and the comparison at the end of a run.
 
 use std::io::Read;
 
@@ -17,6 +17,9 @@ const SNAPPY_MAGIC: &[u8] = b"\x82SNAPPY\0";
 /// A record's timestamp, and the checksum of its key, value and headers.
 pub(super) type RecordId = (i64, u32);
 
+/// Equal for records with the same topic, key and value.
+pub(super) type ContentId = u64;
+
 /// What a topic's rules look at in a record.
 pub(super) struct Summary {
     pub(super) timestamp: i64,
@@ -33,6 +36,20 @@ impl Record<'_> {
     fn id(&self, first_timestamp: i64) -> RecordId {
         let timestamp = first_timestamp.wrapping_add(self.timestamp_delta);
         (timestamp, crc32c::crc32c(self.body))
+    }
+
+    /// Two checksums with different polynomials over the topic, the key and the value.
+    fn content(&self, topic: &str) -> ContentId {
+        let mut rest = self.body;
+        for _key_then_value in 0..2 {
+            let length = zigzag(&mut rest).map_or(0, |it| it.max(0) as usize);
+            rest = rest.get(length..).unwrap_or_default();
+        }
+        let content = &self.body[..self.body.len() - rest.len()];
+        let seed = crc32c::crc32c(topic.as_bytes());
+        let mut low = crc32fast::Hasher::new_with_initial(seed);
+        low.update(content);
+        u64::from(crc32c::crc32c_append(seed, content)) << 32 | u64::from(low.finalize())
     }
 
     fn summary(&self, first_timestamp: i64) -> Summary {
@@ -63,6 +80,11 @@ pub(super) fn summarize(batch: &Batch) -> Option<Vec<Summary>> {
     read(batch, |it| it.summary(batch.first_timestamp))
 }
 
+/// `None` if the records are malformed or too large.
+pub(super) fn contents(batch: &Batch, topic: &str) -> Option<Vec<ContentId>> {
+    read(batch, |it| it.content(topic))
+}
+
 fn read<T>(batch: &Batch, each: impl Fn(&Record<'_>) -> T) -> Option<Vec<T>> {
     let plain = decompress(batch.codec, batch.records_bytes())?;
     let records = split(&plain).filter(|it| it.len() == batch.records as usize)?;
@@ -73,12 +95,18 @@ fn read<T>(batch: &Batch, each: impl Fn(&Record<'_>) -> T) -> Option<Vec<T>> {
 pub(super) fn cut(batch: &Batch, counts: impl Iterator<Item = u32>) -> Option<Vec<Batch>> {
     let plain = decompress(batch.codec, batch.records_bytes())?;
     let mut records = split(&plain)?.into_iter();
+    let mut base_sequence = batch.base_sequence;
     let piece = |count: u32| {
         let mut bytes = Vec::new();
         for (offset_delta, record) in (0..count).zip(&mut records) {
             record.write(offset_delta.into(), &mut bytes);
         }
-        batch.with_records(count, &bytes)
+        let piece = Batch {
+            base_sequence,
+            ..batch.with_records(count, &bytes)
+        };
+        base_sequence = base_sequence.wrapping_add_unsigned(count) & i32::MAX;
+        piece
     };
     Some(counts.map(piece).collect())
 }
@@ -91,6 +119,7 @@ pub(super) fn check_records(bytes: &[u8]) {
         let plain = decompress(codec, bytes).unwrap_or_default();
         for record in split(&plain).unwrap_or_default() {
             assert_eq!(record.summary(i64::MAX).timestamp, record.id(i64::MAX).0);
+            record.content("t");
             record.write(record.id(i64::MAX).0, &mut Vec::new());
         }
     }

@@ -5,10 +5,12 @@
 
 mod unacknowledged;
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+
+use bytes::Bytes;
 
 use super::batch::Batch;
-use super::records::cut;
+use super::records::{ContentId, contents, cut};
 use crate::sim::external::Part;
 use crate::sim::ids::PartitionIndex;
 use crate::sim::log::batches::LogBatch;
@@ -22,6 +24,8 @@ const OVERHEAD_BYTES: u64 = 300;
 const ATTEMPTS_MAX: usize = 100_000;
 /// The equal batches among which an idempotent retry is sought: more than a client has in flight.
 const EQUAL_BATCHES_MAX: usize = 32;
+/// The records that are remembered although no partition got them.
+const REFUSED_MAX: usize = 1_000_000;
 /// A batch is stored in at most so many pieces. One that would need more counts as new records.
 pub(super) const RUNS_MAX: usize = 64;
 
@@ -87,6 +91,12 @@ pub(super) struct Store {
     partitions: Vec<Partition>,
     attempts: BTreeMap<Fingerprint, Attempt>,
     attempt_order: VecDeque<Fingerprint>,
+    /// By producer id and epoch, when the application last requested an abort.
+    pub(super) aborts: BTreeMap<(i64, i16), SimTime>,
+    /// The records that were refused before they reached a partition.
+    pub(super) refused: BTreeSet<ContentId>,
+    /// Whether some of those could not be read or kept.
+    pub(super) has_unread: bool,
 }
 
 /// What the store made of a batch.
@@ -109,6 +119,9 @@ impl Store {
             partitions: Vec::new(),
             attempts: BTreeMap::new(),
             attempt_order: VecDeque::new(),
+            aborts: BTreeMap::new(),
+            refused: BTreeSet::new(),
+            has_unread: false,
         }
     }
 
@@ -134,7 +147,7 @@ impl Store {
             ordinal = earlier.ordinal;
         } else if let Some(earlier) = self.restamped(fingerprint, &batch, origin) {
             ordinal = earlier;
-        } else if batch.producer_id < 0
+        } else if !batch.is_transactional
             && let Some(runs) = (own.unacknowledged).find(&batch, origin, own.next_ordinal)
         {
             if let [(first, _)] = runs[..] {
@@ -182,7 +195,7 @@ impl Store {
         let own = &mut self.partitions[partition];
         let new_records = (ordinal + u64::from(records)).saturating_sub(own.next_ordinal);
         own.next_ordinal += new_records;
-        if batch.producer_id < 0 {
+        if !batch.is_transactional {
             own.unacknowledged.add(ordinal, &batch, origin);
         }
         let attempt = Attempt {
@@ -238,6 +251,27 @@ impl Store {
     pub(super) fn get(&self, partition: PartitionIndex, batch: &LogBatch) -> Option<&Batch> {
         let key = (partition.index(), batch.first_ordinal, batch.records);
         self.batches.get(&key)
+    }
+
+    /// Remembers the records of a batch that goes to no partition.
+    pub(super) fn keep_refused(&mut self, topic: &str, bytes: &Bytes) {
+        let batch = Batch::parse(bytes.clone()).ok();
+        match batch.and_then(|it| contents(&it, topic)) {
+            Some(records) if self.refused.len() < REFUSED_MAX => self.refused.extend(records),
+            _ => self.has_unread = true,
+        }
+    }
+
+    /// The number of records that a partition has received, without retries.
+    pub(super) fn received(&self, partition: PartitionIndex) -> u64 {
+        let own = self.partitions.get(partition.index());
+        own.map_or(0, |it| it.next_ordinal)
+    }
+
+    /// The batches of a partition with their first ordinals, in that order. They may overlap.
+    pub(super) fn batches(&self, partition: PartitionIndex) -> impl Iterator<Item = (u64, &Batch)> {
+        let keys = (partition.index(), 0, 0)..(partition.index() + 1, 0, 0);
+        self.batches.range(keys).map(|(key, batch)| (key.1, batch))
     }
 
     /// Whether any batch of the partition was dropped.

@@ -178,6 +178,10 @@ pub(super) fn add_offsets(
 }
 
 pub(super) fn end(context: &mut Context<'_>, request: EndTxnRequest) -> Plan<EndTxnResponse> {
+    if !request.committed {
+        let producer = (request.producer_id.0, request.producer_epoch);
+        (context.shared.store.aborts).insert(producer, context.session.now());
+    }
     let ask = TxnAsk::EndTxn {
         owner: owner(
             &request.transactional_id,

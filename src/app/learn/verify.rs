@@ -4,6 +4,7 @@ use std::ops::Range;
 
 use super::Course;
 use crate::app::catalog;
+use crate::insight::Outcome;
 use crate::os::Exit;
 use crate::os::interrupt::Interrupted;
 use crate::os::progress::supervise;
@@ -91,10 +92,14 @@ fn findings(scenario: &Loaded, challenge: &Challenge) -> Result<Vec<Finding>, In
 fn prediction(choices: &[Check]) -> Result<String, String> {
     let numbered = || (1..).zip(choices);
     let show = |(number, it): (usize, &Check)| {
-        let verb = if it.holds { "holds" } else { "fails" };
+        let verb = match it.outcome {
+            Outcome::Held => "holds",
+            Outcome::Failed => "fails",
+            Outcome::Pending | Outcome::Inconclusive => "is undecided",
+        };
         format!("{number} {verb} ({})", it.observed)
     };
-    match numbered().filter(|it| it.1.holds).collect::<Vec<_>>()[..] {
+    match numbered().filter(|it| it.1.holds()).collect::<Vec<_>>()[..] {
         [right] => Ok(show(right)),
         _ => Err(numbered().map(show).collect::<Vec<_>>().join("; ")),
     }
@@ -102,7 +107,7 @@ fn prediction(choices: &[Check]) -> Result<String, String> {
 
 /// The checks that fail; it is an error if there is none.
 fn missed<'a>(checks: impl Iterator<Item = &'a Check>) -> Result<String, String> {
-    Some(described(checks.filter(|it| !it.holds)))
+    Some(described(checks.filter(|it| !it.holds())))
         .filter(|it| !it.is_empty())
         .ok_or_else(|| "it meets every goal".to_owned())
 }

@@ -1,42 +1,68 @@
 //! The process of `kdrill serve -- COMMAND`.
 
 use std::ffi::OsString;
-use std::io;
+use std::io::{self, IsTerminal};
 use std::process::{Child, Command, ExitStatus};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
+use super::processes::{self, FINDS_DESCENDANTS, Signal};
 use crate::app::refuse;
+use crate::os::progress::{interrupt_flag, termination_flag};
 use crate::os::{Exit, print_error};
+use crate::secrets::masked;
 use crate::sim::command::ProducerFault;
 use crate::text::strings::escaped;
 
-/// Dropping it kills the process.
+/// Steps of 20 ms that a command gets to end after a signal.
+const GRACE_STEPS: u32 = 250;
+/// A terminal sends Ctrl+C to the command as well. It gets another only after these steps.
+const TERMINAL_STEPS: u32 = 100;
+/// Steps between two searches for orphans that have ended.
+const REAP_STEPS: u32 = 50;
+
+/// Dropping it kills a command that still runs.
 pub(super) struct Application {
     command: Command,
     /// `None` after a crash or an exit.
     child: Option<Child>,
-    /// Whether it leads a process group, so that faults also reach what a script has started.
+    /// Whether it leads a process group.
     has_group: bool,
+    polls: u32,
 }
 
-#[derive(Clone, Copy)]
-enum Signal {
-    Stop,
-    Continue,
-    Interrupt,
-    Kill,
+/// SIGINT or SIGTERM for kdrill.
+pub(super) struct Termination {
+    /// Set by either.
+    pub(super) flag: Arc<AtomicBool>,
+    is_interrupt: Arc<AtomicBool>,
+}
+
+impl Termination {
+    pub(super) fn listen() -> Self {
+        Self {
+            is_interrupt: interrupt_flag(),
+            flag: termination_flag(),
+        }
+    }
 }
 
 impl Application {
-    /// A process with its own group cannot read the terminal, so only faults should ask for one.
-    pub(super) fn start(mut command: Command, has_group: bool) -> Result<Self, Exit> {
+    /// A process with its own group cannot read the terminal, and outlives a kill of kdrill's
+    /// group. It gets one for the timeline's faults, or if nothing else can reach its children.
+    pub(super) fn start(mut command: Command, has_faults: bool) -> Result<Self, Exit> {
+        let has_group =
+            cfg!(unix) && (has_faults || !(FINDS_DESCENDANTS || io::stdin().is_terminal()));
         #[cfg(unix)]
         if has_group {
             std::os::unix::process::CommandExt::process_group(&mut command, 0);
         }
+        processes::adopt_orphans();
         Ok(Self {
             child: Some(spawn(&mut command)?),
             command,
             has_group,
+            polls: 0,
         })
     }
 
@@ -48,8 +74,8 @@ impl Application {
             ProducerFault::Restart => "note: the timeline restarts the command",
         });
         match fault {
-            ProducerFault::Pause => self.signal_group(Signal::Stop),
-            ProducerFault::Resume => self.signal_group(Signal::Continue),
+            ProducerFault::Pause => self.signal(Signal::Stop),
+            ProducerFault::Resume => self.signal(Signal::Continue),
             ProducerFault::Crash => drop(self.kill()),
             ProducerFault::Restart => {
                 self.kill();
@@ -59,36 +85,78 @@ impl Application {
         Ok(())
     }
 
-    /// Passes on Ctrl+C, which the terminal sends only to kdrill's own group.
-    pub(super) fn interrupt(&self) {
-        self.signal_group(Signal::Interrupt);
-        self.signal_group(Signal::Continue);
+    /// Passes the signal on, and kills what is left after the grace period. `step` takes one step.
+    pub(super) fn terminate(
+        mut self,
+        termination: &Termination,
+        step: &mut dyn FnMut(),
+    ) -> Option<ExitStatus> {
+        let (signal, delay) = if termination.is_interrupt.load(Ordering::Relaxed) {
+            let is_shared =
+                !self.has_group && (io::stdin().is_terminal() || io::stderr().is_terminal());
+            (
+                Signal::Interrupt,
+                if is_shared { TERMINAL_STEPS } else { 0 },
+            )
+        } else {
+            (Signal::Terminate, 0)
+        };
+        let mut status = None;
+        for count in 0..GRACE_STEPS {
+            if count == delay {
+                self.signal(signal);
+                self.signal(Signal::Continue);
+            }
+            step();
+            status = status.or_else(|| self.exit_status());
+            if self.child.is_none() && self.descendants().is_empty() {
+                return status;
+            }
+        }
+        let killed = self.kill();
+        status.or(killed)
     }
 
     /// The status of a process that has just ended by itself.
     pub(super) fn exit_status(&mut self) -> Option<ExitStatus> {
+        self.polls += 1;
+        if self.polls.is_multiple_of(REAP_STEPS) {
+            self.descendants();
+        }
         let status = self.child.as_mut()?.try_wait().ok()??;
         self.child = None;
         Some(status)
     }
 
-    /// `None` if no process was left.
+    /// `None` if the command itself had ended.
     pub(super) fn kill(&mut self) -> Option<ExitStatus> {
-        self.signal_group(Signal::Kill);
+        // A stopped parent cannot start another child in between.
+        self.signal(Signal::Stop);
+        self.signal(Signal::Kill);
         let mut child = self.child.take()?;
         child.kill().and_then(|()| child.wait()).ok()
     }
 
-    fn signal_group(&self, signal: Signal) {
-        if let Some(child) = self.child.as_ref().filter(|_| self.has_group) {
-            send(child, signal);
+    fn descendants(&self) -> Vec<u32> {
+        processes::descendants(self.child.as_ref().map(Child::id))
+    }
+
+    fn signal(&self, signal: Signal) {
+        if FINDS_DESCENDANTS {
+            for id in self.descendants() {
+                processes::send(id, false, signal);
+            }
+        } else if let Some(child) = &self.child {
+            processes::send(child.id(), self.has_group, signal);
         }
     }
 }
 
 impl Drop for Application {
     fn drop(&mut self) {
-        self.kill();
+        if self.child.is_some() {
+            self.kill();
+        }
     }
 }
 
@@ -107,23 +175,14 @@ pub(super) fn command(words: &[OsString], bootstrap: &str, keeps_stdout: bool) -
 
 fn spawn(command: &mut Command) -> Result<Child, Exit> {
     command.spawn().map_err(|error| {
-        let program = escaped(&command.get_program().to_string_lossy());
-        refuse(format!("error: cannot start `{program}`: {error}"))
+        let program = command.get_program().to_string_lossy();
+        let assigned = program.split_once('=').map(|(name, _)| name);
+        refuse(match assigned.filter(|name| name.chars().all(|it| it.is_alphanumeric() || it == '_')) {
+            Some(name) => format!(
+                "error: cannot start `{name}=[hidden]`: {error}\n\nto set a variable, use `env`: \
+                 -- env {name}=VALUE COMMAND"
+            ),
+            None => format!("error: cannot start `{}`: {error}", escaped(&masked(&program))),
+        })
     })
 }
-
-#[cfg(unix)]
-fn send(leader: &Child, signal: Signal) {
-    use rustix::process::{self, Pid};
-
-    let signal = match signal {
-        Signal::Stop => process::Signal::STOP,
-        Signal::Continue => process::Signal::CONT,
-        Signal::Interrupt => process::Signal::INT,
-        Signal::Kill => process::Signal::KILL,
-    };
-    let _gone = process::kill_process_group(Pid::from_child(leader), signal);
-}
-
-#[cfg(not(unix))]
-fn send(_: &Child, _: Signal) {}

@@ -1,7 +1,7 @@
 //! One cell of the grid as every report describes it.
 
 use super::plan::{Find, Plan, Point};
-use super::results::{Results, Spread, Summary};
+use super::results::{Outcome, Results, Spread, Summary};
 use super::search::{Finding, Search};
 use crate::text::number;
 use crate::text::strings::escaped;
@@ -53,8 +53,17 @@ impl<'a> Cell<'a> {
             Some(Finding::Boundary { .. }) => "holds-up-to",
             Some(Finding::Everywhere) => "holds-everywhere",
             Some(Finding::Nowhere) if self.summary.invalid.is_some() => "invalid",
+            Some(Finding::Nowhere) if self.is_undecided() => "inconclusive",
             Some(Finding::Nowhere) => "holds-nowhere",
         }
+    }
+
+    /// Whether a search found no value that holds, but one that may.
+    pub(super) fn is_undecided(&self) -> bool {
+        self.search.as_ref().is_some_and(|(_, search)| {
+            let mut outcomes = search.samples.values();
+            search.finding == Finding::Nowhere && outcomes.any(|it| *it == Outcome::Inconclusive)
+        })
     }
 
     /// The labels of the cell's values.
@@ -77,6 +86,7 @@ impl<'a> Cell<'a> {
             return match self.summary.share(self.plan) {
                 Some(share) => format!("{held}/{runs} ({})", percent(share)),
                 None if self.summary.invalid.is_some() => "invalid".to_owned(),
+                None if self.summary.inconclusive > 0 => "inconclusive".to_owned(),
                 None => "-".to_owned(),
             };
         };
@@ -84,7 +94,7 @@ impl<'a> Cell<'a> {
             Finding::Boundary { holds, fails } if fails < holds => ("from", holds),
             Finding::Boundary { holds, .. } => ("up to", holds),
             Finding::Everywhere => return "at every value tried".to_owned(),
-            Finding::Nowhere if self.summary.invalid.is_none() => {
+            Finding::Nowhere if self.summary.invalid.is_none() && !self.is_undecided() => {
                 return "at no value tried".to_owned();
             }
             Finding::Nowhere | Finding::Needs(_) => return self.status().to_owned(),
@@ -132,7 +142,11 @@ impl<'a> Cell<'a> {
             .into_iter()
             .take(STRETCHES_MAX)
             .map(|(at, holds)| {
-                let verb = if holds { "hold" } else { "fail" };
+                let verb = match search.samples[&at] {
+                    Outcome::Inconclusive => "are inconclusive",
+                    _ if holds => "hold",
+                    _ => "fail",
+                };
                 format!("{verb} at {}", find.range.value_at(at).text)
             });
         let place = match self.name() {

@@ -42,12 +42,17 @@ impl<'a> Report<'a> {
 
     /// Failing cells are results, not errors. Only a search can fail.
     pub(super) fn exit(self) -> Exit {
-        let is_fruitless =
-            |it: Cell<'_>| it.finding() == Some(&Finding::Nowhere) && it.summary.invalid.is_none();
+        let is_fruitless = |it: Cell<'_>| {
+            it.finding() == Some(&Finding::Nowhere)
+                && it.summary.invalid.is_none()
+                && !it.is_undecided()
+        };
         if self.cells().all(|it| it.summary.invalid.is_some()) {
             Exit::Usage
         } else if self.searched_cells().any(is_fruitless) {
             Exit::Failed
+        } else if self.searched_cells().any(|it| it.is_undecided()) {
+            Exit::Inconclusive
         } else {
             Exit::Held
         }

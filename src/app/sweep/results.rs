@@ -9,14 +9,14 @@ use crate::compact::{Sort, SortedMap};
 use crate::report::Measured;
 use crate::text::strings::escaped;
 
-/// How a run ended.
+/// How a run ended, from the best to the worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(super) enum Outcome {
     Held,
-    Failed,
     /// No expectation failed, but one was not decided.
     Inconclusive,
+    Failed,
     /// The scenario rejects these values.
     Invalid,
 }
@@ -232,7 +232,8 @@ impl Summary {
 
     /// The share of seeds whose expectations held, if there is one.
     pub(super) fn share(&self, plan: &Plan) -> Option<f64> {
-        let is_judged = plan.spec.has_expectations && self.invalid.is_none() && self.runs > 0;
+        let is_judged =
+            plan.spec.has_expectations && self.invalid.is_none() && self.runs > self.inconclusive;
         Measured::new(is_judged.then(|| f64::from(self.held) / f64::from(self.runs))).get()
     }
 
@@ -241,7 +242,7 @@ impl Summary {
             _ if self.invalid.is_some() => "invalid",
             _ if !plan.spec.has_expectations => "measured",
             held if held == self.runs => "held",
-            0 if self.inconclusive == self.runs => "inconclusive",
+            held if held + self.inconclusive == self.runs => "inconclusive",
             0 => "failed",
             _ => "mixed",
         }

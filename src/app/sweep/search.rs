@@ -94,12 +94,14 @@ impl Search {
         self.stretches().len() <= 2
     }
 
-    /// The value that stands for the cell: the boundary, or else the highest valid one.
+    /// The value that stands for the cell: the boundary, or else the highest undecided or valid one.
     pub(super) fn subject(&self) -> u64 {
         let valid = self
             .samples
             .iter()
             .rfind(|(_, it)| **it != Outcome::Invalid);
+        let undecided = (self.samples.iter()).rfind(|(_, it)| **it == Outcome::Inconclusive);
+        let valid = undecided.or(valid);
         match self.finding {
             Finding::Boundary { holds, .. } => holds,
             Finding::Everywhere => 0,

@@ -265,20 +265,20 @@ impl Subject {
 }
 
 fn verdict(session: &Session) -> Verdict {
-    let judgements = session.insight().judgements().iter();
-    let open: Vec<_> = judgements
-        .filter(|it| it.outcome != judge::Outcome::Held)
-        .collect();
-    let outcome = if open.is_empty() {
-        Outcome::Held
-    } else if open.iter().any(|it| it.outcome == judge::Outcome::Failed) {
-        Outcome::Failed
-    } else {
-        Outcome::Inconclusive
+    let names = |outcome| {
+        let judgements = session.insight().judgements().iter();
+        let mut names: Vec<_> = (judgements.filter(|it| it.outcome == outcome))
+            .map(|it| match outcome {
+                judge::Outcome::Failed => escaped(&it.name),
+                _ => escaped(&format!("{} ({})", it.name, it.observed)),
+            })
+            .collect();
+        names.dedup();
+        Some(names).filter(|it| !it.is_empty())
     };
-    let mut names: Vec<_> = open.iter().map(|it| escaped(&it.name)).collect();
-    names.dedup();
-    (outcome, names)
+    let failed = names(judge::Outcome::Failed).map(|it| (Outcome::Failed, it));
+    let open = || names(judge::Outcome::Inconclusive).map(|it| (Outcome::Inconclusive, it));
+    failed.or_else(open).unwrap_or((Outcome::Held, Vec::new()))
 }
 
 /// Splits `PATH:max` before the colon.

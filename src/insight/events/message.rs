@@ -528,7 +528,7 @@ fn disconnect_reason(why: Disconnect) -> &'static str {
     }
 }
 
-fn limit_name(limit: Limit) -> &'static str {
+pub(crate) fn limit_name(limit: Limit) -> &'static str {
     match limit {
         Limit::OutsideQueue => "records waiting to enter send()",
         Limit::SpillQueue => "records in an application's spill queue",

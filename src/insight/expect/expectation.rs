@@ -82,7 +82,7 @@ pub enum Bound {
     Below(f64),
     /// Strictly above.
     Above(f64),
-    /// Equal, to within rounding of the last digit written.
+    /// Equal after rounding to the last digit of the number's shortest form. Zero is exact.
     Equals(f64),
     /// Within, both ends included.
     Between(f64, f64),
@@ -95,19 +95,34 @@ impl Bound {
             Self::Below(limit) => value < limit,
             Self::Above(limit) => limit < value,
             Self::Between(low, high) => low <= value && value <= high,
-            Self::Equals(wanted) => (value - wanted).abs() <= half_of_last_digit(wanted),
+            Self::Equals(0.0) => value == 0.0,
+            Self::Equals(wanted) => (value - wanted).abs() <= half_of_digit(decimals(wanted)),
         }
+    }
+
+    /// Equality at the precision of `written`, where trailing zeros count: `0.40` or `4.0e-1`.
+    pub(crate) fn equal_to(wanted: f64, written: &str) -> Self {
+        let (digits, exponent) = written.split_once(['e', 'E']).unwrap_or((written, "0"));
+        let fraction = digits.split_once('.').map_or(0, |(_, it)| it.len() as i64);
+        let places = fraction.saturating_sub(exponent.parse().unwrap_or(0));
+        if wanted == 0.0 || places <= decimals(wanted) {
+            return Self::Equals(wanted);
+        }
+        let half = half_of_digit(places);
+        Self::Between(wanted - half, wanted + half)
     }
 }
 
-/// Half of the last digit of a number as it is written shortest: 0.05 for 0.4, 0.5 for 30720.
-fn half_of_last_digit(written: f64) -> f64 {
-    let text = format!("{written}");
-    let decimals = text
-        .split_once('.')
-        .map_or(0, |(_, decimals)| decimals.len());
-    // A hair more, so that a value on the edge is not lost to its binary representation.
-    (0..decimals).fold(0.5, |half, _| half / 10.0) * (1.0 + 1e-9)
+/// The decimal places of a number's shortest form: 1 for 0.4, 0 for 30720.
+fn decimals(number: f64) -> i64 {
+    let text = format!("{number}");
+    text.split_once('.').map_or(0, |(_, it)| it.len() as i64)
+}
+
+/// 0.05 for one decimal place.
+fn half_of_digit(places: i64) -> f64 {
+    // Slightly more, so that a value on the edge is not lost to its binary representation.
+    0.5 * libm::pow(10.0, -places as f64) * (1.0 + 1e-9)
 }
 
 /// How often and when something happened.

@@ -2,27 +2,35 @@
 //!
 //! An outcome is decided as early as possible and never changes, but the observed value keeps being
 //! updated. Both depend only on samples and events, not on how a run was sliced.
+//!
+//! An expectation holds or fails only on what was observed. Otherwise it is inconclusive, and its
+//! observed value gives the reason.
 
 mod compat;
 mod event;
+mod forbidden;
+mod keys;
 mod log;
 mod metric;
 
 use std::sync::Arc;
 
-use super::expectation::{Check, Harm};
+use super::expectation::Check;
 use super::spec::Spec;
 use crate::compact::SortedMap;
-use crate::insight::ledger::Tally;
+use crate::insight::events::message::limit_name;
 use crate::insight::metrics::sampler::Sampler;
 use crate::sim::Simulation;
 use crate::sim::config::Config;
 use crate::sim::event_batch::Emitted;
+use crate::sim::fact::{Fact, Limit};
+use crate::sim::ids::TopicIndex;
 use crate::sim::time::SimTime;
 
 pub use compat::is_event;
 use event::EventState;
 pub(crate) use event::matches;
+pub(crate) use forbidden::Records;
 use metric::MetricState;
 
 /// How an expectation stands.
@@ -34,12 +42,12 @@ pub enum Outcome {
     Held,
     /// It does not.
     Failed,
-    /// The run ended before it could be decided.
+    /// The run ended first, or did not observe what it is about.
     Inconclusive,
 }
 
 impl Outcome {
-    const fn of(holds: bool) -> Self {
+    pub(crate) const fn of(holds: bool) -> Self {
         if holds { Self::Held } else { Self::Failed }
     }
 
@@ -82,6 +90,10 @@ pub struct Judge {
     judgements: Vec<Judgement>,
     /// Diffs of failed `log` expectations, by index.
     diffs: SortedMap<usize, String>,
+    /// For each expectation, the topics whose keys it is about.
+    key_topics: Arc<[Vec<TopicIndex>]>,
+    /// The first limit of the engine that changed the run's course.
+    limit: Option<(SimTime, Limit)>,
 }
 
 /// What an expectation has seen so far.
@@ -123,6 +135,10 @@ impl Judge {
             states: Vec::with_capacity(expectations.len()),
             judgements: Vec::with_capacity(expectations.len()),
             diffs: SortedMap::new(),
+            key_topics: (expectations.iter())
+                .map(|spec| keys::topics(&spec.expectation.check, config))
+                .collect(),
+            limit: None,
             expectations: Arc::clone(expectations),
         };
         for (index, spec) in expectations.iter().enumerate() {
@@ -133,16 +149,14 @@ impl Judge {
                 decided_at: None,
             });
             let state = match &spec.expectation.check {
-                Check::Metric(check) => {
-                    match MetricState::open(check, spec.options.across, sampler, config) {
-                        Ok(state) => State::Metric(state),
-                        Err(observed) => {
-                            judge.judgements[index]
-                                .update(Outcome::Failed.with(observed), SimTime::ZERO);
-                            State::Invalid
-                        }
+                Check::Metric(check) => match MetricState::open(check, spec, sampler, config) {
+                    Ok(state) => State::Metric(state),
+                    Err(observed) => {
+                        judge.judgements[index]
+                            .update(Outcome::Failed.with(observed), SimTime::ZERO);
+                        State::Invalid
                     }
-                }
+                },
                 Check::Event(_) => State::Event(EventState::default()),
                 Check::Log { .. } | Check::No(_) => State::AtEnd,
             };
@@ -170,6 +184,14 @@ impl Judge {
 
     /// Counts events, which are in time order.
     pub(crate) fn observe(&mut self, events: &[Emitted], config: &Config) {
+        for stamped in events.iter().filter_map(Emitted::fact) {
+            if let Fact::LimitReached {
+                limit: limit @ (Limit::SpillQueue | Limit::EventsAtOneMoment),
+            } = stamped.fact
+            {
+                self.limit.get_or_insert((stamped.at, limit));
+            }
+        }
         for ((spec, state), judgement) in self.each() {
             let (State::Event(state), Check::Event(check)) = (state, &spec.expectation.check)
             else {
@@ -184,6 +206,17 @@ impl Judge {
             }
             if is_changed {
                 judgement.observed = state.observed();
+            }
+        }
+    }
+
+    /// Real clients have produced or consumed records since the sample before `now`.
+    pub(crate) fn note_traffic(&mut self, sampler: &Sampler, now: SimTime, may_end: bool) {
+        for ((_, state), judgement) in self.each() {
+            if let State::Metric(state) = state
+                && let Some(decision) = state.note_traffic(sampler, now, may_end)
+            {
+                judgement.update(decision, now);
             }
         }
     }
@@ -217,7 +250,8 @@ impl Judge {
     }
 
     /// Decides what is still pending and records the final observed values.
-    pub(crate) fn finish(&mut self, simulation: &Simulation, ledger: Tally) {
+    pub(crate) fn finish(&mut self, records: Records<'_>) {
+        let simulation = records.simulation;
         let now = simulation.now();
         let is_over = simulation.end() <= now;
         let mut diffs = SortedMap::new();
@@ -231,8 +265,8 @@ impl Judge {
                     diffs.extend(diff.filter(|_| is_over).map(|diff| (index, diff)));
                     (decision, is_over)
                 }
-                (_, Check::No(harms)) => {
-                    let decision = no(harms, ledger, simulation);
+                (_, Check::No(_)) => {
+                    let decision = forbidden::check(spec, records);
                     let is_certain = is_over || decision.outcome == Outcome::Failed;
                     (decision, is_certain)
                 }
@@ -246,6 +280,33 @@ impl Judge {
             }
         }
         self.diffs = diffs;
+        self.withdraw_unfounded(simulation);
+    }
+
+    /// Makes the outcomes inconclusive that may be due to a limit of kdrill.
+    fn withdraw_unfounded(&mut self, simulation: &Simulation) {
+        let limit = self.limit;
+        let key_topics = Arc::clone(&self.key_topics);
+        for (((spec, state), judgement), topics) in self.each().zip(&*key_topics) {
+            let is_about_limit =
+                matches!(&spec.expectation.check, Check::Event(it) if event::is_about_limits(it));
+            let limit =
+                limit.filter(|(at, _)| !is_about_limit && Some(*at) <= judgement.decided_at);
+            let reason = limit.map(|(at, limit)| {
+                format!("kdrill reached its limit on {} at {at}", limit_name(limit))
+            });
+            // These counts only grow, so what has been seen needs no further keys.
+            let needs_all_keys = match state {
+                State::Metric(state) => !state.has_seen_any(),
+                State::Event(state) => !state.has_seen_any(),
+                State::AtEnd | State::Invalid => false,
+            };
+            let topics = topics.iter().copied().filter(|_| needs_all_keys);
+            if let Some(reason) = reason.or_else(|| keys::gap(simulation, topics)) {
+                judgement.outcome = Outcome::Inconclusive;
+                judgement.observed = format!("{}; but {reason}", judgement.observed);
+            }
+        }
     }
 
     fn each(&mut self) -> impl Iterator<Item = ((&Spec, &mut State), &mut Judgement)> {
@@ -254,22 +315,4 @@ impl Judge {
             .zip(&mut self.states)
             .zip(&mut self.judgements)
     }
-}
-
-/// What must not be in the ledger, among keys, or in what groups read.
-fn no(harms: &[Harm], ledger: Tally, simulation: &Simulation) -> Decision {
-    let found = harms.iter().map(|harm| match harm {
-        Harm::AcknowledgedLoss => (ledger.acknowledged_lost, "acknowledged but lost"),
-        Harm::Duplicate => (ledger.duplicated, "duplicated"),
-        Harm::Reorder => (ledger.reordered, "reordered"),
-        Harm::SplitKey => (simulation.split_keys_in_all(), "split keys"),
-        Harm::OutOfOrderRead => (simulation.reads_out_of_order_in_all(), "read out of order"),
-        Harm::FailedPresent => (ledger.failed_present, "failed but written"),
-    });
-    let observed: Vec<String> = found
-        .clone()
-        .map(|(n, what)| format!("{n} {what}"))
-        .collect();
-    let failed = found.clone().any(|(count, _)| 0 < count);
-    Outcome::of(!failed).with(observed.join(", "))
 }

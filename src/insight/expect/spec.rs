@@ -4,17 +4,62 @@ use std::sync::Arc;
 
 use strum::VariantArray;
 
-use super::expectation::Expectation;
+use super::expectation::{Check, Expectation, Harm};
 use crate::insight::events::kind::FactKind;
 use crate::insight::events::row::OccurrenceKind;
 use crate::insight::metrics::series::Bucket;
+use crate::sim::ids::ProducerIndex;
 use crate::sim::symptom::SymptomKind;
+use crate::text::strings::listed;
 
 /// One `[[expect]]` with all of its keys.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Spec {
     pub(crate) expectation: Expectation,
     pub(crate) options: Options,
+    /// The items of a `no` list. [`Check::No`] has only the released ones.
+    pub(crate) forbidden: Vec<Forbidden>,
+    /// The only producer whose records the `no` list is about.
+    pub(crate) only: Option<ProducerIndex>,
+    /// It has `from` but no `reduce`, so only the last sample of its window counts.
+    pub(crate) ignores_from: bool,
+    /// It is part of a library scenario, and describes that scenario's own clients.
+    pub(crate) is_lesson: bool,
+}
+
+/// An item of a `no` list.
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, strum::EnumString, strum::IntoStaticStr, strum::VariantNames,
+)]
+#[strum(serialize_all = "kebab-case")]
+pub(crate) enum Forbidden {
+    AcknowledgedLoss,
+    Duplicate,
+    Reorder,
+    SplitKey,
+    OutOfOrderRead,
+    FailedPresent,
+    Unwritten,
+    OpenTransaction,
+    Repeat,
+}
+
+/// The items that [`Harm`] can express.
+const RELEASED: [(Forbidden, Harm); 6] = [
+    (Forbidden::AcknowledgedLoss, Harm::AcknowledgedLoss),
+    (Forbidden::Duplicate, Harm::Duplicate),
+    (Forbidden::Reorder, Harm::Reorder),
+    (Forbidden::SplitKey, Harm::SplitKey),
+    (Forbidden::OutOfOrderRead, Harm::OutOfOrderRead),
+    (Forbidden::FailedPresent, Harm::FailedPresent),
+];
+
+impl Forbidden {
+    /// The generated name of a list: `no duplicate or reorder`.
+    pub(crate) fn describe(items: &[Self]) -> String {
+        let words: Vec<&str> = items.iter().map(Into::into).collect();
+        format!("no {}", listed(&words, "or"))
+    }
 }
 
 /// The keys that the released checks and conditions have no field for.
@@ -53,17 +98,43 @@ pub(crate) enum Across {
 }
 
 impl Spec {
-    pub(crate) fn all(expectations: &[Expectation]) -> Arc<[Self]> {
-        let plain = |expectation| Self {
+    pub(crate) fn new(expectation: Expectation) -> Self {
+        let item = |harm: &Harm| Some(RELEASED.iter().find(|(_, it)| it == harm)?.0);
+        Self {
+            forbidden: match &expectation.check {
+                Check::No(harms) => harms.iter().filter_map(item).collect(),
+                _ => Vec::new(),
+            },
             expectation,
             options: Options::default(),
+            only: None,
+            ignores_from: false,
+            is_lesson: false,
+        }
+    }
+
+    /// A `no` list under its generated name.
+    pub(crate) fn forbidding(forbidden: Vec<Forbidden>) -> Self {
+        let harm = |item: &Forbidden| Some(RELEASED.iter().find(|(it, _)| it == item)?.1);
+        let expectation = Expectation {
+            name: Forbidden::describe(&forbidden),
+            check: Check::No(forbidden.iter().filter_map(harm).collect()),
         };
-        expectations.iter().cloned().map(plain).collect()
+        Self {
+            forbidden,
+            ..Self::new(expectation)
+        }
+    }
+
+    pub(crate) fn all(expectations: &[Expectation]) -> Arc<[Self]> {
+        expectations.iter().cloned().map(Self::new).collect()
     }
 
     /// The released form, if that means the same.
     pub(crate) fn released(&self) -> Option<Expectation> {
-        (self.options == Options::default()).then(|| self.expectation.clone())
+        let plain = Self::new(self.expectation.clone());
+        (self.options == plain.options && self.forbidden == plain.forbidden)
+            .then_some(plain.expectation)
     }
 }
 

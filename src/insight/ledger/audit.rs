@@ -1,4 +1,4 @@
-//! The ledger against the logs themselves, where all of a log can still be seen.
+//! Compares the ledger with the clients' own counts, and with the logs that are still complete.
 
 use super::{Ledger, Records};
 use crate::compact::SortedMap;
@@ -21,6 +21,13 @@ impl Ledger {
     /// Compares what stands in the logs with what the ledger says of it. Logs of topics with
     /// `history = "records"` or `"batches"` can be seen whole, as long as nothing was cleaned away.
     pub fn audit(&self, simulation: &Simulation) -> Audit {
+        for producer in simulation.exact_producers() {
+            let account = self.checked_account(simulation, std::iter::once(producer));
+            if let Some(text) = account.imbalance() {
+                let name = &simulation.config().producers[producer.index()].name;
+                return Audit::Differs(format!("{name}: {text}"));
+            }
+        }
         let mut seen = 0;
         for partition in simulation.partitions() {
             if !is_whole(simulation, partition) {

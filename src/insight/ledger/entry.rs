@@ -1,5 +1,7 @@
 //! The records of one producer in one partition.
 
+use std::ops::Range;
+
 use super::cause::{DuplicateCause, Identity, Retries};
 use super::tally::Tally;
 use crate::insight::interval::{CountMap, IntervalSet};
@@ -110,6 +112,24 @@ impl Entry {
     /// How often each record stands in the log, from the first that is not settled on.
     pub(super) fn present(&self) -> (&CountMap, u64) {
         (&self.present, self.floor)
+    }
+
+    pub(super) fn acknowledged_within(&self, ordinals: Range<u64>) -> u64 {
+        self.acknowledged.count_within(ordinals.start, ordinals.end)
+    }
+
+    /// The ordinals below `end` that are neither in the log nor acknowledged.
+    pub(super) fn missing(&self, end: u64) -> Vec<Range<u64>> {
+        let mut known = self.acknowledged.clone();
+        for (from, to, _) in self.present.positive_within(0, end) {
+            known.insert(from, to);
+        }
+        let (mut gaps, mut next) = (Vec::new(), 0);
+        for &(from, to) in known.intervals().iter().chain(&[(end, end)]) {
+            gaps.extend((next < from).then_some(next..from));
+            next = to;
+        }
+        gaps
     }
 
     /// The end of what stands in the log.

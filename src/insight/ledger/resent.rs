@@ -84,6 +84,18 @@ impl Resent {
         changed
     }
 
+    /// The members that are not in a log and have a successor. `None` if some were not followed.
+    pub(super) fn replaced(&self, entries: &[Entry]) -> Option<u64> {
+        let mut replaced = 0;
+        for group in &self.groups {
+            for &(entry, ordinal) in group.members.iter().rev().skip(1) {
+                let entry = Some(&entries[entry as usize]).filter(|it| !it.is_settled(ordinal))?;
+                replaced += u64::from(!entry.is_present(ordinal));
+            }
+        }
+        (self.groups.len() < GROUPS_MAX).then_some(replaced)
+    }
+
     fn join(&mut self, (entry, ordinal): (u32, u64), group: u32) {
         if self.members.len() <= entry as usize {
             self.members.resize_with(entry as usize + 1, SortedMap::new);

@@ -130,11 +130,14 @@ impl Account {
         let done = self.tally.acknowledged() + self.tally.failed() + self.tally.abandoned();
         (done + self.under_way != self.sent).then(|| {
             format!(
-                "{} records were sent, but {} acknowledged + {} failed + {} abandoned = {done}",
+                "{} records were sent, but {} acknowledged + {} failed + {} abandoned + {} \
+                 pending = {}",
                 self.sent,
                 self.tally.acknowledged(),
                 self.tally.failed(),
                 self.tally.abandoned(),
+                self.under_way,
+                done + self.under_way,
             )
         })
     }
@@ -284,7 +287,7 @@ mod tests {
         let words = Account::new(tally, 10).imbalance().unwrap();
         assert_eq!(
             words,
-            "10 records were sent, but 7 acknowledged + 4 failed + 0 abandoned = 11"
+            "10 records were sent, but 7 acknowledged + 4 failed + 0 abandoned + 0 pending = 11"
         );
     }
 }

@@ -2,6 +2,7 @@
 
 use super::MetricId;
 use super::metric::{GroupFigure, Metric, TopicFigure};
+use super::subject::Subject;
 use crate::insight::ledger::LedgerField;
 use crate::sim::Simulation;
 use crate::sim::config::{Config, Peer};
@@ -22,6 +23,7 @@ impl MetricId {
                 Metric::Topic(_, QueuedBytes | TopKeyShare | SplitKeys | KeysKeptSplit)
                 | Metric::Group(_, GroupFigure::OutOfOrderReads | GroupFigure::OutOfOrderKeys),
             ) => true,
+            None if self.subject == Subject::Ledger => true,
             _ => self.subject.client(config) == Some(Peer::Producer(producer)),
         }
     }

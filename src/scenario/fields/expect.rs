@@ -3,7 +3,7 @@
 use strum::VariantNames;
 
 use super::{DURATION, Field, Kind, TableSpec, default, optional};
-use crate::insight::expect::spec::Across;
+use crate::insight::expect::spec::{Across, Forbidden};
 
 /// Any finite bound.
 pub(super) const ANY: Kind = Kind::Number(-1e300, 1e300);
@@ -44,7 +44,7 @@ pub(crate) static EXPECT: TableSpec = TableSpec {
         optional(
             "from",
             DURATION,
-            "start of the window; defaults to the start of the run",
+            "start of the window, for use with `reduce`; defaults to the start of the run",
         ),
         optional(
             "to",
@@ -59,7 +59,11 @@ pub(crate) static EXPECT: TableSpec = TableSpec {
         ),
         optional("below", ANY, "exclusive upper bound, in the metric's unit"),
         optional("above", ANY, "exclusive lower bound"),
-        optional("equals", ANY, "expected value, rounded to its last digit"),
+        optional(
+            "equals",
+            ANY,
+            "expected value, to the digits written: 0.40 accepts 0.395 to 0.405, and 0 only 0",
+        ),
         optional("between", Kind::List(&ANY), "inclusive range: [low, high]"),
         optional(
             "event",
@@ -90,17 +94,11 @@ pub(crate) static EXPECT: TableSpec = TableSpec {
         ),
         optional(
             "no",
-            Kind::List(&Kind::Word(&[
-                "acknowledged-loss",
-                "duplicate",
-                "reorder",
-                "split-key",
-                "out-of-order-read",
-                "failed-present",
-            ])),
-            "outcomes that must not occur. failed-present is a failed record that was written. \
-             split-key (a key in several partitions) and out-of-order-read (a record consumed \
-             after a later one with its key) need `history = \"records\"` on the topic",
+            Kind::List(&Kind::Word(Forbidden::VARIANTS)),
+            "outcomes that must not occur. failed-present is a failed record that was written, \
+             split-key a key in several partitions, out-of-order-read a record consumed after a \
+             later one with its key, unwritten a record that was sent but is in no log, and \
+             repeat a record that the application stored again",
         ),
     ],
 };

@@ -2,13 +2,15 @@
 
 use crate::command::units::show_duration;
 use crate::insight::expect::expectation::{
-    Bound, Check, EventCheck, EventKind, Expectation, Harm, MetricCheck, Reduce, Window,
+    Bound, Check, EventCheck, EventKind, Expectation, MetricCheck, Reduce, Window,
 };
-use crate::insight::expect::spec::{Across, Options, Spec, event_kinds};
+use crate::insight::expect::spec::{Across, Forbidden, Options, Spec, event_kinds};
 use crate::kafka::exception::ExceptionClass;
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
 use crate::scenario::shape::{number, written};
+use crate::scenario::sources::Location;
+use crate::scenario::tree::Node;
 use crate::sim::config::Config;
 use crate::sim::fact::ErrorClass;
 use crate::sim::fact::exception::AUTHENTICATION_SUBCLASSES;
@@ -50,18 +52,38 @@ pub(super) fn expectations(world: &mut World<'_>, root: Fields<'_>, config: &Con
 /// One expectation.
 pub(super) fn spec(world: &mut World<'_>, fields: &Fields<'_>, config: &Config) -> Option<Spec> {
     let mut options = Options::default();
-    let (sentence, check) = match form(world, fields, &FORMS, &["name"])? {
-        "metric" => metric_check(world, fields, config, &mut options)?,
-        "event" => event_check(world, fields, &mut options)
-            .map(|(name, check)| (name, Check::Event(check)))?,
-        "log" => log_check(world, fields, config)?,
-        _ => no_check(fields),
+    let named = |(name, check)| Spec::new(Expectation { name, check });
+    let mut spec = match form(world, fields, &FORMS, &["name"])? {
+        "metric" => named(metric_check(world, fields, config, &mut options)?),
+        "event" => {
+            let (name, check) = event_check(world, fields, &mut options)?;
+            named((name, Check::Event(check)))
+        }
+        "log" => named(log_check(world, fields, config)?),
+        _ => no_check(world, fields),
     };
-    let name = fields.text("name").map_or(sentence, str::to_owned);
-    Some(Spec {
-        expectation: Expectation { name, check },
-        options,
-    })
+    if let Some(name) = fields.text("name") {
+        name.clone_into(&mut spec.expectation.name);
+    }
+    spec.options = options;
+    spec.ignores_from = fields.has("from") && !fields.has("reduce");
+    if spec.ignores_from {
+        let note = Problem::new("without `reduce`, only the last sample counts");
+        let note = note.at(fields.place_of("from"), "earlier samples are not checked");
+        let hint = "to check them all, add reduce = \"min\" for `above`, or \"max\" for `below`";
+        world.findings.note(note.hint(hint));
+    }
+    spec.is_lesson = fields.table.entries.iter().all(|entry| {
+        let places = entry
+            .node
+            .as_array()
+            .into_iter()
+            .flatten()
+            .map(|it| it.place);
+        let mut places = places.chain([entry.node.place]);
+        places.all(|it| matches!(world.sources.location(it.source), Location::Library(_)))
+    });
+    Some(spec)
 }
 
 /// Which of `forms` a table uses. Reports keys that are neither its own nor `common`.
@@ -202,15 +224,15 @@ pub(super) fn bound(world: &mut World<'_>, fields: &Fields<'_>) -> Option<(Bound
         ));
     }
     let value = fields.number(form)?;
-    let bound = match form {
-        "below" => Bound::Below(value),
-        "above" => Bound::Above(value),
-        _ => Bound::Equals(value),
-    };
     let shown = fields
         .node(form)
         .map(|node| written(&node.value))
         .unwrap_or_default();
+    let bound = match form {
+        "below" => Bound::Below(value),
+        "above" => Bound::Above(value),
+        _ => Bound::equal_to(value, &shown),
+    };
     Some((bound, format!("{form} {shown}")))
 }
 
@@ -383,19 +405,19 @@ fn log_check(
     Some((format!("the log of {partition}"), check))
 }
 
-fn no_check(fields: &Fields<'_>) -> (String, Check) {
-    let words = fields.texts("no");
-    let harms = words
-        .iter()
-        .filter_map(|word| match *word {
-            "acknowledged-loss" => Some(Harm::AcknowledgedLoss),
-            "duplicate" => Some(Harm::Duplicate),
-            "reorder" => Some(Harm::Reorder),
-            "split-key" => Some(Harm::SplitKey),
-            "out-of-order-read" => Some(Harm::OutOfOrderRead),
-            "failed-present" => Some(Harm::FailedPresent),
-            _ => None,
-        })
-        .collect();
-    (format!("no {}", listed(&words, "or")), Check::No(harms))
+fn no_check(world: &mut World<'_>, fields: &Fields<'_>) -> Spec {
+    if fields
+        .node("no")
+        .and_then(Node::as_array)
+        .is_some_and(<[Node]>::is_empty)
+    {
+        let note = Problem::new("`no` is empty, so this expectation checks nothing");
+        world.findings.note(note.at(fields.place_of("no"), ""));
+    }
+    let words = fields.texts("no").into_iter();
+    Spec::forbidding(
+        words
+            .filter_map(|it| it.parse::<Forbidden>().ok())
+            .collect(),
+    )
 }

@@ -1,5 +1,7 @@
 //! Topics: partitions, their replicas, offsets and history.
 
+use crate::insight::expect::spec::Forbidden;
+use crate::insight::metrics::metric::{GroupFigure, TopicFigure};
 use crate::kafka::config;
 use crate::kafka::settings::TopicSettings;
 use crate::scenario::problem::Problem;
@@ -9,7 +11,8 @@ use crate::sim::config::Call;
 use crate::sim::config::{
     ExistingTopic, HistoryDetail, PARTITIONS_MAX, ProducerConfig, TOPICS_MAX, TopicConfig,
 };
-use crate::sim::ids::BrokerIndex;
+use crate::sim::ids::{BrokerIndex, TopicIndex};
+use crate::text::pattern;
 
 use super::settings::Settings;
 use super::{World, too_many};
@@ -32,12 +35,32 @@ pub(super) fn topics(world: &mut World<'_>, root: Fields<'_>) {
             return world.problem(too_many("partitions across all topics", most, place));
         }
         partitions_left -= partitions;
+        note_broker_defaults(world, &fields);
         let existing = existing(world, &fields, partitions);
         let name = fields.text("name").unwrap_or("?").to_owned();
         world.topics.push(TopicConfig {
             name,
             existing: Some(existing),
         });
+    }
+}
+
+/// A `[[topic]]` describes a topic that exists, so the brokers' defaults for new ones do not apply.
+fn note_broker_defaults(world: &mut World<'_>, fields: &Fields<'_>) {
+    let Some(settings) = world.brokers.first().map(|it| it.settings.clone()) else {
+        return;
+    };
+    let factor = settings.default_replication_factor.into();
+    for (key, property, value) in [
+        ("partitions", "num.partitions", settings.num_partitions),
+        ("replication-factor", "default.replication.factor", factor),
+    ] {
+        if value != 1 && !fields.has(key) && !fields.has("replicas") {
+            let note = Problem::new(format!("this topic has `{key} = 1`, not {value}"));
+            let label = format!("`{property}` applies only to topics that are created in the run");
+            let hint = format!("add `{key} = {value}`");
+            (world.findings).note(note.at(fields.place_of("name"), label).hint(hint));
+        }
     }
 }
 
@@ -168,7 +191,7 @@ fn settings(world: &mut World<'_>, fields: &Fields<'_>, settings: &Settings) -> 
 }
 
 /// Keeps every record where somebody will ask for it: scripts, traced keys, compaction, logs
-/// that an expectation names.
+/// that an expectation names, and keys that one is about.
 pub(super) fn histories(world: &mut World<'_>, root: Fields<'_>, producers: &[ProducerConfig]) {
     let tables = root.tables("topic");
     let sources = super::source::tables(root);
@@ -178,16 +201,24 @@ pub(super) fn histories(world: &mut World<'_>, root: Fields<'_>, producers: &[Pr
         .filter_map(|expect| expect.text("log")?.rsplit_once('-'))
         .map(|(topic, _)| topic)
         .collect();
+    let key_patterns = key_patterns(root);
     for (at, fields) in tables.iter().enumerate() {
         let is_chosen = fields.has("history");
         let Some(topic) = world.topics.get_mut(at) else {
             continue;
         };
         let is_named = named.contains(&topic.name.as_str());
+        let needs_keys = key_patterns
+            .iter()
+            .any(|it| pattern::matches(it, &topic.name))
+            && producers
+                .iter()
+                .any(|it| it.sends_keys_to(TopicIndex(at as u16)));
         let Some(existing) = &mut topic.existing else {
             continue;
         };
         let needs_records = is_named
+            || needs_keys
             || existing.settings.cleanup_policy.compacts()
             || producers.iter().any(|producer| remembers(producer, at));
         if needs_records && !is_chosen {
@@ -212,6 +243,42 @@ pub(super) fn histories(world: &mut World<'_>, root: Fields<'_>, producers: &[Pr
             }
         }
     }
+}
+
+/// Patterns for the topics whose keys an expectation, a prediction or a goal is about.
+fn key_patterns(root: Fields<'_>) -> Vec<&str> {
+    let choices = root.table("challenge").map(|it| it.tables("choice"));
+    let predictions = choices.iter().flatten().filter_map(|it| it.table("expect"));
+    let checks = ["expect", "victory"]
+        .into_iter()
+        .flat_map(|it| root.tables(it));
+    let mut patterns = Vec::new();
+    for fields in checks.chain(predictions) {
+        let no = fields.spec.field("no").map(|_| fields.texts("no"));
+        let mut words = no.into_iter().flatten().chain(fields.text("event"));
+        let (subject, metric) =
+            (fields.text("metric").and_then(|it| it.rsplit_once('.'))).unwrap_or_default();
+        if let Some(TopicFigure::SplitKeys | TopicFigure::KeysKeptSplit) =
+            TopicFigure::from_name(metric)
+        {
+            patterns.extend(subject.strip_prefix("topic."));
+        }
+        let is_about_reads = matches!(
+            GroupFigure::from_name(metric),
+            Some(GroupFigure::OutOfOrderReads | GroupFigure::OutOfOrderKeys)
+        );
+        if is_about_reads
+            || words.any(|it| {
+                matches!(
+                    it.parse(),
+                    Ok(Forbidden::SplitKey | Forbidden::OutOfOrderRead)
+                )
+            })
+        {
+            patterns.push("*");
+        }
+    }
+    patterns
 }
 
 /// Whether a producer's records are looked at one by one in this topic.

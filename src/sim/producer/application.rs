@@ -5,6 +5,7 @@
 //! thread.
 
 mod call;
+mod demand;
 mod load_transaction;
 mod news;
 mod note;
@@ -138,6 +139,7 @@ pub struct Load {
     pub(in crate::sim::producer) keys: LoadKeys,
     pub(in crate::sim::producer) config: LoadConfig,
     pub(in crate::sim::producer) pace: Pace,
+    demand: demand::Demand,
     churn: Option<work::Churn>,
     on_failed: Option<FailedSend>,
     /// The present interval, while it is known.
@@ -159,7 +161,7 @@ impl Application {
         incarnation: u16,
     ) -> Self {
         let producer = &config.producers[me.index()];
-        let of_load = |(load, keys): (&LoadConfig, _)| Load::new(load, keys, config);
+        let of_load = |(load, keys): (&LoadConfig, _)| Load::new(load, keys, config, start);
         let loads: Vec<_> = producer.loads.iter().zip(keys).map(of_load).collect();
         let mut threads = Vec::new();
         for (place, load) in loads.iter().enumerate() {
@@ -312,7 +314,10 @@ impl Application {
             } else {
                 1_000_000
             };
-            if load.pace.throttle(factor_ppm) {
+            let mut pace = load.pace.clone();
+            if pace.throttle(factor_ppm) {
+                load.close_demand(ctx.now);
+                load.pace = pace;
                 load.step = None;
                 let (producer, load) = (self.me, place as u32);
                 ctx.fact(
@@ -331,6 +336,7 @@ impl Application {
     pub fn set_rate(&mut self, micro_records_per_second: u64, now: SimTime) {
         let share = micro_records_per_second / (self.loads.len() as u64).max(1);
         for load in &mut self.loads {
+            load.close_demand(now);
             load.pace.set(share, now);
             load.step = None;
         }
@@ -355,7 +361,7 @@ impl Application {
 }
 
 impl Load {
-    fn new(config: &LoadConfig, keys: &LoadKeys, world: &Config) -> Self {
+    fn new(config: &LoadConfig, keys: &LoadKeys, world: &Config, start: SimTime) -> Self {
         let topic = world.topics[config.topic.index()].existing.as_ref();
         let detail = topic.map_or(HistoryDetail::Sums, |topic| topic.history);
         Self {
@@ -369,6 +375,7 @@ impl Load {
             threads_done: 0,
             compression_time: SimSpan::ZERO,
             record_bytes: None,
+            demand: demand::Demand::since(start),
             churn: None,
             on_failed: None,
             config: config.clone(),

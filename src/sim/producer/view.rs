@@ -16,6 +16,7 @@ use crate::sim::protocol::request::Requests;
 use crate::sim::runtime::network::Network;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::queues::PartitionQueue;
+use crate::sim::view::unsent::Unsent;
 use crate::sim::view::{
     BufferView, ConnectionState, ConnectionView, ProcessState, ProducerTotals, ProducerView,
     RdkafkaFigure, ThreadState, ThreadView, TransactionalClientView,
@@ -73,6 +74,23 @@ impl Producer {
             .filter(|(_, batch)| batch.stage != Stage::ExpiredInFlight && counts(batch.created))
             .map(|(id, _)| u64::from(accumulator.size_of(id).0))
             .sum()
+    }
+
+    /// Records that the client holds and has not reported to the application yet.
+    pub(crate) fn records_pending(&self, now: SimTime) -> u64 {
+        let Some(client) = self.live_client().and_then(Library::rdkafka) else {
+            return self.records_waiting(|_| true);
+        };
+        let queue = client.queue_view(now);
+        queue.unassigned + queue.waiting + queue.retrying + queue.in_flight + queue.reported
+    }
+
+    pub(crate) fn records_unsent(&self, now: SimTime) -> Unsent {
+        let of = |application: &Application| application.unsent(now);
+        let mut unsent = self.application.as_ref().map(of).unwrap_or_default();
+        unsent.skipped +=
+            self.earlier.unsent + self.crashed.as_deref().map_or(0, |it| of(it).total());
+        unsent
     }
 
     /// The client, while its process exists.

@@ -121,12 +121,21 @@ impl Simulation {
         self.cluster.real_records()
     }
 
-    /// When the timeline's next command comes, counted from the first real record. `None` if no
-    /// command is left, or if all clients are simulated.
+    /// The times of the timeline's commands, and of the reverts within the scenario's duration,
+    /// counted from the first real record. There are none if all clients are simulated.
+    pub(crate) fn timeline_times(&self) -> impl Iterator<Item = SimTime> {
+        let end = SimTime::ZERO + self.config.duration;
+        let timeline = self.external.iter().flat_map(|it| &it.timeline);
+        timeline.flat_map(move |(at, operation)| {
+            let revert = operation.duration.map(|it| *at + it);
+            std::iter::once(*at).chain(revert.filter(|it| *it <= end))
+        })
+    }
+
+    /// The first of those times that is still to come.
     pub(crate) fn next_timeline_command(&self) -> Option<SimTime> {
-        let external = self.external.as_ref()?;
-        let elapsed = (external.timeline_start).map(|it| SimTime::ZERO + self.now.since(it));
-        let times = external.timeline.iter().map(|it| it.0);
+        let elapsed = (self.timeline_start()).map(|it| SimTime::ZERO + self.now.since(it));
+        let times = self.timeline_times();
         times.filter(|at| elapsed.is_none_or(|it| it < *at)).min()
     }
 

@@ -105,6 +105,11 @@ impl RecordBook {
         self.is_noted.get(topic.index()).copied().unwrap_or(false)
     }
 
+    /// Whether a record came after [`RECORDS_NOTED_MAX`].
+    pub(crate) const fn has_overflowed(&self) -> bool {
+        self.refused > 0
+    }
+
     /// Remembers a record that its producer's accumulator took. Ordinals come in order.
     pub fn note(
         &mut self,

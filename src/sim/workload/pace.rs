@@ -86,6 +86,16 @@ impl Pace {
         (u128::from(base) * u128::from(self.factor_ppm) / u128::from(MICRO)) as u64
     }
 
+    /// The records that all threads together are to send between two times at the present
+    /// throttle. `None` for `rate = "max"`, which has no schedule.
+    pub(crate) fn records_between(&self, from: SimTime, to: SimTime) -> Option<f64> {
+        let Rate::Steps(steps) = &self.rate else {
+            return None;
+        };
+        let factor = f64::from(self.factor_ppm) / MICRO as f64;
+        Some((records_until(steps, to) - records_until(steps, from)) * factor)
+    }
+
     /// The interval of one thread at `now`.
     #[inline]
     pub fn step(&self, now: SimTime) -> Step {
@@ -140,6 +150,27 @@ fn rate_of(steps: &[RateStep], now: SimTime) -> (u64, SimTime) {
     (rate.max(0) as u64, until.min(ends))
 }
 
+/// The integral of [`rate_of`] from time zero, in records.
+fn records_until(steps: &[RateStep], now: SimTime) -> f64 {
+    let (mut records, mut before) = (0.0, 0.0);
+    for (index, step) in steps.iter().enumerate() {
+        let end = steps.get(index + 1).map_or(now, |next| next.from.min(now));
+        let (span, rate) = (end.since(step.from), step.micro_records_per_second as f64);
+        let ramp = span.min(step.ramp);
+        if ramp > SimSpan::ZERO {
+            let stairs = (ramp.as_nanos() / RAMP_STEP.as_nanos()) as f64;
+            let (width, seconds) = (RAMP_STEP.as_seconds(), ramp.as_seconds());
+            let rise = (rate - before) * width / step.ramp.as_seconds();
+            // The complete stairs have the heights 0 to `stairs - 1`, and the last has `stairs`.
+            let area = width * stairs * (stairs - 1.0) / 2.0 + (seconds - width * stairs) * stairs;
+            records += before * seconds + rise * area;
+        }
+        records += rate * (span.as_seconds() - ramp.as_seconds());
+        before = rate;
+    }
+    records / MICRO as f64
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -182,6 +213,18 @@ mod tests {
         let pace = steps(&[(0, 1000, 0), (10, 2000, 10)]);
         assert_eq!(pace.micro_rate(SimTime::from_seconds(15)), 1500 * MICRO);
         assert_eq!(pace.micro_rate(SimTime::from_seconds(20)), 2000 * MICRO);
+    }
+
+    #[test]
+    fn the_records_between_two_times_are_the_sum_of_the_rates() {
+        let pace = steps(&[(1, 1000, 0), (2, 3000, 2), (5, 0, 4), (7, 50, 0)]);
+        let mut sum = 0.0;
+        for millis in 0..8_000 {
+            let now = SimTime::from_nanos(millis * 1_000_000);
+            let records = pace.records_between(SimTime::ZERO, now).unwrap();
+            assert!((records - sum).abs() < 1e-6, "{records} != {sum} at {now}");
+            sum += pace.micro_rate(now) as f64 / 1e9;
+        }
     }
 
     #[test]

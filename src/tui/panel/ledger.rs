@@ -28,8 +28,8 @@ pub struct Ledger<'a> {
     pub theme: &'a Theme,
     /// The account of all producers.
     pub total: Account,
-    /// Records that scenario applications hold outside of `send()` or in a local queue.
-    pub outside: u64,
+    /// Records that the applications wanted to send, and have not.
+    unsent: u64,
     /// Accounts by producer, where the pane has the whole screen.
     pub producers: Vec<(String, Account)>,
     /// The places of those that are shown, in order.
@@ -80,9 +80,6 @@ impl<'a> Ledger<'a> {
     pub(super) fn for_height(scene: &'a Scene<'a>, height: u16) -> Self {
         let insight = scene.session.insight();
         let simulation = scene.session.simulation();
-        let views = insight.producers();
-        let outside = views.iter().flat_map(|view| &view.threads);
-        let outside = outside.map(|thread| thread.outside + thread.spilled).sum();
         let account_of = |producer: ProducerIndex| {
             let sent = simulation.producer_totals(producer).records_sent;
             insight.ledger().account_of(producer, sent)
@@ -121,7 +118,7 @@ impl<'a> Ledger<'a> {
         Self {
             theme: scene.theme(),
             total,
-            outside,
+            unsent: simulation.all_records_unsent().total(),
             producers,
             places,
             first,
@@ -170,7 +167,7 @@ impl<'a> Ledger<'a> {
         };
         [
             item("refused", tally.refused, styles.tone.warn).of_client(),
-            item("app backlog", self.outside, styles.text.plain).of_client(),
+            item("unsent", self.unsent, styles.tone.warn).of_client(),
             item(
                 "acknowledged but lost",
                 tally.acknowledged_lost,

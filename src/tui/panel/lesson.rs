@@ -5,6 +5,7 @@ use ratatui::text::{Line, Span};
 
 use super::sheet::paragraphs;
 use crate::insight::expect::expectation;
+use crate::insight::expect::judge::Outcome;
 use crate::scenario::challenge::limit::Limit;
 use crate::scenario::challenge::{Challenge, TimedLine};
 use crate::session::challenge::Check;
@@ -68,10 +69,10 @@ impl Writer<'_> {
 
     fn check(&mut self, check: &Check) {
         let (glyphs, tone) = (self.theme.glyphs, self.theme.styles.tone);
-        let (mark, word) = if check.holds {
-            ((glyphs.held, tone.good), "met")
-        } else {
-            ((glyphs.failed, tone.bad), "NOT MET")
+        let (mark, word) = match check.outcome {
+            Outcome::Held => ((glyphs.held, tone.good), "met"),
+            Outcome::Failed => ((glyphs.failed, tone.bad), "NOT MET"),
+            Outcome::Pending | Outcome::Inconclusive => ((glyphs.none, tone.warn), "undecided"),
         };
         let gap = if check.observed.is_empty() { "" } else { ": " };
         self.item(
@@ -93,8 +94,8 @@ impl Writer<'_> {
 
     fn goals(&mut self, scene: &Scene<'_>, lesson: &Lesson, challenge: &Challenge) {
         let (styles, bullet) = (self.theme.styles, ("-", self.theme.styles.text.dim));
-        let right = (lesson.choices.iter().zip(&challenge.choices)).filter(|it| it.0.holds);
-        if (lesson.choices.get(lesson.prediction)).is_some_and(|it| it.holds) {
+        let right = (lesson.choices.iter().zip(&challenge.choices)).filter(|it| it.0.holds());
+        if (lesson.choices.get(lesson.prediction)).is_some_and(Check::holds) {
             self.heading("Your prediction was right.", styles.tone.good);
         } else {
             self.heading("Your prediction was wrong. This happened:", styles.tone.bad);

@@ -1,4 +1,5 @@
-//! Recognizes a retry whose records were batched anew, as librdkafka does without idempotence.
+//! Recognizes a retry whose records were batched anew, as librdkafka does without idempotence,
+//! and with it under a new epoch or producer id.
 
 use std::cell::OnceCell;
 use std::collections::{BTreeSet, VecDeque};
@@ -32,9 +33,26 @@ impl Sent {
             first.connection != origin.connection && first.at + RETRY_DELAY_MIN <= origin.at
         })
     }
+
+    /// Whether `batch` can have records of this one. Within one epoch they keep their sequences.
+    fn may_be_in(&self, batch: &Batch, origin: Origin) -> bool {
+        let own = &self.batch;
+        let is_same_epoch = (own.producer_id, own.epoch) == (batch.producer_id, batch.epoch);
+        let is_retried = if own.producer_id < 0 || self.origin.is_none() {
+            self.is_given_up(origin)
+        } else if is_same_epoch {
+            let offset = own.base_sequence.wrapping_sub(batch.base_sequence) & i32::MAX;
+            (offset as u32) < batch.records
+        } else {
+            own.producer_id == batch.producer_id || self.is_given_up(origin)
+        };
+        is_retried
+            && own.first_timestamp <= batch.max_timestamp
+            && batch.first_timestamp <= own.max_timestamp
+    }
 }
 
-/// The batches without a producer id that one partition has not acknowledged, oldest first.
+/// The batches outside transactions that one partition has not acknowledged, oldest first.
 #[derive(Default)]
 pub(super) struct Unacknowledged {
     sent: VecDeque<Sent>,
@@ -89,13 +107,8 @@ impl Unacknowledged {
         origin: Origin,
         next_ordinal: u64,
     ) -> Option<Vec<Run>> {
-        let may_be_repeated = |it: &&Sent| {
-            it.is_given_up(origin)
-                && it.batch.first_timestamp <= batch.max_timestamp
-                && batch.first_timestamp <= it.batch.max_timestamp
-        };
         let mut known = BTreeSet::new();
-        for sent in self.sent.iter().filter(may_be_repeated) {
+        for sent in self.sent.iter().filter(|it| it.may_be_in(batch, origin)) {
             let ids = (sent.ids).get_or_init(|| identify(&sent.batch).unwrap_or_default());
             known.extend(ids.iter().copied().zip(sent.ordinal..));
         }

@@ -105,7 +105,7 @@ impl Cluster {
 
     /// Ends the run, and returns its JSON report.
     pub(super) fn report(mut self) -> serde_json::Value {
-        self.session.end_live();
+        self.server.finish(&mut self.session);
         let outcomes = [Outcome::Ran(Box::new(Report::of(&self.session)))];
         let text = render_detailed(&outcomes, &[Details::of(&self.session)], Format::Json);
         serde_json::from_str(&text).unwrap()

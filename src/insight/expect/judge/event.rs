@@ -1,6 +1,7 @@
 //! Expectations about how often an event occurs and when it first does.
 
 use super::{Decision, Outcome};
+use crate::insight::events::kind::FactKind;
 use crate::insight::events::log;
 use crate::insight::events::row::Event;
 use crate::insight::expect::expectation::{EventCheck, EventKind};
@@ -49,6 +50,10 @@ impl EventState {
         Outcome::of(check.at_least <= self.count && !is_missing).with(self.observed())
     }
 
+    pub(super) const fn has_seen_any(&self) -> bool {
+        self.count > 0
+    }
+
     pub(super) fn observed(&self) -> String {
         match self.span {
             None => "never".to_owned(),
@@ -59,6 +64,10 @@ impl EventState {
             }
         }
     }
+}
+
+pub(super) fn is_about_limits(check: &EventCheck) -> bool {
+    matches!(&check.event, EventKind::Fact(name) if name == FactKind::LimitReached.name())
 }
 
 /// Whether an event has the expected kind, producer and message.

@@ -6,10 +6,11 @@ use std::collections::BinaryHeap;
 use super::{Decision, Outcome};
 use crate::compact::Sort;
 use crate::insight::expect::expectation::{Bound, MetricCheck, Reduce, Window};
-use crate::insight::expect::spec::Across;
+use crate::insight::expect::spec::{Across, Spec};
 use crate::insight::metrics::pattern;
 use crate::insight::metrics::sampler::{Sampler, Watched};
 use crate::insight::metrics::series::Bucket;
+use crate::kafka::metric_name::MetricUnit;
 use crate::sim::config::Config;
 use crate::sim::time::{SimSpan, SimTime};
 
@@ -27,6 +28,17 @@ pub(super) struct MetricState {
     tracks: Vec<Track>,
     /// Whether the last sample of the window has been taken.
     is_closed: bool,
+    /// The window has a start, although only its last sample counts.
+    ignores_from: bool,
+    /// Set for a rate or an average, which idle time after a real application's last record would
+    /// change. It has the tracks as they were at that record.
+    traffic: Option<Traffic>,
+}
+
+#[derive(Clone, Debug, Default)]
+struct Traffic {
+    until: SimTime,
+    tracks: Vec<Track>,
 }
 
 /// One series that is compared with the bound: a metric, or an aggregate of several.
@@ -36,6 +48,8 @@ struct Track {
     /// Says which match or aggregate of a wildcard this is.
     label: Option<String>,
     seen: Bucket,
+    /// The samples since the last one that had a value.
+    missing: u64,
     /// The largest values, for the 99th percentile.
     top: BinaryHeap<Reverse<Ordered>>,
     top_max: usize,
@@ -69,11 +83,12 @@ impl MetricState {
     /// Starts sampling the metrics, or says why the path is invalid.
     pub(super) fn open(
         check: &MetricCheck,
-        across: Across,
+        spec: &Spec,
         sampler: &mut Sampler,
         config: &Config,
     ) -> Result<Self, String> {
         let metrics = pattern::expand(&check.path, config).map_err(|it| it.to_string())?;
+        let across = spec.options.across;
         let watched = sampler.watch(&metrics, config);
         let top_max = match check.window {
             Window::Reduced {
@@ -95,10 +110,27 @@ impl MetricState {
                 check.path.contains('*').then(|| metric.path(config))
             },
             seen: Bucket::EMPTY,
+            missing: 0,
             top: BinaryHeap::new(),
             top_max: top_max as usize,
         });
+        let is_rate = metrics.iter().any(|metric| {
+            use MetricUnit::{BytesPerSecond, PerSecond, RecordsPerSecond};
+            matches!(
+                metric.definition().unit,
+                BytesPerSecond | RecordsPerSecond | PerSecond
+            )
+        });
+        let is_average = matches!(
+            check.window,
+            Window::Reduced {
+                reduce: Reduce::Mean | Reduce::P99 | Reduce::Sum,
+                ..
+            }
+        );
         Ok(Self {
+            ignores_from: spec.ignores_from,
+            traffic: (is_rate || is_average).then(Traffic::default),
             window: check.window,
             bound: check.bound,
             across,
@@ -108,8 +140,43 @@ impl MetricState {
         })
     }
 
+    /// Real clients are active at `now`, which has been sampled. An open window ends here if
+    /// `may_end` and they stay idle, and can be decided early only here.
+    pub(super) fn note_traffic(
+        &mut self,
+        sampler: &Sampler,
+        now: SimTime,
+        may_end: bool,
+    ) -> Option<Decision> {
+        let traffic = self.traffic.as_mut()?;
+        let mut tracks = self.tracks.clone();
+        match self.window {
+            Window::At(SimTime::NEVER) => {
+                for track in &mut tracks {
+                    track.take(sampler, self.across);
+                }
+            }
+            Window::Reduced {
+                from,
+                to: SimTime::NEVER,
+                ..
+            } if from <= now => {}
+            _ => return None,
+        }
+        if may_end {
+            *traffic = Traffic { until: now, tracks };
+        }
+        let outcome = self.outcome();
+        (outcome != Outcome::Pending).then(|| outcome.with(self.observed(None)))
+    }
+
     /// Ends a window that has begun and has no end. `now` has been sampled.
     pub(super) fn close_if_open(&mut self, sampler: &Sampler, now: SimTime) -> Option<Decision> {
+        if let Some(traffic) = self.traffic.take().filter(|it| !it.tracks.is_empty()) {
+            let (Window::At(end) | Window::Reduced { to: end, .. }) = &mut self.window;
+            (*end, self.tracks, self.is_closed) = (traffic.until, traffic.tracks, true);
+            return Some(self.outcome().with(self.observed(Some(traffic.until))));
+        }
         match &mut self.window {
             Window::At(end @ SimTime::NEVER) => {
                 *end = now;
@@ -139,13 +206,16 @@ impl MetricState {
         if is_in_window {
             for track in &mut self.tracks {
                 let before = track.extreme(reduce);
-                let values = track.metrics.iter().map(|&it| sampler.watched(it));
-                track.take(self.across.combine(values));
+                track.take(sampler, self.across);
                 is_changed |= track.extreme(reduce) != before;
             }
         }
         let outcome = is_changed.then(|| self.outcome())?;
         let until = self.is_closed.then_some(end);
+        // Idle time after a real application's last record must not decide.
+        if end == SimTime::NEVER && self.traffic.is_some() {
+            return None;
+        }
         (outcome != Outcome::Pending).then(|| outcome.with(self.observed(until)))
     }
 
@@ -156,6 +226,11 @@ impl MetricState {
             Window::At(end) | Window::Reduced { to: end, .. } => end,
         };
         self.outcome().with(self.observed(Some(until)))
+    }
+
+    /// Whether any sample was above zero.
+    pub(super) fn has_seen_any(&self) -> bool {
+        (self.tracks.iter()).any(|track| track.reduced(Reduce::Max).is_some_and(|it| it > 0.0))
     }
 
     const fn reduce(&self) -> Reduce {
@@ -174,7 +249,10 @@ impl MetricState {
     fn outcome(&self) -> Outcome {
         let outcomes = self.tracks.iter().map(|track| {
             if self.is_closed {
-                Outcome::of(self.holds(track))
+                let value = track.reduced(self.reduce());
+                value.map_or(Outcome::Inconclusive, |it| {
+                    Outcome::of(self.bound.holds(it))
+                })
             } else {
                 track.early_outcome(self.bound, self.reduce())
             }
@@ -182,8 +260,14 @@ impl MetricState {
         // One success decides `any`, and one failure decides the others.
         let decisive = Outcome::of(self.across == Across::Any);
         outcomes
-            .max_by_key(|&it| (it == decisive, it == Outcome::Pending))
-            .unwrap_or(Outcome::Failed)
+            .max_by_key(|&it| {
+                (
+                    it == decisive,
+                    it == Outcome::Pending,
+                    it == Outcome::Inconclusive,
+                )
+            })
+            .unwrap_or(Outcome::Inconclusive)
     }
 
     /// Describes the samples up to `until`, which is `None` while more are to come. Of several
@@ -196,7 +280,11 @@ impl MetricState {
         };
         let rank = |track: &&Track| {
             let value = track.reduced(self.reduce());
-            Ordered(sign * value.map_or(f64::NEG_INFINITY, |value| margin(self.bound, value)))
+            // A series without a value ranks between those that fail and those that pass.
+            let passes = value.map(|value| self.bound.holds(value));
+            let class = passes.map_or(0.0, |passes| if passes { 1.0 } else { -1.0 });
+            let margin = value.map_or(0.0, |value| margin(self.bound, value));
+            (Ordered(sign * class), Ordered(sign * margin))
         };
         let track = self
             .tracks
@@ -205,8 +293,8 @@ impl MetricState {
             .unwrap_or(&self.tracks[0]);
         let value = match (track.reduced(self.reduce()), self.window) {
             (None, _) => "no value".to_owned(),
-            (Some(value), Window::At(_)) => number(value),
-            (Some(value), _) => format!("{} {}", reduce_word(self.reduce()), number(value)),
+            (Some(value), Window::At(_)) => self.shown(value),
+            (Some(value), _) => format!("{} {}", reduce_word(self.reduce()), self.shown(value)),
         };
         let text = match (self.window, until) {
             (Window::At(SimTime::NEVER), _) => format!("{value} at the scenario's end"),
@@ -217,6 +305,7 @@ impl MetricState {
             (Window::Reduced { from, .. }, Some(to)) => format!("{value} from {from} to {to}"),
             (Window::Reduced { .. }, None) => format!("{value} so far"),
         };
+        let text = text + &self.caveat(track);
         match (&track.label, self.tracks.len()) {
             (None, _) => text,
             (Some(label), 1) => format!("{label}: {text}"),
@@ -226,11 +315,53 @@ impl MetricState {
             }
         }
     }
+
+    /// A value with enough digits to show on which side of the bound it lies.
+    fn shown(&self, value: f64) -> String {
+        let text = number(value);
+        let holds = |value| self.bound.holds(value);
+        if text
+            .parse()
+            .is_ok_and(|rounded| holds(rounded) == holds(value))
+        {
+            text
+        } else {
+            format!("{value}")
+        }
+    }
+
+    /// What the verdict on a track leaves out, as a suffix for its observed value.
+    fn caveat(&self, track: &Track) -> String {
+        let (seen, reduce) = (track.seen, self.reduce());
+        match (track.reduced(reduce), self.bound) {
+            (None, _) if self.is_closed && track.missing == 0 => {
+                "; no sample lies in this window".to_owned()
+            }
+            (None, _) if self.is_closed => "; the metric had nothing to measure".to_owned(),
+            (Some(_), _) if self.ignores_from => format!(
+                "; without `reduce`, only the last sample counts (minimum {}, maximum {})",
+                number(seen.min),
+                number(seen.max),
+            ),
+            (Some(_), _) if reduce == Reduce::Last && track.missing > 0 => {
+                let span = self.interval.times(track.missing).as_seconds();
+                format!("; the metric had no value in the last {} s", number(span))
+            }
+            (Some(value), Bound::Equals(wanted))
+                if self.holds(track) && number(value) != number(wanted) =>
+            {
+                format!("; this rounds to {wanted}")
+            }
+            _ => String::new(),
+        }
+    }
 }
 
 impl Track {
-    fn take(&mut self, value: Option<f64>) {
+    fn take(&mut self, sampler: &Sampler, across: Across) {
+        let value = across.combine(self.metrics.iter().map(|&it| sampler.watched(it)));
         self.seen.push(value);
+        self.missing = if value.is_some() { 0 } else { self.missing + 1 };
         if let Some(value) = value
             && 0 < self.top_max
         {
@@ -325,6 +456,22 @@ mod tests {
         assert!(!Bound::Equals(0.4).holds(0.451));
         assert!(Bound::Equals(30_720.0).holds(30_720.0));
         assert!(!Bound::Equals(30_720.0).holds(30_721.0));
+    }
+
+    #[test]
+    fn trailing_zeros_add_precision_and_zero_is_exact() {
+        for (written, inside, outside) in [
+            ("0.40", 0.404, 0.406),
+            ("4.0e-1", 0.396, 0.394),
+            ("1.0", 1.04, 1.06),
+            ("17", 17.4, 17.6),
+            ("1e3", 1000.4, 1000.6),
+            ("0", 0.0, 1e-9),
+            ("-0.000", 0.0, 1e-9),
+        ] {
+            let bound = Bound::equal_to(written.parse().unwrap(), written);
+            assert!(bound.holds(inside) && !bound.holds(outside), "{written}");
+        }
     }
 
     #[test]

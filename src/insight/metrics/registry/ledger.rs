@@ -32,7 +32,28 @@ pub(super) fn definitions(scope: Scope) -> Vec<Definition> {
             Some(all.saturating_sub(tools) as f64)
         })
     };
-    LedgerField::ALL.map(define).into()
+    let mut all = Vec::from(LedgerField::ALL.map(define));
+    all.push(unsent(scope));
+    all
+}
+
+fn unsent(scope: Scope) -> Definition {
+    let help =
+        "Records that a load's rate called for, and that send() has not accepted or dropped.";
+    let about = ("records-unsent", MetricUnit::Records, help);
+    let definition = Definition::new(scope, about, |run, subject| {
+        let (simulation, focus) = (run.simulation, run.simulation.focus());
+        let of = |producer| simulation.records_unsent(producer).total() as f64;
+        Some(match subject {
+            Subject::ProducerLedger(producer) => of(run.existing(producer)?),
+            _ => (simulation.exact_producers().filter(|it| focus.counts(*it)))
+                .fold(0.0, |sum, it| sum + of(it)),
+        })
+    });
+    Definition {
+        is_released: false,
+        ..definition
+    }
 }
 
 const fn description(field: LedgerField) -> &'static str {

@@ -159,6 +159,7 @@ impl Application {
         let load = thread.load.map(|at| &mut self.loads[at]);
         let mut waits_for_acks = record.is_some_and(|record| record.await_ack);
         if let Some(load) = load {
+            load.note_accepted(ctx.now);
             let key = record.and_then(|record| record.key);
             let tally = ctx.key_tallies.records_mut(load.keys.tally);
             if let Some(count) = key.and_then(|key| tally.get_mut(key as usize)) {

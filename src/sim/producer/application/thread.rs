@@ -49,6 +49,8 @@ pub struct Thread {
     pub(super) value_draws: Stream,
     arrival_draws: Stream,
     fraction: u32,
+    /// By how many mean intervals its Poisson intervals so far were longer than the mean.
+    pub(super) extra_intervals: f64,
 }
 
 /// A record that the application has made.
@@ -141,6 +143,7 @@ impl Thread {
             value_draws: Stream::new(seed, Purpose::Value, major, minor),
             arrival_draws: Stream::new(seed, Purpose::Arrival, major, minor),
             fraction: 0,
+            extra_intervals: 0.0,
         }
     }
 
@@ -231,6 +234,7 @@ impl Thread {
         if arrival == Arrival::Poisson {
             let mean = f64::from(u32::MAX);
             left = u128::from(self.arrival_draws.exponential_ns(mean));
+            self.extra_intervals += left as f64 / mean - 1.0;
         }
         loop {
             let step = pace.step(at);

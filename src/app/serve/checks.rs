@@ -1,0 +1,94 @@
+//! What a served run must show besides the scenario's expectations before it can pass.
+
+use std::process::ExitStatus;
+
+use crate::report::Expected;
+use crate::report::served::COMMAND_SUCCEEDS;
+use crate::scenario::served::Served;
+use crate::session::Session;
+use crate::text::strings::listed;
+
+const NO_RECORD: &str = "no record was produced, so the timeline never started";
+/// The partitions that a message names.
+const NAMED_MAX: usize = 4;
+
+fn inconclusive(name: &str, observed: String) -> Expected {
+    Expected {
+        name: name.to_owned(),
+        held: None,
+        observed,
+    }
+}
+
+/// A test that ends before its fault has proved nothing. Call this when the application ends.
+pub(super) fn unplayed_timeline(session: &Session) -> Option<Expected> {
+    let next = session.simulation().next_timeline_command()?;
+    let observed = match session.simulation().timeline_start() {
+        None => NO_RECORD.to_owned(),
+        Some(start) => format!(
+            "the run ended {:.1} s after the first record, before the timeline's step at {next}",
+            session.now().since(start).as_seconds()
+        ),
+    };
+    Some(inconclusive("the whole timeline is played", observed))
+}
+
+/// Adds the command's result, and each reason why the run has proved less than it should.
+pub(super) fn add(
+    all: &mut Vec<Expected>,
+    session: &Session,
+    status: Option<ExitStatus>,
+    unplayed: Option<Expected>,
+) {
+    let has_started = session.simulation().timeline_start().is_some();
+    for expected in all.iter_mut().filter(|_| !has_started) {
+        (expected.held, expected.observed) = (None, NO_RECORD.to_owned());
+    }
+    all.extend(status.map(|status| Expected {
+        name: COMMAND_SUCCEEDS.to_owned(),
+        held: Some(status.success()),
+        observed: status.to_string(),
+    }));
+    if let Some(unplayed) = unplayed {
+        all.push(unplayed);
+    } else if !has_started {
+        all.push(inconclusive("a record is produced", NO_RECORD.to_owned()));
+    } else if session.have_faults_missed() {
+        all.push(inconclusive(
+            "a fault reaches the application",
+            usage(session),
+        ));
+    }
+    if let Some(refusal) = session.real_clients().and_then(|it| it.refusal.clone()) {
+        all.push(inconclusive("every fault is applied", refusal));
+    }
+    if session.served().is_some_and(Served::has_nothing_to_judge) {
+        let observed = "all of the scenario's expectations need a simulated client".to_owned();
+        all.push(inconclusive("an expectation applies", observed));
+    }
+}
+
+/// Where and until when the application was active.
+fn usage(session: &Session) -> String {
+    let (simulation, usage) = (
+        session.simulation(),
+        session.real_clients().map(|it| &it.usage),
+    );
+    let partitions = usage.iter().flat_map(|it| it.partitions.iter());
+    let mut names: Vec<_> = partitions
+        .map(|&it| simulation.partition_name(it))
+        .collect();
+    if names.len() > NAMED_MAX {
+        let more = names.split_off(NAMED_MAX - 1).len();
+        names.push(format!("{more} other partitions"));
+    } else if names.is_empty() {
+        names.push("no partition".to_owned());
+    }
+    let last = usage.and_then(|it| it.last_record).unwrap_or_default();
+    format!(
+        "it used {} for {:.1} s, and no fault in that time concerned it",
+        listed(&names.iter().map(String::as_str).collect::<Vec<_>>(), "and"),
+        last.since(simulation.timeline_start().unwrap_or_default())
+            .as_seconds(),
+    )
+}

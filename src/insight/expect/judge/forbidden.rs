@@ -1,0 +1,152 @@
+//! `no` lists. Each item is counted separately, and one that was not observed cannot hold.
+
+use super::{Decision, Outcome, keys};
+use crate::compact::Sort;
+use crate::insight::expect::spec::{Forbidden, Spec};
+use crate::insight::ledger::{Audit, DuplicateCause, Ledger, Tally};
+use crate::insight::real_clients::{Contents, Count};
+use crate::kafka::settings::Acks;
+use crate::sim::Simulation;
+use crate::sim::ids::ProducerIndex;
+use crate::text::number;
+
+/// What is known of the records at the end of a run.
+#[derive(Clone, Copy)]
+pub(crate) struct Records<'a> {
+    pub(crate) simulation: &'a Simulation,
+    pub(crate) ledger: &'a Ledger,
+    pub(crate) audit: &'a Audit,
+    /// The comparison of real clients' records by key and value, once it has been made.
+    pub(crate) contents: Option<&'a Contents>,
+}
+
+pub(super) fn check(spec: &Spec, records: Records<'_>) -> Decision {
+    if spec.forbidden.is_empty() {
+        return Outcome::Inconclusive.with("the list is empty".to_owned());
+    }
+    let judge = |&item: &Forbidden| {
+        let (count, words) = (records.count(item, spec.only), records.words(item));
+        match (count.found, count.gap) {
+            (0, None) => (Outcome::Held, format!("0 {words}")),
+            (0, Some(gap)) => (
+                Outcome::Inconclusive,
+                format!("{words}: unknown, because {gap}"),
+            ),
+            (found, _) => (Outcome::Failed, format!("{found} {words}")),
+        }
+    };
+    let mut items: Vec<_> = spec.forbidden.iter().map(judge).collect();
+    items.stable_sort_by_key(|(outcome, _)| {
+        (*outcome == Outcome::Held, *outcome != Outcome::Failed)
+    });
+    let (outcomes, texts): (Vec<_>, Vec<_>) = items.into_iter().unzip();
+    outcomes[0].with(texts.join(", "))
+}
+
+impl Records<'_> {
+    fn words(self, item: Forbidden) -> String {
+        let words = match item {
+            Forbidden::AcknowledgedLoss => "acknowledged but lost",
+            Forbidden::Duplicate => "duplicated",
+            Forbidden::Reorder => "reordered",
+            Forbidden::SplitKey => "split keys",
+            Forbidden::OutOfOrderRead => "read out of order",
+            Forbidden::FailedPresent => "failed but written",
+            Forbidden::Unwritten => "sent but never written",
+            Forbidden::OpenTransaction => "left in an open transaction",
+            Forbidden::Repeat => "stored again with the same key and value",
+        };
+        match self.contents.map(|it| &it.rejections[..]) {
+            Some(errors @ [_, ..]) if item == Forbidden::Unwritten => {
+                format!("{words} (rejected with {})", errors.join(" or "))
+            }
+            _ => words.to_owned(),
+        }
+    }
+
+    fn count(self, item: Forbidden, only: Option<ProducerIndex>) -> Count {
+        let simulation = self.simulation;
+        let tally = only.map_or(self.ledger.total(), |it| self.ledger.of(it));
+        let of_ledger = |found| Count::new(found, self.ledger_gap(&tally));
+        match item {
+            Forbidden::AcknowledgedLoss => {
+                of_ledger(tally.acknowledged_lost).plus(Count::new(0, self.risk(only)))
+            }
+            Forbidden::Duplicate => of_ledger(tally.duplicated).plus(self.of_resent(|_| 0)),
+            Forbidden::Reorder => of_ledger(tally.reordered),
+            Forbidden::FailedPresent => of_ledger(tally.failed_present),
+            Forbidden::SplitKey => {
+                let topics = simulation.config().topic_indices();
+                Count::new(
+                    simulation.split_keys_in_all(),
+                    keys::gap(simulation, topics),
+                )
+            }
+            Forbidden::OutOfOrderRead => {
+                let gap = keys::gap(simulation, keys::consumed_topics(simulation.config(), None));
+                Count::new(simulation.reads_out_of_order_in_all(), gap)
+            }
+            Forbidden::Unwritten => {
+                let absent = tally.failed_absent + tally.abandoned_absent + tally.refused;
+                let simulated = self.of_resent(|replaced| absent.saturating_sub(replaced));
+                of_ledger(0)
+                    .plus(simulated)
+                    .plus(self.of_real(|it| &it.unwritten))
+            }
+            Forbidden::OpenTransaction => Count::new(simulation.records_left_open(), None)
+                .plus(self.of_real(|it| &it.left_open)),
+            Forbidden::Repeat => {
+                let groups = simulation.config().group_indices();
+                let sources = groups.filter_map(|it| simulation.source_totals(it));
+                let resent = tally.duplicated_by(DuplicateCause::Application);
+                of_ledger(resent + sources.map(|it| it.duplicates).sum::<u64>())
+                    .plus(self.of_resent(|_| 0))
+                    .plus(self.of_real(|it| &it.repeated))
+            }
+        }
+    }
+
+    fn ledger_gap(self, tally: &Tally) -> Option<String> {
+        if let Audit::Differs(difference) = self.audit {
+            return Some(format!("the ledger's audit failed: {difference}"));
+        }
+        (tally.late > 0).then(|| "the ledger no longer tracked some old records".to_owned())
+    }
+
+    /// A count that needs all the records which applications have sent again.
+    fn of_resent(self, count: impl Fn(u64) -> u64) -> Count {
+        let gap = "applications sent more records again than the ledger tracks";
+        match self.ledger.replaced() {
+            Some(replaced) => Count::new(count(replaced), None),
+            None => Count::new(0, Some(gap.to_owned())),
+        }
+    }
+
+    fn of_real(self, count: impl Fn(&Contents) -> &Count) -> Count {
+        let is_served = self.simulation.external_producer().is_some();
+        let gap = is_served.then(|| "the records of real clients were not compared".to_owned());
+        self.contents
+            .map_or(Count::new(0, gap), |it| count(it).clone())
+    }
+
+    /// Why acknowledged records may be lost although none is known to be.
+    fn risk(self, only: Option<ProducerIndex>) -> Option<String> {
+        let simulation = self.simulation;
+        let real = simulation.external_producer();
+        let client = real.and_then(|it| simulation.config().producers[it.index()].client.java());
+        if client.is_some_and(|it| it.acks == Acks::None) {
+            return Some("with acks=0, brokers cannot know which records a client sent".to_owned());
+        }
+        simulation.partitions().find_map(|partition| {
+            let counts = |producer| only.is_none_or(|it| it == producer);
+            let records = self.ledger.at_risk(simulation, partition, counts);
+            (records > 0).then(|| {
+                format!(
+                    "{} acknowledged records of {} were still at risk when the run ended",
+                    number::count(records),
+                    simulation.partition_name(partition),
+                )
+            })
+        })
+    }
+}

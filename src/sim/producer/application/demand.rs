@@ -1,0 +1,91 @@
+//! The records that a load's rate called for, and that `send()` never accepted or refused for good.
+//!
+//! They are the integral of the rate less the records begun, so the send loops do no work for them.
+//! Simplification: a load may be one record per thread behind its schedule without any counting.
+
+use super::{Application, InHand, Load};
+use crate::sim::config::{OnFailed, Pacing};
+use crate::sim::time::{SimSpan, SimTime};
+use crate::sim::view::unsent::Unsent;
+
+/// A load whose first record is accepted within this time has not fallen behind: every client
+/// connects and fetches metadata first.
+const START_UP: SimSpan = SimSpan::from_seconds(1);
+
+/// The integral of one load's rate.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Demand {
+    /// The records that were due by `at`.
+    records: f64,
+    at: SimTime,
+}
+
+impl Demand {
+    pub(super) fn since(start: SimTime) -> Self {
+        Self {
+            records: 0.0,
+            at: start,
+        }
+    }
+}
+
+impl Load {
+    /// The records that were due by `now`, if arrivals were evenly spaced.
+    fn due(&self, now: SimTime) -> f64 {
+        let since = self.pace.records_between(self.demand.at, now);
+        since.map_or(self.begun as f64, |since| self.demand.records + since)
+    }
+
+    /// Call this before the pace changes. Each thread's current interval is excused, because the
+    /// change may restart it.
+    pub(super) fn close_demand(&mut self, now: SimTime) {
+        self.demand.records = self.due(now) - f64::from(self.config.threads);
+        self.demand.at = now;
+    }
+
+    /// `send()` has accepted a record.
+    #[inline]
+    pub(super) fn note_accepted(&mut self, now: SimTime) {
+        if self.begun <= self.config.threads.into() && self.config.pacing == Pacing::Closed {
+            self.excuse_start_up(now);
+        }
+    }
+
+    #[cold]
+    fn excuse_start_up(&mut self, now: SimTime) {
+        let excused = self.pace.records_between(now - START_UP, now);
+        let (due, begun) = (self.due(now), self.begun as f64);
+        if excused.is_some_and(|excused| begun < due && due <= begun + excused) {
+            (self.demand.records, self.demand.at) = (begun, now);
+        }
+    }
+}
+
+impl Application {
+    pub(in crate::sim::producer) fn unsent(&self, now: SimTime) -> Unsent {
+        let mut unsent = Unsent::default();
+        // These loads send what they read, so their backlog is consumer lag.
+        let is_generated = |load: &Load| self.source.is_none() && load.config.replay.is_none();
+        for (index, load) in self.loads.iter().enumerate() {
+            if !is_generated(load) {
+                continue;
+            }
+            let mut due = load.due(now);
+            for thread in self.threads.iter().filter(|it| it.load == Some(index)) {
+                due -= 1.0 + thread.extra_intervals;
+                let is_new = |record: &&InHand| record.before.is_none();
+                let spilled = match load.config.on_failed {
+                    OnFailed::Count => thread.backlog.len(),
+                    _ => thread.backlog.iter().filter(is_new).count(),
+                };
+                unsent.backlog += (spilled + thread.in_hand.iter().filter(is_new).count()) as u64;
+            }
+            let behind = (due as u64).saturating_sub(load.begun).min(load.left());
+            match (load.config.pacing, load.config.records_max) {
+                (Pacing::Closed, None) => unsent.skipped += behind,
+                _ => unsent.backlog += behind,
+            }
+        }
+        unsent
+    }
+}

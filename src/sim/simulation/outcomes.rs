@@ -1,0 +1,117 @@
+//! Records whose outcome is still open, and the limits of what the run has tracked.
+
+use crate::sim::config::{Call, Peer, ProducerConfig};
+use crate::sim::fact::{BrokerState, LinkState};
+use crate::sim::ids::{BrokerIndex, PartitionIndex, ProducerIndex, TopicIndex};
+use crate::sim::simulation::Simulation;
+use crate::sim::view::unsent::Unsent;
+use crate::sim::view::{EntryKind, ProcessState};
+
+impl Simulation {
+    /// The client's own count of records without a delivery result. `None` for real clients.
+    pub(crate) fn records_pending(&self, producer: ProducerIndex) -> Option<u64> {
+        (self.external_producer() != Some(producer))
+            .then(|| self.producers[producer.index()].records_pending(self.now))
+    }
+
+    pub(crate) fn records_unsent(&self, producer: ProducerIndex) -> Unsent {
+        self.producers[producer.index()].records_unsent(self.now)
+    }
+
+    /// The sum over all simulated applications.
+    pub(crate) fn all_records_unsent(&self) -> Unsent {
+        let producers = self.exact_producers();
+        producers.map(|it| self.records_unsent(it)).sum()
+    }
+
+    /// Whether a broker has lost its leaderships, or will when its session expires.
+    fn is_failing(&self, broker: BrokerIndex) -> bool {
+        let link = self.link_state(Peer::Broker(broker), Peer::Controller);
+        let state = self.broker(broker).state;
+        matches!(link, LinkState::Cut | LinkState::Refusing)
+            || !matches!(state, BrokerState::Running | BrokerState::ShuttingDown)
+    }
+
+    /// If the leader is failing, the offset from which a replica that can succeed it lacks records.
+    pub(crate) fn first_offset_at_risk(&self, index: PartitionIndex) -> Option<u64> {
+        let view = self.partition_state(index);
+        let leader = view.leader.or(view.last_known_leader);
+        if leader.is_some_and(|it| !self.is_failing(it)) {
+            return None;
+        }
+        let mut successors = self.replica_ends(index);
+        successors.retain(|&(broker, _)| Some(broker) != leader && !self.is_failing(broker));
+        let is_unclean = self.partition_log(index).settings.unclean_leader_election;
+        if !is_unclean || successors.iter().any(|it| view.isr.contains(&it.0)) {
+            successors.retain(|(broker, _)| view.isr.contains(broker) || view.elr.contains(broker));
+        }
+        successors.into_iter().map(|(_, end)| end).min()
+    }
+
+    /// Records of simulated producers in open transactions that no running client is in.
+    pub(crate) fn records_left_open(&self) -> u64 {
+        let transactions = self.transactions();
+        let running: Vec<_> = (self.exact_producers().map(|it| self.producer(it)))
+            .filter(|view| view.state == ProcessState::Running)
+            .filter_map(|view| Some(view.producer_id?.0))
+            .collect();
+        let mut records = 0;
+        for index in self.partitions() {
+            let partition = self.partition_log(index);
+            let Some(states) = partition.transactions() else {
+                continue;
+            };
+            for ((id, _), first) in states.open() {
+                let is_in_progress = transactions.iter().any(|view| {
+                    let will_end = running.contains(&id) || view.state.prepared().is_some();
+                    view.producer.0 == id && view.partitions.contains(&index) && will_end
+                });
+                let writer = partition.log.batches_from(first).next();
+                if is_in_progress || writer.is_some_and(|it| self.is_real(it.producer)) {
+                    continue;
+                }
+                for entry in states
+                    .entries_from_last()
+                    .take_while(|it| first <= it.offset)
+                {
+                    match entry.what {
+                        EntryKind::Records { records: count, .. } if entry.producer.0 == id => {
+                            records += u64::from(count);
+                        }
+                        _ => {}
+                    }
+                }
+            }
+        }
+        records
+    }
+
+    pub(crate) fn is_real(&self, producer: ProducerIndex) -> bool {
+        self.external_producer() == Some(producer)
+    }
+
+    /// Whether records were sent beyond the number whose keys are tracked.
+    pub(crate) fn has_untracked_records(&self) -> bool {
+        self.records.has_overflowed()
+    }
+
+    /// Whether a key of the topic can be in two partitions without the run having seen it.
+    pub(crate) fn has_untracked_keys(&self, topic: TopicIndex) -> bool {
+        let is_tracked = self.records.notes(topic) && self.focus.has_topic(topic);
+        let mut producers = self.config.producers.iter();
+        self.partitions_of(topic) > 1
+            && (self.has_real_records(topic)
+                || (!is_tracked && producers.any(|it| it.sends_keys_to(topic))))
+    }
+}
+
+impl ProducerConfig {
+    /// Whether any of its records for the topic can have a key.
+    pub(crate) fn sends_keys_to(&self, topic: TopicIndex) -> bool {
+        let mut loads = self.loads.iter().filter(|load| load.topic == topic);
+        loads.any(|load| !load.keys.keys.is_empty() || load.replay.is_some())
+            || self.script.iter().any(|step| {
+                matches!(&step.call, Call::Produce(it) if it.topic == topic && it.key.is_some())
+            })
+    }
+}

@@ -1,0 +1,172 @@
+//! Compares the records of real clients by topic, key and value, once, at the end of a run.
+//!
+//! A record that was rejected or left in a transaction is not missing if the application sent it
+//! again successfully, and only its content can tell.
+
+use super::batch::Batch;
+use super::records::{ContentId, contents};
+use super::store::Store;
+use crate::compact::Sort;
+use crate::insight::interval::IntervalSet;
+use crate::insight::names;
+use crate::insight::real_clients::{Contents, Count};
+use crate::kafka::error::ErrorCode;
+use crate::session::Session;
+use crate::sim::ids::{PartitionIndex, ProducerIndex};
+use crate::sim::log::transactions::producer_states::Fate;
+use crate::sim::time::SimTime;
+
+const NOT_KEPT: &str = "some records were deleted, unreadable or beyond --max-stored";
+const AMBIGUOUS: &str = "a missing record has the same key and value as several others";
+const CONNECTED: &str = "clients were still connected when the run ended";
+
+#[derive(Default)]
+struct Census {
+    /// The records that a `read_committed` consumer gets, without the copies from retries.
+    readable: Vec<ContentId>,
+    unwritten: Vec<ContentId>,
+    left_open: Vec<ContentId>,
+    /// Whether a record that was written could not be read, and whether that may be in a transaction.
+    lacks_written: bool,
+    lacks_transactional: bool,
+    /// Whether a record that was not written could not be read.
+    lacks_unwritten: bool,
+}
+
+/// `is_connected` says that a client may still retry its records, or end its transaction.
+pub(super) fn compare(session: &Session, store: &Store, is_connected: bool) -> Contents {
+    let simulation = session.simulation();
+    let (Some(producer), Some(real)) = (simulation.external_producer(), session.real_clients())
+    else {
+        return Contents::default();
+    };
+    let mut census = Census {
+        unwritten: store.refused.iter().copied().collect(),
+        lacks_unwritten: store.has_unread,
+        ..Census::default()
+    };
+    for &partition in real.usage.partitions.iter() {
+        census.add(session, store, (producer, partition));
+    }
+    census.readable.stable_sort();
+    let repeats = census.readable.windows(2).filter(|it| it[0] == it[1]);
+    let gap = |is_lacking: bool| is_lacking.then(|| NOT_KEPT.to_owned());
+    let unwritten = census.without_copy(&census.unwritten, is_connected);
+    let codes = real.batches_rejected.keys().filter(|_| unwritten.found > 0);
+    let errors = codes.filter_map(|&it| ErrorCode::from_code(it));
+    Contents {
+        rejections: errors
+            .filter(|it| !it.is_retriable())
+            .map(ErrorCode::name)
+            .collect(),
+        unwritten: unwritten.plus(Count::new(0, gap(census.lacks_unwritten))),
+        left_open: (census.without_copy(&census.left_open, is_connected))
+            .plus(Count::new(0, gap(census.lacks_transactional))),
+        repeated: Count::new(repeats.count() as u64, gap(census.lacks_written)),
+    }
+}
+
+impl Census {
+    fn add(
+        &mut self,
+        session: &Session,
+        store: &Store,
+        (producer, partition): (ProducerIndex, PartitionIndex),
+    ) {
+        let simulation = session.simulation();
+        let topic = names::topic(simulation.config(), partition.name().topic);
+        let log = simulation.partition_log(partition);
+        let is_aborted_by_client = |batch: &Batch, since: SimTime| {
+            let requested = store.aborts.get(&(batch.producer_id, batch.epoch));
+            requested.is_some_and(|at| since <= *at)
+        };
+        let (mut seen, mut copies) = (IntervalSet::default(), 0);
+        for entry in log.log.batches().filter(|it| it.producer == producer) {
+            let Some((batch, records)) = store
+                .get(partition, &entry)
+                .and_then(|it| Some((it, contents(it, topic)?)))
+            else {
+                continue;
+            };
+            copies += u64::from(entry.records);
+            let fate = log.transactions().and_then(|it| it.fate(entry.base_offset));
+            let list = match fate {
+                None | Some((_, Fate::Committed)) => &mut self.readable,
+                Some((_, Fate::Aborted)) if is_aborted_by_client(batch, entry.appended) => continue,
+                Some(_) => &mut self.left_open,
+            };
+            take_new(list, records, entry.first_ordinal, &mut seen);
+        }
+        let ledger = session.insight().ledger();
+        let (written, missing) = ledger
+            .written_and_missing((producer, partition), store.received(partition))
+            .unzip();
+        if written.is_none_or(|it| copies < it) {
+            self.lacks_written = true;
+            self.lacks_transactional |= !simulation.transactions().is_empty();
+        }
+        let Some(missing) = missing else {
+            self.lacks_unwritten = true;
+            return;
+        };
+        // What is not missing counts as seen.
+        let mut seen = IntervalSet::default();
+        let mut next = 0;
+        for range in missing.iter().chain([&(u64::MAX..u64::MAX)]) {
+            seen.insert(next, range.start);
+            next = range.end;
+        }
+        for (first, batch) in store.batches(partition) {
+            let end = first + u64::from(batch.records);
+            if seen.count_within(first, end) == end - first {
+                continue;
+            }
+            if is_aborted_by_client(batch, SimTime::ZERO) {
+                seen.insert(first, end);
+            } else if let Some(records) = contents(batch, topic) {
+                take_new(&mut self.unwritten, records, first, &mut seen);
+            }
+        }
+        self.lacks_unwritten |= seen.intervals().len() > 1 || seen.count_within(0, 1) == 0;
+    }
+
+    /// Those of `records` that no readable record replaces.
+    fn without_copy(&self, records: &[ContentId], is_connected: bool) -> Count {
+        let mut count = Count::default();
+        for record in records {
+            let first = self.readable.partition_point(|it| it < record);
+            let equal = self.readable[first..]
+                .iter()
+                .take(2)
+                .filter(|it| *it == record);
+            let gap = match equal.count() {
+                1 => continue,
+                2 => AMBIGUOUS,
+                _ if is_connected => CONNECTED,
+                _ if self.lacks_written => NOT_KEPT,
+                _ => {
+                    count.found += 1;
+                    continue;
+                }
+            };
+            count.gap.get_or_insert_with(|| gap.to_owned());
+        }
+        count
+    }
+}
+
+/// Appends the records whose ordinals are not in `seen`, and adds the ordinals to it.
+fn take_new(
+    list: &mut Vec<ContentId>,
+    records: Vec<ContentId>,
+    first: u64,
+    seen: &mut IntervalSet,
+) {
+    let end = first + records.len() as u64;
+    let is_all_new = seen.count_within(first, end) == 0;
+    let new = (first..)
+        .zip(records)
+        .filter(|&(it, _)| is_all_new || seen.count_within(it, it + 1) == 0);
+    list.extend(new.map(|(_, record)| record));
+    seen.insert(first, end);
+}
