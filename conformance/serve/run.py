@@ -121,8 +121,10 @@ def play(kdrill: Path, name: str, case: Case) -> bool:
     passes &= surplus == 0 or not case.is_exactly_once
     read_twice = len(read) - len(set(read))
     passes &= read_twice == real["records_duplicated"]
-    # The expectations of a library scenario are about its own producer.
-    passes &= done.returncode == 0 or case.loses
+    if case.is_exactly_once:
+        others = ("records_unwritten", "records_left_open", "records_repeated")
+        passes &= all(real[it] == 0 for it in others)
+    passes &= done.returncode == int(case.loses)
     counts = [len(acked), missing, lost, read_twice]
     counts += [real["records_duplicated"], real["records_aborted"]]
     print(f"{name:24}" + "".join(f"{it:>11}" for it in counts), flush=True)

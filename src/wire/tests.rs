@@ -5,6 +5,7 @@ mod faults;
 mod malformed;
 mod reports;
 mod validation;
+mod verdicts;
 
 use std::net::TcpStream;
 

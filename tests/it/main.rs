@@ -80,5 +80,6 @@ mod sweep;
 mod terminal;
 mod trace;
 mod transactions_tool;
+mod verdicts;
 mod warnings;
 mod why;

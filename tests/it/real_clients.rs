@@ -26,8 +26,8 @@ fn text(bytes: &[u8]) -> String {
 }
 
 #[test]
-fn the_exit_code_follows_the_command_and_the_report_stays_readable() {
-    for (argument, code, held) in [("--version", 0, true), ("--no-such-flag", 1, false)] {
+fn a_command_that_produces_nothing_is_inconclusive_unless_it_fails() {
+    for (argument, code, held) in [("--version", 3, true), ("--no-such-flag", 1, false)] {
         let output = serve("--format json", &[KDRILL, argument]);
         assert_eq!(output.status.code(), Some(code), "{}", text(&output.stderr));
         let report: Value = serde_json::from_slice(&output.stdout).unwrap();
@@ -45,7 +45,7 @@ fn the_command_gets_one_loopback_address_for_each_broker() {
 }
 
 #[test]
-fn a_run_without_records_is_inconclusive_and_skips_what_needs_a_simulated_client() {
+fn a_run_without_records_is_inconclusive_and_skips_the_expectations_of_a_lesson() {
     let words = "serve acks-1-loss --as trips --format junit --".split(' ');
     let output = Command::new(KDRILL)
         .args(words)
@@ -57,7 +57,9 @@ fn a_run_without_records_is_inconclusive_and_skips_what_needs_a_simulated_client
     assert!(report.contains("the timeline never started"), "{report}");
     let (_, skipped) = report.split_once("the producer reports no errors").unwrap();
     assert!(skipped.contains("<skipped"), "{report}");
-    assert_eq!(report.matches("<skipped").count(), 1);
+    // The lesson has five, and the application gets one of its own.
+    assert_eq!(report.matches("<skipped").count(), 5);
+    assert!(report.contains("no acknowledged-loss"), "{report}");
 }
 
 #[test]
@@ -75,6 +77,7 @@ fn wrong_options_are_refused_before_anything_runs() {
         ),
         ("--as app", KDRILL, "omit --as"),
         ("", "no-such-program", "cannot start `no-such-program`"),
+        ("", "PASS=hunter2", "cannot start `PASS=[hidden]`"),
     ] {
         let output = serve(options, &[program, "--version"]);
         assert_eq!(output.status.code(), Some(2), "{options}");
@@ -167,4 +170,40 @@ fn notes_about_the_replaced_producer_are_left_out() {
     };
     // Each of the two producers has two notes.
     assert_eq!((notes(&[]), notes(&["--as", "a"])), (4, 2));
+}
+
+/// The wrapper's child has lost its parent, and ignores the signal. All of them hold the pipe open.
+#[cfg(target_os = "linux")]
+#[test]
+fn a_signal_reaches_the_command_and_its_children_end() {
+    use std::io::{BufRead, BufReader};
+
+    use rustix::process::{Pid, Signal, kill_process};
+
+    let folder = tempfile::tempdir().unwrap();
+    std::fs::write(folder.path().join("brokers.toml"), NO_PRODUCER).unwrap();
+    for (signal, name, child) in [
+        (Signal::TERM, "TERM", "(trap '' TERM; sleep 600 &)"),
+        (Signal::INT, "INT", "true"),
+    ] {
+        let script = format!(
+            "trap 'echo {name}; exit' {name}; {child}; echo ready; while :; do sleep 1; done"
+        );
+        let mut serve = Command::new(KDRILL)
+            .args("serve brokers.toml -o report.txt -- sh -c".split(' '))
+            .arg(script)
+            .current_dir(folder.path())
+            .stdin(std::process::Stdio::null())
+            .stdout(std::process::Stdio::piped())
+            .stderr(std::process::Stdio::null())
+            .spawn()
+            .unwrap();
+        let mut lines = BufReader::new(serve.stdout.take().unwrap())
+            .lines()
+            .map(Result::unwrap);
+        assert_eq!(lines.next().unwrap(), "ready");
+        kill_process(Pid::from_child(&serve), signal).unwrap();
+        assert_eq!(lines.collect::<Vec<_>>(), [name]);
+        assert_eq!(serve.wait().unwrap().code(), Some(130));
+    }
 }

@@ -8,6 +8,7 @@ use crate::kafka::error::ErrorCode;
 use crate::sim::Output;
 use crate::sim::fact::Acknowledged;
 use crate::sim::ids::TopicIndex;
+use crate::sim::tests::support;
 use crate::sim::time::SimTime;
 
 const TRIPS: ProducerIndex = ProducerIndex(0);
@@ -231,4 +232,26 @@ proptest! {
         }
         prop_assert_eq!(together.total(), singly.total());
     }
+}
+
+#[test]
+fn a_record_that_vanishes_breaks_the_balance() {
+    let mut config = support::world();
+    config.producers[0].loads = vec![support::load(1_000)];
+    let mut simulation = Simulation::from_setup(&std::sync::Arc::new(config).into());
+    let _reached = simulation.advance_to(SimTime::from_seconds(1), u64::MAX);
+    let mut batch = EventBatch::default();
+    simulation.drain_batch(&mut batch);
+    let audit = |batch: &EventBatch| {
+        let mut ledger = Ledger::new(simulation.config());
+        ledger.observe_batch(batch);
+        ledger.audit(&simulation)
+    };
+    assert!(!matches!(audit(&batch), Audit::Differs(_)));
+    let last = batch
+        .flows
+        .iter()
+        .rposition(|it| matches!(it, Flow::Acknowledged(_)));
+    batch.flows.remove(last.unwrap());
+    assert!(matches!(audit(&batch), Audit::Differs(text) if text.contains("pending")));
 }

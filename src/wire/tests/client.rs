@@ -111,6 +111,14 @@ impl Cluster {
         serde_json::from_str(&text).unwrap()
     }
 
+    /// Ends the run as after a command.
+    pub(super) fn settled(mut self) -> Session {
+        self.server.disconnect(&mut self.session);
+        self.session.settle_cluster().unwrap();
+        self.server.finish(&mut self.session);
+        self.session
+    }
+
     pub(super) fn notes(&mut self) -> Vec<String> {
         let notes = self.server.take_notes().iter();
         notes.map(|it| it.text.clone()).collect()

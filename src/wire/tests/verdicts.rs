@@ -1,0 +1,278 @@
+//! The verdicts on real clients once the cluster has settled, however long they linger.
+
+use std::net::TcpStream;
+
+use kafka_protocol::messages::{EndTxnRequest, InitProducerIdRequest};
+
+use super::client::{Cluster, PLAIN, frame, produce_request, records, request_of};
+use super::coordinator;
+use crate::insight::Outcome::{self, Failed, Held, Inconclusive};
+use crate::sim::time::SimSpan;
+use crate::wire::context::text;
+
+const OUTCOMES: [&str; 6] = [
+    "acknowledged-loss",
+    "duplicate",
+    "reorder",
+    "unwritten",
+    "open-transaction",
+    "repeat",
+];
+
+/// What an application does, and which outcomes then fail.
+fn assert_fails(expected: &[&str], application: impl Fn(&mut Cluster)) {
+    let expect = OUTCOMES
+        .map(|it| format!("[[expect]]\nno = ['{it}']\n"))
+        .concat();
+    // A transaction times out after 10 s, and an election takes 9 s.
+    for linger in [0, 40] {
+        let mut cluster = Cluster::with(&expect, 1 << 30);
+        application(&mut cluster);
+        cluster.skip(SimSpan::from_seconds(linger));
+        let session = cluster.settled();
+        for (name, judgement) in OUTCOMES.iter().zip(session.insight().judgements()) {
+            let outcome = Outcome::of(!expected.contains(name));
+            assert_eq!(
+                judgement.outcome, outcome,
+                "after {linger} s: {judgement:?}"
+            );
+        }
+    }
+}
+
+/// Sends one plain record with this timestamp, and returns the error code.
+fn send(cluster: &mut Cluster, broker: i32, (value, timestamp): (&str, i64)) -> i16 {
+    let request = request_of(1, [(None, value, timestamp)].into_iter(), PLAIN, None);
+    cluster.produce(&mut cluster.connect(broker), &request).0
+}
+
+fn init(cluster: &mut Cluster, stream: &mut TcpStream, id: Option<&str>) -> (i64, i16) {
+    let request = InitProducerIdRequest::default().with_transaction_timeout_ms(10_000);
+    let given = cluster.call(
+        stream,
+        4,
+        &request.with_transactional_id(id.map(|it| text(it).into())),
+    );
+    (given.producer_id.0, given.producer_epoch)
+}
+
+/// A new instance writes a record in a transaction, and commits it, aborts it or does neither.
+fn transact(cluster: &mut Cluster, value: &str, commits: Option<bool>) {
+    let mut coordinator = coordinator(cluster, 1, "tx");
+    let mut producer = (-1, -1);
+    cluster.until(|cluster| {
+        producer = init(cluster, &mut coordinator, Some("tx"));
+        producer.0 >= 0
+    });
+    let request = produce_request(-1, &[value], (producer.0, producer.1, 0), Some("tx"));
+    let response = cluster.call(&mut cluster.connect(1), 12, &request);
+    assert_eq!(response.responses[0].partition_responses[0].error_code, 0);
+    if let Some(commits) = commits {
+        let end = EndTxnRequest::default().with_transactional_id(text("tx").into());
+        let end = end
+            .with_producer_id(producer.0.into())
+            .with_producer_epoch(producer.1);
+        assert_eq!(
+            cluster
+                .call(&mut coordinator, 5, &end.with_committed(commits))
+                .error_code,
+            0
+        );
+    }
+}
+
+#[test]
+fn a_tail_is_lost_although_the_application_ends_before_the_election() {
+    assert_fails(&["acknowledged-loss"], |cluster| {
+        cluster.command("link cut 1 2");
+        cluster.command("link cut 1 3");
+        send(cluster, 1, ("a", 1));
+        cluster.command("broker kill 1");
+    });
+}
+
+#[test]
+fn a_rejected_record_is_unwritten_unless_it_is_sent_again() {
+    assert_fails(&["unwritten"], |cluster| {
+        assert_eq!(send(cluster, 2, ("a", 1)), 6)
+    });
+    assert_fails(&[], |cluster| {
+        send(cluster, 2, ("a", 1));
+        send(cluster, 1, ("b", 2));
+        // The application has put it into a new batch, with a new timestamp.
+        let again = [(None, "a", 3), (None, "c", 4)].into_iter();
+        cluster.produce(&mut cluster.connect(1), &request_of(1, again, PLAIN, None));
+    });
+    assert_fails(&["unwritten"], |cluster| {
+        let mut request = produce_request(1, &["a"], PLAIN, None);
+        request.topic_data[0].partition_data[0].index = 7;
+        assert_eq!(cluster.produce(&mut cluster.connect(1), &request).0, 3);
+    });
+}
+
+#[test]
+fn a_retry_behind_a_later_record_is_reordered() {
+    assert_fails(&["reorder"], |cluster| {
+        for (broker, record) in [(2, ("a", 1)), (1, ("b", 2)), (1, ("a", 1))] {
+            send(cluster, broker, record);
+        }
+    });
+}
+
+#[test]
+fn an_equal_record_is_a_repeat_and_no_duplicate() {
+    assert_fails(&["repeat"], |cluster| {
+        send(cluster, 1, ("a", 1));
+        send(cluster, 1, ("a", 2));
+    });
+}
+
+#[test]
+fn a_transaction_is_left_open_unless_it_is_ended_or_redone() {
+    assert_fails(&["open-transaction"], |cluster| {
+        transact(cluster, "a", None)
+    });
+    assert_fails(&[], |cluster| transact(cluster, "a", Some(false)));
+    for first in [None, Some(false)] {
+        assert_fails(&[], |cluster| {
+            transact(cluster, "a", first);
+            transact(cluster, "a", Some(true));
+        });
+    }
+    assert_fails(&["open-transaction"], |cluster| {
+        transact(cluster, "a", None);
+        transact(cluster, "b", Some(true));
+    });
+}
+
+#[test]
+fn a_retry_under_a_new_epoch_or_producer_id_is_a_duplicate() {
+    for (is_new_id, retry) in [
+        (false, &["b", "c"][..]),
+        (true, &["b", "c"]),
+        (false, &["c", "a"]),
+    ] {
+        assert_fails(&["duplicate"], |cluster| {
+            let mut stream = cluster.connect(1);
+            let (first, second) = (
+                init(cluster, &mut stream, None).0,
+                init(cluster, &mut stream, None).0,
+            );
+            cluster.command("responses swallow 1 --count 1");
+            cluster.write(
+                &mut stream,
+                &frame(9, &produce_request(-1, &["a", "b"], (first, 0, 0), None)),
+            );
+            cluster.until(|it| it.fetch(1, 0, 0).high_watermark == 2);
+            cluster.skip(SimSpan::from_millis(100));
+            let (id, epoch) = if is_new_id { (second, 0) } else { (first, 1) };
+            let mut stream = cluster.connect(1);
+            assert_eq!(
+                cluster.produce(
+                    &mut stream,
+                    &produce_request(-1, retry, (id, epoch, 0), None)
+                ),
+                (0, 2)
+            );
+            // The sequence goes on behind the whole batch, even if the store has cut it.
+            assert_eq!(
+                cluster.produce(
+                    &mut stream,
+                    &produce_request(-1, &["d"], (id, epoch, 2), None)
+                ),
+                (0, 4)
+            );
+            assert_eq!(records(&cluster.fetch(1, 0, 0)).len(), 5);
+            assert_eq!(cluster.tally().duplicated, 1);
+        });
+    }
+}
+
+#[test]
+fn records_that_were_not_kept_or_cannot_be_told_apart_are_inconclusive() {
+    let expect = "[[expect]]\nno = ['repeat']\n[[expect]]\nno = ['unwritten']";
+    // One batch and its overhead take under 400 bytes.
+    for (stored_max, expected) in [
+        (400, [Inconclusive, Inconclusive]),
+        (1 << 30, [Failed, Inconclusive]),
+    ] {
+        let mut cluster = Cluster::with(expect, stored_max);
+        for (broker, timestamp) in [(1, 1), (1, 2), (2, 3)] {
+            send(&mut cluster, broker, ("a", timestamp));
+        }
+        let session = cluster.settled();
+        let found: Vec<_> = session
+            .insight()
+            .judgements()
+            .iter()
+            .map(|it| it.outcome)
+            .collect();
+        assert_eq!(found, expected);
+    }
+}
+
+#[test]
+fn a_list_is_divided_into_what_brokers_can_and_cannot_see() {
+    let expect = "[[expect]]\nno = ['split-key', 'repeat', 'failed-present', 'out-of-order-read']";
+    let mut cluster = Cluster::with(expect, 1 << 30);
+    send(&mut cluster, 1, ("a", 1));
+    send(&mut cluster, 1, ("a", 2));
+    let session = cluster.settled();
+    let judgement = &session.insight().judgements()[0];
+    assert_eq!((&*judgement.name, judgement.outcome), ("no repeat", Failed));
+    assert_eq!(
+        session.not_applicable(),
+        ["no split-key, failed-present or out-of-order-read"]
+    );
+}
+
+#[test]
+fn a_rate_ends_with_the_last_record() {
+    let expect = "[[expect]]\nmetric = 'topic.t.kdrill-records-in-rate'\nfrom = '1s'\nreduce = 'min'\nabove = 0";
+    for linger in [0, 40] {
+        let mut cluster = Cluster::with(expect, 1 << 30);
+        for timestamp in 0..10 {
+            send(&mut cluster, 1, ("a", timestamp));
+            cluster.skip(SimSpan::from_millis(200));
+        }
+        cluster.skip(SimSpan::from_seconds(linger));
+        assert_eq!(cluster.settled().insight().judgements()[0].outcome, Held);
+    }
+}
+
+#[test]
+fn a_fault_must_hit_what_the_application_uses_while_it_is_active() {
+    let others =
+        "[[topic]]\nname = 'u'\n[[producer]]\nname = 'other'\nload = [{ topic = 'u', rate = 1 }]";
+    for (at, fault, misses) in [
+        (0, "broker kill 3", false),
+        (0, "link delay app 1 5ms", false),
+        (0, "inject NOT_ENOUGH_REPLICAS t-0 --count 1", false),
+        (20, "broker kill 3", true),
+        (0, "link cut other *", true),
+        (0, "producer crash other", true),
+        (0, "inject NOT_ENOUGH_REPLICAS u-0 --count 1", true),
+        (0, "kafka-topics.sh --alter --topic u --partitions 2", true),
+        (0, "rate app 5", true),
+    ] {
+        let timeline = format!("{others}\n[[timeline]]\nat = '{at}s'\ndo = '{fault}'");
+        let mut cluster = Cluster::with(&timeline, 1 << 30);
+        send(&mut cluster, 1, ("a", 1));
+        let session = cluster.settled();
+        assert_eq!(session.have_faults_missed(), misses, "{fault} at {at} s");
+        assert_eq!(session.real_clients().unwrap().refusal, None, "{fault}");
+    }
+}
+
+#[test]
+fn a_refused_fault_and_a_pending_revert_are_noticed() {
+    let step = |line| format!("[[timeline]]\nat = '0s'\ndo = '{line}'\n");
+    let mut cluster = Cluster::with(
+        &(step("broker kill 3 --for 50s") + &step("broker resume 2")),
+        1 << 30,
+    );
+    send(&mut cluster, 1, ("a", 1));
+    let next = cluster.session.simulation().next_timeline_command();
+    assert_eq!(next.map(|it| it.as_millis()), Some(50_000));
+    assert!(cluster.settled().real_clients().unwrap().refusal.is_some());
+}
