@@ -1,6 +1,7 @@
-//! Formatting, escaping and suggestions for text that users read.
+//! Formatting, escaping and suggestions for text that users read, and lenient YAML indentation.
 
 pub mod number;
 pub(crate) mod pattern;
 pub mod strings;
 pub(crate) mod wrap;
+pub(crate) mod yaml;

@@ -64,3 +64,17 @@ fn a_file_that_is_not_there_is_said_to_be_missing() {
     let words = String::from_utf8_lossy(&output.stderr);
     assert!(words.contains("cannot read nowhere.properties"), "{words}");
 }
+
+#[test]
+fn a_bracket_may_close_under_its_key() {
+    let sandbox = crate::sandbox::Sandbox::of("runbook");
+    let text = "services:\n  shop:\n    command: [\n      serve\n    ]\n    environment:\n      \
+        KAFKA_PRODUCER_LINGER_MS: 20\n";
+    sandbox.write("good.yml", text);
+    sandbox.run("lint good.yml", 0).has("linger.ms=20");
+    sandbox.write("bad.yml", format!("{text}      A: b: c\n"));
+    let line = text.lines().count() + 1;
+    sandbox
+        .run("lint bad.yml", 2)
+        .has(&format!("line {line}: invalid YAML"));
+}

@@ -9,6 +9,7 @@ use saphyr_parser::{Event, Parser, ScalarStyle, StrInput};
 
 use crate::compact::{SortedMap, SortedSet};
 use crate::import::pattern;
+use crate::text::yaml::reindented;
 
 use super::{ENTRIES_MAX, Entries, deeper, joined};
 
@@ -37,6 +38,7 @@ pub(super) fn yaml(text: &str, out: &mut Entries) -> Result<(), String> {
         .replace_all(&text, |found: &regex::Captures<'_>| {
             format!("{}'{}'", &found[1], found[2].replace('\'', "''"))
         });
+    let text = reindented(&text);
     let mut reader = Yaml {
         parser: Parser::new_from_str(&text),
         anchors: SortedMap::new(),

@@ -6,6 +6,7 @@ use saphyr_parser::{Event, Parser, ScalarStyle, StrInput};
 
 use super::{Parsed, fail};
 use crate::compact::{SortedMap, SortedSet};
+use crate::text::yaml::reindented;
 
 /// Bytes of a file at most, before and after its aliases are expanded.
 const BYTES_MAX: usize = 32 << 20;
@@ -102,8 +103,9 @@ pub(in crate::promql) fn documents(text: &str) -> Parsed<Vec<Node>> {
             "invalid YAML: a NUL character; save the file as UTF-8",
         );
     }
+    let text = reindented(text);
     let mut reader = Reader {
-        parser: Parser::new_from_str(text),
+        parser: Parser::new_from_str(&text),
         anchors: SortedMap::new(),
         bytes: 0,
     };
