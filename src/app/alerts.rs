@@ -29,7 +29,8 @@ use drill::{Drill, Outcome};
 #[command(about = "Check which incidents your Prometheus rules would page for", long_about = None)]
 #[command(
     after_help = "Exit codes: 0 every incident is caught and no rule fires on a healthy run, \
-    1 otherwise, 2 invalid usage, rules or scenario, 4 the report could not be written."
+    1 an incident is not caught or a rule fires on a healthy run, 2 invalid usage, rules or \
+    scenario, 3 an incident or a rule is undecided, 4 the report could not be written."
 )]
 pub struct AlertsOptions {
     /// Rule file, `PrometheusRule` resource or folder of them; `builtin` is kdrill's producer
@@ -92,11 +93,8 @@ fn report(options: &AlertsOptions) -> Result<Exit, Exit> {
         AlertsFormat::Json => format!("{:#}\n", serde_json::json!(coverage)),
         AlertsFormat::Junit => render::junit(&coverage),
     };
-    match destination.write(&text) {
-        Ok(()) if coverage.passed => Ok(Exit::Held),
-        Ok(()) => Ok(Exit::Failed),
-        Err(error) => Err(unwritten(error)),
-    }
+    destination.write(&text).map_err(unwritten)?;
+    Ok(coverage.exit())
 }
 
 /// Each scenario, extended by the longest time that it may need, with its own duration.

@@ -3,6 +3,7 @@
 //! Only the metrics that a rule or query selects are scraped. Scrapes and evaluations happen at
 //! samples, so they do not depend on how time is sliced, and snapshots include them.
 
+mod doubt;
 mod setup;
 
 use std::sync::Arc;
@@ -18,6 +19,7 @@ use crate::sim::event_batch::{Emitted, Occurred};
 use crate::sim::extension::Occurrence;
 use crate::sim::time::{SimSpan, SimTime};
 
+pub(crate) use doubt::Doubt;
 pub(crate) use setup::{INLINE, RuleId, Setup, detect_profile};
 
 /// Samples are kept at least this long, for queries.
@@ -262,6 +264,8 @@ impl Monitor {
             events.extend(self.setup.skipped.iter().map(|it| {
                 Occurrence::RuleProblem(it.name.clone(), format!("is not evaluated: {}", it.reason))
             }));
+            let respelled = self.setup.respelled.iter().cloned();
+            events.extend(respelled.map(|(rule, note)| Occurrence::RuleProblem(rule, note)));
         }
         let reports_unmatched = !self.has_reported_unmatched && SimTime::ZERO + MATCHED_BY <= now;
         self.has_reported_unmatched |= reports_unmatched;

@@ -71,6 +71,32 @@ impl Node {
         }
     }
 
+    /// A selector that is not present, and whose absence can produce a result.
+    pub(super) fn negated_input(&self, is_present: &dyn Fn(usize) -> bool) -> Option<usize> {
+        let needed = |node: &Self| node.inputs(is_present).err();
+        let below = |nodes: &[Self]| nodes.iter().find_map(|it| it.negated_input(is_present));
+        match self {
+            Self::Number(_) | Self::String(_) | Self::Instant(..) | Self::Range(..) => None,
+            Self::Subquery(inner, ..) | Self::Negate(inner) => inner.negated_input(is_present),
+            Self::Call(Function::Absent | Function::Scalar, arguments) => {
+                arguments.iter().find_map(needed).or(below(arguments))
+            }
+            Self::Call(_, arguments) => below(arguments),
+            Self::Relabel(relabel) => relabel.0.negated_input(is_present),
+            Self::Aggregate(aggregation) => aggregation.input.negated_input(is_present),
+            Self::Binary(binary) => {
+                let [left, right] = &binary.sides;
+                let negated = match binary.operator {
+                    binary::Operator::Unless => needed(right),
+                    // The right side is a default value, such as `vector(0)`.
+                    binary::Operator::Or if right.inputs(is_present) == Ok(false) => needed(left),
+                    _ => None,
+                };
+                negated.or(below(&binary.sides))
+            }
+        }
+    }
+
     /// Whether the order of the result has a meaning.
     pub(super) fn orders(&self) -> bool {
         match self {

@@ -110,7 +110,22 @@ impl Query {
         let inputs = self
             .root
             .inputs(&|index| is_present(index, &self.selectors[index]));
-        inputs.err().map(|index| &self.selectors[index])
+        let needed = inputs.err().map(|index| &self.selectors[index]);
+        needed.or_else(|| self.negated(is_present))
+    }
+
+    /// A selector that is not present, and whose absence can produce a result: in `absent` or
+    /// `scalar`, after `unless`, or before `or vector(0)`.
+    pub(crate) fn negated(
+        &self,
+        is_present: &dyn Fn(usize, &Selector) -> bool,
+    ) -> Option<&Selector> {
+        let is_present = |index: usize| is_present(index, &self.selectors[index]);
+        Some(&self.selectors[self.root.negated_input(&is_present)?])
+    }
+
+    pub(crate) fn selectors_mut(&mut self) -> impl Iterator<Item = &mut Selector> {
+        self.selectors.iter_mut()
     }
 
     /// The selectors whose range needs two samples, but has at most one at this interval.

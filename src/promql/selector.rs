@@ -46,6 +46,10 @@ impl Selector {
         self.name.as_deref()
     }
 
+    pub(crate) fn rename(&mut self, name: &str) {
+        self.name = Some(name.to_owned());
+    }
+
     pub(crate) fn matches_name(&self, name: &str) -> bool {
         self.name().is_none_or(|own| own == name) && self.on_name.iter().all(|it| it.is_match(name))
     }

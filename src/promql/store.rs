@@ -124,6 +124,12 @@ impl Store {
         Size { series, bytes }
     }
 
+    /// The labels of every stored series of the selected metrics, whether they match or not.
+    pub(crate) fn candidates(&self, selector: &Selector) -> impl Iterator<Item = &Labels> {
+        let metrics = self.select(selector, &Work::default()).into_iter();
+        metrics.flat_map(|metric| &metric.series.labels)
+    }
+
     /// Maps the latest sample of each selected series that is not stale.
     pub(super) fn instant(
         &self,

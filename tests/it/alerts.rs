@@ -1,6 +1,7 @@
 //! Prometheus rules in a run, `query`, and `kdrill alerts`.
 
 mod naming;
+mod undecided;
 
 use kdrill::session::{Memory, Session};
 
@@ -177,7 +178,7 @@ fn a_range_of_one_scrape_interval_is_silent_and_reported() {
         format!("groups: [{{name: g, rules: [{short}, {long}]}}]"),
     );
     let report = sandbox
-        .run("alerts r.yml stop.toml --format json", 0)
+        .run("alerts r.yml stop.toml --format json", 3)
         .json();
     let [long, short] = [0, 1].map(|it| &report["rules"][it]);
     assert!(

@@ -6,17 +6,23 @@ use super::drill::Outcome;
 use crate::compact::{SortedMap, SortedSet};
 use crate::insight::ledger::Tally;
 use crate::insight::monitor::{Firing, RuleId, and_more};
+use crate::os::Exit;
 use crate::promql::Labels;
+use crate::promql::rules::Kind;
 use crate::sim::time::SimTime;
 
 #[derive(Debug, Serialize)]
 pub(super) struct Coverage {
     format: u32,
-    pub(super) passed: bool,
+    passed: bool,
     pub(super) naming: String,
     pub(super) incidents: Vec<Incident>,
     /// The names of the incidents that no rule caught.
     pub(super) missed: Vec<String>,
+    /// The names of those that a rule might have caught, if kdrill could evaluate it in full.
+    pub(super) undecided: Vec<String>,
+    /// How metric names that are spelled differently were read.
+    pub(super) notes: Vec<String>,
     pub(super) healthy_runs: usize,
     pub(super) rules: Vec<RuleResult>,
 }
@@ -33,6 +39,8 @@ pub(super) struct Incident {
     pub(super) alerts: Vec<Page>,
     /// Rules that were still pending at the end, and had not fired.
     pub(super) pending: SortedSet<String>,
+    /// If no rule caught it: the rules that might have, each with the reason.
+    pub(super) undecided: Vec<String>,
 }
 
 #[derive(Debug, Serialize)]
@@ -56,6 +64,8 @@ pub(super) struct RuleResult {
     pub(super) caught: Vec<String>,
     /// The scenarios in whose healthy run it fires.
     pub(super) fires_when_healthy: Vec<String>,
+    /// Why the runs do not show whether this alert is quiet without a fault.
+    pub(super) undecided: Option<String>,
 }
 
 /// A rule by its name, and its position among the rules of that name.
@@ -68,17 +78,14 @@ impl Coverage {
             outcomes.iter().partition(|it| it.fault.is_none());
         let mut incidents = Vec::new();
         for run in &healthy {
-            let fired: SortedSet<_> = run
-                .monitor
-                .firings()
-                .filter_map(|it| key(run, it.rule))
-                .collect();
-            for key in fired {
-                rules
-                    .entry(key)
-                    .or_default()
-                    .fires_when_healthy
-                    .push(run.name.clone());
+            let fired: SortedSet<_> = run.monitor.firings().map(|firing| firing.rule).collect();
+            for &id in &fired {
+                let Some(key) = key(run, id) else { continue };
+                let rule = rules.entry(key).or_default();
+                match firing_doubt(run, id) {
+                    Some(doubt) => rule.undecided = Some(doubt),
+                    None => rule.fires_when_healthy.push(run.name.clone()),
+                }
             }
         }
         for run in faulty {
@@ -95,24 +102,65 @@ impl Coverage {
                 simulated_seconds: run.end.as_seconds(),
                 records_failed: failed(&run.ledger),
                 pending: pending.map(|it| it.0.to_owned()).collect(),
+                undecided: if pages.is_empty() {
+                    might_have_paged(run)
+                } else {
+                    Vec::new()
+                },
                 alerts: pages.into_iter().map(|it| it.1).collect(),
             });
         }
-        let missed = incidents.iter().filter(|it| it.alerts.is_empty());
-        let missed: Vec<_> = missed.map(|it| it.scenario.clone()).collect();
-        let naming = outcomes
-            .first()
-            .map(|it| it.monitor.setup().naming.profile.to_string());
-        Self {
+        let names = |is_wanted: fn(&Incident) -> bool| {
+            let wanted = incidents.iter().filter(|incident| is_wanted(incident));
+            wanted.map(|incident| incident.scenario.clone()).collect()
+        };
+        let setup = outcomes.first().map(|run| run.monitor.setup());
+        let respelled = setup.iter().flat_map(|setup| &setup.respelled);
+        let mut coverage = Self {
             format: 1,
-            passed: missed.is_empty() && rules.values().all(|it| it.fires_when_healthy.is_empty()),
-            naming: naming.unwrap_or_default(),
+            passed: false,
+            naming: setup.map_or_else(String::new, |setup| setup.naming.profile.to_string()),
+            missed: names(|incident| incident.alerts.is_empty() && incident.undecided.is_empty()),
+            undecided: names(|incident| !incident.undecided.is_empty()),
+            notes: (respelled.map(|(rule, note)| format!("{rule} {note}"))).collect(),
             incidents,
-            missed,
             healthy_runs: healthy.len(),
             rules: rules.into_values().collect(),
+        };
+        coverage.passed = coverage.exit() == Exit::Held;
+        coverage
+    }
+
+    pub(super) fn exit(&self) -> Exit {
+        let rules = || self.rules.iter();
+        if !self.missed.is_empty() || rules().any(|rule| !rule.fires_when_healthy.is_empty()) {
+            Exit::Failed
+        } else if !self.undecided.is_empty() || rules().any(|rule| rule.undecided.is_some()) {
+            Exit::Inconclusive
+        } else {
+            Exit::Held
         }
     }
+}
+
+/// Why a rule's firing shows nothing about the run.
+fn firing_doubt(run: &Outcome, id: RuleId) -> Option<String> {
+    let doubt = run.doubts[&id].firing.as_ref()?;
+    Some(format!("may fire only because {doubt}"))
+}
+
+/// The alerts whose result in this run is not evidence, each with the reason.
+fn might_have_paged(run: &Outcome) -> Vec<String> {
+    let setup = run.monitor.setup();
+    let skipped = setup.skipped.iter().filter(|rule| rule.kind == Kind::Alert);
+    let skipped = skipped.map(|rule| format!("{}: {}", rule.name, rule.reason));
+    let doubted = setup.alerts().filter_map(|(id, _)| {
+        let has_fired = run.monitor.firings().any(|firing| firing.rule == id);
+        let doubt = firing_doubt(run, id).filter(|_| has_fired);
+        let doubt = doubt.or(run.doubts[&id].silence.clone())?;
+        Some(format!("{}: {doubt}", key(run, id)?.0))
+    });
+    skipped.chain(doubted).collect()
 }
 
 /// `None` for a scenario's own `[[alert]]`, which is not under test.
@@ -127,7 +175,8 @@ fn key(run: &Outcome, id: RuleId) -> Option<Key<'_>> {
 
 fn rules(outcomes: &[Outcome]) -> SortedMap<Key<'_>, RuleResult> {
     let mut rules = SortedMap::<Key<'_>, RuleResult>::new();
-    let mut matched = SortedSet::new();
+    let (mut matched, mut observed) = (SortedSet::new(), SortedSet::new());
+    let has_healthy_run = outcomes.iter().any(|run| run.fault.is_none());
     for run in outcomes {
         let (monitor, setup) = (&run.monitor, run.monitor.setup());
         for (index, skipped) in setup.skipped.iter().enumerate() {
@@ -136,6 +185,7 @@ fn rules(outcomes: &[Outcome]) -> SortedMap<Key<'_>, RuleResult> {
                 .or_default();
             (result.name, result.problem) = (skipped.name.clone(), Some(skipped.reason.clone()));
             result.lacks_series = skipped.lacks_series;
+            result.undecided = (skipped.kind == Kind::Alert).then(|| skipped.reason.clone());
         }
         for (id, rule) in setup.rules() {
             let Some(key) = key(run, id) else { continue };
@@ -155,12 +205,21 @@ fn rules(outcomes: &[Outcome]) -> SortedMap<Key<'_>, RuleResult> {
             if result.problem.is_none() {
                 result.problem = setup.short_range(rule);
             }
+            // One healthy run that has all of an alert's series decides it.
+            if rule.kind == Kind::Alert
+                && (run.fault.is_none() || !has_healthy_run)
+                && !observed.contains(&key)
+            {
+                result.undecided.clone_from(&run.doubts[&id].silence);
+                observed.extend(result.undecided.is_none().then_some(key));
+            }
         }
     }
     rules
 }
 
 /// An alert catches an incident if it begins to fire after the fault, and does not fire without it.
+/// One that may fire for lack of a series catches nothing.
 fn pages<'a>(run: &'a Outcome, healthy: &[&Outcome]) -> Vec<(Key<'a>, Page)> {
     let fault = run.fault.unwrap_or(SimTime::ZERO);
     let twin = healthy
@@ -188,6 +247,9 @@ fn pages<'a>(run: &'a Outcome, healthy: &[&Outcome]) -> Vec<(Key<'a>, Page)> {
         let Some(key) = key(run, *rule).filter(|key| !pages.iter().any(|it| it.0 == *key)) else {
             continue;
         };
+        if run.doubts[rule].firing.is_some() {
+            continue;
+        }
         let is_new = |it: &&(Labels, String)| !noise.contains(&(Some(key), twin.map(|_| &it.0)));
         let new: Vec<_> = alerts.iter().filter(is_new).collect();
         pages.extend(new.first().map(|(labels, summary)| {

@@ -1,8 +1,9 @@
 //! One run of `kdrill alerts`: an incident, or the same scenario without its faults.
 
 use crate::app::EVENTS_PER_SLICE;
+use crate::compact::SortedMap;
 use crate::insight::ledger::Tally;
-use crate::insight::monitor::Monitor;
+use crate::insight::monitor::{Doubt, Monitor, RuleId};
 use crate::scenario::Loaded;
 use crate::session::{Memory, Session};
 use crate::sim::time::{SimSpan, SimTime};
@@ -26,6 +27,8 @@ pub(super) struct Outcome {
     pub(super) end: SimTime,
     pub(super) ledger: Tally,
     pub(super) monitor: Monitor,
+    /// For every evaluated rule.
+    pub(super) doubts: SortedMap<RuleId, Doubt>,
 }
 
 impl Drill {
@@ -82,6 +85,7 @@ impl Drill {
             fault: self.fault,
             end: session.now(),
             ledger: session.insight().ledger().total(),
+            doubts: session.insight().monitor().doubts(),
             monitor: session.insight().monitor().clone(),
         })
     }

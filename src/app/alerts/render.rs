@@ -3,6 +3,7 @@
 use quick_junit::{NonSuccessKind, TestCaseStatus, TestSuite};
 
 use super::coverage::{Coverage, Incident, Page, RuleResult};
+use crate::insight::monitor::and_more;
 use crate::report::junit::{document, test_case};
 use crate::text::number::count;
 use crate::text::strings::{append, escaped};
@@ -28,7 +29,9 @@ pub(super) fn text(coverage: &Coverage) -> String {
                 format_args!("  {name:width$}  {}\n", timing(page)),
             );
         }
-        if incident.alerts.is_empty() {
+        if !incident.undecided.is_empty() {
+            line(&mut text, 2, &undecided(incident));
+        } else if incident.alerts.is_empty() {
             line(&mut text, 2, &format!("NOT CAUGHT {}", missed(incident)));
         }
         if !incident.pending.is_empty() {
@@ -56,6 +59,13 @@ pub(super) fn text(coverage: &Coverage) -> String {
         line(&mut text, 0, OWN_NAMES);
     }
     section(&mut text, "Rules without data", &problems(true));
+    // The two sections above already have the other undecided rules.
+    let doubted = rules().filter(|rule| rule.undecided != rule.problem);
+    let doubted: Vec<_> = doubted
+        .filter_map(|rule| Some(format!("{}: {}", rule.name, rule.undecided.as_ref()?)))
+        .collect();
+    section(&mut text, "Rules that are undecided", &doubted);
+    section(&mut text, "Notes", &coverage.notes);
     section(&mut text, "Rules that fire on a healthy run", &noisy);
     if !coverage.missed.is_empty() {
         section(
@@ -64,20 +74,34 @@ pub(super) fn text(coverage: &Coverage) -> String {
             &[joined(&coverage.missed)],
         );
     }
-    let summary = format!(
-        "Caught {} of {} incidents. Evaluated {} of {} rules with the {} naming profile. Rules \
-         that fire in {} healthy runs: {}.",
-        coverage.incidents.len() - coverage.missed.len(),
-        coverage.incidents.len(),
-        rules().filter(|it| it.is_evaluated).count(),
+    text.push('\n');
+    line(&mut text, 0, &summary(coverage, noisy.len()));
+    text.trim_start().to_owned()
+}
+
+fn summary(coverage: &Coverage, noisy_rules: usize) -> String {
+    let rules = || coverage.rules.iter();
+    let undecided_rules = match rules().filter(|rule| rule.undecided.is_some()).count() {
+        0 => String::new(),
+        count => format!("; {count} undecided"),
+    };
+    let incidents = coverage.incidents.len();
+    let caught = incidents - coverage.undecided.len() - coverage.missed.len();
+    let incidents = match coverage.undecided.len() {
+        0 => format!("Caught {caught} of {incidents} incidents"),
+        undecided => format!(
+            "Incidents: {caught} caught, {} not caught, {undecided} undecided",
+            coverage.missed.len()
+        ),
+    };
+    format!(
+        "{incidents}. Evaluated {} of {} rules with the {} naming profile. Rules that fire in {} \
+         healthy runs: {noisy_rules}{undecided_rules}.",
+        rules().filter(|rule| rule.is_evaluated).count(),
         coverage.rules.len(),
         coverage.naming,
         coverage.healthy_runs,
-        noisy.len(),
-    );
-    text.push('\n');
-    line(&mut text, 0, &summary);
-    text.trim_start().to_owned()
+    )
 }
 
 pub(super) fn junit(coverage: &Coverage) -> String {
@@ -86,9 +110,15 @@ pub(super) fn junit(coverage: &Coverage) -> String {
         status.set_message(message);
         status
     };
+    let skipped = |message: String| {
+        let mut status = TestCaseStatus::skipped();
+        status.set_message(message);
+        status
+    };
     let mut incidents = TestSuite::new("incidents");
     incidents.add_test_cases(coverage.incidents.iter().map(|incident| {
         let status = match incident.alerts.len() {
+            0 if !incident.undecided.is_empty() => skipped(undecided(incident)),
             0 => failure(format!("not caught {}", missed(incident))),
             _ => TestCaseStatus::success(),
         };
@@ -102,16 +132,13 @@ pub(super) fn junit(coverage: &Coverage) -> String {
     }));
     let mut rules = TestSuite::new("rules");
     rules.add_test_cases(coverage.rules.iter().map(|rule| {
-        let status = match &rule.problem {
+        let status = match (&rule.undecided, &rule.problem) {
             _ if !rule.fires_when_healthy.is_empty() => {
                 failure(format!("fires without a fault {}", noise(rule, coverage)))
             }
-            Some(problem) => {
-                let mut status = TestCaseStatus::skipped();
-                status.set_message(problem.as_str());
-                status
-            }
-            None => TestCaseStatus::success(),
+            (Some(reason), _) => skipped(format!("undecided: {reason}")),
+            (None, Some(problem)) => skipped(problem.clone()),
+            (None, None) => TestCaseStatus::success(),
         };
         test_case("rules", &rule.name, status)
     }));
@@ -131,6 +158,14 @@ fn missed(incident: &Incident) -> String {
     format!(
         "in {length}, {} records failed",
         count(incident.records_failed)
+    )
+}
+
+fn undecided(incident: &Incident) -> String {
+    let reasons = and_more(&incident.undecided[0], incident.undecided.len());
+    format!(
+        "undecided {}. Might have paged: {reasons}",
+        missed(incident)
     )
 }
 

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use strum::VariantArray;
 
-use crate::compact::SortedSet;
+use crate::compact::{SortedMap, SortedSet};
 use crate::insight::exposition::{Naming, Profile};
 use crate::promql::rules::{Group, Kind, Rule};
 use crate::promql::{Query, Selector};
@@ -30,6 +30,8 @@ pub(crate) type RuleId = (usize, usize);
 pub(crate) struct Setup {
     pub(crate) groups: Arc<[Group]>,
     pub(crate) skipped: Vec<Skipped>,
+    /// Each rule that spells a metric's name differently, and a note that says how it is read.
+    pub(crate) respelled: SortedSet<(String, String)>,
     pub(crate) naming: Naming,
     pub(crate) scrape_interval: SimSpan,
     pub(crate) evaluation_interval: SimSpan,
@@ -40,6 +42,7 @@ pub(crate) struct Setup {
 pub(crate) struct Skipped {
     pub(crate) group: usize,
     pub(crate) name: String,
+    pub(crate) kind: Kind,
     pub(crate) reason: String,
     /// It reads a series that nothing exports or records.
     pub(crate) lacks_series: bool,
@@ -58,6 +61,7 @@ impl Setup {
         intervals: (SimSpan, SimSpan),
     ) -> Self {
         Self {
+            respelled: respell(&mut groups, &naming),
             skipped: remove_unusable(&mut groups, &naming),
             groups: groups.into(),
             naming,
@@ -120,7 +124,8 @@ impl Setup {
     }
 }
 
-/// The profile that has the series of the most rules. `[[alert]]` tables only break a tie.
+/// The profile that has the series of the most rules. Names that differ in underscores or case
+/// only break a tie, and then `[[alert]]` tables do.
 pub(crate) fn detect_profile(groups: &[Group]) -> Profile {
     let mut texts = groups.iter().flat_map(|it| &it.rules).flat_map(|rule| {
         let annotations = rule.annotations.iter().map(|it| &it.1);
@@ -135,11 +140,18 @@ pub(crate) fn detect_profile(groups: &[Group]) -> Profile {
     let candidates = std::iter::once(preferred).chain(Profile::VARIANTS.iter().copied());
     let unusable = |&profile: &Profile| {
         let known = known_names(groups, &naming_of(profile));
-        [false, true].map(|is_inline| {
+        let count = |groups: &[Group], is_inline: bool| {
             let groups = groups.iter().filter(|it| (it.name == INLINE) == is_inline);
             let queries = groups.flat_map(|it| &it.rules).flat_map(|it| &it.query);
             queries.filter(|it| missing(it, &known).is_some()).count()
-        })
+        };
+        let mut respelled = groups.to_vec();
+        respell(&mut respelled, &naming_of(profile));
+        [
+            count(groups, false),
+            count(&respelled, false),
+            count(groups, true),
+        ]
     };
     candidates.min_by_key(unusable).unwrap_or(preferred)
 }
@@ -149,6 +161,34 @@ fn naming_of(profile: Profile) -> Naming {
         profile,
         labels: Vec::new(),
     }
+}
+
+/// Replaces each unknown name in the rule files that differs from exactly one exported name only in
+/// underscores and case. Returns the names of those rules, each with a note.
+fn respell(groups: &mut [Group], naming: &Naming) -> SortedSet<(String, String)> {
+    let mut notes = SortedSet::new();
+    if groups.iter().all(|group| group.name == INLINE) {
+        return notes;
+    }
+    let letters = |name: &str| name.replace('_', "").to_lowercase();
+    let mut exported = SortedMap::<String, SortedSet<&str>>::new();
+    for name in naming.metric_names() {
+        exported.entry(letters(name)).or_default().insert(name);
+    }
+    let known = known_names(groups, naming);
+    let files = groups.iter_mut().filter(|group| group.name != INLINE);
+    for rule in files.flat_map(|group| &mut group.rules) {
+        for selector in rule.query.iter_mut().flat_map(Query::selectors_mut) {
+            if let Some(written) = selector.name().filter(|name| !known.contains(*name))
+                && let Some(names) = exported.get(&letters(written))
+                && let (Some(name), 1) = (names.first(), names.len())
+            {
+                notes.insert((rule.name.clone(), format!("reads `{written}` as `{name}`")));
+                selector.rename(name);
+            }
+        }
+    }
+    notes
 }
 
 /// Repeats, because a rule can depend on a recording rule that is removed.
@@ -172,6 +212,7 @@ fn remove_unusable(groups: &mut [Group], naming: &Naming) -> Vec<Skipped> {
                 skipped.push(Skipped {
                     group,
                     name,
+                    kind: rule.kind,
                     reason,
                     lacks_series: rule.query.is_ok(),
                 });
@@ -190,7 +231,7 @@ fn written_names(groups: &[Group]) -> impl Iterator<Item = &str> {
     rules.map(Rule::metric_name)
 }
 
-fn known_names(groups: &[Group], naming: &Naming) -> SortedSet<String> {
+pub(super) fn known_names(groups: &[Group], naming: &Naming) -> SortedSet<String> {
     let exported = naming.metric_names().map(str::to_owned);
     exported
         .chain(written_names(groups).map(str::to_owned))
@@ -198,10 +239,14 @@ fn known_names(groups: &[Group], naming: &Naming) -> SortedSet<String> {
 }
 
 fn missing<'a>(query: &'a Query, known: &SortedSet<String>) -> Option<&'a Selector> {
-    query.missing(&|_, selector| match selector.name() {
+    query.missing(&|_, selector| is_known(selector, known))
+}
+
+pub(super) fn is_known(selector: &Selector, known: &SortedSet<String>) -> bool {
+    match selector.name() {
         Some(name) => known.contains(name),
         None => known.iter().any(|name| selector.matches_name(name)),
-    })
+    }
 }
 
 fn written(selector: &Selector) -> String {

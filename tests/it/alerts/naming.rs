@@ -125,7 +125,7 @@ fn other_targets_keep_their_job_unless_a_label_names_them() {
 fn the_report_says_how_to_supply_a_teams_own_name() {
     let sandbox = with_rule("our_missing_replicas > 0");
     sandbox
-        .run("alerts ours.yml stop.toml", 1)
+        .run("alerts ours.yml stop.toml", 3)
         .has("a recording rule can supply it");
     let record =
         "record: our_missing_replicas, expr: kafka_server_replicamanager_underreplicatedpartitions";

@@ -1,0 +1,92 @@
+//! Which results of the evaluated rules may be due to what kdrill lacks, and not to the run.
+
+use super::setup::{is_known, known_names};
+use super::{Monitor, RuleId};
+use crate::compact::{SortedMap, SortedSet};
+use crate::promql::rules::{Kind, Rule};
+use crate::promql::{Query, Selector};
+
+/// How far a doubt is followed through recording rules that come after their readers.
+const PASSES: usize = 4;
+
+/// Why a rule might behave differently on a real cluster.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Doubt {
+    /// Why it might fire where it was quiet here.
+    pub(crate) silence: Option<String>,
+    /// Why it might be quiet where it fired here.
+    pub(crate) firing: Option<String>,
+}
+
+impl Monitor {
+    /// The doubts about each evaluated rule, given the series that the run has had.
+    pub(crate) fn doubts(&self) -> SortedMap<RuleId, Doubt> {
+        let known = known_names(&self.setup.groups, &self.setup.naming);
+        let (mut doubts, mut recorded) = (SortedMap::new(), SortedMap::<&str, Doubt>::new());
+        for _ in 0..PASSES {
+            for (id, rule) in self.setup.rules() {
+                let mut doubt = self.doubt(rule, &known, &recorded);
+                if let Some(error) = self.error(id) {
+                    doubt.silence = Some(format!("an evaluation failed: {error}"));
+                }
+                if rule.kind == Kind::Record {
+                    let all = recorded.entry(&rule.name).or_default();
+                    all.silence = all.silence.take().or(doubt.silence.clone());
+                    all.firing = all.firing.take().or(doubt.firing.clone());
+                }
+                doubts.insert(id, doubt);
+            }
+        }
+        doubts
+    }
+
+    /// `recorded` has the doubts about each recorded metric.
+    fn doubt(
+        &self,
+        rule: &Rule,
+        known: &SortedSet<String>,
+        recorded: &SortedMap<&str, Doubt>,
+    ) -> Doubt {
+        let Ok(query) = &rule.query else {
+            return Doubt::default();
+        };
+        let inherited = |selector: &Selector| recorded.get(selector.name()?);
+        let gap = |selector: &Selector| {
+            let of_input = inherited(selector).and_then(|doubt| doubt.silence.clone());
+            of_input.or_else(|| self.gap(selector, query, known))
+        };
+        // A metric that no process of this scenario exports keeps a rule quiet in reality too, but
+        // a team that alerts on its absence has such a process.
+        let lack = |selector: &Selector| {
+            let is_exported =
+                self.setup.is_derived(selector) || self.store.candidates(selector).next().is_some();
+            gap(selector).or((!is_exported).then(|| format!("no series matches {selector}")))
+        };
+        let negated = query.negated(&|_, selector| lack(selector).is_none());
+        let mut inputs = query.selectors().filter_map(inherited);
+        Doubt {
+            silence: (query.selectors().find_map(gap)).or_else(|| self.setup.short_range(rule)),
+            firing: (negated.and_then(lack)).or_else(|| inputs.find_map(|it| it.firing.clone())),
+        }
+    }
+
+    /// Why a selector matches nothing, if a real cluster may differ in that.
+    fn gap(&self, selector: &Selector, query: &Query, known: &SortedSet<String>) -> Option<String> {
+        if !is_known(selector, known) {
+            // Rules name a counter with and without `_total`, to suit any version of an exporter.
+            let stem = |selector: &Selector| {
+                let name = selector.name()?;
+                Some(name.trim_end_matches("_total").to_owned())
+            };
+            let mut others = query.selectors().filter(|other| is_known(other, known));
+            let has_twin =
+                others.any(|other| stem(other).is_some() && stem(other) == stem(selector));
+            return (!has_twin).then(|| format!("the series `{selector}` is unknown"));
+        }
+        let mut candidates = self.store.candidates(selector).peekable();
+        let has_other_labels = selector.name() != Some("ALERTS")
+            && candidates.peek().is_some()
+            && !candidates.any(|labels| selector.matches(labels));
+        has_other_labels.then(|| format!("no series matches {selector}"))
+    }
+}

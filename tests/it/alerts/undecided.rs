@@ -1,0 +1,105 @@
+//! A rule that kdrill cannot evaluate in full decides nothing.
+
+use serde_json::Value;
+
+use super::sandbox;
+use crate::sandbox::Sandbox;
+
+/// Rules that kdrill cannot evaluate, or for which it lacks a series or a label.
+const DOUBTFUL: [&str; 11] = [
+    "our_metric > 0",
+    "sin(up) > 0",
+    "our_metric > 0 or up > 1",
+    "absent(our_metric) or up > 1",
+    r#"up{env="prod"} == 0"#,
+    r#"absent(up{env="prod"})"#,
+    "absent(librdkafka_msg_cnt)",
+    r#"up == 0 unless on () up{env="prod"}"#,
+    r#"(sum(up{env="prod"}) or vector(0)) < 3"#,
+    "prod:up == 0",
+    "prod:absent == 1",
+];
+
+/// `r.yml` has an alert `A0`, `A1` and so on for each expression.
+fn with_alerts(exprs: &[&str]) -> Sandbox {
+    let alerts = exprs.iter().enumerate();
+    let alerts = alerts.map(|(index, expr)| format!("{{alert: A{index}, expr: '{expr}'}}"));
+    let records = [
+        r#"{record: "prod:up", expr: 'up{env="prod"}'}"#,
+        r#"{record: "prod:absent", expr: 'absent(prod:up)'}"#,
+        "{record: unused, expr: our_metric}",
+    ];
+    let rules: Vec<_> = alerts.chain(records.map(str::to_owned)).collect();
+    let sandbox = sandbox();
+    // The brackets close under their key, as PyYAML allows.
+    let rules = rules.join(",\n");
+    sandbox.write(
+        "r.yml",
+        format!("groups:\n- name: g\n  rules: [\n{rules}\n  ]\n"),
+    );
+    sandbox
+}
+
+fn is_empty(list: &Value) -> bool {
+    list.as_array().expect("a list").is_empty()
+}
+
+#[test]
+fn a_doubtful_rule_neither_catches_nor_misses_nor_raises_a_false_alarm() {
+    let sandbox = with_alerts(&DOUBTFUL);
+    let report = sandbox
+        .run("alerts r.yml stop.toml --format json", 3)
+        .json();
+    assert!(report["passed"] == false && is_empty(&report["missed"]));
+    assert_eq!(report["undecided"][0], "stop");
+    let incident = &report["incidents"][0];
+    assert!(is_empty(&incident["alerts"]), "{incident}");
+    assert_eq!(
+        incident["undecided"].as_array().unwrap().len(),
+        DOUBTFUL.len()
+    );
+    for rule in report["rules"].as_array().unwrap() {
+        assert!(is_empty(&rule["fires_when_healthy"]), "{rule}");
+    }
+    let text = sandbox.run("alerts r.yml stop.toml", 3);
+    let text = text
+        .has("0 caught, 0 not caught, 1 undecided")
+        .has("Might have paged: A0");
+    assert!(!text.out.contains("NOT CAUGHT"));
+    let junit = sandbox.run("alerts r.yml stop.toml --format junit", 3);
+    assert!(!junit.has("undecided in").out.contains("<failure"));
+}
+
+#[test]
+fn rules_that_were_evaluated_in_full_can_miss_an_incident() {
+    let sandbox = with_alerts(&[
+        "up > 1",
+        // The scenario has no such client.
+        "librdkafka_msg_cnt > 0",
+        "kafka_brokers > 3 or kafka_brokers_total > 3",
+    ]);
+    sandbox.run("alerts r.yml stop.toml", 1).has("NOT CAUGHT");
+}
+
+#[test]
+fn a_caught_incident_does_not_show_that_another_rule_is_quiet() {
+    let sandbox = with_alerts(&["up == 0 or our_metric > 0", "our_metric > 0"]);
+    let report = sandbox.run("alerts r.yml stop.toml", 3);
+    report
+        .has("Caught 1 of 1")
+        .has("healthy runs: 0; 2 undecided");
+}
+
+#[test]
+fn a_name_may_differ_in_underscores_and_case() {
+    let name = "kafka_server_Replica_manager_under_replicated_partitions";
+    let sandbox = with_alerts(&[&format!("{name} > 0")]);
+    let note = format!("A0 reads `{name}` as");
+    // The first scrape after the stop at 20 s is at 30 s.
+    sandbox
+        .run("alerts r.yml stop.toml", 0)
+        .has("A0 after 10s")
+        .has(&note);
+    let run = sandbox.run("run stop.toml --rules r.yml --headless", 0);
+    run.has("alert A0 is firing").has(&note);
+}
