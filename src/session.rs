@@ -348,7 +348,8 @@ impl Session {
             command::Parsed::Operation(operation, output) => (operation, output),
             command::Parsed::Query(query) => {
                 self.record_read(line, query.meaning(self.simulation.config()));
-                return Ok(output::run(&*query, bootstrap, line, &self.simulation)?);
+                return output::run(&*query, bootstrap, line, &self.simulation)
+                    .map_err(Problem::rejected);
             }
         };
         // The operation has no secrets, so its rendering is safe to store.
@@ -359,8 +360,9 @@ impl Session {
         };
         self.check_real(&operation, &line)?;
         self.focus_on_clients_of(&operation)
-            .map_err(|it| CommandProblem::new(it.to_string(), 0..line.len()))?;
-        Ok(self.run_operation(operation, output, bootstrap, &line)?)
+            .map_err(|error| Problem::unsupported(error.to_string(), 0..line.len()))?;
+        self.run_operation(operation, output, bootstrap, &line)
+            .map_err(Problem::rejected)
     }
 
     fn run_operation(

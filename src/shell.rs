@@ -92,6 +92,15 @@ pub(crate) struct Watch {
     pub(crate) follows_from: Option<SimTime>,
 }
 
+/// What an input that did not fail has assumed.
+#[derive(Clone, Default)]
+pub(crate) struct Caveats {
+    /// A condition that kdrill could not test, or a host whose name is an unset variable.
+    pub(crate) untested: Option<Problem>,
+    /// A note on a host that the scenario does not have.
+    pub(crate) unknown_host: Option<String>,
+}
+
 /// What lasts from one input to the next. Rewinding does not change it.
 #[derive(Clone, Default)]
 pub(crate) struct State {
@@ -116,6 +125,8 @@ pub(crate) struct State {
     pub(crate) watch: Option<Watch>,
     /// What the last input printed, if it failed after printing something.
     pub(crate) partial_output: Option<String>,
+    /// Those of the last input.
+    pub(crate) caveats: Caveats,
 }
 
 /// Without the variables and files, which may hold credentials.
@@ -153,6 +164,7 @@ impl State {
     /// Runs one complete input. It ends the current watch.
     pub(crate) fn run(&mut self, backend: &mut dyn Backend, text: &str) -> Result<String, Problem> {
         self.watch = None;
+        self.caveats = Caveats::default();
         // Work between inputs, such as reading a runbook, is not this input's.
         self.secrets.take_cost();
         self.secrets.set_public(&backend.names().all());

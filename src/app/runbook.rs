@@ -33,7 +33,7 @@ const WARNINGS_MAX: usize = 100;
 #[command(
     after_help = "Exit codes: 0 the incident was resolved and no line failed, 1 it was not \
     resolved or a line failed or is outdated, 2 invalid usage, runbook or scenario, 3 some lines \
-    lack a value or were not reached, 4 the report could not be written."
+    lack a value or were not reached, or the result depends on an unsupported line, 4 the report could not be written."
 )]
 pub struct RunbookOptions {
     /// The runbook, or - for standard input.

@@ -28,6 +28,7 @@ use super::tools::query::Query;
 use super::tools::{Tool, ToolOutput};
 use super::words::{self, Word};
 use crate::secrets::Secrets;
+use crate::text::pattern::is_in;
 use crate::text::strings::{listed, nearest};
 
 /// The longest line that is read, in bytes.
@@ -97,7 +98,7 @@ fn resolve(line: &str, names: &Names) -> Result<(Parsed, Bootstrap), Problem> {
     };
     if line.len() > limit {
         let message = format!("command is too long (limit: {limit} bytes)");
-        return Err(Problem::new(message, 0..0));
+        return Err(Problem::unsupported(message, 0..0));
     }
     let words = words::split(line).map_err(|open| Problem::new("unclosed quote", open.range))?;
     let is_controller = |it: &Word| it.text.split('=').next() == Some("--bootstrap-controller");
@@ -171,7 +172,7 @@ fn verb_exists(place: &Places<'_>) -> Result<(), Problem> {
             let near = nearest(&word.text, known.iter().copied());
             let resembles = match near {
                 None => Resembles::Nothing,
-                Some(_) if word.text.starts_with("kafka-") => Resembles::KafkaTool,
+                Some(tool) if is_misspelled_tool(&word.text, tool) => Resembles::KafkaTool,
                 Some(_) => Resembles::Command,
             };
             let problem = Problem::new(message, word.range.clone()).maybe(near, choices);
@@ -180,6 +181,12 @@ fn verb_exists(place: &Places<'_>) -> Result<(), Problem> {
         definition = inner;
     }
     Ok(())
+}
+
+/// A name that is further from a tool's may be a team's own script, such as `kafka-rebalance.sh`.
+fn is_misspelled_tool(written: &str, tool: &str) -> bool {
+    let [written, tool] = [written, tool].map(|name| name.trim_end_matches(".sh"));
+    tool.starts_with("kafka-") && strsim::damerau_levenshtein(written, tool) <= 1 + tool.len() / 20
 }
 
 /// The next word that chooses a command; flags of the command so far may stand before it.
@@ -366,7 +373,7 @@ impl Resolver<'_> {
         let count = self.names.producers().count();
         if count >= PRODUCERS_MAX {
             let message = format!("too many producers (limit: {PRODUCERS_MAX})");
-            return Err(Problem::new(message, self.place.of(name)));
+            return Err(Problem::unsupported(message, self.place.of(name)));
         }
         let clone = ProducerIndex(count as u16);
         Ok(Command::CloneProducer { original, clone })
@@ -462,6 +469,12 @@ impl Resolver<'_> {
         known: impl IntoIterator<Item: ToString>,
     ) -> Problem {
         const SHOWN_MAX: usize = 12;
+        const INTERNAL: &str = "__consumer_offsets __transaction_state __cluster_metadata";
+        // A partition's name continues with its number.
+        if is_in(name.split('-').next().unwrap_or(name), INTERNAL) {
+            let message = "describing or altering internal topics is not simulated";
+            return Problem::unsupported(message, self.place.of(name));
+        }
         let known: Vec<String> = known.into_iter().map(|it| it.to_string()).collect();
         let near = nearest(name, known.iter().map(String::as_str)).filter(|near| near.len() > 1);
         let problem = Problem::new(format!("unknown {what} `{name}`"), self.place.of(name));

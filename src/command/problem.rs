@@ -64,6 +64,10 @@ pub(crate) struct Problem {
 pub(crate) enum Kind {
     /// It would fail on a real cluster too.
     Failed,
+    /// The cluster refused it in its present state, which an earlier command could have changed.
+    Rejected,
+    /// It lacks a value that only the user has, such as that of an unset variable.
+    NeedsValue,
     /// Kafka has removed the tool or flag.
     Outdated,
     /// It may work on a real cluster, but kdrill cannot run it.
@@ -77,6 +81,7 @@ pub(crate) enum Resembles {
     /// The hint lists all commands.
     Nothing,
     Command,
+    /// It is a misspelling of one of Kafka's tools.
     KafkaTool,
 }
 
@@ -90,10 +95,16 @@ impl Problem {
         Self { kind, ..self }
     }
 
-    /// The same problem in the words of a tool.
+    pub(crate) fn rejected(detail: CommandProblem) -> Self {
+        Self::from(detail).of_kind(Kind::Rejected)
+    }
+
+    /// The same problem in the words of a tool. A limit of kdrill keeps its own.
     #[must_use]
     pub(crate) fn saying(mut self, message: &str) -> Self {
-        self.detail.message = escaped(message);
+        if self.kind != Kind::Unsupported {
+            self.detail.message = escaped(message);
+        }
         self
     }
 

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use crate::command::tools::FOREGROUND_MAX;
 use crate::command::units::{self, show_duration};
-use crate::command::{self, CommandProblem};
+use crate::command::{self, CommandProblem, Problem};
 use crate::compact::Sort;
 use crate::rehearsal::attempt::{Attempt, Replies};
 use crate::rehearsal::clock::Clock;
@@ -238,13 +238,10 @@ impl Session {
     }
 
     /// Refuses what an operator cannot do, and records the refusal.
-    pub(super) fn check_real(
-        &mut self,
-        operation: &Operation,
-        line: &str,
-    ) -> Result<(), CommandProblem> {
+    pub(super) fn check_real(&mut self, operation: &Operation, line: &str) -> Result<(), Problem> {
+        let unsupported = |detail| Problem::from(detail).of_kind(command::Kind::Unsupported);
         let simulated = self.simulation.check_operation_is_simulated(operation);
-        simulated.map_err(|why| problem(why, line))?;
+        simulated.map_err(|why| unsupported(problem(why, line)))?;
         if !self.is_on_call() {
             return Ok(());
         }
@@ -256,9 +253,9 @@ impl Session {
                 "other teams can be asked: escalate {}",
                 listed(&TEAMS, "or")
             );
-            return Err(problem(MESSAGE, line).hint(hint));
+            return Err(problem(MESSAGE, line).hint(hint).into());
         }
-        self.check_called(line)
+        self.check_called(line).map_err(unsupported)
     }
 
     fn check_called(&mut self, line: &str) -> Result<(), CommandProblem> {

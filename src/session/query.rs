@@ -38,9 +38,8 @@ impl Session {
         let answer = match Query::parse(expr) {
             _ if expr.is_empty() => Err("`query` requires an expression".to_owned()),
             Ok(query) => match self.unknown_series(expr, &query) {
-                Some((text, kind)) => {
-                    return Some(Err(Problem::new(text, start..line.len()).of_kind(kind)));
-                }
+                // Prometheus refuses no name, and a team's exporters may have this one.
+                Some(text) => return Some(Err(Problem::unsupported(text, start..line.len()))),
                 None => self.answer(expr, &query, is_chart, &work),
             },
             Err(error) => {
@@ -51,6 +50,9 @@ impl Session {
             }
         };
         let paid = allowance::spend(work.used(), Work::UNIT_NANOS);
+        if paid.is_err() || work.check().is_err() {
+            kind = Kind::Unsupported;
+        }
         let problem = |text| {
             Problem::new(text, start..line.len())
                 .hint(USAGE)
@@ -59,14 +61,14 @@ impl Session {
         Some(answer.and_then(|text| paid.map(|()| text)).map_err(problem))
     }
 
-    fn unknown_series(&self, expr: &str, query: &Query) -> Option<(String, Kind)> {
+    fn unknown_series(&self, expr: &str, query: &Query) -> Option<String> {
         let setup = self.insight.monitor().setup();
         let (name, known) = setup.unknown_series(query)?;
         let is_shown = |it: &&str| !(self.is_on_call() && it.starts_with(SIMULATOR_PREFIX));
         let known: Vec<_> = known.iter().map(String::as_str).filter(is_shown).collect();
-        let (text, kind) = advice::unknown(&name, &known);
+        let text = advice::unknown(&name, &known);
         let text = format!("{text} (naming profile: {})", setup.naming.profile);
-        is_shown(&expr).then_some((text, kind))
+        is_shown(&expr).then_some(text)
     }
 
     /// Notes on an empty result, or on a total that was selected without a range.

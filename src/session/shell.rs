@@ -10,7 +10,7 @@ use crate::logs::Line;
 use crate::logs::processes::Processes;
 use crate::rehearsal::log::{Entry, Kind};
 use crate::secrets::Secrets;
-use crate::shell::{self, Backend, Watch};
+use crate::shell::{self, Backend, Caveats, Watch};
 use crate::sim::Simulation;
 use crate::sim::command::{BrokerFault, Command};
 use crate::sim::config::Peer;
@@ -86,6 +86,11 @@ impl Session {
     /// The exit status of the last command.
     pub(crate) const fn exit_status(&self) -> u8 {
         self.shell.status
+    }
+
+    /// What the last command has assumed.
+    pub(crate) const fn caveats(&self) -> &Caveats {
+        &self.shell.caveats
     }
 
     /// Keeps the allowed folders and the known credentials of another run of the scenario.

@@ -27,7 +27,7 @@ pub(super) fn duration(text: &str) -> Result<SimSpan, String> {
 }
 
 /// Milliseconds since 1970 of a time such as `10 min ago`, `-1h`, `5m`, `today` or `12:30`.
-pub(super) fn instant(text: &str, simulation: &Simulation) -> Result<i64, String> {
+pub(super) fn instant(text: &str, simulation: &Simulation) -> Result<i64, Stop> {
     super::expand::check_set(&[text])?;
     let now = simulation.epoch_ms(simulation.now());
     let today = now - now % DAY_MS;
@@ -43,7 +43,9 @@ pub(super) fn instant(text: &str, simulation: &Simulation) -> Result<i64, String
     };
     found.ok_or_else(|| {
         let now = format(now, "%F %T");
-        format!("invalid time `{text}`\nwrite `5 minutes ago` or `{now}`")
+        unsupported(format!(
+            "invalid time `{text}`\nwrite `5 minutes ago` or `{now}`"
+        ))
     })
 }
 

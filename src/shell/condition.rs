@@ -3,7 +3,7 @@
 use brush_parser::ast::ExtendedTestExpr;
 
 use super::expand;
-use super::machine::{Machine, Status, Stop, unsupported};
+use super::machine::{Machine, Status, Stop, invalid, unsupported};
 use crate::text::pattern::is_in;
 
 pub(super) const UNSUPPORTED: &str =
@@ -23,18 +23,20 @@ pub(super) fn is_supported(expr: &ExtendedTestExpr) -> bool {
 
 impl Machine<'_> {
     pub(super) fn test(&mut self, words: &[String]) -> Status {
+        // An unset variable is empty, but if the test then fails, its value is what is missing.
+        let unset = expand::check_set(words).err();
         let words: Vec<_> = words.iter().map(|it| expand::emptied(it)).collect();
         let words: Vec<_> = words.iter().map(String::as_str).collect();
         let operands = match &words[..] {
             ["[", inner @ .., "]"] => inner,
-            ["[", ..] => return Err("`[` needs a closing `]`".into()),
+            ["[", ..] => return Err(invalid("`[` needs a closing `]`")),
             _ => &words[1..],
         };
         let holds = match operands {
-            ["!", rest @ ..] => !self.compare(rest)?,
-            _ => self.compare(operands)?,
+            ["!", rest @ ..] => self.compare(rest).map(|holds| !holds),
+            _ => self.compare(operands),
         };
-        Ok(u8::from(!holds))
+        Ok(u8::from(!holds.map_err(|stop| unset.unwrap_or(stop))?))
     }
 
     pub(super) fn extended_test(&mut self, expr: &ExtendedTestExpr) -> Result<bool, Stop> {
@@ -55,17 +57,26 @@ impl Machine<'_> {
         }
     }
 
+    /// A real host may have a file that kdrill does not.
+    fn tested_file(&mut self, path: &str) -> Result<Option<String>, Stop> {
+        let text = self.stored(path)?;
+        if text.is_none() {
+            self.state.caveats.untested = Some(super::files::no_such_file(path));
+        }
+        Ok(text)
+    }
+
     fn compare(&mut self, operands: &[&str]) -> Result<bool, Stop> {
         let number = |text: &str| {
-            let invalid = |_| format!("test: `{text}` is not an integer");
-            text.trim().parse::<i64>().map_err(invalid)
+            let refusal = |_| invalid(format!("test: `{text}` is not an integer"));
+            text.trim().parse::<i64>().map_err(refusal)
         };
         Ok(match *operands {
             [] | ["-n"] => false,
             ["-z", text] => text.is_empty(),
             [text] | ["-n", text] => !text.is_empty(),
-            ["-f" | "-e" | "-r", path] => self.stored(path)?.is_some(),
-            ["-s", path] => self.stored(path)?.is_some_and(|it| !it.is_empty()),
+            ["-f" | "-e" | "-r", path] => self.tested_file(path)?.is_some(),
+            ["-s", path] => self.tested_file(path)?.is_some_and(|it| !it.is_empty()),
             [left, "=" | "==", right] => left == right,
             [left, "!=", right] => left != right,
             [left, "-eq", right] => number(left)? == number(right)?,

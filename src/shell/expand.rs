@@ -16,7 +16,7 @@ use brush_parser::word::{
 use regex::Regex;
 
 use super::filters::printf;
-use super::machine::{Machine, Stop, unsupported};
+use super::machine::{Machine, Stop, invalid, needs_value, unsupported};
 use super::{TEXT_BYTES_MAX, input, work};
 use crate::text::pattern::{compiled, pattern};
 
@@ -48,16 +48,19 @@ pub(super) fn is_unset(word: &str) -> bool {
 }
 
 /// Fails if a word has an unset variable or a placeholder.
-pub(super) fn check_set(words: &[impl AsRef<str>]) -> Result<(), String> {
+pub(super) fn check_set(words: &[impl AsRef<str>]) -> Result<(), Stop> {
     let Some(found) = words.iter().find_map(|it| MARKER.captures(it.as_ref())) else {
         return Ok(());
     };
     let name = &found[2];
-    Err(if found[1].starts_with(UNSET) {
-        format!("{name} is not set\nset it with `export {name}=VALUE`, or in `[shell] variables`")
+    Err(needs_value(&if found[1].starts_with(UNSET) {
+        format!(
+            "{name} is not set\nset it with `export {name}=VALUE`, in `[shell] variables`, \
+             or with a runbook's `--var {name}=VALUE`"
+        )
     } else {
         format!("`<{name}>` is a placeholder\nreplace it with a value")
-    })
+    }))
 }
 
 /// The text with its markers as they were written.
@@ -178,7 +181,8 @@ impl Machine<'_> {
             return Ok(Rc::clone(pieces));
         }
         input::check_word(word)?;
-        let pieces = word::parse(word, &input::options()).map_err(|_| "syntax error in a word")?;
+        let pieces =
+            word::parse(word, &input::options()).map_err(|_| invalid("syntax error in a word"))?;
         let pieces: Pieces = pieces.into_iter().map(|it| it.piece).collect();
         pieces.iter().try_for_each(|it| self.check_piece(it))?;
         self.words.insert(word.to_owned(), Rc::clone(&pieces));
@@ -356,7 +360,7 @@ impl Machine<'_> {
             (_, Some(value)) => Ok(value),
             (Expr::Parameter { .. }, None) => Ok(format!("{UNSET}{name}{MARKER_END}")),
             (Expr::IndicateErrorIfNullOrUnset { .. }, None) => {
-                Err(format!("{name} is not set").into())
+                Err(needs_value(&format!("{name} is not set")))
             }
             (_, None) => {
                 let value = self.word(word)?;
@@ -386,7 +390,7 @@ impl Machine<'_> {
 
     pub(super) fn assign(&mut self, name: &str, value: &str) -> Result<(), Stop> {
         if !is_name(name) {
-            return Err("invalid variable name".into());
+            return Err(invalid("invalid variable name"));
         }
         work::spend(self.state.variables.len(), work::ITEM / 4)?;
         let variables = self.state.variables.iter().filter(|(it, _)| *it != name);

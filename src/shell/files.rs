@@ -5,6 +5,7 @@ use std::path::{Component, Path, PathBuf};
 use super::absent::STATIC_CHANGE;
 use super::machine::{Machine, Stop, problem, unsupported};
 use super::{TEXT_BYTES_MAX, expand, host, work};
+use crate::command::{Kind, Problem};
 use crate::os::input::{self, FileKind};
 use crate::os::output;
 use crate::text::pattern::is_in;
@@ -41,6 +42,15 @@ pub(super) fn check_writable(path: &str) -> Result<(), Stop> {
         return Err(unsupported(format!("writing to `{path}` is not simulated")));
     }
     Ok(())
+}
+
+/// A limit of kdrill, because the real host may well have the file.
+pub(super) fn no_such_file(path: &str) -> Problem {
+    let text = format!(
+        "{path}: no such file\nonly files written in this run, and those in the folder of the \
+         scenario or runbook, can be read"
+    );
+    problem(&text).of_kind(Kind::Unsupported)
 }
 
 impl Machine<'_> {
@@ -91,7 +101,7 @@ impl Machine<'_> {
         if name == "server.properties" {
             match self.server_properties() {
                 Err(_) if self.stored(name)?.is_some() => {}
-                found => return Ok(found?),
+                found => return found,
             }
         }
         if self.filler_at(path).is_some() {
@@ -105,10 +115,7 @@ impl Machine<'_> {
             self.note(&format!("note: reading `{name}` in place of `{path}`"));
             return Ok(text);
         }
-        Err(Stop::Failed(problem(&format!(
-            "{path}: no such file\nonly files written in this run, and those in the folder of the \
-             scenario or runbook, can be read"
-        ))))
+        Err(Stop::Failed(no_such_file(path)))
     }
 
     /// The text of a written or real file, if there is one.

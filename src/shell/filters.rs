@@ -166,7 +166,7 @@ impl Machine<'_> {
 }
 
 /// The values of `-e`, or else the first operand.
-fn programs(options: &mut Options, what: &str) -> Result<Vec<String>, String> {
+fn programs(options: &mut Options, what: &str) -> Result<Vec<String>, Stop> {
     match options.values("e") {
         values if values.is_empty() => Ok(vec![options.shift(what)?]),
         values => Ok(values.into_iter().map(str::to_owned).collect()),

@@ -11,8 +11,9 @@ mod scale;
 mod sysctl;
 mod systemd;
 
-use super::machine::{Machine, Status, Stop, problem, unsupported};
+use super::machine::{Machine, Status, Stop, invalid, needs_value, problem, unsupported};
 use super::{clock, expand, tool};
+use crate::command::Kind;
 use crate::logs::processes::{Exit, Life};
 use crate::sim::config::Peer;
 use crate::sim::fact::BrokerState;
@@ -21,13 +22,15 @@ use crate::sim::log_event::Process;
 use crate::sim::operation::Verb;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::ProcessState;
-use crate::text::pattern::is_in;
+use crate::text::pattern::{is_in, pattern};
 
 /// Parts of names that belong to other services, so that a number in them is no broker id.
 const OTHER_SERVICES: &str = "zookeeper zk connect registry client exporter operator ui cli tools \
     toolbox bastion mirrormaker cruise rest ksql ksqldb";
 /// Names of the service, stateful set or unit of all brokers end with one of these.
 const BROKER_SERVICES: &str = "kafka broker brokers server";
+/// The container that `docker run` starts.
+const TOOL_HOST: &str = "client";
 const OWN_NAMES: &str = "`[shell] hosts` in the scenario gives them your own names";
 /// How long a process that was asked to start is shown as starting.
 const START_PATIENCE: SimSpan = SimSpan::from_seconds(60);
@@ -147,7 +150,7 @@ impl Machine<'_> {
     }
 
     /// The current broker's `server.properties`.
-    pub(super) fn server_properties(&mut self) -> Result<String, String> {
+    pub(super) fn server_properties(&mut self) -> Result<String, Stop> {
         self.backend.settle();
         let broker = self.current_broker()?;
         let host = Some(Peer::Broker(broker));
@@ -207,7 +210,7 @@ impl Machine<'_> {
     }
 
     /// The processes on a host, or of a client that has this name.
-    fn find(&self, name: &str) -> Result<Vec<Process>, String> {
+    fn find(&self, name: &str) -> Result<Vec<Process>, Stop> {
         expand::check_set(&[name])?;
         let names = self.backend.names();
         let short = name.split('.').next().unwrap_or(name);
@@ -252,15 +255,49 @@ impl Machine<'_> {
             let known: Vec<_> = all.iter().take(8).map(|it| self.host_name(*it)).collect();
             let more = if all.len() > known.len() { ", …" } else { "" };
             let known = known.join(", ");
-            format!(
+            let text = format!(
                 "no host, pod or container named `{name}`\n\
                  available: {known}{more}; {OWN_NAMES}"
-            )
+            );
+            if self.is_named_like_a_broker(name) {
+                invalid(text)
+            } else {
+                unsupported(text)
+            }
         })
     }
 
+    /// Whether a name differs from that of a broker's host or address only in its number.
+    fn is_named_like_a_broker(&self, name: &str) -> bool {
+        let numbered = pattern!(r"^([A-Za-z][\w-]*?)[-_]?[0-9]+(?:[.:]|$)");
+        let stem = |name: &str| Some(numbered.captures(name)?[1].to_owned());
+        let hosts = self.brokers().into_iter();
+        let mut hosts = hosts.map(|broker| stem(&self.host_name(broker)));
+        stem(name).is_some_and(|own| {
+            is_in(&own, "kafka broker") || hosts.any(|stem| stem.as_ref() == Some(&own))
+        })
+    }
+
+    /// Fails for a broker that does not exist. Any other unknown host may be one from which a team
+    /// runs Kafka's tools, and gets a note.
+    pub(super) fn check_host(&mut self, host: &str) -> Result<(), Stop> {
+        match self.find_service(host) {
+            Err(Stop::Refused(problem)) if problem.kind == Kind::NeedsValue => {
+                self.state.caveats.untested = Some(problem);
+            }
+            Err(stop) if self.is_named_like_a_broker(host) => return Err(stop),
+            Err(_) if host != TOOL_HOST => {
+                let note = format!("the host `{host}` is unknown, and is assumed to be running");
+                self.note(&format!("note: {note}"));
+                self.state.caveats.unknown_host = Some(note);
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+
     /// The processes of a deployment, stateful set or Compose service.
-    fn find_service(&self, name: &str) -> Result<Vec<Process>, String> {
+    fn find_service(&self, name: &str) -> Result<Vec<Process>, Stop> {
         let mut members = self.everything();
         members.retain(|it| self.service_name(*it) == name);
         if !members.is_empty() {
@@ -272,17 +309,17 @@ impl Machine<'_> {
         }
     }
 
-    fn no_host(&self) -> String {
+    fn no_host(&self) -> Stop {
         let example = self.brokers().first().map(|it| self.host_name(*it));
         let example = example.unwrap_or_default();
-        format!(
+        needs_value(&format!(
             "this command needs a current host\n\
              start on one with `--set shell.host={example}`, choose one with `ssh {example}`, \
              or write `ssh {example} COMMAND`"
-        )
+        ))
     }
 
-    pub(super) fn current_host(&self) -> Result<Vec<Process>, String> {
+    pub(super) fn current_host(&self) -> Result<Vec<Process>, Stop> {
         match (&self.state.host, self.brokers()) {
             (Some(host), brokers) if brokers.len() == 1 => self.find_service(host),
             (Some(host), _) => self.find(host),
@@ -291,14 +328,14 @@ impl Machine<'_> {
         }
     }
 
-    fn current_broker(&self) -> Result<BrokerIndex, String> {
+    fn current_broker(&self) -> Result<BrokerIndex, Stop> {
         match self.current_host()?[..] {
             [Process::Broker(broker)] => Ok(broker),
             _ => Err("the current host is not a broker; only brokers' hosts are simulated".into()),
         }
     }
 
-    pub(super) fn describe_host(&self, host: &str) -> Result<String, String> {
+    pub(super) fn describe_host(&self, host: &str) -> Result<String, Stop> {
         let is_tool_host =
             is_broker_service(host) || host.split(['-', '.']).any(|it| is_in(it, OTHER_SERVICES));
         let found = match self.find(host) {
@@ -523,7 +560,7 @@ impl Machine<'_> {
         }
         let name = self.host_name(process);
         let message = format!("timed out after {WAIT_MAX_SECONDS}s waiting for {name}");
-        Err(Stop::Failed(problem(&message)))
+        Err(Stop::Failed(problem(&message).of_kind(Kind::Rejected)))
     }
 }
 

@@ -7,7 +7,7 @@ use brush_parser::ast::Program;
 use brush_parser::{ParseError, ParserOptions, SourceInfo, Token};
 use regex::Regex;
 
-use super::machine::{Stop, unsupported};
+use super::machine::{Stop, invalid, unsupported};
 use super::nesting::{self, Nesting};
 use super::{support, work};
 use crate::command::{self, Names, pipe, words};
@@ -76,7 +76,7 @@ pub(super) fn parse(text: &str) -> Result<Program, Syntax> {
         if error.is_incomplete() {
             Syntax::Incomplete
         } else {
-            "syntax error".into()
+            invalid("syntax error").into()
         }
     })?;
     check_tokens(&tokens)?;
@@ -86,10 +86,10 @@ pub(super) fn parse(text: &str) -> Result<Program, Syntax> {
     brush_parser::parse_tokens(&tokens, &options(), &SourceInfo::default()).map_err(|error| {
         match error {
             ParseError::ParsingNearToken(Token::Operator(operator, _)) if operator != "\n" => {
-                format!("syntax error near `{operator}`").into()
+                invalid(format!("syntax error near `{operator}`")).into()
             }
             ParseError::ParsingAtEndOfInput => Syntax::Incomplete,
-            _ => "syntax error".into(),
+            _ => invalid("syntax error").into(),
         }
     })
 }

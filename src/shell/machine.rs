@@ -36,15 +36,16 @@ pub(super) enum Stop {
 
 pub(super) type Status = Result<u8, Stop>;
 
+/// A bare message is a limit of kdrill. Only [`invalid`] and [`problem`] blame the command.
 impl From<String> for Stop {
     fn from(message: String) -> Self {
-        Self::Refused(problem(&message))
+        unsupported(message)
     }
 }
 
 impl From<&str> for Stop {
     fn from(message: &str) -> Self {
-        Self::Refused(problem(message))
+        unsupported(message)
     }
 }
 
@@ -63,6 +64,16 @@ impl From<Interrupted> for Stop {
 /// Refuses what a real shell or host would run, but kdrill cannot.
 pub(super) fn unsupported(text: impl AsRef<str>) -> Stop {
     Stop::Refused(problem(text.as_ref()).of_kind(Kind::Unsupported))
+}
+
+/// Refuses what a real shell or tool would refuse too.
+pub(super) fn invalid(text: impl AsRef<str>) -> Stop {
+    Stop::Refused(problem(text.as_ref()))
+}
+
+/// Refuses a command for lack of a value that only the user has.
+pub(super) fn needs_value(text: &str) -> Stop {
+    Stop::Refused(problem(text).of_kind(Kind::NeedsValue))
 }
 
 /// A message, with its hint after a line break.
@@ -292,7 +303,11 @@ impl<'a> Machine<'a> {
         let Err(Stop::Failed(problem)) = result else {
             return result;
         };
-        self.note(error_line(&self.masked(problem)).trim_end());
+        let problem = self.masked(problem);
+        self.note(error_line(&problem).trim_end());
+        if problem.kind == Kind::Unsupported {
+            self.state.caveats.untested.get_or_insert(problem);
+        }
         self.state.status = 1;
         Ok(1)
     }

@@ -3,7 +3,7 @@
 use std::str::FromStr;
 
 use super::expand;
-use super::machine::{Stop, unsupported};
+use super::machine::{Stop, invalid, unsupported};
 
 /// A command's options and operands.
 ///
@@ -114,7 +114,7 @@ impl Options {
     }
 
     fn add(&mut self, key: &'static str, value: Option<&str>) -> Result<(), Stop> {
-        let missing = || format!("{}: option `{key}` needs a value", self.command);
+        let missing = || invalid(format!("{}: option `{key}` needs a value", self.command));
         self.found
             .push((key, value.ok_or_else(missing)?.to_owned()));
         Ok(())
@@ -134,19 +134,20 @@ impl Options {
         self.values(key).pop()
     }
 
-    pub(super) fn number<T: FromStr>(&self, key: &str) -> Result<Option<T>, String> {
+    pub(super) fn number<T: FromStr>(&self, key: &str) -> Result<Option<T>, Stop> {
         let parse = |text: &str| {
             expand::check_set(&[text])?;
-            let invalid = |_| format!("{}: invalid number `{text}`", self.command);
-            text.parse().map_err(invalid)
+            let message = || format!("{}: invalid number `{text}`", self.command);
+            // Real tools take further forms, such as `10k` and `-1`.
+            text.parse().map_err(|_| unsupported(message()))
         };
         self.value(key).map(parse).transpose()
     }
 
     /// Removes and returns the first operand.
-    pub(super) fn shift(&mut self, what: &str) -> Result<String, String> {
+    pub(super) fn shift(&mut self, what: &str) -> Result<String, Stop> {
         if self.operands.is_empty() {
-            return Err(format!("{} needs {what}", self.command));
+            return Err(invalid(format!("{} needs {what}", self.command)));
         }
         self.separator = self.separator.map(|it| it.saturating_sub(1));
         Ok(self.operands.remove(0))

@@ -4,13 +4,13 @@ use std::ops::Range;
 
 use super::expand;
 use super::files::base_name;
-use super::machine::{Machine, Status, Stop, WHOLE, problem};
+use super::machine::{Machine, Status, Stop, WHOLE, invalid, problem};
 use crate::command::tools::dump_log::LOG_DIR;
 use crate::command::{self, Kind, Reply, units, words};
 use crate::os::interrupt;
 use crate::sim::log_event::Process;
 use crate::sim::time::SimSpan;
-use crate::text::pattern::is_in;
+use crate::text::pattern::{is_in, pattern};
 
 /// Flags that name a client's properties file.
 const CLIENT_FILES: &str = "--command-config --admin.config --consumer.config --producer.config \
@@ -117,13 +117,28 @@ impl Machine<'_> {
             "logs" if self.is_captured() || words.iter().any(|it| is_in(it, "-f --follow")) => {
                 return self.piped_logs(words);
             }
+            "wait" if words.len() == 1 => {
+                return Err(
+                    "`wait` takes one duration; background jobs are not simulated\n\
+                            usage: wait DURATION, such as `wait 5m`"
+                        .into(),
+                );
+            }
             "wait" => self.check_may_wait().map(|()| words.to_vec())?,
             _ if is_tool(name) => self.tool_words(name, &words[1..])?,
             _ => words.to_vec(),
         };
-        expand::check_set(&words)?;
+        expand::check_set(&words).map_err(|unset| self.script_refusal(name).unwrap_or(unset))?;
         let line = self.as_written(&words).unwrap_or_else(|| join(&words));
         self.execute(&line)
+    }
+
+    /// Why a script cannot run, whatever its arguments are.
+    fn script_refusal(&self, name: &str) -> Option<Stop> {
+        let is_script = is_tool(name) || pattern!(r"^[\w-]+\.\w+$").is_match(name);
+        let mut problem = command::parse_line(name, self.backend.names()).err()?;
+        problem.detail.range = WHOLE;
+        (is_script && problem.kind != Kind::Failed).then_some(Stop::Refused(problem))
     }
 
     /// The start of the current command, if it says exactly these words.
@@ -166,9 +181,9 @@ impl Machine<'_> {
                     words.push(word.clone());
                     continue;
                 }
-                None => return Err(format!("{flag} needs a value").into()),
+                None => return Err(invalid(format!("{flag} needs a value"))),
                 Some(value) if is_client_file && value.starts_with("--") => {
-                    return Err(format!("{flag} needs a value").into());
+                    return Err(invalid(format!("{flag} needs a value")));
                 }
                 Some(_) if is_client_file => continue,
                 Some(value) if is_address && expand::is_unset(value) => (flag, ANY_ADDRESS.into()),

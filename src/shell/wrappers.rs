@@ -116,6 +116,7 @@ impl Machine<'_> {
             self.state.host = Some(host.to_owned());
             return self.reply(&format!("now on {host} ({what}); `exit` leaves it"));
         }
+        self.check_host(host)?;
         self.subshell(|machine| {
             machine.state.host = Some(host.to_owned());
             machine.dispatch(command)

@@ -126,11 +126,15 @@ fn words_in_a_name_or_in_output_do_not_decide_a_status() {
         "kafka-topics.sh --describe --topic unsupported-orders",
         "kafka-consumer-groups.sh --describe --group 'not simulated'",
         "kcat -C -t unsupported",
-        "cat 'not supported.json'",
-        "cat 'outdated: plan.json'",
+        "kubectl exec kafka-9 -- kafka-topics.sh --list",
+        "ssh ops@broker-4.example.com true",
+        "docker restart kafka9",
+        "echo a | grep '[a'",
+        "echo a | head -n",
+        "echo ) a",
         "jq -n 'error(\"unknown command\")'",
-        "query unsupported_metric",
         "kafka-topic.sh --list",
+        "bin/kafka-consumer-group.sh --list",
     ];
     assert_status(&commands, "failed", 1);
 }
@@ -162,6 +166,26 @@ fn every_layer_reports_what_it_does_not_support() {
         "echo a | sort --parallel=2",
         "echo a | sed 's/a/\\U&/'",
         "echo a | awk '{ gsub(/a/, \"\\\\U\") }'",
+        "./bin/kafka-rebalance.sh leaders",
+        "kafka-lag --all",
+        "./restart.sh",
+        "/opt/ops/drain.sh $BROKER",
+        "wait",
+        "kafka-configs.sh --describe --topic __consumer_offsets",
+        "kafka-get-offsets.sh --topic __transaction_state",
+        "kafka-dump-log.sh --files t-0/00000000000000000000.index",
+        "ssh kafka-1 rm -rf /var/lib/kafka/data/t-0",
+        "ssh kafka-1 cat /var/lib/kafka/data/meta.properties",
+        "cat 'outdated: plan.json'",
+        "cat /etc/kafka/jaas.conf || echo none",
+        "if [ -f /etc/kafka/jaas.conf ]; then true; fi",
+        "kafka-console-producer.sh --topic t",
+        "kcat -P -t t",
+        "ssh kafka-1 systemctl restart nginx",
+        "ssh kafka-1 ps -eo pid",
+        "kubectl rollout restart deployment ledger",
+        "seq 1000000",
+        "query our_metric",
         "jq -n '\"a\" * 2'",
         "jq -n '\"a\" | test(\"(a)\\\\g<1>\")'",
     ];
@@ -397,7 +421,7 @@ fn an_unsupported_command_is_unsupported_without_its_values() {
 #[test]
 fn a_missing_host_names_the_setting_that_supplies_it() {
     let message = |command: &str| {
-        let report = play(&format!("```sh\n{command}\n```\n"), "", 1);
+        let report = play(&format!("```sh\n{command}\n```\n"), "", 3);
         report["lines"][0]["message"].as_str().unwrap().to_owned()
     };
     assert!(message("systemctl status kafka").contains("`--set shell.host=kafka-1`"));
@@ -407,4 +431,52 @@ fn a_missing_host_names_the_setting_that_supplies_it() {
         "--set shell.host=kafka-1",
         0,
     );
+}
+
+#[test]
+fn an_unset_variable_needs_a_value() {
+    let commands = [
+        "kafka-consumer-groups.sh --describe --group $GROUP",
+        "kafka-topics.sh --describe --topic \"${TOPIC}\"",
+        "echo ${TOPIC:?}",
+        "kubectl delete pod $POD",
+        "kubectl exec $POD -- kafka-topics.sh --list",
+        "ssh $HOST systemctl status kafka",
+        "[ $LAG -gt 0 ]",
+    ];
+    assert_status(&commands, "needs-value", 3);
+}
+
+#[test]
+fn a_command_on_an_unknown_host_gets_a_note() {
+    let hosts = ["kafka-2", "p", "sts/kafka", "toolbox", "kafka-client-0"];
+    let block = hosts.map(|host| format!("kubectl exec {host} -- {LIST}\n"));
+    let report = play(&format!("```sh\n{}```", block.concat()), "", 0);
+    let lines = report["lines"].as_array().unwrap().iter();
+    let noted: Vec<_> = lines.map(|line| line["message"].is_string()).collect();
+    assert_eq!(noted, [false, false, false, true, true]);
+}
+
+#[test]
+fn what_an_unsupported_line_might_have_changed_is_undecided() {
+    let sandbox = Sandbox::of("runbook");
+    let block = "./create.sh refunds\n./start-broker.sh\n\
+        kafka-topics.sh --describe --topic refunds\nkubectl exec kafka-2 -- true\n\
+        kafka-topics.sh --list\n";
+    sandbox.write("r.md", format!("```sh\n{block}```"));
+    let report = sandbox
+        .run("runbook r.md down.toml --format json", 3)
+        .json();
+    for (index, prerequisite) in [(2, 2), (3, 3)] {
+        let line = &report["lines"][index];
+        assert!(
+            line["status"] == "unsupported" && line["depends_on"] == prerequisite,
+            "{line}"
+        );
+    }
+    assert!(report["incident"]["undecided"].is_string());
+    let junit = sandbox.run("runbook r.md down.toml --format junit", 3);
+    assert!(!junit.has("undecided: line 2").out.contains("<failure"));
+    let unrelated = "```sh\n./create.sh refunds\nkafka-topics.sh --describe --topic absent\n```";
+    assert_eq!(statuses(&play(unrelated, "", 1))[1], (3, "failed"));
 }

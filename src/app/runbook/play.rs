@@ -59,6 +59,8 @@ pub(super) struct Played {
     pub(super) message: Option<String>,
     pub(super) output: String,
     pub(super) is_needless_disruption: bool,
+    /// It was refused, possibly because this earlier line was not played.
+    depends_on: Option<usize>,
     /// Its indices in the command log.
     #[serde(skip)]
     actions: Range<usize>,
@@ -82,6 +84,8 @@ pub(super) enum Status {
 #[derive(Serialize)]
 pub(super) struct Incident {
     pub(super) is_resolved: bool,
+    /// If it is not resolved: why the runbook might resolve it all the same.
+    pub(super) undecided: Option<String>,
     pub(super) text: String,
     /// When all goals began to hold.
     resolved_seconds: Option<f64>,
@@ -97,10 +101,18 @@ impl Report {
 
     pub(super) fn exit(&self) -> Exit {
         let has = |status| self.lines.iter().any(|it| it.status == status);
-        let is_unresolved = self.incident.as_ref().is_some_and(|it| !it.is_resolved);
-        if is_unresolved || self.lines.iter().any(|it| self.is_failure(it)) {
+        let unresolved = self.incident.as_ref().filter(|it| !it.is_resolved);
+        let has_failed = unresolved.is_some_and(|incident| incident.undecided.is_none())
+            || self.lines.iter().any(|line| self.is_failure(line));
+        let is_undecided =
+            unresolved.is_some() || self.lines.iter().any(|line| line.depends_on.is_some());
+        if has_failed {
             Exit::Failed
-        } else if has(Status::NeedsValue) || has(Status::NotReached) || !has(Status::Worked) {
+        } else if is_undecided
+            || has(Status::NeedsValue)
+            || has(Status::NotReached)
+            || !has(Status::Worked)
+        {
             Exit::Inconclusive
         } else {
             Exit::Held
@@ -136,7 +148,10 @@ pub(super) fn play(
     }
     let (start, page) = (player.session.now(), page(&player.session));
     let mut lines = player.play_all(&runbook, options.pause)?;
-    let incident = player.is_judged().then(|| player.judge()).transpose()?;
+    let incident = player
+        .is_judged()
+        .then(|| player.judge(&lines))
+        .transpose()?;
     let rehearsal = player.session.rehearsal().filter(|_| incident.is_some());
     let needless = rehearsal.map(|it| needless_disruptions(it, player.session.attempt()));
     let needless = needless.unwrap_or_default();
@@ -214,11 +229,12 @@ impl Player {
                     })?;
                 }
                 if !self.session.is_over() {
-                    self.play_one(&command.input, &mut line);
+                    self.play_one(&command.input, &mut line, &lines);
                     interrupt::check()?;
                 }
             }
             if line.status == Status::NeedsValue
+                && line.at_seconds.is_none()
                 && let Some(message) = unsupported(&self.session, command)
             {
                 (line.status, line.message) = (Status::Unsupported, Some(message));
@@ -228,27 +244,40 @@ impl Player {
         Ok(lines)
     }
 
-    fn play_one(&mut self, input: &str, line: &mut Played) {
+    fn play_one(&mut self, input: &str, line: &mut Played, earlier: &[Played]) {
         line.at_seconds = Some(self.session.now().as_seconds());
         let before = self.session.command_log().entries().len();
         (line.status, line.message) = match self.session.run_input(input) {
             Ok(output) => {
                 line.output = shortened(output);
-                let status = self.session.exit_status();
-                let note = (status != 0).then(|| format!("exit status {status}"));
-                (Status::Worked, note)
+                let (status, caveats) = (self.session.exit_status(), self.session.caveats());
+                let status = (status != 0).then(|| format!("exit status {status}"));
+                let notes = status.into_iter().chain(caveats.unknown_host.clone());
+                let note = notes.reduce(|first, second| format!("{first}\n{second}"));
+                (caveats.untested.as_ref()).map_or((Status::Worked, note), explained)
             }
             Err(problem) => {
                 let output = self.session.partial_output().unwrap_or_default();
                 line.output = shortened(output.to_owned());
-                explained(&problem)
+                line.depends_on = prerequisite(&problem, input, earlier);
+                match line.depends_on {
+                    Some(number) => {
+                        let reason =
+                            format!("it may depend on line {number}, which was not played");
+                        (
+                            Status::Unsupported,
+                            Some(format!("{reason}: {}", problem.detail)),
+                        )
+                    }
+                    None => explained(&problem),
+                }
             }
         };
         line.actions = before..self.session.command_log().entries().len();
     }
 
     /// Waits for the verdict. Commands after a victory must leave its goals met.
-    fn judge(&mut self) -> Result<Incident, Interrupted> {
+    fn judge(&mut self, lines: &[Played]) -> Result<Incident, Interrupted> {
         if matches!(self.session.verdict(), Verdict::Won { .. }) {
             self.wait(SETTLING)?;
             self.wait_for(self.session.now() + RECOVERY, |it| {
@@ -282,7 +311,11 @@ impl Player {
             ),
             _ => (None, format!("not resolved by the deadline of {deadline}")),
         };
+        let unsupported = lines.iter().find(|line| line.status == Status::Unsupported);
+        let undecided = (unsupported.filter(|_| since.is_none()))
+            .map(|line| format!("line {} is unsupported, and might resolve it", line.line));
         Ok(Incident {
+            undecided,
             is_resolved: since.is_some(),
             text,
             resolved_seconds: since.map(SimTime::as_seconds),
@@ -311,6 +344,7 @@ fn unplayed(entry: &Entry, command: &Command, section: Option<&String>) -> Playe
         message: Some(message),
         output: String::new(),
         is_needless_disruption: false,
+        depends_on: None,
         actions: 0..0,
     }
 }
@@ -334,10 +368,29 @@ fn unsupported(session: &Session, command: &Command) -> Option<String> {
         .filter(|_| status == Status::Unsupported && problem_with("replacement") == Some(problem))
 }
 
+/// The latest unsupported line that might have prevented a failure: any, if the cluster's state is
+/// the cause, or else one that mentions the name that was refused.
+fn prerequisite(problem: &Problem, input: &str, earlier: &[Played]) -> Option<usize> {
+    let name = input.get(problem.detail.range.clone()).unwrap_or_default();
+    let name = name.rsplit('=').next()?.trim_matches(['"', '\'']);
+    let is_name = name.starts_with(char::is_alphabetic);
+    let is_gap = |c: char| c.is_whitespace() || "=,;\"'".contains(c);
+    let might_prevent = |line: &&Played| match problem.kind {
+        command::Kind::Rejected => true,
+        command::Kind::Failed => is_name && line.command.split(is_gap).any(|word| word == name),
+        _ => false,
+    };
+    let is_unplayed =
+        |line: &&Played| line.status == Status::Unsupported && line.depends_on.is_none();
+    let mut unplayed = earlier.iter().filter(is_unplayed);
+    Some(unplayed.rfind(might_prevent)?.line)
+}
+
 fn explained(problem: &Problem) -> (Status, Option<String>) {
-    use command::Kind::{Failed, Outdated, UnknownCommand, Unsupported};
+    use command::Kind::{Failed, NeedsValue, Outdated, Rejected, UnknownCommand, Unsupported};
     let status = match problem.kind {
-        Failed | UnknownCommand(Resembles::KafkaTool) => Status::Failed,
+        Failed | Rejected | UnknownCommand(Resembles::KafkaTool) => Status::Failed,
+        NeedsValue => Status::NeedsValue,
         Outdated => Status::Outdated,
         Unsupported | UnknownCommand(_) => Status::Unsupported,
     };

@@ -102,6 +102,8 @@ pub(super) fn junit(report: &Report) -> String {
     suite.add_test_cases(report.incident.iter().map(|incident| {
         let status = if incident.is_resolved {
             TestCaseStatus::success()
+        } else if incident.undecided.is_some() {
+            with(TestCaseStatus::skipped(), &verdict(incident))
         } else {
             with(failure(), &verdict(incident))
         };
@@ -120,11 +122,15 @@ fn notes(line: &Played) -> Vec<&str> {
 }
 
 fn verdict(incident: &Incident) -> String {
+    let text = match &incident.undecided {
+        Some(reason) => format!("undecided: {reason}. As played, it was {}", incident.text),
+        None => incident.text.clone(),
+    };
     if incident.unmet_goals.is_empty() {
-        return incident.text.clone();
+        return text;
     }
     let goals = incident.unmet_goals.join("; ");
-    format!("{}. Goals not met: {goals}", incident.text)
+    format!("{text}. Goals not met: {goals}")
 }
 
 fn shown(line: &str) -> String {

@@ -39,7 +39,7 @@ impl Resolver<'_> {
         let alternatives = pattern.replace(',', "|").replace(' ', "");
         let regex = regex::Regex::new(&format!("^(?:{alternatives})$")).map_err(|_| {
             let message = format!("`{pattern}` is not a supported regular expression");
-            Problem::new(message, self.place.of(pattern))
+            Problem::unsupported(message, self.place.of(pattern))
         })?;
         let topics = (0..).map(TopicIndex).zip(self.names.topics());
         let matching =

@@ -2,7 +2,7 @@
 
 use super::writer::{Records, Trial, described};
 use crate::command::parse::{Parsed, Resolver};
-use crate::command::problem::Problem;
+use crate::command::problem::{Kind, Problem};
 use crate::compact::SortedMap;
 use crate::sim::config::{AwaitAcks, Call, ScriptRecord};
 use crate::sim::ids::TopicIndex;
@@ -133,6 +133,7 @@ impl Resolver<'_> {
                 "there is no input, and records cannot be typed one by one",
                 hint,
             )
+            .of_kind(Kind::Unsupported)
         };
         stdin.map(String::as_str).ok_or_else(missing)
     }

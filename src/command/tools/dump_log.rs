@@ -62,7 +62,7 @@ impl Resolver<'_> {
         let offset_of = |file: &str| {
             let offset = file.strip_suffix(".log").and_then(|name| name.parse().ok());
             offset.ok_or_else(|| {
-                Problem::new(format!("`{file}` is not a log segment"), 0..0)
+                Problem::unsupported(format!("`{file}` is not a log segment"), 0..0)
                     .hint("expected a name such as 00000000000000000000.log, or *.log")
             })
         };

@@ -218,10 +218,6 @@ impl Resolver<'_> {
     /// A topic that the cluster has.
     pub(crate) fn topic(&self, name: &str) -> Result<TopicIndex, Problem> {
         self.some_topic(name).map_err(|unknown| {
-            if ["__consumer_offsets", "__transaction_state"].contains(&name) {
-                let message = "describing or altering internal topics is not simulated";
-                return Problem::unsupported(message, self.place.of(name));
-            }
             unknown.saying(&format!(
                 "{TOPICS_COMMAND_ERROR}Topic '{name}' does not exist as expected"
             ))

@@ -53,12 +53,18 @@ impl Resolver<'_> {
             return Ok(topic);
         }
         let count = self.names.topics().count();
-        let message = match flaw(name) {
-            Some(flaw) => format!("Topic name is invalid: {flaw}"),
-            None if count >= TOPICS_MAX => format!("too many topics (limit: {TOPICS_MAX})"),
-            None => return Ok(TopicIndex(count as u16)),
-        };
-        Err(Problem::new(message, self.place.of(name)))
+        let range = self.place.of(name);
+        match flaw(name) {
+            Some(flaw) => Err(Problem::new(
+                format!("Topic name is invalid: {flaw}"),
+                range,
+            )),
+            None if count >= TOPICS_MAX => {
+                let message = format!("too many topics (limit: {TOPICS_MAX})");
+                Err(Problem::unsupported(message, range))
+            }
+            None => Ok(TopicIndex(count as u16)),
+        }
     }
 
     pub(super) fn produce(
@@ -71,7 +77,7 @@ impl Resolver<'_> {
         let count = self.names.producers().count();
         if count >= PRODUCERS_MAX {
             let message = format!("too many producers (limit: {PRODUCERS_MAX})");
-            return Err(Problem::new(message, 0..self.place.end));
+            return Err(Problem::unsupported(message, 0..self.place.end));
         }
         let given: Vec<_> = properties.into_iter().collect();
         let (name, last) = match report {

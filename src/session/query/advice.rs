@@ -1,6 +1,5 @@
 //! Help with the names of series: suggestions, and notes on results that are easy to misread.
 
-use crate::command::Kind;
 use crate::compact::Sort;
 use crate::insight::exposition::{Family, Profile};
 use crate::insight::metrics::registry::{Attribute, Origin};
@@ -11,7 +10,7 @@ const EXPORTERS: &str = "container jvm kafka kube kubelet node process zookeeper
 const SUGGESTIONS_MAX: usize = 3;
 
 /// What to say about a series that is not among the `known` ones.
-pub(super) fn unknown(name: &str, known: &[&str]) -> (String, Kind) {
+pub(super) fn unknown(name: &str, known: &[&str]) -> String {
     let lower = name.to_lowercase();
     let words: Vec<_> = lower.split('_').filter(|it| !it.is_empty()).collect();
     let shared = |other: &str| {
@@ -33,10 +32,7 @@ pub(super) fn unknown(name: &str, known: &[&str]) -> (String, Kind) {
             .replace(" or ", "` or `")
     );
     if typo.is_some() || most == words.len() && most > 0 {
-        return (
-            format!("unknown series `{name}`; did you mean {names}?"),
-            Kind::Failed,
-        );
+        return format!("unknown series `{name}`; did you mean {names}?");
     }
     let rest = if similar.is_empty() {
         String::new()
@@ -44,12 +40,9 @@ pub(super) fn unknown(name: &str, known: &[&str]) -> (String, Kind) {
         format!("; try {names}")
     };
     if EXPORTERS.split(' ').any(|it| words.first() == Some(&it)) {
-        return (
-            format!("the series `{name}` is not simulated{rest}"),
-            Kind::Unsupported,
-        );
+        return format!("the series `{name}` is not simulated{rest}");
     }
-    (format!("unknown series `{name}`{rest}"), Kind::Failed)
+    format!("unknown series `{name}`{rest}")
 }
 
 /// A note for a total whose name suggests a rate or a share.

@@ -31,7 +31,7 @@ fn compile(options: &Options, patterns: &[String]) -> Result<Pattern, Stop> {
     };
     let each = patterns.iter().flat_map(|it| it.split('\n'));
     let each = each.map(|it| Ok(format!("(?:{})", translate(it, dialect)?)));
-    let any = each.collect::<Result<Vec<_>, String>>()?.join("|");
+    let any = each.collect::<Result<Vec<_>, Stop>>()?.join("|");
     let whole = match (options.has("x"), options.has("w")) {
         (true, _) => format!("^(?:{any})$"),
         (false, true) => format!(r"(?<!\w)(?:{any})(?!\w)"),

@@ -14,8 +14,8 @@ use jaq_core::{Compiler, Ctx, Exn, RunPtr, Vars, native};
 use jaq_json::write::Pp;
 use jaq_json::{Num, Val};
 
-use super::{check_size, pattern};
-use crate::shell::machine::{Stop, unsupported};
+use super::check_size;
+use crate::shell::machine::{Stop, invalid, unsupported};
 use crate::shell::options::Options;
 use crate::shell::work;
 use crate::text::pattern::is_in;
@@ -41,7 +41,7 @@ const REFUSED: &str = "repeat while until combinations env now localtime strfloc
     strptime halt halt_error input inputs debug stderr";
 /// The codes with which `_times` and a search halt at what is not supported. Limits use 1.
 const HALT_REPEATING: i32 = 2;
-const HALT_RECURSIVE: i32 = 3;
+const HALT_PATTERN: i32 = 3;
 const PRELUDE: &str = r#"
     def _metered: if _fits then . else . end;
     def _weighed: if _affordable then . else . end;
@@ -79,21 +79,21 @@ pub(super) fn options(words: &[String]) -> Result<(Options, Variables), Stop> {
     Ok((Options::parse(&others, OPTIONS)?, variables))
 }
 
-fn values(text: &str) -> Result<Vec<Val>, String> {
+fn values(text: &str) -> Result<Vec<Val>, Stop> {
     work::spend(text.len(), VISIT)?;
     work::spend(text.matches(['{', '[']).count(), STEP)?;
     // Unlike jaq's reader, this one limits nesting.
     for value in serde_json::Deserializer::from_str(text).into_iter::<serde_json::Value>() {
         value.map_err(|error| {
-            format!(
+            invalid(format!(
                 "jq: the input is not JSON: {error}\nselect the JSON first, as with `grep '^{{'`"
-            )
+            ))
         })?;
     }
     let values = jaq_json::read::parse_many(text.as_bytes());
     values
         .collect::<Result<_, _>>()
-        .map_err(|error| format!("jq: {error}"))
+        .map_err(|error| invalid(format!("jq: {error}")))
 }
 
 /// Takes the elements of a value from `left`; `None` if it is too large or deep.
@@ -318,7 +318,8 @@ fn compile(program: &str, variables: &Variables) -> Result<jaq_core::Filter<Data
     } else {
         program
     };
-    let mut body = load::parse(code, |it| it.term()).ok_or("jq: syntax error in the program")?;
+    let mut body = load::parse(code, |it| it.term())
+        .ok_or_else(|| invalid("jq: syntax error in the program"))?;
     meter(&mut body, 0)?;
     let main = Def {
         name: "_main",
@@ -397,9 +398,11 @@ pub(super) fn run(
             .run((Ctx::<Data>::new(&filter.lut, values), input))
         {
             let value = output.map_err(|stop| match stop.get_err().map_err(Exn::get_halt) {
-                Ok(error) => format!("jq: error: {:.200}", error.to_string()).into(),
+                Ok(error) => invalid(format!("jq: error: {:.200}", error.to_string())),
                 Err(Ok(HALT_REPEATING)) => unsupported("jq: repeating a string is not supported"),
-                Err(Ok(HALT_RECURSIVE)) => unsupported(format!("jq: {}", pattern::RECURSIVE)),
+                Err(Ok(HALT_PATTERN)) => {
+                    unsupported("jq: a very large or recursive regular expression is not supported")
+                }
                 Err(_) => work::exhausted().into(),
             })?;
             is_true = !matches!(value, Val::Null | Val::Bool(false));

@@ -5,7 +5,7 @@ use std::ops::{Range, RangeInclusive};
 
 use fancy_regex::{Error, Expr, Regex, RegexBuilder, RuntimeError};
 
-use crate::shell::machine::{Stop, unsupported};
+use crate::shell::machine::{self, Stop, unsupported};
 use crate::shell::work;
 use crate::text::pattern::cost::Shape;
 
@@ -16,7 +16,7 @@ const BACKTRACK: usize = 100;
 const SHORT: usize = 512;
 const PATTERN_BYTES_MAX: usize = 4_096;
 const COMPILED_BYTES_MAX: usize = 2 << 20;
-pub(super) const RECURSIVE: &str = "a recursive regular expression is not supported";
+const RECURSIVE: &str = "a recursive regular expression is not supported";
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Dialect {
@@ -27,7 +27,7 @@ pub(super) enum Dialect {
 }
 
 /// A pattern in the syntax of `fancy_regex`.
-pub(super) fn translate(pattern: &str, dialect: Dialect) -> Result<String, String> {
+pub(super) fn translate(pattern: &str, dialect: Dialect) -> Result<String, Stop> {
     match dialect {
         Dialect::Fixed => return Ok(fancy_regex::escape(pattern).into_owned()),
         Dialect::Perl => return Ok(pattern.to_owned()),
@@ -44,7 +44,7 @@ pub(super) fn translate(pattern: &str, dialect: Dialect) -> Result<String, Strin
             c = rest
                 .chars()
                 .next()
-                .ok_or("the pattern ends with a backslash")?;
+                .ok_or_else(|| machine::invalid("the pattern ends with a backslash"))?;
             rest = &rest[c.len_utf8()..];
         }
         let is_operator = match c {
@@ -77,7 +77,7 @@ pub(super) fn translate(pattern: &str, dialect: Dialect) -> Result<String, Strin
             ('>', _) if is_escaped => out.push_str(r"\b(?<=\w)"),
             _ if is_escaped && "bBdDsSwWtnr123456789".contains(c) => out.extend(['\\', c]),
             _ if is_escaped && c.is_ascii_alphabetic() => {
-                return Err(format!("`\\{c}` needs a Perl pattern, as with `grep -P`"));
+                return Err(format!("`\\{c}` needs a Perl pattern, as with `grep -P`").into());
             }
             _ => out.push_str(&fancy_regex::escape(&c.to_string())),
         }
@@ -87,7 +87,7 @@ pub(super) fn translate(pattern: &str, dialect: Dialect) -> Result<String, Strin
 }
 
 /// Translates a bracket expression, and returns what follows it.
-fn bracket<'a>(mut rest: &'a str, out: &mut String) -> Result<&'a str, String> {
+fn bracket<'a>(mut rest: &'a str, out: &mut String) -> Result<&'a str, Stop> {
     out.push('[');
     if let Some(after) = rest.strip_prefix('^') {
         out.push('^');
@@ -98,7 +98,7 @@ fn bracket<'a>(mut rest: &'a str, out: &mut String) -> Result<&'a str, String> {
         let c = rest
             .chars()
             .next()
-            .ok_or("the pattern has a `[` without `]`")?;
+            .ok_or_else(|| machine::invalid("the pattern has a `[` without `]`"))?;
         let class = rest.find(":]").filter(|_| rest.starts_with("[:"));
         let taken = match (c, class) {
             (']', _) if rest.len() < length => {
@@ -126,8 +126,8 @@ fn check_length(pattern: &str) -> Result<(), String> {
     work::spend(pattern.len(), 1_000)
 }
 
-fn invalid(error: impl std::fmt::Display) -> String {
-    format!("invalid regular expression: {error}")
+fn invalid(error: impl std::fmt::Display) -> Stop {
+    machine::invalid(format!("invalid regular expression: {error}"))
 }
 
 pub(super) struct Pattern {
@@ -332,7 +332,7 @@ fn compile(source: &str, shape: &Shape, backtracks: usize) -> Result<Regex, Stri
         .backtrack_limit(backtracks)
         .delegate_size_limit(COMPILED_BYTES_MAX)
         .build()
-        .map_err(invalid)
+        .map_err(|error| format!("invalid regular expression: {error}"))
 }
 
 fn fill<'a>(

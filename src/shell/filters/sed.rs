@@ -4,7 +4,7 @@ use std::ops::RangeInclusive;
 
 use super::check_size;
 use super::pattern::{Dialect, Pattern, translate};
-use crate::shell::machine::{Stop, unsupported};
+use crate::shell::machine::{Stop, invalid, unsupported};
 use crate::shell::options::Options;
 use crate::shell::work;
 
@@ -68,7 +68,7 @@ impl Parser<'_> {
         loop {
             match self
                 .next()
-                .ok_or_else(|| format!("sed: a closing `{delimiter}` is missing"))?
+                .ok_or_else(|| invalid(format!("sed: a closing `{delimiter}` is missing")))?
             {
                 c if c == delimiter => return Ok(text),
                 '\\' => match self.next() {
@@ -123,7 +123,7 @@ impl Parser<'_> {
         loop {
             self.rest = self.rest.trim_start_matches([' ', '\n', ';']);
             if self.eat('}') {
-                let start = open.pop().ok_or("sed: unexpected `}`")?;
+                let start = open.pop().ok_or_else(|| invalid("sed: unexpected `}`"))?;
                 commands[start].action = Action::Block(commands.len());
                 continue;
             } else if self.rest.is_empty() && open.is_empty() {

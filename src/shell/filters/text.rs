@@ -6,7 +6,7 @@ use awk_rs::value::parse_leading_number;
 
 use super::{check_size, printf, unlines};
 use crate::compact::Sort;
-use crate::shell::machine::{Stop, unsupported};
+use crate::shell::machine::{Stop, invalid, unsupported};
 use crate::shell::options::Options;
 use crate::shell::{TEXT_BYTES_MAX, work};
 use crate::text::pattern::pattern;
@@ -179,7 +179,7 @@ pub(super) fn cut(options: &Options, input: &str) -> Result<String, Stop> {
     let list = options
         .value("f")
         .or(options.value("c"))
-        .ok_or("cut needs `-f` or `-c`")?;
+        .ok_or_else(|| invalid("cut needs `-f` or `-c`"))?;
     let range = |item: &str| {
         let (first, last) = item.split_once('-').unwrap_or((item, item));
         let end = |text: &str, open| {
@@ -193,10 +193,10 @@ pub(super) fn cut(options: &Options, input: &str) -> Result<String, Stop> {
     };
     let ranges: Option<Vec<_>> = list.split(',').map(range).collect();
     let ranges = ranges.filter(|it| it.len() <= 64 && !list.is_empty());
-    let ranges = ranges.ok_or_else(|| format!("cut: invalid list `{list}`"))?;
+    let ranges = ranges.ok_or_else(|| invalid(format!("cut: invalid list `{list}`")))?;
     let separator = options.value("d").unwrap_or("\t");
     if separator.chars().count() != 1 {
-        return Err("cut: the delimiter must be one character".into());
+        return Err(invalid("cut: the delimiter must be one character"));
     }
     work::spend(input.len(), size_of::<&str>() + ranges.len())?;
     let kept = |parts: Vec<&str>, gap| {

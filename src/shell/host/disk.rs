@@ -45,7 +45,7 @@ fn size(bytes: u64, options: &Options) -> String {
 
 impl Machine<'_> {
     /// The broker whose log directory a path is in, or else that of the current host.
-    fn broker_of(&self, path: &str) -> Result<BrokerIndex, String> {
+    fn broker_of(&self, path: &str) -> Result<BrokerIndex, Stop> {
         let id = path
             .strip_prefix(LOG_DIR)
             .and_then(|it| it.split('/').next());
@@ -187,7 +187,7 @@ impl Machine<'_> {
         tool: &str,
         verb: Verb,
         path: Option<&String>,
-    ) -> Result<(BrokerIndex, String), String> {
+    ) -> Result<(BrokerIndex, String), Stop> {
         let broker = self.broker_of(path.map_or("", |it| it))?;
         let id = self.backend.names().broker_name(broker);
         self.backend

@@ -1,9 +1,9 @@
 //! `docker` and `docker compose`.
 
-use super::{Control, Phase, exit_code, row, table};
+use super::{Control, Phase, TOOL_HOST, exit_code, row, table};
 use crate::compact::Sort;
 use crate::shell::expand;
-use crate::shell::machine::{Machine, Status, Stop, unsupported};
+use crate::shell::machine::{Machine, Status, Stop, invalid, unsupported};
 use crate::shell::options::Options;
 use crate::sim::log_event::Process;
 use crate::text::pattern::is_in;
@@ -86,10 +86,10 @@ impl Machine<'_> {
     }
 
     /// The named containers or services. For Compose, no name means all.
-    fn containers(&self, options: &Options, is_compose: bool) -> Result<Vec<Process>, String> {
+    fn containers(&self, options: &Options, is_compose: bool) -> Result<Vec<Process>, Stop> {
         if options.operands.is_empty() {
             let all = is_compose.then(|| self.everything());
-            return all.ok_or_else(|| format!("{} needs a container", options.command));
+            return all.ok_or_else(|| invalid(format!("{} needs a container", options.command)));
         }
         let mut processes = Vec::new();
         for name in &options.operands {
@@ -123,7 +123,7 @@ impl Machine<'_> {
             {
                 options.operands.insert(0, "kcat".to_owned());
             }
-            "client".clone_into(&mut host);
+            TOOL_HOST.clone_into(&mut host);
         }
         self.in_container(&host, &options.operands)
     }

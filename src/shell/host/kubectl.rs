@@ -6,8 +6,9 @@ mod platform;
 mod releases;
 
 use super::{Control, Phase, row, table};
+use crate::command::Kind;
 use crate::logs::processes::Exit;
-use crate::shell::machine::{Machine, Status, Stop, problem, unsupported};
+use crate::shell::machine::{Machine, Status, Stop, invalid, problem, unsupported};
 use crate::shell::options::Options;
 use crate::shell::{expand, filters};
 use crate::sim::fact::BrokerState;
@@ -125,7 +126,7 @@ impl Machine<'_> {
     }
 
     /// Labels are not simulated, so a selector's values are taken as names of workloads.
-    fn selected(&self, selector: Option<&str>) -> Result<Vec<Process>, String> {
+    fn selected(&self, selector: Option<&str>) -> Result<Vec<Process>, Stop> {
         let Some(selector) = selector else {
             return Ok(self.everything());
         };
@@ -139,9 +140,9 @@ impl Machine<'_> {
             .min_by_key(Vec::len)
             .filter(|_| !selector.contains('!'));
         found.ok_or_else(|| {
-            format!(
+            unsupported(format!(
                 "the selector `{selector}` names no workload\nuse `app=kafka`, or a client's name"
-            )
+            ))
         })
     }
 
@@ -187,7 +188,9 @@ impl Machine<'_> {
             .iter()
             .find(|it| rows.iter().all(|row| row[0] != **it))
         {
-            return Err(Stop::Failed(problem(&format!("{kind} `{name}` not found"))));
+            // A team's nodes and volumes have other names than the simulated ones.
+            let problem = problem(&format!("{kind} `{name}` not found"));
+            return Err(Stop::Failed(problem.of_kind(Kind::Unsupported)));
         }
         rows.retain(|it| names.is_empty() || it[0] == "NAME" || names.contains(&it[0]));
         self.print_rows(kind, &rows, options)
@@ -267,7 +270,7 @@ impl Machine<'_> {
         // The second operand would be a container.
         options.operands.truncate(1);
         if options.operands.is_empty() && !options.has("l") {
-            return Err("kubectl logs needs a pod".into());
+            return Err(invalid("kubectl logs needs a pod"));
         }
         if !options.operands.first().is_some_and(|it| it.contains('/')) {
             options.operands.insert(0, "pod".to_owned());
@@ -304,7 +307,7 @@ impl Machine<'_> {
             )));
         }
         if options.operands.is_empty() && !options.has("all") && !options.has("l") {
-            return Err("kubectl delete pod needs a name, `-l` or `--all`".into());
+            return Err(invalid("kubectl delete pod needs a name, `-l` or `--all`"));
         }
         if options.has("force") || options.has("now") || options.value("grace-period") == Some("0")
         {
@@ -376,7 +379,7 @@ impl Machine<'_> {
     fn scale(&mut self, options: &mut Options) -> Status {
         let replicas: usize = options
             .number("replicas")?
-            .ok_or("`--replicas` is missing")?;
+            .ok_or_else(|| invalid("`--replicas` is missing"))?;
         let (is_workload, processes) = self.resources(options)?;
         if !is_workload || options.operands.is_empty() && !options.has("all") && !options.has("l") {
             return Err("usage: kubectl scale deployment NAME --replicas=N".into());

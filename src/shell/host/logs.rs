@@ -191,7 +191,7 @@ impl Machine<'_> {
     }
 
     /// The selection of `--since`, `--until`, `--tail` and `--follow`.
-    pub(super) fn selection(&self, options: &Options) -> Result<Selection, String> {
+    pub(super) fn selection(&self, options: &Options) -> Result<Selection, Stop> {
         let simulation = self.backend.simulation();
         let time = |key| options.value(key).map(|it| clock::instant(it, simulation));
         let tail = match options.value("n") {

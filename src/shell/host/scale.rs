@@ -1,6 +1,7 @@
 //! Scales a workload, and tells which of its processes have a pod or container.
 
 use super::{Control, Phase, Seen};
+use crate::command::Kind;
 use crate::logs::processes::Life;
 use crate::shell::machine::{Machine, Status, Stop, problem, unsupported};
 use crate::shell::tool;
@@ -83,9 +84,10 @@ impl Machine<'_> {
         let processes = self.find(name).unwrap_or_default();
         let is_ended = |it: &Process| matches!(self.see(*it).phase, Phase::Ended(_));
         if !processes.is_empty() && processes.iter().all(is_ended) {
-            return Err(Stop::Failed(problem(&format!(
+            let text = format!(
                 "the container `{name}` is not running\nuse `ssh {name} COMMAND` for its host"
-            ))));
+            );
+            return Err(Stop::Failed(problem(&text).of_kind(Kind::Rejected)));
         }
         self.on_host(name, command)
     }

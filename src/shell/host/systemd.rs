@@ -5,7 +5,7 @@ use crate::logs::processes::Exit;
 use crate::shell::expand;
 use crate::shell::files::base_name;
 use crate::shell::filters;
-use crate::shell::machine::{Machine, Status, unsupported};
+use crate::shell::machine::{Machine, Status, Stop, invalid, unsupported};
 use crate::shell::options::Options;
 use crate::sim::log_event::Process;
 use crate::text::pattern::is_in;
@@ -28,7 +28,7 @@ pub(super) const fn active_state(phase: Phase) -> &'static str {
 
 impl Machine<'_> {
     /// The processes of a unit: a client by its name, or the broker on the current host.
-    pub(super) fn unit(&self, unit: &str) -> Result<Vec<Process>, String> {
+    pub(super) fn unit(&self, unit: &str) -> Result<Vec<Process>, Stop> {
         expand::check_set(&[unit])?;
         let name = unit.trim_end_matches('*').trim_end_matches(".service");
         let names = self.backend.names();
@@ -78,7 +78,7 @@ impl Machine<'_> {
             processes.extend(self.unit(unit)?);
         }
         if processes.is_empty() {
-            return Err(format!("`{verb}` needs a unit, such as `kafka`").into());
+            return Err(invalid(format!("`{verb}` needs a unit, such as `kafka`")));
         }
         if let Ok(control) = verb.parse::<Control>() {
             let control = match control {
@@ -159,7 +159,7 @@ impl Machine<'_> {
     }
 
     /// The broker on the current host, and its process id if it runs.
-    fn broker_process(&self) -> Result<(Process, Option<usize>), String> {
+    fn broker_process(&self) -> Result<(Process, Option<usize>), Stop> {
         let process = Process::Broker(self.current_broker()?);
         let life = self.see(process).life;
         Ok((process, (!life.is_down).then(|| pid(process, &life))))

@@ -4,7 +4,7 @@ use std::mem;
 
 use brush_parser::ast::CompoundList;
 
-use super::{Machine, Status, Stop};
+use super::{Machine, Status, Stop, invalid};
 use crate::command::{Problem, words};
 use crate::secrets;
 use crate::shell::input::{self, Syntax};
@@ -30,7 +30,7 @@ impl Machine<'_> {
             return Err(self.unfinished(open));
         }
         if let Some(end) = commands.complete.iter().find_map(|it| input::stray_end(it)) {
-            return Err(format!("syntax error: `{end}` ends no block").into());
+            return Err(invalid(format!("syntax error: `{end}` ends no block")));
         }
         Ok(commands)
     }
@@ -68,9 +68,10 @@ impl Machine<'_> {
             Err(open) if command == self.input && !command.contains("<<") => {
                 Stop::Refused(Problem::new("unclosed quote", open.range))
             }
-            _ => "the command is incomplete\n\
-                  a quote, pipe, continuation, here-document or loop is still open"
-                .into(),
+            _ => invalid(
+                "the command is incomplete\n\
+                 a quote, pipe, continuation, here-document or loop is still open",
+            ),
         }
     }
 

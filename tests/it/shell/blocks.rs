@@ -105,7 +105,7 @@ fn a_block_with_a_missing_or_mistyped_end_or_start_is_refused() {
 #[test]
 fn a_block_keeps_its_condition_in_every_style_of_code() {
     for block in [
-        "```\nif [ -f none ]\nthen\n  echo 1\nfi\n```",
+        "```\nif [ a = b ]\nthen\n  echo 1\nfi\n```",
         "```\nwhile false\ndo\n  echo 1\ndone\n```",
         "```\nundo() {\n  echo 1\n}\n```",
         "```\nfunction undo\n{\n  echo 1\n}\n```",

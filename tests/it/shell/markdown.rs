@@ -76,7 +76,7 @@ fn no_line_of_a_saved_file_is_played() {
 #[test]
 fn large_runbooks_are_read_or_refused() {
     let holes: Vec<_> = (0..100_000).map(|it| format!("<a{it}>")).collect();
-    play(&format!("```sh\necho {}\n```\n", holes.join(" ")), 3).has("--var a0=VALUE");
+    play(&format!("```sh\necho {}\n```\n", holes.join(" ")), 3).has("too long");
     play(
         &format!("<div>\n{}", "<pre>echo a</pre>\n".repeat(50_000)),
         2,
@@ -86,7 +86,7 @@ fn large_runbooks_are_read_or_refused() {
     play(&format!("{inline}\n```sh\n{block}```\n"), 2).has("too many");
     play(
         &format!("```sh\nif a; then\n{}```\n", "echo b\n".repeat(100_000)),
-        1,
+        3,
     )
     .has("too long");
 }

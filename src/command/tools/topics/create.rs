@@ -14,7 +14,7 @@ use crate::sim::ids::TopicIndex;
 use super::{KafkaTopics, assignment};
 use crate::command::names::Names;
 use crate::command::parse::Resolver;
-use crate::command::problem::Problem;
+use crate::command::problem::{Kind, Problem};
 
 /// Characters of a topic's name at most.
 const NAME_CHARS_MAX: usize = 249;
@@ -52,7 +52,8 @@ impl Resolver<'_> {
         let next = TopicIndex(self.names.topics().count() as u16);
         let topic = self.names.topic(name).unwrap_or(next);
         if topic.index() >= TOPICS_MAX {
-            return Err(self.refused(&format!("too many topics (limit: {TOPICS_MAX})."), name));
+            let problem = self.refused(&format!("too many topics (limit: {TOPICS_MAX})."), name);
+            return Err(problem.of_kind(Kind::Unsupported));
         }
         Ok(NewTopic {
             topic,

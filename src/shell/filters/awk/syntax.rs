@@ -1,6 +1,6 @@
 //! Parses a program, and refuses what the evaluator lacks.
 
-use crate::shell::machine::{Stop, unsupported};
+use crate::shell::machine::{self, Stop, unsupported};
 use crate::text::pattern::is_in;
 use awk_rs::ast::{self, Program};
 use awk_rs::{Lexer, Parser, Token, TokenKind};
@@ -12,7 +12,7 @@ const NESTING_MAX: usize = 12;
 const REFUSED: &str = "ENVIRON RS FILENAME ARGV ARGC IGNORECASE FPAT FIELDWIDTHS PROCINFO OFMT";
 
 pub(in crate::shell::filters) fn parse(program: &str) -> Result<Program, Stop> {
-    let invalid = |error| format!("awk: {error}");
+    let invalid = |error| machine::invalid(format!("awk: {error}"));
     let (mut tokens, mut depth) = (Vec::<Token>::new(), 0_usize);
     let read = Lexer::new(program).tokenize().map_err(invalid)?;
     let mut prefixes = 0;
@@ -73,7 +73,7 @@ pub(in crate::shell::filters) fn parse(program: &str) -> Result<Program, Stop> {
         }
         tokens.push(token.clone());
     }
-    Ok(Parser::new(tokens).parse().map_err(invalid)?)
+    Parser::new(tokens).parse().map_err(invalid)
 }
 
 const fn is_match_operator(kind: &TokenKind) -> bool {

@@ -5,11 +5,11 @@ use std::cell::RefCell;
 use jaq_core::{Cv, Error, Exn, ValX};
 use jaq_json::Val;
 
-use super::{Data, HALT_RECURSIVE};
+use super::{Data, HALT_PATTERN};
 use crate::command::Kind;
 use crate::compact::SortedMap;
 use crate::shell::filters::pattern::Pattern;
-use crate::shell::machine::Stop;
+use crate::shell::machine::{Stop, invalid};
 use crate::shell::work;
 
 /// What jaq's library is built on, in terms of `split_matches`.
@@ -34,10 +34,10 @@ pub(super) fn split_matches(mut cv: Cv<'_, Data>) -> ValX<'_, Val> {
     let (flags, source) = (cv.0.pop_var(), cv.0.pop_var());
     let parts = split(text(&cv.1)?, text(&source)?, text(&flags)?);
     parts.map_err(|stop| match stop {
-        Stop::Refused(problem) if problem.kind == Kind::Unsupported => Exn::halt(HALT_RECURSIVE),
-        Stop::Refused(it) if work::spend(1, 1).is_ok() => Error::str(it.detail.message).into(),
-        // Unlike an error, this cannot be caught.
-        _ => Exn::halt(1),
+        // Unlike an error, a halt cannot be caught.
+        _ if work::spend(1, 1).is_err() => Exn::halt(1),
+        Stop::Refused(it) if it.kind == Kind::Failed => Error::str(it.detail.message).into(),
+        _ => Exn::halt(HALT_PATTERN),
     })
 }
 
@@ -56,7 +56,7 @@ fn split(text: &str, source: &str, flags: &str) -> Result<Val, Stop> {
         'i' | 'm' | 's' | 'x' => Ok(format!("(?{flag})")),
         'p' => Ok("(?ms)".to_owned()),
         'l' => Ok("(?U)".to_owned()),
-        _ => Err(format!("invalid regex flag: {flag}")),
+        _ => Err(invalid(format!("invalid regex flag: {flag}"))),
     };
     let source = flags.chars().map(mode).collect::<Result<String, _>>()? + source;
     PATTERNS.with_borrow_mut(|patterns| {

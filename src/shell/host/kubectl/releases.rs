@@ -1,7 +1,7 @@
 //! A workload's revisions and environment: `rollout history`, `rollout undo` and `set env`.
 
 use crate::shell::host::{row, table};
-use crate::shell::machine::{Machine, Status, unsupported};
+use crate::shell::machine::{Machine, Status, invalid, unsupported};
 use crate::shell::options::Options;
 use crate::shell::{expand, filters, tool};
 use crate::sim::deploy::{ApplicationChanges, Target};
@@ -170,7 +170,7 @@ impl Machine<'_> {
                 (None, _) => String::new(),
                 (_, Some(release)) => super::describe::environment(&release.variables),
                 (Some(number), None) => {
-                    return Err(format!("`{name}` has no revision {number}").into());
+                    return Err(invalid(format!("`{name}` has no revision {number}")));
                 }
             };
             parts.push(format!("deployment.apps/{name}\n{}{details}", table(&rows)));
