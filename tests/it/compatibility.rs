@@ -1,6 +1,8 @@
-//! Files and interfaces of the released commits 0f09e35 and 06968a0 keep working.
+//! Files and interfaces of the released commits 0f09e35, 06968a0 and b360fd26 keep working.
 //!
 //! Each folder of fixtures has a `README.md` that says how they were made.
+
+mod variants;
 
 use std::collections::BTreeSet;
 use std::ffi::OsStr;
@@ -17,7 +19,9 @@ use crate::sandbox::{Sandbox, fixtures};
 /// The fixtures of 0f09e35.
 const FIRST: &str = "format-1";
 /// The fixtures of 06968a0.
-const LATEST: &str = "format-1-extended";
+const EXTENDED: &str = "format-1-extended";
+/// The fixtures of b360fd26.
+const VARIANTS: &str = "format-1-variants";
 
 /// Commands whose JSON fields, CSV columns and metric names are part of the interface.
 const FIRST_REPORTS: &[&str] = &[
@@ -35,7 +39,7 @@ const FIRST_REPORTS: &[&str] = &[
     "schema",
     "config schema",
 ];
-const LATEST_REPORTS: &[&str] = &[
+const EXTENDED_REPORTS: &[&str] = &[
     "run saved.toml --format json",
     "run imported.toml --until 2s --format json",
     "run saved.toml --trace -",
@@ -49,6 +53,15 @@ const LATEST_REPORTS: &[&str] = &[
     "merge sweep.jsonl --format csv",
     "merge search.jsonl --format json",
     "merge search.jsonl --format csv",
+    "schema",
+    "config schema",
+];
+const VARIANTS_REPORTS: &[&str] = &[
+    "run saved.toml --format json",
+    "run saved.toml --trace -",
+    "run saved.toml --until 2s --metric * --format openmetrics",
+    "rehearse failed-checkouts --seed 1 --script last-attempt.txt --mode operator --format json",
+    "explain BufferExhaustedException --format json",
     "schema",
     "config schema",
 ];
@@ -141,11 +154,15 @@ fn interface(binary: &OsStr, folder: &str, reports: &[&str]) -> BTreeSet<String>
 #[test]
 fn released_flags_report_fields_and_metric_names_still_exist() {
     if let Some(released) = std::env::var_os("KDRILL_RELEASED_BINARY") {
-        let lines = Vec::from_iter(interface(&released, LATEST, LATEST_REPORTS));
-        let path = fixtures(LATEST).join("interface.txt");
+        let lines = Vec::from_iter(interface(&released, VARIANTS, VARIANTS_REPORTS));
+        let path = fixtures(VARIANTS).join("interface.txt");
         std::fs::write(path, lines.join("\n") + "\n").unwrap();
     }
-    for (folder, reports) in [(FIRST, FIRST_REPORTS), (LATEST, LATEST_REPORTS)] {
+    for (folder, reports) in [
+        (FIRST, FIRST_REPORTS),
+        (EXTENDED, EXTENDED_REPORTS),
+        (VARIANTS, VARIANTS_REPORTS),
+    ] {
         let released = std::fs::read_to_string(fixtures(folder).join("interface.txt")).unwrap();
         let current = interface(env!("CARGO_BIN_EXE_kdrill").as_ref(), folder, reports);
         let missing: Vec<_> = released
@@ -220,7 +237,11 @@ fn scripts_play_to_their_last_line() {
 
 #[test]
 fn settings_attempts_and_history_load_whole() {
-    for (folder, theme) in [(FIRST, "Dark"), (LATEST, "Terminal")] {
+    for (folder, theme) in [
+        (FIRST, "Dark"),
+        (EXTENDED, "Terminal"),
+        (VARIANTS, "Terminal"),
+    ] {
         let sandbox = Sandbox::of(folder);
         let settings = file::load(&sandbox.path("config.toml"), Settings::default()).unwrap();
         assert_eq!(format!("{:?}", settings.theme), theme);
@@ -248,11 +269,11 @@ fn settings_attempts_and_history_load_whole() {
 
 #[test]
 fn a_saved_session_applies_each_newer_command_at_its_time() {
-    let sandbox = Sandbox::of(LATEST);
+    let sandbox = Sandbox::of(EXTENDED);
     let trace = sandbox.run("run saved.toml --trace -", 0).out;
     let events = serde_json::Deserializer::from_str(&trace).into_iter::<Value>();
     let events: Vec<_> = events.map(Result::unwrap).collect();
-    let saved = table(&format!("{LATEST}/saved.toml"));
+    let saved = table(&format!("{EXTENDED}/saved.toml"));
     let timeline = saved["timeline"].as_array().unwrap();
     assert_eq!(timeline.len(), 12);
     let seconds = |text: &str| text.trim_end_matches('s').parse::<f64>().unwrap();
@@ -272,7 +293,7 @@ fn a_saved_session_applies_each_newer_command_at_its_time() {
 
 #[test]
 fn an_import_loads_whole() {
-    let imported = Sandbox::of(LATEST).open("imported.toml", &[]);
+    let imported = Sandbox::of(EXTENDED).open("imported.toml", &[]);
     let config = &imported.config;
     let ids: Vec<_> = config.brokers.iter().map(|broker| broker.id).collect();
     assert_eq!(ids, [11, 12, 13, 14]);
@@ -296,7 +317,7 @@ fn an_import_loads_whole() {
 
 #[test]
 fn results_files_give_their_reports_and_resume_without_new_runs() {
-    let sandbox = Sandbox::of(LATEST);
+    let sandbox = Sandbox::of(EXTENDED);
     let (results, report) = (sandbox.read("sweep.jsonl"), sandbox.read("sweep.csv"));
     assert_eq!(sandbox.run("merge sweep.jsonl --format csv", 0).out, report);
     let sweep = "sweep outage.toml --vary producer.app.config.buffer.memory=32KiB,1MiB --seeds 2 \
@@ -336,7 +357,7 @@ fn practice_scripts_keep_their_verdicts() {
 
 #[test]
 fn operator_scripts_keep_their_verdicts() {
-    let file = table(&format!("{LATEST}/operator-scripts.toml"));
+    let file = table(&format!("{EXTENDED}/operator-scripts.toml"));
     let scripts = file["script"].as_array().unwrap();
     assert_eq!(scripts.len(), 42);
     for released in scripts {

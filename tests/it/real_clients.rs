@@ -89,7 +89,7 @@ fn wrong_options_are_refused_before_anything_runs() {
 
 /// Starts the timeline with a record for `t`, whichever broker leads it.
 #[cfg(unix)]
-fn produce(bootstrap: &str) {
+pub fn produce(bootstrap: &str) {
     use std::io::{Read, Write};
 
     use kafka_protocol::messages::produce_request::{PartitionProduceData, TopicProduceData};
