@@ -2,10 +2,11 @@
 //!
 //! The file is written atomically. An unreadable or invalid file never stops a rehearsal.
 
-use std::io;
+use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value};
 
 use crate::os::home;
 use crate::os::output::{Destination, WriteError};
@@ -53,19 +54,46 @@ pub fn file() -> Option<PathBuf> {
     Some(home::state_folder()?.join("rehearsals.json"))
 }
 
-/// Earlier rehearsals, oldest first; none where they cannot be read.
-pub fn read(file: &Path) -> Vec<Attempt> {
-    parse(file).unwrap_or_default()
+/// An item of the file, with whatever a newer version has written.
+#[derive(Serialize, Deserialize)]
+#[serde(untagged)]
+enum Stored {
+    Known {
+        #[serde(flatten)]
+        attempt: Attempt,
+        #[serde(flatten)]
+        newer_fields: Map<String, Value>,
+    },
+    Unknown(Map<String, Value>),
 }
 
-fn parse(file: &Path) -> io::Result<Vec<Attempt>> {
-    match home::read_state(file)?.trim() {
-        "" => Ok(Vec::new()),
-        text => Ok(serde_json::from_str(text)?),
+/// Earlier rehearsals, oldest first; none where they cannot be read.
+pub fn read(file: &Path) -> Vec<Attempt> {
+    let items = parse(file).unwrap_or_default().into_iter();
+    let known = items.filter_map(|item| match item {
+        Stored::Known { attempt, .. } => Some(attempt),
+        Stored::Unknown(_) => None,
+    });
+    known.collect()
+}
+
+/// A file in a newer format is an error of the kind `Unsupported`.
+fn parse(file: &Path) -> io::Result<Vec<Stored>> {
+    let value = match home::read_state(file)?.trim() {
+        "" => return Ok(Vec::new()),
+        text => serde_json::from_str(text)?,
+    };
+    match value {
+        Value::Object(fields) if !fields.is_empty() => Err(io::Error::new(
+            ErrorKind::Unsupported,
+            "it is from a newer kdrill, so this attempt is not added",
+        )),
+        list => Ok(serde_json::from_value(list)?),
     }
 }
 
-/// Adds an attempt. A damaged file is set aside, with a warning on standard error.
+/// Adds an attempt. A damaged file is set aside, with a warning on standard error. A file in a
+/// newer format is an error, and stays as it is.
 pub fn remember(file: &Path, attempt: &Attempt) -> Result<(), WriteError> {
     let failed = |cause| WriteError {
         destination: file.display().to_string(),
@@ -74,12 +102,16 @@ pub fn remember(file: &Path, attempt: &Attempt) -> Result<(), WriteError> {
     let _lock = home::lock(file).map_err(failed)?;
     let mut attempts = match parse(file) {
         Ok(attempts) => attempts,
+        Err(cause) if cause.kind() == ErrorKind::Unsupported => return Err(failed(cause)),
         Err(cause) => {
             crate::os::print_error(&home::set_aside(file, &cause).map_err(failed)?);
             Vec::new()
         }
     };
-    attempts.push(attempt.clone());
+    attempts.push(Stored::Known {
+        attempt: attempt.clone(),
+        newer_fields: Map::new(),
+    });
     let surplus = attempts.len().saturating_sub(ATTEMPTS_MAX);
     attempts.drain(..surplus);
 
@@ -162,6 +194,26 @@ mod tests {
             [1, 2, 3].map(aside),
             [Some("not a list".into()), Some("[{".into()), None]
         );
+    }
+
+    #[test]
+    fn what_a_newer_version_wrote_is_kept() {
+        let folder = tempfile::tempdir().unwrap();
+        let file = folder.path().join("rehearsals.json");
+        let mut extended = serde_json::json!(attempt(0));
+        extended["variant"] = 4.into();
+        let renamed = serde_json::json!({ "incident": "slow-acks", "points": [1, 2] });
+        fs::write(&file, format!("[{extended}, {renamed}]")).unwrap();
+        remember(&file, &attempt(90)).unwrap();
+        let written: Value = serde_json::from_slice(&fs::read(&file).unwrap()).unwrap();
+        assert_eq!(written, serde_json::json!([extended, renamed, attempt(90)]));
+        assert_eq!(read(&file), [attempt(0), attempt(90)]);
+
+        let newer = format!(r#"{{"format": 2, "attempts": [{extended}]}}"#);
+        fs::write(&file, &newer).unwrap();
+        let error = remember(&file, &attempt(90)).unwrap_err();
+        assert!(error.to_string().contains("newer kdrill"), "{error}");
+        assert_eq!(fs::read_to_string(&file).unwrap(), newer);
     }
 
     #[test]
