@@ -177,7 +177,8 @@ impl Keymap {
     /// Keys are bound anew for the dashboard. Leaving follows wherever nothing is typed: who took
     /// `q` away must not leave by it from the help.
     fn own(&self, binding: &Binding) -> Option<&[Key]> {
-        let follows = binding.msg == Msg::Quit && binding.context != Context::Everywhere;
+        let follows = binding.msg == Msg::Quit
+            && !matches!(binding.context, Context::Everywhere | Context::Prompt);
         let Some((_, keys)) = self.rebound.iter().find(|(msg, _)| **msg == binding.msg) else {
             // These defaults yield, because existing configuration files may use their keys.
             let yields =

@@ -176,16 +176,15 @@ fn take(picker: &mut Picker, msg: Msg) -> Choice {
         return Choice::None;
     }
     match msg {
-        Msg::Quit => return Choice::Quit,
         Msg::Suspend => return Choice::Suspend,
         Msg::Redraw | Msg::Resized => return Choice::Clear,
-        Msg::Close if picker.filter.is_empty() => return Choice::Quit,
+        Msg::Close | Msg::Quit if picker.filter.is_empty() => return Choice::Quit,
         Msg::Accept => {
             return picker
                 .selected()
                 .map_or(Choice::None, |entry| Choice::Run(entry.name.clone()));
         }
-        Msg::Close => {
+        Msg::Close | Msg::Quit => {
             picker.filter.take();
             picker.selected = 0;
         }

@@ -24,7 +24,7 @@ pub fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
         model.notice = None;
     }
     match msg {
-        Msg::Quit => vec![Effect::Quit],
+        Msg::Quit => cancel_or_quit(model),
         Msg::Close => close(model),
         Msg::TogglePause
         | Msg::Step
@@ -88,6 +88,19 @@ fn is_key(msg: &Msg) -> bool {
             | Msg::Hinted(_)
             | Msg::Refused(_)
     )
+}
+
+/// Ctrl+C discards what is being typed, or closes an empty input. Elsewhere it quits.
+fn cancel_or_quit(model: &mut Model) -> Vec<Effect> {
+    let prompt = &mut model.prompt;
+    match model.layer {
+        Layer::Prompt if !prompt.line.is_empty() || !prompt.earlier().is_empty() => {
+            prompt.clear();
+            Vec::new()
+        }
+        Layer::Prompt | Layer::Filter | Layer::Search(_) => close(model),
+        Layer::None | Layer::Sheet(_) | Layer::Settings(_) | Layer::Leave => vec![Effect::Quit],
+    }
 }
 
 /// `Esc`: the top layer closes; with none left, a run from the list of scenarios may be left.

@@ -220,11 +220,13 @@ fn a_challenge_is_solved_by_keys_alone_and_leads_to_the_next() {
 }
 
 #[test]
-fn ctrl_c_gives_the_terminal_back_in_the_middle_of_typing() {
+fn ctrl_c_discards_a_half_typed_line_and_quits_outside_the_prompt() {
     let mut pty = Pty::run(&["full-buffer"]);
     pty.wait_for_dashboard();
     pty.press(b":broker kill");
     pty.wait_for("kill");
+    pty.press(b"\x03echo $((6 * 7))X\r");
+    pty.wait_for("42X");
     pty.press(b"\x03");
     pty.assert_given_back(0);
 }
@@ -385,7 +387,7 @@ fn the_tour_comes_once_and_commands_and_kept_settings_come_again() {
     );
     second.press(b":\x1b[A");
     second.wait_for("4321");
-    second.press(b"\x03");
+    second.press(b"\x03\x03\x03");
     second.assert_given_back(0);
 }
 

@@ -195,8 +195,8 @@ pub static KEYMAP: &[Binding] = rows! {
     Prompt Printed [key(KeyCode::PageDown)] "PgDn" Msg::Scroll(Scroll::PageDown),
         "scroll the console down", "scroll" as "PgUp PgDn";
     Prompt Printed [ctrl('y')] "Ctrl+Y" Msg::Copy, "copy the console's last output", "copy";
-    Prompt Printed [ctrl('c')] "Ctrl+C" Msg::Quit,
-        "in the console: stop a watch, discard the line or close the prompt", "";
+    Prompt Always [ctrl('c')] "Ctrl+C" Msg::Quit,
+        "stop a watch, discard the line or close the prompt", "";
     Filter Always [key(KeyCode::Enter)] "Enter" Msg::Accept, "apply the filter", "apply";
     Filter Always [key(KeyCode::Esc)] "Esc" Msg::Close, "clear the filter", "show all";
     Text Always [key(KeyCode::Up), char('k')] "Up" Msg::Scroll(Scroll::Up), "scroll up", "";

@@ -95,6 +95,7 @@ impl Run {
             Msg::Close if was_searching || !dialog.search.is_empty() => {
                 dialog = Dialog::new(dialog.kind);
             }
+            Msg::Quit if was_searching => dialog = Dialog::new(dialog.kind),
             Msg::Accept if was_searching && matches!(dialog.kind, Kind::Controls(_)) => {
                 dialog.is_searching = false;
             }

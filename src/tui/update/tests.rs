@@ -49,6 +49,20 @@ fn a_paused_run_asks_for_no_time_until_it_goes_on() {
 }
 
 #[test]
+fn ctrl_c_discards_an_input_and_quits_only_outside_one() {
+    let mut model = model();
+    let command = [Msg::OpenPrompt].into_iter().chain(typed("broker kill"));
+    assert_eq!(tell(&mut model, command.chain([Msg::Quit])), []);
+    assert!(model.layer == Layer::Prompt && model.prompt.line.is_empty());
+    assert_eq!(tell(&mut model, [Msg::Quit]), []);
+
+    model.layer = Layer::Filter;
+    assert_eq!(tell(&mut model, typed("orders").chain([Msg::Quit])), []);
+    assert!(model.filter.is_empty());
+    assert_eq!(tell(&mut model, [Msg::Quit]), [Effect::Quit]);
+}
+
+#[test]
 fn a_step_pauses_first() {
     let mut model = model();
     assert_eq!(tell(&mut model, [Msg::Step]), [Effect::Step]);
