@@ -4,6 +4,7 @@
 //! credentials in everything that enters a run, and then masks those values wherever they appear.
 //! The simulation produces no credentials, so its own output is never taken for one.
 
+mod extent;
 mod names;
 mod rules;
 
@@ -15,7 +16,7 @@ use strum::VariantArray;
 
 use crate::compact::{Sort, SortedMap, SortedSet};
 use crate::kafka::config::MASK;
-use crate::text::pattern::is_in;
+use crate::text::pattern::{is_in, pattern};
 use crate::text::strings;
 
 pub(crate) use rules::{Syntax, is_scenario_path};
@@ -138,6 +139,31 @@ impl Secrets {
         self.learn(value, Syntax::Data)
     }
 
+    /// Learns the credentials in an expanded command, and those of its `variables` that are a part
+    /// of one, as in `password=${BASE}2`.
+    pub(crate) fn learn_expanded(
+        &mut self,
+        command: &str,
+        variables: &[&str],
+    ) -> Result<(), TooMany> {
+        self.learn(command, Syntax::Command)?;
+        if variables.is_empty() {
+            return Ok(());
+        }
+        for found in self.find(command, Syntax::Command) {
+            let secret = &command[found.value];
+            // A value with several words, such as a JAAS string, also has public parts.
+            let is_word = !found.may_be_prose && !secret.contains(char::is_whitespace);
+            self.cost += variables.len() * secret.len();
+            for value in variables {
+                if is_word && value.len() > TYPED_BYTES && secret.contains(value) {
+                    self.learn_value(value, found.is_certain, Syntax::Command)?;
+                }
+            }
+        }
+        Ok(())
+    }
+
     /// Learns the credentials in a file. One line in a file such as `token.txt` is one itself.
     pub(crate) fn learn_file(&mut self, path: &str, text: &str) -> Result<(), TooMany> {
         let name = path.rsplit(['/', '\\']).next().unwrap_or(path);
@@ -177,7 +203,7 @@ impl Secrets {
                 .unwrap_or_default();
             let word = word.trim_matches([';', ')', ']', '}', '"', '\'']);
             let password = word.split_once(':').map_or(word, |it| it.1);
-            let plain = line.replace('\\', "");
+            let plain = line.replace(r"'\''", "'").replace('\\', "");
             let parts = [line, &plain, word, password].into_iter().enumerate();
             for (index, part) in parts {
                 let is_whole = index < 2 || index == 3 && word.len() == line.len();
@@ -285,6 +311,35 @@ impl Secrets {
             known.is_data && (line.get(range.clone()).is_none_or(is_opaque) || is_argument(range))
         };
         replaced(line, self.occurrences(line, &is_wanted))
+    }
+
+    /// [`Secrets::mask_command`] for a script that is played again. It keeps a reference such as
+    /// `password=$P`, and the words that [`Secrets::disclosures`] keeps.
+    pub(crate) fn mask_for_replay(&self, command: &str) -> String {
+        let found = self.find(command, Syntax::Command).into_iter();
+        let literals = found.map(|it| it.value).filter(|value| {
+            !pattern!(r"^\$([A-Z_]+|\{[A-Z_]+\})$").is_match(&command[value.clone()])
+                || rules::is_single_quoted(command, value.start)
+        });
+        let ranges = literals.chain(self.disclosures(command)).collect();
+        replaced(command, merged(command, ranges))
+    }
+
+    /// Where a command has known values. An ordinary word, such as the password `password`, does
+    /// not count inside a key, a flag or a name that starts with `kafka-`.
+    pub(crate) fn disclosures(&self, command: &str) -> Vec<Range<usize>> {
+        let is_name = |c: char| c.is_ascii_alphanumeric() || "-_.".contains(c);
+        let is_vocabulary = |range: Range<usize>| {
+            let value = command.get(range.clone()).filter(|it| !is_opaque(it))?;
+            let before = rules::before(command, range.start);
+            let prefix = &before[before.trim_end_matches(is_name).len()..];
+            let after = &command[range.end..];
+            let is_key = after.trim_start_matches(is_name).starts_with('=');
+            let is_tool =
+                prefix.starts_with("kafka-") || value == "kafka" && after.starts_with('-');
+            Some(is_key || is_tool || prefix.starts_with("--"))
+        };
+        self.occurrences(command, &|_, range| is_vocabulary(range) != Some(true))
     }
 
     /// Where a command has credentials: known ones, and those that its own text gives away.

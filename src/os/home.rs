@@ -7,6 +7,7 @@ use std::time::{Duration, SystemTime};
 
 use crate::os::input::{self, FileKind};
 use crate::os::output::Destination;
+use crate::sim::time::SimTime;
 use crate::text::strings::escaped;
 
 /// Commands that are remembered at most.
@@ -15,6 +16,8 @@ pub const HISTORY_LINES_MAX: usize = 200;
 const LOCK_WAIT_MS_MAX: u32 = 5_000;
 /// Bytes of the log at which it becomes the older of two.
 const LOG_BYTES_MAX: u64 = 1 << 20;
+/// Precedes a command in the log.
+const TYPED: &str = " typed: ";
 
 /// `$XDG_CONFIG_HOME/kdrill/config.toml`, by default under `~/.config`.
 pub fn config_file() -> Option<PathBuf> {
@@ -135,6 +138,38 @@ impl State {
         lines.retain(|earlier| earlier != line);
         lines.push(format!("{line}\n"));
         let _kept = Destination::file(&file).and_then(|file| file.write(&lines.join("\n")));
+    }
+
+    /// Removes these commands from the history and, if it had any, from the log.
+    pub(crate) fn forget(&self, is_secret: &dyn Fn(&str) -> bool) {
+        if !self.history().iter().any(|line| is_secret(line)) {
+            return;
+        }
+        let _removed = self.remove_lines("history", is_secret);
+        let has_secret = |line: &str| {
+            line.split_once(TYPED)
+                .is_some_and(|(_, command)| is_secret(command))
+        };
+        for log in ["kdrill.log", "kdrill.log.1"] {
+            let _removed = self.remove_lines(log, &has_secret);
+        }
+    }
+
+    fn remove_lines(&self, name: &str, is_removed: &dyn Fn(&str) -> bool) -> io::Result<()> {
+        let file = self
+            .file(name)
+            .filter(|file| file.exists())
+            .ok_or(ErrorKind::NotFound)?;
+        let _lock = lock(&file)?;
+        let text = read_state(&file)?;
+        let kept = text.split_inclusive('\n').filter(|line| !is_removed(line));
+        let written = Destination::file(&file).and_then(|it| it.write(&kept.collect::<String>()));
+        written.map_err(|error| error.cause)
+    }
+
+    /// Logs a command that was typed at this simulated time.
+    pub(crate) fn log_command(&self, at: SimTime, command: &str) {
+        self.log(&format!("{at}{TYPED}{command}"));
     }
 
     /// Whether the tour is due: once, and only where that can be remembered.

@@ -46,3 +46,15 @@ pub(super) fn names_credential(name: &str) -> bool {
         )
         || endings.any(|it| letters.ends_with(it))
 }
+
+/// The Kafka key that an application's variable sets: `linger.ms` for `KAFKA_PRODUCER_LINGER_MS`.
+pub(super) fn key_of_variable(name: &str) -> String {
+    if name.contains(char::is_lowercase) {
+        return name.to_owned();
+    }
+    let prefixes = ["SPRING_", "KAFKA_", "PRODUCER_", "CONSUMER_", "PROPERTIES_"];
+    let key = prefixes.iter().fold(name, |name, prefix| {
+        name.strip_prefix(prefix).unwrap_or(name)
+    });
+    key.to_lowercase().replace('_', ".")
+}

@@ -6,17 +6,18 @@ use std::sync::LazyLock;
 use regex::Regex;
 
 use super::KNOWN_MAX;
-use super::names::{names_credential, suggests_credential};
+use super::extent::{bounded, next_setting, quoted, substitution, unescaped, until_closed};
+use super::names::{key_of_variable, names_credential, suggests_credential};
 use crate::kafka::config::catalog::Component;
 use crate::kafka::config::secrets::is_plausible_key;
-use crate::kafka::config::shown;
+use crate::kafka::config::{MASK, shown};
 use crate::text::pattern::{compiled, is_in, pattern};
 
 /// Bytes that are searched around a name: for its command, or for a value inside another value.
-const WINDOW: usize = 400;
+pub(super) const WINDOW: usize = 400;
 /// The longest word that is taken for prose after a name.
 const PROSE_BYTES_MAX: usize = 8;
-const QUOTES: [char; 2] = ['"', '\''];
+pub(super) const QUOTES: [char; 2] = ['"', '\''];
 
 /// What a text is. That decides where an unquoted value ends, and which keys are settings.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -143,8 +144,19 @@ impl<'a> Scan<'a> {
 
     /// The current command up to `at`.
     fn command(&self, at: usize) -> &'a str {
-        let mut commands = self.before(at).rsplit(['|', '&', ';']);
-        commands.next().unwrap_or_default()
+        let line = self.before(at);
+        // A separator between quotes counts only until they close.
+        let (mut start, mut quoted_start, mut open) = (0, None, None);
+        for (index, c) in line.char_indices() {
+            match (c, open) {
+                ('|' | '&' | ';', None) => start = index + 1,
+                ('|' | '&' | ';', Some(_)) => quoted_start = Some(index + 1),
+                ('"' | '\'', None) => open = Some(c),
+                _ if open == Some(c) => (quoted_start, open) = (None, None),
+                _ => {}
+            }
+        }
+        &line[quoted_start.unwrap_or(start)..]
     }
 
     /// The text from `at`. Inside another value, only the window.
@@ -199,9 +211,9 @@ impl<'a> Scan<'a> {
                 let value = self.value(label.clone(), separator, at);
                 self.push(label.start, value, true);
             }
-        } else if self.is_setting(label.clone(), separator) {
+        } else if let Some(key) = self.setting_key(label.clone(), separator) {
             let word = &rest[..bounded(rest, |c| c.is_whitespace() || c == ',')];
-            if shown(name, word) != word {
+            if shown(&key, word) != word {
                 let value = self.value(label.clone(), separator, at);
                 self.push(label.start, value, false);
             }
@@ -224,6 +236,25 @@ impl<'a> Scan<'a> {
         separator == ':' && is_numbered || is_public && !is_in(name, "password secret token")
     }
 
+    /// The Kafka key that a name sets: as itself, at the end of a scenario's path, or as a variable
+    /// of `kubectl set env`.
+    fn setting_key(&self, label: Range<usize>, separator: char) -> Option<String> {
+        let name = &self.text[label.clone()];
+        if self.syntax == Syntax::Command && separator == '=' && !name.starts_with('-') {
+            if let Some((_, key)) = name
+                .split_once(".config.")
+                .filter(|_| is_scenario_path(name))
+            {
+                return Some(key.to_owned());
+            }
+            if self.command(label.start).contains(" set env ") {
+                let is_simulated = is_in(name, "CLIENT_LIBRARY KAFKA_HEAP_OPTS");
+                return (!is_simulated).then(|| key_of_variable(name));
+            }
+        }
+        self.is_setting(label, separator).then(|| name.to_owned())
+    }
+
     /// Whether the name is a key of a Kafka configuration, and not a variable of a shell or filter.
     fn is_setting(&self, label: Range<usize>, separator: char) -> bool {
         const FILTERS: &str = "[ [[ alias awk echo export grep jq local printf query sed";
@@ -234,22 +265,18 @@ impl<'a> Scan<'a> {
         if self.syntax == Syntax::Properties {
             return self.before(label.start).trim().is_empty();
         }
-        let is_variable = !name.contains(|c: char| c.is_ascii_lowercase());
-        if separator != '='
-            || name.starts_with('-')
-            || is_variable
-            || self.syntax != Syntax::Command
-        {
+        if separator != '=' || name.starts_with('-') || self.syntax != Syntax::Command {
             return false;
         }
         let command = self.command(label.start);
-        if command.split_whitespace().any(|it| is_in(it, FILTERS)) {
-            return false;
-        }
         match command.split_whitespace().next() {
-            Some("set") => return true,
+            Some("set" | "deploy") => return true,
             Some("what-if") => return !is_scenario_path(name),
             _ => {}
+        }
+        let is_variable = !name.contains(|c: char| c.is_ascii_lowercase());
+        if is_variable || command.split_whitespace().any(|it| is_in(it, FILTERS)) {
+            return false;
         }
         for word in command.split_whitespace().rev() {
             let flag = word.split('=').next().unwrap_or_default();
@@ -265,7 +292,9 @@ impl<'a> Scan<'a> {
 
     /// The value that starts at `at`, without its quotes.
     fn value(&mut self, label: Range<usize>, separator: char, at: usize) -> Range<usize> {
-        let end_pattern = pattern!(r"[^\\\r](\r?\n)|([ ,][a-z]+(?:\.[a-z]+)+=)|(; | --| [|&>])");
+        let end_pattern = pattern!(
+            r"[^\\\r](\r?\n)|([ ,][a-z]+(?:\.[a-z]+)+=)|(; | --| -[A-Za-z](?: |$)| [|&>])"
+        );
         let (name, rest, open) = (
             &self.text[label.clone()],
             self.after(at),
@@ -286,13 +315,24 @@ impl<'a> Scan<'a> {
         if is_closed || rest.starts_with(['\n', '\r']) {
             return at..at;
         }
-        if let Some(quoted) = quoted(rest) {
+        // As in `SCRAM-SHA-256=[password=…]`.
+        let line = self.before(label.start);
+        let is_bracketed = line.rfind("=[") > line.rfind(']');
+        let is_literal = is_bracketed && open.is_some_and(|quote| !rest.starts_with(quote));
+        if let Some(quoted) = quoted(rest).filter(|_| !is_literal) {
             return at + quoted.start..at + quoted.end;
         }
+        if !is_data && open.is_none() && rest.starts_with("$(") {
+            return at..at + substitution(rest);
+        }
+        let next = next_setting(rest, open.is_none() && !is_bracketed);
+        let rest = &rest[..next
+            .filter(|_| is_bracketed || !is_data)
+            .unwrap_or(rest.len())];
         let is_word = separator == '=' && !name.contains('.') && !self.is_setting(label, '=');
         let length = match open {
-            Some(quote) => unescaped(rest, |c| c == quote || c == '\n'),
-            None if !is_data && (is_word || name.starts_with('-')) && !rest.starts_with("$(") => {
+            Some(quote) => until_closed(rest, quote),
+            None if !is_data && (is_word || name.starts_with('-')) => {
                 unescaped(rest, |c| c.is_whitespace() || c == ';')
             }
             // Up to the next flag or setting, in case the value lacks its quotes.
@@ -302,6 +342,10 @@ impl<'a> Scan<'a> {
                 .map_or(rest.len(), |it| it.start()),
         };
         let value = rest[..length].trim_end();
+        let inside = value
+            .strip_suffix(']')
+            .filter(|_| is_bracketed && value != MASK);
+        let value = inside.unwrap_or(value);
         let scheme = ["Basic ", "Bearer ", "Token "]
             .iter()
             .find(|it| value.starts_with(**it));
@@ -391,7 +435,7 @@ impl<'a> Scan<'a> {
 }
 
 /// The current line up to `at`, within the window.
-fn before(text: &str, at: usize) -> &str {
+pub(super) fn before(text: &str, at: usize) -> &str {
     let from = (at.saturating_sub(WINDOW)..at).find(|it| text.is_char_boundary(*it));
     let mut lines = text[from.unwrap_or(at)..at].rsplit('\n');
     lines.next().unwrap_or_default()
@@ -449,43 +493,9 @@ fn separator(name: &str, rest: &str) -> Option<(char, usize)> {
     Some((separator, rest.len() - value.len()))
 }
 
-/// The position of the first such character within the window, or else the end of the window.
-fn bounded(text: &str, is_end: impl Fn(char) -> bool) -> usize {
-    let mut chars = text.char_indices();
-    let end = chars.find(|(at, c)| is_end(*c) || WINDOW < *at);
-    end.map_or(text.len(), |it| it.0)
-}
-
-/// The position of the first such character that no backslash escapes, or else the length.
-fn unescaped(text: &str, is_end: impl Fn(char) -> bool) -> usize {
-    let mut is_escaped = false;
-    let end = text.find(|c| {
-        let is_found = !is_escaped && is_end(c);
-        is_escaped = c == '\\' && !is_escaped;
-        is_found
-    });
-    end.unwrap_or(text.len())
-}
-
 /// Whether a key of `what-if` is a path of `--set`, and not a setting of a client.
 pub(crate) fn is_scenario_path(key: &str) -> bool {
     const TABLES: &str = "broker cluster consumer link producer quota scenario timeline topic";
     let table = key.split_once('.').map(|it| it.0);
     table.is_some_and(|it| is_in(it, TABLES)) && Component::Librdkafka.find(key).is_none()
-}
-
-/// The inside of the quotes that a text starts with. They may be escaped, or still open.
-fn quoted(text: &str) -> Option<Range<usize>> {
-    if let Some(inside) = text.strip_prefix("\\\"") {
-        return Some(2..2 + inside.find("\\\"").unwrap_or(inside.len()));
-    }
-    let quote = text.chars().next().filter(|it| QUOTES.contains(it))?;
-    let end = 1 + unescaped(&text[1..], |c| c == quote);
-    // The word goes on in `'it'\''s'`.
-    let rest = text.get(end + 1..).unwrap_or_default();
-    if !rest.starts_with(|c: char| c.is_alphanumeric() || c == '\\' || QUOTES.contains(&c)) {
-        return Some(1..end);
-    }
-    let word = &rest[..bounded(rest, char::is_whitespace)];
-    Some(1..end + 1 + word.trim_end_matches([';', '"', '\'']).len())
 }

@@ -37,6 +37,17 @@ fn a_command_keeps_everything_but_its_credentials() {
         "follow token=5",
         "echo \"topic $t has lag=5\"; kubectl get pods -n consumer -l app=web",
         "openssl enc -k «abc» -in f",
+        "x 'SCRAM-SHA-256=[password=«a»],SCRAM-SHA-512=[iterations=8192,password=«b»]' --alter",
+        "x SCRAM-SHA-256=[password=«a,b],c=d»,iterations=8192] --alter",
+        r"x 'SCRAM-SHA-256=[password=«a'\''b] c»]'",
+        r#"x "SCRAM-SHA-256=[password=«'a'-b»]""#,
+        "x --add-config 'ssl.key.password=«a»,ssl.keystore.password=«b»,retention.ms=5'",
+        r#"deploy p 'sasl.jaas.config=«M required password="a";»' our.key=«b» rate=5"#,
+        "deploy p OUR_KEY=«a» rate=5",
+        "kcat -X sasl.password=«a» -L",
+        "PW=«$(cat f | head -1)» && true",
+        "what-if producer.p.config.ssl.key.pem=«a» producer.p.config.linger.ms=5",
+        "kubectl set env deploy/p KAFKA_SSL_KEY_PEM=«a» KAFKA_HEAP_OPTS=-Xmx1g --namespace=x",
     ] {
         let mut expected = marked.to_owned();
         while let Some((start, end)) = expected.find('«').zip(expected.find('»')) {

@@ -18,6 +18,8 @@ pub(super) const OFFERED: &str = "alias cat df dig docker du echo export iostat 
 const NUMBERS_MAX: i64 = 10_000;
 /// The cost of a byte of an argument that is parsed, or compared with known names.
 const ARGUMENT_COST: usize = 300;
+/// The most variables of a command that are compared with its credentials.
+const REFERENCES_MAX: usize = 32;
 
 /// The adapter's commands that start with `line`, if that is one word.
 pub(crate) fn complete(line: &str) -> impl Iterator<Item = String> {
@@ -37,9 +39,16 @@ impl Machine<'_> {
         let cost = if is_copied { work::BYTE } else { ARGUMENT_COST };
         work::spend(words.iter().map(String::len).sum(), cost)?;
         // Expansion may have put a value behind a flag such as `--password`.
-        self.state
-            .secrets
-            .learn(&tool::join(words), Syntax::Command)?;
+        let names = self.source.split('$').skip(1).map(|reference| {
+            let mut words = reference
+                .trim_start_matches('{')
+                .split(|c: char| !c.is_ascii_alphanumeric() && c != '_');
+            words.next().unwrap_or_default()
+        });
+        work::spend(self.source.len(), 1)?;
+        let values = names.filter_map(|name| self.state.variables.get(name));
+        let values: Vec<&str> = values.take(REFERENCES_MAX).map(AsRef::as_ref).collect();
+        (self.state.secrets).learn_expanded(&tool::join(words), &values)?;
         if let Some(status) = self.declared(words) {
             return status;
         }

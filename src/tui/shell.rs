@@ -4,10 +4,13 @@ use std::path::Path;
 
 use ratatui::buffer::Buffer;
 
+use crate::command::words;
 use crate::insight::events::message::count;
 use crate::os::home::State;
 use crate::report::serve::Exporter;
+use crate::scenario::secrets::redact_override;
 use crate::scenario::{self, Loaded, Overrides, Paint, Source};
+use crate::secrets::is_scenario_path;
 use crate::session::Session;
 use crate::tui::model::{Notice, Origin};
 use crate::tui::msg::Trouble;
@@ -137,13 +140,16 @@ impl Launch<'_> {
 
     /// A line was typed at the prompt.
     pub(super) fn remember(&self, run: &Run, line: &str) {
+        let secrets = &run.model.prompt.secrets;
+        // `password=$P` shows that an earlier `P=…` had a secret.
+        self.state
+            .forget(&|earlier| !secrets.disclosures(earlier).is_empty());
         // The history file has one command per line.
-        if line.contains('\n') || !run.model.prompt.secrets.spans(line).is_empty() {
+        if line.contains('\n') || !secrets.spans(line).is_empty() || overrides_secret(line) {
             return;
         }
         self.state.remember(line);
-        self.state
-            .log(&format!("{} typed: {line}", run.session.now()));
+        self.state.log_command(run.session.now(), line);
     }
 
     /// Writes a setting into the configuration file, and says so.
@@ -165,6 +171,14 @@ impl Launch<'_> {
         let (now, digest) = (run.session.now(), run.session.digest());
         self.state.log(&format!("{now} quit, digest {digest:016x}"));
     }
+}
+
+/// Whether a line has a scenario's `PATH=VALUE` whose value the screen hides.
+fn overrides_secret(line: &str) -> bool {
+    words::split(line).unwrap_or_default().iter().any(|word| {
+        let path = word.text.split_once('=').map(|(path, _)| path);
+        path.is_some_and(is_scenario_path) && redact_override(&word.text) != word.text
+    })
 }
 
 #[cfg(test)]

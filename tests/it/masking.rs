@@ -38,6 +38,10 @@ const COMMANDS: &[&str] = &[
     "kubectl create secret generic a --from-literal=password=§",
     "set producer p ssl.key.password=§",
     "set producer p our.key=§",
+    "deploy p OUR_KEY=§",
+    "kubectl set env deploy/p KAFKA_SSL_KEY_PEM=§",
+    "what-if ssl.key.pem=§",
+    "what-if producer.p.config.our.key=§",
     "chart password=§",
     "cat <<EOF\nKafkaServer { PlainLoginModule required user_admin=\"§\"; };\nEOF",
 ];
@@ -108,8 +112,8 @@ fn check_reports(sandbox: &Sandbox, commands: &[String], secret: &str) {
     }
 }
 
-/// Returns the session in which the commands were typed.
-fn check_prompt(sandbox: &Sandbox, commands: &[String]) -> Session {
+/// Checks that no state file has the commands. Returns their session and what it printed.
+fn type_at_prompt(sandbox: &Sandbox, scenario: &str, commands: &[String]) -> (Session, String) {
     let (keys, keyboard) = channel();
     let typed = commands.iter().flat_map(|it| it.lines());
     for line in typed.chain(["echo harmless", "quit"]) {
@@ -123,13 +127,13 @@ fn check_prompt(sandbox: &Sandbox, commands: &[String]) -> Session {
         config_file: None,
         exporter: None,
     };
-    let session = Session::open(sandbox.open("s.toml", &[]), Memory::Snapshots);
+    let session = Session::open(sandbox.open(scenario, &[]), Memory::Snapshots);
     let mut screen = Vec::new();
     let outcome = plain::tell(session, &options, Some(&keyboard), &mut screen);
-    assert_clean("plain mode", &String::from_utf8_lossy(&screen));
     assert_eq!(sandbox.read("state/history"), "echo harmless\n");
     assert_clean("kdrill.log", &sandbox.read("state/kdrill.log"));
-    outcome.expect("it writes").run.expect("a run").session
+    let run = outcome.expect("it writes").run.expect("a run");
+    (run.session, String::from_utf8_lossy(&screen).into_owned())
 }
 
 fn check_cast(sandbox: &Sandbox, commands: &[String]) {
@@ -160,7 +164,7 @@ proptest! {
 
     #[test]
     fn no_output_has_a_planted_secret(
-        tails in prop::collection::vec("[A-Za-z0-9][A-Za-z0-9_.+-]{3,12}[a-z]", 50),
+        tails in prop::collection::vec("[A-Za-z0-9][A-Za-z0-9_.+-]{3,12}[a-z]", 60),
     ) {
         let sandbox = Sandbox::of("runbook");
         sandbox.write("s.toml", SCENARIO);
@@ -172,7 +176,8 @@ proptest! {
         }
         check_reports(&sandbox, &commands, &plant("§"));
         check_cast(&sandbox, &commands);
-        let mut session = check_prompt(&sandbox, &commands);
+        let (mut session, screen) = type_at_prompt(&sandbox, "s.toml", &commands);
+        assert_clean("plain mode", &screen);
         session.save(Some(&sandbox.path("saved.toml"))).expect("it is saved");
         assert_clean("the saved run", &sandbox.read("saved.toml"));
         session.give_up();
@@ -180,6 +185,18 @@ proptest! {
         let debrief = session.debrief().expect("a rehearsal");
         assert_clean("the debrief", &(debrief.markdown() + &debrief.json()));
     }
+}
+
+#[test]
+fn a_command_leaves_the_history_once_its_value_is_known_to_be_secret() {
+    let sandbox = Sandbox::of("runbook");
+    let commands = [
+        "export P=zq7abc",
+        "kafka-configs.sh --alter --user u --add-config SCRAM-SHA-256=[password=$P]",
+        "what-if producer.p.ssl.key.pem=zq7def",
+        "what-if producer.p.config=zq7ghi",
+    ];
+    type_at_prompt(&sandbox, "base.toml", &commands.map(str::to_owned));
 }
 
 #[test]
