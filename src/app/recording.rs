@@ -23,6 +23,7 @@ use crate::app::{refuse, unwritten, unwritten_to};
 use crate::os::interrupt;
 use crate::os::progress::{interrupt_flag, supervise};
 use crate::os::{Exit, open_output, print_error};
+use crate::rehearsal::result_note::ResultNote;
 use crate::scenario::select;
 use crate::scenario::{Loaded, Overrides};
 use crate::session::Session;
@@ -89,12 +90,12 @@ pub struct Options {
 
 /// Records a GIF if the output is named `*.gif`, and an asciicast otherwise.
 pub(crate) fn execute(request: &Request, options: &Options) -> Result<Exit, Exit> {
-    let (scenario, session, journal) = if let Some(attempt) = &options.attempt {
-        let (scenario, session, journal) = attempt.open(request).map_err(refuse)?;
-        (scenario, Some(session), journal)
+    let (scenario, session, journal, note) = if let Some(attempt) = &options.attempt {
+        let (scenario, replay, journal) = attempt.open(request).map_err(refuse)?;
+        (scenario, Some(replay.session), journal, replay.note)
     } else {
         let (scenario, journal) = load(request).map_err(refuse)?;
-        (scenario, None, journal)
+        (scenario, None, journal, None)
     };
     let interrupted = interrupt_flag();
     let inputs = scenario.files().iter().chain([&request.scenario]);
@@ -102,7 +103,7 @@ pub(crate) fn execute(request: &Request, options: &Options) -> Result<Exit, Exit
     // A key script may type a long command.
     let supervision = supervise(&scenario.name, Some(interrupted.clone()));
     let recorded = record(scenario, session, journal, request, options, &interrupted);
-    let Some(bytes) = recorded.filter(|_| interrupt::check().is_ok()) else {
+    let Some((bytes, result)) = recorded.filter(|_| interrupt::check().is_ok()) else {
         return Err(Exit::Interrupted);
     };
     drop(supervision);
@@ -113,7 +114,9 @@ pub(crate) fn execute(request: &Request, options: &Options) -> Result<Exit, Exit
     if let Some(path) = &request.output {
         print_error(&format!("wrote {}", escaped(&path.to_string_lossy())));
     }
-    Ok(Exit::Held)
+    // `--to` can end the recording before the verdict.
+    let note = note.filter(|_| result.is_some() || request.to.is_none());
+    Ok(note.map_or(Exit::Held, |note| attempt::compare(&note, result.as_ref())))
 }
 
 fn load(request: &Request) -> Result<(Loaded, Journal), String> {
@@ -132,7 +135,7 @@ fn load(request: &Request) -> Result<(Loaded, Journal), String> {
     Ok(loaded)
 }
 
-/// The contents of the file, or `None` if interrupted.
+/// The contents of the file and the result in its debrief, or `None` if interrupted.
 fn record(
     scenario: Loaded,
     on_call: Option<Session>,
@@ -140,7 +143,7 @@ fn record(
     request: &Request,
     options: &Options,
     interrupted: &AtomicBool,
-) -> Option<Vec<u8>> {
+) -> Option<(Vec<u8>, Option<ResultNote>)> {
     let title = scenario.title.clone();
     let background = Background::wanted_by(request.settings.theme);
     let mut director = match on_call {
@@ -154,31 +157,37 @@ fn record(
     if extension.is_some_and(|it| it.eq_ignore_ascii_case("gif")) {
         let mut animation =
             Animation::new(request.size, request.fps, background.unwrap_or_default());
-        each_frame(director, request.fps, interrupted, |_, _, shown| {
+        each_frame(&mut director, request.fps, interrupted, |_, _, shown| {
             if let Some((frame, cursor)) = shown.frame() {
                 animation.push(frame, cursor);
             }
         })?;
-        return animation.finish(options.keeps_fps, interrupted);
+        let bytes = animation.finish(options.keeps_fps, interrupted)?;
+        return Some((bytes, director.result()));
     }
     let mut cast = Cast::new(request.format, request.size, &title, background);
-    each_frame(director, request.fps, interrupted, |at_micros, take, _| {
-        for marker in &take.markers {
-            cast.marker(at_micros, marker);
-        }
-        cast.output(at_micros, &take.bytes);
-        if take.is_last {
-            // Restores the player's cursor, in place of the footer.
-            let leave = format!("\x1b[{};1H\x1b[K\x1b[?25h", request.size.1);
-            cast.output(at_micros + TAIL_MICROS, &leave);
-        }
-    })?;
-    Some(cast.finish().into_bytes())
+    each_frame(
+        &mut director,
+        request.fps,
+        interrupted,
+        |at_micros, take, _| {
+            for marker in &take.markers {
+                cast.marker(at_micros, marker);
+            }
+            cast.output(at_micros, &take.bytes);
+            if take.is_last {
+                // Restores the player's cursor, in place of the footer.
+                let leave = format!("\x1b[{};1H\x1b[K\x1b[?25h", request.size.1);
+                cast.output(at_micros + TAIL_MICROS, &leave);
+            }
+        },
+    )?;
+    Some((cast.finish().into_bytes(), director.result()))
 }
 
 /// Passes each frame to `write`, with its time in microseconds. `None` if interrupted.
 fn each_frame(
-    mut director: Director,
+    director: &mut Director,
     fps: u32,
     interrupted: &AtomicBool,
     mut write: impl FnMut(u64, &Take, &Shown),

@@ -19,6 +19,7 @@ use crate::os::progress::supervise;
 use crate::os::{Exit, open_output, print_error, protect_inputs};
 use crate::rehearsal::debrief::page::Page;
 use crate::rehearsal::log::Kind;
+use crate::rehearsal::result_note::ResultNote;
 use crate::rehearsal::script::{self, ScriptLine};
 use crate::rehearsal::{Mode, Review, Verdict};
 use crate::scenario::{Loaded, Overrides, Source, open};
@@ -104,15 +105,18 @@ pub(crate) fn execute(
     let scenario = open_rehearsal_with(&request.source, request.seed, &set).map_err(refuse)?;
     let is_reviewed = replay.is_some() || scenario.setup.focus.is_partial();
     let mode = options.mode.or(is_reviewed.then(Mode::default));
-    let lines = match &request.script {
+    let (lines, note) = match &request.script {
         Some(path) => read_script(path).map_err(refuse)?,
-        None => Vec::new(),
+        None => (Vec::new(), None),
     };
     let file = open_debrief(request, scenario.files().iter().chain(&request.script))?;
     let mut session = Session::open(scenario, Memory::ForwardsOnly);
     session.set_mode(mode.unwrap_or_default());
     session.set_replay(replay);
     session.set_trials(trials);
+    if note.is_some() {
+        session.expect_saved_attempt();
+    }
     let progress = supervise(&session.scenario().name, None);
     if let Err(problem) = play(&mut session, &lines) {
         drop(progress);
@@ -241,12 +245,14 @@ pub fn open_rehearsal_with(
     ))
 }
 
-fn read_script(path: &Path) -> Result<Vec<ScriptLine>, String> {
+/// The lines of a script, and its result if it is a saved attempt.
+fn read_script(path: &Path) -> Result<(Vec<ScriptLine>, Option<ResultNote>), String> {
     let shown = escaped(&path.display().to_string());
     let unreadable = |text: String| format!("error: {shown}: {text}");
     let text =
         input::read(path, FileKind::Script).map_err(|error| unreadable(error.to_string()))?;
-    script::parse(&text).map_err(|problem| unreadable(problem.to_string()))
+    let lines = script::parse(&text).map_err(|problem| unreadable(problem.to_string()))?;
+    Ok((lines, ResultNote::find(&text)))
 }
 
 /// What the process answers with.

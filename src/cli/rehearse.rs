@@ -188,7 +188,7 @@ impl Rehearse {
         };
         let was_shown = run.model.debrief.is_some() && !screen.is_plain();
         let exit = rehearse::conclude(&review, was_shown, file, request.format);
-        recording::attempt::save(&run.session, arguments);
+        recording::attempt::save(&run.session, &review, arguments);
         if is_decided && review.is_scored {
             remember(&review.debrief);
         }

@@ -22,6 +22,8 @@ pub(crate) struct Attempt {
     pub(crate) is_unscored: bool,
     /// The cause was shown, so no diagnosis counts any more.
     pub(crate) is_revealed: bool,
+    /// A saved attempt is being played, so an invalid line is the operator's typing error.
+    pub(crate) is_saved: bool,
     pub(crate) replies: Replies,
     /// Shown instead of the name of an incident that kdrill chose, which would give the cause away.
     pub(crate) alias: Option<&'static str>,

@@ -7,6 +7,7 @@ use crate::sim::operation::meaning::Meaning;
 use crate::sim::operation::{Operation, Verb};
 use crate::sim::time::SimTime;
 
+use super::transcript::{Input, Transcript};
 use super::typed::{DEEDS_MAX, HintId};
 
 /// One command or key.
@@ -88,6 +89,22 @@ impl Entry {
         self.input.as_deref().unwrap_or(&self.line)
     }
 
+    /// The input that repeats this entry alone; `None` if it cannot change the result.
+    pub(crate) fn as_input(&self) -> Option<Input> {
+        let text = match self.kind {
+            _ if self.has_verb(Verb::Wait) => return None,
+            Kind::Viewed => return None,
+            Kind::Hint(_) => "hint",
+            Kind::Acknowledged => "ack",
+            Kind::Read | Kind::Change | Kind::Refused(_) | Kind::GaveUp => &self.line,
+        };
+        Some(Input {
+            at: self.at,
+            text: text.into(),
+            is_logged: true,
+        })
+    }
+
     pub(crate) fn has_verb(&self, verb: Verb) -> bool {
         self.meanings.iter().any(|it| it.verb == verb)
     }
@@ -121,6 +138,7 @@ pub(crate) struct CommandLog {
     schedule: Vec<Scheduled>,
     /// The input that is running, to which new entries belong.
     pub(crate) input: Option<Arc<str>>,
+    pub(crate) transcript: Transcript,
 }
 
 impl CommandLog {
@@ -147,6 +165,14 @@ impl CommandLog {
     /// Adds an entry after all others of its time. A full log takes only changes.
     pub(crate) fn record(&mut self, mut entry: Entry) {
         entry.input = entry.input.or_else(|| self.input.clone());
+        // A key has no input of its own.
+        if let (None, Some(input)) = (&entry.input, entry.as_input()) {
+            self.transcript.add(input);
+        }
+        self.insert(entry);
+    }
+
+    fn insert(&mut self, entry: Entry) {
         if entry.kind != Kind::Change && self.entries.len() >= DEEDS_MAX {
             return;
         }
@@ -160,11 +186,12 @@ impl CommandLog {
     /// Drops the entries after this time, with what they have scheduled.
     pub(crate) fn truncate(&mut self, time: SimTime) {
         if self.until(time).len() < self.entries.len() {
-            let Self { entries, input, .. } = std::mem::take(self);
+            self.schedule.clear();
+            let entries = std::mem::take(&mut self.entries);
             for entry in entries.into_iter().filter(|it| it.at <= time) {
-                self.record(entry);
+                self.insert(entry);
             }
-            self.input = input;
         }
+        self.transcript.truncate(time);
     }
 }

@@ -21,11 +21,13 @@ pub mod narration;
 pub(crate) mod operator;
 pub mod plan;
 pub(crate) mod playbook;
+pub(crate) mod result_note;
 pub(crate) mod review;
 pub mod score;
 pub mod script;
 mod steps;
 pub(crate) mod subject;
+pub(crate) mod transcript;
 pub mod typed;
 mod watch;
 

@@ -8,6 +8,7 @@ use super::attempt::Attempt;
 use super::clock::Clock;
 use super::debrief::{self, Debrief, DeedLine};
 use super::log::{Entry, Kind};
+use super::transcript::Transcript;
 use super::{Mode, Rehearsal, grade, steps};
 
 /// A debrief with the mode, the diagnosis, the mistakes and a comparison with other runs.
@@ -41,6 +42,8 @@ pub struct Review {
     pub(crate) focus: Option<String>,
     #[serde(skip)]
     pub(crate) wording: Wording,
+    #[serde(skip)]
+    pub(crate) transcript: Transcript,
 }
 
 /// A step that requires something.
@@ -170,6 +173,7 @@ impl Review {
             unavoidable: rehearsal.playbook.unavoidable,
             replay: None,
             focus: None,
+            transcript: attempt.log.transcript.clone(),
             wording: Wording {
                 clock,
                 verdict: debrief::verdict_text(

@@ -1,15 +1,20 @@
 //! The rehearsal's side of a session: what was typed, hints, pages, the debrief.
 
+use std::sync::Arc;
+
 use crate::compact::Sort;
 use crate::insight::monitor::and_more;
+use crate::os::interrupt;
 use crate::rehearsal::debrief::{Debrief, Moment};
-use crate::rehearsal::log::Kind;
+use crate::rehearsal::log::{Entry, Kind};
 use crate::rehearsal::playbook::{Playbook, Predicate};
+use crate::rehearsal::transcript::Input;
 use crate::rehearsal::{AlertState, Rehearsal, Verdict};
 use crate::secrets::Syntax;
 use crate::sim::time::SimTime;
 
 use super::Session;
+use super::operator::wait_time;
 
 impl Session {
     /// The rehearsal, where the scenario is one.
@@ -34,8 +39,30 @@ impl Session {
         }
     }
 
-    pub(super) fn end_input(&mut self) {
-        self.attempt.log.input = None;
+    /// Adds the input to the transcript. Of an interrupted one, only the commands that ran count.
+    pub(super) fn end_input(&mut self, began: SimTime, text: &str) {
+        let log = &mut self.attempt.log;
+        let Some(input) = log.input.take() else {
+            return;
+        };
+        let is_own =
+            |entry: &&Entry| (entry.input.as_ref()).is_some_and(|it| Arc::ptr_eq(it, &input));
+        let mut entries = log.entries().iter().rev().filter(is_own);
+        // The times of a script replace its waits.
+        let is_wait = matches!(wait_time(text), Some(Ok(_)));
+        if interrupt::check().is_err() {
+            let inputs: Vec<_> = entries.rev().filter_map(Entry::as_input).collect();
+            for input in inputs {
+                log.transcript.add(input);
+            }
+        } else if !is_wait && !text.trim().is_empty() {
+            let is_logged = entries.next().is_some();
+            log.transcript.add(Input {
+                at: began,
+                text: text.trim().into(),
+                is_logged,
+            });
+        }
     }
 
     /// Sets the command with which the debrief says to replay the incident.

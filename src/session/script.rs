@@ -1,13 +1,11 @@
 //! Plays timed commands in a rehearsal, and reviews an attempt against such plays.
 
-use crate::command::units::show_duration;
-use crate::rehearsal::log::Kind;
+use crate::rehearsal::result_note::ResultNote;
 use crate::rehearsal::review::{Outcome, Review};
 use crate::rehearsal::script::{Moment, ScriptLine, ScriptProblem};
 use crate::rehearsal::{Mode, Verdict};
 use crate::sim::time::SimTime;
 
-use super::operator::wait_time;
 use super::until::Stride;
 use super::{Memory, Session};
 
@@ -56,22 +54,16 @@ impl Session {
         Ok(())
     }
 
-    /// The attempt as a script, without secrets. Its times replace its waits.
-    pub(crate) fn attempt_script(&self) -> String {
-        let mut lines = Vec::new();
-        for entry in self.command_log().inputs().map(|it| &it[0]) {
-            let command = match entry.kind {
-                Kind::Viewed => continue,
-                Kind::Read if matches!(wait_time(entry.quoted()), Some(Ok(_))) => continue,
-                Kind::Hint(_) => "hint",
-                Kind::Acknowledged => "ack",
-                _ => entry.quoted(),
-            };
-            let command = self.shell.secrets.mask(command).replace('\n', "\n> ");
-            let at = show_duration(entry.at.since(SimTime::ZERO));
-            lines.push(format!("at {at} {command}\n"));
-        }
-        lines.concat()
+    /// The reviewed attempt as a script with its result, and without the secrets known by now.
+    pub(crate) fn attempt_script(&self, review: &Review) -> String {
+        let mask = |input: &str| self.shell.secrets.mask_for_replay(input);
+        let note = ResultNote::of(review).comment();
+        format!("{note}\n{}", review.transcript.script(&mask))
+    }
+
+    /// Lets [`Session::play`] go on after an invalid line, as the operator of a saved attempt did.
+    pub(crate) const fn expect_saved_attempt(&mut self) {
+        self.attempt.is_saved = true;
     }
 
     /// The time from which `after page` counts.
@@ -92,6 +84,7 @@ impl Session {
                 let before = self.command_log().entries().len();
                 if let Err(problem) = self.command(command)
                     && self.command_log().entries().len() == before
+                    && !self.attempt.is_saved
                 {
                     let (line, text) = (line.number, problem.to_string());
                     return Err(ScriptProblem { line, text });

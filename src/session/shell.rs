@@ -31,10 +31,11 @@ impl Session {
 
     /// [`Session::command`] with the kind of its failure.
     pub(crate) fn run_input(&mut self, text: &str) -> Result<String, Problem> {
+        let began = self.now();
         self.begin_input(text);
         let mut shell = mem::take(&mut self.shell);
         let result = shell.run(self, text);
-        self.end_input();
+        self.end_input(began, text);
         self.shell = shell;
         result
     }

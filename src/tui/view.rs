@@ -135,5 +135,5 @@ pub(crate) struct Shift {
     pub(super) has_asked_for_diagnosis: bool,
     /// The number of completed actions and replies that were announced.
     pub(super) announced: usize,
-    pub(super) review: Option<Review>,
+    pub(crate) review: Option<Review>,
 }

@@ -221,6 +221,21 @@ fn stopping_the_client_that_the_fix_changes_is_containment() {
 }
 
 #[test]
+fn a_saved_attempt_may_have_typing_errors_and_must_keep_its_result() {
+    let sandbox = Sandbox::of("import");
+    sandbox.write("night.toml", NIGHT);
+    let lines = ["at page+1s borker start 2\n", START, DIAGNOSE].concat();
+    sandbox.write("acts.txt", &lines);
+    sandbox.run("rehearse night.toml --script acts.txt", 2);
+    sandbox.write("acts.txt", format!("# result: lost, score 0\n{lines}"));
+    sandbox.run("rehearse night.toml --script acts.txt", 0);
+    sandbox
+        .run("record night.toml --script acts.txt --fps 5 -o a.cast", 1)
+        .has("saved: lost, score 0 recorded: won, score");
+    assert!(sandbox.path("a.cast").exists());
+}
+
+#[test]
 fn an_attempt_is_recorded_from_the_briefing_to_the_debrief() {
     let sandbox = Sandbox::of("import");
     sandbox.write("night.toml", NIGHT);

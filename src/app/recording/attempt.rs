@@ -9,9 +9,10 @@ use crate::app::rehearse::{begin, open_rehearsal_with, own_cluster};
 use crate::compact::Sort;
 use crate::os::input::{self, FileKind};
 use crate::os::output::Destination;
-use crate::os::{home, print_error};
-use crate::rehearsal::Mode;
+use crate::os::{Exit, home, print_error};
+use crate::rehearsal::result_note::ResultNote;
 use crate::rehearsal::script::{self, Moment};
+use crate::rehearsal::{Mode, Review};
 use crate::scenario::{Loaded, select};
 use crate::session::Session;
 use crate::text::strings::escaped;
@@ -25,7 +26,7 @@ pub(crate) struct Attempt {
 
 /// Saves an attempt in operator mode in the state directory, and says how to record it.
 /// `incident` has the arguments that select it, such as `slow-acks --variant 3`.
-pub(crate) fn save(session: &Session, incident: &str) {
+pub(crate) fn save(session: &Session, review: &Review, incident: &str) {
     let Some(folder) = home::state_folder().filter(|_| session.mode() == Mode::Operator) else {
         return;
     };
@@ -35,7 +36,7 @@ pub(crate) fn save(session: &Session, incident: &str) {
         "kdrill record {incident} --script {} -o attempt.cast",
         shell_words::quote(&path)
     ));
-    let text = format!("# {command}\n{}", session.attempt_script());
+    let text = format!("# {command}\n{}", session.attempt_script(review));
     // A folder that cannot be created fails the write.
     let _created = std::fs::create_dir_all(&folder);
     print_error(
@@ -46,9 +47,35 @@ pub(crate) fn save(session: &Session, incident: &str) {
     );
 }
 
+/// Fails, with a message, unless the recording has the result that the saved attempt notes.
+pub(super) fn compare(noted: &ResultNote, recorded: Option<&ResultNote>) -> Exit {
+    let shown = match recorded {
+        Some(result) if noted.is_met_by(result) => return Exit::Held,
+        Some(result) => result.to_string(),
+        None => "no verdict".to_owned(),
+    };
+    print_error(&format!(
+        "error: the recording differs from the saved attempt\n  \
+         saved:    {}\n  \
+         recorded: {shown}\n\n\
+         check that the incident's arguments and kdrill's version are the same,\n\
+         and that no command needs a masked value or a runbook's file",
+        escaped(&noted.to_string())
+    ));
+    Exit::Failed
+}
+
+/// An attempt that is ready to be recorded.
+pub(super) struct Replay {
+    /// At the first page.
+    pub(super) session: Session,
+    /// The result of a saved attempt; other scripts have none.
+    pub(super) note: Option<ResultNote>,
+}
+
 impl Attempt {
-    /// The incident, its run at the first page, and the script's lines in order of time.
-    pub(super) fn open(&self, request: &Request) -> Result<(Loaded, Session, Journal), String> {
+    /// The incident, its replay, and the script's lines in order of time.
+    pub(super) fn open(&self, request: &Request) -> Result<(Loaded, Replay, Journal), String> {
         let (seed, set) = (request.overrides.seed, &request.overrides.set);
         let path: &Path = &self.script;
         let invalid = |text: String| escaped(&format!("error: {}: {text}", path.display()));
@@ -75,6 +102,13 @@ impl Attempt {
             timed.push((at, line.command));
         }
         timed.stable_sort_by_key(|it| it.0);
-        Ok((scenario, session, timed.into()))
+        let note = ResultNote::find(&text);
+        if note.is_some() {
+            session.expect_saved_attempt();
+        }
+        Ok((scenario, Replay { session, note }, timed.into()))
     }
 }
+
+#[cfg(test)]
+mod tests;

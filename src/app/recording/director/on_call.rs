@@ -4,12 +4,13 @@ use super::{Action, BEFORE_ENTER, Director, READING, Style};
 use crate::app::recording::Request;
 use crate::app::recording::journal::Journal;
 use crate::rehearsal::Verdict;
+use crate::rehearsal::result_note::ResultNote;
 use crate::scenario::Loaded;
 use crate::secrets::Syntax;
 use crate::session::Session;
 use crate::tui::model::{Layer, Origin, Sheet};
 use crate::tui::msg::{Msg, Scroll};
-use crate::tui::pace::Speed;
+use crate::tui::pace::{Motion, Speed};
 use crate::tui::{Patience, Run};
 
 /// Simulated seconds in a second between two commands.
@@ -46,6 +47,12 @@ impl Director {
         director
     }
 
+    /// The result in the debrief, once that is shown.
+    pub(in crate::app::recording) fn result(&self) -> Option<ResultNote> {
+        let review = self.run.model.view().shift.review.as_ref();
+        review.map(ResultNote::of)
+    }
+
     /// Queues the next line if it is due, or the next page of the debrief.
     pub(super) fn take_attempt(&mut self) {
         let (model, session) = (&self.run.model, &self.run.session);
@@ -62,12 +69,19 @@ impl Director {
             return;
         }
         let is_decided = session.verdict() != Verdict::UnderWay;
+        // After the verdict, only the diagnosis counts, but a saved attempt is played to its end.
+        let is_cut = is_decided && !session.attempt().is_saved;
         let line = match self.journal.pop_front() {
-            // After the verdict, only the diagnosis counts.
-            Some((_, line)) if is_decided && line.starts_with("diagnose ") => line,
-            Some(_) if is_decided => return actions.push_back(Action::Pause),
-            Some((at, line)) if at <= session.now() => line,
-            Some(later) => return self.journal.push_front(later),
+            Some((_, line)) if is_cut && line.starts_with("diagnose ") => line,
+            Some(_) if is_cut => return actions.push_back(Action::Pause),
+            Some((at, line)) if at <= session.now() || session.is_over() => line,
+            Some(later) => {
+                // The question for the diagnosis pauses the run.
+                if is_decided && model.pace.motion == Motion::Paused {
+                    actions.push_back(Action::Resume(Speed::nearest(IDLE_SPEED)));
+                }
+                return self.journal.push_front(later);
+            }
             None if session.awaits_diagnosis() => "give-up".to_owned(),
             None => return,
         };

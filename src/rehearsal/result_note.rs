@@ -1,0 +1,55 @@
+//! The comment in which a saved attempt notes its result: `# result: won, score 85`.
+
+use std::fmt;
+
+use super::Review;
+
+const PREFIX: &str = "# result: ";
+const UNSCORED: &str = "unscored";
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct ResultNote {
+    verdict: String,
+    /// `None` after a rewind or restart.
+    score: Option<u32>,
+}
+
+impl ResultNote {
+    pub(crate) fn of(review: &Review) -> Self {
+        Self {
+            verdict: review.debrief.verdict.to_owned(),
+            score: review.is_scored.then_some(review.debrief.score),
+        }
+    }
+
+    /// The note in a script, if it has one.
+    pub(crate) fn find(script: &str) -> Option<Self> {
+        script.lines().find_map(|line| {
+            let (verdict, score) = line.trim().strip_prefix(PREFIX)?.split_once(", ")?;
+            let score = match score {
+                UNSCORED => None,
+                _ => Some(score.strip_prefix("score ")?.parse().ok()?),
+            };
+            let verdict = verdict.to_owned();
+            Some(Self { verdict, score })
+        })
+    }
+
+    pub(crate) fn comment(&self) -> String {
+        format!("{PREFIX}{self}")
+    }
+
+    /// Whether a replay has this verdict and, unless the attempt was unscored, this score.
+    pub(crate) fn is_met_by(&self, replay: &Self) -> bool {
+        self.verdict == replay.verdict && (self.score.is_none() || self.score == replay.score)
+    }
+}
+
+impl fmt::Display for ResultNote {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.score {
+            Some(score) => write!(f, "{}, score {score}", self.verdict),
+            None => write!(f, "{}, {UNSCORED}", self.verdict),
+        }
+    }
+}
