@@ -49,6 +49,6 @@ impl Transcript {
             let at = show_duration(input.at.since(SimTime::ZERO));
             format!("at {at} {}\n", mask(&input.text).replace('\n', "\n> "))
         });
-        lines.collect()
+        lines.collect::<Vec<_>>().concat()
     }
 }
