@@ -258,12 +258,13 @@ impl Insight {
             (self.judge).close_open_windows(&self.sampler, simulation.now());
         }
         self.audit = self.ledger.audit(simulation);
-        self.judge.finish(Records {
+        let records = Records {
             simulation,
             ledger: &self.ledger,
             audit: &self.audit,
             contents,
-        });
+        };
+        self.judge.finish(records, &self.monitor);
     }
 
     /// Real clients have produced or consumed records since the sample before this one. With

@@ -19,6 +19,7 @@ use crate::kafka::config::MASK;
 use crate::text::pattern::{is_in, pattern};
 use crate::text::strings;
 
+pub(crate) use names::key_of_variable;
 pub(crate) use rules::{Syntax, is_scenario_path};
 
 /// The most values, or parts of long values, that one run can learn.

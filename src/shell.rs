@@ -113,6 +113,8 @@ pub(crate) struct State {
     files: SortedMap<String, Arc<str>>,
     /// Where real files may be read.
     pub(crate) folders: Vec<PathBuf>,
+    /// Whether a command on a broker that does not exist fails, as in a runbook that is checked.
+    pub(crate) checks_brokers: bool,
     /// When each process was last asked to start.
     starts: SortedMap<Process, SimTime>,
     /// When each broker or producer was last stopped by scaling its workload down.

@@ -30,7 +30,7 @@ use drill::{Drill, Outcome};
 #[command(
     after_help = "Exit codes: 0 every incident is caught and no rule fires on a healthy run, \
     1 an incident is not caught or a rule fires on a healthy run, 2 invalid usage, rules or \
-    scenario, 3 an incident or a rule is undecided, 4 the report could not be written."
+    scenario, 3 an incident or a false alarm is undecided, 4 the report could not be written."
 )]
 pub struct AlertsOptions {
     /// Rule file, `PrometheusRule` resource or folder of them; `builtin` is kdrill's producer

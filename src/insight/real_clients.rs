@@ -1,4 +1,4 @@
-//! What is known of real clients: their buffers, the parts of the cluster they use, and their records.
+//! What is known of real clients: their buffers, their records, and what they use of the cluster.
 
 use strum::{EnumCount, VariantArray};
 

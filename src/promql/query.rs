@@ -110,8 +110,7 @@ impl Query {
         let inputs = self
             .root
             .inputs(&|index| is_present(index, &self.selectors[index]));
-        let needed = inputs.err().map(|index| &self.selectors[index]);
-        needed.or_else(|| self.negated(is_present))
+        inputs.err().map(|index| &self.selectors[index])
     }
 
     /// A selector that is not present, and whose absence can produce a result: in `absent` or

@@ -13,6 +13,7 @@ pub(crate) enum Replies {
 
 /// What the operator has done. It survives a rewind.
 #[derive(Clone, Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub(crate) struct Attempt {
     pub(crate) mode: Mode,
     pub(crate) log: CommandLog,

@@ -48,7 +48,7 @@ pub(super) fn names_credential(name: &str) -> bool {
 }
 
 /// The Kafka key that an application's variable sets: `linger.ms` for `KAFKA_PRODUCER_LINGER_MS`.
-pub(super) fn key_of_variable(name: &str) -> String {
+pub(crate) fn key_of_variable(name: &str) -> String {
     if name.contains(char::is_lowercase) {
         return name.to_owned();
     }

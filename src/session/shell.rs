@@ -89,6 +89,11 @@ impl Session {
         self.shell.status
     }
 
+    /// From now on, a command fails if its host is a broker that does not exist.
+    pub(crate) const fn check_broker_hosts(&mut self) {
+        self.shell.checks_brokers = true;
+    }
+
     /// What the last command has assumed.
     pub(crate) const fn caveats(&self) -> &Caveats {
         &self.shell.caveats

@@ -268,24 +268,28 @@ impl Machine<'_> {
     }
 
     /// Whether a name differs from that of a broker's host or address only in its number.
+    /// Number 0 does not count, because a stateful set starts there and kdrill's brokers need not.
     fn is_named_like_a_broker(&self, name: &str) -> bool {
         let numbered = pattern!(r"^([A-Za-z][\w-]*?)[-_]?[0-9]+(?:[.:]|$)");
         let stem = |name: &str| Some(numbered.captures(name)?[1].to_owned());
         let hosts = self.brokers().into_iter();
         let mut hosts = hosts.map(|broker| stem(&self.host_name(broker)));
-        stem(name).is_some_and(|own| {
+        let is_first = pattern!(r"^[A-Za-z][\w-]*?[A-Za-z_-]0(?:[.:]|$)").is_match(name);
+        stem(name).filter(|_| !is_first).is_some_and(|own| {
             is_in(&own, "kafka broker") || hosts.any(|stem| stem.as_ref() == Some(&own))
         })
     }
 
-    /// Fails for a broker that does not exist. Any other unknown host may be one from which a team
-    /// runs Kafka's tools, and gets a note.
+    /// An unknown host may be one from which a team runs Kafka's tools, and gets a note. In a
+    /// runbook, a broker that does not exist fails.
     pub(super) fn check_host(&mut self, host: &str) -> Result<(), Stop> {
         match self.find_service(host) {
             Err(Stop::Refused(problem)) if problem.kind == Kind::NeedsValue => {
                 self.state.caveats.untested = Some(problem);
             }
-            Err(stop) if self.is_named_like_a_broker(host) => return Err(stop),
+            Err(stop) if self.state.checks_brokers && self.is_named_like_a_broker(host) => {
+                return Err(stop);
+            }
             Err(_) if host != TOOL_HOST => {
                 let note = format!("the host `{host}` is unknown, and is assumed to be running");
                 self.note(&format!("note: {note}"));

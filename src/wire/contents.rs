@@ -21,12 +21,13 @@ const AMBIGUOUS: &str = "a missing record has the same key and value as several 
 const CONNECTED: &str = "clients were still connected when the run ended";
 
 #[derive(Default)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 struct Census {
     /// The records that a `read_committed` consumer gets, without the copies from retries.
     readable: Vec<ContentId>,
     unwritten: Vec<ContentId>,
     left_open: Vec<ContentId>,
-    /// Whether a record that was written could not be read, and whether that may be in a transaction.
+    /// Whether a written record could not be read, and whether it may be in a transaction.
     lacks_written: bool,
     lacks_transactional: bool,
     /// Whether a record that was not written could not be read.
@@ -45,7 +46,7 @@ pub(super) fn compare(session: &Session, store: &Store, is_connected: bool) -> C
         lacks_unwritten: store.has_unread,
         ..Census::default()
     };
-    for &partition in real.usage.partitions.iter() {
+    for &partition in &real.usage.partitions {
         census.add(session, store, (producer, partition));
     }
     census.readable.stable_sort();

@@ -165,7 +165,7 @@ fn store(
             base_sequence: if batch.producer_id < 0 {
                 -1
             } else {
-                batch.base_sequence
+                stored.base_sequence
             },
             records: stored.records,
             bytes,

@@ -104,6 +104,7 @@ pub(super) struct Store {
 pub(super) struct Stored {
     pub(super) ordinal: u64,
     pub(super) records: u32,
+    pub(super) base_sequence: i32,
     /// Those that no earlier batch had.
     pub(super) new_records: u64,
     pub(super) fingerprint: Fingerprint,
@@ -192,6 +193,7 @@ impl Store {
         origin: Origin,
     ) -> Stored {
         let (partition, records) = (fingerprint.partition, batch.records);
+        let base_sequence = batch.base_sequence;
         let own = &mut self.partitions[partition];
         let new_records = (ordinal + u64::from(records)).saturating_sub(own.next_ordinal);
         own.next_ordinal += new_records;
@@ -214,6 +216,7 @@ impl Store {
         Stored {
             ordinal,
             records,
+            base_sequence,
             new_records,
             fingerprint,
         }

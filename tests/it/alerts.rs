@@ -178,7 +178,7 @@ fn a_range_of_one_scrape_interval_is_silent_and_reported() {
         format!("groups: [{{name: g, rules: [{short}, {long}]}}]"),
     );
     let report = sandbox
-        .run("alerts r.yml stop.toml --format json", 3)
+        .run("alerts r.yml stop.toml --format json", 0)
         .json();
     let [long, short] = [0, 1].map(|it| &report["rules"][it]);
     assert!(

@@ -134,5 +134,5 @@ fn lingering_batches_of_many_producers_are_not_flagged() {
 #[test]
 fn the_sum_of_a_narrow_ledger_wraps() {
     let screen = shot("stalled-fleet --at 80s --size 200x55");
-    assert!(screen.contains("│ + failed 0   refused 0"), "{screen}");
+    assert!(screen.contains("│ + failed 0   unsent "), "{screen}");
 }

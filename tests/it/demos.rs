@@ -188,11 +188,8 @@ fn entries_that_no_longer_apply_are_dropped() {
         "child.toml",
         &format!("extends = 'demo.toml'\nset = {set:?}"),
     );
-    for session in [
-        folder.open("demo.toml", &set),
-        folder.open("child.toml", &[]),
-    ] {
-        let session = session.unwrap();
+    for (file, set) in [("demo.toml", &set[..]), ("child.toml", &[])] {
+        let session = folder.open(file, set).unwrap();
         let left: Vec<_> = session.narration().iter().map(|it| &it.say).collect();
         assert_eq!(left, ["Opening", "Killed", "Offline", "Closing"]);
         assert_eq!(session.view().producer, None);

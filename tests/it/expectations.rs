@@ -108,7 +108,7 @@ fn a_failed_wildcard_names_the_offending_metric() {
     ];
     for (index, observed) in expected.into_iter().enumerate() {
         let it = &session.insight().judgements()[index];
-        assert_eq!(it.outcome, Failed);
+        assert_eq!(it.outcome, [Failed, Failed, Inconclusive][index]);
         assert!(it.observed.starts_with(observed), "{it:?}");
     }
 }

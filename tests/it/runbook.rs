@@ -449,12 +449,19 @@ fn an_unset_variable_needs_a_value() {
 
 #[test]
 fn a_command_on_an_unknown_host_gets_a_note() {
-    let hosts = ["kafka-2", "p", "sts/kafka", "toolbox", "kafka-client-0"];
+    let hosts = [
+        "kafka-2",
+        "p",
+        "sts/kafka",
+        "toolbox",
+        "kafka-client-0",
+        "kafka-0",
+    ];
     let block = hosts.map(|host| format!("kubectl exec {host} -- {LIST}\n"));
     let report = play(&format!("```sh\n{}```", block.concat()), "", 0);
     let lines = report["lines"].as_array().unwrap().iter();
     let noted: Vec<_> = lines.map(|line| line["message"].is_string()).collect();
-    assert_eq!(noted, [false, false, false, true, true]);
+    assert_eq!(noted, [false, false, false, true, true, true]);
 }
 
 #[test]

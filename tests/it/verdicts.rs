@@ -56,7 +56,7 @@ const HARMS: [(&str, &str, &str, &str); 9] = [
         "reorder",
         PLAIN,
         "",
-        "inject NOT_ENOUGH_REPLICAS t-0 --count 1",
+        "inject NOT_ENOUGH_REPLICAS --partition t-0 --count 1",
     ),
     ("split-key", "", "", GROW),
     ("out-of-order-read", "", "", GROW),
@@ -70,7 +70,7 @@ const HARMS: [(&str, &str, &str, &str); 9] = [
         "unwritten",
         IMPATIENT,
         "",
-        "inject NOT_ENOUGH_REPLICAS t-0 --count 1",
+        "inject NOT_ENOUGH_REPLICAS --partition t-0 --count 1",
     ),
     (
         "open-transaction",
@@ -100,23 +100,24 @@ fn each_outcome_fails_with_its_fault_in_a_run_and_a_sweep_and_is_refused_under_a
         sandbox.write("harm.toml", &text);
         let report = sandbox.run("run harm.toml --format json", 1).json();
         assert_eq!(report["expectations"][0]["held"], false, "{outcome}");
-        let sweep = sandbox.run("sweep harm.toml --vary scenario.seed=1 --format json", 0);
+        let sweep = sandbox.run(
+            "sweep harm.toml --vary scenario.duration=30s --format json",
+            0,
+        );
         assert_eq!(sweep.json()["cells"][0]["status"], "failed", "{outcome}");
         let other = "[[producer]]\nname = 'other'\nload = [{ topic = 'u', rate = 1 }]";
         sandbox.write(
             "harm.toml",
             &(text.replace("topic = [", "topic = [{ name = 'u' }, ") + other),
         );
-        let refusal = sandbox
-            .run("run harm.toml --headless --focus app", 2)
-            .err;
+        let refusal = sandbox.run("run harm.toml --headless --focus app", 2).err;
         assert!(refusal.contains("outside the focus"), "{refusal}");
     }
 }
 
 #[test]
 fn a_record_that_was_sent_again_is_not_unwritten() {
-    let fault = [(5, "inject NOT_ENOUGH_REPLICAS t-0 --count 1")];
+    let fault = [(5, "inject NOT_ENOUGH_REPLICAS --partition t-0 --count 1")];
     let expect =
         "{ no = ['unwritten', 'repeat'] }, { metric = 'ledger.records-failed', above = 0 }";
     let all = judged(&scenario(IMPATIENT, "on-failed = 'resend'", &fault, expect));
@@ -221,11 +222,11 @@ fn a_topic_that_ignores_the_brokers_defaults_gets_a_note() {
 /// The records that were due, less those that `send()` accepted or dropped.
 #[test]
 fn unsent_records_complete_the_load() {
-    let small = "config.buffer.memory = 32768";
+    let small = "config.buffer.memory = 163840";
     let outage = [(10, "link refuse app * --for 10s")];
     let stuck = [(10, "link cut app *")];
     let ramp = "rate = [{ rate = 100 }, { from = '10s', rate = 300, ramp = '10s' }]";
-    let spill = "config.buffer.memory = 32768\nconfig.max.block.ms = 0";
+    let spill = "config.buffer.memory = 163840\nconfig.max.block.ms = 0";
     let sandbox = Sandbox::of("sweep");
     // 30 s at 100/s are 3,000 records. The ramp adds (200 × 10 s) / 2 + 200 × 10 s.
     for (client, load, timeline, due, is_backlog) in [
@@ -248,7 +249,7 @@ fn unsent_records_complete_the_load() {
             }
         };
         assert_eq!(judged(&text(&[]))[0].0, Held, "{load}");
-        sandbox.write("peak.toml", &text(timeline));
+        sandbox.write("peak.toml", text(timeline));
         let totals = &sandbox.run("run peak.toml --format json", 1).json()["totals"];
         let count = |name: &str| totals[name].as_u64().unwrap();
         let sum = count("records_sent") + count("records_refused") + count("records_unsent");

@@ -53,6 +53,7 @@ pub(super) struct Page {
 }
 
 #[derive(Debug, Default, Serialize)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub(super) struct RuleResult {
     pub(super) name: String,
     pub(super) is_evaluated: bool,
@@ -66,6 +67,9 @@ pub(super) struct RuleResult {
     pub(super) fires_when_healthy: Vec<String>,
     /// Why the runs do not show whether this alert is quiet without a fault.
     pub(super) undecided: Option<String>,
+    /// It fired in a healthy run, but possibly for lack of a series.
+    #[serde(skip)]
+    may_be_noisy: bool,
 }
 
 /// A rule by its name, and its position among the rules of that name.
@@ -83,7 +87,7 @@ impl Coverage {
                 let Some(key) = key(run, id) else { continue };
                 let rule = rules.entry(key).or_default();
                 match firing_doubt(run, id) {
-                    Some(doubt) => rule.undecided = Some(doubt),
+                    Some(doubt) => (rule.undecided, rule.may_be_noisy) = (Some(doubt), true),
                     None => rule.fires_when_healthy.push(run.name.clone()),
                 }
             }
@@ -135,7 +139,7 @@ impl Coverage {
         let rules = || self.rules.iter();
         if !self.missed.is_empty() || rules().any(|rule| !rule.fires_when_healthy.is_empty()) {
             Exit::Failed
-        } else if !self.undecided.is_empty() || rules().any(|rule| rule.undecided.is_some()) {
+        } else if !self.undecided.is_empty() || rules().any(|rule| rule.may_be_noisy) {
             Exit::Inconclusive
         } else {
             Exit::Held

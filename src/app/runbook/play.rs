@@ -132,6 +132,7 @@ pub(super) fn play(
     let last_fault = scenario.setup.timeline.iter().map(|(at, _)| *at).max();
     let mut session = Session::open(scenario, Memory::ForwardsOnly);
     session.set_mode(options.mode);
+    session.check_broker_hosts();
     if let Some(folder) = runbook.folder() {
         session.allow_folder(folder);
     }

@@ -176,13 +176,17 @@ pub(super) fn command(words: &[OsString], bootstrap: &str, keeps_stdout: bool) -
 fn spawn(command: &mut Command) -> Result<Child, Exit> {
     command.spawn().map_err(|error| {
         let program = command.get_program().to_string_lossy();
+        let is_name = |name: &&str| name.chars().all(|it| it.is_alphanumeric() || it == '_');
         let assigned = program.split_once('=').map(|(name, _)| name);
-        refuse(match assigned.filter(|name| name.chars().all(|it| it.is_alphanumeric() || it == '_')) {
+        refuse(match assigned.filter(is_name) {
             Some(name) => format!(
-                "error: cannot start `{name}=[hidden]`: {error}\n\nto set a variable, use `env`: \
-                 -- env {name}=VALUE COMMAND"
+                "error: cannot start `{name}=[hidden]`: {error}\n\n\
+                 to set a variable, use `env`: -- env {name}=VALUE COMMAND"
             ),
-            None => format!("error: cannot start `{}`: {error}", escaped(&masked(&program))),
+            None => format!(
+                "error: cannot start `{}`: {error}",
+                escaped(&masked(&program))
+            ),
         })
     })
 }

@@ -94,7 +94,7 @@ impl Search {
         self.stretches().len() <= 2
     }
 
-    /// The value that stands for the cell: the boundary, or else the highest undecided or valid one.
+    /// The value that stands for the cell: the boundary, or the highest undecided or valid one.
     pub(super) fn subject(&self) -> u64 {
         let valid = self
             .samples

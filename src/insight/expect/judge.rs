@@ -20,6 +20,7 @@ use super::spec::Spec;
 use crate::compact::SortedMap;
 use crate::insight::events::message::limit_name;
 use crate::insight::metrics::sampler::Sampler;
+use crate::insight::monitor::Monitor;
 use crate::sim::Simulation;
 use crate::sim::config::Config;
 use crate::sim::event_batch::Emitted;
@@ -250,7 +251,7 @@ impl Judge {
     }
 
     /// Decides what is still pending and records the final observed values.
-    pub(crate) fn finish(&mut self, records: Records<'_>) {
+    pub(crate) fn finish(&mut self, records: Records<'_>, monitor: &Monitor) {
         let simulation = records.simulation;
         let now = simulation.now();
         let is_over = simulation.end() <= now;
@@ -280,11 +281,11 @@ impl Judge {
             }
         }
         self.diffs = diffs;
-        self.withdraw_unfounded(simulation);
+        self.withdraw_unfounded(simulation, monitor);
     }
 
     /// Makes the outcomes inconclusive that may be due to a limit of kdrill.
-    fn withdraw_unfounded(&mut self, simulation: &Simulation) {
+    fn withdraw_unfounded(&mut self, simulation: &Simulation, monitor: &Monitor) {
         let limit = self.limit;
         let key_topics = Arc::clone(&self.key_topics);
         for (((spec, state), judgement), topics) in self.each().zip(&*key_topics) {
@@ -295,14 +296,18 @@ impl Judge {
             let reason = limit.map(|(at, limit)| {
                 format!("kdrill reached its limit on {} at {at}", limit_name(limit))
             });
-            // These counts only grow, so what has been seen needs no further keys.
-            let needs_all_keys = match state {
-                State::Metric(state) => !state.has_seen_any(),
-                State::Event(state) => !state.has_seen_any(),
-                State::AtEnd | State::Invalid => false,
+            // What has been seen did happen, whatever else was not tracked.
+            let gap = || match state {
+                State::Metric(state) if !state.has_seen_any() => {
+                    keys::gap(simulation, topics.iter().copied())
+                }
+                State::Event(state) if !state.has_seen_any() => {
+                    keys::gap(simulation, topics.iter().copied())
+                        .or_else(|| event::alert_gap(spec, monitor))
+                }
+                _ => None,
             };
-            let topics = topics.iter().copied().filter(|_| needs_all_keys);
-            if let Some(reason) = reason.or_else(|| keys::gap(simulation, topics)) {
+            if let Some(reason) = reason.or_else(gap) {
                 judgement.outcome = Outcome::Inconclusive;
                 judgement.observed = format!("{}; but {reason}", judgement.observed);
             }

@@ -40,6 +40,20 @@ impl Monitor {
         doubts
     }
 
+    /// The alerts that might have fired on a real cluster, each with the reason.
+    pub(crate) fn unobserved_alerts(&self) -> Vec<(&str, String)> {
+        let skipped = self
+            .setup
+            .skipped
+            .iter()
+            .filter(|it| it.kind == Kind::Alert);
+        let skipped = skipped.map(|rule| (rule.name.as_str(), rule.reason.clone()));
+        let doubts = self.doubts();
+        let doubted = (self.setup.alerts())
+            .filter_map(|(id, rule)| Some((rule.name.as_str(), doubts[&id].silence.clone()?)));
+        skipped.chain(doubted).collect()
+    }
+
     /// `recorded` has the doubts about each recorded metric.
     fn doubt(
         &self,

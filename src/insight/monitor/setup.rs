@@ -200,10 +200,16 @@ fn remove_unusable(groups: &mut [Group], naming: &Naming) -> Vec<Skipped> {
     for _ in 0..DEPENDENCY_LEVELS_MAX {
         let (known, before) = (known_names(groups, naming), skipped.len());
         for (group, it) in groups.iter_mut().enumerate() {
+            // Skipping an `[[alert]]` is an error, so only files lose a rule that may fire falsely.
+            let is_file = it.name != INLINE;
             it.rules.retain(|rule| {
                 let similar = (skipped.len() < SUGGESTIONS_MAX).then_some(&known);
                 let reason = match &rule.query {
-                    Ok(query) => missing(query, &known).map(|it| unknown_series(it, similar)),
+                    Ok(query) => {
+                        let negated = query.negated(&|_, selector| is_known(selector, &known));
+                        let needed = missing(query, &known).or(negated.filter(|_| is_file));
+                        needed.map(|selector| unknown_series(selector, similar))
+                    }
                     Err(error) if rule.line == 0 => Some(error.to_string()),
                     Err(error) => Some(format!("{error} (line {})", rule.line)),
                 };

@@ -95,7 +95,7 @@ impl Reach<'_> {
         }
     }
 
-    /// A change misses if it names hosts, topics or a quota, and none of those concerns the clients.
+    /// A change misses if it names only hosts, topics or a quota that the clients do not use.
     fn of_meaning(&self, meaning: &Meaning) -> bool {
         // Another service's traffic loads the same brokers.
         let changes_load = matches!(meaning.verb, Verb::Deploy | Verb::CloneProducer);

@@ -7,7 +7,7 @@ use kafka_protocol::messages::{EndTxnRequest, InitProducerIdRequest};
 use super::client::{Cluster, PLAIN, frame, produce_request, records, request_of};
 use super::coordinator;
 use crate::insight::Outcome::{self, Failed, Held, Inconclusive};
-use crate::sim::time::SimSpan;
+use crate::sim::time::{SimSpan, SimTime};
 use crate::wire::context::text;
 
 const OUTCOMES: [&str; 6] = [
@@ -94,7 +94,7 @@ fn a_tail_is_lost_although_the_application_ends_before_the_election() {
 #[test]
 fn a_rejected_record_is_unwritten_unless_it_is_sent_again() {
     assert_fails(&["unwritten"], |cluster| {
-        assert_eq!(send(cluster, 2, ("a", 1)), 6)
+        assert_eq!(send(cluster, 2, ("a", 1)), 6);
     });
     assert_fails(&[], |cluster| {
         send(cluster, 2, ("a", 1));
@@ -130,7 +130,7 @@ fn an_equal_record_is_a_repeat_and_no_duplicate() {
 #[test]
 fn a_transaction_is_left_open_unless_it_is_ended_or_redone() {
     assert_fails(&["open-transaction"], |cluster| {
-        transact(cluster, "a", None)
+        transact(cluster, "a", None);
     });
     assert_fails(&[], |cluster| transact(cluster, "a", Some(false)));
     for first in [None, Some(false)] {
@@ -247,11 +247,19 @@ fn a_fault_must_hit_what_the_application_uses_while_it_is_active() {
     for (at, fault, misses) in [
         (0, "broker kill 3", false),
         (0, "link delay app 1 5ms", false),
-        (0, "inject NOT_ENOUGH_REPLICAS t-0 --count 1", false),
+        (
+            0,
+            "inject NOT_ENOUGH_REPLICAS --partition t-0 --count 1",
+            false,
+        ),
         (20, "broker kill 3", true),
         (0, "link cut other *", true),
         (0, "producer crash other", true),
-        (0, "inject NOT_ENOUGH_REPLICAS u-0 --count 1", true),
+        (
+            0,
+            "inject NOT_ENOUGH_REPLICAS --partition u-0 --count 1",
+            true,
+        ),
         (0, "kafka-topics.sh --alter --topic u --partitions 2", true),
         (0, "rate app 5", true),
     ] {
@@ -273,6 +281,6 @@ fn a_refused_fault_and_a_pending_revert_are_noticed() {
     );
     send(&mut cluster, 1, ("a", 1));
     let next = cluster.session.simulation().next_timeline_command();
-    assert_eq!(next.map(|it| it.as_millis()), Some(50_000));
+    assert_eq!(next.map(SimTime::as_millis), Some(50_000));
     assert!(cluster.settled().real_clients().unwrap().refusal.is_some());
 }

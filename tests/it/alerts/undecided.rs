@@ -84,7 +84,7 @@ fn rules_that_were_evaluated_in_full_can_miss_an_incident() {
 #[test]
 fn a_caught_incident_does_not_show_that_another_rule_is_quiet() {
     let sandbox = with_alerts(&["up == 0 or our_metric > 0", "our_metric > 0"]);
-    let report = sandbox.run("alerts r.yml stop.toml", 3);
+    let report = sandbox.run("alerts r.yml stop.toml", 0);
     report
         .has("Caught 1 of 1")
         .has("healthy runs: 0; 2 undecided");
@@ -102,4 +102,36 @@ fn a_name_may_differ_in_underscores_and_case() {
         .has(&note);
     let run = sandbox.run("run stop.toml --rules r.yml --headless", 0);
     run.has("alert A0 is firing").has(&note);
+}
+
+#[test]
+fn a_doubtful_false_alarm_is_undecided_although_the_incident_is_caught() {
+    let sandbox = with_alerts(&["up == 0", r#"absent(up{env="prod"})"#]);
+    sandbox
+        .run("alerts r.yml stop.toml", 3)
+        .has("Caught 1 of 1");
+}
+
+#[test]
+fn an_expectation_on_a_rule_that_was_not_evaluated_is_inconclusive() {
+    let sandbox = with_alerts(&["our_metric > 0", "up > 1"]);
+    for (keys, code) in [
+        ("count.exactly=0", 3),
+        ("message='A0'", 3),
+        ("message='A1',count.exactly=0", 0),
+        ("message='A1'", 1),
+    ] {
+        let expect =
+            format!("extends = 'stop.toml'\nexpect = [{{ event = 'alert-firing', {keys} }}]");
+        sandbox.write("quiet.toml", expect);
+        sandbox.run("run quiet.toml --rules r.yml --headless", code);
+    }
+}
+
+#[test]
+fn an_alert_table_may_test_for_the_absence_of_an_unknown_series() {
+    let sandbox = sandbox();
+    let alert = "extends = 'stop.toml'\nalert = [{ name = 'A', expr = 'absent(ours) or up == 0' }]";
+    sandbox.write("own.toml", alert);
+    sandbox.run("check own.toml", 0);
 }

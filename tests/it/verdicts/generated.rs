@@ -24,7 +24,7 @@ const CLIENTS: [&str; 6] = [
 const FAULTS: [&str; 7] = [
     "broker kill 1 --for 12s",
     "responses swallow 1 --count 1",
-    "inject NOT_ENOUGH_REPLICAS t-0 --count 1",
+    "inject NOT_ENOUGH_REPLICAS --partition t-0 --count 1",
     GROW,
     "link cut app * --for 6s",
     "producer crash app --for 2s",

@@ -108,7 +108,7 @@ impl Oracle {
                     .extend(ids(partition.name().number, first_ordinal, records));
             }
             Flow::Refused { records, .. } | Flow::Unassigned { records, .. } => {
-                self.dropped += records
+                self.dropped += records;
             }
             Flow::Consumed(read) => {
                 let partition = read.partition.name().number;

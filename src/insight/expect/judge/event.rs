@@ -3,9 +3,10 @@
 use super::{Decision, Outcome};
 use crate::insight::events::kind::FactKind;
 use crate::insight::events::log;
-use crate::insight::events::row::Event;
-use crate::insight::expect::expectation::{EventCheck, EventKind};
-use crate::insight::expect::spec::Options;
+use crate::insight::events::row::{Event, OccurrenceKind};
+use crate::insight::expect::expectation::{Check, EventCheck, EventKind};
+use crate::insight::expect::spec::{Options, Spec};
+use crate::insight::monitor::Monitor;
 use crate::insight::names;
 use crate::sim::config::{Call, Config};
 use crate::sim::fact::{Exception, Fact};
@@ -64,6 +65,22 @@ impl EventState {
             }
         }
     }
+}
+
+/// Why an alert that the expectation is about might have fired on a real cluster.
+pub(super) fn alert_gap(spec: &Spec, monitor: &Monitor) -> Option<String> {
+    let firing: &str = OccurrenceKind::AlertFiring.into();
+    if !matches!(&spec.expectation.check, Check::Event(EventCheck { event: EventKind::Fact(name), .. }) if name == firing)
+    {
+        return None;
+    }
+    let is_meant = |name: &str| {
+        let message = spec.options.message.as_ref();
+        message.is_none_or(|it| it.contains(name) || pattern::contains(it, name))
+    };
+    let mut alerts = monitor.unobserved_alerts().into_iter();
+    let (name, reason) = alerts.find(|(name, _)| is_meant(name))?;
+    Some(format!("alert {name} is undecided: {reason}"))
 }
 
 pub(super) fn is_about_limits(check: &EventCheck) -> bool {

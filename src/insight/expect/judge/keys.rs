@@ -3,7 +3,7 @@
 use crate::insight::events::kind::FactKind;
 use crate::insight::expect::expectation::{Check, EventKind};
 use crate::insight::metrics::metric::{GroupFigure, Metric, TopicFigure};
-use crate::insight::metrics::pattern;
+use crate::insight::metrics::{MetricId, pattern};
 use crate::sim::Simulation;
 use crate::sim::config::Config;
 use crate::sim::ids::{GroupIndex, TopicIndex};
@@ -26,7 +26,7 @@ pub(super) fn topics(check: &Check, config: &Config) -> Vec<TopicIndex> {
                 ) => consumed_topics(config, Some(group)).collect(),
                 _ => Vec::new(),
             };
-            let released = metrics.into_iter().filter_map(|it| it.released());
+            let released = metrics.into_iter().filter_map(MetricId::released);
             released.flat_map(of_metric).collect()
         }
         Check::Event(check) => match &check.event {

@@ -1,5 +1,6 @@
 //! A workload's revisions and environment: `rollout history`, `rollout undo` and `set env`.
 
+use crate::secrets::key_of_variable;
 use crate::shell::host::{row, table};
 use crate::shell::machine::{Machine, Status, invalid, unsupported};
 use crate::shell::options::Options;
@@ -63,14 +64,7 @@ fn assignment((name, value): &(String, String)) -> String {
 fn setting(variable: &str) -> String {
     let removed = || (variable.trim_end_matches('-'), "");
     let (name, value) = variable.split_once('=').unwrap_or_else(removed);
-    if name.contains(char::is_lowercase) {
-        return format!("{name}={value}");
-    }
-    let prefixes = ["SPRING_", "KAFKA_", "PRODUCER_", "CONSUMER_", "PROPERTIES_"];
-    let key = prefixes
-        .iter()
-        .fold(name, |name, it| name.strip_prefix(it).unwrap_or(name));
-    format!("{}={value}", key.to_lowercase().replace('_', "."))
+    format!("{}={value}", key_of_variable(name))
 }
 
 impl Machine<'_> {

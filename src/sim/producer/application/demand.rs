@@ -43,20 +43,18 @@ impl Load {
         self.demand.at = now;
     }
 
+    /// Whether it has yet to send a second record per thread, and is not late for that.
+    fn is_starting(&self, now: SimTime) -> bool {
+        let is_prompt = |excused| self.due(now) <= self.begun as f64 + excused;
+        self.begun <= self.config.threads.into()
+            && (self.pace.records_between(now - START_UP, now)).is_some_and(is_prompt)
+    }
+
     /// `send()` has accepted a record.
     #[inline]
     pub(super) fn note_accepted(&mut self, now: SimTime) {
-        if self.begun <= self.config.threads.into() && self.config.pacing == Pacing::Closed {
-            self.excuse_start_up(now);
-        }
-    }
-
-    #[cold]
-    fn excuse_start_up(&mut self, now: SimTime) {
-        let excused = self.pace.records_between(now - START_UP, now);
-        let (due, begun) = (self.due(now), self.begun as f64);
-        if excused.is_some_and(|excused| begun < due && due <= begun + excused) {
-            (self.demand.records, self.demand.at) = (begun, now);
+        if self.is_starting(now) && self.config.pacing == Pacing::Closed {
+            (self.demand.records, self.demand.at) = (self.due(now).min(self.begun as f64), now);
         }
     }
 }
@@ -67,7 +65,7 @@ impl Application {
         // These loads send what they read, so their backlog is consumer lag.
         let is_generated = |load: &Load| self.source.is_none() && load.config.replay.is_none();
         for (index, load) in self.loads.iter().enumerate() {
-            if !is_generated(load) {
+            if !is_generated(load) || load.is_starting(now) {
                 continue;
             }
             let mut due = load.due(now);
