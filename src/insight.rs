@@ -411,6 +411,11 @@ impl Insight {
         self.judge.judgements()
     }
 
+    /// Whether the expectation with this index has `from`, although only its last sample counts.
+    pub(crate) fn ignores_from(&self, index: usize) -> bool {
+        self.judge.ignores_from(index)
+    }
+
     /// The diff of the expectation with this index, if it is a failed `log` expectation.
     pub(crate) fn log_diff(&self, index: usize) -> Option<&str> {
         self.judge.log_diff(index)

@@ -222,11 +222,11 @@ fn a_topic_that_ignores_the_brokers_defaults_gets_a_note() {
 /// The records that were due, less those that `send()` accepted or dropped.
 #[test]
 fn unsent_records_complete_the_load() {
-    let small = "config.buffer.memory = 163840";
+    let small = "config.acks = 1\nconfig.buffer.memory = 163840";
     let outage = [(10, "link refuse app * --for 10s")];
     let stuck = [(10, "link cut app *")];
     let ramp = "rate = [{ rate = 100 }, { from = '10s', rate = 300, ramp = '10s' }]";
-    let spill = "config.buffer.memory = 163840\nconfig.max.block.ms = 0";
+    let spill = "config.acks = 1\nconfig.buffer.memory = 163840\nconfig.max.block.ms = 0";
     let sandbox = Sandbox::of("sweep");
     // 30 s at 100/s are 3,000 records. The ramp adds (200 × 10 s) / 2 + 200 × 10 s.
     for (client, load, timeline, due, is_backlog) in [
@@ -253,9 +253,10 @@ fn unsent_records_complete_the_load() {
         let totals = &sandbox.run("run peak.toml --format json", 1).json()["totals"];
         let count = |name: &str| totals[name].as_u64().unwrap();
         let sum = count("records_sent") + count("records_refused") + count("records_unsent");
-        // Each of up to three threads may be one record behind, and so may a start of 10 ms.
+        // Each of up to three threads may be one record behind. Each of up to two starts is
+        // excused, and takes one `retry.backoff.ms` and two connections: 120 ms, or 12 records.
         assert!(
-            (due - 3 - 3..=due).contains(&sum),
+            (due - 3 - 2 * 12..=due).contains(&sum),
             "{load} {timeline:?}: {totals}"
         );
         assert_eq!(
@@ -285,5 +286,29 @@ fn a_load_that_keeps_up_has_no_unsent_records() {
             let (outcome, observed) = &judged(&scenario(client, load, timeline, expect))[0];
             assert_eq!(*outcome, Held, "{client} {load}: {observed}");
         }
+    }
+}
+
+#[test]
+fn the_dashboard_shows_a_reason_in_full() {
+    let sandbox = Sandbox::of("sweep");
+    let expect = "{ no = ['acknowledged-loss'] }, { metric = 'ledger.records-acked', from = '1s', above = 9 }";
+    sandbox.write(
+        "late.toml",
+        scenario("config.acks = 1", "", &[(27, "broker kill 1")], expect),
+    );
+    let screen = sandbox
+        .run(
+            "shot late.toml --at 30s --size 80x24 --pane expectations",
+            0,
+        )
+        .out;
+    let words: Vec<_> = screen.split_whitespace().filter(|it| *it != "│").collect();
+    for text in [
+        "inconclusive no acknowledged-loss",
+        "at risk when the run ended",
+        "only the last sample counts",
+    ] {
+        assert!(words.join(" ").contains(text), "{screen}");
     }
 }

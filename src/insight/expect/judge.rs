@@ -18,6 +18,7 @@ use std::sync::Arc;
 use super::expectation::Check;
 use super::spec::Spec;
 use crate::compact::SortedMap;
+use crate::insight::events::kind::FactKind;
 use crate::insight::events::message::limit_name;
 use crate::insight::metrics::sampler::Sampler;
 use crate::insight::monitor::Monitor;
@@ -179,6 +180,10 @@ impl Judge {
             .count()
     }
 
+    pub(crate) fn ignores_from(&self, index: usize) -> bool {
+        self.expectations[index].ignores_from
+    }
+
     pub(crate) fn log_diff(&self, index: usize) -> Option<&str> {
         self.diffs.get(&index).map(String::as_str)
     }
@@ -289,8 +294,7 @@ impl Judge {
         let limit = self.limit;
         let key_topics = Arc::clone(&self.key_topics);
         for (((spec, state), judgement), topics) in self.each().zip(&*key_topics) {
-            let is_about_limit =
-                matches!(&spec.expectation.check, Check::Event(it) if event::is_about_limits(it));
+            let is_about_limit = event::is_about(spec, FactKind::LimitReached.name());
             let limit =
                 limit.filter(|(at, _)| !is_about_limit && Some(*at) <= judgement.decided_at);
             let reason = limit.map(|(at, limit)| {

@@ -21,8 +21,9 @@ use crate::tui::theme::Theme;
 pub struct Expectations<'a> {
     /// Looks.
     pub theme: &'a Theme,
-    /// All expectations; failed ones first, else as the scenario has them.
-    pub judgements: Vec<&'a Judgement>,
+    /// Failed ones first, then inconclusive ones, each in the scenario's order. The flag says that
+    /// the observed value must be shown in full.
+    judgements: Vec<(&'a Judgement, bool)>,
     first: u16,
     /// The user has changed the run that they were written for.
     is_outdated: bool,
@@ -31,13 +32,24 @@ pub struct Expectations<'a> {
 impl<'a> Expectations<'a> {
     /// The pane now.
     pub fn read(scene: &'a Scene<'a>) -> Self {
-        let mut judgements: Vec<&Judgement> = scene.session.insight().judgements().iter().collect();
-        judgements.retain(|one| {
+        let insight = scene.session.insight();
+        let needs_reason = |index, judgement: &Judgement| match judgement.outcome {
+            Outcome::Failed | Outcome::Inconclusive => true,
+            Outcome::Held => insight.ignores_from(index),
+            Outcome::Pending => false,
+        };
+        let all = insight.judgements().iter().enumerate();
+        let mut judgements: Vec<_> = all
+            .map(|(index, it)| (it, needs_reason(index, it)))
+            .collect();
+        judgements.retain(|(one, _)| {
             scene.shows(Pane::Expectations, || {
                 format!("{} {}", one.outcome.word(), one.name)
             })
         });
-        judgements.stable_sort_by_key(|judgement| judgement.outcome != Outcome::Failed);
+        judgements.stable_sort_by_key(|(judgement, _)| {
+            [Outcome::Failed, Outcome::Inconclusive].map(|it| it != judgement.outcome)
+        });
         let first = scene.model.scroll[Pane::Expectations.index()];
         Self {
             theme: scene.theme(),
@@ -50,7 +62,7 @@ impl<'a> Expectations<'a> {
     fn count(&self, outcome: Outcome) -> usize {
         self.judgements
             .iter()
-            .filter(|judgement| judgement.outcome == outcome)
+            .filter(|(judgement, _)| judgement.outcome == outcome)
             .count()
     }
 
@@ -72,39 +84,37 @@ impl<'a> Expectations<'a> {
         )
     }
 
-    fn draw_row(&self, area: Rect, row: u16, judgement: &Judgement, buffer: &mut Buffer) {
-        let styles = self.theme.styles;
-        let (mark, tone) = self.look(judgement.outcome);
-        let mut spans = vec![Span::styled(format!("{mark} "), tone)];
-        if area.width >= 64 {
-            let word = text::fit(judgement.outcome.word(), 8, "").into_owned();
-            spans.push(Span::styled(format!("{word:<8} "), tone));
+    /// One line for each expectation. A reason that does not fit beside the name goes below it.
+    fn lines(&self, width: u16) -> Vec<Line<'static>> {
+        let (styles, mut lines) = (self.theme.styles, Vec::new());
+        for &(judgement, needs_reason) in &self.judgements {
+            let (mark, tone) = self.look(judgement.outcome);
+            let lead = match width {
+                64.. => format!("{mark} {:<8} ", judgement.outcome.word()),
+                _ => format!("{mark} "),
+            };
+            let plain = match judgement.outcome {
+                Outcome::Pending => styles.text.dim,
+                _ => styles.text.plain,
+            };
+            let room = width.saturating_sub(text::width(&lead));
+            let (name, observed) = (
+                text::visible(&judgement.name),
+                text::visible(&judgement.observed),
+            );
+            let gap = room.checked_sub(text::width(&name).saturating_add(text::width(&observed)));
+            let name = text::fit(&name, room, self.theme.glyphs.ellipsis).into_owned();
+            let mut line = Line::from(vec![Span::styled(lead, tone), Span::styled(name, plain)]);
+            if let Some(gap @ 2..) = gap {
+                line.push_span(Span::raw(" ".repeat(gap.into())));
+                line.push_span(Span::styled(observed.to_string(), styles.text.dim));
+            }
+            lines.push(line);
+            if needs_reason && gap.is_none_or(|it| it < 2) {
+                lines.extend(text::marked((" ", tone), &observed, styles.text.dim, width));
+            }
         }
-        let plain = match judgement.outcome {
-            Outcome::Pending => styles.text.dim,
-            _ => styles.text.plain,
-        };
-        let used: u16 = spans.iter().map(|span| span.width() as u16).sum();
-        let observed = text::visible(&judgement.observed);
-        let name = text::visible(&judgement.name);
-        let room = area.width.saturating_sub(used);
-        // The name comes first. Only what failed has it cut, for a third of what was seen.
-        let left = room.saturating_sub(text::width(&name) + 2);
-        let left = match judgement.outcome {
-            Outcome::Failed => left.max(room / 3),
-            _ if left < text::width(&observed) => 0,
-            _ => left,
-        };
-        let seen = text::width(&observed).min(left);
-        let name_room = room.saturating_sub(if seen > 0 { seen + 2 } else { 0 });
-        let ellipsis = self.theme.glyphs.ellipsis;
-        spans.push(Span::styled(
-            text::fit(&name, name_room, ellipsis).into_owned(),
-            plain,
-        ));
-        text::put_line(buffer, area, row, &Line::from(spans));
-        let observed = text::fit(&observed, seen, ellipsis);
-        text::put_right(buffer, area, row, &observed, styles.text.dim);
+        lines
     }
 }
 
@@ -136,7 +146,7 @@ impl Panel for Expectations<'_> {
     }
 
     fn extent(&self, area: Rect) -> Extent {
-        list(self.judgements.len(), area.height)
+        list(self.lines(area.width).len(), area.height)
     }
 
     fn draw(&self, area: Rect, buffer: &mut Buffer) {
@@ -151,9 +161,7 @@ impl Widget for &Expectations<'_> {
             text::put(buffer, area, (0, 0), words, self.theme.styles.text.dim);
         }
         let first = usize::from(self.first.min(self.extent(area).scroll_max()));
-        for (row, judgement) in (0..area.height).zip(&self.judgements[first..]) {
-            self.draw_row(area, row, judgement, buffer);
-        }
+        text::put_lines(buffer, area, &self.lines(area.width)[first..]);
     }
 }
 

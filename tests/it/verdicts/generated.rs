@@ -106,7 +106,7 @@ fn bounds(keys: &str, value: Option<f64>) -> Vec<Case> {
         .collect()
 }
 
-fn metric_cases(csv: &str, from: usize, to: usize) -> Vec<Case> {
+fn metric_cases(csv: &str, from: usize, to: usize, will_grow: bool) -> Vec<Case> {
     let (window, mut all) = (format!("from = '{from}00ms', to = '{to}00ms'"), Vec::new());
     for path in METRICS {
         let samples = series(csv, path);
@@ -134,14 +134,20 @@ fn metric_cases(csv: &str, from: usize, to: usize) -> Vec<Case> {
     }
     for limit in ends.into_iter().flatten().flat_map(|it| [it, it + 1.0]) {
         let below = ends.map(|it| it.expect("an offset") < limit);
-        all.push((
-            format!("{keys}, below = {limit}"),
-            outcome(below[0] && below[1]),
-        ));
-        all.push((
-            format!("{keys}, across = 'any', below = {limit}"),
-            outcome(below[0] || below[1]),
-        ));
+        // Partitions that are added later match too, and have no value yet.
+        let unless_added = |outcome| if will_grow { Inconclusive } else { outcome };
+        let every = if below[0] && below[1] {
+            unless_added(Held)
+        } else {
+            Failed
+        };
+        let any = if below[0] || below[1] {
+            Held
+        } else {
+            unless_added(Failed)
+        };
+        all.push((format!("{keys}, below = {limit}"), every));
+        all.push((format!("{keys}, across = 'any', below = {limit}"), any));
     }
     all
 }
@@ -243,8 +249,7 @@ fn verdicts_agree_with_the_exported_samples_and_the_trace() {
         } else {
             10 + seed * 37 % 150
         };
-        let mut all = metric_cases(&csv, from, from + 1 + seed * 53 % 140);
-        all.retain(|(keys, _)| fault != GROW || !keys.contains('*') || keys.contains("across"));
+        let mut all = metric_cases(&csv, from, from + 1 + seed * 53 % 140, fault == GROW);
         all.extend(event_cases(&sandbox.read("trace.jsonl")));
         all.extend(record_cases(&oracle));
         let tables: Vec<_> = all

@@ -1,7 +1,6 @@
 //! Expectations about how often an event occurs and when it first does.
 
 use super::{Decision, Outcome};
-use crate::insight::events::kind::FactKind;
 use crate::insight::events::log;
 use crate::insight::events::row::{Event, OccurrenceKind};
 use crate::insight::expect::expectation::{Check, EventCheck, EventKind};
@@ -69,9 +68,7 @@ impl EventState {
 
 /// Why an alert that the expectation is about might have fired on a real cluster.
 pub(super) fn alert_gap(spec: &Spec, monitor: &Monitor) -> Option<String> {
-    let firing: &str = OccurrenceKind::AlertFiring.into();
-    if !matches!(&spec.expectation.check, Check::Event(EventCheck { event: EventKind::Fact(name), .. }) if name == firing)
-    {
+    if !is_about(spec, OccurrenceKind::AlertFiring.into()) {
         return None;
     }
     let is_meant = |name: &str| {
@@ -83,8 +80,12 @@ pub(super) fn alert_gap(spec: &Spec, monitor: &Monitor) -> Option<String> {
     Some(format!("alert {name} is undecided: {reason}"))
 }
 
-pub(super) fn is_about_limits(check: &EventCheck) -> bool {
-    matches!(&check.event, EventKind::Fact(name) if name == FactKind::LimitReached.name())
+/// Whether the expectation counts events of this kind.
+pub(super) fn is_about(spec: &Spec, kind: &str) -> bool {
+    let Check::Event(check) = &spec.expectation.check else {
+        return false;
+    };
+    matches!(&check.event, EventKind::Fact(name) if name == kind)
 }
 
 /// Whether an event has the expected kind, producer and message.
