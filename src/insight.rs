@@ -254,6 +254,7 @@ impl Insight {
         self.views.update(simulation);
         self.check_up(simulation);
         self.diagnose(simulation);
+        self.read_end(simulation);
         if simulation.next_timeline_command().is_none() {
             (self.judge).close_open_windows(&self.sampler, simulation.now());
         }
@@ -262,9 +263,30 @@ impl Insight {
             simulation,
             ledger: &self.ledger,
             audit: &self.audit,
+            aborted: &self.aborted,
             contents,
         };
         self.judge.finish(records, &self.monitor);
+    }
+
+    /// A run can end between two samples. What needs no interval is then read once more.
+    fn read_end(&mut self, simulation: &Simulation) {
+        let now = simulation.now();
+        if now != simulation.end() || now.as_nanos().is_multiple_of(self.config.sample.as_nanos()) {
+            return;
+        }
+        self.sampler.refresh(&Reading {
+            simulation,
+            producers: &self.views.producers,
+            partitions: &self.views.partitions,
+            changed: &self.views.changed,
+            groups: &self.views.groups,
+            consumers: &self.views.consumers,
+            latency: &self.latency,
+            transactions: &self.transactions,
+            ledger: &self.ledger,
+        });
+        self.judge.read_end(&self.sampler, now);
     }
 
     /// Real clients have produced or consumed records since the sample before this one. With

@@ -149,22 +149,24 @@ impl Server {
     }
 
     /// The application has ended. Reads what it left in the sockets, and closes its connections.
-    pub(crate) fn disconnect(&mut self, session: &mut Session) {
+    /// Returns whether any was still open.
+    pub(crate) fn disconnect(&mut self, session: &mut Session) -> bool {
         for _ in 0..DRAIN_STEPS {
             self.serve_for(session, DRAIN_STEP);
             if self.connections.is_empty() {
-                break;
+                return false;
             }
         }
         while let Some(&number) = self.connections.keys().next() {
             self.close(session, number, None);
         }
+        true
     }
 
     /// Ends the run, compares the records of its clients, and decides the expectations.
     pub(crate) fn finish(&self, session: &mut Session) {
         session.end_live();
-        let contents = contents::compare(session, &self.shared.store, !self.connections.is_empty());
+        let contents = contents::compare(session, &self.shared, !self.connections.is_empty());
         if let Some(real) = session.real_clients_mut() {
             real.contents = Some(contents);
         }
@@ -186,8 +188,10 @@ impl Server {
             match event {
                 ExternalEvent::Response(id, request) => self.on_response(session, id, request),
                 ExternalEvent::Closed(channel) => {
-                    let number = self.numbers.remove(&channel.generation);
-                    number.and_then(|it| self.connections.remove(&it));
+                    if let Some(number) = self.numbers.remove(&channel.generation) {
+                        self.connections.remove(&number);
+                        self.shared.store.close(number);
+                    }
                 }
             }
         }
@@ -209,6 +213,8 @@ impl Server {
                     };
                     self.numbers.insert(channel.generation, number);
                     self.connections.insert(number, connection);
+                } else if let Some(real) = session.real_clients_mut() {
+                    real.usage.was_refused = true;
                 }
             }
             Inbound::Frame(number, frame) => {
@@ -274,6 +280,7 @@ impl Server {
         if let Some(connection) = self.connections.remove(&number) {
             self.numbers.remove(&connection.channel.generation);
             session.live().close_connection(connection.channel);
+            self.shared.store.close(number);
         }
         if let Some(problem) = problem {
             self.shared

@@ -142,8 +142,11 @@ impl Headless<'_> {
         }
         let unplayed = checks::unplayed_timeline(&session);
         let has_command = !self.command.is_empty();
+        let mut is_left_running = false;
         if has_command {
-            server.disconnect(&mut session);
+            is_left_running = server.disconnect(&mut session)
+                && status.is_some()
+                && !processes::descendants(None).is_empty();
             let _progress = supervise(&session.scenario().name, Some(termination.flag.clone()));
             // After a signal, the report shows the run as far as it has come.
             let _interrupted = session.settle_cluster();
@@ -157,6 +160,7 @@ impl Headless<'_> {
             _ => Report::of(&session),
         };
         checks::add(&mut report.expectations, &session, status, unplayed);
+        (report.expectations).extend(is_left_running.then(checks::left_running));
         // Without a command, a signal is the usual way to end the run.
         let exit = if has_command && termination.flag.load(Ordering::Relaxed) {
             Exit::Interrupted

@@ -13,7 +13,7 @@ use crate::text::strings::nearest;
 
 use super::names::Names;
 use super::parse::{Parsed, Places, Resolver};
-use super::problem::Problem;
+use super::problem::{Kind, Problem};
 use super::setting::{self, ClientVersion};
 use super::units;
 
@@ -113,7 +113,10 @@ impl Resolver<'_> {
             if known.iter().all(|(name, _)| *name != key) {
                 let near = nearest(key, known.iter().map(|(name, _)| *name));
                 let hint = || format!("neither the client of {name} nor its application reads it");
-                return Err(problem(format!("unknown setting `{key}`")).maybe(near, hint));
+                // A real application may read any setting.
+                let kind = near.map_or(Kind::Unsupported, |_| Kind::Failed);
+                let problem = problem(format!("unknown setting `{key}`")).of_kind(kind);
+                return Err(problem.maybe(near, hint));
             }
             if seen.contains(&key) {
                 return Err(problem(format!("`{key}` is given twice")));

@@ -469,11 +469,8 @@ impl Resolver<'_> {
         known: impl IntoIterator<Item: ToString>,
     ) -> Problem {
         const SHOWN_MAX: usize = 12;
-        const INTERNAL: &str = "__consumer_offsets __transaction_state __cluster_metadata";
-        // A partition's name continues with its number.
-        if is_in(name.split('-').next().unwrap_or(name), INTERNAL) {
-            let message = "describing or altering internal topics is not simulated";
-            return Problem::unsupported(message, self.place.of(name));
+        if let Some(problem) = self.internal_topic(name) {
+            return problem;
         }
         let known: Vec<String> = known.into_iter().map(|it| it.to_string()).collect();
         let near = nearest(name, known.iter().map(String::as_str)).filter(|near| near.len() > 1);
@@ -486,6 +483,14 @@ impl Resolver<'_> {
                 _ => format!("available: {}", listed(&shown, "and")),
             }
         })
+    }
+
+    /// The problem if `name` is an internal topic, or one of its partitions.
+    pub(super) fn internal_topic(&self, name: &str) -> Option<Problem> {
+        const INTERNAL: &str = "__consumer_offsets __transaction_state __cluster_metadata";
+        let message = "describing or altering internal topics is not simulated";
+        is_in(name.split('-').next().unwrap_or(name), INTERNAL)
+            .then(|| Problem::unsupported(message, self.place.of(name)))
     }
 
     pub(super) fn above_zero(&self, rate: Option<u64>, hint: &str) -> Result<(), Problem> {

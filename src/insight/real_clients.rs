@@ -12,6 +12,9 @@ pub(crate) const PUSH_INTERVAL: SimSpan = SimSpan::from_seconds(1);
 /// An older value leaves a gap in the chart. A client adds up to half an interval of jitter.
 const AGE_MAX: SimSpan = SimSpan::from_millis(1_600);
 const BUCKETS_MAX: usize = 4_096;
+/// How long a client counts as active after its last record.
+const GRACE_MIN: SimSpan = SimSpan::from_millis(50);
+const GRACE_MAX: SimSpan = SimSpan::from_millis(500);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, EnumCount, VariantArray)]
 pub(crate) enum Gauge {
@@ -47,9 +50,25 @@ pub(crate) struct Usage {
     pub(crate) partitions: SortedSet<PartitionIndex>,
     /// The brokers that they have used as a leader or coordinator.
     pub(crate) brokers: SortedSet<BrokerIndex>,
-    /// When they last produced or consumed a record.
+    /// When they last produced or consumed a record, or ended a transaction.
     pub(crate) last_record: Option<SimTime>,
+    longest_pause: SimSpan,
     pub(crate) was_throttled: bool,
+    /// Whether one of their connections was refused.
+    pub(crate) was_refused: bool,
+}
+
+impl Usage {
+    pub(crate) fn note_record(&mut self, now: SimTime) {
+        let pause = now.since(self.last_record.replace(now).unwrap_or(now));
+        self.longest_pause = self.longest_pause.max(pause);
+    }
+
+    /// A fault may have prevented the next record, so activity lasts two pauses beyond the last.
+    pub(crate) fn is_active_at(&self, at: SimTime) -> bool {
+        let grace = (self.longest_pause.times(2)).clamp(GRACE_MIN, GRACE_MAX);
+        self.last_record.is_some_and(|it| at <= it + grace)
+    }
 }
 
 /// The records of real clients, compared by topic, key and value.
@@ -59,6 +78,8 @@ pub(crate) struct Contents {
     pub(crate) unwritten: Count,
     /// The application never ended their transaction, and no equal record is committed.
     pub(crate) left_open: Count,
+    /// The application aborted their transaction, and no equal record is committed.
+    pub(crate) aborted: Count,
     /// Readable records that equal an earlier one, and are no retry of it.
     pub(crate) repeated: Count,
     /// If records are unwritten, the names of the errors that no retry can overcome.

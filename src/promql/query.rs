@@ -47,11 +47,23 @@ impl fmt::Display for QueryError {
 
 impl std::error::Error for QueryError {}
 
+/// How far a query looks back, in milliseconds, without the lookback of instant selectors.
+#[derive(Clone, Copy, Debug, Default)]
+#[expect(clippy::struct_field_names, reason = "the suffix is their unit")]
+pub(crate) struct Spans {
+    /// The longest offset, and the longest range.
+    pub(crate) offset_ms: i64,
+    pub(crate) range_ms: i64,
+    /// The longest range in which each sample has the same weight, however few there are.
+    pub(crate) averaged_ms: i64,
+}
+
 #[derive(Clone, Debug)]
 pub(crate) struct Query {
     root: Node,
     selectors: Vec<Selector>,
     reach_ms: i64,
+    spans: Spans,
     /// The position and range of each selector whose function needs two samples.
     compared: Vec<(usize, i64)>,
 }
@@ -65,6 +77,7 @@ impl Query {
             root: Node::Number(0.0),
             selectors: Vec::new(),
             reach_ms: 0,
+            spans: Spans::default(),
             compared: Vec::new(),
         };
         let scope = Scope {
@@ -136,6 +149,10 @@ impl Query {
     /// The age of the oldest sample that can affect the result, including the lookback.
     pub(crate) fn reach_ms(&self) -> i64 {
         self.reach_ms
+    }
+
+    pub(crate) const fn spans(&self) -> Spans {
+        self.spans
     }
 
     /// [`Query::eval_within`] an allowance of its own.
@@ -242,6 +259,7 @@ impl Query {
         let window = window(range_ms, selector.offset.as_ref(), selector.at.as_ref())?;
         let reach_ms = scope.back_ms + window.offset_ms + range_ms;
         self.reach_ms = self.reach_ms.max(reach_ms);
+        self.spans.offset_ms = self.spans.offset_ms.max(window.offset_ms);
         let (name, matchers) = (selector.name.as_deref(), &selector.matchers.matchers);
         self.selectors.push(Selector::new(name, matchers));
         Ok((self.selectors.len() - 1, window))
@@ -275,6 +293,12 @@ impl Query {
         if matches!(function, Function::Relabel) {
             let relabel = Relabel::new(name, &arguments[1..]).map_err(QueryError::Syntax)?;
             return Ok(Node::Relabel(Box::new((arguments.swap_remove(0), relabel))));
+        }
+        if let Some(Node::Range(_, window) | Node::Subquery(_, window, _)) = arguments.last() {
+            self.spans.range_ms = self.spans.range_ms.max(window.range_ms);
+            if matches!(name, "avg_over_time" | "quantile_over_time") {
+                self.spans.averaged_ms = self.spans.averaged_ms.max(window.range_ms);
+            }
         }
         if let Some(Node::Range(selector, window)) = arguments.first()
             && COMPARING.contains(&name)

@@ -315,9 +315,12 @@ fn real_records(text: &mut String, real: &RealClients) {
         let said = format!("batches answered with {error}: {}", number::count(count));
         line(text, "  ", &said);
     }
-    let limit = "Brokers cannot see records that never left the client. To check those, expect a \
-                 value for ledger.records-acked.";
-    line(text, "  ", limit);
+    let limit = format!(
+        "Brokers cannot see records that never left the client. To check those, expect a value \
+         for ledger.{}.records-acked.",
+        real.producer
+    );
+    line(text, "  ", &limit);
 }
 
 fn records(text: &mut String, report: &Report, details: &Details) {

@@ -56,6 +56,9 @@ static FORMS: LazyLock<Vec<Regex>> = LazyLock::new(|| {
         format!(r"(?:redis-cli{ARGUMENTS} -a|keytool{ARGUMENTS} -new|vault login) +{WORD}"),
         format!(r"(?:openssl{ARGUMENTS} -k|htpasswd -\w*b\w* \S+ \S+) +{WORD}"),
         format!(r"(?:(?:curl|http) (?:{ARGUMENTS} )?-[a-zA-Z]*[uUa] *|addauth digest +){LOGIN}"),
+        format!(r#"--from-literal[ =](?:"[^"=]*=([^"\n]*)|'[^'=]*=([^'\n]*)|[^\s=]*={WORD})"#),
+        format!(r"aws configure set \S*(?:secret|token)\S* +{WORD}"),
+        format!(r"read -\w*s{ARGUMENTS}<<< *{WORD}"),
         format!(r"--(?:proxy-)?user[ =]{LOGIN}"),
         format!(r#"echo (?:-n )?{WORD}["']? *\|[^\n|]*(?:password-stdin|sudo -S|kinit|chpasswd)"#),
     ]

@@ -1,6 +1,6 @@
 //! A run with real clients, which follows the wall clock and never goes back.
 
-mod faults;
+pub(crate) mod faults;
 
 use std::path::PathBuf;
 

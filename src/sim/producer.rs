@@ -336,10 +336,7 @@ impl Producer {
             _ if self.is_deploying() && (is_closed || wish != Wish::None) => {
                 self.replace_process(ctx);
             }
-            Wish::Exit => {
-                self.end_process(ctx, ProcessState::Exited);
-                self.end_demand(ctx.now);
-            }
+            Wish::Exit => self.end_process(ctx, ProcessState::Exited),
             Wish::ExitOnFailure => {
                 self.next_client = NextClient::NoneAfterFailedSend;
                 self.end_process(ctx, ProcessState::Exited);

@@ -177,10 +177,12 @@ pub(super) fn create_partitions(
 
 fn delete(context: &mut Context<'_>, name: &str) -> Result<(), Refusal> {
     check_controller(context)?;
-    context.existing_topic(name)?;
+    let topic = context.existing_topic(name)?;
     let command = Command::DeleteTopic(name.to_owned(), IfNeedless::Fail);
     let checked = context.simulation().check_admin(&command);
     checked.map_err(|why| refusal(ResponseError::TopicDeletionDisabled, why))?;
+    let shared = &mut *context.shared;
+    (shared.deleted).add_logs(context.session, &shared.store, Some(topic));
     context.session.apply_live(command);
     Ok(())
 }

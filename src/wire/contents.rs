@@ -3,7 +3,10 @@
 //! A record that was rejected or left in a transaction is not missing if the application sent it
 //! again successfully, and only its content can tell.
 
+use std::collections::BTreeMap;
+
 use super::batch::Batch;
+use super::context::Shared;
 use super::records::{ContentId, contents};
 use super::store::Store;
 use crate::compact::Sort;
@@ -12,21 +15,26 @@ use crate::insight::names;
 use crate::insight::real_clients::{Contents, Count};
 use crate::kafka::error::ErrorCode;
 use crate::session::Session;
-use crate::sim::ids::{PartitionIndex, ProducerIndex};
+use crate::sim::ids::{PartitionIndex, ProducerIndex, TopicIndex};
 use crate::sim::log::transactions::producer_states::Fate;
-use crate::sim::time::SimTime;
 
 const NOT_KEPT: &str = "some records were deleted, unreadable or beyond --max-stored";
 const AMBIGUOUS: &str = "a missing record has the same key and value as several others";
 const CONNECTED: &str = "clients were still connected when the run ended";
 
-#[derive(Default)]
+/// The records of real clients by their fate. A topic that they delete is added before that.
+#[derive(Clone, Default)]
 #[expect(clippy::struct_excessive_bools, reason = "they are independent")]
-struct Census {
+pub(super) struct Census {
     /// The records that a `read_committed` consumer gets, without the copies from retries.
     readable: Vec<ContentId>,
+    /// How many of those equal an earlier one that was in the topic at the same time.
+    repeats: u64,
     unwritten: Vec<ContentId>,
     left_open: Vec<ContentId>,
+    aborted: Vec<ContentId>,
+    /// The records that were read from each log, with the copies from retries.
+    copies: BTreeMap<PartitionIndex, u64>,
     /// Whether a written record could not be read, and whether it may be in a transaction.
     lacks_written: bool,
     lacks_transactional: bool,
@@ -35,8 +43,8 @@ struct Census {
 }
 
 /// `is_connected` says that a client may still retry its records, or end its transaction.
-pub(super) fn compare(session: &Session, store: &Store, is_connected: bool) -> Contents {
-    let simulation = session.simulation();
+pub(super) fn compare(session: &Session, shared: &Shared, is_connected: bool) -> Contents {
+    let (simulation, store) = (session.simulation(), &shared.store);
     let (Some(producer), Some(real)) = (simulation.external_producer(), session.real_clients())
     else {
         return Contents::default();
@@ -44,13 +52,13 @@ pub(super) fn compare(session: &Session, store: &Store, is_connected: bool) -> C
     let mut census = Census {
         unwritten: store.refused.iter().copied().collect(),
         lacks_unwritten: store.has_unread,
-        ..Census::default()
+        ..shared.deleted.clone()
     };
+    census.add_logs(session, store, None);
     for &partition in &real.usage.partitions {
-        census.add(session, store, (producer, partition));
+        census.add_missing(session, store, (producer, partition));
     }
     census.readable.stable_sort();
-    let repeats = census.readable.windows(2).filter(|it| it[0] == it[1]);
     let gap = |is_lacking: bool| is_lacking.then(|| NOT_KEPT.to_owned());
     let unwritten = census.without_copy(&census.unwritten, is_connected);
     let codes = real.batches_rejected.keys().filter(|_| unwritten.found > 0);
@@ -63,12 +71,31 @@ pub(super) fn compare(session: &Session, store: &Store, is_connected: bool) -> C
         unwritten: unwritten.plus(Count::new(0, gap(census.lacks_unwritten))),
         left_open: (census.without_copy(&census.left_open, is_connected))
             .plus(Count::new(0, gap(census.lacks_transactional))),
-        repeated: Count::new(repeats.count() as u64, gap(census.lacks_written)),
+        aborted: (census.without_copy(&census.aborted, is_connected))
+            .plus(Count::new(0, gap(census.lacks_transactional))),
+        repeated: Count::new(census.repeats, gap(census.lacks_written)),
     }
 }
 
 impl Census {
-    fn add(
+    /// Adds what is in the logs of one topic, or of all.
+    pub(super) fn add_logs(&mut self, session: &Session, store: &Store, only: Option<TopicIndex>) {
+        let producer = session.simulation().external_producer();
+        let (Some(producer), Some(real)) = (producer, session.real_clients()) else {
+            return;
+        };
+        let first = self.readable.len();
+        for &partition in &real.usage.partitions {
+            if only.is_none_or(|it| it == partition.name().topic) {
+                self.add_log(session, store, (producer, partition));
+            }
+        }
+        let added = &mut self.readable[first..];
+        added.stable_sort();
+        self.repeats += added.windows(2).filter(|it| it[0] == it[1]).count() as u64;
+    }
+
+    fn add_log(
         &mut self,
         session: &Session,
         store: &Store,
@@ -77,11 +104,11 @@ impl Census {
         let simulation = session.simulation();
         let topic = names::topic(simulation.config(), partition.name().topic);
         let log = simulation.partition_log(partition);
-        let is_aborted_by_client = |batch: &Batch, since: SimTime| {
+        let is_aborted_by_client = |batch: &Batch, since| {
             let requested = store.aborts.get(&(batch.producer_id, batch.epoch));
             requested.is_some_and(|at| since <= *at)
         };
-        let (mut seen, mut copies) = (IntervalSet::default(), 0);
+        let mut seen = IntervalSet::default();
         for entry in log.log.batches().filter(|it| it.producer == producer) {
             let Some((batch, records)) = store
                 .get(partition, &entry)
@@ -89,15 +116,29 @@ impl Census {
             else {
                 continue;
             };
-            copies += u64::from(entry.records);
+            *self.copies.entry(partition).or_default() += u64::from(entry.records);
             let fate = log.transactions().and_then(|it| it.fate(entry.base_offset));
             let list = match fate {
                 None | Some((_, Fate::Committed)) => &mut self.readable,
-                Some((_, Fate::Aborted)) if is_aborted_by_client(batch, entry.appended) => continue,
+                Some((_, Fate::Aborted)) if is_aborted_by_client(batch, entry.appended) => {
+                    &mut self.aborted
+                }
                 Some(_) => &mut self.left_open,
             };
             take_new(list, records, entry.first_ordinal, &mut seen);
         }
+    }
+
+    /// Adds what a partition received and never wrote, and notes if its log was incomplete.
+    fn add_missing(
+        &mut self,
+        session: &Session,
+        store: &Store,
+        (producer, partition): (ProducerIndex, PartitionIndex),
+    ) {
+        let simulation = session.simulation();
+        let topic = names::topic(simulation.config(), partition.name().topic);
+        let copies = self.copies.get(&partition).copied().unwrap_or(0);
         let ledger = session.insight().ledger();
         let (written, missing) = ledger
             .written_and_missing((producer, partition), store.received(partition))
@@ -119,12 +160,9 @@ impl Census {
         }
         for (first, batch) in store.batches(partition) {
             let end = first + u64::from(batch.records);
-            if seen.count_within(first, end) == end - first {
-                continue;
-            }
-            if is_aborted_by_client(batch, SimTime::ZERO) {
-                seen.insert(first, end);
-            } else if let Some(records) = contents(batch, topic) {
+            if seen.count_within(first, end) < end - first
+                && let Some(records) = contents(batch, topic)
+            {
                 take_new(&mut self.unwritten, records, first, &mut seen);
             }
         }

@@ -8,6 +8,7 @@ use kafka_protocol::messages::{BrokerId, TopicName};
 use kafka_protocol::protocol::StrBytes;
 use uuid::Uuid;
 
+use super::contents::Census;
 use super::store::Store;
 use crate::command::tools::topics::create::flaw;
 use crate::kafka::error::ErrorCode;
@@ -109,6 +110,8 @@ pub(super) struct Shared {
     ports: Vec<u16>,
     topics: BTreeMap<String, TopicIndex>,
     pub(super) store: Store,
+    /// The records of the topics that clients have deleted.
+    pub(super) deleted: Census,
     /// Each note once, and how many of them were taken.
     notes: (Vec<Note>, usize),
 }
@@ -120,6 +123,7 @@ impl Shared {
             ports,
             topics: BTreeMap::new(),
             store: Store::new(stored_max),
+            deleted: Census::default(),
             notes: (Vec::new(), 0),
         }
     }
@@ -184,11 +188,11 @@ impl<'a> Context<'a> {
         self.session.simulation()
     }
 
-    /// Records have arrived from the client, or are on their way to it.
+    /// Records have arrived from the client or are on their way to it, or it ends a transaction.
     pub(super) fn note_records(&mut self) {
         let now = self.session.now();
         if let Some(real) = self.session.real_clients_mut() {
-            real.usage.last_record = Some(now);
+            real.usage.note_record(now);
         }
     }
 

@@ -250,6 +250,13 @@ impl Store {
         }
     }
 
+    /// A client can repeat at once what was in flight on a connection that has closed.
+    pub(super) fn close(&mut self, connection: u64) {
+        for partition in &mut self.partitions {
+            partition.unacknowledged.close(connection);
+        }
+    }
+
     /// `None` if it was dropped.
     pub(super) fn get(&self, partition: PartitionIndex, batch: &LogBatch) -> Option<&Batch> {
         let key = (partition.index(), batch.first_ordinal, batch.records);

@@ -178,6 +178,7 @@ pub(super) fn add_offsets(
 }
 
 pub(super) fn end(context: &mut Context<'_>, request: EndTxnRequest) -> Plan<EndTxnResponse> {
+    context.note_records();
     if !request.committed {
         let producer = (request.producer_id.0, request.producer_epoch);
         (context.shared.store.aborts).insert(producer, context.session.now());
@@ -195,7 +196,8 @@ pub(super) fn end(context: &mut Context<'_>, request: EndTxnRequest) -> Plan<End
         },
         version: transaction_version(context),
     };
-    Plan::new(transactional(context, ask, 2, 4), |_, done| {
+    Plan::new(transactional(context, ask, 2, 4), |context, done| {
+        context.note_records();
         let answer = answer(Ok(done));
         let (id, epoch) = producer_of(answer);
         let response = EndTxnResponse::default().with_error_code(code(&answer));

@@ -49,7 +49,7 @@ const IMPATIENT: &str = "config.enable.idempotence = false\nconfig.request.timeo
     config.retries = 0";
 
 /// For each outcome: client settings, load settings and a fault at 5 s that cause it.
-const HARMS: [(&str, &str, &str, &str); 9] = [
+const HARMS: [(&str, &str, &str, &str); 10] = [
     ("acknowledged-loss", "config.acks = 1", "", "broker kill 1"),
     ("duplicate", PLAIN, "", "responses swallow 1 --count 1"),
     (
@@ -77,6 +77,12 @@ const HARMS: [(&str, &str, &str, &str); 9] = [
         "config.transactional.id = 'tx'",
         "transaction.records = 900",
         "producer crash app",
+    ),
+    (
+        "aborted",
+        "config.transactional.id = 'tx'",
+        "transaction.records = 900",
+        "kafka-transactions.sh forceTerminateTransaction --transactionalId tx",
     ),
     (
         "repeat",
@@ -185,6 +191,46 @@ fn a_metric_without_a_value_is_inconclusive_also_in_a_sweep() {
         sandbox.run(search, 3).json()["cells"][0]["status"],
         "inconclusive"
     );
+}
+
+#[test]
+fn the_end_of_a_run_counts_between_two_samples() {
+    let expect = "{ metric = 'ledger.records-failed', equals = 0 }, \
+                  { metric = 'ledger.records-failed', reduce = 'max', equals = 0 }, \
+                  { metric = 'ledger.records-failed', at = '25s', equals = 0 }";
+    let text = scenario(IMPATIENT, "", &[(21, "link cut app *")], expect);
+    let all = judged(&text.replace("title", "sample = '20s', title"));
+    assert_eq!([all[0].0, all[1].0], [Failed, Failed], "{all:?}");
+    assert_eq!(all[2].1, "0 at 20.000s, the last sample before 25.000s");
+}
+
+#[test]
+fn events_that_the_run_cannot_have_are_pointed_out() {
+    let sandbox = Sandbox::of("sweep");
+    for event in [
+        "'leader-changed', producer = 'app'",
+        "'_MSG_TIMED_OUT', producer = 'app'",
+    ] {
+        let expect = format!("{{ event = {event}, count.exactly = 0 }}");
+        sandbox.write("e.toml", scenario("", "", &[], &expect));
+        let checked = sandbox.run("check e.toml", 0);
+        assert!((checked.out + &checked.err).contains("no event can match"));
+    }
+    for (event, reason) in [
+        ("commit-failed", "group `g` is outside the focus"),
+        ("alert-firing", "no alert rules"),
+    ] {
+        let expect = format!("{{ event = '{event}', count.exactly = 0 }}");
+        let text =
+            scenario("", "", &[], &expect).replace("topic = 't', members", "topic = 'u', members");
+        sandbox.write(
+            "e.toml",
+            text.replace("topic = [", "topic = [{ name = 'u' }, "),
+        );
+        sandbox
+            .run("run e.toml --headless --focus app", 3)
+            .has(reason);
+    }
 }
 
 #[test]

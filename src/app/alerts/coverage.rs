@@ -3,13 +3,14 @@
 use serde::Serialize;
 
 use super::drill::Outcome;
+use crate::command::units::show_duration;
 use crate::compact::{SortedMap, SortedSet};
 use crate::insight::ledger::Tally;
 use crate::insight::monitor::{Firing, RuleId, and_more};
 use crate::os::Exit;
 use crate::promql::Labels;
 use crate::promql::rules::Kind;
-use crate::sim::time::SimTime;
+use crate::sim::time::{SimSpan, SimTime};
 
 #[derive(Debug, Serialize)]
 pub(super) struct Coverage {
@@ -80,7 +81,7 @@ impl Coverage {
         let mut rules = rules(outcomes);
         let (healthy, faulty): (Vec<_>, Vec<_>) =
             outcomes.iter().partition(|it| it.fault.is_none());
-        let mut incidents = Vec::new();
+        let (mut incidents, mut notes) = (Vec::new(), SortedSet::new());
         for run in &healthy {
             let fired: SortedSet<_> = run.monitor.firings().map(|firing| firing.rule).collect();
             for &id in &fired {
@@ -97,6 +98,7 @@ impl Coverage {
             for (key, _) in &pages {
                 rules.entry(*key).or_default().caught.push(run.name.clone());
             }
+            notes.extend(early_averages(run));
             let pending = run.monitor.pending().filter_map(|it| key(run, it.0));
             let pending = pending.filter(|key| !pages.iter().any(|it| it.0 == *key));
             incidents.push(Incident {
@@ -126,7 +128,9 @@ impl Coverage {
             naming: setup.map_or_else(String::new, |setup| setup.naming.profile.to_string()),
             missed: names(|incident| incident.alerts.is_empty() && incident.undecided.is_empty()),
             undecided: names(|incident| !incident.undecided.is_empty()),
-            notes: (respelled.map(|(rule, note)| format!("{rule} {note}"))).collect(),
+            notes: (respelled.map(|(rule, note)| format!("{rule} {note}")))
+                .chain(notes.iter().cloned())
+                .collect(),
             incidents,
             healthy_runs: healthy.len(),
             rules: rules.into_values().collect(),
@@ -145,6 +149,22 @@ impl Coverage {
             Exit::Held
         }
     }
+}
+
+/// A note for each alert that fired before the range of its average was full.
+fn early_averages(run: &Outcome) -> impl Iterator<Item = String> {
+    run.monitor.firings().filter_map(|firing| {
+        let query = run.monitor.setup().rule(firing.rule).query.as_ref().ok()?;
+        let range = SimSpan::from_millis(query.spans().averaged_ms as u64);
+        let name = key(run, firing.rule)?.0;
+        (firing.at < SimTime::ZERO + range).then(|| {
+            format!(
+                "{name} averages over {}, but fired on a shorter history; on a real cluster it \
+                 fires later, or not at all",
+                show_duration(range)
+            )
+        })
+    })
 }
 
 /// Why a rule's firing shows nothing about the run.

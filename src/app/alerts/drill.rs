@@ -1,9 +1,11 @@
 //! One run of `kdrill alerts`: an incident, or the same scenario without its faults.
 
 use crate::app::EVENTS_PER_SLICE;
+use crate::command::units::show_duration;
 use crate::compact::SortedMap;
 use crate::insight::ledger::Tally;
 use crate::insight::monitor::{Doubt, Monitor, RuleId};
+use crate::promql::rules::Rule;
 use crate::scenario::Loaded;
 use crate::session::{Memory, Session};
 use crate::sim::time::{SimSpan, SimTime};
@@ -16,6 +18,7 @@ pub(super) struct Drill {
     /// `None` in a healthy run.
     fault: Option<SimTime>,
     /// The run lasts until then, and on while an alert is pending that can fire by `latest`.
+    /// A healthy run also goes on while an alert fires whose range is not yet full.
     pub(super) end: SimTime,
     latest: SimTime,
 }
@@ -75,7 +78,14 @@ impl Drill {
             let monitor = session.insight().monitor();
             let has_fired = |rule| monitor.firings().any(|it| it.rule == rule);
             let mut due = monitor.pending().filter(|it| it.2 <= self.latest);
-            if end <= reached && end < self.latest && due.any(|it| !has_fired(it.0)) {
+            let is_filling = || {
+                let mut alerts = monitor.setup().alerts();
+                alerts.any(|(id, rule)| is_firing(monitor, id) && reached < filled_at(rule))
+            };
+            if end <= reached
+                && end < self.latest
+                && (due.any(|it| !has_fired(it.0)) || (self.fault.is_none() && is_filling()))
+            {
                 end += monitor.setup().evaluation_interval;
             }
         }
@@ -85,8 +95,44 @@ impl Drill {
             fault: self.fault,
             end: session.now(),
             ledger: session.insight().ledger().total(),
-            doubts: session.insight().monitor().doubts(),
+            doubts: self.doubts(session.insight().monitor(), session.now()),
             monitor: session.insight().monitor().clone(),
         })
     }
+
+    /// Adds the doubts that arise because a run has no samples from before its start.
+    fn doubts(&self, monitor: &Monitor, end: SimTime) -> SortedMap<RuleId, Doubt> {
+        let mut doubts = monitor.doubts();
+        for (id, rule) in monitor.setup().alerts() {
+            let (Ok(query), Some(doubt)) = (&rule.query, doubts.get_mut(&id)) else {
+                continue;
+            };
+            let spans = query.spans();
+            let reason = |what: &str, ms: i64| {
+                let span = show_duration(SimSpan::from_millis(ms as u64));
+                format!("its {what} of {span} reaches back before the start of the run")
+            };
+            if (self.fault.unwrap_or(end).as_millis() as i64) < spans.offset_ms {
+                (doubt.silence).get_or_insert_with(|| reason("offset", spans.offset_ms));
+            }
+            let mut firings = monitor.firings().filter(|it| it.rule == id).peekable();
+            let is_transient = firings.peek().is_some()
+                && firings.all(|it| it.at < filled_at(rule))
+                && (!is_firing(monitor, id) || end < filled_at(rule));
+            if is_transient && self.fault.is_none() {
+                (doubt.firing).get_or_insert_with(|| reason("range", spans.range_ms));
+            }
+        }
+        doubts
+    }
+}
+
+fn is_firing(monitor: &Monitor, rule: RuleId) -> bool {
+    monitor.active(rule).is_some_and(|it| it.is_firing)
+}
+
+/// When a run is as long as the rule's longest range.
+fn filled_at(rule: &Rule) -> SimTime {
+    let range_ms = rule.query.as_ref().map_or(0, |it| it.spans().range_ms);
+    SimTime::ZERO + SimSpan::from_millis(range_ms as u64)
 }

@@ -31,19 +31,22 @@ pub(super) struct Application {
     polls: u32,
 }
 
-/// SIGINT or SIGTERM for kdrill.
+/// SIGINT, SIGTERM or SIGHUP for kdrill.
 pub(super) struct Termination {
-    /// Set by either.
+    /// Set by any of them.
     pub(super) flag: Arc<AtomicBool>,
     is_interrupt: Arc<AtomicBool>,
 }
 
 impl Termination {
     pub(super) fn listen() -> Self {
-        Self {
-            is_interrupt: interrupt_flag(),
-            flag: termination_flag(),
+        let (is_interrupt, flag) = (interrupt_flag(), termination_flag());
+        #[cfg(target_os = "linux")]
+        if !processes::ignores_hangup() {
+            let _registered =
+                signal_hook::flag::register(signal_hook::consts::SIGHUP, flag.clone());
         }
+        Self { flag, is_interrupt }
     }
 }
 
@@ -103,7 +106,8 @@ impl Application {
         };
         let mut status = None;
         for count in 0..GRACE_STEPS {
-            if count == delay {
+            // Processes that have outlived the command are cleaning up.
+            if count == delay && (delay == 0 || self.child.is_some()) {
                 self.signal(signal);
                 self.signal(Signal::Continue);
             }

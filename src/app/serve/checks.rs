@@ -6,6 +6,7 @@ use crate::report::Expected;
 use crate::report::served::COMMAND_SUCCEEDS;
 use crate::scenario::served::Served;
 use crate::session::Session;
+use crate::session::live::faults::Miss;
 use crate::text::strings::listed;
 
 const NO_RECORD: &str = "no record was produced, so the timeline never started";
@@ -33,6 +34,12 @@ pub(super) fn unplayed_timeline(session: &Session) -> Option<Expected> {
     Some(inconclusive("the whole timeline is played", observed))
 }
 
+/// For a command that has left processes which were still connected.
+pub(super) fn left_running() -> Expected {
+    let observed = "the command ended, but processes that it had started were still connected";
+    inconclusive("the application ends with the command", observed.to_owned())
+}
+
 /// Adds the command's result, and each reason why the run has proved less than it should.
 pub(super) fn add(
     all: &mut Vec<Expected>,
@@ -53,10 +60,18 @@ pub(super) fn add(
         all.push(unplayed);
     } else if !has_started {
         all.push(inconclusive("a record is produced", NO_RECORD.to_owned()));
-    } else if session.have_faults_missed() {
+    } else if let Some(miss) = session.missed_faults() {
+        let (name, reason) = match miss {
+            Miss::All => ("a fault", "no fault in that time concerned it".to_owned()),
+            Miss::Late(at) => (
+                "each fault",
+                format!("the fault at {:.1} s came after that", at.as_seconds()),
+            ),
+        };
+        let observed = format!("{}, and {reason}", usage(session));
         all.push(inconclusive(
-            "a fault reaches the application",
-            usage(session),
+            &format!("{name} reaches the application"),
+            observed,
         ));
     }
     if let Some(refusal) = session.real_clients().and_then(|it| it.refusal.clone()) {
@@ -86,7 +101,7 @@ fn usage(session: &Session) -> String {
     }
     let last = usage.and_then(|it| it.last_record).unwrap_or_default();
     format!(
-        "it used {} for {:.1} s, and no fault in that time concerned it",
+        "it used {} for {:.1} s",
         listed(&names.iter().map(String::as_str).collect::<Vec<_>>(), "and"),
         last.since(simulation.timeline_start().unwrap_or_default())
             .as_seconds(),

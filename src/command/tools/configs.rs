@@ -223,7 +223,7 @@ impl Resolver<'_> {
     ) -> Result<Command, Problem> {
         if let Some(key) = topic::fixed_key(&changes) {
             let message = format!("{key} cannot change during a run in this version");
-            return Err(Problem::new(message, self.place.of(key))
+            return Err(Problem::unsupported(message, self.place.of(key))
                 .hint("set it in the scenario's [[topic]] table"));
         }
         let defaults = TopicSettings::defaults();

@@ -135,6 +135,9 @@ impl Resolver<'_> {
     ) -> Result<TopicPartition, Problem> {
         let name = format!("{topic}-{number}");
         self.names.partition(&name).ok_or_else(|| {
+            if let Some(problem) = self.internal_topic(topic) {
+                return problem;
+            }
             let why = if self.names.topic(topic).is_some() {
                 format!("No such partition as {name}")
             } else {

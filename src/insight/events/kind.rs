@@ -147,6 +147,15 @@ impl FactKind {
         )
     }
 
+    /// Whether facts of this kind name a producer.
+    pub(crate) fn has_producer(self) -> bool {
+        self.is_about_producers()
+            && !matches!(
+                self,
+                Self::SplitKey | Self::TransactionChanged | Self::MarkerWritten
+            )
+    }
+
     /// How much `fact`, which is of this kind, matters.
     #[expect(clippy::too_many_lines, reason = "one list of all facts")]
     pub fn severity(self, fact: &Fact) -> Severity {

@@ -238,6 +238,18 @@ impl Judge {
         }
     }
 
+    /// Closes the windows that wait for the end of a run, which lies between two samples.
+    pub(crate) fn read_end(&mut self, sampler: &Sampler, now: SimTime) {
+        for ((_, state), judgement) in self.each() {
+            if let State::Metric(state) = state
+                && state.reads_end
+                && let Some(decision) = state.sample(sampler, now)
+            {
+                judgement.update(decision, now);
+            }
+        }
+    }
+
     /// Takes the samples of `now`.
     pub(crate) fn sample(&mut self, sampler: &Sampler, now: SimTime) {
         for ((spec, state), judgement) in self.each() {
@@ -308,6 +320,7 @@ impl Judge {
                 State::Event(state) if !state.has_seen_any() => {
                     keys::gap(simulation, topics.iter().copied())
                         .or_else(|| event::alert_gap(spec, monitor))
+                        .or_else(|| event::focus_gap(spec, simulation))
                 }
                 _ => None,
             };

@@ -41,6 +41,7 @@ pub(crate) enum Forbidden {
     FailedPresent,
     Unwritten,
     OpenTransaction,
+    Aborted,
     Repeat,
 }
 

@@ -93,6 +93,11 @@ impl MetricId {
         &self.scope.definitions()[self.index]
     }
 
+    /// Whether one reading gives its value.
+    pub(crate) fn is_instant(self) -> bool {
+        matches!(self.definition().derivation, Derivation::None)
+    }
+
     /// The full path, such as `producer.trips.record-send-rate`.
     pub(crate) fn path(self, config: &Config) -> String {
         let subject = self.subject.segments(config).join(".");

@@ -350,6 +350,16 @@ impl Sampler {
         }
     }
 
+    /// Updates the current values that need no interval, and adds no sample to a series.
+    pub(crate) fn refresh(&mut self, reading: &Reading<'_>) {
+        let tracked = self.entries.iter_mut().map(|it| &mut it.probe);
+        for probe in tracked.chain(&mut self.probes) {
+            if probe.metric.is_instant() {
+                probe.value = probe.metric.read(reading);
+            }
+        }
+    }
+
     /// Bytes that all series hold.
     pub fn bytes(&self) -> usize {
         self.entries.iter().map(|entry| entry.series.bytes()).sum()

@@ -1,6 +1,7 @@
 //! Lowers `[[expect]]`, and the keys that rehearsal conditions share with it.
 
 use crate::command::units::show_duration;
+use crate::insight::events::kind::FactKind;
 use crate::insight::expect::expectation::{
     Bound, Check, EventCheck, EventKind, Expectation, MetricCheck, Reduce, Window,
 };
@@ -57,6 +58,10 @@ pub(super) fn spec(world: &mut World<'_>, fields: &Fields<'_>, config: &Config) 
         "metric" => named(metric_check(world, fields, config, &mut options)?),
         "event" => {
             let (name, check) = event_check(world, fields, &mut options)?;
+            if let Some((key, reason)) = never_matches(&check, fields.has("producer"), config) {
+                let note = Problem::new("no event can match this expectation");
+                world.findings.note(note.at(fields.place_of(key), reason));
+            }
             named((name, Check::Event(check)))
         }
         "log" => named(log_check(world, fields, config)?),
@@ -302,6 +307,27 @@ pub(super) fn event_check(
             at_most,
         },
     ))
+}
+
+/// The key that rules out every event of this scenario, and why.
+fn never_matches(
+    check: &EventCheck,
+    has_producer: bool,
+    config: &Config,
+) -> Option<(&'static str, &'static str)> {
+    match &check.event {
+        EventKind::Fact(name) => FactKind::from_name(name)
+            .filter(|it| has_producer && !it.has_producer())
+            .map(|_| ("producer", "events of this kind belong to no producer")),
+        EventKind::Exception(class) => {
+            let is_java = matches!(class, ErrorClass::Java(_));
+            let is_candidate = |it: &ProducerIndex| check.producer.is_none_or(|only| only == *it);
+            let can_raise = (config.producer_indices().filter(is_candidate))
+                .any(|it| config.producers[it.index()].client.java().is_some() == is_java)
+                || (!has_producer && !config.consumers.is_empty());
+            (!can_raise).then_some(("event", "only the other client library reports this error"))
+        }
+    }
 }
 
 fn event(world: &mut World<'_>, name: &str, fields: &Fields<'_>) -> Option<EventKind> {

@@ -5,18 +5,24 @@ use crate::insight::real_clients::Usage;
 use crate::kafka::acl::ResourceType;
 use crate::session::Session;
 use crate::sim::Simulation;
-use crate::sim::command::Command;
+use crate::sim::command::{BrokerFault, Command, LinkFault};
 use crate::sim::config::Peer;
 use crate::sim::event_batch::Emitted;
 use crate::sim::extension::Occurrence;
 use crate::sim::fact::Fact;
-use crate::sim::ids::PartitionIndex;
+use crate::sim::ids::{BrokerIndex, PartitionIndex};
 use crate::sim::operation::meaning::{Meaning, Subject};
-use crate::sim::operation::{Operation, Step, Verb};
+use crate::sim::operation::{Operation, Step, Validity, Verb};
 use crate::sim::time::{SimSpan, SimTime};
 
-/// A client counts as active for this long after a record, since a fault may prevent its next one.
-const ACTIVE: SimSpan = SimSpan::from_millis(500);
+/// Why the timeline's faults prove less than they should.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Miss {
+    /// None hit something that real clients were using.
+    All,
+    /// The fault at this time of the timeline came after their last record.
+    Late(SimSpan),
+}
 
 impl Session {
     /// The timeline's commands that change something, with the run's time for each.
@@ -58,24 +64,43 @@ impl Session {
         }
     }
 
-    /// Whether the timeline has faults, but none that hit something which real clients were using.
-    pub(crate) fn have_faults_missed(&self) -> bool {
-        let Some(usage) = self.real_clients().map(|it| &it.usage) else {
-            return false;
-        };
-        let simulation = &self.simulation;
+    /// `None` if the timeline has no faults, or they have tested the real clients.
+    pub(crate) fn missed_faults(&self) -> Option<Miss> {
+        let (simulation, real) = (&self.simulation, self.real_clients()?);
+        let usage = &real.usage;
         let reach = Reach { simulation, usage };
-        let mut faults = self.faults().peekable();
-        faults.peek().is_some()
-            && !faults.any(|(at, operation)| {
-                let is_active = usage.last_record.is_some_and(|it| at <= it + ACTIVE);
-                simulation.check_operation_is_simulated(operation).is_ok()
-                    && operation
-                        .steps
-                        .iter()
-                        .any(|step| reach.of_step(step, is_active))
-            })
+        self.faults().next()?;
+        let (mut has_hit, mut late) = (false, None);
+        for (at, operation) in self.faults() {
+            let is_simulated = simulation.check_operation_is_simulated(operation).is_ok();
+            for step in (operation.steps.iter()).filter(|it| is_simulated && reach.of_step(it)) {
+                if usage.is_active_at(at) || matches!(step, Step::Command(Command::Producer(..))) {
+                    has_hit = true;
+                } else if !real.is_command_down {
+                    late.get_or_insert(at.since(self.after_start(SimTime::ZERO)));
+                }
+            }
+        }
+        late.map(Miss::Late).or((!has_hit).then_some(Miss::All))
     }
+}
+
+const fn is_repair(step: &Step) -> bool {
+    use BrokerFault::{DiskHeal, DiskRate, Resume, Start};
+    matches!(
+        step,
+        Step::Command(
+            Command::Broker(_, Start | Resume | DiskHeal | DiskRate(None))
+                | Command::Link(_, _, LinkFault::Heal | LinkFault::Limit(None))
+                | Command::SetQuota {
+                    producer_byte_rate: None,
+                    ..
+                }
+        ) | Step::Start(_)
+            | Step::IdleTimeout(_, _, None)
+            | Step::Address(_, _, None)
+            | Step::Credential(_, Validity::Valid)
+    )
 }
 
 struct Reach<'a> {
@@ -84,15 +109,35 @@ struct Reach<'a> {
 }
 
 impl Reach<'_> {
-    fn of_step(&self, step: &Step, is_active: bool) -> bool {
+    fn of_step(&self, step: &Step) -> bool {
         match *step {
+            _ if is_repair(step) => false,
             Step::Command(Command::Producer(producer, _)) => self.simulation.is_real(producer),
-            _ if !is_active => false,
-            Step::Command(Command::Link(a, b, _)) | Step::IdleTimeout(a, b, _) => {
-                self.uses(a) && self.uses(b)
-            }
+            Step::Command(Command::Link(a, b, _)) | Step::IdleTimeout(a, b, _) => match (a, b) {
+                (Peer::Broker(broker), client @ Peer::Producer(_))
+                | (client @ Peer::Producer(_), Peer::Broker(broker)) => {
+                    self.uses(client) && self.talks_to(broker)
+                }
+                _ => self.uses(a) && self.uses(b),
+            },
+            Step::Command(Command::SwallowResponses { broker, .. }) => self.talks_to(broker),
+            Step::DelayRequest(delay) if self.simulation.is_delay_waiting(delay) => false,
+            // A client that stays connected never looks an address up.
+            Step::Address(..) if !self.usage.was_refused => false,
             _ => (step.meanings(self.simulation.config()).iter()).any(|it| self.of_meaning(it)),
         }
+    }
+
+    /// Whether the clients have sent requests to a broker, or would have if they had reached it.
+    fn talks_to(&self, broker: BrokerIndex) -> bool {
+        let simulation = self.simulation;
+        let is_used = |partition: &PartitionIndex| {
+            let mut used = self.usage.partitions.iter();
+            used.any(|it| it.name().topic == partition.name().topic)
+        };
+        self.usage.brokers.contains(&broker)
+            || (simulation.partitions().filter(is_used))
+                .any(|it| simulation.partition_state(it).leader == Some(broker))
     }
 
     /// A change misses if it names only hosts, topics or a quota that the clients do not use.

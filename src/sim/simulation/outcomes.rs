@@ -3,6 +3,7 @@
 use crate::sim::config::{Call, Peer, ProducerConfig};
 use crate::sim::fact::{BrokerState, LinkState};
 use crate::sim::ids::{BrokerIndex, PartitionIndex, ProducerIndex, TopicIndex};
+use crate::sim::operation::RequestDelay;
 use crate::sim::simulation::Simulation;
 use crate::sim::view::unsent::Unsent;
 use crate::sim::view::{EntryKind, ProcessState};
@@ -84,6 +85,11 @@ impl Simulation {
             }
         }
         records
+    }
+
+    /// Whether no request has been held back by this delay yet.
+    pub(crate) fn is_delay_waiting(&self, delay: RequestDelay) -> bool {
+        self.request_delays.contains(&delay)
     }
 
     pub(crate) fn is_real(&self, producer: ProducerIndex) -> bool {

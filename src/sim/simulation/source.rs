@@ -13,6 +13,9 @@ use crate::sim::time::SimTime;
 use crate::sim::tracking::records::{NotedValue, RecordBook};
 use crate::sim::workload::replay::Replayed;
 
+/// A partition, and how often its topic was deleted. A new topic uses the same offsets again.
+type Log = (PartitionIndex, u32);
+
 /// All source loads of a run.
 #[derive(Clone, Debug, Default)]
 pub(in crate::sim) struct Sources {
@@ -25,7 +28,7 @@ struct Member {
     config: SourceConfig,
     group: GroupIndex,
     /// The source offsets of the current work or transaction, in send order.
-    uncounted: Vec<(PartitionIndex, u64)>,
+    uncounted: Vec<(Log, u64)>,
 }
 
 /// What the source loads of one group have repeated.
@@ -39,8 +42,8 @@ pub(crate) struct SourceTotals {
     /// The latest work that ended without delivery, before `last_duplicate`.
     pub(crate) duplicate_cause: Option<Interruption>,
     last_interruption: Option<Interruption>,
-    read_to: SortedMap<PartitionIndex, u64>,
-    sent_to: SortedMap<PartitionIndex, u64>,
+    read_to: SortedMap<Log, u64>,
+    sent_to: SortedMap<Log, u64>,
 }
 
 /// A reason to return to the committed offsets.
@@ -107,8 +110,13 @@ impl Simulation {
         };
         let (mut offsets, mut records) = (Vec::new(), Vec::new());
         for range in &work.ranges {
+            let topic = cluster
+                .controller()
+                .image()
+                .topic(range.partition.name().topic);
+            let log = (range.partition, topic.deletions);
             for (offset, record) in contents(cluster, ctx.records, range) {
-                offsets.push((range.partition, offset));
+                offsets.push((log, offset));
                 records.push(record);
             }
         }
@@ -166,10 +174,7 @@ impl SourceTotals {
 }
 
 /// Counts the offsets below their partition's end in `ends`, and raises the ends.
-fn count_repeats(
-    ends: &mut SortedMap<PartitionIndex, u64>,
-    offsets: &[(PartitionIndex, u64)],
-) -> u64 {
+fn count_repeats(ends: &mut SortedMap<Log, u64>, offsets: &[(Log, u64)]) -> u64 {
     let mut repeats = 0;
     for &(partition, offset) in offsets {
         let end = ends.entry(partition).or_default();

@@ -21,9 +21,10 @@ use crate::tui::theme::Theme;
 pub struct Expectations<'a> {
     /// Looks.
     pub theme: &'a Theme,
-    /// Failed ones first, then inconclusive ones, each in the scenario's order. The flag says that
-    /// the observed value must be shown in full.
-    judgements: Vec<(&'a Judgement, bool)>,
+    /// All expectations: failed ones first, then inconclusive ones, each in the scenario's order.
+    pub judgements: Vec<&'a Judgement>,
+    /// Those whose observed value must be shown in full.
+    explained: Vec<&'a Judgement>,
     first: u16,
     /// The user has changed the run that they were written for.
     is_outdated: bool,
@@ -38,22 +39,23 @@ impl<'a> Expectations<'a> {
             Outcome::Held => insight.ignores_from(index),
             Outcome::Pending => false,
         };
-        let all = insight.judgements().iter().enumerate();
-        let mut judgements: Vec<_> = all
-            .map(|(index, it)| (it, needs_reason(index, it)))
+        let mut judgements: Vec<&Judgement> = insight.judgements().iter().collect();
+        let explained = (judgements.iter().enumerate())
+            .filter_map(|(index, &it)| needs_reason(index, it).then_some(it))
             .collect();
-        judgements.retain(|(one, _)| {
+        judgements.retain(|one| {
             scene.shows(Pane::Expectations, || {
                 format!("{} {}", one.outcome.word(), one.name)
             })
         });
-        judgements.stable_sort_by_key(|(judgement, _)| {
+        judgements.stable_sort_by_key(|judgement| {
             [Outcome::Failed, Outcome::Inconclusive].map(|it| it != judgement.outcome)
         });
         let first = scene.model.scroll[Pane::Expectations.index()];
         Self {
             theme: scene.theme(),
             judgements,
+            explained,
             first,
             is_outdated: scene.session.altered_since().is_some(),
         }
@@ -62,7 +64,7 @@ impl<'a> Expectations<'a> {
     fn count(&self, outcome: Outcome) -> usize {
         self.judgements
             .iter()
-            .filter(|(judgement, _)| judgement.outcome == outcome)
+            .filter(|judgement| judgement.outcome == outcome)
             .count()
     }
 
@@ -87,7 +89,7 @@ impl<'a> Expectations<'a> {
     /// One line for each expectation. A reason that does not fit beside the name goes below it.
     fn lines(&self, width: u16) -> Vec<Line<'static>> {
         let (styles, mut lines) = (self.theme.styles, Vec::new());
-        for &(judgement, needs_reason) in &self.judgements {
+        for &judgement in &self.judgements {
             let (mark, tone) = self.look(judgement.outcome);
             let lead = match width {
                 64.. => format!("{mark} {:<8} ", judgement.outcome.word()),
@@ -110,7 +112,7 @@ impl<'a> Expectations<'a> {
                 line.push_span(Span::styled(observed.to_string(), styles.text.dim));
             }
             lines.push(line);
-            if needs_reason && gap.is_none_or(|it| it < 2) {
+            if gap.is_none_or(|it| it < 2) && self.explained.contains(&judgement) {
                 lines.extend(text::marked((" ", tone), &observed, styles.text.dim, width));
             }
         }

@@ -28,6 +28,8 @@ pub struct Ledger<'a> {
     pub theme: &'a Theme,
     /// The account of all producers.
     pub total: Account,
+    /// Records that scenario applications hold outside of `send()` or in a local queue.
+    pub outside: u64,
     /// Records that the applications wanted to send, and have not.
     unsent: u64,
     /// Accounts by producer, where the pane has the whole screen.
@@ -80,6 +82,8 @@ impl<'a> Ledger<'a> {
     pub(super) fn for_height(scene: &'a Scene<'a>, height: u16) -> Self {
         let insight = scene.session.insight();
         let simulation = scene.session.simulation();
+        let threads = insight.producers().iter().flat_map(|view| &view.threads);
+        let outside = threads.map(|thread| thread.outside + thread.spilled).sum();
         let account_of = |producer: ProducerIndex| {
             let sent = simulation.producer_totals(producer).records_sent;
             insight.ledger().account_of(producer, sent)
@@ -118,6 +122,7 @@ impl<'a> Ledger<'a> {
         Self {
             theme: scene.theme(),
             total,
+            outside,
             unsent: simulation.all_records_unsent().total(),
             producers,
             places,

@@ -5,7 +5,7 @@ use std::cell::OnceCell;
 use std::collections::{BTreeSet, VecDeque};
 
 use super::{Origin, RUNS_MAX};
-use crate::sim::time::SimSpan;
+use crate::sim::time::{SimSpan, SimTime};
 use crate::wire::batch::Batch;
 use crate::wire::records::{RecordId, identify};
 
@@ -83,6 +83,14 @@ impl Unacknowledged {
     pub(super) fn fail(&mut self, range: Run) {
         if let Some(place) = self.position(range) {
             self.sent[place].origin = None;
+        }
+    }
+
+    /// Waives [`RETRY_DELAY_MIN`] for the batches of a connection.
+    pub(super) fn close(&mut self, connection: u64) {
+        let origins = self.sent.iter_mut().filter_map(|it| it.origin.as_mut());
+        for origin in origins.filter(|it| it.connection == connection) {
+            origin.at = SimTime::ZERO;
         }
     }
 

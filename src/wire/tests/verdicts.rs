@@ -2,20 +2,22 @@
 
 use std::net::TcpStream;
 
-use kafka_protocol::messages::{EndTxnRequest, InitProducerIdRequest};
+use kafka_protocol::messages::{DeleteTopicsRequest, EndTxnRequest, InitProducerIdRequest};
 
 use super::client::{Cluster, PLAIN, frame, produce_request, records, request_of};
 use super::coordinator;
 use crate::insight::Outcome::{self, Failed, Held, Inconclusive};
+use crate::session::live::faults::Miss;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::wire::context::text;
 
-const OUTCOMES: [&str; 6] = [
+const OUTCOMES: [&str; 7] = [
     "acknowledged-loss",
     "duplicate",
     "reorder",
     "unwritten",
     "open-transaction",
+    "aborted",
     "repeat",
 ];
 
@@ -128,11 +130,25 @@ fn an_equal_record_is_a_repeat_and_no_duplicate() {
 }
 
 #[test]
+fn records_are_compared_although_the_test_deletes_its_topic() {
+    for (second, expected) in [("a", &["repeat"][..]), ("b", &[])] {
+        assert_fails(expected, |cluster| {
+            send(cluster, 1, ("a", 1));
+            send(cluster, 1, (second, 2));
+            cluster.skip(SimSpan::from_seconds(1));
+            let request = DeleteTopicsRequest::default().with_topic_names(vec![text("t").into()]);
+            let response = cluster.call(&mut cluster.connect(1), 4, &request);
+            assert_eq!(response.responses[0].error_code, 0);
+        });
+    }
+}
+
+#[test]
 fn a_transaction_is_left_open_unless_it_is_ended_or_redone() {
     assert_fails(&["open-transaction"], |cluster| {
         transact(cluster, "a", None);
     });
-    assert_fails(&[], |cluster| transact(cluster, "a", Some(false)));
+    assert_fails(&["aborted"], |cluster| transact(cluster, "a", Some(false)));
     for first in [None, Some(false)] {
         assert_fails(&[], |cluster| {
             transact(cluster, "a", first);
@@ -253,6 +269,9 @@ fn a_fault_must_hit_what_the_application_uses_while_it_is_active() {
             false,
         ),
         (20, "broker kill 3", true),
+        (0, "link heal app 1", true),
+        (0, "link cut app 2", true),
+        (0, "request delay EndTxn 5s", true),
         (0, "link cut other *", true),
         (0, "producer crash other", true),
         (
@@ -267,7 +286,11 @@ fn a_fault_must_hit_what_the_application_uses_while_it_is_active() {
         let mut cluster = Cluster::with(&timeline, 1 << 30);
         send(&mut cluster, 1, ("a", 1));
         let session = cluster.settled();
-        assert_eq!(session.have_faults_missed(), misses, "{fault} at {at} s");
+        let miss = match at {
+            0 => Miss::All,
+            _ => Miss::Late(SimSpan::from_seconds(at)),
+        };
+        assert_eq!(session.missed_faults(), misses.then_some(miss), "{fault}");
         assert_eq!(session.real_clients().unwrap().refusal, None, "{fault}");
     }
 }

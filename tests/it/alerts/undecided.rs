@@ -6,7 +6,7 @@ use super::sandbox;
 use crate::sandbox::Sandbox;
 
 /// Rules that kdrill cannot evaluate, or for which it lacks a series or a label.
-const DOUBTFUL: [&str; 11] = [
+const DOUBTFUL: [&str; 12] = [
     "our_metric > 0",
     "sin(up) > 0",
     "our_metric > 0 or up > 1",
@@ -16,6 +16,7 @@ const DOUBTFUL: [&str; 11] = [
     "absent(librdkafka_msg_cnt)",
     r#"up == 0 unless on () up{env="prod"}"#,
     r#"(sum(up{env="prod"}) or vector(0)) < 3"#,
+    "sum(up) < sum(up offset 1h)",
     "prod:up == 0",
     "prod:absent == 1",
 ];
@@ -68,6 +69,19 @@ fn a_doubtful_rule_neither_catches_nor_misses_nor_raises_a_false_alarm() {
     assert!(!text.out.contains("NOT CAUGHT"));
     let junit = sandbox.run("alerts r.yml stop.toml --format junit", 3);
     assert!(!junit.has("undecided in").out.contains("<failure"));
+}
+
+#[test]
+fn a_range_that_is_not_yet_full_is_pointed_out() {
+    // Two samples are there only at the start of a run.
+    let sandbox = with_alerts(&[
+        "count_over_time(up[1h]) == 2",
+        "avg_over_time(up[1h]) < 0.9",
+    ]);
+    let report = sandbox.run("alerts r.yml stop.toml", 3);
+    report
+        .has("its range of 1h reaches back")
+        .has("A1 averages over 1h");
 }
 
 #[test]

@@ -59,7 +59,9 @@ impl Resolver<'_> {
     ) -> Result<Command, Problem> {
         if changes.iter().any(|(key, _)| key == "log.cleanup.policy") {
             let message = "log.cleanup.policy cannot change during a run in this version";
-            return Err(Problem::new(message, 0..self.place.end).hint("set it in [cluster.config]"));
+            return Err(
+                Problem::unsupported(message, 0..self.place.end).hint("set it in [cluster.config]")
+            );
         }
         dynamic::check(&changes).map_err(|refused| {
             let message = format!("{ERROR}InvalidRequestException: {}", refused.text);

@@ -1,12 +1,14 @@
 //! Expectations about how often an event occurs and when it first does.
 
 use super::{Decision, Outcome};
+use crate::insight::events::kind::FactKind;
 use crate::insight::events::log;
 use crate::insight::events::row::{Event, OccurrenceKind};
 use crate::insight::expect::expectation::{Check, EventCheck, EventKind};
 use crate::insight::expect::spec::{Options, Spec};
 use crate::insight::monitor::Monitor;
 use crate::insight::names;
+use crate::sim::Simulation;
 use crate::sim::config::{Call, Config};
 use crate::sim::fact::{Exception, Fact};
 use crate::sim::time::SimTime;
@@ -71,6 +73,9 @@ pub(super) fn alert_gap(spec: &Spec, monitor: &Monitor) -> Option<String> {
     if !is_about(spec, OccurrenceKind::AlertFiring.into()) {
         return None;
     }
+    if monitor.setup().groups.is_empty() && monitor.setup().skipped.is_empty() {
+        return Some("the run has no alert rules".to_owned());
+    }
     let is_meant = |name: &str| {
         let message = spec.options.message.as_ref();
         message.is_none_or(|it| it.contains(name) || pattern::contains(it, name))
@@ -78,6 +83,29 @@ pub(super) fn alert_gap(spec: &Spec, monitor: &Monitor) -> Option<String> {
     let mut alerts = monitor.unobserved_alerts().into_iter();
     let (name, reason) = alerts.find(|(name, _)| is_meant(name))?;
     Some(format!("alert {name} is undecided: {reason}"))
+}
+
+/// Why events of consumer groups may be missing.
+pub(super) fn focus_gap(spec: &Spec, simulation: &Simulation) -> Option<String> {
+    const OF_GROUPS: [FactKind; 11] = [
+        FactKind::ConsumerStarted,
+        FactKind::ConsumerExited,
+        FactKind::ConsumerFailed,
+        FactKind::MemberLeft,
+        FactKind::GroupRebalancing,
+        FactKind::GroupStable,
+        FactKind::GroupEmpty,
+        FactKind::PartitionsDiscovered,
+        FactKind::OffsetReset,
+        FactKind::CommitFailed,
+        FactKind::OutOfOrderRead,
+    ];
+    let kinds = OF_GROUPS.map(FactKind::name).into_iter();
+    (kinds.chain([OccurrenceKind::StaticMemberRejoined.into()])).find(|it| is_about(spec, it))?;
+    let config = simulation.config();
+    let group = (config.group_indices()).find(|&it| !simulation.focus().has_group(it))?;
+    let name = names::shown(&config.groups[group.index()].name);
+    Some(format!("group `{name}` is outside the focus"))
 }
 
 /// Whether the expectation counts events of this kind.

@@ -3,12 +3,15 @@
 use super::{Decision, Outcome, keys};
 use crate::compact::Sort;
 use crate::insight::expect::spec::{Forbidden, Spec};
-use crate::insight::ledger::{Audit, DuplicateCause, Ledger, Tally};
+use crate::insight::ledger::{Aborted, Audit, DuplicateCause, Ledger, Tally};
 use crate::insight::real_clients::{Contents, Count};
 use crate::kafka::settings::Acks;
 use crate::sim::Simulation;
+use crate::sim::config::OnFailed;
 use crate::sim::ids::ProducerIndex;
 use crate::text::number;
+
+const SENT_AGAIN: &str = "the ledger does not track whether an application redid the failed work";
 
 /// What is known of the records at the end of a run.
 #[derive(Clone, Copy)]
@@ -16,6 +19,7 @@ pub(crate) struct Records<'a> {
     pub(crate) simulation: &'a Simulation,
     pub(crate) ledger: &'a Ledger,
     pub(crate) audit: &'a Audit,
+    pub(crate) aborted: &'a Aborted,
     /// The comparison of real clients' records by key and value, once it has been made.
     pub(crate) contents: Option<&'a Contents>,
 }
@@ -54,6 +58,7 @@ impl Records<'_> {
             Forbidden::FailedPresent => "failed but written",
             Forbidden::Unwritten => "sent but never written",
             Forbidden::OpenTransaction => "left in an open transaction",
+            Forbidden::Aborted => "aborted",
             Forbidden::Repeat => "stored again with the same key and value",
         };
         match self.contents.map(|it| &it.rejections[..]) {
@@ -87,14 +92,22 @@ impl Records<'_> {
                 Count::new(simulation.reads_out_of_order_in_all(), gap)
             }
             Forbidden::Unwritten => {
-                let absent = tally.failed_absent + tally.abandoned_absent + tally.refused;
-                let simulated = self.of_resent(|replaced| absent.saturating_sub(replaced));
+                let absent = |it: Tally| it.failed_absent + it.abandoned_absent + it.refused;
+                let sources = self.source_producers();
+                let reread: u64 = sources.map(|it| absent(self.ledger.of(it))).sum();
+                let simulated =
+                    self.of_resent(|replaced| absent(tally).saturating_sub(replaced + reread));
                 of_ledger(0)
+                    .plus(Count::new(0, (reread > 0).then(|| SENT_AGAIN.to_owned())))
                     .plus(simulated)
                     .plus(self.of_real(|it| &it.unwritten))
             }
             Forbidden::OpenTransaction => Count::new(simulation.records_left_open(), None)
                 .plus(self.of_real(|it| &it.left_open)),
+            Forbidden::Aborted => (simulation.exact_producers())
+                .filter(|&it| !simulation.is_real(it) && only.is_none_or(|only| only == it))
+                .map(|it| self.aborted_by(it))
+                .fold(self.of_real(|it| &it.aborted), Count::plus),
             Forbidden::Repeat => {
                 let groups = simulation.config().group_indices();
                 let sources = groups.filter_map(|it| simulation.source_totals(it));
@@ -103,6 +116,21 @@ impl Records<'_> {
                     .plus(self.of_resent(|_| 0))
                     .plus(self.of_real(|it| &it.repeated))
             }
+        }
+    }
+
+    fn source_producers(self) -> impl Iterator<Item = ProducerIndex> {
+        let groups = self.simulation.config().group_indices();
+        groups.flat_map(move |it| self.simulation.sources_of(it).map(|it| it.producer))
+    }
+
+    fn aborted_by(self, producer: ProducerIndex) -> Count {
+        let loads = &self.simulation.config().producers[producer.index()].loads;
+        let may_redo = loads.iter().any(|it| it.on_failed != OnFailed::Count)
+            || self.source_producers().any(|it| it == producer);
+        match self.aborted.of(producer) {
+            1.. if may_redo => Count::new(0, Some(SENT_AGAIN.to_owned())),
+            found => Count::new(found, None),
         }
     }
 

@@ -19,6 +19,7 @@ const TOP_VALUES_MAX: u64 = 1_000_000;
 
 /// What a metric expectation has seen.
 #[derive(Clone, Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub(super) struct MetricState {
     window: Window,
     bound: Bound,
@@ -30,6 +31,8 @@ pub(super) struct MetricState {
     is_closed: bool,
     /// The window has a start, although only its last sample counts.
     ignores_from: bool,
+    /// The window ends with the run, and a reading at that time counts even between two samples.
+    pub(super) reads_end: bool,
     /// Set for a rate or an average, which idle time after a real application's last record would
     /// change. It has the tracks as they were at that record.
     traffic: Option<Traffic>,
@@ -128,7 +131,11 @@ impl MetricState {
                 ..
             }
         );
+        let (Window::At(end) | Window::Reduced { to: end, .. }) = check.window;
         Ok(Self {
+            reads_end: end == SimTime::ZERO + config.duration
+                && !is_average
+                && metrics.iter().all(|it| it.is_instant()),
             ignores_from: spec.ignores_from,
             traffic: (is_rate || is_average).then(Traffic::default),
             window: check.window,
@@ -196,7 +203,7 @@ impl MetricState {
             return None;
         }
         let (Window::At(end) | Window::Reduced { to: end, .. }) = self.window;
-        self.is_closed = end < now + self.interval;
+        self.is_closed = end <= now || (!self.reads_end && end < now + self.interval);
         let is_in_window = match self.window {
             Window::At(_) => self.is_closed,
             Window::Reduced { from, .. } => from <= now,
@@ -301,7 +308,13 @@ impl MetricState {
             (Window::Reduced { from, .. }, Some(SimTime::NEVER)) => {
                 format!("{value} from {from} to the scenario's end")
             }
-            (Window::At(at), _) => format!("{value} at {at}"),
+            (Window::At(at), _) => match at.as_nanos() % self.interval.as_nanos().max(1) {
+                early @ 1.. if !self.reads_end => {
+                    let sampled = SimTime::from_nanos(at.as_nanos() - early);
+                    format!("{value} at {sampled}, the last sample before {at}")
+                }
+                _ => format!("{value} at {at}"),
+            },
             (Window::Reduced { from, .. }, Some(to)) => format!("{value} from {from} to {to}"),
             (Window::Reduced { .. }, None) => format!("{value} so far"),
         };
@@ -440,7 +453,8 @@ const fn reduce_word(reduce: Reduce) -> &'static str {
 /// A value for people: whole numbers whole, others with four decimals at most.
 pub(super) fn number(value: f64) -> String {
     if value.fract() == 0.0 && value.abs() < 1e15 {
-        return format!("{value:.0}");
+        // Adding zero turns -0 into 0.
+        return format!("{:.0}", value + 0.0);
     }
     let text = format!("{value:.4}");
     text.trim_end_matches('0').trim_end_matches('.').to_owned()
@@ -486,7 +500,7 @@ mod tests {
         let texts = [16_384.0, 0.4, 0.123_456, -0.0, 1e18].map(number);
         assert_eq!(
             texts,
-            ["16384", "0.4", "0.1235", "-0", "1000000000000000000"]
+            ["16384", "0.4", "0.1235", "0", "1000000000000000000"]
         );
     }
 }

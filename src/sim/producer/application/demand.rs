@@ -65,6 +65,7 @@ impl Application {
         // These loads send what they read, so their backlog is consumer lag.
         let is_generated = |load: &Load| self.source.is_none() && load.config.replay.is_none();
         for (index, load) in self.loads.iter().enumerate() {
+            let has_schedule = load.pace.records_between(now, now).is_some();
             if !is_generated(load) || load.is_starting(now) {
                 continue;
             }
@@ -76,7 +77,12 @@ impl Application {
                     OnFailed::Count => thread.backlog.len(),
                     _ => thread.backlog.iter().filter(is_new).count(),
                 };
-                unsent.backlog += (spilled + thread.in_hand.iter().filter(is_new).count()) as u64;
+                // At `rate = "max"`, a thread always waits with its next record.
+                let waiting = thread
+                    .in_hand
+                    .iter()
+                    .filter(|it| has_schedule && is_new(it));
+                unsent.backlog += (spilled + waiting.count()) as u64;
             }
             let behind = (due as u64).saturating_sub(load.begun).min(load.left());
             match (load.config.pacing, load.config.records_max) {
