@@ -109,7 +109,7 @@ impl Coverage {
                 records_failed: failed(&run.ledger),
                 pending: pending.map(|it| it.0.to_owned()).collect(),
                 undecided: if pages.is_empty() {
-                    might_have_paged(run)
+                    might_have_paged(run, &rules)
                 } else {
                     Vec::new()
                 },
@@ -174,15 +174,19 @@ fn firing_doubt(run: &Outcome, id: RuleId) -> Option<String> {
 }
 
 /// The alerts whose result in this run is not evidence, each with the reason.
-fn might_have_paged(run: &Outcome) -> Vec<String> {
+fn might_have_paged(run: &Outcome, rules: &SortedMap<Key<'_>, RuleResult>) -> Vec<String> {
     let setup = run.monitor.setup();
     let skipped = setup.skipped.iter().filter(|rule| rule.kind == Kind::Alert);
     let skipped = skipped.map(|rule| format!("{}: {}", rule.name, rule.reason));
     let doubted = setup.alerts().filter_map(|(id, _)| {
         let has_fired = run.monitor.firings().any(|firing| firing.rule == id);
-        let doubt = firing_doubt(run, id).filter(|_| has_fired);
+        let key = key(run, id)?;
+        // A doubtful false alarm hides whether the incident would have set the alert off.
+        let noisy = rules.iter().find(|it| *it.0 == key && it.1.may_be_noisy);
+        let doubt = firing_doubt(run, id).or_else(|| noisy?.1.undecided.clone());
+        let doubt = doubt.filter(|_| has_fired);
         let doubt = doubt.or(run.doubts[&id].silence.clone())?;
-        Some(format!("{}: {doubt}", key(run, id)?.0))
+        Some(format!("{}: {doubt}", key.0))
     });
     skipped.chain(doubted).collect()
 }
