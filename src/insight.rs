@@ -223,17 +223,13 @@ impl Insight {
             &self.views.partitions,
             &self.config,
         );
-        self.sampler.sample(&Reading {
+        self.sampler.sample(&Reading::new(
             simulation,
-            producers: &self.views.producers,
-            partitions: &self.views.partitions,
-            changed: &self.views.changed,
-            groups: &self.views.groups,
-            consumers: &self.views.consumers,
-            latency: &self.latency,
-            transactions: &self.transactions,
-            ledger: &self.ledger,
-        });
+            &self.views,
+            &self.ledger,
+            &self.latency,
+            &self.transactions,
+        ));
         self.evidence.sample(simulation, &self.views.producers);
         if self.warnings.is_due(now) {
             self.check_up(simulation);
@@ -275,17 +271,13 @@ impl Insight {
         if now != simulation.end() || now.as_nanos().is_multiple_of(self.config.sample.as_nanos()) {
             return;
         }
-        self.sampler.refresh(&Reading {
+        self.sampler.refresh(&Reading::new(
             simulation,
-            producers: &self.views.producers,
-            partitions: &self.views.partitions,
-            changed: &self.views.changed,
-            groups: &self.views.groups,
-            consumers: &self.views.consumers,
-            latency: &self.latency,
-            transactions: &self.transactions,
-            ledger: &self.ledger,
-        });
+            &self.views,
+            &self.ledger,
+            &self.latency,
+            &self.transactions,
+        ));
         self.judge.read_end(&self.sampler, now);
     }
 
@@ -337,17 +329,13 @@ impl Insight {
     }
 
     pub(crate) fn reading<'a>(&'a self, simulation: &'a Simulation) -> Reading<'a> {
-        Reading {
+        Reading::new(
             simulation,
-            producers: &self.views.producers,
-            partitions: &self.views.partitions,
-            changed: &self.views.changed,
-            groups: &self.views.groups,
-            consumers: &self.views.consumers,
-            latency: &self.latency,
-            transactions: &self.transactions,
-            ledger: &self.ledger,
-        }
+            &self.views,
+            &self.ledger,
+            &self.latency,
+            &self.transactions,
+        )
     }
 
     /// The series of a metric of a producer's client, if it is sampled.

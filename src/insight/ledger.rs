@@ -6,7 +6,7 @@
 //!
 //! Invariants:
 //! - A healthy run of any length is two counters per (producer, partition).
-//! - `sent = acknowledged + failed + abandoned + under way`, see [`Account::imbalance`].
+//! - `sent = acknowledged + failed + abandoned + pending`, see [`Account::imbalance`].
 //! - An entry that grows beyond [`RUNS_MAX`] settles its older half into plain numbers; what comes
 //!   later about settled ordinals is counted as what it says, and in [`Tally::late`].
 //!

@@ -309,7 +309,7 @@ fn real_records(text: &mut String, real: &RealClients) {
         ("same key and value stored again", real.records_repeated),
     ] {
         let count = count.map_or("unknown".to_owned(), number::count);
-        let _written = writeln!(text, "  {what:<34} {count:>15}");
+        figure_line(text, what, &count);
     }
     for (error, &count) in &real.batches_rejected {
         let said = format!("batches answered with {error}: {}", number::count(count));
@@ -392,7 +392,11 @@ pub(super) fn diagnosis(details: &Details) -> String {
 }
 
 fn record_line(text: &mut String, what: &str, count: u64) {
-    let _written = writeln!(text, "  {what:<34} {:>15}", number::count(count));
+    figure_line(text, what, &number::count(count));
+}
+
+fn figure_line(text: &mut String, what: &str, figure: &str) {
+    let _written = writeln!(text, "  {what:<34} {figure:>15}");
 }
 
 fn record_line_if_any(text: &mut String, what: &str, count: u64) {

@@ -74,8 +74,8 @@ pub struct Producer {
     stalled: VecDeque<Message>,
     looks: Looks,
     application: Option<Application>,
-    /// The application of a process that has crashed. Its loads still call for records.
-    crashed: Option<Box<Application>>,
+    /// The application of a process that has crashed or exited. Its loads still call for records.
+    ended: Option<Box<Application>>,
     settings: ClientConfig,
     given: Vec<(String, String)>,
     keys: Vec<LoadKeys>,
@@ -130,7 +130,7 @@ impl Producer {
             given: producer.given.clone(),
             client: None,
             application: None,
-            crashed: None,
+            ended: None,
             keys,
             start: producer.start,
             incarnation: 0,
@@ -481,7 +481,7 @@ impl Producer {
         self.stop_source(ctx);
         if let Some(application) = self.application.take() {
             self.earlier.application.add(application.counts_at(ctx.now));
-            self.crashed = Some(Box::new(application));
+            self.ended = Some(Box::new(application));
         }
         self.state = state;
         for message in std::mem::take(&mut self.stalled) {
@@ -500,7 +500,7 @@ impl Producer {
 
     /// The loads of the process that has ended call for no more records.
     fn end_demand(&mut self, now: SimTime) {
-        if let Some(application) = self.crashed.take() {
+        if let Some(application) = self.ended.take() {
             self.earlier.unsent += application.unsent(now).total();
         }
     }

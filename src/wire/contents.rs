@@ -60,7 +60,10 @@ pub(super) fn compare(session: &Session, shared: &Shared, is_connected: bool) ->
     }
     census.readable.stable_sort();
     let gap = |is_lacking: bool| is_lacking.then(|| NOT_KEPT.to_owned());
-    let unwritten = census.without_copy(&census.unwritten, is_connected);
+    let count = |records: &[ContentId], is_lacking| {
+        (census.without_copy(records, is_connected)).plus(Count::new(0, gap(is_lacking)))
+    };
+    let unwritten = count(&census.unwritten, census.lacks_unwritten);
     let codes = real.batches_rejected.keys().filter(|_| unwritten.found > 0);
     let errors = codes.filter_map(|&it| ErrorCode::from_code(it));
     Contents {
@@ -68,11 +71,9 @@ pub(super) fn compare(session: &Session, shared: &Shared, is_connected: bool) ->
             .filter(|it| !it.is_retriable())
             .map(ErrorCode::name)
             .collect(),
-        unwritten: unwritten.plus(Count::new(0, gap(census.lacks_unwritten))),
-        left_open: (census.without_copy(&census.left_open, is_connected))
-            .plus(Count::new(0, gap(census.lacks_transactional))),
-        aborted: (census.without_copy(&census.aborted, is_connected))
-            .plus(Count::new(0, gap(census.lacks_transactional))),
+        unwritten,
+        left_open: count(&census.left_open, census.lacks_transactional),
+        aborted: count(&census.aborted, census.lacks_transactional),
         repeated: Count::new(census.repeats, gap(census.lacks_written)),
     }
 }
@@ -140,24 +141,17 @@ impl Census {
         let topic = names::topic(simulation.config(), partition.name().topic);
         let copies = self.copies.get(&partition).copied().unwrap_or(0);
         let ledger = session.insight().ledger();
-        let (written, missing) = ledger
-            .written_and_missing((producer, partition), store.received(partition))
+        let (written, accounted) = ledger
+            .written_and_accounted((producer, partition), store.received(partition))
             .unzip();
         if written.is_none_or(|it| copies < it) {
             self.lacks_written = true;
             self.lacks_transactional |= !simulation.transactions().is_empty();
         }
-        let Some(missing) = missing else {
+        let Some(mut seen) = accounted else {
             self.lacks_unwritten = true;
             return;
         };
-        // What is not missing counts as seen.
-        let mut seen = IntervalSet::default();
-        let mut next = 0;
-        for range in missing.iter().chain([&(u64::MAX..u64::MAX)]) {
-            seen.insert(next, range.start);
-            next = range.end;
-        }
         for (first, batch) in store.batches(partition) {
             let end = first + u64::from(batch.records);
             if seen.count_within(first, end) < end - first

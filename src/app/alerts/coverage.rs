@@ -22,7 +22,7 @@ pub(super) struct Coverage {
     pub(super) missed: Vec<String>,
     /// The names of those that a rule might have caught, if kdrill could evaluate it in full.
     pub(super) undecided: Vec<String>,
-    /// How metric names that are spelled differently were read.
+    /// Metric names that were read under another spelling, and averages over too short a history.
     pub(super) notes: Vec<String>,
     pub(super) healthy_runs: usize,
     pub(super) rules: Vec<RuleResult>,
@@ -68,7 +68,7 @@ pub(super) struct RuleResult {
     pub(super) fires_when_healthy: Vec<String>,
     /// Why the runs do not show whether this alert is quiet without a fault.
     pub(super) undecided: Option<String>,
-    /// It fired in a healthy run, but possibly for lack of a series.
+    /// It fired in a healthy run, but possibly for lack of a series or of history.
     #[serde(skip)]
     may_be_noisy: bool,
 }
@@ -174,7 +174,7 @@ fn firing_doubt(run: &Outcome, id: RuleId) -> Option<String> {
 }
 
 /// The alerts whose result in this run is not evidence, each with the reason.
-fn might_have_paged(run: &Outcome, rules: &SortedMap<Key<'_>, RuleResult>) -> Vec<String> {
+fn might_have_paged<'a>(run: &'a Outcome, rules: &SortedMap<Key<'a>, RuleResult>) -> Vec<String> {
     let setup = run.monitor.setup();
     let skipped = setup.skipped.iter().filter(|rule| rule.kind == Kind::Alert);
     let skipped = skipped.map(|rule| format!("{}: {}", rule.name, rule.reason));
@@ -182,8 +182,8 @@ fn might_have_paged(run: &Outcome, rules: &SortedMap<Key<'_>, RuleResult>) -> Ve
         let has_fired = run.monitor.firings().any(|firing| firing.rule == id);
         let key = key(run, id)?;
         // A doubtful false alarm hides whether the incident would have set the alert off.
-        let noisy = rules.iter().find(|it| *it.0 == key && it.1.may_be_noisy);
-        let doubt = firing_doubt(run, id).or_else(|| noisy?.1.undecided.clone());
+        let noisy = rules.get(&key).filter(|rule| rule.may_be_noisy);
+        let doubt = firing_doubt(run, id).or_else(|| noisy?.undecided.clone());
         let doubt = doubt.filter(|_| has_fired);
         let doubt = doubt.or(run.doubts[&id].silence.clone())?;
         Some(format!("{}: {doubt}", key.0))

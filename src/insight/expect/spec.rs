@@ -58,8 +58,8 @@ const RELEASED: [(Forbidden, Harm); 6] = [
 impl Forbidden {
     /// The generated name of a list: `no duplicate or reorder`.
     pub(crate) fn describe(items: &[Self]) -> String {
-        let words: Vec<&str> = items.iter().map(Into::into).collect();
-        format!("no {}", listed(&words, "or"))
+        let names: Vec<&str> = items.iter().map(Into::into).collect();
+        format!("no {}", listed(&names, "or"))
     }
 }
 

@@ -118,18 +118,14 @@ impl Entry {
         self.acknowledged.count_within(ordinals.start, ordinals.end)
     }
 
-    /// The ordinals below `end` that are neither in the log nor acknowledged.
-    pub(super) fn missing(&self, end: u64) -> Vec<Range<u64>> {
+    /// All ordinals but those below `end` that are neither in the log nor acknowledged.
+    pub(super) fn accounted(&self, end: u64) -> IntervalSet {
         let mut known = self.acknowledged.clone();
         for (from, to, _) in self.present.positive_within(0, end) {
             known.insert(from, to);
         }
-        let (mut gaps, mut next) = (Vec::new(), 0);
-        for &(from, to) in known.intervals().iter().chain(&[(end, end)]) {
-            gaps.extend((next < from).then_some(next..from));
-            next = to;
-        }
-        gaps
+        known.insert(end, u64::MAX);
+        known
     }
 
     /// The end of what stands in the log.

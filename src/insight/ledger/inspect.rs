@@ -1,9 +1,8 @@
 //! What the verdicts at the end of a run need to know beyond the ledger's sums.
 
-use std::ops::Range;
-
 use super::entry::Entry;
 use super::{Ledger, Records};
+use crate::insight::interval::IntervalSet;
 use crate::sim::Simulation;
 use crate::sim::ids::{PartitionIndex, ProducerIndex};
 use crate::sim::time::SimSpan;
@@ -57,16 +56,16 @@ impl Ledger {
     }
 
     /// The copies of a producer's records that were appended to a partition and not truncated, and
-    /// those of its first `sent` ordinals that are neither there nor acknowledged. `None` if the
-    /// partition has had too many gaps to tell.
-    pub(crate) fn written_and_missing(
+    /// a set whose gaps are those of its first `sent` ordinals that are neither there nor
+    /// acknowledged. `None` if the partition has had too many gaps to tell.
+    pub(crate) fn written_and_accounted(
         &self,
         (producer, partition): (ProducerIndex, PartitionIndex),
         sent: u64,
-    ) -> Option<(u64, Vec<Range<u64>>)> {
+    ) -> Option<(u64, IntervalSet)> {
         let entry = self.entry_of(producer, partition);
         let (present, floor) = entry.present();
-        (floor == 0).then(|| (present.sum_within(0, sent), entry.missing(sent)))
+        (floor == 0).then(|| (present.sum_within(0, sent), entry.accounted(sent)))
     }
 
     /// The failed records that are not in a log themselves, but were sent again by their

@@ -7,6 +7,7 @@ use super::transactions::Transactions;
 use crate::insight::ledger::Ledger;
 use crate::sim::Simulation;
 use crate::sim::ids::{PartitionIndex, ProducerIndex, TopicIndex, TopicPartition};
+use crate::sim::simulation::sample::Views;
 use crate::sim::view::{ConsumerView, GroupView, PartitionView, ProducerView, RdkafkaFigure};
 
 /// Everything that a metric's reader can use. The views are those of the last sample.
@@ -24,7 +25,27 @@ pub(crate) struct Reading<'a> {
     pub(crate) transactions: &'a Transactions,
 }
 
-impl Reading<'_> {
+impl<'a> Reading<'a> {
+    pub(crate) fn new(
+        simulation: &'a Simulation,
+        views: &'a Views,
+        ledger: &'a Ledger,
+        latency: &'a Latency,
+        transactions: &'a Transactions,
+    ) -> Self {
+        Self {
+            simulation,
+            producers: &views.producers,
+            partitions: &views.partitions,
+            changed: &views.changed,
+            groups: &views.groups,
+            consumers: &views.consumers,
+            ledger,
+            latency,
+            transactions,
+        }
+    }
+
     /// `producer`, unless it is a clone that a rewind has removed.
     pub(super) fn existing(&self, producer: ProducerIndex) -> Option<ProducerIndex> {
         (producer.index() < self.simulation.config().producers.len()).then_some(producer)

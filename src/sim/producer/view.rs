@@ -89,7 +89,7 @@ impl Producer {
         let of = |application: &Application| application.unsent(now);
         let mut unsent = self.application.as_ref().map(of).unwrap_or_default();
         unsent.skipped +=
-            self.earlier.unsent + self.crashed.as_deref().map_or(0, |it| of(it).total());
+            self.earlier.unsent + self.ended.as_deref().map_or(0, |it| of(it).total());
         unsent
     }
 

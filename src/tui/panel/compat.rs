@@ -26,7 +26,11 @@ impl<'a> Events<'a> {
 impl<'a> Ledger<'a> {
     /// The pane now.
     pub fn read(scene: &'a Scene<'a>) -> Self {
-        Self::for_height(scene, u16::MAX)
+        let producers = scene.session.insight().producers().iter();
+        let threads = producers.flat_map(|view| &view.threads);
+        let mut pane = Self::for_height(scene, u16::MAX);
+        pane.outside = threads.map(|thread| thread.outside + thread.spilled).sum();
+        pane
     }
 }
 

@@ -82,8 +82,6 @@ impl<'a> Ledger<'a> {
     pub(super) fn for_height(scene: &'a Scene<'a>, height: u16) -> Self {
         let insight = scene.session.insight();
         let simulation = scene.session.simulation();
-        let threads = insight.producers().iter().flat_map(|view| &view.threads);
-        let outside = threads.map(|thread| thread.outside + thread.spilled).sum();
         let account_of = |producer: ProducerIndex| {
             let sent = simulation.producer_totals(producer).records_sent;
             insight.ledger().account_of(producer, sent)
@@ -122,7 +120,8 @@ impl<'a> Ledger<'a> {
         Self {
             theme: scene.theme(),
             total,
-            outside,
+            // The pane does not draw it; only the released constructor fills it in.
+            outside: 0,
             unsent: simulation.all_records_unsent().total(),
             producers,
             places,
