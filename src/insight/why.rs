@@ -34,6 +34,7 @@ use crate::sim::symptom::SymptomKind;
 use crate::sim::time::SimTime;
 
 pub(crate) use diagnosis::{Diagnoses, Diagnosis};
+use history::Applied;
 pub(super) use history::History;
 pub(super) use producer::{DISK_BEHIND, REQUEST_SLOW, connection, is_throttled, longest_wait};
 
@@ -146,7 +147,7 @@ enum Cause {
     /// Something that has a cause itself.
     Effect(Effect),
     /// The command at which the chain ends.
-    Command(Link),
+    Command(Applied),
     /// A setting or circumstance at which the chain ends.
     Root(Link),
     /// Nothing that is known.
@@ -168,6 +169,8 @@ struct Explanation {
     chain: Arc<[Link]>,
     /// It ends at a command that broke something; otherwise at the load, a setting, or nothing.
     is_fault: bool,
+    /// The command that the last link describes, if it is one.
+    command: Option<Arc<Applied>>,
 }
 
 /// What is looked at.
@@ -354,12 +357,19 @@ impl<'a> Case<'a> {
         }
         let is_load = matches!(explained.last(), Some(Effect::Load(_)));
         let is_fault = matches!(cause, Cause::Command(_)) && !is_load;
-        if let Cause::Command(link) | Cause::Root(link) = cause {
-            chain.push(link);
+        let mut command = None;
+        match cause {
+            Cause::Command(applied) => {
+                chain.push(applied.link(self.config()));
+                command = Some(Arc::new(applied));
+            }
+            Cause::Root(link) => chain.push(link),
+            Cause::Effect(_) | Cause::Unknown => {}
         }
         Explanation {
             chain: chain.into(),
             is_fault,
+            command,
         }
     }
 

@@ -18,8 +18,8 @@ impl Case<'_> {
         let since = abort.map_or(SimTime::ZERO, |it| it.at);
         let by_tool = self.caused_by(|it| matches!(it, Command::AbortTransaction(_)));
         let abort = match (abort, by_tool) {
-            (_, Cause::Command(link)) if link.at >= Some(since) => {
-                return self.follow(Cause::Command(link));
+            (_, Cause::Command(applied)) if applied.at >= since => {
+                return self.follow(Cause::Command(applied));
             }
             (Some(abort), _) => abort,
             (None, _) => return self.follow(Cause::Unknown),
@@ -150,7 +150,7 @@ impl Case<'_> {
     fn termination(self, producer: ProducerIndex, since: SimTime) -> Cause {
         let id = transactional_id(self.config(), producer);
         match self.caused_by(|it| matches!(it, Command::ForceTerminate(it) if Some(&**it) == id)) {
-            Cause::Command(link) if link.at >= Some(since) => Cause::Command(link),
+            Cause::Command(applied) if applied.at >= since => Cause::Command(applied),
             _ => Cause::Unknown,
         }
     }

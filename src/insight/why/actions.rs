@@ -49,9 +49,7 @@ impl<'a> Case<'a> {
     /// The command behind a change, if that is a fault.
     pub(super) fn blame(self, change: Option<Change<'_>>) -> Cause {
         let fault = change.filter(|it| it.is_fault);
-        fault.map_or(Cause::Unknown, |it| {
-            Cause::Command(it.applied.link(self.config()))
-        })
+        fault.map_or(Cause::Unknown, |it| Cause::Command(it.applied.clone()))
     }
 
     /// The latest command that did this, as the end of a chain.
@@ -67,7 +65,7 @@ impl<'a> Case<'a> {
         let state = BrokerState::Running;
         let back = self.last(|fact| *fact == Fact::BrokerChanged { broker, state });
         match cause {
-            Cause::Command(link) if link.at < back && self.is_away(broker) => Cause::Unknown,
+            Cause::Command(it) if Some(it.at) < back && self.is_away(broker) => Cause::Unknown,
             cause => cause,
         }
     }
@@ -201,7 +199,7 @@ impl<'a> Case<'a> {
         });
         changes
             .next()
-            .map_or(Cause::Unknown, |it| Cause::Command(it.link(self.config())))
+            .map_or(Cause::Unknown, |it| Cause::Command(it.clone()))
     }
 
     /// What changed how much a producer sends, or how.

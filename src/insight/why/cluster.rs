@@ -258,7 +258,7 @@ impl Case<'_> {
         );
         let command = self.deed_against(broker);
         let commanded_at = match &command {
-            Cause::Command(link) => link.at,
+            Cause::Command(applied) => Some(applied.at),
             _ => None,
         };
         let cause = match self.broker_failure(broker, commanded_at).unwrap_or(command) {

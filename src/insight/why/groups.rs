@@ -90,7 +90,7 @@ impl Case<'_> {
             }
             _ => false,
         });
-        if matches!(&reset, Cause::Command(link) if link.at >= interruption.map(|it| it.at)) {
+        if matches!(&reset, Cause::Command(by) if Some(by.at) >= interruption.map(|it| it.at)) {
             return (Link::now("its committed offsets moved back".into()), reset);
         }
         let Some(interruption) = interruption else {
