@@ -8,6 +8,7 @@
 //! - Memory is bounded for any run length, by named limits of each fold.
 //! - What is concluded depends on facts, flows and samples, not on how a run was sliced.
 
+pub(crate) mod comparison;
 mod compat;
 pub(crate) mod events;
 pub(crate) mod expect;

@@ -1,0 +1,137 @@
+//! What runs are compared by, and when a difference matters.
+
+use super::Pair;
+use crate::text::number;
+
+/// Values that differ by a smaller share of the larger one count as equal.
+const NOISE: f64 = 0.02;
+
+#[derive(Clone, Copy, PartialEq)]
+enum Unit {
+    Count,
+    Bytes,
+    Ratio,
+    Seconds,
+    /// Seconds since the start. No value means that it has not happened.
+    Time,
+}
+
+const LESS: Option<bool> = Some(false);
+const MORE: Option<bool> = Some(true);
+const NEUTRAL: Option<bool> = None;
+
+/// A row is the key in JSON, the label, the unit, the better direction and the least difference.
+macro_rules! measures {
+    ($($(#[$doc:meta])* $name:ident $key:literal $label:literal $unit:ident $better:ident
+        $least:literal;)*) => {
+        /// A value of a run so far, most important first.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+        pub(crate) enum Measure {
+            $($(#[$doc])* $name,)*
+        }
+
+        impl Measure {
+            pub(crate) const ALL: &[Self] = &[$(Self::$name),*];
+
+            pub(crate) const fn key(self) -> &'static str {
+                [$($key),*][self as usize]
+            }
+
+            pub(crate) const fn label(self) -> &'static str {
+                [$($label),*][self as usize]
+            }
+
+            const fn unit(self) -> Unit {
+                [$(Unit::$unit),*][self as usize]
+            }
+
+            pub(super) const fn is_more_better(self) -> Option<bool> {
+                [$($better),*][self as usize]
+            }
+
+            const fn least_difference(self) -> f64 {
+                [$($least),*][self as usize]
+            }
+        }
+    };
+}
+
+measures! {
+    /// Acknowledged records that no log holds.
+    Lost "records_lost_acknowledged" "lost" Count LESS 1.0;
+    Failed "records_failed" "failed" Count LESS 1.0;
+    /// Refused `send()` calls, including those that the application repeated.
+    Refused "refusals" "refused" Count LESS 1.0;
+    /// Records that the application gave up after a refusal.
+    Dropped "records_refused" "dropped" Count LESS 1.0;
+    Abandoned "records_abandoned" "abandoned" Count LESS 1.0;
+    /// Acknowledged records whose transaction was aborted.
+    Aborted "records_aborted_acknowledged" "aborted" Count LESS 1.0;
+    Duplicated "records_duplicated" "duplicated" Count LESS 1.0;
+    Reordered "records_reordered" "reordered" Count LESS 1.0;
+    /// Keys with records on more than one partition.
+    SplitKeys "split_keys" "split keys" Count LESS 1.0;
+    Hanging "transactions_hanging" "hanging transactions" Count LESS 1.0;
+    Aborts "transactions_aborted" "aborted transactions" Count LESS 1.0;
+    /// When a buffer or queue was first full.
+    BufferFull "buffer_full_seconds" "buffer full at" Time MORE 0.1;
+    /// Records that a load's rate called for, and that `send()` has not accepted or dropped.
+    Unsent "records_unsent" "unsent" Count LESS 10.0;
+    /// Thread time spent waiting for buffer space.
+    Blocked "blocked_seconds" "blocked" Seconds LESS 0.001;
+    /// Records of a topic's fullest partition over the mean.
+    Skew "max_over_mean" "max/mean" Ratio LESS 0.1;
+    Lag "lag" "lag" Count LESS 100.0;
+    /// The p99 of the time from `send()` to the acknowledgement.
+    Latency "latency_p99_seconds" "p99" Seconds LESS 0.0005;
+    /// Records without a delivery result.
+    Pending "records_under_way" "pending" Count LESS 100.0;
+    Acked "records_acked" "acked" Count MORE 1.0;
+    Consumed "records_consumed" "consumed" Count MORE 1.0;
+    Commits "transactions_committed" "commits" Count NEUTRAL 1.0;
+    /// Produce requests that brokers have handled.
+    Requests "produce_requests" "requests" Count NEUTRAL 1.0;
+    /// Bytes appended by leaders and followers.
+    Written "bytes_written" "written" Bytes NEUTRAL 1.0;
+}
+
+impl Measure {
+    /// From here on, measures say how much work was done.
+    pub(super) const FIRST_VOLUME: Self = Self::Commits;
+
+    pub(crate) fn show(self, value: Option<f64>) -> String {
+        match (value, self.unit()) {
+            (None, Unit::Time) => "never".to_owned(),
+            (None, _) => "-".to_owned(),
+            (Some(value), Unit::Count) => number::signed_count(value),
+            (Some(value), Unit::Bytes) => number::bytes_f64(value),
+            (Some(value), Unit::Ratio) => number::ratio(value),
+            (Some(value), Unit::Seconds) => number::seconds(value),
+            (Some(value), Unit::Time) => format!("{value:.1} s"),
+        }
+    }
+
+    /// The value of the whole run, given those of two of its parts.
+    pub(super) fn combine(self, one: f64, other: f64) -> f64 {
+        match self {
+            Self::BufferFull => one.min(other),
+            Self::Skew | Self::Latency => one.max(other),
+            _ => one + other,
+        }
+    }
+
+    /// After minus before; 0 if they cannot be compared.
+    pub(super) fn increase(self, pair: Pair) -> f64 {
+        match (pair, self.unit()) {
+            ([Some(before), Some(after)], _) => after - before,
+            ([Some(_), None], Unit::Time) => f64::INFINITY,
+            ([None, Some(_)], Unit::Time) => f64::NEG_INFINITY,
+            _ => 0.0,
+        }
+    }
+
+    pub(super) fn matters(self, pair: Pair) -> bool {
+        let larger = pair.into_iter().flatten().fold(0.0, f64::max);
+        self.increase(pair).abs() >= self.least_difference().max(NOISE * larger)
+    }
+}
