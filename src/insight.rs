@@ -14,6 +14,7 @@ pub(crate) mod events;
 pub(crate) mod expect;
 pub(crate) mod exposition;
 pub(crate) mod finding;
+pub(crate) mod fix;
 pub mod interval;
 pub mod ledger;
 pub(crate) mod metrics;

@@ -23,6 +23,7 @@ pub(crate) mod operator;
 pub mod pair;
 mod query;
 mod rehearse;
+pub(crate) mod replay;
 mod rewind;
 mod save;
 mod script;
@@ -49,7 +50,7 @@ use crate::logs::Logs;
 use crate::os::interrupt;
 use crate::rehearsal::Rehearsal;
 use crate::rehearsal::attempt::Attempt;
-use crate::rehearsal::log::{Entry, Kind};
+use crate::rehearsal::log::{Entry, Kind, Scheduled};
 use crate::rehearsal::narration::Narrator;
 use crate::scenario::{Loaded, Scenario};
 use crate::secrets;
@@ -125,6 +126,8 @@ pub struct Session {
     is_finished: bool,
     /// The what-ifs that made this scenario from the original one, oldest first.
     what_ifs: Vec<String>,
+    /// Commands of the timeline or the log that a what-if or a replay leaves out.
+    omitted: Vec<Scheduled>,
     /// The runs of a rehearsal's comparison, if they were played before in this mode.
     trials: Option<Trials>,
     /// Set once a server listens for them.
@@ -163,6 +166,7 @@ impl Session {
             tracked: Vec::new(),
             is_finished: false,
             what_ifs: Vec::new(),
+            omitted: Vec::new(),
             trials: None,
             real_clients: None,
             output: EventBatch::default(),

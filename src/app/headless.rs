@@ -26,17 +26,18 @@ use crate::report::backfill::Backfill;
 use crate::report::trace::entity;
 use crate::report::{Details, Format, Outcome, Report, render_detailed};
 use crate::scenario::{Overrides, Problems, Source};
+use crate::session::replay::Budget;
 use crate::session::{Memory, Session};
 use crate::sim::Progress;
 use crate::sim::time::{SimSpan, SimTime};
 
-use crate::os::open_output;
+use crate::os::{interrupt, open_output};
 
 pub use compat::{run, run_with};
 
 pub use crate::os::{Exit, paint_for, print_error, print_error as complain, protect_inputs};
 
-use crate::os::progress::{ProgressLine, interrupt_flag, loading, termination_flag};
+use crate::os::progress::{ProgressLine, interrupt_flag, loading, supervise, termination_flag};
 use crate::scenario::select::select;
 use outputs::Outputs;
 use pace::Pace;
@@ -134,7 +135,7 @@ fn one(
     request: &Request,
     options: &RunOptions,
     outputs: &mut Outputs<'_>,
-    interrupted: &AtomicBool,
+    interrupted: &Arc<AtomicBool>,
 ) -> Result<(Outcome, Details), Exit> {
     let name = select::shown(source);
     let overrides = Overrides {
@@ -171,7 +172,15 @@ fn one(
     } else {
         Report::of(&session)
     };
-    Ok((Outcome::Ran(Box::new(report)), Details::of(&session)))
+    let is_printed = request.output.is_some() || !outputs::prints_trace(&request.outputs);
+    let budget = match options.replay_budget {
+        _ if request.format.shows_series() || !is_printed => Budget::NONE,
+        budget => budget.unwrap_or_default(),
+    };
+    let _progress = supervise(&session.scenario().name, Some(Arc::clone(interrupted)));
+    let details = Details::of(&session, budget);
+    interrupt::check().map_err(|_interrupted| Exit::Interrupted)?;
+    Ok((Outcome::Ran(Box::new(report)), details))
 }
 
 /// Finds what the command line names in this run; in words what is not there.

@@ -21,6 +21,7 @@ use crate::report::serve::Exporter;
 use crate::report::{Details, Format, Outcome, Report, render_detailed};
 use crate::scenario::served::ADDED_PRODUCER;
 use crate::scenario::{Overrides, select};
+use crate::session::replay::Budget;
 use crate::session::{Memory, Session};
 use crate::wire::{Listen, Server};
 
@@ -168,7 +169,7 @@ impl Headless<'_> {
             Exit::of(&report)
         };
         let outcomes = [Outcome::Ran(Box::new(report))];
-        let text = render_detailed(&outcomes, &[Details::of(&session)], self.format);
+        let text = render_detailed(&outcomes, &[Details::of(&session, Budget::NONE)], self.format);
         let written = destination.write(&text);
         written
             .map(|()| exit)

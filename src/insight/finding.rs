@@ -112,6 +112,25 @@ pub(super) fn late_requests(producer: ProducerIndex, simulation: &Simulation) ->
     recent(simulation, SymptomKind::LateRequest, client, RECENT).filter(|_| !is_safe)
 }
 
+pub(super) fn transactional_id_expired(
+    producer: ProducerIndex,
+    simulation: &Simulation,
+) -> Option<Observed> {
+    let id = simulation.client_settings(producer).transactional_id()?;
+    let (at, after) = simulation.id_expiry(id)?;
+    let text = format!(
+        "transactional.id {} of producer {} has expired (transactional.id.expiration.ms={}): \
+         the coordinator rejects its producer id",
+        names::shown(id),
+        names::producer(simulation.config(), producer),
+        after.as_millis()
+    );
+    Some(Observed {
+        at: Some(at),
+        ..Observed::now(text)
+    })
+}
+
 pub(super) fn slow_callbacks(producer: ProducerIndex, simulation: &Simulation) -> Option<Observed> {
     let share = saturated(simulation.thread_shares(producer).callbacks)?;
     let name = names::producer(simulation.config(), producer);

@@ -102,9 +102,15 @@ impl Warning {
     }
 
     /// The advice of the reference, for the subject's client.
-    pub(crate) fn fix(&self, config: &Config) -> &'static str {
+    pub(crate) fn fix(&self, simulation: &Simulation) -> &'static str {
+        let config = simulation.config();
         let is_rdkafka = matches!(self.subject, Subject::Producer(it)
             if config.producers[it.index()].client.rdkafka().is_some());
+        if let (Some(WarningKind::UnderMinIsr), Subject::Topic(topic)) = (self.kind(), self.subject)
+            && replication::has_too_few_replicas(topic, simulation)
+        {
+            return replication::TOO_FEW_REPLICAS_FIX;
+        }
         match self.kind().map(WarningKind::definition) {
             Some(it) if is_rdkafka && !it.rdkafka_fix.is_empty() => it.rdkafka_fix,
             definition => definition.map_or("", |it| it.fix),

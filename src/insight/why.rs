@@ -34,6 +34,7 @@ use crate::sim::symptom::SymptomKind;
 use crate::sim::time::SimTime;
 
 pub(crate) use diagnosis::{Diagnoses, Diagnosis};
+pub(crate) use harm::{Family, Harm};
 use history::Applied;
 pub(super) use history::History;
 pub(super) use producer::{DISK_BEHIND, REQUEST_SLOW, connection, is_throttled, longest_wait};
@@ -58,6 +59,15 @@ pub enum Question {
     Warnings,
     /// What the latest event came from that has a cause.
     Events,
+}
+
+impl Question {
+    pub(crate) const fn producer(self) -> Option<ProducerIndex> {
+        match self {
+            Self::Producer(producer) => Some(producer),
+            _ => None,
+        }
+    }
 }
 
 /// One link of a chain: what holds, or happened.
@@ -165,7 +175,7 @@ impl Cause {
 
 /// A chain that may be empty, and where it ends.
 #[derive(Clone, Debug)]
-struct Explanation {
+pub(crate) struct Explanation {
     chain: Arc<[Link]>,
     /// It ends at a command that broke something; otherwise at the load, a setting, or nothing.
     is_fault: bool,

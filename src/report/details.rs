@@ -4,14 +4,21 @@ use serde_json::{Value, json};
 
 use super::diagnosis::Diagnosis;
 use super::focus::FocusSummary;
+use super::replays::Replays;
 use super::served::RealClients;
 use super::warnings::{self, WarningDetails};
 use crate::insight::names;
 use crate::session::Session;
+use crate::session::replay::findings::{Findings, Problem};
+use crate::session::replay::{Budget, Symptom};
 use crate::sim::view::unsent::Unsent;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Details {
+    /// False for a caller that has only a `Report`.
+    pub(super) is_known: bool,
+    pub(super) question: String,
+    pub(super) findings: Findings,
     /// In the order in which the harm began.
     pub(super) diagnosis: Vec<Diagnosis>,
     /// Acknowledged records whose transaction was aborted.
@@ -25,9 +32,11 @@ pub(crate) struct Details {
 }
 
 impl Details {
-    pub(crate) fn of(session: &Session) -> Self {
+    /// Replays the run within the budget.
+    pub(crate) fn of(session: &Session, budget: Budget) -> Self {
         let (config, insight) = (session.simulation().config(), session.insight());
-        let diagnoses = insight.diagnoses().all().into_iter();
+        let findings = Findings::of(session, budget);
+        let diagnoses = findings.diagnoses.iter();
         let simulation = session.simulation();
         let unsent = |it| {
             (
@@ -37,12 +46,28 @@ impl Details {
         };
         Self {
             unsent: simulation.exact_producers().map(unsent).collect(),
-            diagnosis: diagnoses.map(|it| Diagnosis::new(it, config)).collect(),
+            diagnosis: diagnoses.map(|it| Diagnosis::new(it, &findings, config)).collect(),
             records_aborted: insight.aborted().total(),
-            warnings: WarningDetails::of(session),
+            warnings: WarningDetails::of(session, &findings),
             focus: FocusSummary::of(session.simulation()),
             real_clients: RealClients::of(session),
+            is_known: true,
+            question: session.scenario().asks().to_owned(),
+            findings,
         }
+    }
+
+    pub(super) fn replays<'a>(&'a self, problem: &'a Problem) -> Replays<'a> {
+        Replays {
+            problem,
+            faults: &self.findings.faults,
+            is_live: self.real_clients.is_some(),
+        }
+    }
+
+    pub(super) fn problem(&self, symptom: Symptom) -> Option<Replays<'_>> {
+        let mut problems = self.findings.problems.iter();
+        Some(self.replays(problems.find(|problem| problem.symptom == symptom)?))
     }
 
     pub(super) fn unsent(&self) -> Unsent {
@@ -52,6 +77,12 @@ impl Details {
     /// Adds its fields to the JSON object of a report.
     pub(super) fn extend(&self, report: &mut Value) {
         report["diagnosis"] = json!(self.diagnosis);
+        let problems = self.findings.problems.iter().map(|it| self.replays(it).json());
+        report["replays"] = json!({
+            "count": self.findings.replays,
+            "events": self.findings.events,
+            "problems": problems.collect::<Vec<_>>(),
+        });
         report["totals"]["records_aborted_acknowledged"] = json!(self.records_aborted);
         let add = |object: &mut Value, unsent: Unsent| {
             object["records_unsent"] = json!(unsent.total());

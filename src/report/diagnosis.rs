@@ -1,12 +1,25 @@
 //! The diagnosis of a run: the chain of causes for each kind of harm to its records.
 
+use std::cmp::Reverse;
+use std::fmt::Write as _;
+
 use serde::Serialize;
 
+use super::Details;
 use super::model::rounded;
+use super::text::line;
+use crate::compact::Sort;
 use crate::insight::names;
-use crate::insight::why::{self, Link};
+use crate::insight::why::Link;
+use crate::session::replay::Symptom;
+use crate::session::replay::causes::{Attribution, Conclusion};
+use crate::session::replay::findings::{Findings, Revised};
 use crate::sim::config::Config;
 use crate::sim::fact::ErrorClass;
+use crate::text::strings::escaped;
+
+/// Chains that the text has for one kind of harm at most.
+const CHAINS_MAX: usize = 6;
 
 /// One kind of harm with one cause. Field names are those of the JSON format.
 #[derive(Clone, Debug, Serialize)]
@@ -16,24 +29,63 @@ pub(super) struct Diagnosis {
     producers: Vec<String>,
     records: u64,
     first_seconds: f64,
-    pub(super) last_seconds: f64,
+    last_seconds: f64,
     /// The harm first, and its root cause last.
-    pub(super) chain: Vec<Step>,
+    chain: Vec<Step>,
+    replay: Status,
+    #[serde(skip)]
+    symptom: Symptom,
 }
 
 #[derive(Clone, Debug, Serialize)]
-pub(super) struct Step {
-    pub(super) seconds: Option<f64>,
-    pub(super) text: String,
+struct Step {
+    seconds: Option<f64>,
+    text: String,
+}
+
+/// What replays say about the end of a chain.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub(super) enum Status {
+    Confirmed,
+    Unconfirmed,
+    Untested,
+    NoFault,
+}
+
+impl Status {
+    pub(super) fn of(attribution: Attribution, symptom: Symptom, findings: &Findings) -> Self {
+        let problem = findings.problems.iter().find(|problem| problem.symptom == symptom);
+        let Some(causes) = problem.map(|problem| &problem.causes) else {
+            return Self::Untested;
+        };
+        match causes.conclusion {
+            _ if attribution.is_confirmed => Self::Confirmed,
+            Conclusion::NoFault => Self::NoFault,
+            Conclusion::Untested => Self::Untested,
+            _ if attribution.fault.is_some_and(|it| causes.untested.contains(&it)) => Self::Untested,
+            _ => Self::Unconfirmed,
+        }
+    }
+
+    /// What follows the cause in the text.
+    pub(super) const fn note(self) -> &'static str {
+        match self {
+            Self::Confirmed | Self::NoFault => "",
+            Self::Unconfirmed => " (not confirmed by replay)",
+            Self::Untested => " (untested)",
+        }
+    }
 }
 
 impl Diagnosis {
-    pub(super) fn new(found: &why::Diagnosis, config: &Config) -> Self {
-        let step = |link: Link| Step {
+    pub(super) fn new(revised: &Revised, findings: &Findings, config: &Config) -> Self {
+        let Revised { harm: found, explained } = revised;
+        let step = |link: &Link| Step {
             seconds: link.at.map(|at| rounded(at.as_seconds())),
-            text: link.text,
+            text: link.text.clone(),
         };
-        let producers = found.producers.iter();
+        let (producers, symptom) = (found.producers.iter(), Symptom::Records(found.harm.measure()));
         Self {
             kind: found.harm.into(),
             error: found.harm.error().map(ErrorClass::name),
@@ -43,7 +95,46 @@ impl Diagnosis {
             records: found.records,
             first_seconds: rounded(found.first.as_seconds()),
             last_seconds: rounded(found.last.as_seconds()),
-            chain: found.chain(config).into_iter().map(step).collect(),
+            chain: [&found.headline(config)].into_iter().chain(&explained.links).map(step).collect(),
+            replay: Status::of(explained.attribution, symptom, findings),
+            symptom,
         }
     }
+
+    fn write(&self, text: &mut String) {
+        for (depth, step) in self.chain.iter().enumerate() {
+            let time = step.seconds.map_or_else(String::new, |it| format!("{it:.3} s"));
+            let mut words = escaped(&step.text);
+            if depth == 0 && step.seconds != Some(self.last_seconds) {
+                let _written = write!(words, " (until {:.3} s)", self.last_seconds);
+            }
+            if depth > 0 && depth + 1 == self.chain.len() {
+                words += self.replay.note();
+            }
+            let arrow = if depth == 0 { "" } else { "← " };
+            line(text, &format!("  {time:>11}  {arrow}"), &words);
+        }
+    }
+}
+
+/// For each kind of harm, its chains, its replays and its fixes. Empty if no record was harmed.
+pub(super) fn text(details: &Details) -> String {
+    let mut text = String::new();
+    for problem in &details.findings.problems {
+        let mut chains: Vec<_> = details.diagnosis.iter().collect();
+        chains.retain(|chain| chain.symptom == problem.symptom);
+        if chains.is_empty() {
+            continue;
+        }
+        chains.stable_sort_by_key(|chain| Reverse(chain.records));
+        for chain in chains.iter().take(CHAINS_MAX) {
+            text += if text.is_empty() { "\nDiagnosis\n" } else { "\n" };
+            chain.write(&mut text);
+        }
+        if let Some(more @ 1..) = chains.len().checked_sub(CHAINS_MAX) {
+            let _written = writeln!(text, "\n               … {more} more in `--format json`");
+        }
+        details.replays(problem).write(&mut text, |label| format!("  {label:>11}  "));
+    }
+    text
 }

@@ -4,6 +4,7 @@
 
 use serde_json::{Value, json};
 
+use super::answer::Answer;
 use super::model::FORMAT;
 use super::{Details, Outcome, Report};
 
@@ -21,6 +22,7 @@ fn of_run(report: &Report, details: Option<&Details>) -> Value {
     let mut value = json!(report);
     if let Some(details) = details {
         details.extend(&mut value);
+        value["answer"] = json!(Answer::of(report, details));
     }
     value
 }

@@ -7,7 +7,7 @@ use crate::text::strings::escaped_lines;
 use quick_junit::{NonSuccessKind, TestCase, TestCaseStatus, TestSuite};
 
 use super::served;
-use super::{Details, Expected, Outcome, Report, text};
+use super::{Details, Expected, Outcome, Report, diagnosis};
 
 /// All outcomes as XML.
 pub(super) fn render(outcomes: &[Outcome], details: &[Details]) -> String {
@@ -61,7 +61,7 @@ fn of_run(report: &Report, details: Option<&Details>) -> TestSuite {
         suite.add_test_case(case(served::COMMAND_SUCCEEDS, status));
     }
     if let Some(details) = details.filter(|it| !it.diagnosis.is_empty()) {
-        suite.set_system_out(text::diagnosis(details).trim_start());
+        suite.set_system_out(diagnosis::text(details).trim_start());
     }
     suite
 }

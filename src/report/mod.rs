@@ -4,6 +4,7 @@
 //! floats rounded to six decimals, `null` where a figure does not exist; so two equal runs give
 //! equal bytes.
 
+mod answer;
 pub(crate) mod backfill;
 mod build;
 mod csv;
@@ -15,6 +16,7 @@ mod json;
 pub(crate) mod junit;
 mod model;
 mod openmetrics;
+mod replays;
 pub mod serve;
 pub(crate) mod served;
 mod text;

@@ -2,19 +2,19 @@
 
 use std::fmt::Write as _;
 
+use super::answer::Answer;
 use super::model::{Measured, RecordStory};
 use super::served::{COMMAND_IS_DOWN, RealClients};
-use super::{Details, Expected, Happening, Outcome, Report, warnings};
+use super::{Details, Expected, Happening, Outcome, Report, diagnosis, warnings};
 use crate::insight::ledger::DuplicateCause;
+use crate::session::replay::Symptom;
 use crate::text::number;
 use crate::text::strings::escaped;
 
 /// Columns of a line at most.
-const COLUMNS: usize = 80;
+pub(super) const COLUMNS: usize = 80;
 /// Records of a traced key whose trouble is told at most; the other formats tell more.
 const STORIES_MAX: usize = 3;
-/// Diagnoses that are shown at most.
-const DIAGNOSES_MAX: usize = 12;
 /// Moments that are told at most; beyond, the first and the last half of them.
 const HAPPENINGS_MAX: usize = 24;
 
@@ -61,13 +61,20 @@ fn of_run(text: &mut String, report: &Report, details: &Details) {
         report.simulated_seconds, report.seed, report.digest,
     );
     line(text, "  ", &run);
+    if details.is_known {
+        Answer::of(report, details).write(text);
+    }
     if let Some(focus) = &details.focus {
         line(text, "  ", &focus.text());
     }
-    happenings(text, report);
+    text.push_str(&diagnosis::text(details));
+    warnings::write(text, &report.warnings, details);
     expectations(text, report);
+    if let Some(problem) = details.problem(Symptom::Expectations) {
+        problem.write(text, |label| format!("  {label:<12}  "));
+    }
     not_applicable(text, details);
-    warnings::write(text, &report.warnings, &details.warnings);
+    happenings(text, report);
     skew(text, report);
     if let Some(real) = &details.real_clients {
         real_records(text, real);
@@ -75,7 +82,6 @@ fn of_run(text: &mut String, report: &Report, details: &Details) {
     if !details.real_clients.as_ref().is_some_and(|it| it.are_alone) {
         records(text, report, details);
     }
-    text.push_str(&diagnosis(details));
     keys(text, report);
     consumers(text, report, details);
 }
@@ -366,29 +372,6 @@ fn records(text: &mut String, report: &Report, details: &Details) {
     if let Some(difference) = &report.ledger.difference {
         line(text, "  ledger audit failed: ", &escaped(difference));
     }
-}
-
-/// Each chain from its harm down to its root cause. Empty if no record was harmed.
-pub(super) fn diagnosis(details: &Details) -> String {
-    let mut text = String::new();
-    for (index, found) in details.diagnosis.iter().take(DIAGNOSES_MAX).enumerate() {
-        text.push_str(if index == 0 { "\nDiagnosis\n" } else { "\n" });
-        for (depth, step) in found.chain.iter().enumerate() {
-            let time = step
-                .seconds
-                .map_or_else(String::new, |it| format!("{it:.3} s"));
-            let mut words = escaped(&step.text);
-            if depth == 0 && step.seconds != Some(found.last_seconds) {
-                let _written = write!(words, " (until {:.3} s)", found.last_seconds);
-            }
-            let arrow = if depth == 0 { "" } else { "← " };
-            line(&mut text, &format!("  {time:>11}  {arrow}"), &words);
-        }
-    }
-    if let Some(more @ 1..) = details.diagnosis.len().checked_sub(DIAGNOSES_MAX) {
-        let _written = writeln!(text, "\n               … {more} more in `--format json`");
-    }
-    text
 }
 
 fn record_line(text: &mut String, what: &str, count: u64) {

@@ -3,9 +3,16 @@
 use serde::Serialize;
 use serde_json::{Value, json};
 
+use super::Details;
+use super::diagnosis::Status;
 use super::model::{Warned, rounded};
+use super::replays::{Replays, command};
 use super::text::line;
+use crate::compact::Sort;
+use crate::insight::warning::WarningKind;
 use crate::session::Session;
+use crate::session::replay::Symptom;
+use crate::session::replay::findings::Findings;
 use crate::text::strings::escaped;
 
 /// What the released [`Warned`] has no field for.
@@ -15,7 +22,12 @@ pub(super) struct WarningDetails {
     periods: Vec<Period>,
     times_raised: usize,
     total_seconds: f64,
-    fix: &'static str,
+    pub(super) fix: &'static str,
+    /// The command or the setting at the end of its chain.
+    cause: Option<String>,
+    replay: Status,
+    #[serde(skip)]
+    pub(super) kind: Option<WarningKind>,
 }
 
 #[derive(Clone, Debug, Serialize)]
@@ -27,9 +39,9 @@ struct Period {
 
 impl WarningDetails {
     /// In the order of the report's warnings.
-    pub(super) fn of(session: &Session) -> Vec<Self> {
-        let warnings = session.insight().warnings().with_history();
-        let details = warnings.map(|(warning, history)| Self {
+    pub(super) fn of(session: &Session, findings: &Findings) -> Vec<Self> {
+        let warnings = session.insight().warnings().with_history().zip(&findings.warnings);
+        let details = warnings.map(|((warning, history), explained)| Self {
             periods: history
                 .periods
                 .iter()
@@ -41,7 +53,15 @@ impl WarningDetails {
                 .collect(),
             times_raised: history.count,
             total_seconds: rounded(history.held.as_seconds()),
-            fix: warning.fix(session.simulation().config()),
+            fix: warning.fix(session.simulation()),
+            cause: match explained.attribution.fault {
+                Some(fault) => Some(command(&findings.faults[fault])),
+                None => explained.links.last().map(|root| escaped(&root.text)),
+            },
+            replay: warning.kind().map_or(Status::Untested, |kind| {
+                Status::of(explained.attribution, Symptom::Warning(kind), findings)
+            }),
+            kind: warning.kind(),
         });
         details.collect()
     }
@@ -57,45 +77,76 @@ pub(super) fn extend_json(report: &mut Value, details: &[WarningDetails]) {
     }
 }
 
-/// The section of the text report. `details` is empty for a caller that has only a `Report`.
-pub(super) fn write(text: &mut String, warnings: &[Warned], details: &[WarningDetails]) {
+/// The section of the text report, grouped by cause.
+pub(super) fn write(text: &mut String, warnings: &[Warned], all: &Details) {
     if !warnings.is_empty() {
         text.push_str("\nWarnings\n");
     }
-    let mut fixes = Vec::new();
-    for (index, warning) in warnings.iter().enumerate() {
-        let details = details.get(index);
-        let (name, first, last) = (&warning.name, warning.first_seconds, warning.last_seconds);
-        let heading = match details.filter(|it| 1 < it.times_raised) {
-            Some(it) => format!(
-                "{name}, {} times, for {:.1} s in total",
-                it.times_raised, it.total_seconds
-            ),
-            None => format!("{name}, from {first:.1} s to {last:.1} s"),
+    let cause = |index: usize| all.warnings.get(index).and_then(|it| it.cause.as_deref());
+    let mut order: Vec<usize> = (0..warnings.len()).collect();
+    let first_with_cause = |index| (0..=index).find(|&other| cause(other) == cause(index));
+    let groups: Vec<_> = order.iter().map(|&it| (cause(it).is_none(), first_with_cause(it))).collect();
+    order.stable_sort_by_key(|&index| groups[index]);
+    let has_causes = order.first().is_some_and(|&first| cause(first).is_some());
+    let (mut fixes, mut kinds) = (Vec::new(), Vec::new());
+    for group in order.chunk_by(|&one, &other| groups[one] == groups[other]) {
+        match cause(group[0]) {
+            Some(cause) => {
+                let statuses = group.iter().map(|&index| all.warnings[index].replay);
+                let note = statuses.min().map_or("", Status::note);
+                line(text, "  ", &format!("Cause: {cause}{note}"));
+            }
+            None if has_causes => line(text, "  ", "Other warnings"),
+            None => {}
+        }
+        let indent = if has_causes { "    " } else { "  " };
+        for &index in group {
+            let details = all.warnings.get(index);
+            write_one(text, indent, &warnings[index], details);
+            let Some(details) = details else { continue };
+            let indent = format!("{indent}  ");
+            // A fleet has the same warning many times.
+            if !fixes.contains(&details.fix) {
+                fixes.push(details.fix);
+                line(text, &indent, &format!("Fix: {}", details.fix));
+            }
+            let kind = details.kind.filter(|kind| !kinds.contains(kind));
+            kinds.extend(kind);
+            let problem = kind.and_then(|kind| all.problem(Symptom::Warning(kind)));
+            let is_main = |it: &Replays<'_>| it.problem.symptom == all.findings.problems[0].symptom;
+            if let Some(problem) = problem.filter(|it| is_main(it) || !it.problem.trials.is_empty()) {
+                problem.write(text, |label| format!("{indent}{label:<9}"));
+            }
+        }
+    }
+}
+
+fn write_one(text: &mut String, indent: &str, warning: &Warned, details: Option<&WarningDetails>) {
+    let (name, first, last) = (&warning.name, warning.first_seconds, warning.last_seconds);
+    let heading = match details.filter(|it| 1 < it.times_raised) {
+        Some(it) => format!(
+            "{name}, {} times, for {:.1} s in total",
+            it.times_raised, it.total_seconds
+        ),
+        None => format!("{name}, from {first:.1} s to {last:.1} s"),
+    };
+    line(text, indent, &heading);
+    let mut say = |words: String| line(text, &format!("{indent}  "), &escaped(&words));
+    let periods = details.map_or(&[][..], |it| &it.periods);
+    for period in periods {
+        let until = match periods.len() {
+            1 => String::new(),
+            _ => format!(", until {:.1} s", period.last_seconds),
         };
-        line(text, "  ", &heading);
-        let mut say = |words: String| line(text, "    ", &escaped(&words));
-        let periods = details.map_or(&[][..], |it| &it.periods);
-        for period in periods {
-            let until = match periods.len() {
-                1 => String::new(),
-                _ => format!(", until {:.1} s", period.last_seconds),
-            };
-            say(format!(
-                "at {:.1} s{until}: {}",
-                period.first_seconds, period.first_text
-            ));
-        }
-        if periods
-            .last()
-            .is_none_or(|it| it.first_text != warning.text)
-        {
-            say(format!("at {last:.1} s: {}", warning.text));
-        }
-        // A fleet has the same warning many times.
-        if let Some(fix) = details.map(|it| it.fix).filter(|it| !fixes.contains(it)) {
-            fixes.push(fix);
-            say(format!("Fix: {fix}"));
-        }
+        say(format!(
+            "at {:.1} s{until}: {}",
+            period.first_seconds, period.first_text
+        ));
+    }
+    if periods
+        .last()
+        .is_none_or(|it| it.first_text != warning.text)
+    {
+        say(format!("at {last:.1} s: {}", warning.text));
     }
 }

@@ -47,18 +47,23 @@ pub(crate) fn candidates(scenario: &Loaded, typed: &[Scheduled], path: &Path) ->
     for set in &mut moved.origin.overrides.set {
         *set = relocation.set(set);
     }
-    let scenario = &scenario;
+    let scenario = &mut scenario;
     let mut texts = Vec::new();
     let timeline = Timeline::of(scenario, typed);
     let mut parents = parents(&scenario.origin.source, folder);
     parents.retain(|parent| !is_itself(parent));
-    for parent in parents {
-        texts.push(extending(scenario, &parent, &timeline, Expected::Inherited));
-        texts.push(extending(scenario, &parent, &timeline, Expected::Nothing));
+    for parent in &parents {
+        texts.push(extending(scenario, parent, &timeline, Expected::Inherited));
+        texts.push(extending(scenario, parent, &timeline, Expected::Nothing));
     }
     // Where the text has a timeline of its own, only what was typed is added.
     texts.push(whole(scenario, &timeline.typed));
     texts.push(whole(scenario, &timeline.all()));
+    // A what-if can leave out commands of the original's timeline.
+    Arc::make_mut(&mut scenario.scenario).origin.overrides.set.push(timeline.as_override());
+    let none = Timeline::default();
+    let extended = parents.iter().map(|it| extending(scenario, it, &none, Expected::Inherited));
+    texts.extend(extended.chain([whole(scenario, "")]));
     texts
 }
 
@@ -116,6 +121,7 @@ enum Expected {
 }
 
 /// The original's timeline and what was typed, as tables.
+#[derive(Default)]
 struct Timeline {
     original: String,
     typed: String,
@@ -145,6 +151,13 @@ impl Timeline {
             original: original.collect(),
             typed: typed.iter().map(|it| entry(it.at, &it.line)).collect(),
         }
+    }
+
+    /// Both as the value of a `--set`, which replaces any timeline.
+    fn as_override(&self) -> String {
+        let tables = format!("{}{}", self.original, self.typed).parse::<toml::Table>();
+        let entries = tables.ok().and_then(|mut tables| tables.remove("timeline"));
+        format!("timeline={}", entries.unwrap_or(toml::Value::Array(Vec::new())))
     }
 
     /// Both, each under its heading.

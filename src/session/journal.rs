@@ -84,7 +84,11 @@ impl Session {
         };
         let (at, operation) = (next.at, Operation::clone(&next.operation));
         let brings_more = self.simulation.config().lacks_slot_for(&operation);
+        let omitted = self.omitted.iter().find(|&omitted| omitted == next).cloned();
         self.simulation.submit(at, operation);
+        if let Some(omitted) = omitted {
+            self.simulation.cancel(at, &omitted.operation);
+        }
         self.given += 1;
         if brings_more {
             self.follow_config();

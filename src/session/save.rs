@@ -10,7 +10,8 @@ use std::path::{Path, PathBuf};
 use tempfile::{NamedTempFile, PersistError};
 
 use crate::scenario::continued::{self};
-use crate::scenario::{Overrides, Source, open};
+use crate::scenario::{Loaded, Overrides, Source, open};
+use crate::sim::operation::Operation;
 
 use super::Session;
 
@@ -76,18 +77,19 @@ impl Session {
 
     /// A file that gives the same run once it is `path`: it was read back from beside it.
     fn proven(&self, path: &Path) -> Result<NamedTempFile, SaveError> {
-        for text in continued::candidates(&self.scenario, self.command_log().schedule(), path) {
+        let is_omitted = |at, operation: &Operation| {
+            self.omitted.iter().any(|it| it.at == at && *it.operation == *operation)
+        };
+        let mut scenario = Loaded::clone(&self.scenario);
+        scenario.setup.timeline.retain(|(at, operation)| !is_omitted(*at, operation));
+        let mut typed = self.command_log().schedule().to_vec();
+        typed.retain(|command| !self.omitted.contains(command));
+        for text in continued::candidates(&scenario, &typed, path) {
             let written = written(path, &text);
             let file = written.map_err(|cause| SaveError::Unwritten(path.to_owned(), cause))?;
             let source = Source::Path(file.path().to_owned());
             let read = open(source, &Overrides::default());
-            if read.is_ok_and(|read| {
-                continued::continues(
-                    &read.setup,
-                    &self.scenario.setup,
-                    self.command_log().schedule(),
-                )
-            }) {
+            if read.is_ok_and(|read| continued::continues(&read.setup, &scenario.setup, &typed)) {
                 return Ok(file);
             }
         }

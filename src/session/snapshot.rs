@@ -50,6 +50,11 @@ const SNAPSHOT_BYTES_MIN: usize = 64 << 10;
 pub(super) struct Effort(u64);
 
 impl Effort {
+    /// In engine events, with records and samples counted as events of the same cost.
+    pub(super) const fn events(self) -> u64 {
+        self.0 / PER_EVENT
+    }
+
     /// What it took to get to this state.
     pub(super) fn of(simulation: &Simulation) -> Self {
         let config = simulation.config();

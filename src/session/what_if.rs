@@ -2,9 +2,11 @@
 
 use std::sync::Arc;
 
+use super::replay::faults::Fault;
 use super::{Memory, Session};
 use crate::command::{self, CommandProblem, Names, words};
 use crate::kafka::config::shown;
+use crate::rehearsal::log::Scheduled;
 use crate::scenario::{self, Loaded, Overrides, Problems};
 use crate::secrets::is_scenario_path;
 use crate::sim::config::{Config, Peer};
@@ -57,9 +59,8 @@ impl Session {
         let mut sets = self.scenario.origin.overrides.set.clone();
         let changes = self.choose_variants(changes, &mut sets)?.into_iter();
         let (paths, keys): (Vec<_>, Vec<_>) = changes.partition(|it| is_scenario_path(&it.0));
-        if keys.is_empty() {
-            self.check_unchanged(self.reopen(&[]))?;
-        } else {
+        self.check_unchanged()?;
+        if !keys.is_empty() {
             let producer = producer.ok_or_else(|| problem("the scenario has no producer"))?;
             let table = self.table_of(producer)?;
             if self.names.producers().nth(1).is_some() {
@@ -92,7 +93,19 @@ impl Session {
         let typed = typed.filter_map(|it| it.operation.command());
         loaded.config.check_buffer_limit(typed).map_err(problem)?;
 
+        Ok(self.restarted(loaded, label, &[]))
+    }
+
+    /// The same run from the start, without a fault.
+    pub(crate) fn what_if_without(&self, fault: &Fault) -> Self {
+        let loaded = Loaded::clone(&self.scenario);
+        self.restarted(loaded, format!("without {}", fault.line), &fault.commands)
+    }
+
+    fn restarted(&self, loaded: Loaded, label: String, omitted: &[Scheduled]) -> Self {
         let mut session = Self::open(loaded, Memory::Snapshots);
+        session.omit(&[&self.omitted, omitted].concat());
+        session.restart_snapshots();
         session.what_ifs = [&self.what_ifs[..], &[label]].concat();
         session.attempt = self.attempt.clone();
         session.shell = self.shell.clone();
@@ -100,7 +113,7 @@ impl Session {
             // This run samples them within the same limit.
             let _tracked = session.track(metric);
         }
-        Ok(session)
+        session
     }
 
     /// What the what-ifs have changed, beyond those of `base`; `None` if nothing.
@@ -162,7 +175,7 @@ impl Session {
         Ok(others)
     }
 
-    fn reopen(&self, sets: &[String]) -> Result<Loaded, Problems> {
+    pub(super) fn reopen(&self, sets: &[String]) -> Result<Loaded, Problems> {
         self.open_with([&self.scenario.origin.overrides.set, sets].concat())
     }
 
@@ -177,8 +190,8 @@ impl Session {
     }
 
     /// An edit of the files would show up as an effect of the what-if.
-    fn check_unchanged(&self, reopened: Result<Loaded, Problems>) -> Result<(), CommandProblem> {
-        if reopened.is_ok_and(|it| scenario::continued::is_same_run(&it, &self.scenario)) {
+    fn check_unchanged(&self) -> Result<(), CommandProblem> {
+        if self.reopen(&[]).is_ok_and(|it| scenario::continued::is_same_run(&it, &self.scenario)) {
             return Ok(());
         }
         let text = "the scenario's files no longer give this run";
@@ -187,17 +200,11 @@ impl Session {
 
     /// The name of a producer's table: its own, or that of all instances of a `count`.
     fn table_of(&self, producer: ProducerIndex) -> Result<&str, CommandProblem> {
-        let name = self.names.producer_name(producer);
-        if producer.index() >= self.scenario.config.first_producers().len() {
-            return Err(problem(format!("`{name}` was started by a command"))
-                .hint("change it with `deploy`"));
-        }
-        let keep_name = |table: &str| self.reopen(&[format!("producer.{table}.name=\"{table}\"")]);
-        let (table, reopened) = match (keep_name(name), name.rsplit_once('-')) {
-            (Err(_), Some((stem, _))) => (stem, keep_name(stem)),
-            (reopened, _) => (name, reopened),
-        };
-        self.check_unchanged(reopened).map(|()| table)
+        let service = self.scenario.setup.focus.service_of(producer);
+        service.map(|service| service.name.as_str()).ok_or_else(|| {
+            let name = self.names.producer_name(producer);
+            problem(format!("`{name}` was started by a command")).hint("change it with `deploy`")
+        })
     }
 
     /// The changes as a deploy, which the client has validated against its first configuration.

@@ -77,6 +77,8 @@ pub enum Occurrence {
     RuleProblem(String, String),
     /// A coordinator completed a transaction without a partition that had no leader.
     MarkerSkipped(SkippedMarker),
+    /// Brokers created a topic because a client asked for its metadata.
+    TopicAutoCreated(TopicIndex),
 }
 
 /// A transaction marker that was not sent, because its partition had no leader.

@@ -99,7 +99,7 @@ pub struct Simulation {
     stored_quotas: StoredQuotas,
     /// By group.
     rosters: Arc<[group_views::Roster]>,
-    pub(super) actions: Vec<Arc<Operation>>,
+    pub(super) actions: Vec<(SimTime, Arc<Operation>)>,
     /// Moments of commands still to come, earliest first: nobody runs past the next one.
     pub(super) barriers: VecDeque<SimTime>,
     pub(super) ending: Ending,
@@ -279,11 +279,20 @@ impl Simulation {
         self.push_action(at, action, Event::Command);
     }
 
+    /// Removes the steps of an operation that was submitted for this time and is still to come.
+    pub(crate) fn cancel(&mut self, at: SimTime, operation: &Operation) {
+        for (due, submitted) in &mut self.actions {
+            if *due == at && **submitted == *operation {
+                Arc::make_mut(submitted).steps.clear();
+            }
+        }
+    }
+
     /// At equal times a revert comes before every command, so that a typed command has the same
     /// place in a saved run. Otherwise actions keep the order in which they were scheduled.
     fn push_action(&mut self, at: SimTime, action: Operation, event: fn(u32) -> Event) {
         let number = self.actions.len() as u32;
-        self.actions.push(Arc::new(action));
+        self.actions.push((at, Arc::new(action)));
         let event = event(number);
         let order = u64::from(matches!(event, Event::Command(_))) << u32::BITS | u64::from(number);
         self.queue.push_numbered(at, Rank::COMMAND, order, event);

@@ -78,6 +78,9 @@ impl Action {
             }
             Self::Menu => !model.is_on_call(),
             Self::Undo => view.what_if.is_some(),
+            Self::OfferA | Self::OfferB | Self::OfferC | Self::OfferD | Self::OfferE => {
+                self.offer() < Some(view.offers.len())
+            }
             Self::NextView => view.views > 1,
             Self::Pin => model.is_pinned(),
             Self::Captions => view.captions_seen > 0,

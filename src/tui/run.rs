@@ -277,7 +277,9 @@ fn perform(run: &mut Run, load: &Loader<'_>, effect: Effect) -> Option<Effect> {
                 return None;
             }
             let (simulation, insight) = (run.session.simulation(), run.session.insight());
-            Msg::Explained(with_diagnoses(question, simulation, insight))
+            let chains = with_diagnoses(question, simulation, insight);
+            what_if::offer(run, &chains, question.producer());
+            Msg::Explained(chains)
         }
         Effect::Restart => restart(run, load),
         Effect::Copy => return Some(copy(run)),

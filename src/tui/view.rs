@@ -6,6 +6,7 @@ pub(super) mod selection;
 use crate::command::pipe::Grep;
 use crate::insight::metrics::MetricId;
 use crate::rehearsal::Review;
+use crate::session::replay::offers::Offer;
 use crate::sim::config::Peer;
 use crate::sim::ids::TopicIndex;
 use crate::sim::time::{SimSpan, SimTime};
@@ -69,6 +70,8 @@ pub(crate) struct ViewState {
     /// The controls or the action menu; hidden while a layer is open.
     pub(crate) dialog: Option<Dialog>,
     pub(crate) what_if: Option<WhatIf>,
+    /// The what-ifs that the open explanation offers.
+    pub(crate) offers: Vec<Offer>,
     /// What is shown beside the words that the prompt offers.
     pub(crate) completion_notes: Vec<(String, String)>,
     /// The length of the whole time axis, as last measured.

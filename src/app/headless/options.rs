@@ -11,6 +11,7 @@ use crate::app::monitor_options::MonitorOptions;
 use crate::command::units::duration;
 use crate::insight::events::kind::FactKind;
 use crate::insight::events::row::OccurrenceKind;
+use crate::session::replay::Budget;
 use crate::sim::symptom::SymptomKind;
 use crate::sim::time::SimSpan;
 use crate::text::strings::nearest;
@@ -63,6 +64,10 @@ pub struct RunOptions {
     pub logs: Option<PathBuf>,
     #[command(flatten)]
     pub(crate) focus: FocusOptions,
+    /// Engine events for the replays that test a report's causes and fixes: a number such as 50M,
+    /// 0 or unlimited; 8M by default. Implies --headless.
+    #[arg(long, value_name = "EVENTS")]
+    pub(crate) replay_budget: Option<Budget>,
 }
 
 /// An address with a port; a port alone, or one of `localhost`, is on loopback.

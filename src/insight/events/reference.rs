@@ -70,6 +70,11 @@ fn occurrence(kind: OccurrenceKind) -> [&'static str; 3] {
             "consumer",
             "A static member took its assignment back without a rebalance.",
         ],
+        OccurrenceKind::TopicAutoCreated => [
+            "note",
+            "topic",
+            "Brokers created a topic because a client asked for its metadata.",
+        ],
     }
 }
 

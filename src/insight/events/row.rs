@@ -29,6 +29,7 @@ pub(crate) enum OccurrenceKind {
     MarkerSkipped,
     RuleProblem,
     StaticMemberRejoined,
+    TopicAutoCreated,
 }
 
 /// An event and its immediate repetitions.
@@ -57,6 +58,7 @@ impl Event<'_> {
             Self::Occurrence(Occurrence::AlertResolved(_)) => OccurrenceKind::AlertResolved.into(),
             Self::Occurrence(Occurrence::RuleProblem(..)) => OccurrenceKind::RuleProblem.into(),
             Self::Occurrence(Occurrence::MarkerSkipped(_)) => OccurrenceKind::MarkerSkipped.into(),
+            Self::Occurrence(Occurrence::TopicAutoCreated(_)) => OccurrenceKind::TopicAutoCreated.into(),
         }
     }
 
@@ -68,6 +70,7 @@ impl Event<'_> {
                 | Occurrence::OperationApplied(_)
                 | Occurrence::OperationReverted(_)
                 | Occurrence::StaticMemberRejoined(_)
+                | Occurrence::TopicAutoCreated(_)
                 | Occurrence::AlertResolved(_),
             ) => Severity::Notice,
             Self::Occurrence(
@@ -120,6 +123,11 @@ impl Event<'_> {
                 escaped(&format!("rule {name} {problem}"))
             }
             Self::Occurrence(Occurrence::MarkerSkipped(skipped)) => skipped.text(config),
+            Self::Occurrence(Occurrence::TopicAutoCreated(topic)) => format!(
+                "topic {} was created automatically (auto.create.topics.enable); until it has \
+                 leaders, clients warn of UNKNOWN_TOPIC_OR_PARTITION",
+                names::topic(config, *topic)
+            ),
         }
     }
 }

@@ -2,8 +2,19 @@
 
 use super::{Checkup, Verdict};
 use crate::insight::names;
-use crate::sim::ids::{BrokerIndex, TopicIndex};
+use crate::sim::Simulation;
+use crate::sim::ids::{BrokerIndex, TopicIndex, TopicPartition};
 use crate::sim::view::PartitionView;
+
+pub(super) const TOO_FEW_REPLICAS_FIX: &str = "Raise the replication factor above \
+    `min.insync.replicas`, or lower the minimum. From Kafka 3.7, brokers cap it at the factor.";
+
+/// Whether a topic would be under min ISR even with all its replicas in sync.
+pub(super) fn has_too_few_replicas(topic: TopicIndex, simulation: &Simulation) -> bool {
+    let first = simulation.find_partition(TopicPartition { topic, number: 0 });
+    let first = first.map(|partition| simulation.partition_state(partition));
+    first.is_some_and(|partition| partition.replicas.len() < partition.min_isr)
+}
 
 /// Nobody leads a partition (Kafka's `OfflinePartitionsCount`).
 pub(super) fn partitions_offline(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
@@ -33,9 +44,15 @@ pub(super) fn under_min_isr(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<
         0 => name,
         more => format!("{name} (and {more} more)"),
     };
+    let reason = match first.replicas.len() {
+        factor if factor < needed => {
+            format!(", because the replication factor of {factor} is below the minimum")
+        }
+        _ => String::new(),
+    };
     Some(Verdict::Raised(format!(
         "{who} is under min ISR (ISR size {in_sync}, min.insync.replicas={needed}): acks=all \
-         writes are rejected"
+         writes are rejected{reason}"
     )))
 }
 

@@ -439,4 +439,13 @@ warnings! {
             `transaction.max.timeout.ms`. Restart a fenced or dead producer, and send the records \
             again.",
     }
+    TransactionalIdExpired {
+        check: ProducerFinding(finding::transactional_id_expired),
+        summary: "producers have an expired transactional.id",
+        trigger: "A coordinator has removed a producer's `transactional.id`, because it was unused \
+            for `transactional.id.expiration.ms`.",
+        fix: "Create a new producer. Raise the broker's `transactional.id.expiration.ms` above the \
+            longest time between two transactions.",
+        cause: "no transaction began or ended for transactional.id.expiration.ms",
+    }
 }

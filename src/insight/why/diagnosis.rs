@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use super::clues::{Clues, Interruption};
 use super::harm::{Harm, Incident};
-use super::{Case, Chain, Explanation, Link};
+use super::{Case, Cause, Chain, Explanation, Link};
 use crate::compact::{Sort, SortedMap, SortedSet};
 use crate::insight::ledger::{DuplicateCause, Tally};
 use crate::insight::{Insight, names};
@@ -18,6 +18,7 @@ use crate::sim::config::Config;
 use crate::sim::event_batch::EventBatch;
 use crate::sim::fact::{Disconnect, Exception, Fact, Node, Stamped};
 use crate::sim::ids::ProducerIndex;
+use crate::sim::operation::Step;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::trace::TraceStep;
 use crate::sim::view::ProducerView;
@@ -40,12 +41,35 @@ pub(crate) struct Diagnosis {
     pub(crate) last: SimTime,
     /// The first one that the application got.
     exception: Option<Arc<Exception>>,
-    cause: Explanation,
+    pub(crate) cause: Explanation,
+}
+
+impl Explanation {
+    pub(crate) fn links(&self) -> &[Link] {
+        &self.chain
+    }
+
+    /// The step at which the chain ends and its time, unless it ends at a setting.
+    pub(crate) fn command(&self) -> Option<(SimTime, &Step)> {
+        self.command.as_ref().map(|it| (it.at, &it.step))
+    }
 }
 
 impl Diagnosis {
+    /// Adds the records of another diagnosis of the same harm.
+    pub(crate) fn absorb(&mut self, other: &Self) {
+        self.records += other.records;
+        (self.first, self.last) = (self.first.min(other.first), self.last.max(other.last));
+        self.producers.extend(other.producers.iter().copied());
+    }
+
     /// From the harm down to the fault or setting.
     pub(crate) fn chain(&self, config: &Config) -> Chain {
+        [&[self.headline(config)], self.cause.links()].concat()
+    }
+
+    /// What happened to how many records.
+    pub(crate) fn headline(&self, config: &Config) -> Link {
         let first = self.producers.first().copied();
         let name = first.map_or("", |it| names::producer(config, it));
         let whose = match self.producers.len() {
@@ -56,7 +80,7 @@ impl Diagnosis {
         let text = self
             .harm
             .text(self.records, &whose, self.exception.as_deref());
-        [&[Link::since(self.first, text)], &self.cause.chain[..]].concat()
+        Link::since(self.first, text)
     }
 }
 
@@ -68,6 +92,8 @@ pub(crate) struct Diagnoses {
     counted: Counts,
     /// The producer whose clues are updated first in the next sample.
     next: usize,
+    /// The cause of each warning at the time when it was first raised, in their order.
+    warnings: Vec<Explanation>,
 }
 
 /// What is known of a producer that has had trouble.
@@ -118,6 +144,11 @@ impl Diagnoses {
             .collect();
         all.stable_sort_by_key(|it| it.first);
         all
+    }
+
+    /// `index` is the warning's index among all warnings.
+    pub(crate) fn of_warning(&self, index: usize) -> Option<&Explanation> {
+        self.warnings.get(index)
     }
 
     pub(in crate::insight) fn observe(&mut self, batch: &EventBatch, config: &Config) {
@@ -222,6 +253,7 @@ impl Diagnoses {
             insight,
         };
         self.count(case);
+        self.explain_warnings(case);
         // A clue is only of use if it leads to a command.
         if !insight.history.is_empty() {
             self.update_clues(case);
@@ -230,6 +262,14 @@ impl Diagnoses {
             for ongoing in watch.harms.values_mut() {
                 ongoing.diagnose(case, &mut watch.clues, &mut self.found);
             }
+        }
+    }
+
+    fn explain_warnings(&mut self, case: Case<'_>) {
+        for warning in &case.insight.warnings().all()[self.warnings.len()..] {
+            let effects = case.of_warning(warning).into_iter();
+            let cause = effects.map(Cause::Effect).next().unwrap_or(Cause::Unknown);
+            self.warnings.push(case.follow(cause));
         }
     }
 

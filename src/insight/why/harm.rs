@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use super::clues::{Clues, Interruption};
 use super::{Case, Cause, Effect, Explanation, Link};
+use crate::insight::comparison::Measure;
 use crate::insight::events::log::{exception_of, producer_of};
 use crate::insight::events::message::{count, sentence};
 use crate::insight::ledger::DuplicateCause;
@@ -11,7 +12,7 @@ use crate::insight::names;
 use crate::kafka::error::ErrorCode;
 use crate::kafka::exception::ExceptionClass as Java;
 use crate::kafka::rdkafka_error::RdkafkaError as Rdkafka;
-use crate::kafka::settings::Acks;
+use crate::kafka::settings::{Acks, CleanupPolicy};
 use crate::sim::command::Command;
 use crate::sim::config::ClientConfig;
 use crate::sim::fact::{Disconnect, ErrorClass, Exception, Fact};
@@ -36,6 +37,19 @@ pub(crate) enum Harm {
 }
 
 impl Harm {
+    /// The total that counts it.
+    pub(crate) const fn measure(self) -> Measure {
+        match self {
+            Self::Failed(_) => Measure::Failed,
+            Self::Refused(_) => Measure::Refused,
+            Self::Lost => Measure::Lost,
+            Self::Abandoned => Measure::Abandoned,
+            Self::Aborted => Measure::Aborted,
+            Self::Duplicated(_) => Measure::Duplicated,
+            Self::Reordered => Measure::Reordered,
+        }
+    }
+
     pub(crate) const fn error(self) -> Option<ErrorClass> {
         match self {
             Self::Failed(class) | Self::Refused(class) => Some(class),
@@ -87,7 +101,7 @@ impl Incident {
 
 /// Where to look for the cause of an error.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Family {
+pub(crate) enum Family {
     /// The record waited too long, or found no memory.
     Timeout,
     /// A retry might have helped.
@@ -99,12 +113,16 @@ enum Family {
     Rebalanced,
     /// It follows from an earlier error.
     Consequence,
+    /// The leader's validation rejected the batch.
+    Invalid,
+    /// The coordinator does not know the producer id.
+    UnknownId,
     /// The message says it all.
     Other,
 }
 
 impl Family {
-    fn of(class: ErrorClass) -> Self {
+    pub(crate) fn of(class: ErrorClass) -> Self {
         match class {
             ErrorClass::Java(Java::Timeout | Java::BufferExhausted)
             | ErrorClass::Rdkafka(
@@ -162,8 +180,12 @@ impl Family {
             _ if class.is_java(Java::Authentication) || class.is_java(Java::Authorization) => {
                 Self::Denied
             }
-            _ if code_of(class).is_some_and(ErrorCode::is_retriable) => Self::Retriable,
-            _ => Self::Other,
+            _ => match code_of(class) {
+                Some(ErrorCode::InvalidRecord) => Self::Invalid,
+                Some(ErrorCode::InvalidProducerIdMapping) => Self::UnknownId,
+                Some(code) if code.is_retriable() => Self::Retriable,
+                _ => Self::Other,
+            },
         }
     }
 }
@@ -213,6 +235,9 @@ impl Case<'_> {
                 .earlier(producer, clues)
                 .or_else(|| self.fencing(producer, clues)),
             Family::Rebalanced => self.rebalance(producer, SimTime::ZERO),
+            Family::Invalid => self.missing_key(incident),
+            Family::UnknownId => (self.producer_finding(producer).map(|it| self.follow(it)))
+                .or_else(|| self.earlier(producer, clues)),
             Family::Other => None,
         });
         match found {
@@ -332,18 +357,35 @@ impl Case<'_> {
                 let limit = self.simulation.topic_settings(topic)?.max_message_bytes;
                 let name = names::topic(self.config(), topic);
                 let text = format!("topic {name} accepts batches of max.message.bytes={limit}");
-                let sets = |changes: &[(String, _)], key| changes.iter().any(|it| it.0 == key);
-                let cause = self.caused_by(|command| match command {
-                    Command::SetTopic { topic: it, changes } => {
-                        *it == topic && sets(changes, "max.message.bytes")
-                    }
-                    Command::SetBroker { changes, .. } => sets(changes, "message.max.bytes"),
-                    _ => false,
-                });
+                let cause = self.topic_change(topic, ["max.message.bytes", "message.max.bytes"]);
                 return Some(self.follow(cause).after(Link::now(text)));
             }
         };
         Some(self.follow(Cause::Root(Link::now(text))))
+    }
+
+    fn missing_key(self, incident: &Incident) -> Option<Explanation> {
+        let topic = incident.topic?;
+        if self.simulation.topic_settings(topic)?.cleanup_policy == CleanupPolicy::Delete {
+            return None;
+        }
+        let text = format!(
+            "topic {} is compacted (cleanup.policy), so it rejects a batch in which a record has \
+             no key",
+            names::topic(self.config(), topic)
+        );
+        let cause = self.topic_change(topic, ["cleanup.policy", "log.cleanup.policy"]);
+        Some(self.follow(cause).after(Link::now(text)))
+    }
+
+    /// The latest command that changed a setting of a topic, or the brokers' default for it.
+    fn topic_change(self, topic: TopicIndex, [key, broker_key]: [&str; 2]) -> Cause {
+        let sets = |changes: &[(String, _)], key| changes.iter().any(|it| it.0 == key);
+        self.caused_by(|command| match command {
+            Command::SetTopic { topic: it, changes } => *it == topic && sets(changes, key),
+            Command::SetBroker { changes, .. } => sets(changes, broker_key),
+            _ => false,
+        })
     }
 
     /// The latest fault that left the client in a state from which further errors follow.

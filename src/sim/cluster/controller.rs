@@ -21,6 +21,7 @@ use crate::sim::cluster::broker::{Fencing, Heartbeats, Process};
 use crate::sim::cluster::controller::election::{Election, Eligible, Retirement};
 use crate::sim::cluster::controller::quorum::TASKS_BEGIN;
 use crate::sim::config::Config;
+use crate::sim::extension::Occurrence;
 use crate::sim::fact::{BrokerState, Fact};
 use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex, TopicPartition};
 use crate::sim::log_event::{BrokerEvent, ControllerEvent, Registration};
@@ -313,6 +314,8 @@ impl Cluster {
                     .get_or_insert_with(|| (*self.controller.image).clone())
                     .topics[topic.index()]
                 .partitions = Arc::clone(laid_out);
+                let created = Occurrence::TopicAutoCreated(topic);
+                ctx.outbox.occurrence(ctx.now, Rank::CONTROLLER, created);
             }
         }
         if let Some(image) = image {

@@ -95,6 +95,8 @@ struct TransactionalId {
     /// The last of them that were replicated, for those who look.
     steps: VecDeque<TransactionStep>,
     last_abort: Option<Abort>,
+    /// When it last expired, and the `transactional.id.expiration.ms` at that time.
+    expired: Option<(SimTime, SimSpan)>,
 }
 
 /// An id in its coordinator's memory.
@@ -199,6 +201,7 @@ impl Transactions {
             written: Vec::new(),
             steps: VecDeque::new(),
             last_abort: None,
+            expired: None,
         });
         self.by_name.insert(Arc::clone(name), place);
         place
@@ -238,6 +241,12 @@ impl Cluster {
         self.transactions
             .id(self.transactions.place_of(transactional_id)?)
             .last_abort
+    }
+
+    /// When an id expired and after how long, unless a producer has initialized it since.
+    pub(crate) fn id_expiry(&self, transactional_id: &str) -> Option<(SimTime, SimSpan)> {
+        let id = self.transactions.id(self.transactions.place_of(transactional_id)?);
+        id.expired.filter(|_| id.written.is_empty())
     }
 
     /// The partition of `__transaction_state` that holds a known id.

@@ -18,7 +18,7 @@ impl Simulation {
     #[cold]
     pub(super) fn run_action(&mut self, at: SimTime, number: u32) {
         self.barriers.pop_front();
-        self.apply_operation(at, Operation::clone(&self.actions[number as usize]));
+        self.apply_operation(at, Operation::clone(&self.actions[number as usize].1));
     }
 
     /// Returns the command as it was applied, unless it was refused.

@@ -68,6 +68,11 @@ impl Simulation {
         self.cluster.last_abort(transactional_id)
     }
 
+    /// When an id expired and after how long, unless a producer has initialized it since.
+    pub(crate) fn id_expiry(&self, transactional_id: &str) -> Option<(SimTime, SimSpan)> {
+        self.cluster.id_expiry(transactional_id)
+    }
+
     /// The partition of `__transaction_state` that holds a known id.
     pub(crate) fn state_partition(&self, transactional_id: &str) -> Option<PartitionIndex> {
         self.cluster.state_partition(transactional_id)

@@ -62,7 +62,7 @@ impl Simulation {
 
     pub(super) fn revert(&mut self, at: SimTime, number: u32) {
         self.barriers.pop_front();
-        let operation = Operation::clone(&self.actions[number as usize]);
+        let operation = Operation::clone(&self.actions[number as usize].1);
         for step in &operation.steps {
             // It fails only if another command has already ended the fault.
             let _ended = self.apply_step(at, step);

@@ -218,6 +218,12 @@ pub static KEYMAP: &[Binding] = rows! {
     Text Explained [char('7')] "7" Msg::Jump(7), "", "";
     Text Explained [char('8')] "8" Msg::Jump(8), "", "";
     Text Explained [char('9')] "9" Msg::Jump(9), "", "";
+    Text Explained [char('a')] "a to e" Action::OfferA.msg(),
+        "in a why explanation: replay without a fault, or try a fix", "what if" as "a to e";
+    Text Explained [char('b')] "b" Action::OfferB.msg(), "", "";
+    Text Explained [char('c')] "c" Action::OfferC.msg(), "", "";
+    Text Explained [char('d')] "d" Action::OfferD.msg(), "", "";
+    Text Explained [char('e')] "e" Action::OfferE.msg(), "", "";
     Text Always [char('/')] "/" Msg::OpenFilter, "search: show only matching lines", "search";
     Text Always [char('y')] "y" Msg::Copy, "copy the text to the clipboard", "copy";
     Text Printed [char(':')] ":" Msg::OpenPrompt, "from tool output: enter another command", "command";

@@ -138,7 +138,7 @@ fn whole(scene: &Scene<'_>, sheet: &Sheet, room: u16) -> (String, Vec<Line<'stat
         ),
         Sheet::Why(chains) => (
             format!("Why: {}", scene.pane_name(scene.model.focus)),
-            why::lines(theme, chains, width),
+            why::with_offers(theme, chains, &scene.model.view().offers, width),
         ),
         Sheet::Problems(words) => (
             "Could not reload the scenario".to_owned(),

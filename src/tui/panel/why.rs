@@ -3,6 +3,7 @@
 use ratatui::text::{Line, Span};
 
 use crate::insight::why::{Chain, Link, moments};
+use crate::session::replay::offers::Offer;
 use crate::sim::time::SimTime;
 use crate::tui::text;
 use crate::tui::theme::Theme;
@@ -16,18 +17,50 @@ const ARROW_CELLS: usize = 2;
 
 /// All chains as lines of at most `width` cells.
 pub fn lines(theme: &Theme, chains: &[Chain], width: u16) -> Vec<Line<'static>> {
+    with_offers(theme, chains, &[], width)
+}
+
+/// The offers follow the first chain, where a small screen still shows them.
+pub(crate) fn with_offers(
+    theme: &Theme,
+    chains: &[Chain],
+    offers: &[Offer],
+    width: u16,
+) -> Vec<Line<'static>> {
     if chains.is_empty() {
         let words = "Nothing in this pane is blocked, failing or at risk.";
         return vec![Line::from(Span::styled(words, theme.styles.text.plain))];
     }
     let moments = moments(chains);
     let mut lines = Vec::new();
-    for chain in chains {
-        if !lines.is_empty() {
+    for (index, chain) in chains.iter().enumerate() {
+        if index > 0 {
             lines.push(Line::default());
         }
         for (place, link) in chain.iter().enumerate() {
             lines.extend(link_lines(theme, place, link, &moments, width));
+        }
+        if index == 0 && !offers.is_empty() {
+            lines.push(Line::default());
+            lines.extend(offer_lines(theme, offers, width));
+        }
+    }
+    lines
+}
+
+fn offer_lines(theme: &Theme, offers: &[Offer], width: u16) -> Vec<Line<'static>> {
+    let mut lines = vec![Line::from(theme.dim("Untested so far. To check it with a what-if:"))];
+    for (key, offer) in ('a'..).zip(offers) {
+        let words = match offer {
+            Offer::Without(fault) => {
+                format!("replay without `{}` at {:.1} s", fault.line, fault.at.as_seconds())
+            }
+            Offer::Try(fix) => format!("try {}", fix.label()),
+        };
+        let mut key = format!("{key} ");
+        for words in text::wrap(&text::visible(&words), width.saturating_sub(2)) {
+            let key = std::mem::replace(&mut key, "  ".to_owned());
+            lines.push(Line::from(vec![Span::styled(key, theme.styles.text.accent), theme.plain(words)]));
         }
     }
     lines

@@ -116,6 +116,9 @@ impl Run {
                 return self.open_menu(target).err().map(Msg::Refused);
             }
             Action::Undo => return Some(what_if::undo(self)),
+            Action::OfferA | Action::OfferB | Action::OfferC | Action::OfferD | Action::OfferE => {
+                return what_if::accept(self, action.offer()?);
+            }
             Action::Open => return self.open_row(),
             Action::NextView if view.views == 1 => {}
             Action::NextView => {
@@ -167,7 +170,7 @@ impl Run {
             }
             Some(RowKey::Warning(index)) => {
                 let warning = self.session.insight().warnings().all().get(index)?;
-                let fix = warning.fix(self.session.simulation().config());
+                let fix = warning.fix(self.session.simulation());
                 let text = format!("{}. Fix: {fix}", warning.text);
                 self.open_sheet("Warning".to_owned(), Sheet::Hint(text));
             }
@@ -210,7 +213,12 @@ impl Run {
                 Event::Occurrence(_) => return None,
             },
         };
+        let only = match &about {
+            About::Producers(range) => Some(ProducerIndex(range.start)),
+            _ => None,
+        };
         let mut chains = explain(about, self.session.simulation(), insight);
+        what_if::offer(self, &chains, only);
         if chains.is_empty() {
             let text = format!("no ongoing fault found for {name}");
             chains.push(vec![Link { at: None, text }]);

@@ -3,12 +3,15 @@
 
 use super::{Run, fork, seek_to};
 use crate::command::CommandProblem;
+use crate::insight::why::Chain;
 use crate::scenario::secrets::redact_override;
 use crate::secrets::is_scenario_path;
+use crate::session::Session;
+use crate::session::replay::offers::Offer;
 use crate::session::what_if::{Change, parse};
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimTime;
-use crate::tui::model::{Notice, Rehearsing};
+use crate::tui::model::{Layer, Notice, Rehearsing};
 use crate::tui::msg::{Life, Msg, Trouble};
 use crate::tui::pace::Motion;
 use crate::tui::panel;
@@ -66,6 +69,26 @@ pub(super) fn command(run: &mut Run, line: &str) -> Option<Msg> {
     Some(outcome.unwrap_or_else(|trouble| Msg::Answered(Err(trouble))))
 }
 
+/// Sets the what-ifs that stand beside an explanation.
+pub(super) fn offer(run: &mut Run, chains: &[Chain], only: Option<ProducerIndex>) {
+    run.model.view_mut().offers = match obstacle(run) {
+        Some(_) => Vec::new(),
+        None => run.session.offers(chains, only),
+    };
+}
+
+/// Closes the explanation and begins one of its what-ifs; `None` if it has no such offer.
+pub(super) fn accept(run: &mut Run, index: usize) -> Option<Msg> {
+    let offer = run.model.view().offers.get(index)?.clone();
+    run.model.layer = Layer::None;
+    Some(match offer {
+        Offer::Without(fault) => show(run, run.session.what_if_without(&fault), Base::Shown),
+        Offer::Try(fix) => {
+            begin(run, None, &fix.changes, fix.settings.join(" "), Base::Shown).unwrap_or_else(Msg::Refused)
+        }
+    })
+}
+
 /// Replaces the run by one with these changes, and starts to replay it to the present.
 pub(super) fn begin(
     run: &mut Run,
@@ -76,13 +99,21 @@ pub(super) fn begin(
 ) -> Result<Msg, Trouble> {
     obstacle(run).map_or(Ok(()), Err)?;
     let previous = run.other.as_ref().filter(|_| base == Base::Previous);
-    let mut session = previous
+    let session = previous
         .unwrap_or(&run.session)
         .what_if(producer, changes, label)
         .map_err(|it: CommandProblem| Trouble {
             text: it.message,
             hint: it.hint,
         })?;
+    if let Some(producer) = producer.filter(|_| run.model.producers > 1) {
+        run.model.pin(producer.index());
+    }
+    Ok(show(run, session, base))
+}
+
+/// Shows another run in place of this one, and starts to replay it to the present.
+fn show(run: &mut Run, mut session: Session, base: Base) -> Msg {
     ask_for_series(&mut session);
     let earlier = run.model.view_mut().what_if.take();
     let unfinished = earlier.as_ref().and_then(|it| it.replay);
@@ -102,10 +133,7 @@ pub(super) fn begin(
     run.model.view_mut().what_if = Some(WhatIf {
         replay: Some(replay),
     });
-    if let Some(producer) = producer.filter(|_| run.model.producers > 1) {
-        run.model.pin(producer.index());
-    }
-    Ok(seek_to(run, replay.to))
+    seek_to(run, replay.to)
 }
 
 /// Once a replay has arrived or was stopped, the run moves as it did before.

@@ -22,9 +22,19 @@ pub(crate) enum Action {
     Controls,
     Menu,
     Undo,
+    OfferA,
+    OfferB,
+    OfferC,
+    OfferD,
+    OfferE,
 }
 
 impl Action {
+    /// The index of the offer that it accepts.
+    pub(crate) const fn offer(self) -> Option<usize> {
+        (self as usize).checked_sub(Self::OfferA as usize)
+    }
+
     pub(crate) const fn msg(self) -> Msg {
         Msg::Jump(self as u8)
     }

@@ -20,6 +20,7 @@ use kafka_protocol::records::{
 use crate::insight::ledger::Tally;
 use crate::report::{Details, Format, Outcome, Report, render_detailed};
 use crate::scenario::{self, Overrides, Source};
+use crate::session::replay::Budget;
 use crate::session::{Memory, Session};
 use crate::sim::time::SimSpan;
 use crate::wire::context::text;
@@ -107,7 +108,7 @@ impl Cluster {
     pub(super) fn report(mut self) -> serde_json::Value {
         self.server.finish(&mut self.session);
         let outcomes = [Outcome::Ran(Box::new(Report::of(&self.session)))];
-        let text = render_detailed(&outcomes, &[Details::of(&self.session)], Format::Json);
+        let text = render_detailed(&outcomes, &[Details::of(&self.session, Budget::NONE)], Format::Json);
         serde_json::from_str(&text).unwrap()
     }
 

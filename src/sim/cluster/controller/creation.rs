@@ -11,6 +11,8 @@ use std::sync::Arc;
 use crate::sim::cluster::Cluster;
 use crate::sim::command::{IfNeedless, Layout, NewTopic};
 use crate::sim::config::{Config, PARTITIONS_MAX};
+use crate::sim::extension::Occurrence;
+use crate::sim::runtime::queue::Rank;
 use crate::sim::ids::{BrokerIndex, TopicIndex};
 use crate::sim::runtime::context::Context;
 
@@ -143,6 +145,8 @@ impl Cluster {
         };
         if self.check_creation(ctx.config, &new).is_ok() {
             self.create_topic(ctx, &new);
+            let created = Occurrence::TopicAutoCreated(topic);
+            ctx.outbox.occurrence(ctx.now, Rank::CONTROLLER, created);
         }
     }
 }

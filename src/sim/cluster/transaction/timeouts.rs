@@ -56,6 +56,7 @@ impl Cluster {
         }
         for place in unused {
             self.forget_id(place);
+            self.transactions.id_mut(place).expired = Some((ctx.now, expiration));
         }
     }
 

@@ -1,0 +1,239 @@
+//! Proposes changes of settings that may prevent a harm or a warning.
+//!
+//! A proposal is a guess until a replay has tried it.
+
+mod remedies;
+
+use super::ledger::DuplicateCause;
+use super::warning::{Subject, Warning, WarningKind};
+use super::why::{Diagnosis, Family, Harm};
+use crate::compact::SortedSet;
+use crate::sim::command::Command;
+use crate::sim::config::{Call, ProducerConfig};
+use crate::sim::extension::Setup;
+use crate::sim::ids::{GroupIndex, ProducerIndex, TopicIndex};
+use crate::sim::time::SimSpan;
+use crate::text::strings::listed;
+use remedies as to;
+
+/// Services, and topics, that one fix changes at most.
+const SUBJECTS_MAX: usize = 16;
+
+/// Changes to a scenario that are tried together.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Fix {
+    /// Paths of `--set` and their values.
+    pub(crate) changes: Vec<(String, String)>,
+    /// `KEY=VALUE` for each change, without repetitions.
+    pub(crate) settings: Vec<String>,
+    /// The producers, topics and groups that change, if the scenario has others of their kind.
+    subjects: Vec<String>,
+    /// A cost that no measure of a run shows.
+    pub(crate) caveat: Option<&'static str>,
+}
+
+impl Fix {
+    /// `` `acks=all` for trips ``.
+    pub(crate) fn label(&self) -> String {
+        let settings = format!("`{}`", self.settings.join(" "));
+        let subjects: Vec<_> = self.subjects.iter().map(String::as_str).collect();
+        match subjects[..] {
+            [] => settings,
+            [first, _, _, _, ..] => format!("{settings} for {first} and {} more", subjects.len() - 1),
+            _ => format!("{settings} for {}", listed(&subjects, "and")),
+        }
+    }
+
+    /// The values of `--set` that apply it.
+    pub(crate) fn overrides(&self) -> Vec<String> {
+        let changes = self.changes.iter();
+        changes.map(|(path, value)| format!("{path}={value}")).collect()
+    }
+}
+
+/// Adds the settings of one remedy to a draft, unless they are in effect or do not apply.
+type Remedy = fn(&mut Draft<'_>);
+
+/// A fix under construction, and the subjects that it is for, as they are at the start of the run.
+#[derive(Clone)]
+struct Draft<'a> {
+    setup: &'a Setup,
+    /// The name of each `[[producer]]` table, and its first instance.
+    services: Vec<(&'a str, &'a ProducerConfig)>,
+    topics: Vec<TopicIndex>,
+    group: Option<GroupIndex>,
+    /// From the first to the last occurrence of the problem.
+    duration: SimSpan,
+    fix: Fix,
+}
+
+/// The fixes for one diagnosis, the most likely first.
+pub(crate) fn for_harm(diagnosis: &Diagnosis, setup: &Setup) -> Vec<Fix> {
+    let is_refused = matches!(diagnosis.harm, Harm::Refused(_));
+    let fixes: &[&[Remedy]] = match (diagnosis.harm, diagnosis.harm.error().map(Family::of)) {
+        (Harm::Lost, _) => &[
+            &[to::acks_all],
+            &[to::acks_all, to::clean_elections],
+            &[to::acks_all, to::two_in_sync],
+            &[to::acks_all, to::replicate],
+            &[to::idempotence],
+        ],
+        (Harm::Duplicated(DuplicateCause::Application), _) => &[&[to::longer_delivery]],
+        (Harm::Duplicated(DuplicateCause::StateExpired), _) => &[&[to::keep_producer_ids]],
+        (Harm::Duplicated(_), _) => &[&[to::idempotence], &[to::longer_delivery]],
+        (Harm::Reordered, _) => &[&[to::idempotence], &[to::one_in_flight]],
+        (Harm::Abandoned, _) => &[&[to::flush]],
+        (Harm::Aborted, _) | (_, Some(Family::Fenced)) => &[
+            &[to::own_transactional_id],
+            &[to::longer_transactions],
+            &[to::longer_transactions, to::longer_delivery],
+        ],
+        (_, Some(Family::Timeout)) if is_refused => &[
+            &[to::poll],
+            &[to::replicate],
+            &[to::compress],
+            &[to::larger_buffer],
+            &[to::longer_block],
+        ],
+        (_, Some(Family::Timeout | Family::Retriable | Family::Consequence)) => &[
+            &[to::retry],
+            &[to::replicate],
+            &[to::tolerate_one_replica],
+            &[to::longer_delivery],
+            &[to::compress],
+        ],
+        (_, Some(Family::TooLarge)) => &[&[to::larger_records]],
+        (_, Some(Family::Invalid)) => &[&[to::keys], &[to::no_compaction]],
+        (_, Some(Family::UnknownId)) => &[&[to::keep_transactional_ids]],
+        _ => &[],
+    };
+    let duration = diagnosis.last.since(diagnosis.first);
+    Draft::new(setup, diagnosis.producers.iter().copied(), duration).complete(fixes)
+}
+
+/// The fixes for one warning, the most likely first.
+pub(crate) fn for_warning(warning: &Warning, setup: &Setup) -> Vec<Fix> {
+    use WarningKind as Kind;
+    let fixes: &[&[Remedy]] = match warning.kind() {
+        Some(Kind::PartitionsOffline | Kind::DeadLeaderPinsPool) => &[&[to::replicate]],
+        Some(Kind::UnderMinIsr) => &[&[to::replicate], &[to::tolerate_one_replica]],
+        Some(
+            Kind::BufferBound
+            | Kind::BufferFilling
+            | Kind::QueueFull
+            | Kind::Throttled
+            | Kind::HostBandwidthBound
+            | Kind::CompressionBound,
+        ) => &[&[to::compress]],
+        Some(Kind::ReportsUnpolled) => &[&[to::poll]],
+        Some(Kind::ReorderingRisk | Kind::LateRequests) => &[&[to::idempotence]],
+        Some(Kind::TinyBatches) => &[&[to::asynchronous], &[to::linger]],
+        Some(Kind::LingerBound) => &[&[to::no_linger]],
+        Some(Kind::MixedHashing | Kind::SplitKeys) => &[&[to::murmur2]],
+        Some(Kind::SkewedPartitions) => &[&[to::salt]],
+        Some(Kind::StickySkew) => &[&[to::keys]],
+        Some(Kind::CompressedInVain) => &[&[to::no_compression]],
+        Some(Kind::CompressedTwice) => &[&[to::keep_codec]],
+        Some(Kind::LagGrows) => &[&[to::more_members]],
+        Some(Kind::SocketBufferBound) => &[&[to::socket_buffers]],
+        Some(Kind::IdleConnectionsDropped) => &[&[to::close_idle]],
+        Some(Kind::SlowCallbacks) => &[&[to::fast_callbacks]],
+        Some(Kind::TransactionTimedOut) => &[&[to::longer_transactions]],
+        Some(Kind::TransactionalIdExpired) => &[&[to::keep_transactional_ids]],
+        _ => return Vec::new(),
+    };
+    let config = &setup.config;
+    let is_concerned = |&producer: &ProducerIndex| match warning.subject {
+        Subject::Producer(subject) => subject == producer,
+        Subject::Topic(topic) => topics(&config.producers[producer.index()]).any(|it| it == topic),
+        Subject::Run => true,
+        Subject::Broker(_) | Subject::Group(_) => false,
+    };
+    let producers = config.producer_indices().filter(is_concerned);
+    let mut draft = Draft::new(setup, producers, warning.last.since(warning.first));
+    match warning.subject {
+        Subject::Topic(topic) => draft.topics = vec![topic],
+        Subject::Group(group) => draft.group = Some(group),
+        _ => {}
+    }
+    draft.complete(fixes)
+}
+
+fn topics(producer: &ProducerConfig) -> impl Iterator<Item = TopicIndex> {
+    let scripted = producer.script.iter().filter_map(|step| match &step.call {
+        Call::Produce(record) => Some(record.topic),
+        _ => None,
+    });
+    producer.loads.iter().map(|load| load.topic).chain(scripted)
+}
+
+impl<'a> Draft<'a> {
+    fn new(
+        setup: &'a Setup,
+        producers: impl Iterator<Item = ProducerIndex>,
+        duration: SimSpan,
+    ) -> Self {
+        let config = &setup.config;
+        // A clone has the settings of its original.
+        let original = |producer| {
+            let found = config.timeline.iter().find_map(|(_, command)| match *command {
+                Command::CloneProducer { original, clone } if clone == producer => Some(original),
+                _ => None,
+            });
+            found.unwrap_or(producer)
+        };
+        let services = producers.filter_map(|producer| setup.focus.service_of(original(producer)));
+        let services: SortedSet<_> = services.map(|it| (it.first(), it.name.as_str())).collect();
+        let services: Vec<_> = (services.iter().take(SUBJECTS_MAX))
+            .map(|&(first, name)| (name, &config.producers[first.index()]))
+            .collect();
+        let written = services.iter().flat_map(|(_, producer)| topics(producer));
+        let written: SortedSet<_> = written.collect();
+        Self {
+            setup,
+            services,
+            topics: written.iter().copied().take(SUBJECTS_MAX).collect(),
+            group: None,
+            duration,
+            fix: Fix::default(),
+        }
+    }
+
+    /// One fix for each list whose last remedy changes something. The others are its prerequisites.
+    fn complete(self, fixes: &[&[Remedy]]) -> Vec<Fix> {
+        let complete = |remedies: &&[Remedy]| {
+            let (mut draft, mut before) = (self.clone(), 0);
+            for remedy in *remedies {
+                before = draft.fix.changes.len();
+                remedy(&mut draft);
+            }
+            (before < draft.fix.changes.len()).then_some(draft.fix)
+        };
+        fixes.iter().filter_map(complete).collect()
+    }
+
+    /// Sets `path` in the table of this kind and name. The user sees the path's last key.
+    fn set(&mut self, (kind, name): (&str, &str), path: &str, value: impl ToString) {
+        let (config, value) = (&self.setup.config, value.to_string());
+        let (table, tables) = match kind {
+            "producer" => (format!("producer.{name}"), self.setup.focus.services().len()),
+            "topic" => (format!("topic.{name}"), config.first_topics().len()),
+            "consumer" => (format!("consumer.{name}"), config.groups.len()),
+            _ => (kind.to_owned(), 1),
+        };
+        let key = (path.strip_prefix("config."))
+            .or_else(|| Some(path.strip_prefix("load.")?.split_once('.')?.1))
+            .unwrap_or(path);
+        push_new(&mut self.fix.settings, format!("{key}={value}"));
+        push_new(&mut self.fix.changes, (format!("{table}.{path}"), value));
+        if tables > 1 {
+            push_new(&mut self.fix.subjects, name.to_owned());
+        }
+    }
+}
+
+fn push_new<T: PartialEq>(items: &mut Vec<T>, item: T) {
+    if !items.contains(&item) {
+        items.push(item);
+    }
+}

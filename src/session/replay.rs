@@ -1,0 +1,241 @@
+//! Tests the explanations of a finished run by replaying it without a fault, or with a fix.
+//!
+//! Invariant: a replay runs in a session of its own and never changes the run that it explains.
+
+pub(crate) mod causes;
+pub(crate) mod faults;
+pub(crate) mod findings;
+pub(crate) mod fixes;
+pub(crate) mod offers;
+
+use std::rc::Rc;
+use std::str::FromStr;
+use std::sync::Arc;
+
+use super::snapshot::Effort;
+use super::until::Stride;
+use super::{Memory, Session};
+use crate::insight::Outcome as Judged;
+use crate::insight::comparison::{Measure, Summary};
+use crate::insight::warning::{History, WarningKind};
+use crate::insight::why::Diagnosis;
+use crate::scenario::Loaded;
+use crate::sim::time::{SimSpan, SimTime};
+use faults::Fault;
+
+/// Copies of the run just before its faults that are kept at most.
+const SNAPSHOTS_MAX: usize = 16;
+
+/// The engine events that all replays of one run may take together.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Budget(u64);
+
+impl Budget {
+    pub(crate) const NONE: Self = Self(0);
+}
+
+impl Default for Budget {
+    fn default() -> Self {
+        Self(8_000_000)
+    }
+}
+
+impl FromStr for Budget {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        let (digits, factor) = match text.char_indices().next_back() {
+            _ if text == "unlimited" => return Ok(Self(u64::MAX)),
+            Some((end, 'k')) => (&text[..end], 1_000),
+            Some((end, 'M')) => (&text[..end], 1_000_000),
+            _ => (text, 1),
+        };
+        let events = digits.parse().ok().and_then(|number: u64| number.checked_mul(factor));
+        events.map(Self).ok_or("expected a number of events, such as 50M, or `unlimited`")
+    }
+}
+
+/// Something that went wrong in a run, and has an amount.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Symptom {
+    /// The number of records with one kind of harm.
+    Records(Measure),
+    /// The number of failed expectations.
+    Expectations,
+    /// The seconds for which warnings of one kind held, at least one for each.
+    Warning(WarningKind),
+}
+
+/// How a replay differs from the run.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+struct Variation {
+    /// Indexes of faults, ascending.
+    omitted: Vec<usize>,
+    /// Added to the seed.
+    seed: u64,
+    /// Values of `--set`.
+    overrides: Vec<String>,
+}
+
+/// What is kept of a run.
+struct Outcome {
+    summary: Summary,
+    diagnoses: Vec<Diagnosis>,
+    /// For each warning.
+    warnings: Vec<(Option<WarningKind>, u64)>,
+    failed_expectations: u64,
+}
+
+impl Outcome {
+    fn of(session: &Session) -> Self {
+        let insight = session.insight();
+        let seconds = |history: &History| (history.held.as_seconds() as u64).max(1);
+        let warnings = insight.warnings().with_history();
+        let failed = insight.judgements().iter().filter(|it| it.outcome == Judged::Failed);
+        Self {
+            summary: Summary::of(session.simulation(), insight),
+            diagnoses: insight.diagnoses().all().into_iter().cloned().collect(),
+            warnings: warnings.map(|(it, history)| (it.kind(), seconds(history))).collect(),
+            failed_expectations: failed.count() as u64,
+        }
+    }
+
+    fn amount(&self, symptom: Symptom) -> u64 {
+        match symptom {
+            Symptom::Records(measure) => self.summary.value(measure).unwrap_or(0.0) as u64,
+            Symptom::Expectations => self.failed_expectations,
+            Symptom::Warning(kind) => {
+                let of_kind = self.warnings.iter().filter(|(other, _)| *other == Some(kind));
+                of_kind.map(|(_, seconds)| seconds).sum()
+            }
+        }
+    }
+}
+
+/// Why a replay has no outcome.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Skipped {
+    /// It exceeds the budget, or was interrupted.
+    Budget,
+    /// The scenario rejects its overrides.
+    Invalid,
+}
+
+/// Runs each variation once, within a limit.
+struct Replayer<'a> {
+    run: &'a Session,
+    faults: Vec<Fault>,
+    /// The first is the run itself.
+    outcomes: Vec<(Variation, Rc<Outcome>)>,
+    /// The unchanged run at time zero and just before its faults, as far as they were needed.
+    snapshots: Vec<Session>,
+    /// Events of the whole run, of all replays so far, and of all that are allowed for now.
+    cost: u64,
+    spent: u64,
+    limit: u64,
+}
+
+impl<'a> Replayer<'a> {
+    fn new(run: &'a Session) -> Self {
+        Self {
+            run,
+            faults: run.faults(),
+            outcomes: vec![(Variation::default(), Rc::new(Outcome::of(run)))],
+            snapshots: Vec::new(),
+            cost: events(run).max(1),
+            spent: 0,
+            limit: 0,
+        }
+    }
+
+    fn original(&self) -> Rc<Outcome> {
+        Rc::clone(&self.outcomes[0].1)
+    }
+
+    /// Whether so many replays from the start are expected to fit.
+    fn affords(&self, replays: u64) -> bool {
+        self.spent.saturating_add(self.cost.saturating_mul(replays)) <= self.limit
+    }
+
+    fn amount(&mut self, variation: Variation, symptom: Symptom) -> Option<u64> {
+        Some(self.replay(variation).ok()?.amount(symptom))
+    }
+
+    fn replay(&mut self, variation: Variation) -> Result<Rc<Outcome>, Skipped> {
+        if let Some((_, outcome)) = self.outcomes.iter().find(|(done, _)| *done == variation) {
+            return Ok(Rc::clone(outcome));
+        }
+        if !self.affords(1) {
+            return Err(Skipped::Budget);
+        }
+        let mut session = match variation.omitted.first() {
+            Some(&first) if variation.seed == 0 => self.before(self.faults[first].at)?,
+            _ => self.start(self.scenario(&variation)?),
+        };
+        for &fault in &variation.omitted {
+            session.omit(&self.faults[fault].commands);
+        }
+        self.advance(&mut session, self.run.now())?;
+        session.finish();
+        let outcome = Rc::new(Outcome::of(&session));
+        self.outcomes.push((variation, Rc::clone(&outcome)));
+        Ok(outcome)
+    }
+
+    fn scenario(&self, variation: &Variation) -> Result<Loaded, Skipped> {
+        let mut loaded = if variation.overrides.is_empty() {
+            Loaded::clone(&self.run.scenario)
+        } else {
+            let reopened = self.run.reopen(&variation.overrides);
+            reopened.map_err(|_problems| Skipped::Invalid)?
+        };
+        if variation.seed > 0 {
+            Arc::make_mut(&mut loaded.setup.config).seed = self.seed(variation.seed);
+            Arc::make_mut(&mut loaded.scenario).config = Arc::clone(&loaded.setup.config);
+        }
+        Ok(loaded)
+    }
+
+    fn seed(&self, offset: u64) -> u64 {
+        self.run.scenario.config.seed.wrapping_add(offset)
+    }
+
+    fn start(&self, scenario: Loaded) -> Session {
+        let mut session = Session::open(scenario, Memory::ForwardsOnly);
+        session.attempt = self.run.attempt.clone();
+        session.omit(&self.run.omitted);
+        session
+    }
+
+    /// A copy of the run before anything of time `at` has happened.
+    fn before(&mut self, at: SimTime) -> Result<Session, Skipped> {
+        if self.snapshots.is_empty() {
+            self.snapshots.push(self.start(Loaded::clone(&self.run.scenario)));
+        }
+        let ahead = self.faults.iter().map(|fault| fault.at).filter(|&due| due <= at);
+        for due in ahead.collect::<Vec<_>>() {
+            let (last, stop) = (self.snapshots.len() - 1, due - SimSpan::from_nanos(1));
+            if self.snapshots[last].now() < stop && self.snapshots.len() < SNAPSHOTS_MAX {
+                let mut session = self.snapshots[last].clone();
+                self.advance(&mut session, stop)?;
+                self.snapshots.push(session);
+            }
+        }
+        let earlier = self.snapshots.iter().rfind(|session| session.now() < at);
+        Ok(earlier.unwrap_or(&self.snapshots[0]).clone())
+    }
+
+    /// Charges the events. A replay can be far busier than the run, so it may stop at the limit.
+    fn advance(&mut self, session: &mut Session, to: SimTime) -> Result<(), Skipped> {
+        let start = events(session);
+        let most = start.saturating_add(self.limit.saturating_sub(self.spent));
+        let is_spent = |session: &Session| most < events(session);
+        let _interrupted = session.advance_until("replaying", to, Stride::Samples, &is_spent);
+        self.spent += events(session) - start;
+        (to <= session.now()).then_some(()).ok_or(Skipped::Budget)
+    }
+}
+
+fn events(session: &Session) -> u64 {
+    Effort::of(session.simulation()).events()
+}

@@ -1,0 +1,337 @@
+//! Decides by replays which faults cause a symptom.
+//!
+//! A fault is a cause of some records if a replay without it saves at least half of them, or if
+//! it harms that many on its own.
+
+use std::cmp::Reverse;
+
+use super::{Replayer, Symptom, Variation};
+use crate::compact::Sort;
+use crate::sim::time::SimTime;
+
+/// Other seeds that are replayed at most.
+const SEEDS_MAX: u64 = 3;
+/// Fewer harmed records can be a batch or two that happened to be in flight.
+const RECORDS_FEW: u64 = 100;
+/// A change of less than one part in so many is not worth a mention.
+const PARTS: u64 = 10;
+
+/// A part of a symptom, and the fault at which its chain ends.
+pub(super) struct Claim {
+    pub(super) amount: u64,
+    pub(super) until: SimTime,
+    pub(super) fault: Option<usize>,
+}
+
+/// The fault behind a [`Claim`] after the replays; `None` if it is a setting or the load.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Attribution {
+    pub(crate) fault: Option<usize>,
+    pub(crate) is_confirmed: bool,
+}
+
+/// The index of a fault, and the amount of a symptom in a replay without it or with it alone.
+pub(crate) type Tested = (usize, u64);
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Causes {
+    pub(crate) conclusion: Conclusion,
+    /// The faults without which there is less of the symptom, the largest effect first.
+    pub(crate) effects: Vec<Tested>,
+    /// The other faults that were replayed.
+    pub(crate) others: Vec<Tested>,
+    /// Faults that the budget did not cover.
+    pub(crate) untested: Vec<usize>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
+pub(crate) enum Conclusion {
+    #[default]
+    Untested,
+    /// No fault precedes the symptom.
+    NoFault,
+    /// The effects say it all.
+    Effects,
+    /// At most a quarter is left without any one of these.
+    Together(Vec<usize>),
+    /// No single fault can be left out, but each of these causes half of it alone.
+    Enough(Vec<Tested>),
+    /// Only leaving out several faults helps. This much is left without all.
+    Combined(u64),
+    /// This much, at least half, is left without any fault.
+    Unrelated(u64),
+    /// Another seed makes as large a difference as any fault.
+    Chance(Noise),
+}
+
+/// The range of a symptom's amount over the run and its replays with other seeds.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Noise {
+    total: u64,
+    low: u64,
+    high: u64,
+    /// The other seed that differs most, and its amount.
+    pub(crate) furthest: (u64, u64),
+}
+
+impl Noise {
+    /// Whether a replay with this amount differs from the run by more than another seed would.
+    pub(super) fn is_exceeded_by(self, amount: u64) -> bool {
+        amount < self.low && (amount == 0 || self.total - amount > 2 * (self.high - self.low))
+    }
+}
+
+impl Variation {
+    fn without(fault: usize, seed: u64) -> Self {
+        Self {
+            omitted: vec![fault],
+            seed,
+            overrides: Vec::new(),
+        }
+    }
+
+    fn seed(seed: u64) -> Self {
+        Self {
+            seed,
+            ..Self::default()
+        }
+    }
+}
+
+impl Replayer<'_> {
+    /// One other seed is enough if it gives about the same large amount.
+    pub(super) fn noise(&mut self, symptom: Symptom) -> Option<Noise> {
+        let total = self.original().amount(symptom);
+        let is_few = matches!(symptom, Symptom::Records(_)) && total < RECORDS_FEW;
+        let mut others = Vec::new();
+        for offset in 1..=SEEDS_MAX {
+            let variation = Variation::seed(offset);
+            // A seed alone shows nothing, so it must leave room for another replay.
+            if !self.affords(2) && self.outcomes.iter().all(|(done, _)| *done != variation) {
+                break;
+            }
+            let amount = self.amount(variation, symptom)?;
+            others.push((self.seed(offset), amount));
+            if !is_few && offset == 1 && amount.abs_diff(total) <= total / PARTS {
+                break;
+            }
+        }
+        let amounts = others.iter().map(|&(_, amount)| amount).chain([total]);
+        Some(Noise {
+            total,
+            low: amounts.clone().min()?,
+            high: amounts.max()?,
+            furthest: *others.iter().max_by_key(|(_, amount)| amount.abs_diff(total))?,
+        })
+    }
+
+    /// The faults before the end of a symptom: those of its largest chains, then the latest.
+    pub(super) fn suspects(&self, claims: &[Claim]) -> Vec<usize> {
+        let until = claims.iter().map(|claim| claim.until).max();
+        let earlier = self.faults.partition_point(|fault| Some(fault.at) <= until);
+        let mut suspects: Vec<usize> = (0..earlier).rev().collect();
+        suspects.stable_sort_by_key(|&fault| Reverse(claimed(claims, fault)));
+        suspects
+    }
+
+    /// The causes of a symptom, and an attribution for each of its claims.
+    pub(super) fn causes(&mut self, symptom: Symptom, claims: &[Claim]) -> (Causes, Vec<Attribution>) {
+        let unconfirmed = |claim: &Claim| Attribution {
+            fault: claim.fault,
+            is_confirmed: false,
+        };
+        let (suspects, mut causes) = (self.suspects(claims), Causes::default());
+        if suspects.is_empty() {
+            causes.conclusion = Conclusion::NoFault;
+        }
+        let Some(noise) = suspects.first().and_then(|_| self.noise(symptom)) else {
+            return (causes, claims.iter().map(unconfirmed).collect());
+        };
+        let mut inquiry = Inquiry {
+            replayer: self,
+            symptom,
+            noise,
+            causes,
+            attributions: claims.iter().map(unconfirmed).collect(),
+            claims,
+        };
+        for &fault in &suspects {
+            inquiry.leave_out(fault);
+        }
+        inquiry.causes.effects.stable_sort_by_key(|&(_, amount)| amount);
+        inquiry.attribute();
+        inquiry.causes.conclusion = inquiry.conclude(&suspects).unwrap_or_default();
+        (inquiry.causes, inquiry.attributions)
+    }
+}
+
+/// The amount of the claims whose chain ends at this fault.
+fn claimed(claims: &[Claim], fault: usize) -> u64 {
+    let own = claims.iter().filter(|claim| claim.fault == Some(fault));
+    own.map(|claim| claim.amount).sum()
+}
+
+/// The replays about one symptom.
+struct Inquiry<'a, 'run> {
+    replayer: &'a mut Replayer<'run>,
+    symptom: Symptom,
+    noise: Noise,
+    claims: &'a [Claim],
+    causes: Causes,
+    attributions: Vec<Attribution>,
+}
+
+impl Inquiry<'_, '_> {
+    fn leave_out(&mut self, fault: usize) {
+        let amount = self.replayer.amount(Variation::without(fault, 0), self.symptom);
+        match amount.and_then(|amount| Some((amount, self.is_effect(fault, amount)?))) {
+            Some((amount, true)) => self.causes.effects.push((fault, amount)),
+            Some((amount, false)) => self.causes.others.push((fault, amount)),
+            None => self.causes.untested.push(fault),
+        }
+    }
+
+    fn is_effect(&mut self, fault: usize, amount: u64) -> Option<bool> {
+        let (total, claimed) = (self.noise.total, claimed(self.claims, fault));
+        let saved = total.saturating_sub(amount);
+        let is_large = saved * PARTS >= total || (claimed > 0 && 2 * saved >= claimed);
+        if !is_large || !self.noise.is_exceeded_by(amount) {
+            return Some(false);
+        }
+        if claimed > 0 || self.replayer.faults.len() == 1 {
+            return Some(true);
+        }
+        // Any command shifts the timing. Without a mechanism, half of the effect must repeat.
+        let with = self.replayer.amount(Variation::seed(1), self.symptom)?;
+        let without = self.replayer.amount(Variation::without(fault, 1), self.symptom)?;
+        Some(2 * with.saturating_sub(without) >= saved)
+    }
+
+    fn tested(&self) -> impl Iterator<Item = Tested> {
+        self.causes.effects.iter().chain(&self.causes.others).copied()
+    }
+
+    fn has_effect(&self, fault: usize) -> bool {
+        self.causes.effects.iter().any(|&(other, _)| other == fault)
+    }
+
+    fn saved(&self, fault: usize) -> Option<u64> {
+        let (_, amount) = self.tested().find(|&(other, _)| other == fault)?;
+        Some(self.noise.total.saturating_sub(amount))
+    }
+
+    /// The amount with no fault but this one.
+    fn only(&mut self, kept: Option<usize>) -> Option<u64> {
+        let all = 0..self.replayer.faults.len();
+        let variation = Variation {
+            omitted: all.filter(|&fault| Some(fault) != kept).collect(),
+            ..Variation::default()
+        };
+        self.replayer.amount(variation, self.symptom)
+    }
+
+    /// What a fault causes on its own.
+    fn alone(&mut self, fault: usize) -> Option<u64> {
+        let amount = self.only(Some(fault))?;
+        Some(amount.saturating_sub(if amount == 0 { 0 } else { self.only(None)? }))
+    }
+
+    /// Keeps the fault of each claim that the replays support, then reassigns the others.
+    fn attribute(&mut self) {
+        let mut open = Vec::new();
+        for (index, claim) in self.claims.iter().enumerate() {
+            match claim.fault.map(|fault| (fault, self.saved(fault))) {
+                Some((_, None)) => {}
+                Some((fault, Some(saved))) if 2 * saved >= claim.amount => {
+                    self.attributions[index].is_confirmed = self.has_effect(fault);
+                }
+                Some((fault, _)) if self.alone(fault) >= Some(claim.amount) => {
+                    self.attributions[index].is_confirmed = true;
+                }
+                _ => open.push(index),
+            }
+        }
+        open.stable_sort_by_key(|&index| Reverse(self.claims[index].amount));
+        for &index in &open {
+            self.attributions[index].fault = None;
+        }
+        for index in open {
+            let claim = &self.claims[index];
+            self.attributions[index] = self.reassign(claim).unwrap_or(Attribution {
+                fault: claim.fault,
+                is_confirmed: false,
+            });
+        }
+    }
+
+    /// A fault can take over a claim only with an effect that its own claims do not explain.
+    fn reassign(&mut self, claim: &Claim) -> Option<Attribution> {
+        let attribution = |fault, is_confirmed| Attribution { fault, is_confirmed };
+        let mut candidates = Vec::new();
+        for (fault, amount) in self.tested() {
+            let taken = self.claims.iter().zip(&self.attributions);
+            let taken = taken.filter(|(_, to)| to.fault == Some(fault));
+            let taken: u64 = taken.map(|(claim, _)| claim.amount).sum();
+            if self.replayer.faults[fault].at <= claim.until {
+                candidates.push((fault, self.noise.total.saturating_sub(amount), taken));
+            }
+        }
+        let covers = |effect: u64, taken| 2 * effect.saturating_sub(taken) >= claim.amount;
+        let saving = candidates.iter().filter(|&&(_, saved, taken)| covers(saved, taken));
+        let best = saving.max_by_key(|&&(fault, saved, _)| (self.has_effect(fault), saved, fault));
+        // Chance does not overrule a chain that ends at a setting.
+        if let Some(&(fault, ..)) = best.filter(|it| self.has_effect(it.0) || claim.fault.is_some()) {
+            return Some(attribution(Some(fault), self.has_effect(fault)));
+        }
+        if let Some(fault) = claim.fault.filter(|&it| covers(self.alone(it).unwrap_or(0), 0)) {
+            return Some(attribution(Some(fault), true));
+        }
+        if covers(self.only(None)?, 0) {
+            return Some(attribution(None, true));
+        }
+        let alone = |(fault, _, taken)| Some((self.alone(fault)?.saturating_sub(taken), fault));
+        let (effect, fault) = candidates.into_iter().filter_map(alone).max()?;
+        covers(effect, 0).then(|| attribution(Some(fault), true))
+    }
+
+    /// `None` if the budget does not allow a conclusion.
+    fn conclude(&mut self, suspects: &[usize]) -> Option<Conclusion> {
+        let total = self.noise.total;
+        let needed = self.causes.effects.iter().filter(|(_, amount)| 4 * amount <= total);
+        let mut needed: Vec<usize> = needed.map(|&(fault, _)| fault).collect();
+        needed.stable_sort_by_key(|&fault| fault);
+        if needed.len() > 1 {
+            return Some(Conclusion::Together(needed));
+        }
+        let effects = self.causes.effects.iter();
+        let saved: u64 = effects.map(|(_, amount)| total - amount).sum();
+        let partly = (saved > 0).then_some(Conclusion::Effects);
+        if 2 * saved >= total || !self.causes.untested.is_empty() {
+            return partly;
+        }
+        let Some(left) = self.only(None) else {
+            return partly;
+        };
+        if 2 * left >= total {
+            return Some(Conclusion::Unrelated(left));
+        }
+        if self.tested().any(|(_, amount)| 2 * amount <= total) {
+            return Some(Conclusion::Chance(self.noise));
+        }
+        let mut enough = Vec::new();
+        for &fault in suspects {
+            match self.only(Some(fault)) {
+                Some(amount) if 2 * amount >= total => enough.push((fault, amount)),
+                Some(_) => {}
+                None => return partly,
+            }
+        }
+        enough.stable_sort_by_key(|&(fault, _)| fault);
+        Some(if enough.is_empty() {
+            Conclusion::Combined(left)
+        } else {
+            Conclusion::Enough(enough)
+        })
+    }
+}

@@ -1,0 +1,115 @@
+//! The commands of a run that a replay can leave out.
+
+use std::sync::Arc;
+
+use crate::command::render_action;
+use crate::compact::Sort;
+use crate::rehearsal::log::Scheduled;
+use crate::secrets::masked;
+use crate::session::Session;
+use crate::sim::command::{BrokerFault, Command, ConsumerFault, LinkFault, ProducerFault};
+use crate::sim::operation::meaning::Meaning;
+use crate::sim::operation::{Step, Validity};
+use crate::sim::time::{SimSpan, SimTime};
+
+/// A command that can cause harm, and the later commands that undo it.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Fault {
+    pub(crate) at: SimTime,
+    /// The command line, without secrets.
+    pub(crate) line: String,
+    /// The command first.
+    pub(crate) commands: Vec<Scheduled>,
+}
+
+impl Fault {
+    fn steps(&self) -> &[Step] {
+        &self.commands[0].operation.steps
+    }
+
+    /// Whether one of its commands, or the end of its `--for`, takes effect at this time.
+    pub(crate) fn acts_at(&self, at: SimTime) -> bool {
+        let end = self.commands[0].operation.duration.map(|span| self.at + span);
+        end == Some(at) || self.commands.iter().any(|command| command.at == at)
+    }
+}
+
+/// The index of the fault that applied this step.
+pub(super) fn find(faults: &[Fault], (at, step): (SimTime, &Step)) -> Option<usize> {
+    // The engine reports some steps in another form, such as a restart as a stop.
+    let is_exact = |fault: &Fault| fault.at == at && fault.steps().contains(step);
+    let is_rewritten = |fault: &Fault| {
+        let is_indirect = |step: &Step| {
+            matches!(step, Step::Restart(_) | Step::Command(Command::KillCoordinator(_)))
+        };
+        fault.at == at && fault.steps().iter().any(is_indirect)
+    };
+    (faults.iter().position(is_exact))
+        .or_else(|| faults.iter().position(is_rewritten))
+        .or_else(|| faults.iter().position(|fault| fault.acts_at(at)))
+}
+
+/// Whether a step only ends a fault, and so does nothing in a replay without that fault.
+fn is_recovery(step: &Step) -> bool {
+    use BrokerFault::{DiskHeal, DiskRate, Slow, Start};
+    use LinkFault::{Delay, Heal, Limit, Loss};
+    matches!(
+        step,
+        Step::Command(
+            Command::Broker(_, Start | BrokerFault::Resume | DiskHeal | DiskRate(None) | Slow(SimSpan::ZERO))
+                | Command::Link(_, _, Heal | Delay(SimSpan::ZERO) | Limit(None) | Loss(0))
+                | Command::Producer(_, ProducerFault::Resume)
+                | Command::Consumer(_, ConsumerFault::Resume)
+                | Command::Group(_, ConsumerFault::Resume)
+        ) | Step::Address(_, _, None)
+            | Step::Credential(_, Validity::Valid)
+            | Step::IdleTimeout(_, _, None)
+    )
+}
+
+impl Session {
+    /// The faults of the timeline and the prompt so far, in time order.
+    pub(crate) fn faults(&self) -> Vec<Fault> {
+        let timeline = self.scenario.setup.timeline.iter();
+        let timeline = timeline.map(|(at, operation)| Scheduled {
+            at: *at,
+            line: render_action(operation, &self.names),
+            operation: Arc::new(operation.clone()),
+        });
+        let typed = self.command_log().schedule().iter().cloned();
+        let mut commands: Vec<_> = timeline.chain(typed).collect();
+        commands.retain(|command| command.at <= self.now() && !self.omitted.contains(command));
+        commands.stable_sort_by_key(|command| command.at);
+        commands.dedup();
+        let mut faults: Vec<Fault> = Vec::new();
+        for command in commands {
+            let (steps, config) = (&command.operation.steps, self.simulation.config());
+            let is_change = command.operation.meanings(config).iter().any(Meaning::is_change);
+            if !is_change || steps.iter().all(is_recovery) {
+                continue;
+            }
+            // A restart after a crash would be a fault of its own without the crash.
+            let is_undone = |fault: &&mut Fault| {
+                let reverse = fault.steps().iter().flat_map(Step::reverse);
+                fault.commands.len() == 1 && fault.steps() != steps && reverse.eq(steps.iter().cloned())
+            };
+            match faults.iter_mut().rfind(is_undone) {
+                Some(fault) => fault.commands.push(command),
+                None => faults.push(Fault {
+                    at: command.at,
+                    line: masked(&command.line),
+                    commands: vec![command],
+                }),
+            }
+        }
+        faults
+    }
+
+    /// Leaves out commands that are still to come.
+    pub(in crate::session) fn omit(&mut self, commands: &[Scheduled]) {
+        for command in commands {
+            self.simulation.cancel(command.at, &command.operation);
+            self.omitted.push(command.clone());
+        }
+    }
+}

@@ -1,0 +1,254 @@
+//! What went wrong in a run, why, and what helps: the diagnoses after their replays.
+
+use std::cmp::Reverse;
+
+use strum::VariantArray;
+
+use super::causes::{Attribution, Causes, Claim};
+use super::faults::{self, Fault};
+use super::fixes::Trial;
+use super::{Budget, Replayer, Symptom};
+use crate::compact::{Sort, SortedSet};
+use crate::insight::events::action;
+use crate::insight::fix::{self, Fix};
+use crate::insight::warning::WarningKind;
+use crate::insight::why::{Chain, Diagnosis, Explanation, Link};
+use crate::session::Session;
+use crate::sim::operation::Step;
+use crate::text::strings::escaped;
+
+/// Replays that do not decide between faults may take one part in so many of the budget if
+/// records were harmed or expectations failed, and if there were only warnings.
+const PARTS_FOR_HARM: u64 = 4;
+const PARTS_FOR_WARNINGS: u64 = 16;
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Findings {
+    pub(crate) faults: Vec<Fault>,
+    /// Harmed records, failed expectations and warnings, the most important first.
+    pub(crate) problems: Vec<Problem>,
+    /// In the order in which their harm began.
+    pub(crate) diagnoses: Vec<Revised>,
+    /// For each warning, in their order.
+    pub(crate) warnings: Vec<Explained>,
+    /// The number of replays, and their events.
+    pub(crate) replays: usize,
+    pub(crate) events: u64,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct Problem {
+    pub(crate) symptom: Symptom,
+    pub(crate) amount: u64,
+    pub(crate) causes: Causes,
+    pub(crate) trials: Vec<Trial>,
+}
+
+/// A diagnosis with the causes that the replays left it.
+#[derive(Clone, Debug)]
+pub(crate) struct Revised {
+    pub(crate) harm: Diagnosis,
+    pub(crate) explained: Explained,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct Explained {
+    /// From the direct cause to the root; may be empty.
+    pub(crate) links: Chain,
+    pub(crate) attribution: Attribution,
+}
+
+impl Findings {
+    /// An interruption ends the replays like a spent budget.
+    pub(crate) fn of(run: &Session, budget: Budget) -> Self {
+        let mut replayer = Replayer::new(run);
+        let symptoms = replayer.symptoms();
+        let claims: Vec<_> = symptoms.iter().map(|&it| replayer.claims(it)).collect();
+        let is_harm = |symptom: &Symptom| !matches!(symptom, Symptom::Warning(_));
+        let has_harm = symptoms.iter().any(is_harm);
+
+        // Replays are cached, so this pass only decides what the budget is spent on.
+        replayer.limit = budget.0;
+        let mut disputed: Vec<_> = symptoms.iter().zip(&claims).collect();
+        disputed.retain(|(symptom, claims)| is_harm(symptom) && replayer.suspects(claims).len() > 1);
+        disputed.stable_sort_by_key(|(_, claims)| Reverse(claims.iter().map(|it| it.amount).max()));
+        for (&symptom, claims) in disputed {
+            replayer.causes(symptom, claims);
+        }
+        let parts = if has_harm { PARTS_FOR_HARM } else { PARTS_FOR_WARNINGS };
+        replayer.limit = budget.0.min(replayer.spent.saturating_add(budget.0 / parts));
+
+        let mut findings = Self::default();
+        let mut warnings = Vec::new();
+        for (&symptom, claims) in symptoms.iter().zip(&claims) {
+            let is_secondary = has_harm && !is_harm(&symptom);
+            if is_secondary {
+                replayer.limit = 0;
+            }
+            let (causes, attributions) = replayer.causes(symptom, claims);
+            match symptom {
+                Symptom::Records(_) => findings.diagnoses.extend(replayer.revise(symptom, &attributions)),
+                Symptom::Warning(kind) => warnings.extend(replayer.warnings(kind).zip(attributions)),
+                Symptom::Expectations => {}
+            }
+            let proposals = if is_secondary { Vec::new() } else { replayer.proposals(symptom) };
+            findings.problems.push(Problem {
+                symptom,
+                amount: replayer.original().amount(symptom),
+                causes,
+                trials: replayer.trials(symptom, proposals),
+            });
+        }
+        warnings.stable_sort_by_key(|&(index, _)| index);
+        findings.warnings = (warnings.into_iter())
+            .map(|(index, attribution)| replayer.explain_warning(index, attribution))
+            .collect();
+        findings.diagnoses.stable_sort_by_key(|it| (it.harm.first, it.harm.harm));
+        (findings.replays, findings.events) = (replayer.outcomes.len() - 1, replayer.spent);
+        findings.faults = replayer.faults;
+        findings
+    }
+}
+
+impl<'a> Replayer<'a> {
+    fn symptoms(&self) -> Vec<Symptom> {
+        let original = self.original();
+        let harms: SortedSet<_> = original.diagnoses.iter().map(|it| it.harm.measure()).collect();
+        let harms = harms.iter().map(|&measure| Symptom::Records(measure));
+        let warnings = WarningKind::VARIANTS.iter();
+        let others = [Symptom::Expectations].into_iter().chain(warnings.map(|&it| Symptom::Warning(it)));
+        harms.chain(others.filter(|&it| original.amount(it) > 0)).collect()
+    }
+
+    fn diagnoses(&self, symptom: Symptom) -> impl Iterator<Item = &'a Diagnosis> + use<'a> {
+        let all = self.run.insight().diagnoses().all().into_iter();
+        all.filter(move |it| Symptom::Records(it.harm.measure()) == symptom)
+    }
+
+    /// The indexes of the warnings of one kind.
+    fn warnings(&self, kind: WarningKind) -> impl Iterator<Item = usize> + use<'a> {
+        let all = self.run.insight().warnings().all().iter().enumerate();
+        all.filter_map(move |(index, warning)| (warning.kind() == Some(kind)).then_some(index))
+    }
+
+    fn fault_of(&self, explanation: &Explanation) -> Option<usize> {
+        faults::find(&self.faults, explanation.command()?)
+    }
+
+    fn claims(&self, symptom: Symptom) -> Vec<Claim> {
+        let (insight, original) = (self.run.insight(), self.original());
+        let claim = |amount, until, cause: Option<&Explanation>| Claim {
+            amount,
+            until,
+            fault: cause.and_then(|cause| self.fault_of(cause)),
+        };
+        match symptom {
+            Symptom::Records(_) => (self.diagnoses(symptom))
+                .map(|it| claim(it.records, it.last, Some(&it.cause)))
+                .collect(),
+            Symptom::Expectations => vec![claim(original.amount(symptom), self.run.now(), None)],
+            Symptom::Warning(kind) => (self.warnings(kind))
+                .map(|index| {
+                    let (amount, last) = (original.warnings[index].1, insight.warnings().all()[index].last);
+                    claim(amount, last, insight.diagnoses().of_warning(index))
+                })
+                .collect(),
+        }
+    }
+
+    /// Each fix with the amount that it aims at. Nothing is known of the settings of real clients.
+    fn proposals(&self, symptom: Symptom) -> Vec<(Fix, u64)> {
+        let (setup, original) = (self.run.scenario.setup(), self.original());
+        let mut proposals: Vec<(Vec<Fix>, u64)> = match symptom {
+            _ if self.run.is_live() => Vec::new(),
+            Symptom::Warning(kind) => (self.warnings(kind).take(1))
+                .map(|index| {
+                    let warning = &self.run.insight().warnings().all()[index];
+                    (fix::for_warning(warning, setup), original.warnings[index].1)
+                })
+                .collect(),
+            _ => (self.diagnoses(symptom))
+                .map(|it| (fix::for_harm(it, setup), it.records))
+                .collect(),
+        };
+        proposals.stable_sort_by_key(|&(_, amount)| Reverse(amount));
+        let each = |(fixes, amount): (Vec<Fix>, u64)| fixes.into_iter().map(move |fix| (fix, amount));
+        proposals.into_iter().flat_map(each).collect()
+    }
+
+    /// A diagnosis whose fault has changed joins one with that fault, or gets a new chain.
+    fn revise(&self, symptom: Symptom, attributions: &[Attribution]) -> Vec<Revised> {
+        let all = self.diagnoses(symptom).zip(attributions.iter().copied());
+        let (kept, moved): (Vec<_>, Vec<_>) =
+            all.partition(|(harm, to)| self.fault_of(&harm.cause) == to.fault);
+        let revised = |harm: &Diagnosis, links, attribution| Revised {
+            harm: harm.clone(),
+            explained: Explained { links, attribution },
+        };
+        let mut result: Vec<_> = (kept.into_iter())
+            .map(|(harm, to)| revised(harm, harm.cause.links().to_vec(), to))
+            .collect();
+        for (harm, to) in moved {
+            let is_same = |other: &&mut Revised| {
+                other.explained.attribution.fault == to.fault && is_alike(&other.harm, harm)
+            };
+            match result.iter_mut().find(is_same) {
+                Some(other) => other.harm.absorb(harm),
+                None => result.push(revised(harm, self.mechanism(harm, to.fault), to)),
+            }
+        }
+        result
+    }
+
+    /// The links of the same harm in a replay, if they end at this fault there. Their times are
+    /// those of the replay, and are left out.
+    fn mechanism(&self, harm: &Diagnosis, fault: Option<usize>) -> Chain {
+        let unfixed = self.outcomes.iter().filter(|(how, _)| how.overrides.is_empty() && how.seed == 0);
+        let candidates = unfixed.flat_map(|(_, outcome)| &outcome.diagnoses);
+        let seen = candidates.filter(|it| is_alike(it, harm) && self.fault_of(&it.cause) == fault);
+        match seen.max_by_key(|it| it.records) {
+            Some(seen) => {
+                let mut links = seen.cause.links().to_vec();
+                links.truncate(links.len() - usize::from(fault.is_some()));
+                links.iter_mut().for_each(|link| link.at = None);
+                self.ending_at(links, fault)
+            }
+            None => self.redirected(&harm.cause, fault),
+        }
+    }
+
+    /// The links that are not refuted, and then the fault.
+    fn redirected(&self, cause: &Explanation, fault: Option<usize>) -> Chain {
+        let kept = if cause.command().is_some() { &[] } else { cause.links() };
+        self.ending_at(kept.to_vec(), fault)
+    }
+
+    fn ending_at(&self, mut links: Chain, fault: Option<usize>) -> Chain {
+        links.extend(fault.map(|fault| {
+            let fault = &self.faults[fault];
+            let text = match fault.commands[0].operation.steps[..] {
+                [Step::Command(ref command)] => action::words(command, self.run.simulation().config()),
+                _ => escaped(&fault.line),
+            };
+            Link {
+                at: Some(fault.at),
+                text: format!("{text} (found by replay)"),
+            }
+        }));
+        links
+    }
+
+    fn explain_warning(&self, index: usize, attribution: Attribution) -> Explained {
+        let links = match self.run.insight().diagnoses().of_warning(index) {
+            Some(cause) if self.fault_of(cause) == attribution.fault => cause.links().to_vec(),
+            Some(cause) => self.redirected(cause, attribution.fault),
+            None => Vec::new(),
+        };
+        Explained { links, attribution }
+    }
+}
+
+/// Whether it is the same harm, to at least one of the same producers.
+fn is_alike(one: &Diagnosis, other: &Diagnosis) -> bool {
+    one.harm == other.harm && one.producers.iter().any(|it| other.producers.contains(it))
+}
