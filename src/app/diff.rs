@@ -13,6 +13,7 @@ use std::sync::atomic::AtomicBool;
 use clap::Args;
 
 use super::{EVENTS_PER_SLICE, refuse, rendered, unwritten};
+use crate::insight::comparison::changes;
 use crate::os::progress::{ProgressLine, interrupt_flag};
 use crate::os::{Exit, open_output};
 use crate::report::Report;
@@ -85,9 +86,10 @@ pub(crate) fn execute(request: &Request, Options {}: &Options) -> Result<Exit, E
         return Err(Exit::Interrupted);
     }
     let comparison = compare(&pair, request);
+    let changes = changes(&pair.a.summary(), &pair.b.summary());
     let text = match request.format {
-        Format::Text => text::render(&comparison),
-        Format::Json => comparison.json(),
+        Format::Text => text::render(&comparison, &changes),
+        Format::Json => comparison.json_with(&changes),
     };
     match destination.write(&text) {
         Ok(()) if comparison.is_same() => Ok(Exit::Held),

@@ -32,43 +32,49 @@ enum Values {
     Measured {
         #[serde(skip)]
         measure: Measure,
+        /// Whether the second run has ended.
+        #[serde(skip)]
+        is_final: bool,
         before: Option<f64>,
         after: Option<f64>,
     },
     Expected {
+        /// How many expectations changed in this way.
+        #[serde(skip)]
+        count: usize,
         before: &'static str,
         after: &'static str,
     },
 }
 
 impl Change {
-    fn measured(measure: Measure, subject: Option<&str>, [before, after]: Pair) -> Self {
-        Self {
-            name: measure.key(),
-            subject: subject.map(str::to_owned),
-            values: Values::Measured {
+    /// `None` for an expectation.
+    pub(crate) fn measure(&self) -> Option<Measure> {
+        Some(self.measured()?.0)
+    }
+
+    fn measured(&self) -> Option<(Measure, Pair)> {
+        match self.values {
+            Values::Measured {
                 measure,
                 before,
                 after,
-            },
-        }
-    }
-
-    /// `None` for an expectation.
-    pub(crate) fn measure(&self) -> Option<Measure> {
-        match self.values {
-            Values::Measured { measure, .. } => Some(measure),
+                ..
+            } => Some((measure, [before, after])),
             Values::Expected { .. } => None,
         }
     }
 
     /// What changed, escaped: `lost`, `lag (billing)` or an expectation's name in quotes.
     pub(crate) fn label(&self) -> String {
-        let subject = self.subject.as_deref().map(escaped);
-        match (self.measure(), subject) {
-            (Some(measure), Some(subject)) => format!("{} ({subject})", measure.label()),
-            (Some(measure), None) => measure.label().to_owned(),
-            (None, name) => format!("\"{}\"", name.unwrap_or_default()),
+        match (self.values, self.subject.as_deref().map(escaped)) {
+            (Values::Measured { measure, .. }, Some(name)) => {
+                format!("{} ({name})", measure.label())
+            }
+            (Values::Measured { measure, .. }, None) => measure.label().to_owned(),
+            (Values::Expected { .. }, Some(name)) => format!("\"{name}\""),
+            (Values::Expected { count: 1, .. }, None) => "1 expectation".to_owned(),
+            (Values::Expected { count, .. }, None) => format!("{count} expectations"),
         }
     }
 
@@ -77,17 +83,40 @@ impl Change {
         match self.values {
             Values::Measured {
                 measure,
+                is_final,
                 before,
                 after,
-            } => [before, after].map(|value| measure.show(value)),
-            Values::Expected { before, after } => [before, after].map(str::to_owned),
+            } => [before, after].map(|value| measure.show(value, is_final)),
+            Values::Expected { before, after, .. } => [before, after].map(str::to_owned),
         }
+    }
+
+    /// After minus before, with its sign; empty unless both are numbers.
+    pub(crate) fn difference(&self) -> String {
+        let Some((measure, [Some(before), Some(after)])) = self.measured() else {
+            return String::new();
+        };
+        let sign = if after < before { "-" } else { "+" };
+        format!("{sign}{}", measure.show(Some((after - before).abs()), true))
     }
 
     /// `lost 144 → 0`.
     pub(crate) fn text(&self, arrow: &str) -> String {
+        self.parts(arrow).concat()
+    }
+
+    /// [`Change::text`] up to the second value, and that value.
+    pub(crate) fn parts(&self, arrow: &str) -> [String; 2] {
         let [before, after] = self.shown();
-        format!("{} {before} {arrow} {after}", self.label())
+        let at = match self.measured() {
+            Some((Measure::BufferFull, [Some(_), _])) => ["at ", ""],
+            Some((Measure::BufferFull, _)) => ["", "at "],
+            _ => ["", ""],
+        };
+        [
+            format!("{} {}{before} {arrow} {}", self.label(), at[0], at[1]),
+            after,
+        ]
     }
 
     /// An expectation is neither worse nor better, because it may describe a fault.
@@ -100,14 +129,8 @@ impl Change {
     }
 
     fn is_improvement(&self) -> Option<bool> {
-        match self.values {
-            Values::Measured {
-                measure,
-                before,
-                after,
-            } => Some(measure.is_more_better()? == (measure.increase([before, after]) > 0.0)),
-            Values::Expected { .. } => None,
-        }
+        let (measure, pair) = self.measured()?;
+        Some(measure.is_more_better()? == (measure.increase(pair) > 0.0))
     }
 }
 
@@ -126,7 +149,38 @@ pub(crate) fn changes(before: &Summary, after: &Summary) -> Vec<Change> {
             changes.extend(of_measure(measure, before, after));
         }
     }
+    // A difference that rounding hides is too small to show.
+    changes.retain(|change| matches!(change.shown(), [before, after] if before != after));
     changes
+}
+
+/// [`changes`] for one line: expectations with the same two results are counted, not named.
+pub(crate) fn brief_changes(before: &Summary, after: &Summary) -> Vec<Change> {
+    let mut brief: Vec<Change> = Vec::new();
+    for mut change in changes(before, after) {
+        if let Values::Expected {
+            before: old,
+            after: new,
+            ..
+        } = change.values
+        {
+            let same = brief.iter_mut().find_map(|it| match &mut it.values {
+                Values::Expected {
+                    count,
+                    before,
+                    after,
+                } if (*before, *after) == (old, new) => Some(count),
+                _ => None,
+            });
+            if let Some(count) = same {
+                *count += 1;
+                continue;
+            }
+            change.subject = None;
+        }
+        brief.push(change);
+    }
+    brief
 }
 
 /// The only subject that changed, or else the total and the subject that it hides most.
@@ -134,7 +188,17 @@ fn of_measure(measure: Measure, before: &Summary, after: &Summary) -> Vec<Change
     let total = [before.value(measure), after.value(measure)];
     let mut changed = before.paired_with(after, measure);
     changed.retain(|(_, pair)| measure.matters(*pair));
-    let named = |&(name, pair): &(&str, Pair)| Change::measured(measure, Some(name), pair);
+    let change = |subject: Option<&str>, [old, new]: Pair| Change {
+        name: measure.key(),
+        subject: subject.map(str::to_owned),
+        values: Values::Measured {
+            measure,
+            is_final: after.is_over,
+            before: old,
+            after: new,
+        },
+    };
+    let named = |&(name, pair): &(&str, Pair)| change(Some(name), pair);
     if let ([only], true) = (&changed[..], before.has_subjects_of(after, measure)) {
         return vec![named(only)];
     }
@@ -142,7 +206,7 @@ fn of_measure(measure: Measure, before: &Summary, after: &Summary) -> Vec<Change
     for sign in [1.0, -1.0] {
         let size = |pair| sign * measure.increase(pair);
         if measure.matters(total) && size(total) > 0.0 {
-            changes.insert(0, Change::measured(measure, None, total));
+            changes.insert(0, change(None, total));
         } else {
             let all = changed.iter().rev().filter(|(_, pair)| size(*pair) > 0.0);
             let largest = all.max_by(|(_, one), (_, other)| size(*one).total_cmp(&size(*other)));
@@ -168,6 +232,7 @@ fn expectations(before: &Summary, after: &Summary) -> Vec<Change> {
             name: "expectation",
             subject: Some(name.clone()),
             values: Values::Expected {
+                count: 1,
                 before: word(*old),
                 after: word(new),
             },

@@ -2,12 +2,16 @@
 
 use serde::Serialize;
 
+use crate::insight::comparison::{Change, Measure, Summary, changes};
+use crate::insight::expect::judge::quantity;
 use crate::sim::operation::Verb;
+use crate::text::number;
 
 use super::attempt::Attempt;
 use super::clock::Clock;
 use super::debrief::{self, Debrief, DeedLine};
 use super::log::{Entry, Kind};
+use super::playbook::{Check, Predicate};
 use super::transcript::Transcript;
 use super::{Mode, Rehearsal, grade, steps};
 
@@ -61,8 +65,28 @@ pub(crate) struct Wording {
     pub(crate) clock: Clock,
     pub(crate) verdict: String,
     pub(crate) chains: Vec<Vec<String>>,
-    /// The condition of each goal.
-    pub(crate) conditions: Vec<String>,
+    /// The condition of each goal and its last value, if it has one.
+    pub(crate) conditions: Vec<Option<String>>,
+}
+
+fn condition(check: &Check, seen: f64) -> Option<String> {
+    let seen = match &check.predicate {
+        Predicate::Metric {
+            metrics, growth, ..
+        } => {
+            let verb = if growth.is_some() { "rose by" } else { "was" };
+            format!(
+                "it {verb} {}",
+                quantity(seen, metrics.first()?.definition().unit)
+            )
+        }
+        Predicate::Event(..) if seen < 2.0 => {
+            format!("there was {}", if seen < 1.0 { "none" } else { "one" })
+        }
+        Predicate::Event(..) => format!("there were {}", number::signed_count(seen)),
+        Predicate::Alert(_) | Predicate::Warning(_) | Predicate::Rule(_) => return None,
+    };
+    Some(format!("needs {}; at the end {seen}", check.text))
 }
 
 fn inputs(attempt: &Attempt) -> Vec<DeedLine> {
@@ -127,7 +151,26 @@ pub(crate) struct Outcome {
     pub(crate) lost: u64,
     pub(crate) duplicated: u64,
     pub(crate) delayed: u64,
+    /// From this run to the attempt, in the measures that the fields above lack.
+    pub(crate) changes: Vec<Change>,
 }
+
+/// Measures that an [`Outcome`] has no field for, and that do not grow merely with a run's length.
+const FURTHER: [Measure; 13] = [
+    Measure::Aborted,
+    Measure::Reordered,
+    Measure::Repeated,
+    Measure::OutOfOrder,
+    Measure::SplitKeys,
+    Measure::Hanging,
+    Measure::Timeouts,
+    Measure::Aborts,
+    Measure::Unsent,
+    Measure::Blocked,
+    Measure::Skew,
+    Measure::Lag,
+    Measure::Latency,
+];
 
 impl Outcome {
     pub(crate) fn of(run: &'static str, debrief: &Debrief) -> Self {
@@ -143,6 +186,17 @@ impl Outcome {
             lost: records.lost + records.abandoned,
             duplicated: records.duplicated,
             delayed: records.delayed,
+            changes: Vec::new(),
+        }
+    }
+
+    /// This outcome with the changes from its run to the attempt.
+    pub(crate) fn compared(&self, run: &Summary, attempt: &Summary) -> Self {
+        let mut changes = changes(run, attempt);
+        changes.retain(|change| change.measure().is_some_and(|it| FURTHER.contains(&it)));
+        Self {
+            changes,
+            ..self.clone()
         }
     }
 }
@@ -185,11 +239,8 @@ impl Review {
                     .iter()
                     .map(|it| debrief::told(it, clock))
                     .collect(),
-                conditions: rehearsal
-                    .playbook
-                    .victory
-                    .iter()
-                    .map(|it| it.check.text.clone())
+                conditions: (rehearsal.playbook.victory.iter().zip(&debrief.goals))
+                    .map(|(victory, goal)| condition(&victory.check, goal.seen?))
                     .collect(),
             },
             debrief,

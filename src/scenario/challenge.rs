@@ -19,8 +19,7 @@ use limit::Limit;
 pub(crate) struct Challenge {
     pub(crate) story: String,
     pub(crate) question: String,
-    /// Each answer, and what holds in the unchanged run if it is right.
-    pub(crate) choices: Vec<(String, Spec)>,
+    pub(crate) choices: Vec<Choice>,
     pub(crate) task: String,
     pub(crate) hints: Vec<String>,
     pub(crate) explanation: String,
@@ -33,6 +32,16 @@ pub(crate) struct Challenge {
     pub(crate) commands: Vec<(String, Vec<Meaning>)>,
     pub(crate) limits: Vec<Limit>,
     pub(crate) controls: Vec<Control>,
+}
+
+/// One answer to a challenge's question.
+#[derive(Debug)]
+pub(crate) struct Choice {
+    pub(crate) answer: String,
+    /// What holds in the unchanged run if the answer is right.
+    pub(crate) spec: Spec,
+    /// What the run shows in that case; empty if the observed value is to be shown.
+    pub(crate) evidence: String,
 }
 
 /// A command and the time at which it is typed.

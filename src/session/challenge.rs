@@ -5,17 +5,12 @@ use std::sync::Arc;
 
 use super::until::Stride;
 use super::{Memory, Session, what_if};
-use crate::insight::expect::expectation;
 use crate::insight::expect::judge::{Judgement, Outcome};
-use crate::insight::expect::spec::Spec;
-use crate::insight::metrics::pattern;
-use crate::kafka::metric_name::MetricUnit;
 use crate::os::interrupt::Interrupted;
 use crate::scenario::challenge::limit::Reading;
 use crate::scenario::challenge::{Challenge, TimedLine};
 use crate::scenario::secrets::redact_override;
 use crate::scenario::{self, Loaded, Overrides};
-use crate::sim::config::Config;
 
 /// One goal, constraint or answer, and what the run showed.
 #[derive(Clone, Debug, PartialEq)]
@@ -37,23 +32,11 @@ impl Check {
         self.outcome == Outcome::Held
     }
 
-    /// The observed value of a metric is followed by its unit.
-    fn of(judgement: &Judgement, spec: &Spec, config: &Config) -> Self {
-        let unit = match &spec.expectation.check {
-            expectation::Check::Metric(it) => pattern::expand(&it.path, config).ok(),
-            _ => None,
-        };
-        let unit = unit.and_then(|it| Some(it.first()?.definition().unit));
-        let unit = unit
-            .filter(|it| *it != MetricUnit::Records)
-            .map(MetricUnit::symbol);
+    fn of(judgement: &Judgement) -> Self {
         Self {
             name: judgement.name.clone(),
             outcome: judgement.outcome,
-            observed: match unit.filter(|it| !it.is_empty()) {
-                Some(unit) => format!("{}, in {unit}", judgement.observed),
-                None => judgement.observed.clone(),
-            },
+            observed: judgement.observed.clone(),
         }
     }
 }
@@ -75,7 +58,7 @@ pub(crate) fn outcome(
     challenge: &Challenge,
 ) -> Result<(Vec<Check>, Vec<Check>), Interrupted> {
     let mut asked = scenario.clone();
-    let choices = challenge.choices.iter().map(|it| &it.1);
+    let choices = challenge.choices.iter().map(|it| &it.spec);
     asked.specs = choices.chain(&*scenario.specs).cloned().collect();
     let mut session = Session::open(asked, Memory::ForwardsOnly);
     session.run_to("judging the prediction", session.end())?;
@@ -140,9 +123,7 @@ impl Session {
     }
 
     fn checks(&self) -> Vec<Check> {
-        let all = self.insight.judgements().iter().zip(&*self.scenario.specs);
-        let check = |(judgement, spec)| Check::of(judgement, spec, self.simulation.config());
-        all.map(check).collect()
+        self.insight.judgements().iter().map(Check::of).collect()
     }
 
     /// The constraint that nothing has changed but what the challenge allows.

@@ -1,5 +1,6 @@
 //! Plays timed commands in a rehearsal, and reviews an attempt against such plays.
 
+use crate::insight::comparison::Summary;
 use crate::rehearsal::result_note::ResultNote;
 use crate::rehearsal::review::{Outcome, Review};
 use crate::rehearsal::script::{Moment, ScriptLine, ScriptProblem};
@@ -13,7 +14,7 @@ const IDLE: &str = "doing nothing";
 const SOLVED: &str = "reference solution";
 
 /// The other runs of a debrief's comparison, and the mode that they were played in.
-pub(crate) type Trials = (Mode, Vec<Outcome>);
+pub(crate) type Trials = (Mode, Vec<(Outcome, Summary)>);
 
 impl Session {
     /// Plays a script until the rehearsal is won or lost, or the run is over.
@@ -98,8 +99,10 @@ impl Session {
     /// reference solution. That takes two more runs, unless trials have played them.
     pub fn review(&self) -> Option<Review> {
         let mut review = self.quick_review()?;
+        let own = self.summary();
+        let compared = |(outcome, other): &(Outcome, Summary)| outcome.compared(other, &own);
         if let Some((_, outcomes)) = self.trials.as_ref().filter(|it| it.0 == self.mode()) {
-            review.comparison.extend_from_slice(outcomes);
+            review.comparison.extend(outcomes.iter().map(compared));
             return Some(review);
         }
         let solution = &self.rehearsal.as_ref()?.playbook().solution.lines;
@@ -108,14 +111,21 @@ impl Session {
             let mut other = Self::open((*self.scenario).clone(), Memory::ForwardsOnly);
             other.set_mode(self.mode());
             if other.play(lines).is_ok() {
-                review.comparison.extend(other.outcome(name));
+                review
+                    .comparison
+                    .extend(other.outcome(name).as_ref().map(compared));
             }
         }
         Some(review)
     }
 
-    fn outcome(&self, name: &'static str) -> Option<Outcome> {
-        self.debrief().map(|it| Outcome::of(name, &it))
+    /// The values by which this run is compared with another.
+    pub(crate) fn summary(&self) -> Summary {
+        Summary::of(&self.simulation, &self.insight)
+    }
+
+    fn outcome(&self, name: &'static str) -> Option<(Outcome, Summary)> {
+        Some((Outcome::of(name, &self.debrief()?), self.summary()))
     }
 
     /// The comparison of a debrief, from a run in which nobody responded and this run of the

@@ -6,6 +6,7 @@ mod cases;
 mod charts;
 mod cli;
 mod client_tools;
+mod comparison;
 mod compatibility;
 mod configs_tool;
 mod controls;

@@ -2,6 +2,7 @@
 
 use serde_json::{Map, Value, json};
 
+use crate::insight::comparison::Change;
 use crate::session::pair::Parting;
 
 use super::Side;
@@ -53,6 +54,17 @@ impl Comparison {
 
     /// Everything, for programs: pretty JSON with sorted keys and a last line break.
     pub fn json(&self) -> String {
+        format!("{:#}\n", self.value())
+    }
+
+    /// [`Comparison::json`] with the changes from A to B.
+    pub(super) fn json_with(&self, changes: &[Change]) -> String {
+        let mut value = self.value();
+        value["changes"] = json!(changes);
+        format!("{value:#}\n")
+    }
+
+    fn value(&self) -> Value {
         let parted = self.parting.as_ref().map(|parting| {
             json!({
                 "seconds": parting.at.as_seconds(),
@@ -60,15 +72,14 @@ impl Comparison {
                 "b": parting.b,
             })
         });
-        let value = json!({
+        json!({
             "format": FORMAT,
             "same": self.is_same(),
             "a": of_side(&self.a),
             "b": of_side(&self.b),
             "parted": parted,
             "differences": self.figures,
-        });
-        format!("{value:#}\n")
+        })
     }
 }
 

@@ -3,6 +3,7 @@
 use serde_json::Value;
 
 use crate::compact::Sort;
+use crate::insight::comparison::Change;
 use crate::text::number::signed_count;
 use crate::text::strings::{append, escaped};
 
@@ -32,10 +33,22 @@ struct Row {
 }
 
 /// The whole report.
-pub(super) fn render(comparison: &Comparison) -> String {
+pub(super) fn render(comparison: &Comparison, changes: &[Change]) -> String {
     let mut text = String::new();
     for (letter, side) in [("A", &comparison.a), ("B", &comparison.b)] {
         head(&mut text, letter, side);
+    }
+    if !changes.is_empty() {
+        text.push_str("\nChanges from A to B\n");
+    }
+    for change in changes {
+        let [before, after] = change.shown();
+        let values = format!("{before} → {after}");
+        let label = cut(
+            &change.label(),
+            COLUMNS.saturating_sub(values.chars().count() + 3),
+        );
+        append(&mut text, format_args!("  {label} {values}\n"));
     }
     parting(&mut text, comparison);
     if comparison.is_same() {

@@ -69,12 +69,18 @@ measures! {
     Aborted "records_aborted_acknowledged" "aborted" Count LESS 1.0;
     Duplicated "records_duplicated" "duplicated" Count LESS 1.0;
     Reordered "records_reordered" "reordered" Count LESS 1.0;
+    /// Records that `source` loads sent again, outside aborted transactions.
+    Repeated "source_duplicates" "sent again" Count LESS 1.0;
+    /// Records consumed after a later record with the same key.
+    OutOfOrder "out_of_order_reads" "read out of order" Count LESS 1.0;
     /// Keys with records on more than one partition.
     SplitKeys "split_keys" "split keys" Count LESS 1.0;
     Hanging "transactions_hanging" "hanging transactions" Count LESS 1.0;
+    Timeouts "transactions_timed_out" "transaction timeouts" Count LESS 1.0;
+    /// Transactions aborted by their owner or its successor.
     Aborts "transactions_aborted" "aborted transactions" Count LESS 1.0;
     /// When a buffer or queue was first full.
-    BufferFull "buffer_full_seconds" "buffer full at" Time MORE 0.1;
+    BufferFull "buffer_full_seconds" "buffer full" Time MORE 0.1;
     /// Records that a load's rate called for, and that `send()` has not accepted or dropped.
     Unsent "records_unsent" "unsent" Count LESS 10.0;
     /// Thread time spent waiting for buffer space.
@@ -82,12 +88,16 @@ measures! {
     /// Records of a topic's fullest partition over the mean.
     Skew "max_over_mean" "max/mean" Ratio LESS 0.1;
     Lag "lag" "lag" Count LESS 100.0;
+    /// The age of the oldest open transaction.
+    OpenTime "transaction_open_seconds" "transaction open for" Seconds LESS 1.0;
     /// The p99 of the time from `send()` to the acknowledgement.
     Latency "latency_p99_seconds" "p99" Seconds LESS 0.0005;
     /// Records without a delivery result.
     Pending "records_under_way" "pending" Count LESS 100.0;
     Acked "records_acked" "acked" Count MORE 1.0;
-    Consumed "records_consumed" "consumed" Count MORE 1.0;
+    /// Neutral, because it includes duplicates.
+    Consumed "records_consumed" "consumed" Count NEUTRAL 1.0;
+    Rebalances "rebalances" "rebalances" Count LESS 1.0;
     Commits "transactions_committed" "commits" Count NEUTRAL 1.0;
     /// Produce requests that brokers have handled.
     Requests "produce_requests" "requests" Count NEUTRAL 1.0;
@@ -96,12 +106,13 @@ measures! {
 }
 
 impl Measure {
-    /// From here on, measures say how much work was done.
-    pub(super) const FIRST_VOLUME: Self = Self::Commits;
+    /// From here on, measures count the brokers' work, which matters less than an expectation.
+    pub(super) const FIRST_VOLUME: Self = Self::Requests;
 
-    pub(crate) fn show(self, value: Option<f64>) -> String {
+    pub(super) fn show(self, value: Option<f64>, is_final: bool) -> String {
         match (value, self.unit()) {
-            (None, Unit::Time) => "never".to_owned(),
+            (None, Unit::Time) if is_final => "never".to_owned(),
+            (None, Unit::Time) => "not yet".to_owned(),
             (None, _) => "-".to_owned(),
             (Some(value), Unit::Count) => number::signed_count(value),
             (Some(value), Unit::Bytes) => number::bytes_f64(value),
@@ -115,7 +126,7 @@ impl Measure {
     pub(super) fn combine(self, one: f64, other: f64) -> f64 {
         match self {
             Self::BufferFull => one.min(other),
-            Self::Skew | Self::Latency => one.max(other),
+            Self::Skew | Self::OpenTime | Self::Latency => one.max(other),
             _ => one + other,
         }
     }

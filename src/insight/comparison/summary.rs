@@ -6,13 +6,17 @@ use super::{Measure, Pair};
 use crate::compact::SortedMap;
 use crate::insight::metrics::latency::{PRODUCERS_MAX, Stage};
 use crate::insight::metrics::reading::{Spread, of_topic};
+use crate::insight::metrics::registry::consumer::consumed;
 use crate::insight::{Insight, Outcome, names};
 use crate::sim::Simulation;
 use crate::sim::config::Config;
 use crate::sim::fact::Fact;
 use crate::sim::ids::{GroupIndex, ProducerIndex, TopicIndex};
 
-#[derive(Clone, Copy, Debug)]
+/// A topic's skew counts from this many records per partition on.
+const SKEW_RECORDS_MIN: u64 = 10;
+
+#[derive(Clone, Debug)]
 enum Subject {
     Cluster,
     Producer(ProducerIndex),
@@ -20,6 +24,7 @@ enum Subject {
     OtherProducers,
     Topic(TopicIndex),
     Group(GroupIndex),
+    TransactionalId(Arc<str>),
 }
 
 /// A run so far. Partitions and groups are as of the last sample.
@@ -29,6 +34,7 @@ pub(crate) struct Summary {
     /// By measure.
     values: Vec<Vec<(Subject, Option<f64>)>>,
     pub(super) expectations: Vec<(String, Outcome)>,
+    pub(super) is_over: bool,
 }
 
 impl Summary {
@@ -38,15 +44,21 @@ impl Summary {
             config: Arc::clone(simulation.shared_config()),
             values: vec![Vec::new(); Measure::ALL.len()],
             expectations: judgements.map(|it| (it.name.clone(), it.outcome)).collect(),
+            is_over: simulation.end() <= simulation.now(),
         };
         summary.add_producers(simulation, insight);
         summary.add_cluster(simulation, insight);
+        summary.add_groups(simulation, insight);
+        summary.add_transactions(simulation, insight);
         summary
     }
 
     /// The value of the whole run: the sum over its subjects, or that of the worst one.
     pub(crate) fn value(&self, measure: Measure) -> Option<f64> {
         let values = self.values[measure as usize].iter();
+        if values.len() == 0 {
+            return Some(0.0);
+        }
         (values.filter_map(|(_, value)| *value)).reduce(|one, other| measure.combine(one, other))
     }
 
@@ -70,23 +82,26 @@ impl Summary {
     }
 
     fn subjects(&self, measure: Measure) -> impl ExactSizeIterator<Item = (&str, Option<f64>)> {
-        let name = |subject| match subject {
-            Subject::Cluster => "cluster",
-            Subject::Producer(producer) => names::producer(&self.config, producer),
-            Subject::OtherProducers => "other producers",
-            Subject::Topic(topic) => names::topic(&self.config, topic),
-            Subject::Group(group) => names::group(&self.config, group),
-        };
         let values = self.values[measure as usize].iter();
-        values.map(move |&(subject, value)| (name(subject), value))
+        values.map(|(subject, value)| {
+            let name = match subject {
+                Subject::Cluster => "cluster",
+                Subject::Producer(producer) => names::producer(&self.config, *producer),
+                Subject::OtherProducers => "other producers",
+                Subject::Topic(topic) => names::topic(&self.config, *topic),
+                Subject::Group(group) => names::group(&self.config, *group),
+                Subject::TransactionalId(id) => id,
+            };
+            (name, *value)
+        })
     }
 
-    fn add(&mut self, subject: Subject, measure: Measure, value: Option<f64>) {
-        self.values[measure as usize].push((subject, value));
+    fn add(&mut self, subject: &Subject, measure: Measure, value: Option<f64>) {
+        self.values[measure as usize].push((subject.clone(), value));
     }
 
-    fn count<const N: usize>(&mut self, subject: Subject, counts: [(Measure, u64); N]) {
-        for (measure, count) in counts {
+    fn count(&mut self, subject: &Subject, counts: &[(Measure, u64)]) {
+        for &(measure, count) in counts {
             self.add(subject, measure, Some(count as f64));
         }
     }
@@ -105,10 +120,8 @@ impl Summary {
         };
         let mut other = None;
         for producer in simulation.exact_producers() {
-            let (subject, totals) = (
-                Subject::Producer(producer),
-                simulation.producer_totals(producer),
-            );
+            let subject = &Subject::Producer(producer);
+            let totals = simulation.producer_totals(producer);
             let account = insight.ledger().account_of(producer, totals.records_sent);
             let tally = account.tally;
             let counts = [
@@ -124,7 +137,7 @@ impl Summary {
                 (Measure::Pending, account.under_way),
                 (Measure::Acked, tally.acknowledged()),
             ];
-            self.count(subject, counts);
+            self.count(subject, &counts);
             self.add(
                 subject,
                 Measure::Blocked,
@@ -141,32 +154,62 @@ impl Summary {
             }
         }
         if let Some(producer) = other {
-            self.add(Subject::OtherProducers, Measure::Latency, p99(producer));
+            self.add(&Subject::OtherProducers, Measure::Latency, p99(producer));
         }
     }
 
     fn add_cluster(&mut self, simulation: &Simulation, insight: &Insight) {
         let config = simulation.config();
         for topic in config.topic_indices() {
-            let spread = Spread::of(of_topic(insight.partitions(), topic));
-            let (subject, split) = (Subject::Topic(topic), simulation.split_keys(topic));
+            let partitions = of_topic(insight.partitions(), topic);
+            let records: u64 = partitions.iter().map(|it| it.records_in).sum();
+            let is_enough = records >= SKEW_RECORDS_MIN * partitions.len() as u64;
+            let spread = Spread::of(partitions).filter(|_| is_enough);
+            let (subject, split) = (&Subject::Topic(topic), simulation.split_keys(topic));
             self.add(subject, Measure::Skew, spread.map(|it| it.max_over_mean));
             self.add(subject, Measure::SplitKeys, split.map(|keys| keys as f64));
         }
+        let brokers = || config.broker_indices();
+        let requests = brokers().map(|it| simulation.produce_requests_handled(it));
+        let written = brokers().map(|it| simulation.broker(it).bytes_appended);
+        let counts = [
+            (Measure::Hanging, simulation.hanging_transactions() as u64),
+            (Measure::Requests, requests.sum()),
+            (Measure::Written, written.sum()),
+        ];
+        self.count(&Subject::Cluster, &counts);
+    }
+
+    fn add_groups(&mut self, simulation: &Simulation, insight: &Insight) {
+        let reading = insight.reading(simulation);
         for group in insight.groups() {
-            self.count(
-                Subject::Group(group.index),
-                [(Measure::Lag, group.lag().unwrap_or(0))],
-            );
+            let out_of_order = simulation.reads_out_of_order(group.index);
+            let source = simulation.source_totals(group.index);
+            let counts = [
+                (Measure::Repeated, source.map_or(0, |it| it.duplicates)),
+                (Measure::OutOfOrder, out_of_order.map_or(0, |it| it.records)),
+                (Measure::Lag, group.lag().unwrap_or(0)),
+                (Measure::Rebalances, group.generation.max(0) as u64),
+                (Measure::Consumed, consumed(&reading, group) as u64),
+            ];
+            self.count(&Subject::Group(group.index), &counts);
         }
-        let (mut requests, mut written) = (0, 0);
-        for broker in config.broker_indices().map(|it| simulation.broker(it)) {
-            requests += broker.produce_requests;
-            written += broker.bytes_appended;
+    }
+
+    fn add_transactions(&mut self, simulation: &Simulation, insight: &Insight) {
+        for (id, stats) in insight.transactions.all() {
+            let subject = &Subject::TransactionalId(Arc::clone(id));
+            let timeouts = simulation.transaction_timeouts(id);
+            let counts = [
+                (Measure::Timeouts, timeouts),
+                (Measure::Aborts, stats.aborts.saturating_sub(timeouts)),
+                (Measure::Commits, stats.commits),
+            ];
+            self.count(subject, &counts);
+            let open = stats
+                .opened
+                .map(|at| simulation.now().since(at).as_seconds());
+            self.add(subject, Measure::OpenTime, open.or(Some(0.0)));
         }
-        self.count(
-            Subject::Cluster,
-            [(Measure::Requests, requests), (Measure::Written, written)],
-        );
     }
 }

@@ -12,6 +12,7 @@ mod forbidden;
 mod keys;
 mod log;
 mod metric;
+mod wording;
 
 use std::sync::Arc;
 
@@ -34,6 +35,7 @@ use event::EventState;
 pub(crate) use event::matches;
 pub(crate) use forbidden::Records;
 use metric::MetricState;
+pub(crate) use wording::quantity;
 
 /// How an expectation stands.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -159,7 +161,7 @@ impl Judge {
                         State::Invalid
                     }
                 },
-                Check::Event(_) => State::Event(EventState::default()),
+                Check::Event(check) => State::Event(EventState::new(check, &spec.options, config)),
                 Check::Log { .. } | Check::No(_) => State::AtEnd,
             };
             judge.states.push(state);
@@ -293,7 +295,11 @@ impl Judge {
             if is_certain || judgement.outcome != Outcome::Pending {
                 judgement.update(decision, now);
             } else {
-                let observed = format!("run stopped at {now}; {}", decision.observed);
+                let observed = format!(
+                    "run stopped at {}; {}",
+                    wording::time(now),
+                    decision.observed
+                );
                 judgement.update(Outcome::Inconclusive.with(observed), now);
             }
         }

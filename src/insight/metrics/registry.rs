@@ -53,7 +53,7 @@ macro_rules! table {
 }
 
 pub(super) mod cluster;
-pub(super) mod consumer;
+pub(crate) mod consumer;
 mod exporter;
 mod ledger;
 pub(super) mod producer;

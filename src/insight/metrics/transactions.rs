@@ -15,11 +15,11 @@ pub(crate) struct Transactions {
 }
 
 #[derive(Clone, Debug, Default)]
-pub(super) struct TransactionStats {
-    pub(super) commits: u64,
-    pub(super) aborts: u64,
+pub(crate) struct TransactionStats {
+    pub(crate) commits: u64,
+    pub(crate) aborts: u64,
     /// When the open transaction began.
-    pub(super) opened: Option<SimTime>,
+    pub(crate) opened: Option<SimTime>,
     pub(super) last_duration: Option<SimSpan>,
     pub(super) partitions: usize,
     pub(super) producer: Option<ProducerIdAndEpoch>,
@@ -56,6 +56,10 @@ impl Transactions {
                 }
             }
         }
+    }
+
+    pub(crate) fn all(&self) -> impl Iterator<Item = (&Arc<str>, &TransactionStats)> {
+        self.by_id.iter()
     }
 
     pub(super) fn of(&self, transactional_id: &str) -> &TransactionStats {

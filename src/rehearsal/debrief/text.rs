@@ -7,6 +7,8 @@ use crate::rehearsal::{Review, score};
 
 /// Warnings that are told at most.
 const WARNINGS_TOLD: usize = 12;
+/// The most changes that are listed for each run of the comparison.
+const CHANGES_MAX: usize = 4;
 
 impl Page {
     /// The whole debrief.
@@ -125,6 +127,15 @@ fn comparison(review: &Review, page: &mut Page) {
     page.heading("Comparison");
     page.table(&rows);
     page.paragraph("Recovery counts from the page, and records up to each run's result.");
+    for other in review.comparison.iter().filter(|it| !it.changes.is_empty()) {
+        let changes = other.changes.iter().take(CHANGES_MAX);
+        let changes: Vec<_> = changes.map(|it| it.text("→")).collect();
+        let name = other.run;
+        page.paragraph(format!(
+            "From {name} to this attempt: {}.",
+            changes.join(", ")
+        ));
+    }
 }
 
 /// A moment, and how long after the page it was.
@@ -173,9 +184,10 @@ fn goals(debrief: &Debrief, review: Option<&Review>, clock: Clock, page: &mut Pa
     page.heading("Goals");
     for (index, goal) in debrief.goals.iter().enumerate() {
         let mark = if goal.is_reached { "x" } else { " " };
-        let condition = review.and_then(|it| it.wording.conditions.get(index));
-        let unmet = condition.zip(goal.seen).filter(|_| !goal.is_reached);
-        let unmet = unmet.map(|(it, seen)| format!(" (needs {it}; last value: {})", figure(seen)));
+        let condition = review.and_then(|it| it.wording.conditions.get(index)?.as_ref());
+        let unmet = condition
+            .filter(|_| !goal.is_reached)
+            .map(|it| format!(" ({it})"));
         page.item(format!(
             "[{mark}] {}{}",
             goal.name,
@@ -207,14 +219,6 @@ fn goals(debrief: &Debrief, review: Option<&Review>, clock: Clock, page: &mut Pa
 
 fn code(line: &str) -> String {
     format!("`{}`", line.replace('`', "'"))
-}
-
-fn figure(value: f64) -> String {
-    if value.fract() == 0.0 {
-        format!("{value:.0}")
-    } else {
-        format!("{value:.3}")
-    }
 }
 
 fn damage(debrief: &Debrief, unavoidable: u64, page: &mut Page) {

@@ -49,6 +49,11 @@ static CHOICE: TableSpec = TableSpec {
             Kind::Table(&EXPECT),
             "what holds in the unchanged run if this answer is right",
         ),
+        optional(
+            "evidence",
+            Kind::Text,
+            "what the run shows if this answer is right; by default the observed value",
+        ),
     ],
 };
 

@@ -4,7 +4,7 @@ use super::{World, expect, playbook};
 use crate::command::Names;
 use crate::scenario::Overrides;
 use crate::scenario::challenge::limit::{Limit, Reading};
-use crate::scenario::challenge::{Challenge, Control, TimedLine, Variant};
+use crate::scenario::challenge::{Challenge, Choice, Control, TimedLine, Variant};
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
 use crate::secrets::{Secrets, masked};
@@ -35,7 +35,11 @@ pub(super) fn lower(
     }
     let choices = table.tables("choice").into_iter().filter_map(|it| {
         let spec = expect::spec(world, &it.table("expect")?, config)?;
-        Some((text(&it, "say"), spec))
+        Some(Choice {
+            answer: text(&it, "say"),
+            spec,
+            evidence: text(&it, "evidence"),
+        })
     });
     let choices = choices.collect();
     let names = Names::planned(config);

@@ -90,6 +90,8 @@ pub struct Broker {
     pub(super) slowed_by: SimSpan,
     pub(super) requests: u32,
     pub(super) produce_requests: u64,
+    /// Produce requests with `acks=0` that were handled; they get no response.
+    pub(crate) unanswered_requests: u64,
     /// What it asks the controller for.
     pub(super) isr_requests: IsrRequests,
     pub(super) replication_quota: ReplicationQuota,
@@ -159,6 +161,7 @@ impl Broker {
             slowed_by: SimSpan::ZERO,
             requests: 0,
             produce_requests: 0,
+            unanswered_requests: 0,
             isr_requests: IsrRequests::default(),
             replication_quota: ReplicationQuota::default(),
             heartbeats: Heartbeats::Regular,

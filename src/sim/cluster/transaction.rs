@@ -95,6 +95,8 @@ struct TransactionalId {
     /// The last of them that were replicated, for those who look.
     steps: VecDeque<TransactionStep>,
     last_abort: Option<Abort>,
+    /// Transactions that were aborted after `transaction.timeout.ms`.
+    timeouts: u64,
 }
 
 /// An id in its coordinator's memory.
@@ -199,6 +201,7 @@ impl Transactions {
             written: Vec::new(),
             steps: VecDeque::new(),
             last_abort: None,
+            timeouts: 0,
         });
         self.by_name.insert(Arc::clone(name), place);
         place
@@ -209,6 +212,7 @@ impl Transactions {
         let id = self.id_mut(place);
         let Some(loaded) = &id.loaded else { return };
         if loaded.metadata.state == TransactionState::PrepareAbort {
+            id.timeouts += u64::from(ended_by == Some(EndedBy::Timeout));
             id.last_abort = Some(Abort {
                 at,
                 started: loaded.metadata.started.unwrap_or(at),
@@ -234,6 +238,11 @@ impl Transactions {
 }
 
 impl Cluster {
+    pub(crate) fn transaction_timeouts(&self, transactional_id: &str) -> u64 {
+        let place = self.transactions.place_of(transactional_id);
+        place.map_or(0, |place| self.transactions.id(place).timeouts)
+    }
+
     pub(crate) fn last_abort(&self, transactional_id: &str) -> Option<Abort> {
         self.transactions
             .id(self.transactions.place_of(transactional_id)?)

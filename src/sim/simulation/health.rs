@@ -64,6 +64,16 @@ impl Simulation {
         self.cluster.swallows(broker, producer)
     }
 
+    /// Produce requests that a broker has handled, including those with `acks=0`.
+    pub(crate) fn produce_requests_handled(&self, broker: BrokerIndex) -> u64 {
+        let broker = self.cluster.broker(broker);
+        broker.produce_requests_answered() + broker.unanswered_requests
+    }
+
+    pub(crate) fn transaction_timeouts(&self, transactional_id: &str) -> u64 {
+        self.cluster.transaction_timeouts(transactional_id)
+    }
+
     pub(crate) fn last_abort(&self, transactional_id: &str) -> Option<Abort> {
         self.cluster.last_abort(transactional_id)
     }

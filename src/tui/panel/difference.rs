@@ -1,13 +1,13 @@
-//! What two branches of a run differ in: a figure a column, a row for each branch and one for the
-//! difference; on a small screen the differences alone, in one line. And a row under each pane.
+//! The differences between two branches of a run: a table, or one line on a small screen. Each
+//! pane also gets a row with its main value.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
-use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
 use crate::command::screen::Branch;
+use crate::insight::comparison::{Change, brief_changes};
 use crate::insight::expect::judge::Outcome;
 use crate::insight::metrics::metric::{Metric, OwnFigure};
 use crate::sim::fact::BrokerState;
@@ -26,8 +26,8 @@ const TABLE_LINES: u16 = 4;
 const HEIGHT_TABLE: u16 = 44;
 /// Cells of the rows' names.
 const LABEL_CELLS: u16 = 8;
-/// Cells of one figure.
-const CELLS: u16 = 13;
+/// Cells between two columns or effects.
+const GAP: u16 = 3;
 /// Time over which the share of waiting is taken.
 const WAIT_SPAN: SimSpan = SimSpan::from_seconds(1);
 
@@ -48,78 +48,36 @@ struct Figure {
     show: fn(f64) -> String,
 }
 
-/// The figures of both branches.
+/// The changes from branch A to branch B.
 #[derive(Debug)]
 pub struct Difference<'a> {
     theme: &'a Theme,
     focus: Branch,
-    a: Vec<Figure>,
-    b: Vec<Figure>,
+    changes: Vec<Change>,
+    effects: Vec<Vec<Span<'static>>>,
 }
 
 impl<'a> Difference<'a> {
     /// The differences now; nothing where there is one branch only.
     pub fn read(scene: &'a Scene<'a>) -> Option<Self> {
-        Self::in_figures(scene, figures)
-    }
-
-    fn in_figures(
-        scene: &'a Scene<'a>,
-        figures: impl Fn(&Scene<'_>) -> Vec<Figure>,
-    ) -> Option<Self> {
-        let focus = scene.branch?;
-        let other = figures(&scene.other()?);
-        let own = figures(scene);
-        let (a, b) = match focus {
-            Branch::A => (own, other),
-            Branch::B => (other, own),
-        };
+        let [a, b] = of_both(scene, |scene| scene.session.summary())?;
+        let changes = brief_changes(&a, &b);
         Some(Self {
             theme: scene.theme(),
-            focus,
-            a,
-            b,
+            focus: scene.branch?,
+            effects: effects(scene, &changes),
+            changes,
         })
     }
 
-    /// How a figure changes from A to B, in words, and whether it does.
-    fn change(&self, place: usize) -> (String, bool) {
-        let (Some(a), Some(b)) = (self.a[place].value, self.b[place].value) else {
-            return (String::new(), false);
-        };
-        let by = (self.a[place].show)((b - a).abs());
-        // What is too small to be seen is no difference to look at.
-        if by == (self.a[place].show)(0.0) {
-            return ("=".to_owned(), false);
-        }
-        let sign = if b < a { "-" } else { "+" };
-        (format!("{sign}{by}"), true)
-    }
-
-    fn change_style(&self, is_changed: bool) -> Style {
-        if is_changed {
-            self.theme.styles.text.strong
-        } else {
-            self.theme.styles.text.dim
-        }
-    }
-
-    /// `B-A  sent +66  acknowledged +66  …`, as many as fit.
+    /// `A → B   lost 144 → 0   …`, as many as fit.
     fn line(&self, width: u16) -> Line<'static> {
-        let styles = self.theme.styles;
-        let mut spans = vec![Span::styled(" B-A", styles.text.accent)];
-        let mut used = 4;
-        for place in 0..self.a.len() {
-            let (change, is_changed) = self.change(place);
-            let name = format!("  {} ", self.a[place].name);
-            used += text::width(&name) + text::width(&change);
-            if used > width {
-                break;
-            }
-            spans.push(Span::styled(name, styles.text.dim));
-            spans.push(Span::styled(change, self.change_style(is_changed)));
-        }
-        Line::from(spans)
+        let label = format!(" A {} B", self.theme.glyphs.arrow);
+        with_effects(
+            Span::styled(label, self.theme.styles.text.accent),
+            &self.effects,
+            width,
+        )
     }
 
     fn table(&self, area: Rect, buffer: &mut Buffer) {
@@ -136,24 +94,24 @@ impl<'a> Difference<'a> {
         for (row, name) in (1..).zip(&names) {
             text::put(buffer, area, (1, row), name, styles.text.accent);
         }
-        let columns = area.width.saturating_sub(LABEL_CELLS + 1) / CELLS;
-        for place in 0..self.a.len().min(usize::from(columns)) {
-            let column = Rect {
-                x: area.x + LABEL_CELLS + place as u16 * CELLS,
-                width: CELLS,
-                ..area
-            };
-
-            let (change, is_changed) = self.change(place);
+        let mut x = area.x + LABEL_CELLS;
+        for change in &self.changes {
+            let [a, b] = change.shown();
             let cells = [
-                (self.a[place].name.to_owned(), styles.text.heading),
-                (self.a[place].shown(), styles.text.plain),
-                (self.b[place].shown(), styles.text.plain),
-                (change, self.change_style(is_changed)),
+                (change.label(), styles.text.heading),
+                (a, styles.text.plain),
+                (b, styles.text.plain),
+                (change.difference(), styles.text.strong),
             ];
-            for (row, (words, style)) in (0..).zip(cells) {
-                text::put_right(buffer, column, row, &words, style);
+            let width = (cells.iter()).fold(0, |most, (cell, _)| most.max(text::width(cell)));
+            let width = width.saturating_add(GAP);
+            if width >= area.right().saturating_sub(x) {
+                break;
             }
+            for (row, (cell, style)) in (0..).zip(cells) {
+                text::put_right(buffer, Rect { x, width, ..area }, row, &cell, style);
+            }
+            x += width;
         }
     }
 }
@@ -161,7 +119,7 @@ impl<'a> Difference<'a> {
 impl Widget for &Difference<'_> {
     fn render(self, area: Rect, buffer: &mut Buffer) {
         let area = area.intersection(buffer.area);
-        if area.height >= TABLE_LINES {
+        if area.height >= TABLE_LINES && !self.changes.is_empty() {
             self.table(area, buffer);
         } else if !area.is_empty() {
             text::put_line(buffer, area, 0, &self.line(area.width));
@@ -169,14 +127,79 @@ impl Widget for &Difference<'_> {
     }
 }
 
+/// A value of branch A and of branch B; `None` without a fork.
+fn of_both<T>(scene: &Scene<'_>, read: impl Fn(&Scene<'_>) -> T) -> Option<[T; 2]> {
+    let (focus, other) = (scene.branch?, scene.other()?);
+    Some(match focus {
+        Branch::A => [read(scene), read(&other)],
+        Branch::B => [read(&other), read(scene)],
+    })
+}
+
+/// The spans of each change, or of "no difference" if there is none.
+pub(super) fn effects(scene: &Scene<'_>, changes: &[Change]) -> Vec<Vec<Span<'static>>> {
+    let theme = scene.theme();
+    if changes.is_empty() {
+        let so_far = if scene.session.is_over() {
+            ""
+        } else {
+            " so far"
+        };
+        return vec![vec![theme.dim(format!("no difference{so_far}"))]];
+    }
+    let effect = |change: &Change| {
+        let [lead, value] = change.parts(theme.glyphs.arrow);
+        vec![
+            theme.plain(lead),
+            Span::styled(value, theme.styles.text.strong),
+        ]
+    };
+    changes.iter().map(effect).collect()
+}
+
+/// The width of an effect with the gap before it.
+pub(super) fn cells(effect: &[Span<'_>]) -> usize {
+    usize::from(GAP) + effect.iter().map(Span::width).sum::<usize>()
+}
+
+/// A label, the first effect and as many further ones as fit.
+pub(super) fn with_effects(
+    label: Span<'static>,
+    effects: &[Vec<Span<'static>>],
+    width: u16,
+) -> Line<'static> {
+    let mut line = Line::from(label);
+    for (index, effect) in effects.iter().enumerate() {
+        if index > 0 && line.width() + cells(effect) > width.into() {
+            break;
+        }
+        line.push_span(" ".repeat(GAP.into()));
+        line.extend(effect.iter().cloned());
+    }
+    line
+}
+
 /// The row under a pane: its main figure in both branches, where there are two.
 pub fn row(scene: &Scene<'_>, pane: Pane, width: u16) -> Option<Line<'static>> {
-    let both = Difference::in_figures(scene, |scene| vec![of_pane(scene, pane)])?;
-    let mut line = both.line(width);
-    line.spans[0].content = "B-A".into();
-    let values = format!("  A {}, B {}", both.a[0].shown(), both.b[0].shown());
-    if line.width() + values.len() <= usize::from(width) {
-        line.push_span(Span::styled(values, scene.theme().styles.text.dim));
+    let [a, b] = of_both(scene, |scene| of_pane(scene, pane))?;
+    let styles = scene.theme().styles.text;
+    let change = match a.value.zip(b.value).map(|(a, b)| b - a) {
+        None => Span::raw(""),
+        // A difference that rounding hides is too small to show.
+        Some(by) if (a.show)(by.abs()) == (a.show)(0.0) => Span::styled("=", styles.dim),
+        Some(by) => {
+            let sign = if by < 0.0 { "-" } else { "+" };
+            Span::styled(format!("{sign}{}", (a.show)(by.abs())), styles.strong)
+        }
+    };
+    let mut line = Line::from(Span::styled("B-A", styles.accent));
+    let name = Span::styled(format!("  {} ", a.name), styles.dim);
+    let values = Span::styled(format!("  A {}, B {}", a.shown(), b.shown()), styles.dim);
+    for part in [Line::from(vec![name, change]), Line::from(values)] {
+        if line.width() + part.width() > width.into() {
+            break;
+        }
+        line.extend(part);
     }
     Some(line)
 }
@@ -193,20 +216,6 @@ impl Figure {
     fn shown(self) -> String {
         self.value.map_or("-".to_owned(), self.show)
     }
-}
-
-/// What a branch has come to, the most telling first.
-fn figures(scene: &Scene<'_>) -> Vec<Figure> {
-    vec![
-        of_pane(scene, Pane::Ledger),
-        of_pane(scene, Pane::Fill),
-        Figure::count("failed", total(scene, |of| of.records_failed)),
-        Figure::count("refused", total(scene, |of| of.records_refused)),
-        of_pane(scene, Pane::Wait),
-        Figure::count("sent", total(scene, |of| of.records_sent)),
-        of_pane(scene, Pane::Warnings),
-        of_pane(scene, Pane::Partitions),
-    ]
 }
 
 /// The main figure of a pane.

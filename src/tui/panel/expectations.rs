@@ -16,6 +16,9 @@ use crate::tui::scene::Scene;
 use crate::tui::text;
 use crate::tui::theme::Theme;
 
+/// An observed value begins with its number and unit, so it is cut down to this many cells.
+const OBSERVED_CELLS_MIN: u16 = 16;
+
 /// What the pane shows.
 #[derive(Debug)]
 pub struct Expectations<'a> {
@@ -105,14 +108,24 @@ impl<'a> Expectations<'a> {
                 text::visible(&judgement.observed),
             );
             let gap = room.checked_sub(text::width(&name).saturating_add(text::width(&observed)));
-            let name = text::fit(&name, room, self.theme.glyphs.ellipsis).into_owned();
+            let ellipsis = self.theme.glyphs.ellipsis;
+            let rest = room.saturating_sub(text::width(&name).saturating_add(2));
+            let name = text::fit(&name, room, ellipsis).into_owned();
             let mut line = Line::from(vec![Span::styled(lead, tone), Span::styled(name, plain)]);
             if let Some(gap @ 2..) = gap {
                 line.push_span(Span::raw(" ".repeat(gap.into())));
                 line.push_span(Span::styled(observed.to_string(), styles.text.dim));
             }
+            let is_cut = gap.is_none_or(|it| it < 2);
+            let is_below = is_cut && self.explained.contains(&judgement);
+            if is_cut && !is_below && rest >= OBSERVED_CELLS_MIN {
+                line.push_span(
+                    self.theme
+                        .dim(format!("  {}", text::fit(&observed, rest, ellipsis))),
+                );
+            }
             lines.push(line);
-            if gap.is_none_or(|it| it < 2) && self.explained.contains(&judgement) {
+            if is_below {
                 lines.extend(text::marked((" ", tone), &observed, styles.text.dim, width));
             }
         }

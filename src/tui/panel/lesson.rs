@@ -4,7 +4,6 @@ use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
 use super::sheet::paragraphs;
-use crate::insight::expect::expectation;
 use crate::insight::expect::judge::Outcome;
 use crate::scenario::challenge::limit::Limit;
 use crate::scenario::challenge::{Challenge, TimedLine};
@@ -85,10 +84,15 @@ impl Writer<'_> {
         let styles = self.theme.styles.text;
         self.say(&challenge.story);
         self.heading(&challenge.question, styles.strong);
-        for (number, (choice, _)) in (1..).zip(&challenge.choices) {
+        for (number, choice) in (1..).zip(&challenge.choices) {
             let mark = (&*format!("{number})"), styles.accent);
             // The mark is one cell wider than others.
-            (self.lines).extend(text::marked(mark, choice, styles.plain, self.width - 1));
+            (self.lines).extend(text::marked(
+                mark,
+                &choice.answer,
+                styles.plain,
+                self.width - 1,
+            ));
         }
     }
 
@@ -100,15 +104,13 @@ impl Writer<'_> {
         } else {
             self.heading("Your prediction was wrong. This happened:", styles.tone.bad);
         }
-        for (check, (choice, spec)) in right {
-            self.item((self.theme.glyphs.held, styles.tone.good), choice);
-            let subject = match &spec.expectation.check {
-                expectation::Check::Metric(metric) => &metric.path,
-                _ => &check.name,
+        for (check, choice) in right {
+            self.item((self.theme.glyphs.held, styles.tone.good), &choice.answer);
+            let evidence = match choice.evidence.as_str() {
+                "" => format!("Observed: {}.", check.observed),
+                evidence => evidence.replace('\n', " "),
             };
-            let observed = format!("{subject}: {}", check.observed);
-            let dim = styles.text.dim;
-            (self.lines).extend(text::marked((" ", dim), &observed, dim, self.width));
+            self.item((" ", styles.text.dim), &evidence);
         }
         self.heading(
             &format!("Your task: {}", challenge.task),
@@ -207,7 +209,10 @@ pub(crate) fn band(scene: &Scene<'_>, width: u16) -> Vec<Line<'static>> {
         return Vec::new();
     };
     let styles = theme.styles.text;
-    let predicted = challenge.choices.get(lesson.prediction).map(|it| &it.0);
+    let predicted = challenge
+        .choices
+        .get(lesson.prediction)
+        .map(|it| &it.answer);
     let predicted = predicted.filter(|_| lesson.phase < Phase::Solving);
     let words = predicted.map_or(challenge.task.clone(), |it| format!("You predicted: {it}"));
     let mark = (theme.glyphs.selected, styles.subject);

@@ -1,5 +1,6 @@
 //! Expectations about how often an event occurs and when it first does.
 
+use super::wording::time;
 use super::{Decision, Outcome};
 use crate::insight::events::kind::FactKind;
 use crate::insight::events::log;
@@ -14,16 +15,43 @@ use crate::sim::fact::{Exception, Fact};
 use crate::sim::time::SimTime;
 use crate::text::number;
 use crate::text::pattern;
+use crate::text::strings::escaped;
 
 /// What an expectation about events has seen.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug)]
 pub(super) struct EventState {
+    /// The kind of event or exception.
+    kind: String,
+    /// The producer and message that it must have, as a suffix.
+    filter: String,
     count: u64,
     /// The times of the first and the last event.
     span: Option<(SimTime, SimTime)>,
 }
 
 impl EventState {
+    pub(super) fn new(check: &EventCheck, options: &Options, config: &Config) -> Self {
+        let kind = match &check.event {
+            EventKind::Fact(name) => name,
+            EventKind::Exception(class) => options.subclass.unwrap_or(class.name()),
+        };
+        let producer = check.producer.map(|it| names::producer(config, it));
+        let producer = producer.or(options.producers.as_deref());
+        let filters = [
+            producer.map(|name| format!(" of producer {name}")),
+            options
+                .message
+                .as_ref()
+                .map(|text| format!(" with \"{text}\"")),
+        ];
+        Self {
+            kind: escaped(kind),
+            filter: escaped(&filters.into_iter().flatten().collect::<String>()),
+            count: 0,
+            span: None,
+        }
+    }
+
     /// Counts one matching event.
     pub(super) fn record(&mut self, check: &EventCheck, at: SimTime) -> Outcome {
         self.count += 1;
@@ -57,12 +85,13 @@ impl EventState {
     }
 
     pub(super) fn observed(&self) -> String {
-        match self.span {
-            None => "never".to_owned(),
-            Some((first, _)) if self.count == 1 => format!("once, at {first}"),
+        let (kind, filter) = (&self.kind, &self.filter);
+        match self.span.map(|(first, last)| (time(first), time(last))) {
+            None => format!("no {kind} event{filter}"),
+            Some((first, _)) if self.count == 1 => format!("1 {kind} event{filter}, at {first}"),
             Some((first, last)) => {
                 let count = number::count(self.count);
-                format!("{count} times, first at {first}, last at {last}")
+                format!("{count} {kind} events{filter}, from {first} to {last}")
             }
         }
     }

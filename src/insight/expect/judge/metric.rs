@@ -3,6 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
+use super::wording::{self, time};
 use super::{Decision, Outcome};
 use crate::compact::Sort;
 use crate::insight::expect::expectation::{Bound, MetricCheck, Reduce, Window};
@@ -48,8 +49,9 @@ struct Traffic {
 #[derive(Clone, Debug)]
 struct Track {
     metrics: Vec<Watched>,
-    /// Says which match or aggregate of a wildcard this is.
-    label: Option<String>,
+    /// What is measured, and of which subject.
+    label: String,
+    unit: MetricUnit,
     seen: Bucket,
     /// The samples since the last one that had a value.
     missing: u64,
@@ -107,11 +109,16 @@ impl MetricState {
         let groups = across.groups(&watched).zip(&metrics);
         let tracks = groups.map(|(group, metric)| Track {
             metrics: group.to_vec(),
-            label: if across.is_aggregate() {
-                Some(format!("{across} of {} series", group.len()))
-            } else {
-                check.path.contains('*').then(|| metric.path(config))
-            },
+            label: format!(
+                "{} ({})",
+                wording::meaning(*metric),
+                if across.is_aggregate() {
+                    format!("{across} of {} series", group.len())
+                } else {
+                    wording::subject(metric.subject, config)
+                }
+            ),
+            unit: metric.definition().unit,
             seen: Bucket::EMPTY,
             missing: 0,
             top: BinaryHeap::new(),
@@ -298,33 +305,39 @@ impl MetricState {
             .iter()
             .min_by_key(rank)
             .unwrap_or(&self.tracks[0]);
-        let value = match (track.reduced(self.reduce()), self.window) {
-            (None, _) => "no value".to_owned(),
-            (Some(value), Window::At(_)) => self.shown(value),
-            (Some(value), _) => format!("{} {}", reduce_word(self.reduce()), self.shown(value)),
+        let (reduce, reduced) = (self.reduce(), track.reduced(self.reduce()));
+        let value = reduced.map_or("no value".to_owned(), |value| {
+            let value = wording::with_unit(&self.shown(value), track.unit);
+            format!("{}{value}", reduce_prefix(reduce))
+        });
+        let end = |at| match at {
+            SimTime::NEVER => "the scenario's end".to_owned(),
+            at => time(at),
         };
-        let text = match (self.window, until) {
-            (Window::At(SimTime::NEVER), _) => format!("{value} at the scenario's end"),
-            (Window::Reduced { from, .. }, Some(SimTime::NEVER)) => {
-                format!("{value} from {from} to the scenario's end")
+        let when = match (self.window, until) {
+            (Window::Reduced { .. }, None) => "so far".to_owned(),
+            (Window::Reduced { from, .. }, Some(to))
+                if reduce != Reduce::Last || reduced.is_none() =>
+            {
+                format!("from {} to {}", time(from), end(to))
             }
-            (Window::At(at), _) => match at.as_nanos() % self.interval.as_nanos().max(1) {
-                early @ 1.. if !self.reads_end => {
-                    let sampled = SimTime::from_nanos(at.as_nanos() - early);
-                    format!("{value} at {sampled}, the last sample before {at}")
+            (Window::At(at), _) | (_, Some(at)) => {
+                let is_read = self.reads_end && (self.is_closed || reduced.is_none());
+                match at.as_nanos() % self.interval.as_nanos().max(1) {
+                    early @ 1.. if !is_read && at != SimTime::NEVER => {
+                        let sampled = SimTime::from_nanos(at.as_nanos() - early);
+                        format!("at {}, the last sample before {}", time(sampled), time(at))
+                    }
+                    _ => format!("at {}", end(at)),
                 }
-                _ => format!("{value} at {at}"),
-            },
-            (Window::Reduced { from, .. }, Some(to)) => format!("{value} from {from} to {to}"),
-            (Window::Reduced { .. }, None) => format!("{value} so far"),
+            }
         };
-        let text = text + &self.caveat(track);
-        match (&track.label, self.tracks.len()) {
-            (None, _) => text,
-            (Some(label), 1) => format!("{label}: {text}"),
-            (Some(label), count) => {
+        let text = format!("{value} {when}: {}{}", track.label, self.caveat(track));
+        match self.tracks.len() {
+            1 => text,
+            count => {
                 let within = self.tracks.iter().filter(|it| self.holds(it)).count();
-                format!("{within} of {count} within the bound; {label}: {text}")
+                format!("{within} of {count} within the bound; {text}")
             }
         }
     }
@@ -439,14 +452,14 @@ fn margin(bound: Bound, value: f64) -> f64 {
     }
 }
 
-const fn reduce_word(reduce: Reduce) -> &'static str {
+const fn reduce_prefix(reduce: Reduce) -> &'static str {
     match reduce {
-        Reduce::Min => "minimum",
-        Reduce::Max => "maximum",
-        Reduce::Mean => "mean",
-        Reduce::Last => "last value",
-        Reduce::P99 => "99th percentile",
-        Reduce::Sum => "sum",
+        Reduce::Min => "minimum ",
+        Reduce::Max => "maximum ",
+        Reduce::Mean => "mean ",
+        Reduce::Last => "",
+        Reduce::P99 => "99th percentile ",
+        Reduce::Sum => "sum ",
     }
 }
 

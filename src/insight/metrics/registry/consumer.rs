@@ -67,7 +67,7 @@ fn unread(run: &Reading<'_>, view: &GroupPartitionView) -> Option<u64> {
     })
 }
 
-fn consumed(run: &Reading<'_>, group: &GroupView) -> f64 {
+pub(crate) fn consumed(run: &Reading<'_>, group: &GroupView) -> f64 {
     sum(run, group, |it| it.totals.records)
         + run.simulation.consumed_in_background(group.index) as f64
 }

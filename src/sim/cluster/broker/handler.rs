@@ -317,6 +317,7 @@ impl Cluster {
         let throttle_ms = self.throttle_ms(ctx, at, id);
         let window = ctx.network.transport(at).listener.receive_window;
         let broker = &mut self.brokers[at.index()];
+        broker.unanswered_requests += 1;
         let reopens_window = broker.producers.get_mut(channel).is_some_and(|socket| {
             let request = ctx.requests.get(id);
             broker.meters.completed(request, socket.last_used, ctx.now);

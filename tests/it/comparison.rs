@@ -1,0 +1,154 @@
+//! The comparison of two runs, on the what-if line and in `kdrill diff`.
+
+use crossterm::event::KeyCode::{End, Enter};
+use kdrill::session::Session;
+use kdrill::tui::Patience;
+use serde_json::{Value, json};
+
+use crate::stage::Stage;
+
+/// The scenario at `at` seconds, or at its end.
+fn stage(name: &str, at: Option<f64>) -> Stage {
+    let mut stage = Stage::new(name, (120, 36));
+    stage.run.patience = Patience::Whole;
+    match at {
+        Some(at) => stage.at(at),
+        None => stage.press(&[End]),
+    }
+}
+
+fn what_if(stage: Stage, change: &str) -> Stage {
+    stage.type_in(&format!(":what-if {change}")).press(&[Enter])
+}
+
+/// The what-if line; `None` if the what-if was refused.
+fn line(stage: &Stage) -> Option<String> {
+    let text = stage.text();
+    let line = text.lines().find(|it| it.starts_with(" what if"))?;
+    Some(line.trim().to_owned())
+}
+
+/// Each library scenario whose captions propose a `--set`, with the first such override.
+fn suggestions() -> Vec<(String, String)> {
+    let files = |path| {
+        std::fs::read_dir(path)
+            .unwrap()
+            .map(|it| it.unwrap().path())
+    };
+    let folders = files(concat!(env!("CARGO_MANIFEST_DIR"), "/scenarios").into());
+    let mut found = Vec::new();
+    for path in folders.filter(|it| it.is_dir()).flat_map(files) {
+        let text = std::fs::read_to_string(&path).unwrap_or_default();
+        let mut captions = text.lines().filter(|it| it.starts_with("say = "));
+        if let Some(set) = captions.find_map(|it| it.split("`--set ").nth(1)?.split('`').next()) {
+            let name = path.file_stem().unwrap().to_str().unwrap();
+            found.push((name.to_owned(), set.to_owned()));
+        }
+    }
+    found.sort();
+    found
+}
+
+/// Tries a what-if at the end, and halfway with the rest of the run played afterwards.
+fn assert_changed_results_show(name: &str, set: &str) {
+    let results = |session: &Session| -> Vec<_> {
+        let judgements = session.insight().judgements().iter();
+        judgements.map(|it| it.outcome).collect()
+    };
+    let check = |stage: &Stage, before: &[_]| {
+        let line = line(stage).unwrap_or_else(|| panic!("{name}: refused\n{}", stage.text()));
+        let is_same = results(&stage.run.session) == before;
+        assert!(is_same || !line.contains("no difference"), "{name}: {line}");
+        line
+    };
+    let whole = stage(name, None);
+    let (at_end, end) = (results(&whole.run.session), whole.run.session.now());
+    let shown = check(&what_if(whole, set), &at_end);
+    println!("{name}: {shown}");
+
+    let half = stage(name, Some(end.as_seconds() / 2.0));
+    let halfway = results(&half.run.session);
+    let changed = what_if(half, set);
+    check(&changed, &halfway);
+    assert_eq!(check(&changed.press(&[End]), &at_end), shown, "{name}");
+}
+
+#[test]
+fn a_sample_of_the_suggestions_shows_changed_results() {
+    for (name, set) in suggestions().iter().step_by(16) {
+        assert_changed_results_show(name, set);
+    }
+}
+
+#[test]
+#[ignore = "plays over 60 scenarios four times each"]
+fn every_suggestion_shows_changed_results() {
+    let all = suggestions();
+    assert!(all.len() > 60, "{all:?}");
+    for (name, set) in &all {
+        assert_changed_results_show(name, set);
+    }
+}
+
+#[test]
+fn the_line_leads_with_the_subject_of_the_lesson() {
+    let all = suggestions();
+    for (name, first) in [
+        ("two-clients", "split keys"),
+        ("txn-timeout", "transaction timeouts 1 → 0"),
+        ("slow-consumer", "consumed"),
+        ("hot-key", "max/mean"),
+        ("acks-1-loss", "lost"),
+    ] {
+        let (_, set) = all.iter().find(|(it, _)| it == name).unwrap();
+        let line = line(&what_if(stage(name, None), set)).unwrap();
+        let mut effects = line.split("   ").skip(1).take(2);
+        assert!(effects.any(|it| it.starts_with(first)), "{name}: {line}");
+    }
+}
+
+fn diff_changes(arguments: &str) -> Vec<Value> {
+    let output = std::process::Command::new(env!("CARGO_BIN_EXE_kdrill"))
+        .args(format!("diff {arguments} --format json").split(' '))
+        .output()
+        .unwrap();
+    let report: Value = serde_json::from_slice(&output.stdout).unwrap();
+    report["changes"].as_array().unwrap().clone()
+}
+
+#[test]
+fn requests_without_a_response_are_counted() {
+    let changes = diff_changes("acks-1-loss --until 5s --b producer.trips.config.acks=0");
+    let requests = changes.iter().find(|it| it["name"] == "produce_requests");
+    // The same records are sent, so the number of requests cannot fall to a fraction.
+    let count = |side: &str| requests.map_or(1.0, |it| it[side].as_f64().unwrap());
+    assert!(count("after") > count("before") / 2.0, "{changes:?}");
+}
+
+#[test]
+fn a_change_names_its_producer_and_precedes_the_expectations() {
+    let changes = diff_changes("slow-callback --b producer.inline.load.1.callback-time=50us");
+    let position = |name: &str| changes.iter().position(|it| it["name"] == name).unwrap();
+    let acked = &changes[position("records_acked")];
+    assert_eq!(acked["subject"], "inline");
+    // 30 s × 200 records/s, less up to 0.25 s of startup.
+    assert!((5950.0..=6000.0).contains(&acked["after"].as_f64().unwrap()));
+    assert!(position("records_acked") < position("expectation"));
+    let expectation = &changes[position("expectation")];
+    assert_eq!(
+        [&expectation["before"], &expectation["after"]],
+        [&json!("held"), &json!("failed")]
+    );
+}
+
+#[test]
+fn opposite_changes_of_two_producers_both_show() {
+    // The producers swap their callback times, so the totals stay about the same.
+    let changes = diff_changes(
+        "slow-callback --b producer.inline.load.1.callback-time=50us \
+         --b producer.handoff.load.1.callback-time=10ms",
+    );
+    let acked = changes.iter().filter(|it| it["name"] == "records_acked");
+    let subjects: Vec<_> = acked.map(|it| &it["subject"]).collect();
+    assert_eq!(subjects, ["inline", "handoff"]);
+}
