@@ -169,7 +169,11 @@ impl Headless<'_> {
             Exit::of(&report)
         };
         let outcomes = [Outcome::Ran(Box::new(report))];
-        let text = render_detailed(&outcomes, &[Details::of(&session, Budget::NONE)], self.format);
+        let text = render_detailed(
+            &outcomes,
+            &[Details::of(&session, Budget::NONE)],
+            self.format,
+        );
         let written = destination.write(&text);
         written
             .map(|()| exit)

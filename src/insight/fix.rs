@@ -39,7 +39,9 @@ impl Fix {
         let subjects: Vec<_> = self.subjects.iter().map(String::as_str).collect();
         match subjects[..] {
             [] => settings,
-            [first, _, _, _, ..] => format!("{settings} for {first} and {} more", subjects.len() - 1),
+            [first, _, _, _, ..] => {
+                format!("{settings} for {first} and {} more", subjects.len() - 1)
+            }
             _ => format!("{settings} for {}", listed(&subjects, "and")),
         }
     }
@@ -47,7 +49,9 @@ impl Fix {
     /// The values of `--set` that apply it.
     pub(crate) fn overrides(&self) -> Vec<String> {
         let changes = self.changes.iter();
-        changes.map(|(path, value)| format!("{path}={value}")).collect()
+        changes
+            .map(|(path, value)| format!("{path}={value}"))
+            .collect()
     }
 }
 
@@ -176,10 +180,15 @@ impl<'a> Draft<'a> {
         let config = &setup.config;
         // A clone has the settings of its original.
         let original = |producer| {
-            let found = config.timeline.iter().find_map(|(_, command)| match *command {
-                Command::CloneProducer { original, clone } if clone == producer => Some(original),
-                _ => None,
-            });
+            let found = config
+                .timeline
+                .iter()
+                .find_map(|(_, command)| match *command {
+                    Command::CloneProducer { original, clone } if clone == producer => {
+                        Some(original)
+                    }
+                    _ => None,
+                });
             found.unwrap_or(producer)
         };
         let services = producers.filter_map(|producer| setup.focus.service_of(original(producer)));
@@ -216,7 +225,10 @@ impl<'a> Draft<'a> {
     fn set(&mut self, (kind, name): (&str, &str), path: &str, value: impl ToString) {
         let (config, value) = (&self.setup.config, value.to_string());
         let (table, tables) = match kind {
-            "producer" => (format!("producer.{name}"), self.setup.focus.services().len()),
+            "producer" => (
+                format!("producer.{name}"),
+                self.setup.focus.services().len(),
+            ),
             "topic" => (format!("topic.{name}"), config.first_topics().len()),
             "consumer" => (format!("consumer.{name}"), config.groups.len()),
             _ => (kind.to_owned(), 1),

@@ -46,7 +46,9 @@ impl Details {
         };
         Self {
             unsent: simulation.exact_producers().map(unsent).collect(),
-            diagnosis: diagnoses.map(|it| Diagnosis::new(it, &findings, config)).collect(),
+            diagnosis: diagnoses
+                .map(|it| Diagnosis::new(it, &findings, config))
+                .collect(),
             records_aborted: insight.aborted().total(),
             warnings: WarningDetails::of(session, &findings),
             focus: FocusSummary::of(session.simulation()),
@@ -77,7 +79,11 @@ impl Details {
     /// Adds its fields to the JSON object of a report.
     pub(super) fn extend(&self, report: &mut Value) {
         report["diagnosis"] = json!(self.diagnosis);
-        let problems = self.findings.problems.iter().map(|it| self.replays(it).json());
+        let problems = self
+            .findings
+            .problems
+            .iter()
+            .map(|it| self.replays(it).json());
         report["replays"] = json!({
             "count": self.findings.replays,
             "events": self.findings.events,

@@ -55,7 +55,10 @@ pub(super) enum Status {
 
 impl Status {
     pub(super) fn of(attribution: Attribution, symptom: Symptom, findings: &Findings) -> Self {
-        let problem = findings.problems.iter().find(|problem| problem.symptom == symptom);
+        let problem = findings
+            .problems
+            .iter()
+            .find(|problem| problem.symptom == symptom);
         let Some(causes) = problem.map(|problem| &problem.causes) else {
             return Self::Untested;
         };
@@ -63,7 +66,12 @@ impl Status {
             _ if attribution.is_confirmed => Self::Confirmed,
             Conclusion::NoFault => Self::NoFault,
             Conclusion::Untested => Self::Untested,
-            _ if attribution.fault.is_some_and(|it| causes.untested.contains(&it)) => Self::Untested,
+            _ if attribution
+                .fault
+                .is_some_and(|it| causes.untested.contains(&it)) =>
+            {
+                Self::Untested
+            }
             _ => Self::Unconfirmed,
         }
     }
@@ -80,12 +88,18 @@ impl Status {
 
 impl Diagnosis {
     pub(super) fn new(revised: &Revised, findings: &Findings, config: &Config) -> Self {
-        let Revised { harm: found, explained } = revised;
+        let Revised {
+            harm: found,
+            explained,
+        } = revised;
         let step = |link: &Link| Step {
             seconds: link.at.map(|at| rounded(at.as_seconds())),
             text: link.text.clone(),
         };
-        let (producers, symptom) = (found.producers.iter(), Symptom::Records(found.harm.measure()));
+        let (producers, symptom) = (
+            found.producers.iter(),
+            Symptom::Records(found.harm.measure()),
+        );
         Self {
             kind: found.harm.into(),
             error: found.harm.error().map(ErrorClass::name),
@@ -95,7 +109,11 @@ impl Diagnosis {
             records: found.records,
             first_seconds: rounded(found.first.as_seconds()),
             last_seconds: rounded(found.last.as_seconds()),
-            chain: [&found.headline(config)].into_iter().chain(&explained.links).map(step).collect(),
+            chain: [&found.headline(config)]
+                .into_iter()
+                .chain(&explained.links)
+                .map(step)
+                .collect(),
             replay: Status::of(explained.attribution, symptom, findings),
             symptom,
         }
@@ -103,7 +121,9 @@ impl Diagnosis {
 
     fn write(&self, text: &mut String) {
         for (depth, step) in self.chain.iter().enumerate() {
-            let time = step.seconds.map_or_else(String::new, |it| format!("{it:.3} s"));
+            let time = step
+                .seconds
+                .map_or_else(String::new, |it| format!("{it:.3} s"));
             let mut words = escaped(&step.text);
             if depth == 0 && step.seconds != Some(self.last_seconds) {
                 let _written = write!(words, " (until {:.3} s)", self.last_seconds);
@@ -128,13 +148,19 @@ pub(super) fn text(details: &Details) -> String {
         }
         chains.stable_sort_by_key(|chain| Reverse(chain.records));
         for chain in chains.iter().take(CHAINS_MAX) {
-            text += if text.is_empty() { "\nDiagnosis\n" } else { "\n" };
+            text += if text.is_empty() {
+                "\nDiagnosis\n"
+            } else {
+                "\n"
+            };
             chain.write(&mut text);
         }
         if let Some(more @ 1..) = chains.len().checked_sub(CHAINS_MAX) {
             let _written = writeln!(text, "\n               … {more} more in `--format json`");
         }
-        details.replays(problem).write(&mut text, |label| format!("  {label:>11}  "));
+        details
+            .replays(problem)
+            .write(&mut text, |label| format!("  {label:>11}  "));
     }
     text
 }

@@ -29,19 +29,31 @@ pub(super) struct Replays<'a> {
 
 /// `` `broker kill 1` at 10 s ``.
 pub(super) fn command(fault: &Fault) -> String {
-    format!("`{}` at {} s", escaped(&fault.line), rounded(fault.at.as_seconds()))
+    format!(
+        "`{}` at {} s",
+        escaped(&fault.line),
+        rounded(fault.at.as_seconds())
+    )
 }
 
 impl Replays<'_> {
     /// `3,172 records fail`.
     fn clause(self, amount: u64) -> String {
         let (noun, [one, several]) = match self.problem.symptom {
-            Symptom::Warning(kind) if amount == 0 => return format!("{} is not raised", kind.name()),
-            Symptom::Warning(kind) => return format!("{} holds for {}", kind.name(), self.value(amount)),
+            Symptom::Warning(kind) if amount == 0 => {
+                return format!("{} is not raised", kind.name());
+            }
+            Symptom::Warning(kind) => {
+                return format!("{} holds for {}", kind.name(), self.value(amount));
+            }
             Symptom::Expectations => ("expectation", ["fails", "fail"].map(str::to_owned)),
             Symptom::Records(Measure::Failed) => ("record", ["fails", "fail"].map(str::to_owned)),
             Symptom::Records(measure) => (
-                if measure == Measure::Refused { "send() call" } else { "record" },
+                if measure == Measure::Refused {
+                    "send() call"
+                } else {
+                    "record"
+                },
                 ["is", "are"].map(|verb| format!("{verb} {}", measure.label())),
             ),
         };
@@ -60,7 +72,10 @@ impl Replays<'_> {
     }
 
     fn commands(self, faults: impl IntoIterator<Item = usize>, last: &str) -> String {
-        let mut named: Vec<_> = faults.into_iter().map(|it| command(&self.faults[it])).collect();
+        let mut named: Vec<_> = faults
+            .into_iter()
+            .map(|it| command(&self.faults[it]))
+            .collect();
         if named.len() > NAMED_MAX {
             let more = named.len() - NAMED_MAX + 1;
             named.splice(NAMED_MAX - 1.., [format!("{more} more")]);
@@ -102,7 +117,11 @@ impl Replays<'_> {
                 Some(format!(
                     "{} are needed together: without {}, {}{}.",
                     self.commands(needed.iter().copied(), "and"),
-                    if needed.len() == 2 { "either" } else { "any one" },
+                    if needed.len() == 2 {
+                        "either"
+                    } else {
+                        "any one"
+                    },
                     self.clause(left),
                     if left > 0 { " at most" } else { "" },
                 ))
@@ -115,11 +134,17 @@ impl Replays<'_> {
                     _ => ("Either ", " at least"),
                 };
                 let commands = self.commands(faults(enough), "or");
-                Some(format!("{either}{commands} is enough: alone, {}{bound}.", self.clause(least)))
+                Some(format!(
+                    "{either}{commands} is enough: alone, {}{bound}.",
+                    self.clause(least)
+                ))
             }
             Conclusion::Combined(left) => Some(format!(
                 "No single command decides: without all of {}, {}.",
-                self.commands([faults(&effects), std::mem::take(&mut others)].concat(), "and"),
+                self.commands(
+                    [faults(&effects), std::mem::take(&mut others)].concat(),
+                    "and"
+                ),
                 self.clause(*left)
             )),
             Conclusion::Unrelated(left) => {
@@ -130,13 +155,18 @@ impl Replays<'_> {
                 others.clear();
                 let (seed, amount) = noise.furthest;
                 let clause = self.clause(amount);
-                Some(format!("Replays cannot confirm a cause: with seed {seed}, {clause}."))
+                Some(format!(
+                    "Replays cannot confirm a cause: with seed {seed}, {clause}."
+                ))
             }
         };
         let mut sentences = Vec::from_iter(conclusion);
         sentences.extend(effects.into_iter().map(|effect| self.without(effect)));
         if !others.is_empty() {
-            sentences.push(format!("No clear effect: {}.", self.commands(others, "and")));
+            sentences.push(format!(
+                "No clear effect: {}.",
+                self.commands(others, "and")
+            ));
         }
         if !causes.untested.is_empty() && causes.conclusion != Conclusion::Untested {
             let commands = self.commands(causes.untested.iter().copied(), "and");
@@ -158,9 +188,19 @@ impl Replays<'_> {
         };
         let [before, after] = [self.problem.amount, amount].map(|it| self.value(it));
         let is_other = |change: &&Change| change.measure() != own;
-        let gains = trial.changes.iter().filter(|it| it.is_better()).filter(is_other);
-        let gains = gains.take(if trial.verdict == Verdict::Helps { GAINS_MAX } else { 0 });
-        let price = trial.price().filter(|_| trial.verdict <= Verdict::Postpones);
+        let gains = trial
+            .changes
+            .iter()
+            .filter(|it| it.is_better())
+            .filter(is_other);
+        let gains = gains.take(if trial.verdict == Verdict::Helps {
+            GAINS_MAX
+        } else {
+            0
+        });
+        let price = trial
+            .price()
+            .filter(|_| trial.verdict <= Verdict::Postpones);
         let mut effects = vec![format!("{name} {before} → {after}")];
         effects.extend(price.chain(gains).map(|change| change.text("→")));
         let effects = effects.join(", ");
@@ -168,7 +208,9 @@ impl Replays<'_> {
             (Verdict::Helps, Some(caveat)) => format!("{label}: {effects}; {caveat}."),
             (Verdict::Helps, None) => format!("{label}: {effects}."),
             (Verdict::Postpones, _) => format!("{label} gets no more records through: {effects}."),
-            (Verdict::Inconclusive, _) => format!("{label} differs no more than another seed: {effects}."),
+            (Verdict::Inconclusive, _) => {
+                format!("{label} differs no more than another seed: {effects}.")
+            }
             _ => format!("{label} does not help: {effects}."),
         }
     }
@@ -176,16 +218,30 @@ impl Replays<'_> {
     /// Both as labelled lines. `head` turns a label into the start of its line.
     pub(super) fn write(self, text: &mut String, head: impl Fn(&str) -> String) {
         for (index, sentence) in self.causes().iter().enumerate() {
-            line(text, &head(if index == 0 { "Replays" } else { "" }), sentence);
+            line(
+                text,
+                &head(if index == 0 { "Replays" } else { "" }),
+                sentence,
+            );
         }
         for (index, trial) in self.problem.trials.iter().enumerate() {
-            line(text, &head(if index == 0 { "Fixes" } else { "" }), &self.trial(trial));
+            line(
+                text,
+                &head(if index == 0 { "Fixes" } else { "" }),
+                &self.trial(trial),
+            );
             if trial.verdict == Verdict::Helps {
                 for set in trial.fix.overrides() {
                     // Not wrapped, so that it can be copied.
                     let set = escaped(&set);
-                    let is_plain = set.chars().all(|c| c.is_ascii_alphanumeric() || "._-=".contains(c));
-                    let set = if is_plain { set.as_str().into() } else { shell_words::quote(&set) };
+                    let is_plain = set
+                        .chars()
+                        .all(|c| c.is_ascii_alphanumeric() || "._-=".contains(c));
+                    let set = if is_plain {
+                        set.as_str().into()
+                    } else {
+                        shell_words::quote(&set)
+                    };
                     *text += &format!("{}  --set {set}\n", head(""));
                 }
             }
@@ -204,11 +260,17 @@ impl Replays<'_> {
             value
         };
         let effects = causes.effects.iter().map(|it| tested(it, true));
-        let without: Vec<_> = effects.chain(causes.others.iter().map(|it| tested(it, false))).collect();
+        let without: Vec<_> = effects
+            .chain(causes.others.iter().map(|it| tested(it, false)))
+            .collect();
         let named: Vec<_> = match &causes.conclusion {
             Conclusion::Together(needed) => needed.iter().copied().map(fault).collect(),
             Conclusion::Enough(tested) => tested.iter().map(|&(index, _)| fault(index)).collect(),
-            _ => causes.effects.iter().map(|&(index, _)| fault(index)).collect(),
+            _ => causes
+                .effects
+                .iter()
+                .map(|&(index, _)| fault(index))
+                .collect(),
         };
         let trial = |trial: &Trial| {
             json!({

@@ -40,7 +40,11 @@ struct Period {
 impl WarningDetails {
     /// In the order of the report's warnings.
     pub(super) fn of(session: &Session, findings: &Findings) -> Vec<Self> {
-        let warnings = session.insight().warnings().with_history().zip(&findings.warnings);
+        let warnings = session
+            .insight()
+            .warnings()
+            .with_history()
+            .zip(&findings.warnings);
         let details = warnings.map(|((warning, history), explained)| Self {
             periods: history
                 .periods
@@ -85,7 +89,10 @@ pub(super) fn write(text: &mut String, warnings: &[Warned], all: &Details) {
     let cause = |index: usize| all.warnings.get(index).and_then(|it| it.cause.as_deref());
     let mut order: Vec<usize> = (0..warnings.len()).collect();
     let first_with_cause = |index| (0..=index).find(|&other| cause(other) == cause(index));
-    let groups: Vec<_> = order.iter().map(|&it| (cause(it).is_none(), first_with_cause(it))).collect();
+    let groups: Vec<_> = order
+        .iter()
+        .map(|&it| (cause(it).is_none(), first_with_cause(it)))
+        .collect();
     order.stable_sort_by_key(|&index| groups[index]);
     let has_causes = order.first().is_some_and(|&first| cause(first).is_some());
     let (mut fixes, mut kinds) = (Vec::new(), Vec::new());
@@ -114,7 +121,8 @@ pub(super) fn write(text: &mut String, warnings: &[Warned], all: &Details) {
             kinds.extend(kind);
             let problem = kind.and_then(|kind| all.problem(Symptom::Warning(kind)));
             let is_main = |it: &Replays<'_>| it.problem.symptom == all.findings.problems[0].symptom;
-            if let Some(problem) = problem.filter(|it| is_main(it) || !it.problem.trials.is_empty()) {
+            if let Some(problem) = problem.filter(|it| is_main(it) || !it.problem.trials.is_empty())
+            {
                 problem.write(text, |label| format!("{indent}{label:<9}"));
             }
         }

@@ -60,9 +60,15 @@ pub(crate) fn candidates(scenario: &Loaded, typed: &[Scheduled], path: &Path) ->
     texts.push(whole(scenario, &timeline.typed));
     texts.push(whole(scenario, &timeline.all()));
     // A what-if can leave out commands of the original's timeline.
-    Arc::make_mut(&mut scenario.scenario).origin.overrides.set.push(timeline.as_override());
+    Arc::make_mut(&mut scenario.scenario)
+        .origin
+        .overrides
+        .set
+        .push(timeline.as_override());
     let none = Timeline::default();
-    let extended = parents.iter().map(|it| extending(scenario, it, &none, Expected::Inherited));
+    let extended = parents
+        .iter()
+        .map(|it| extending(scenario, it, &none, Expected::Inherited));
     texts.extend(extended.chain([whole(scenario, "")]));
     texts
 }
@@ -157,7 +163,10 @@ impl Timeline {
     fn as_override(&self) -> String {
         let tables = format!("{}{}", self.original, self.typed).parse::<toml::Table>();
         let entries = tables.ok().and_then(|mut tables| tables.remove("timeline"));
-        format!("timeline={}", entries.unwrap_or(toml::Value::Array(Vec::new())))
+        format!(
+            "timeline={}",
+            entries.unwrap_or(toml::Value::Array(Vec::new()))
+        )
     }
 
     /// Both, each under its heading.

@@ -50,8 +50,13 @@ impl FromStr for Budget {
             Some((end, 'M')) => (&text[..end], 1_000_000),
             _ => (text, 1),
         };
-        let events = digits.parse().ok().and_then(|number: u64| number.checked_mul(factor));
-        events.map(Self).ok_or("expected a number of events, such as 50M, or `unlimited`")
+        let events = digits
+            .parse()
+            .ok()
+            .and_then(|number: u64| number.checked_mul(factor));
+        events
+            .map(Self)
+            .ok_or("expected a number of events, such as 50M, or `unlimited`")
     }
 }
 
@@ -91,11 +96,16 @@ impl Outcome {
         let insight = session.insight();
         let seconds = |history: &History| (history.held.as_seconds() as u64).max(1);
         let warnings = insight.warnings().with_history();
-        let failed = insight.judgements().iter().filter(|it| it.outcome == Judged::Failed);
+        let failed = insight
+            .judgements()
+            .iter()
+            .filter(|it| it.outcome == Judged::Failed);
         Self {
             summary: Summary::of(session.simulation(), insight),
             diagnoses: insight.diagnoses().all().into_iter().cloned().collect(),
-            warnings: warnings.map(|(it, history)| (it.kind(), seconds(history))).collect(),
+            warnings: warnings
+                .map(|(it, history)| (it.kind(), seconds(history)))
+                .collect(),
             failed_expectations: failed.count() as u64,
         }
     }
@@ -105,7 +115,10 @@ impl Outcome {
             Symptom::Records(measure) => self.summary.value(measure).unwrap_or(0.0) as u64,
             Symptom::Expectations => self.failed_expectations,
             Symptom::Warning(kind) => {
-                let of_kind = self.warnings.iter().filter(|(other, _)| *other == Some(kind));
+                let of_kind = self
+                    .warnings
+                    .iter()
+                    .filter(|(other, _)| *other == Some(kind));
                 of_kind.map(|(_, seconds)| seconds).sum()
             }
         }
@@ -210,9 +223,14 @@ impl<'a> Replayer<'a> {
     /// A copy of the run before anything of time `at` has happened.
     fn before(&mut self, at: SimTime) -> Result<Session, Skipped> {
         if self.snapshots.is_empty() {
-            self.snapshots.push(self.start(Loaded::clone(&self.run.scenario)));
+            self.snapshots
+                .push(self.start(Loaded::clone(&self.run.scenario)));
         }
-        let ahead = self.faults.iter().map(|fault| fault.at).filter(|&due| due <= at);
+        let ahead = self
+            .faults
+            .iter()
+            .map(|fault| fault.at)
+            .filter(|&due| due <= at);
         for due in ahead.collect::<Vec<_>>() {
             let (last, stop) = (self.snapshots.len() - 1, due - SimSpan::from_nanos(1));
             if self.snapshots[last].now() < stop && self.snapshots.len() < SNAPSHOTS_MAX {

@@ -78,10 +78,15 @@ impl Session {
     /// A file that gives the same run once it is `path`: it was read back from beside it.
     fn proven(&self, path: &Path) -> Result<NamedTempFile, SaveError> {
         let is_omitted = |at, operation: &Operation| {
-            self.omitted.iter().any(|it| it.at == at && *it.operation == *operation)
+            self.omitted
+                .iter()
+                .any(|it| it.at == at && *it.operation == *operation)
         };
         let mut scenario = Loaded::clone(&self.scenario);
-        scenario.setup.timeline.retain(|(at, operation)| !is_omitted(*at, operation));
+        scenario
+            .setup
+            .timeline
+            .retain(|(at, operation)| !is_omitted(*at, operation));
         let mut typed = self.command_log().schedule().to_vec();
         typed.retain(|command| !self.omitted.contains(command));
         for text in continued::candidates(&scenario, &typed, path) {

@@ -191,7 +191,10 @@ impl Session {
 
     /// An edit of the files would show up as an effect of the what-if.
     fn check_unchanged(&self) -> Result<(), CommandProblem> {
-        if self.reopen(&[]).is_ok_and(|it| scenario::continued::is_same_run(&it, &self.scenario)) {
+        if self
+            .reopen(&[])
+            .is_ok_and(|it| scenario::continued::is_same_run(&it, &self.scenario))
+        {
             return Ok(());
         }
         let text = "the scenario's files no longer give this run";

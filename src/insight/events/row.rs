@@ -58,7 +58,9 @@ impl Event<'_> {
             Self::Occurrence(Occurrence::AlertResolved(_)) => OccurrenceKind::AlertResolved.into(),
             Self::Occurrence(Occurrence::RuleProblem(..)) => OccurrenceKind::RuleProblem.into(),
             Self::Occurrence(Occurrence::MarkerSkipped(_)) => OccurrenceKind::MarkerSkipped.into(),
-            Self::Occurrence(Occurrence::TopicAutoCreated(_)) => OccurrenceKind::TopicAutoCreated.into(),
+            Self::Occurrence(Occurrence::TopicAutoCreated(_)) => {
+                OccurrenceKind::TopicAutoCreated.into()
+            }
         }
     }
 

@@ -153,14 +153,26 @@ pub(super) fn retry(draft: &mut Draft<'_>) {
 pub(super) fn longer_delivery(draft: &mut Draft<'_>) {
     let outlasting = draft.outlasting();
     draft.clients(|client| {
-        let key = client.java().map_or("message.timeout.ms", |_| "delivery.timeout.ms");
-        setting(true, key, outlasting(client.delivery_timeout()?.as_millis()))
+        let key = client
+            .java()
+            .map_or("message.timeout.ms", |_| "delivery.timeout.ms");
+        setting(
+            true,
+            key,
+            outlasting(client.delivery_timeout()?.as_millis()),
+        )
     });
 }
 
 pub(super) fn longer_block(draft: &mut Draft<'_>) {
     let outlasting = draft.outlasting();
-    draft.clients(|client| setting(true, "max.block.ms", outlasting(client.java()?.max_block_ms)));
+    draft.clients(|client| {
+        setting(
+            true,
+            "max.block.ms",
+            outlasting(client.java()?.max_block_ms),
+        )
+    });
 }
 
 pub(super) fn close_idle(draft: &mut Draft<'_>) {
@@ -188,7 +200,10 @@ pub(super) fn longer_transactions(draft: &mut Draft<'_>) {
 /// Not if a command stops a producer: fencing its old instance is the purpose of a shared id.
 pub(super) fn own_transactional_id(draft: &mut Draft<'_>) {
     let setup = draft.setup;
-    let mut steps = setup.timeline.iter().flat_map(|(_, operation)| &operation.steps);
+    let mut steps = setup
+        .timeline
+        .iter()
+        .flat_map(|(_, operation)| &operation.steps);
     if steps.any(|step| matches!(step, Step::Command(Command::Producer(..)))) {
         return;
     }
@@ -196,7 +211,10 @@ pub(super) fn own_transactional_id(draft: &mut Draft<'_>) {
     for (name, producer) in draft.services.clone() {
         let id = producer.client.transactional_id();
         let users = setup.config.first_producers().iter();
-        let is_shared = users.filter(|other| other.client.transactional_id() == id).count() > 1;
+        let is_shared = users
+            .filter(|other| other.client.transactional_id() == id)
+            .count()
+            > 1;
         if let Some(id) = id.filter(|_| is_shared) {
             let own = toml_value(&format!("{id}-{name}"));
             draft.set(("producer", name), "config.transactional.id", own);
@@ -206,12 +224,21 @@ pub(super) fn own_transactional_id(draft: &mut Draft<'_>) {
 
 /// Quoted unless it is a plain word.
 fn toml_value(text: &str) -> String {
-    let is_plain = text.chars().all(|c| c.is_ascii_alphanumeric() || "._-".contains(c));
-    if is_plain { text.to_owned() } else { format!("{text:?}") }
+    let is_plain = text
+        .chars()
+        .all(|c| c.is_ascii_alphanumeric() || "._-".contains(c));
+    if is_plain {
+        text.to_owned()
+    } else {
+        format!("{text:?}")
+    }
 }
 
 pub(super) fn keep_transactional_ids(draft: &mut Draft<'_>) {
-    draft.brokers("transactional.id.expiration.ms", TRANSACTIONAL_ID_EXPIRATION);
+    draft.brokers(
+        "transactional.id.expiration.ms",
+        TRANSACTIONAL_ID_EXPIRATION,
+    );
 }
 
 // === Throughput ===
@@ -285,7 +312,11 @@ pub(super) fn socket_buffers(draft: &mut Draft<'_>) {
 pub(super) fn more_members(draft: &mut Draft<'_>) {
     let setup = draft.setup;
     if let Some(group) = draft.group {
-        let members = setup.config.first_consumers().iter().filter(|it| it.group == group);
+        let members = setup
+            .config
+            .first_consumers()
+            .iter()
+            .filter(|it| it.group == group);
         let name = &setup.config.groups[group.index()].name;
         draft.set(("consumer", name), "members", members.count() * 2);
     }
@@ -296,19 +327,30 @@ pub(super) fn more_members(draft: &mut Draft<'_>) {
 /// Limits with room for the largest value: the next multiple of 1 MiB, or 4 MiB for a script.
 pub(super) fn larger_records(draft: &mut Draft<'_>) {
     const MIB: u32 = 1 << 20;
-    let loads = draft.services.iter().flat_map(|(_, producer)| &producer.loads);
+    let loads = draft
+        .services
+        .iter()
+        .flat_map(|(_, producer)| &producer.loads);
     let largest = loads.map(|load| match &load.values {
         ValueConfig::Null => 0,
         ValueConfig::Fixed(bytes) | ValueConfig::Uniform(_, bytes) => *bytes,
         ValueConfig::Sample(values) => values.iter().map(|it| it.len() as u32).max().unwrap_or(0),
     });
-    let limit = largest.max().map_or(4 * MIB, |bytes| (bytes + 1_024).next_multiple_of(MIB));
+    let limit = largest
+        .max()
+        .map_or(4 * MIB, |bytes| (bytes + 1_024).next_multiple_of(MIB));
     draft.clients(|client| match client {
         ClientConfig::Java(it) => setting(it.max_request_size < limit, "max.request.size", limit),
-        ClientConfig::Rdkafka(it) => setting(it.message_max_bytes < limit, "message.max.bytes", limit),
+        ClientConfig::Rdkafka(it) => {
+            setting(it.message_max_bytes < limit, "message.max.bytes", limit)
+        }
     });
     draft.topics(|topic| {
-        setting(topic.settings.max_message_bytes < limit, "config.max.message.bytes", limit)
+        setting(
+            topic.settings.max_message_bytes < limit,
+            "config.max.message.bytes",
+            limit,
+        )
     });
 }
 
@@ -328,7 +370,11 @@ pub(super) fn salt(draft: &mut Draft<'_>) {
     draft.fix.caveat = Some("the records of a salted key lose their order");
     draft.loads(|_, load| {
         let is_uneven = matches!(load.keys.choice, KeyChoice::Weighted(_));
-        setting(is_uneven, "key.salt", format!("{{hottest={},over=8}}", load.keys.keys.len().min(3)))
+        setting(
+            is_uneven,
+            "key.salt",
+            format!("{{hottest={},over=8}}", load.keys.keys.len().min(3)),
+        )
     });
 }
 

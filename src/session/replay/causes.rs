@@ -122,7 +122,9 @@ impl Replayer<'_> {
             total,
             low: amounts.clone().min()?,
             high: amounts.max()?,
-            furthest: *others.iter().max_by_key(|(_, amount)| amount.abs_diff(total))?,
+            furthest: *others
+                .iter()
+                .max_by_key(|(_, amount)| amount.abs_diff(total))?,
         })
     }
 
@@ -136,7 +138,11 @@ impl Replayer<'_> {
     }
 
     /// The causes of a symptom, and an attribution for each of its claims.
-    pub(super) fn causes(&mut self, symptom: Symptom, claims: &[Claim]) -> (Causes, Vec<Attribution>) {
+    pub(super) fn causes(
+        &mut self,
+        symptom: Symptom,
+        claims: &[Claim],
+    ) -> (Causes, Vec<Attribution>) {
         let unconfirmed = |claim: &Claim| Attribution {
             fault: claim.fault,
             is_confirmed: false,
@@ -159,7 +165,10 @@ impl Replayer<'_> {
         for &fault in &suspects {
             inquiry.leave_out(fault);
         }
-        inquiry.causes.effects.stable_sort_by_key(|&(_, amount)| amount);
+        inquiry
+            .causes
+            .effects
+            .stable_sort_by_key(|&(_, amount)| amount);
         inquiry.attribute();
         inquiry.causes.conclusion = inquiry.conclude(&suspects).unwrap_or_default();
         (inquiry.causes, inquiry.attributions)
@@ -184,7 +193,9 @@ struct Inquiry<'a, 'run> {
 
 impl Inquiry<'_, '_> {
     fn leave_out(&mut self, fault: usize) {
-        let amount = self.replayer.amount(Variation::without(fault, 0), self.symptom);
+        let amount = self
+            .replayer
+            .amount(Variation::without(fault, 0), self.symptom);
         match amount.and_then(|amount| Some((amount, self.is_effect(fault, amount)?))) {
             Some((amount, true)) => self.causes.effects.push((fault, amount)),
             Some((amount, false)) => self.causes.others.push((fault, amount)),
@@ -204,12 +215,18 @@ impl Inquiry<'_, '_> {
         }
         // Any command shifts the timing. Without a mechanism, half of the effect must repeat.
         let with = self.replayer.amount(Variation::seed(1), self.symptom)?;
-        let without = self.replayer.amount(Variation::without(fault, 1), self.symptom)?;
+        let without = self
+            .replayer
+            .amount(Variation::without(fault, 1), self.symptom)?;
         Some(2 * with.saturating_sub(without) >= saved)
     }
 
     fn tested(&self) -> impl Iterator<Item = Tested> {
-        self.causes.effects.iter().chain(&self.causes.others).copied()
+        self.causes
+            .effects
+            .iter()
+            .chain(&self.causes.others)
+            .copied()
     }
 
     fn has_effect(&self, fault: usize) -> bool {
@@ -267,7 +284,10 @@ impl Inquiry<'_, '_> {
 
     /// A fault can take over a claim only with an effect that its own claims do not explain.
     fn reassign(&mut self, claim: &Claim) -> Option<Attribution> {
-        let attribution = |fault, is_confirmed| Attribution { fault, is_confirmed };
+        let attribution = |fault, is_confirmed| Attribution {
+            fault,
+            is_confirmed,
+        };
         let mut candidates = Vec::new();
         for (fault, amount) in self.tested() {
             let taken = self.claims.iter().zip(&self.attributions);
@@ -278,13 +298,19 @@ impl Inquiry<'_, '_> {
             }
         }
         let covers = |effect: u64, taken| 2 * effect.saturating_sub(taken) >= claim.amount;
-        let saving = candidates.iter().filter(|&&(_, saved, taken)| covers(saved, taken));
+        let saving = candidates
+            .iter()
+            .filter(|&&(_, saved, taken)| covers(saved, taken));
         let best = saving.max_by_key(|&&(fault, saved, _)| (self.has_effect(fault), saved, fault));
         // Chance does not overrule a chain that ends at a setting.
-        if let Some(&(fault, ..)) = best.filter(|it| self.has_effect(it.0) || claim.fault.is_some()) {
+        if let Some(&(fault, ..)) = best.filter(|it| self.has_effect(it.0) || claim.fault.is_some())
+        {
             return Some(attribution(Some(fault), self.has_effect(fault)));
         }
-        if let Some(fault) = claim.fault.filter(|&it| covers(self.alone(it).unwrap_or(0), 0)) {
+        if let Some(fault) = claim
+            .fault
+            .filter(|&it| covers(self.alone(it).unwrap_or(0), 0))
+        {
             return Some(attribution(Some(fault), true));
         }
         if covers(self.only(None)?, 0) {
@@ -298,7 +324,11 @@ impl Inquiry<'_, '_> {
     /// `None` if the budget does not allow a conclusion.
     fn conclude(&mut self, suspects: &[usize]) -> Option<Conclusion> {
         let total = self.noise.total;
-        let needed = self.causes.effects.iter().filter(|(_, amount)| 4 * amount <= total);
+        let needed = self
+            .causes
+            .effects
+            .iter()
+            .filter(|(_, amount)| 4 * amount <= total);
         let mut needed: Vec<usize> = needed.map(|&(fault, _)| fault).collect();
         needed.stable_sort_by_key(|&fault| fault);
         if needed.len() > 1 {

@@ -29,7 +29,10 @@ impl Fault {
 
     /// Whether one of its commands, or the end of its `--for`, takes effect at this time.
     pub(crate) fn acts_at(&self, at: SimTime) -> bool {
-        let end = self.commands[0].operation.duration.map(|span| self.at + span);
+        let end = self.commands[0]
+            .operation
+            .duration
+            .map(|span| self.at + span);
         end == Some(at) || self.commands.iter().any(|command| command.at == at)
     }
 }
@@ -40,7 +43,10 @@ pub(super) fn find(faults: &[Fault], (at, step): (SimTime, &Step)) -> Option<usi
     let is_exact = |fault: &Fault| fault.at == at && fault.steps().contains(step);
     let is_rewritten = |fault: &Fault| {
         let is_indirect = |step: &Step| {
-            matches!(step, Step::Restart(_) | Step::Command(Command::KillCoordinator(_)))
+            matches!(
+                step,
+                Step::Restart(_) | Step::Command(Command::KillCoordinator(_))
+            )
         };
         fault.at == at && fault.steps().iter().any(is_indirect)
     };
@@ -56,8 +62,10 @@ fn is_recovery(step: &Step) -> bool {
     matches!(
         step,
         Step::Command(
-            Command::Broker(_, Start | BrokerFault::Resume | DiskHeal | DiskRate(None) | Slow(SimSpan::ZERO))
-                | Command::Link(_, _, Heal | Delay(SimSpan::ZERO) | Limit(None) | Loss(0))
+            Command::Broker(
+                _,
+                Start | BrokerFault::Resume | DiskHeal | DiskRate(None) | Slow(SimSpan::ZERO)
+            ) | Command::Link(_, _, Heal | Delay(SimSpan::ZERO) | Limit(None) | Loss(0))
                 | Command::Producer(_, ProducerFault::Resume)
                 | Command::Consumer(_, ConsumerFault::Resume)
                 | Command::Group(_, ConsumerFault::Resume)
@@ -84,14 +92,20 @@ impl Session {
         let mut faults: Vec<Fault> = Vec::new();
         for command in commands {
             let (steps, config) = (&command.operation.steps, self.simulation.config());
-            let is_change = command.operation.meanings(config).iter().any(Meaning::is_change);
+            let is_change = command
+                .operation
+                .meanings(config)
+                .iter()
+                .any(Meaning::is_change);
             if !is_change || steps.iter().all(is_recovery) {
                 continue;
             }
             // A restart after a crash would be a fault of its own without the crash.
             let is_undone = |fault: &&mut Fault| {
                 let reverse = fault.steps().iter().flat_map(Step::reverse);
-                fault.commands.len() == 1 && fault.steps() != steps && reverse.eq(steps.iter().cloned())
+                fault.commands.len() == 1
+                    && fault.steps() != steps
+                    && reverse.eq(steps.iter().cloned())
             };
             match faults.iter_mut().rfind(is_undone) {
                 Some(fault) => fault.commands.push(command),

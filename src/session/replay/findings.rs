@@ -70,13 +70,20 @@ impl Findings {
         // Replays are cached, so this pass only decides what the budget is spent on.
         replayer.limit = budget.0;
         let mut disputed: Vec<_> = symptoms.iter().zip(&claims).collect();
-        disputed.retain(|(symptom, claims)| is_harm(symptom) && replayer.suspects(claims).len() > 1);
+        disputed
+            .retain(|(symptom, claims)| is_harm(symptom) && replayer.suspects(claims).len() > 1);
         disputed.stable_sort_by_key(|(_, claims)| Reverse(claims.iter().map(|it| it.amount).max()));
         for (&symptom, claims) in disputed {
             replayer.causes(symptom, claims);
         }
-        let parts = if has_harm { PARTS_FOR_HARM } else { PARTS_FOR_WARNINGS };
-        replayer.limit = budget.0.min(replayer.spent.saturating_add(budget.0 / parts));
+        let parts = if has_harm {
+            PARTS_FOR_HARM
+        } else {
+            PARTS_FOR_WARNINGS
+        };
+        replayer.limit = budget
+            .0
+            .min(replayer.spent.saturating_add(budget.0 / parts));
 
         let mut findings = Self::default();
         let mut warnings = Vec::new();
@@ -87,11 +94,19 @@ impl Findings {
             }
             let (causes, attributions) = replayer.causes(symptom, claims);
             match symptom {
-                Symptom::Records(_) => findings.diagnoses.extend(replayer.revise(symptom, &attributions)),
-                Symptom::Warning(kind) => warnings.extend(replayer.warnings(kind).zip(attributions)),
+                Symptom::Records(_) => findings
+                    .diagnoses
+                    .extend(replayer.revise(symptom, &attributions)),
+                Symptom::Warning(kind) => {
+                    warnings.extend(replayer.warnings(kind).zip(attributions))
+                }
                 Symptom::Expectations => {}
             }
-            let proposals = if is_secondary { Vec::new() } else { replayer.proposals(symptom) };
+            let proposals = if is_secondary {
+                Vec::new()
+            } else {
+                replayer.proposals(symptom)
+            };
             findings.problems.push(Problem {
                 symptom,
                 amount: replayer.original().amount(symptom),
@@ -103,7 +118,9 @@ impl Findings {
         findings.warnings = (warnings.into_iter())
             .map(|(index, attribution)| replayer.explain_warning(index, attribution))
             .collect();
-        findings.diagnoses.stable_sort_by_key(|it| (it.harm.first, it.harm.harm));
+        findings
+            .diagnoses
+            .stable_sort_by_key(|it| (it.harm.first, it.harm.harm));
         (findings.replays, findings.events) = (replayer.outcomes.len() - 1, replayer.spent);
         findings.faults = replayer.faults;
         findings
@@ -113,11 +130,19 @@ impl Findings {
 impl<'a> Replayer<'a> {
     fn symptoms(&self) -> Vec<Symptom> {
         let original = self.original();
-        let harms: SortedSet<_> = original.diagnoses.iter().map(|it| it.harm.measure()).collect();
+        let harms: SortedSet<_> = original
+            .diagnoses
+            .iter()
+            .map(|it| it.harm.measure())
+            .collect();
         let harms = harms.iter().map(|&measure| Symptom::Records(measure));
         let warnings = WarningKind::VARIANTS.iter();
-        let others = [Symptom::Expectations].into_iter().chain(warnings.map(|&it| Symptom::Warning(it)));
-        harms.chain(others.filter(|&it| original.amount(it) > 0)).collect()
+        let others = [Symptom::Expectations]
+            .into_iter()
+            .chain(warnings.map(|&it| Symptom::Warning(it)));
+        harms
+            .chain(others.filter(|&it| original.amount(it) > 0))
+            .collect()
     }
 
     fn diagnoses(&self, symptom: Symptom) -> impl Iterator<Item = &'a Diagnosis> + use<'a> {
@@ -149,7 +174,10 @@ impl<'a> Replayer<'a> {
             Symptom::Expectations => vec![claim(original.amount(symptom), self.run.now(), None)],
             Symptom::Warning(kind) => (self.warnings(kind))
                 .map(|index| {
-                    let (amount, last) = (original.warnings[index].1, insight.warnings().all()[index].last);
+                    let (amount, last) = (
+                        original.warnings[index].1,
+                        insight.warnings().all()[index].last,
+                    );
                     claim(amount, last, insight.diagnoses().of_warning(index))
                 })
                 .collect(),
@@ -172,7 +200,8 @@ impl<'a> Replayer<'a> {
                 .collect(),
         };
         proposals.stable_sort_by_key(|&(_, amount)| Reverse(amount));
-        let each = |(fixes, amount): (Vec<Fix>, u64)| fixes.into_iter().map(move |fix| (fix, amount));
+        let each =
+            |(fixes, amount): (Vec<Fix>, u64)| fixes.into_iter().map(move |fix| (fix, amount));
         proposals.into_iter().flat_map(each).collect()
     }
 
@@ -203,7 +232,10 @@ impl<'a> Replayer<'a> {
     /// The links of the same harm in a replay, if they end at this fault there. Their times are
     /// those of the replay, and are left out.
     fn mechanism(&self, harm: &Diagnosis, fault: Option<usize>) -> Chain {
-        let unfixed = self.outcomes.iter().filter(|(how, _)| how.overrides.is_empty() && how.seed == 0);
+        let unfixed = self
+            .outcomes
+            .iter()
+            .filter(|(how, _)| how.overrides.is_empty() && how.seed == 0);
         let candidates = unfixed.flat_map(|(_, outcome)| &outcome.diagnoses);
         let seen = candidates.filter(|it| is_alike(it, harm) && self.fault_of(&it.cause) == fault);
         match seen.max_by_key(|it| it.records) {
@@ -219,7 +251,11 @@ impl<'a> Replayer<'a> {
 
     /// The links that are not refuted, and then the fault.
     fn redirected(&self, cause: &Explanation, fault: Option<usize>) -> Chain {
-        let kept = if cause.command().is_some() { &[] } else { cause.links() };
+        let kept = if cause.command().is_some() {
+            &[]
+        } else {
+            cause.links()
+        };
         self.ending_at(kept.to_vec(), fault)
     }
 
@@ -227,7 +263,9 @@ impl<'a> Replayer<'a> {
         links.extend(fault.map(|fault| {
             let fault = &self.faults[fault];
             let text = match fault.commands[0].operation.steps[..] {
-                [Step::Command(ref command)] => action::words(command, self.run.simulation().config()),
+                [Step::Command(ref command)] => {
+                    action::words(command, self.run.simulation().config())
+                }
                 _ => escaped(&fault.line),
             };
             Link {

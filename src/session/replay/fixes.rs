@@ -55,7 +55,9 @@ impl Replayer<'_> {
             // Nothing is better than a complete cure that harms no other record.
             let harms = |change: &Change| change.measure() <= Some(Measure::Reordered);
             let is_cure = |trial: &Trial| {
-                trial.verdict == Verdict::Helps && trial.amount == Some(0) && !trial.price().any(harms)
+                trial.verdict == Verdict::Helps
+                    && trial.amount == Some(0)
+                    && !trial.price().any(harms)
             };
             if trials.len() == FIXES_MAX || trials.iter().any(is_cure) {
                 break;
@@ -111,7 +113,11 @@ fn judge(symptom: Symptom, [before, after]: [&Outcome; 2], aim: u64, noise: Nois
             increase(Measure::Commits) <= 0.0
         }
         Symptom::Records(own @ (Measure::Failed | Measure::Refused | Measure::Abandoned)) => {
-            let own = if own == Measure::Refused { Measure::Dropped } else { own };
+            let own = if own == Measure::Refused {
+                Measure::Dropped
+            } else {
+                own
+            };
             // Most of the records that it saves are undelivered in another way.
             UNDELIVERED.into_iter().map(increase).sum::<f64>() >= increase(own) / 2.0
                 && (increase(own) < 0.0 || increase(Measure::Acked) <= 0.0)

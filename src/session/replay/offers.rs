@@ -48,7 +48,10 @@ impl Session {
         let mut faults = self.faults();
         faults.reverse();
         faults.stable_sort_by_key(|fault| {
-            roots.iter().position(|&at| fault.acts_at(at)).unwrap_or(usize::MAX)
+            roots
+                .iter()
+                .position(|&at| fault.acts_at(at))
+                .unwrap_or(usize::MAX)
         });
         faults.truncate(FAULTS_MAX.max(OFFERS_MAX.saturating_sub(fixes.len())));
         let offers = faults.into_iter().map(Offer::Without).chain(fixes);

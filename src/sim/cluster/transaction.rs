@@ -97,6 +97,8 @@ struct TransactionalId {
     last_abort: Option<Abort>,
     /// When it last expired, and the `transactional.id.expiration.ms` at that time.
     expired: Option<(SimTime, SimSpan)>,
+    /// Transactions that were aborted after `transaction.timeout.ms`.
+    timeouts: u64,
 }
 
 /// An id in its coordinator's memory.
@@ -202,6 +204,7 @@ impl Transactions {
             steps: VecDeque::new(),
             last_abort: None,
             expired: None,
+            timeouts: 0,
         });
         self.by_name.insert(Arc::clone(name), place);
         place
@@ -212,6 +215,7 @@ impl Transactions {
         let id = self.id_mut(place);
         let Some(loaded) = &id.loaded else { return };
         if loaded.metadata.state == TransactionState::PrepareAbort {
+            id.timeouts += u64::from(ended_by == Some(EndedBy::Timeout));
             id.last_abort = Some(Abort {
                 at,
                 started: loaded.metadata.started.unwrap_or(at),
@@ -237,6 +241,11 @@ impl Transactions {
 }
 
 impl Cluster {
+    pub(crate) fn transaction_timeouts(&self, transactional_id: &str) -> u64 {
+        let place = self.transactions.place_of(transactional_id);
+        place.map_or(0, |place| self.transactions.id(place).timeouts)
+    }
+
     pub(crate) fn last_abort(&self, transactional_id: &str) -> Option<Abort> {
         self.transactions
             .id(self.transactions.place_of(transactional_id)?)
@@ -245,7 +254,9 @@ impl Cluster {
 
     /// When an id expired and after how long, unless a producer has initialized it since.
     pub(crate) fn id_expiry(&self, transactional_id: &str) -> Option<(SimTime, SimSpan)> {
-        let id = self.transactions.id(self.transactions.place_of(transactional_id)?);
+        let id = self
+            .transactions
+            .id(self.transactions.place_of(transactional_id)?);
         id.expired.filter(|_| id.written.is_empty())
     }
 

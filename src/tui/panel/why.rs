@@ -49,18 +49,27 @@ pub(crate) fn with_offers(
 }
 
 fn offer_lines(theme: &Theme, offers: &[Offer], width: u16) -> Vec<Line<'static>> {
-    let mut lines = vec![Line::from(theme.dim("Untested so far. To check it with a what-if:"))];
+    let mut lines = vec![Line::from(
+        theme.dim("Untested so far. To check it with a what-if:"),
+    )];
     for (key, offer) in ('a'..).zip(offers) {
         let words = match offer {
             Offer::Without(fault) => {
-                format!("replay without `{}` at {:.1} s", fault.line, fault.at.as_seconds())
+                format!(
+                    "replay without `{}` at {:.1} s",
+                    fault.line,
+                    fault.at.as_seconds()
+                )
             }
             Offer::Try(fix) => format!("try {}", fix.label()),
         };
         let mut key = format!("{key} ");
         for words in text::wrap(&text::visible(&words), width.saturating_sub(2)) {
             let key = std::mem::replace(&mut key, "  ".to_owned());
-            lines.push(Line::from(vec![Span::styled(key, theme.styles.text.accent), theme.plain(words)]));
+            lines.push(Line::from(vec![
+                Span::styled(key, theme.styles.text.accent),
+                theme.plain(words),
+            ]));
         }
     }
     lines

@@ -108,7 +108,11 @@ impl Cluster {
     pub(super) fn report(mut self) -> serde_json::Value {
         self.server.finish(&mut self.session);
         let outcomes = [Outcome::Ran(Box::new(Report::of(&self.session)))];
-        let text = render_detailed(&outcomes, &[Details::of(&self.session, Budget::NONE)], Format::Json);
+        let text = render_detailed(
+            &outcomes,
+            &[Details::of(&self.session, Budget::NONE)],
+            Format::Json,
+        );
         serde_json::from_str(&text).unwrap()
     }
 

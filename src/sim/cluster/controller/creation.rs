@@ -12,9 +12,9 @@ use crate::sim::cluster::Cluster;
 use crate::sim::command::{IfNeedless, Layout, NewTopic};
 use crate::sim::config::{Config, PARTITIONS_MAX};
 use crate::sim::extension::Occurrence;
-use crate::sim::runtime::queue::Rank;
 use crate::sim::ids::{BrokerIndex, TopicIndex};
 use crate::sim::runtime::context::Context;
+use crate::sim::runtime::queue::Rank;
 
 impl Cluster {
     /// The names of the topics that the controller has.
