@@ -152,7 +152,7 @@ impl<'a> Replayer<'a> {
     fn new(run: &'a Session) -> Self {
         Self {
             run,
-            faults: run.faults(),
+            faults: run.applied_faults(),
             outcomes: vec![(Variation::default(), Rc::new(Outcome::of(run)))],
             snapshots: Vec::new(),
             cost: events(run).max(1),

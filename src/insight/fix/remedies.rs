@@ -250,7 +250,7 @@ pub(super) fn compress(draft: &mut Draft<'_>) {
     };
     (draft.services).retain(|(_, producer)| producer.loads.iter().any(is_compressible));
     draft.clients(|client| {
-        let is_other = client.codec().compression.kind != CompressionType::Lz4;
+        let is_other = client.codec().compression.codec != CompressionType::Lz4;
         setting(is_other, "compression.type", "lz4")
     });
 }

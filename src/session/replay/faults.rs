@@ -77,7 +77,7 @@ fn is_recovery(step: &Step) -> bool {
 
 impl Session {
     /// The faults of the timeline and the prompt so far, in time order.
-    pub(crate) fn faults(&self) -> Vec<Fault> {
+    pub(crate) fn applied_faults(&self) -> Vec<Fault> {
         let timeline = self.scenario.setup.timeline.iter();
         let timeline = timeline.map(|(at, operation)| Scheduled {
             at: *at,

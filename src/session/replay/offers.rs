@@ -45,7 +45,7 @@ impl Session {
             }
         }
         let roots: Vec<_> = chains.iter().filter_map(|chain| chain.last()?.at).collect();
-        let mut faults = self.faults();
+        let mut faults = self.applied_faults();
         faults.reverse();
         faults.stable_sort_by_key(|fault| {
             roots

@@ -45,7 +45,7 @@ use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex, TopicPartition};
 use crate::sim::log::partition::Partition;
 use crate::sim::protocol::PeerCallId;
 use crate::sim::runtime::context::Context;
-use crate::sim::time::SimTime;
+use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::{Abort, EndedBy, TransactionStep, TransactionView};
 
 use metadata::TransactionMetadata;
