@@ -4,14 +4,19 @@
 
 mod remedies;
 
+use std::cmp::Reverse;
+
 use super::ledger::DuplicateCause;
-use super::warning::{Subject, Warning, WarningKind};
+use super::warning::{Subject, Warning, WarningKind, Warnings};
 use super::why::{Diagnosis, Family, Harm};
-use crate::compact::SortedSet;
+use crate::compact::{Sort, SortedMap, SortedSet};
+use crate::kafka::exception::ExceptionClass;
 use crate::sim::command::Command;
-use crate::sim::config::{Call, ProducerConfig};
+use crate::sim::config::{Call, Peer, ProducerConfig};
 use crate::sim::extension::Setup;
+use crate::sim::fact::ErrorClass;
 use crate::sim::ids::{GroupIndex, ProducerIndex, TopicIndex};
+use crate::sim::operation::Step;
 use crate::sim::time::SimSpan;
 use crate::text::strings::listed;
 use remedies as to;
@@ -24,8 +29,8 @@ const SUBJECTS_MAX: usize = 16;
 pub(crate) struct Fix {
     /// Paths of `--set` and their values.
     pub(crate) changes: Vec<(String, String)>,
-    /// `KEY=VALUE` for each change, without repetitions.
-    pub(crate) settings: Vec<String>,
+    /// The last key of each path and its value, without repetitions.
+    settings: Vec<(String, String)>,
     /// The producers, topics and groups that change, if the scenario has others of their kind.
     subjects: Vec<String>,
     /// A cost that no measure of a run shows.
@@ -33,9 +38,21 @@ pub(crate) struct Fix {
 }
 
 impl Fix {
+    /// `acks=all linger.ms=0`. A key with a value for each subject shows the first.
+    pub(crate) fn settings(&self) -> String {
+        let by_key = self
+            .settings
+            .chunk_by(|one, other| one.0 == other.0)
+            .map(|values| {
+                let (key, value) = &values[0];
+                format!("{key}={value}{}", if values.len() > 1 { ",…" } else { "" })
+            });
+        by_key.collect::<Vec<_>>().join(" ")
+    }
+
     /// `` `acks=all` for trips ``.
     pub(crate) fn label(&self) -> String {
-        let settings = format!("`{}`", self.settings.join(" "));
+        let settings = format!("`{}`", self.settings());
         let subjects: Vec<_> = self.subjects.iter().map(String::as_str).collect();
         match subjects[..] {
             [] => settings,
@@ -65,16 +82,73 @@ struct Draft<'a> {
     /// The name of each `[[producer]]` table, and its first instance.
     services: Vec<(&'a str, &'a ProducerConfig)>,
     topics: Vec<TopicIndex>,
-    group: Option<GroupIndex>,
+    groups: Vec<GroupIndex>,
     /// From the first to the last occurrence of the problem.
     duration: SimSpan,
+    /// Whether a transaction has timed out.
+    has_timed_out: bool,
+    /// Whether the cause lies in the clients or their links.
+    is_client_fault: bool,
     fix: Fix,
 }
 
-/// The fixes for one diagnosis, the most likely first.
-pub(crate) fn for_harm(diagnosis: &Diagnosis, setup: &Setup) -> Vec<Fix> {
-    let is_refused = matches!(diagnosis.harm, Harm::Refused(_));
-    let fixes: &[&[Remedy]] = match (diagnosis.harm, diagnosis.harm.error().map(Family::of)) {
+/// The fixes for these diagnoses, each with the records that it aims at; the largest aim first.
+/// Producers that suffer the same harm get the same fix.
+pub(crate) fn for_harm<'a>(
+    diagnoses: impl Iterator<Item = &'a Diagnosis>,
+    warnings: &Warnings,
+    setup: &Setup,
+) -> Vec<(Fix, u64)> {
+    let mut alike: SortedMap<Harm, Vec<&Diagnosis>> = SortedMap::new();
+    for diagnosis in diagnoses {
+        let harm = match diagnosis.harm {
+            harm @ Harm::Duplicated(DuplicateCause::Application | DuplicateCause::StateExpired) => {
+                harm
+            }
+            Harm::Duplicated(_) => Harm::Duplicated(DuplicateCause::Unknown),
+            harm => harm,
+        };
+        alike.entry(harm).or_default().push(diagnosis);
+    }
+    let has_timed_out =
+        (warnings.all().iter()).any(|it| it.kind() == Some(WarningKind::TransactionTimedOut));
+    let mut fixes = Vec::new();
+    for (&harm, diagnoses) in &alike {
+        let producers = diagnoses.iter().flat_map(|it| it.producers.iter().copied());
+        let duration = diagnoses.iter().map(|it| it.last.since(it.first)).max();
+        let mut draft = Draft::new(setup, producers, duration.unwrap_or_default());
+        draft.has_timed_out = has_timed_out;
+        draft.is_client_fault = diagnoses.iter().all(|it| {
+            it.cause
+                .command()
+                .is_some_and(|(_, step)| is_at_client(step))
+        });
+        let records = diagnoses.iter().map(|it| it.records).sum();
+        fixes.extend(
+            draft
+                .complete(remedies(harm))
+                .into_iter()
+                .map(|fix| (fix, records)),
+        );
+    }
+    fixes.stable_sort_by_key(|&(_, records)| Reverse(records));
+    fixes
+}
+
+/// Whether a fault is in a client or its access to the cluster, where replicas cannot help.
+fn is_at_client(step: &Step) -> bool {
+    let is_client = |peer| matches!(peer, Peer::Producer(_));
+    match *step {
+        Step::Command(Command::Link(one, other, _)) => is_client(one) || is_client(other),
+        Step::Command(Command::Producer(..)) | Step::Credential(..) | Step::RemoveAcls(_) => true,
+        _ => false,
+    }
+}
+
+/// The most likely first.
+fn remedies(harm: Harm) -> &'static [&'static [Remedy]] {
+    let is_refused = matches!(harm, Harm::Refused(_));
+    match (harm, harm.error().map(Family::of)) {
         (Harm::Lost, _) => &[
             &[to::acks_all],
             &[to::acks_all, to::clean_elections],
@@ -84,14 +158,14 @@ pub(crate) fn for_harm(diagnosis: &Diagnosis, setup: &Setup) -> Vec<Fix> {
         ],
         (Harm::Duplicated(DuplicateCause::Application), _) => &[&[to::longer_delivery]],
         (Harm::Duplicated(DuplicateCause::StateExpired), _) => &[&[to::keep_producer_ids]],
-        (Harm::Duplicated(_), _) => &[&[to::idempotence], &[to::longer_delivery]],
+        (Harm::Duplicated(_), _) => &[&[to::idempotence]],
         (Harm::Reordered, _) => &[&[to::idempotence], &[to::one_in_flight]],
         (Harm::Abandoned, _) => &[&[to::flush]],
-        (Harm::Aborted, _) | (_, Some(Family::Fenced)) => &[
-            &[to::own_transactional_id],
-            &[to::longer_transactions],
-            &[to::longer_transactions, to::longer_delivery],
-        ],
+        (Harm::Aborted, _) | (_, Some(Family::Fenced)) => {
+            &[&[to::own_transactional_id], &[to::longer_transactions]]
+        }
+        // This refusal waits for metadata, not for memory.
+        (Harm::Refused(ErrorClass::Java(ExceptionClass::Timeout)), _) => &[&[to::longer_block]],
         (_, Some(Family::Timeout)) if is_refused => &[
             &[to::poll],
             &[to::replicate],
@@ -110,15 +184,13 @@ pub(crate) fn for_harm(diagnosis: &Diagnosis, setup: &Setup) -> Vec<Fix> {
         (_, Some(Family::Invalid)) => &[&[to::keys], &[to::no_compaction]],
         (_, Some(Family::UnknownId)) => &[&[to::keep_transactional_ids]],
         _ => &[],
-    };
-    let duration = diagnosis.last.since(diagnosis.first);
-    Draft::new(setup, diagnosis.producers.iter().copied(), duration).complete(fixes)
+    }
 }
 
-/// The fixes for one warning, the most likely first.
-pub(crate) fn for_warning(warning: &Warning, setup: &Setup) -> Vec<Fix> {
+/// The fixes for warnings of one kind, the most likely first.
+pub(crate) fn for_warnings(warnings: &[&Warning], setup: &Setup) -> Vec<Fix> {
     use WarningKind as Kind;
-    let fixes: &[&[Remedy]] = match warning.kind() {
+    let fixes: &[&[Remedy]] = match warnings.first().and_then(|warning| warning.kind()) {
         Some(Kind::PartitionsOffline | Kind::DeadLeaderPinsPool) => &[&[to::replicate]],
         Some(Kind::UnderMinIsr) => &[&[to::replicate], &[to::tolerate_one_replica]],
         Some(
@@ -146,19 +218,28 @@ pub(crate) fn for_warning(warning: &Warning, setup: &Setup) -> Vec<Fix> {
         Some(Kind::TransactionalIdExpired) => &[&[to::keep_transactional_ids]],
         _ => return Vec::new(),
     };
-    let config = &setup.config;
-    let is_concerned = |&producer: &ProducerIndex| match warning.subject {
-        Subject::Producer(subject) => subject == producer,
-        Subject::Topic(topic) => topics(&config.producers[producer.index()]).any(|it| it == topic),
-        Subject::Run => true,
-        Subject::Broker(_) | Subject::Group(_) => false,
+    let (config, subjects) = (
+        &setup.config,
+        warnings.iter().map(|warning| warning.subject),
+    );
+    let subjects: SortedSet<Subject> = subjects.collect();
+    let is_concerned = |&producer: &ProducerIndex| {
+        let written = topics(&config.producers[producer.index()]).map(Subject::Topic);
+        let mut own = written.chain([Subject::Producer(producer), Subject::Run]);
+        own.any(|subject| subjects.contains(&subject))
     };
+    let duration = warnings.iter().map(|it| it.last.since(it.first)).max();
     let producers = config.producer_indices().filter(is_concerned);
-    let mut draft = Draft::new(setup, producers, warning.last.since(warning.first));
-    match warning.subject {
-        Subject::Topic(topic) => draft.topics = vec![topic],
-        Subject::Group(group) => draft.group = Some(group),
-        _ => {}
+    let mut draft = Draft::new(setup, producers, duration.unwrap_or_default());
+    if let Some(Subject::Topic(_)) = subjects.first() {
+        draft.topics.clear();
+    }
+    for subject in subjects.iter().take(SUBJECTS_MAX) {
+        match *subject {
+            Subject::Topic(topic) => draft.topics.push(topic),
+            Subject::Group(group) => draft.groups.push(group),
+            _ => {}
+        }
     }
     draft.complete(fixes)
 }
@@ -202,8 +283,10 @@ impl<'a> Draft<'a> {
             setup,
             services,
             topics: written.iter().copied().take(SUBJECTS_MAX).collect(),
-            group: None,
+            groups: Vec::new(),
             duration,
+            has_timed_out: true,
+            is_client_fault: false,
             fix: Fix::default(),
         }
     }
@@ -236,7 +319,7 @@ impl<'a> Draft<'a> {
         let key = (path.strip_prefix("config."))
             .or_else(|| Some(path.strip_prefix("load.")?.split_once('.')?.1))
             .unwrap_or(path);
-        push_new(&mut self.fix.settings, format!("{key}={value}"));
+        push_new(&mut self.fix.settings, (key.to_owned(), value.clone()));
         push_new(&mut self.fix.changes, (format!("{table}.{path}"), value));
         if tables > 1 {
             push_new(&mut self.fix.subjects, name.to_owned());

@@ -1,86 +1,102 @@
 //! The opening of a report: what was asked, what happened, why, and what helps.
 
-use serde::Serialize;
+use serde_json::{Value, json};
 
+use super::replays::unbound;
 use super::text::COLUMNS;
 use super::{Details, Report};
 use crate::insight::comparison::Measure;
 use crate::insight::events::message::count;
 use crate::insight::why::Link;
 use crate::session::replay::Symptom;
-use crate::session::replay::findings::Problem;
+use crate::session::replay::findings::{Problem, Revised};
 use crate::session::replay::fixes::Verdict;
 use crate::text::number;
 use crate::text::strings::{escaped, listed};
 
 /// The report has two lines before these.
 const LINES_MAX: usize = 10;
+/// The most lines of each part, from generous to a layout that always fits.
+const HEIGHTS: [[usize; 5]; 5] = [
+    [2, 3, 3, 3, 3],
+    [2, 3, 3, 2, 3],
+    [2, 3, 2, 2, 3],
+    [1, 3, 2, 2, 3],
+    [1, 3, 2, 2, 2],
+];
 /// Columns of the indentation and a label.
 const LABEL_COLUMNS: usize = 11;
 /// Warnings that are named at most.
 const WARNINGS_MAX: usize = 3;
 
-/// Field names are those of the JSON format. A field is `None` if there is nothing to say.
-#[derive(Serialize)]
+/// Each part is escaped, and empty if there is nothing to say.
 pub(super) struct Answer {
-    question: Option<String>,
+    question: String,
     result: String,
-    why: Option<String>,
-    replay: Option<String>,
-    fix: Option<String>,
-    #[serde(skip)]
+    /// From the direct cause to the root.
     links: Vec<String>,
+    /// Sentences, the conclusion first.
+    replays: Vec<String>,
+    fix: String,
 }
 
 impl Answer {
     pub(super) fn of(report: &Report, details: &Details) -> Self {
         let main = details.findings.problems.first();
-        let links = main.map_or_else(Vec::new, |problem| links(problem, report, details));
-        let question = details
-            .question
-            .split_whitespace()
-            .collect::<Vec<_>>()
-            .join(" ");
+        let question: Vec<_> = details.question.split_whitespace().collect();
         Self {
-            question: (!question.is_empty()).then(|| escaped(&question)),
+            question: escaped(&question.join(" ")),
             result: result(report, details),
-            why: (!links.is_empty()).then(|| links.join(" ← ")),
-            replay: main.and_then(|problem| details.replays(problem).causes().into_iter().next()),
-            fix: main.and_then(|problem| fix(problem, details)),
-            links,
+            links: main.map_or_else(Vec::new, |problem| links(problem, report, details)),
+            replays: main.map_or_else(Vec::new, |problem| details.replays(problem).causes()),
+            fix: main
+                .and_then(|problem| fix(problem, details))
+                .unwrap_or_default(),
         }
+    }
+
+    pub(super) fn json(&self) -> Value {
+        let part = |text: &str| (!text.is_empty()).then(|| unbound(text));
+        json!({
+            "question": part(&self.question),
+            "result": self.result,
+            "why": part(&self.links.join(" ← ")),
+            "replay": part(&self.replays.join(" ")),
+            "fix": part(&self.fix),
+        })
     }
 
     /// At most [`LINES_MAX`] lines. The sections of the report have what does not fit.
     pub(super) fn write(&self, text: &mut String) {
-        let result = Some(self.result.clone());
-        let rows = [
-            ("Asked", &self.question, 2),
-            ("Result", &result, 3),
-            ("Why", &self.why, 3),
-            ("Replay", &self.replay, 3),
-            ("Fix", &self.fix, 3),
-        ];
-        let lines = |words: &Option<String>| words.as_deref().map_or(0, |it| wrapped(it).len());
-        let mut heights = rows.map(|(_, words, most)| lines(words).min(most));
-        // Lines come off the question first, and off the fix last.
-        for (row, least) in [(2, 2), (0, 1), (1, 2), (3, 2), (4, 2)] {
-            if heights.iter().sum::<usize>() > LINES_MAX {
-                heights[row] = heights[row].min(least);
-            }
-        }
-        for ((label, words, _), height) in rows.into_iter().zip(heights) {
-            let words = match words {
-                Some(_) if words == &self.why => &shortened(&self.links, height),
-                Some(words) => words,
-                None => continue,
-            };
-            for (index, line) in clipped(words, height).iter().enumerate() {
+        let rows = |[question, result, why, replay, fix]: [usize; 5]| {
+            [
+                ("Asked", clipped(&self.question, question)),
+                ("Result", clipped(&self.result, result)),
+                ("Why", clipped(&shortened(&self.links, why), why)),
+                ("Replay", clipped(&leading(&self.replays, replay), replay)),
+                ("Fix", clipped(&self.fix, fix)),
+            ]
+        };
+        let fitting = HEIGHTS
+            .into_iter()
+            .map(rows)
+            .find(|rows| rows.iter().map(|(_, lines)| lines.len()).sum::<usize>() <= LINES_MAX);
+        for (label, lines) in fitting.into_iter().flatten() {
+            for (index, line) in lines.iter().enumerate() {
                 let label = if index == 0 { label } else { "" };
-                *text += &format!("  {label:<0$}{line}\n", LABEL_COLUMNS - 2);
+                *text += &format!("  {label:<0$}{1}\n", LABEL_COLUMNS - 2, unbound(line));
             }
         }
     }
+}
+
+/// As many of the first sentences as fit, and at least one.
+fn leading(sentences: &[String], height: usize) -> String {
+    let mut candidates = (2..=sentences.len())
+        .rev()
+        .map(|kept| sentences[..kept].join(" "));
+    let fitting = candidates.find(|words| wrapped(words).len() <= height);
+    fitting.or(sentences.first().cloned()).unwrap_or_default()
 }
 
 fn wrapped(words: &str) -> Vec<String> {
@@ -96,6 +112,7 @@ fn wrapped(words: &str) -> Vec<String> {
 /// Cut after the last word that fits.
 fn clipped(words: &str, height: usize) -> Vec<String> {
     let mut lines = wrapped(words);
+    lines.retain(|line| !line.is_empty());
     if lines.len() > height {
         lines.truncate(height);
         if let Some(last) = lines.last_mut() {
@@ -124,18 +141,15 @@ fn shortened(links: &[String], height: usize) -> String {
     };
     let mut candidates = (1..=before.len()).rev().map(with);
     let fitting = candidates.find(|words| wrapped(words).len() <= height);
-    fitting.unwrap_or_else(|| match before.first() {
-        Some(first) if wrapped(root).len() < height => {
-            format!(
-                "{} ← {root}",
-                clipped(
-                    first,
-                    height - wrapped(&format!("← {root}")).len().min(height - 1)
-                )
-                .join(" ")
-            )
+    fitting.unwrap_or_else(|| {
+        let root_text = format!("← {root}");
+        match (
+            before.first(),
+            height.saturating_sub(wrapped(&root_text).len()),
+        ) {
+            (Some(first), left @ 1..) => format!("{} {root_text}", clipped(first, left).join(" ")),
+            _ => root.to_owned(),
         }
-        _ => root.to_owned(),
     })
 }
 
@@ -190,7 +204,7 @@ fn result(report: &Report, details: &Details) -> String {
         .into_iter()
         .find_map(|(held, word)| {
             let mut unmet = report.expectations.iter().filter(|it| it.held == held);
-            let name = escaped(&unmet.next()?.name);
+            let name = clipped(&escaped(&unmet.next()?.name), 1).concat();
             let (number, all) = (unmet.count() + 1, count(total, "expectation"));
             Some(format!(
                 "{number} of {all} {word}: \"{name}\"{}",
@@ -219,7 +233,9 @@ fn links(problem: &Problem, report: &Report, details: &Details) -> Vec<String> {
                 .diagnoses
                 .iter()
                 .filter(|it| it.harm.harm.measure() == measure);
-            let largest = of_kind.rev().max_by_key(|it| it.harm.records);
+            let main = problem.causes.effects.first().map(|&(fault, _)| fault);
+            let rank = |it: &&Revised| (it.harm.records, it.explained.attribution.fault == main);
+            let largest = of_kind.rev().max_by_key(rank);
             return largest.map_or_else(Vec::new, |it| {
                 it.explained.links.iter().map(text_of).collect()
             });
@@ -259,7 +275,8 @@ fn fix(main: &Problem, details: &Details) -> Option<String> {
         problems.flat_map(|problem| problem.trials.iter().map(move |trial| (problem, trial)));
     let best = |verdict| trials.clone().find(|(_, trial)| trial.verdict == verdict);
     if let Some((problem, trial)) = best(Verdict::Helps).or_else(|| best(Verdict::Untested)) {
-        return Some(details.replays(problem).trial(trial));
+        // The end of a warning says little without the measure that improves.
+        return Some(details.replays(problem).trial(trial, usize::from(!is_harm)));
     }
     let tried: Vec<_> = trials
         .map(|(_, trial)| escaped(&trial.fix.label()))
@@ -275,6 +292,6 @@ fn fix(main: &Problem, details: &Details) -> Option<String> {
         )),
         ([], Some(warning)) => Some(format!("Untested advice: {}", warning.fix)),
         ([], None) if details.real_clients.is_some() => None,
-        ([], None) => Some("kdrill knows no setting that prevents this.".to_owned()),
+        ([], None) => Some("No setting is known to prevent this.".to_owned()),
     }
 }

@@ -22,7 +22,7 @@ fn of_run(report: &Report, details: Option<&Details>) -> Value {
     let mut value = json!(report);
     if let Some(details) = details {
         details.extend(&mut value);
-        value["answer"] = json!(Answer::of(report, details));
+        value["answer"] = Answer::of(report, details).json();
     }
     value
 }

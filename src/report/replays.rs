@@ -10,7 +10,7 @@ use crate::session::replay::Symptom;
 use crate::session::replay::causes::{Conclusion, Tested};
 use crate::session::replay::faults::Fault;
 use crate::session::replay::findings::Problem;
-use crate::session::replay::fixes::{Trial, Verdict};
+use crate::session::replay::fixes::{Trial, UNDELIVERED, Verdict};
 use crate::text::number;
 use crate::text::strings::{escaped, listed};
 
@@ -18,6 +18,13 @@ use crate::text::strings::{escaped, listed};
 const NAMED_MAX: usize = 4;
 /// Improvements that a fix lists besides the one that it aims at.
 const GAINS_MAX: usize = 2;
+
+/// Stands for the spaces within one change until the text is wrapped.
+const BOND: &str = "\u{a0}";
+
+pub(super) fn unbound(text: &str) -> String {
+    text.replace(BOND, " ")
+}
 
 /// A problem with what is needed to describe it.
 #[derive(Clone, Copy)]
@@ -106,6 +113,9 @@ impl Replays<'_> {
         let causes = &self.problem.causes;
         let faults = |tested: &[Tested]| tested.iter().map(|&(fault, _)| fault).collect::<Vec<_>>();
         let (mut effects, mut others) = (causes.effects.clone(), faults(&causes.others));
+        others.extend(&causes.cleared);
+        let mut alone = causes.alone.clone();
+        others.retain(|fault| !faults(&alone).contains(fault));
         let conclusion = match &causes.conclusion {
             Conclusion::NoFault => return Vec::new(),
             Conclusion::Untested => Some(format!("The cause is untested: {}.", self.untested())),
@@ -128,6 +138,7 @@ impl Replays<'_> {
             }
             Conclusion::Enough(enough) => {
                 others.retain(|fault| !faults(enough).contains(fault));
+                alone.retain(|(fault, _)| !faults(enough).contains(fault));
                 let least = enough.iter().map(|&(_, amount)| amount).min().unwrap_or(0);
                 let (either, bound) = match enough.len() {
                     1 => ("", ""),
@@ -139,14 +150,16 @@ impl Replays<'_> {
                     self.clause(least)
                 ))
             }
-            Conclusion::Combined(left) => Some(format!(
-                "No single command decides: without all of {}, {}.",
-                self.commands(
-                    [faults(&effects), std::mem::take(&mut others)].concat(),
-                    "and"
-                ),
-                self.clause(*left)
-            )),
+            Conclusion::Combined(left) => {
+                let (clause, all) = (
+                    self.clause(*left),
+                    count(self.faults.len() as u64, "command"),
+                );
+                Some(match causes.untested[..] {
+                    [] => format!("No single command decides, but without all {all}, {clause}."),
+                    _ => format!("Without all {all}, {clause}."),
+                })
+            }
             Conclusion::Unrelated(left) => {
                 others.clear();
                 Some(format!("Even without any command, {}.", self.clause(*left)))
@@ -162,6 +175,10 @@ impl Replays<'_> {
         };
         let mut sentences = Vec::from_iter(conclusion);
         sentences.extend(effects.into_iter().map(|effect| self.without(effect)));
+        for (fault, amount) in alone {
+            let (command, clause) = (command(&self.faults[fault]), self.clause(amount));
+            sentences.push(format!("With only {command}, {clause}."));
+        }
         if !others.is_empty() {
             sentences.push(format!(
                 "No clear effect: {}.",
@@ -176,7 +193,7 @@ impl Replays<'_> {
     }
 
     /// `` `acks=all`: lost 144 → 0, duplicated 0 → 30 ``: the aim, the price, then other gains.
-    pub(super) fn trial(self, trial: &Trial) -> String {
+    pub(super) fn trial(self, trial: &Trial, gains_max: usize) -> String {
         let label = escaped(&trial.fix.label());
         let Some(amount) = trial.amount else {
             return format!("{label} is untested: {}.", self.untested());
@@ -187,27 +204,32 @@ impl Replays<'_> {
             Symptom::Expectations => ("failed expectations", None),
         };
         let [before, after] = [self.problem.amount, amount].map(|it| self.value(it));
-        let is_other = |change: &&Change| change.measure() != own;
-        let gains = trial
-            .changes
-            .iter()
-            .filter(|it| it.is_better())
-            .filter(is_other);
-        let gains = gains.take(if trial.verdict == Verdict::Helps {
-            GAINS_MAX
-        } else {
-            0
-        });
-        let price = trial
+        let is_gain = |change: &&Change| {
+            trial.verdict == Verdict::Helps && change.is_better() && change.measure() != own
+        };
+        let is_price = |change: &&Change| match trial.verdict {
+            Verdict::Postpones => UNDELIVERED.map(Some).contains(&change.measure()),
+            verdict => verdict == Verdict::Helps,
+        };
+        let gains = trial.changes.iter().filter(is_gain).take(gains_max);
+        let others = trial
             .price()
-            .filter(|_| trial.verdict <= Verdict::Postpones);
-        let mut effects = vec![format!("{name} {before} → {after}")];
-        effects.extend(price.chain(gains).map(|change| change.text("→")));
-        let effects = effects.join(", ");
+            .filter(is_price)
+            .chain(gains)
+            .map(|change| change.text("→"));
+        let effects = [format!("{name} {before} → {after}")]
+            .into_iter()
+            .chain(others);
+        let effects = effects
+            .map(|it| it.replace(' ', BOND))
+            .collect::<Vec<_>>()
+            .join(", ");
         match (trial.verdict, trial.fix.caveat) {
             (Verdict::Helps, Some(caveat)) => format!("{label}: {effects}; {caveat}."),
             (Verdict::Helps, None) => format!("{label}: {effects}."),
-            (Verdict::Postpones, _) => format!("{label} gets no more records through: {effects}."),
+            (Verdict::Postpones, _) => {
+                format!("{label} mostly leaves the records undelivered: {effects}.")
+            }
             (Verdict::Inconclusive, _) => {
                 format!("{label} differs no more than another seed: {effects}.")
             }
@@ -216,7 +238,8 @@ impl Replays<'_> {
     }
 
     /// Both as labelled lines. `head` turns a label into the start of its line.
-    pub(super) fn write(self, text: &mut String, head: impl Fn(&str) -> String) {
+    pub(super) fn write(self, report: &mut String, head: impl Fn(&str) -> String) {
+        let text = &mut String::new();
         for (index, sentence) in self.causes().iter().enumerate() {
             line(
                 text,
@@ -228,7 +251,7 @@ impl Replays<'_> {
             line(
                 text,
                 &head(if index == 0 { "Fixes" } else { "" }),
-                &self.trial(trial),
+                &self.trial(trial, GAINS_MAX),
             );
             if trial.verdict == Verdict::Helps {
                 for set in trial.fix.overrides() {
@@ -246,6 +269,7 @@ impl Replays<'_> {
                 }
             }
         }
+        *report += &unbound(text);
     }
 
     pub(super) fn json(self) -> Value {
@@ -274,12 +298,12 @@ impl Replays<'_> {
         };
         let trial = |trial: &Trial| {
             json!({
-                "settings": trial.fix.settings,
+                "settings": trial.fix.settings(),
                 "set": trial.fix.overrides(),
                 "verdict": <&str>::from(trial.verdict),
                 "amount": trial.amount,
                 "changes": trial.changes,
-                "text": self.trial(trial),
+                "text": unbound(&self.trial(trial, GAINS_MAX)),
             })
         };
         json!({
@@ -292,6 +316,7 @@ impl Replays<'_> {
             "conclusion": <&str>::from(&causes.conclusion),
             "causes": named,
             "without": without,
+            "cleared": causes.cleared.iter().copied().map(fault).collect::<Vec<_>>(),
             "untested": causes.untested.iter().copied().map(fault).collect::<Vec<_>>(),
             "text": self.causes().join(" "),
             "fixes": self.problem.trials.iter().map(trial).collect::<Vec<_>>(),

@@ -36,7 +36,7 @@ impl Budget {
 
 impl Default for Budget {
     fn default() -> Self {
-        Self(8_000_000)
+        Self(4_000_000)
     }
 }
 
@@ -170,13 +170,18 @@ impl<'a> Replayer<'a> {
         self.spent.saturating_add(self.cost.saturating_mul(replays)) <= self.limit
     }
 
+    fn known(&self, variation: &Variation) -> Option<Rc<Outcome>> {
+        let (_, outcome) = self.outcomes.iter().find(|(done, _)| done == variation)?;
+        Some(Rc::clone(outcome))
+    }
+
     fn amount(&mut self, variation: Variation, symptom: Symptom) -> Option<u64> {
         Some(self.replay(variation).ok()?.amount(symptom))
     }
 
     fn replay(&mut self, variation: Variation) -> Result<Rc<Outcome>, Skipped> {
-        if let Some((_, outcome)) = self.outcomes.iter().find(|(done, _)| *done == variation) {
-            return Ok(Rc::clone(outcome));
+        if let Some(outcome) = self.known(&variation) {
+            return Ok(outcome);
         }
         if !self.affords(1) {
             return Err(Skipped::Budget);

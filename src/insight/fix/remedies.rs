@@ -7,6 +7,7 @@ use crate::sim::command::Command;
 use crate::sim::config::{
     AtEnd, AwaitAcks, ClientConfig, ExistingTopic, KeyChoice, LoadConfig, Polling, ValueConfig,
 };
+use crate::sim::focus::Service;
 use crate::sim::operation::Step;
 use crate::sim::time::SimSpan;
 
@@ -100,6 +101,9 @@ pub(super) fn two_in_sync(draft: &mut Draft<'_>) {
 
 /// Three replicas, or one more than `min.insync.replicas`, as far as there are brokers.
 pub(super) fn replicate(draft: &mut Draft<'_>) {
+    if draft.is_client_fault {
+        return;
+    }
     let brokers = draft.setup.config.brokers.len() as u32;
     draft.topics(|topic| {
         let factor = (topic.settings.min_insync_replicas + 1).max(3).min(brokers);
@@ -108,6 +112,9 @@ pub(super) fn replicate(draft: &mut Draft<'_>) {
 }
 
 pub(super) fn tolerate_one_replica(draft: &mut Draft<'_>) {
+    if draft.is_client_fault {
+        return;
+    }
     draft.fix.caveat = Some("fewer replicas then hold an acknowledged record");
     draft.topics(|topic| {
         let minimum = replicas(topic).saturating_sub(1).max(1);
@@ -185,6 +192,9 @@ pub(super) fn close_idle(draft: &mut Draft<'_>) {
 // === Transactions ===
 
 pub(super) fn longer_transactions(draft: &mut Draft<'_>) {
+    if !draft.has_timed_out {
+        return;
+    }
     let outlasting = draft.outlasting();
     draft.clients(|client| {
         let timeout = match client {
@@ -208,16 +218,25 @@ pub(super) fn own_transactional_id(draft: &mut Draft<'_>) {
         return;
     }
     draft.fix.caveat = Some("the producers must then work on different input");
-    for (name, producer) in draft.services.clone() {
-        let id = producer.client.transactional_id();
-        let users = setup.config.first_producers().iter();
-        let is_shared = users
-            .filter(|other| other.client.transactional_id() == id)
-            .count()
-            > 1;
-        if let Some(id) = id.filter(|_| is_shared) {
-            let own = toml_value(&format!("{id}-{name}"));
-            draft.set(("producer", name), "config.transactional.id", own);
+    let id_of = |service: &Service| {
+        setup.config.producers[service.first().index()]
+            .client
+            .transactional_id()
+    };
+    let ids: Vec<_> = draft
+        .services
+        .iter()
+        .filter_map(|(_, it)| it.client.transactional_id())
+        .collect();
+    for service in setup.focus.services() {
+        let users = setup
+            .focus
+            .services()
+            .iter()
+            .filter(|other| id_of(other) == id_of(service));
+        if let Some(id) = id_of(service).filter(|id| ids.contains(id) && users.count() > 1) {
+            let own = toml_value(&format!("{id}-{}", service.name));
+            draft.set(("producer", &service.name), "config.transactional.id", own);
         }
     }
 }
@@ -311,7 +330,7 @@ pub(super) fn socket_buffers(draft: &mut Draft<'_>) {
 /// Twice as many.
 pub(super) fn more_members(draft: &mut Draft<'_>) {
     let setup = draft.setup;
-    if let Some(group) = draft.group {
+    for group in draft.groups.clone() {
         let members = setup
             .config
             .first_consumers()

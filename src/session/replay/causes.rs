@@ -6,13 +6,15 @@
 use std::cmp::Reverse;
 
 use super::{Replayer, Symptom, Variation};
-use crate::compact::Sort;
+use crate::compact::{Sort, SortedSet};
 use crate::sim::time::SimTime;
 
 /// Other seeds that are replayed at most.
 const SEEDS_MAX: u64 = 3;
 /// Fewer harmed records can be a batch or two that happened to be in flight.
 const RECORDS_FEW: u64 = 100;
+/// From this many, faults that no chain names are tested as a group.
+const GROUP_MIN: usize = 3;
 /// A change of less than one part in so many is not worth a mention.
 const PARTS: u64 = 10;
 
@@ -40,6 +42,10 @@ pub(crate) struct Causes {
     pub(crate) effects: Vec<Tested>,
     /// The other faults that were replayed.
     pub(crate) others: Vec<Tested>,
+    /// Faults that made no difference when they were all left out.
+    pub(crate) cleared: Vec<usize>,
+    /// Faults whose chain was confirmed by a replay with no other fault, with that amount.
+    pub(crate) alone: Vec<Tested>,
     /// Faults that the budget did not cover.
     pub(crate) untested: Vec<usize>,
 }
@@ -78,7 +84,7 @@ pub(crate) struct Noise {
 impl Noise {
     /// Whether a replay with this amount differs from the run by more than another seed would.
     pub(super) fn is_exceeded_by(self, amount: u64) -> bool {
-        amount < self.low && (amount == 0 || self.total - amount > 2 * (self.high - self.low))
+        amount < self.low && (amount == 0 || self.total - amount > self.high - self.low)
     }
 }
 
@@ -108,7 +114,7 @@ impl Replayer<'_> {
         for offset in 1..=SEEDS_MAX {
             let variation = Variation::seed(offset);
             // A seed alone shows nothing, so it must leave room for another replay.
-            if !self.affords(2) && self.outcomes.iter().all(|(done, _)| *done != variation) {
+            if !self.affords(2) && self.known(&variation).is_none() {
                 break;
             }
             let amount = self.amount(variation, symptom)?;
@@ -162,9 +168,7 @@ impl Replayer<'_> {
             attributions: claims.iter().map(unconfirmed).collect(),
             claims,
         };
-        for &fault in &suspects {
-            inquiry.leave_out(fault);
-        }
+        inquiry.leave_out_each(&suspects);
         inquiry
             .causes
             .effects
@@ -192,10 +196,38 @@ struct Inquiry<'a, 'run> {
 }
 
 impl Inquiry<'_, '_> {
-    fn leave_out(&mut self, fault: usize) {
-        let amount = self
-            .replayer
-            .amount(Variation::without(fault, 0), self.symptom);
+    /// Several faults that no chain names are first left out together, which often clears them.
+    fn leave_out_each(&mut self, suspects: &[usize]) {
+        let total = self.noise.total;
+        let is_major = |&fault: &usize| claimed(self.claims, fault) * PARTS >= total;
+        let (major, minor) = suspects.split_at(suspects.partition_point(is_major));
+        for &fault in major {
+            self.leave_out(fault, true);
+        }
+        let is_unnamed = minor.iter().all(|&fault| claimed(self.claims, fault) == 0);
+        if minor.len() >= GROUP_MIN
+            && is_unnamed
+            && !self.causes.effects.is_empty()
+            && self
+                .only(major)
+                .is_some_and(|left| left.abs_diff(total) * PARTS <= total)
+        {
+            self.causes.cleared = minor.to_vec();
+            return;
+        }
+        // A few of many would spend the budget and show nothing.
+        let is_affordable = minor.len() < GROUP_MIN || self.replayer.affords(minor.len() as u64);
+        for &fault in minor {
+            self.leave_out(fault, is_affordable);
+        }
+    }
+
+    fn leave_out(&mut self, fault: usize, may_replay: bool) {
+        let variation = Variation::without(fault, 0);
+        let is_known = may_replay || self.replayer.known(&variation).is_some();
+        let amount = is_known
+            .then(|| self.replayer.amount(variation, self.symptom))
+            .flatten();
         match amount.and_then(|amount| Some((amount, self.is_effect(fault, amount)?))) {
             Some((amount, true)) => self.causes.effects.push((fault, amount)),
             Some((amount, false)) => self.causes.others.push((fault, amount)),
@@ -238,11 +270,11 @@ impl Inquiry<'_, '_> {
         Some(self.noise.total.saturating_sub(amount))
     }
 
-    /// The amount with no fault but this one.
-    fn only(&mut self, kept: Option<usize>) -> Option<u64> {
+    /// The amount with no fault but these.
+    fn only(&mut self, kept: &[usize]) -> Option<u64> {
         let all = 0..self.replayer.faults.len();
         let variation = Variation {
-            omitted: all.filter(|&fault| Some(fault) != kept).collect(),
+            omitted: all.filter(|fault| !kept.contains(fault)).collect(),
             ..Variation::default()
         };
         self.replayer.amount(variation, self.symptom)
@@ -250,8 +282,8 @@ impl Inquiry<'_, '_> {
 
     /// What a fault causes on its own.
     fn alone(&mut self, fault: usize) -> Option<u64> {
-        let amount = self.only(Some(fault))?;
-        Some(amount.saturating_sub(if amount == 0 { 0 } else { self.only(None)? }))
+        let amount = self.only(&[fault])?;
+        Some(amount.saturating_sub(if amount == 0 { 0 } else { self.only(&[])? }))
     }
 
     /// Keeps the fault of each claim that the replays support, then reassigns the others.
@@ -279,6 +311,16 @@ impl Inquiry<'_, '_> {
                 fault: claim.fault,
                 is_confirmed: false,
             });
+        }
+        let confirmed = self.attributions.iter().filter(|to| to.is_confirmed);
+        let confirmed: SortedSet<usize> = confirmed.filter_map(|to| to.fault).collect();
+        for &fault in &confirmed {
+            if !self.has_effect(fault) {
+                let amount = self.only(&[fault]);
+                self.causes
+                    .alone
+                    .extend(amount.map(|amount| (fault, amount)));
+            }
         }
     }
 
@@ -313,7 +355,7 @@ impl Inquiry<'_, '_> {
         {
             return Some(attribution(Some(fault), true));
         }
-        if covers(self.only(None)?, 0) {
+        if covers(self.only(&[])?, 0) {
             return Some(attribution(None, true));
         }
         let alone = |(fault, _, taken)| Some((self.alone(fault)?.saturating_sub(taken), fault));
@@ -337,21 +379,24 @@ impl Inquiry<'_, '_> {
         let effects = self.causes.effects.iter();
         let saved: u64 = effects.map(|(_, amount)| total - amount).sum();
         let partly = (saved > 0).then_some(Conclusion::Effects);
-        if 2 * saved >= total || !self.causes.untested.is_empty() {
+        if 2 * saved >= total {
             return partly;
         }
-        let Some(left) = self.only(None) else {
+        let Some(left) = self.only(&[]) else {
             return partly;
         };
         if 2 * left >= total {
             return Some(Conclusion::Unrelated(left));
+        }
+        if !self.causes.untested.is_empty() {
+            return Some(Conclusion::Combined(left));
         }
         if self.tested().any(|(_, amount)| 2 * amount <= total) {
             return Some(Conclusion::Chance(self.noise));
         }
         let mut enough = Vec::new();
         for &fault in suspects {
-            match self.only(Some(fault)) {
+            match self.only(&[fault]) {
                 Some(amount) if 2 * amount >= total => enough.push((fault, amount)),
                 Some(_) => {}
                 None => return partly,

@@ -19,8 +19,8 @@ use crate::text::strings::escaped;
 
 /// Replays that do not decide between faults may take one part in so many of the budget if
 /// records were harmed or expectations failed, and if there were only warnings.
-const PARTS_FOR_HARM: u64 = 4;
-const PARTS_FOR_WARNINGS: u64 = 16;
+const PARTS_FOR_HARM: u64 = 2;
+const PARTS_FOR_WARNINGS: u64 = 8;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Findings {
@@ -73,6 +73,8 @@ impl Findings {
         disputed
             .retain(|(symptom, claims)| is_harm(symptom) && replayer.suspects(claims).len() > 1);
         disputed.stable_sort_by_key(|(_, claims)| Reverse(claims.iter().map(|it| it.amount).max()));
+        // A decision takes another seed and at least two faults.
+        disputed.retain(|_| replayer.affords(3));
         for (&symptom, claims) in disputed {
             replayer.causes(symptom, claims);
         }
@@ -129,6 +131,7 @@ impl Findings {
 
 impl<'a> Replayer<'a> {
     fn symptoms(&self) -> Vec<Symptom> {
+        use WarningKind::{CompressedInVain, MoreMembersThanPartitions, TinyBatches};
         let original = self.original();
         let harms: SortedSet<_> = original
             .diagnoses
@@ -136,10 +139,17 @@ impl<'a> Replayer<'a> {
             .map(|it| it.harm.measure())
             .collect();
         let harms = harms.iter().map(|&measure| Symptom::Records(measure));
-        let warnings = WarningKind::VARIANTS.iter();
+        let mut warnings = WarningKind::VARIANTS.to_vec();
+        // These waste resources, but delay nothing by themselves.
+        warnings.stable_sort_by_key(|it| {
+            matches!(
+                it,
+                TinyBatches | CompressedInVain | MoreMembersThanPartitions
+            )
+        });
         let others = [Symptom::Expectations]
             .into_iter()
-            .chain(warnings.map(|&it| Symptom::Warning(it)));
+            .chain(warnings.into_iter().map(Symptom::Warning));
         harms
             .chain(others.filter(|&it| original.amount(it) > 0))
             .collect()
@@ -186,23 +196,19 @@ impl<'a> Replayer<'a> {
 
     /// Each fix with the amount that it aims at. Nothing is known of the settings of real clients.
     fn proposals(&self, symptom: Symptom) -> Vec<(Fix, u64)> {
-        let (setup, original) = (self.run.scenario.setup(), self.original());
-        let mut proposals: Vec<(Vec<Fix>, u64)> = match symptom {
+        let (setup, warnings) = (self.run.scenario.setup(), self.run.insight().warnings());
+        match symptom {
             _ if self.run.is_live() => Vec::new(),
-            Symptom::Warning(kind) => (self.warnings(kind).take(1))
-                .map(|index| {
-                    let warning = &self.run.insight().warnings().all()[index];
-                    (fix::for_warning(warning, setup), original.warnings[index].1)
-                })
-                .collect(),
-            _ => (self.diagnoses(symptom))
-                .map(|it| (fix::for_harm(it, setup), it.records))
-                .collect(),
-        };
-        proposals.stable_sort_by_key(|&(_, amount)| Reverse(amount));
-        let each =
-            |(fixes, amount): (Vec<Fix>, u64)| fixes.into_iter().map(move |fix| (fix, amount));
-        proposals.into_iter().flat_map(each).collect()
+            Symptom::Warning(kind) => {
+                let all: Vec<_> = self.warnings(kind).map(|it| &warnings.all()[it]).collect();
+                let amount = self.original().amount(symptom);
+                fix::for_warnings(&all, setup)
+                    .into_iter()
+                    .map(|fix| (fix, amount))
+                    .collect()
+            }
+            _ => fix::for_harm(self.diagnoses(symptom), warnings, setup),
+        }
     }
 
     /// A diagnosis whose fault has changed joins one with that fault, or gets a new chain.

@@ -10,7 +10,7 @@ use crate::insight::warning::WarningKind;
 /// Fixes that are tried for one symptom at most.
 const FIXES_MAX: usize = 5;
 /// The ways in which a record is not delivered by the end of a run.
-const UNDELIVERED: [Measure; 5] = [
+pub(crate) const UNDELIVERED: [Measure; 5] = [
     Measure::Failed,
     Measure::Dropped,
     Measure::Abandoned,
@@ -41,6 +41,14 @@ pub(crate) enum Verdict {
 }
 
 impl Trial {
+    /// Lower is better: by verdict, by what is left, and by the kinds of harm that it adds.
+    fn rank(&self) -> (Verdict, Option<u64>, usize) {
+        let harms = self
+            .price()
+            .filter(|change| change.measure() <= Some(Measure::Reordered));
+        (self.verdict, self.amount, harms.count())
+    }
+
     /// What gets worse.
     pub(crate) fn price(&self) -> impl Iterator<Item = &Change> {
         self.changes.iter().filter(|change| change.is_worse())
@@ -53,12 +61,7 @@ impl Replayer<'_> {
         let mut trials: Vec<Trial> = Vec::new();
         for (fix, amount) in proposals {
             // Nothing is better than a complete cure that harms no other record.
-            let harms = |change: &Change| change.measure() <= Some(Measure::Reordered);
-            let is_cure = |trial: &Trial| {
-                trial.verdict == Verdict::Helps
-                    && trial.amount == Some(0)
-                    && !trial.price().any(harms)
-            };
+            let is_cure = |trial: &Trial| trial.rank() == (Verdict::Helps, Some(0), 0);
             if trials.len() == FIXES_MAX || trials.iter().any(is_cure) {
                 break;
             }
@@ -66,7 +69,7 @@ impl Replayer<'_> {
                 trials.extend(self.trial(symptom, fix, amount));
             }
         }
-        trials.stable_sort_by_key(|trial| (trial.verdict, trial.amount));
+        trials.stable_sort_by_key(Trial::rank);
         trials
     }
 

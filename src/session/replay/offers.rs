@@ -30,14 +30,15 @@ impl Session {
         let setup = self.scenario.setup();
         let mut diagnoses = self.insight.diagnoses().all();
         diagnoses.retain(|it| only.is_none_or(|producer| it.producers.contains(&producer)));
-        diagnoses.stable_sort_by_key(|it| it.harm.measure());
         let is_concerned = |warning: &&Warning| match (warning.subject, only) {
             (Subject::Producer(subject), Some(producer)) => subject == producer,
             _ => true,
         };
-        let warnings = self.insight.warnings().active().filter(is_concerned);
-        let proposals = (diagnoses.iter().flat_map(|it| fix::for_harm(it, setup)))
-            .chain(warnings.flat_map(|it| fix::for_warning(it, setup)));
+        let warnings = self.insight.warnings();
+        let for_harm = fix::for_harm(diagnoses.into_iter(), warnings, setup).into_iter();
+        let active = warnings.active().filter(is_concerned);
+        let proposals = (for_harm.map(|(fix, _)| fix))
+            .chain(active.flat_map(|it| fix::for_warnings(&[it], setup)));
         let mut fixes = Vec::new();
         for fix in proposals.map(Offer::Try).take(4 * OFFERS_MAX) {
             if !fixes.contains(&fix) {

@@ -83,8 +83,9 @@ pub(super) fn accept(run: &mut Run, index: usize) -> Option<Msg> {
     run.model.layer = Layer::None;
     Some(match offer {
         Offer::Without(fault) => show(run, run.session.what_if_without(&fault), Base::Shown),
-        Offer::Try(fix) => begin(run, None, &fix.changes, fix.settings.join(" "), Base::Shown)
-            .unwrap_or_else(Msg::Refused),
+        Offer::Try(fix) => {
+            begin(run, None, &fix.changes, fix.settings(), Base::Shown).unwrap_or_else(Msg::Refused)
+        }
     })
 }
 
