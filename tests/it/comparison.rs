@@ -9,7 +9,7 @@ use crate::stage::Stage;
 
 /// The scenario at `at` seconds, or at its end.
 fn stage(name: &str, at: Option<f64>) -> Stage {
-    let mut stage = Stage::new(name, (120, 36));
+    let mut stage = Stage::narrated(name, (120, 36));
     stage.run.patience = Patience::Whole;
     match at {
         Some(at) => stage.at(at),
