@@ -45,7 +45,7 @@ use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex, TopicPartition};
 use crate::sim::log::partition::Partition;
 use crate::sim::protocol::PeerCallId;
 use crate::sim::runtime::context::Context;
-use crate::sim::time::SimTime;
+use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::{Abort, EndedBy, TransactionStep, TransactionView};
 
 use metadata::TransactionMetadata;
@@ -95,6 +95,8 @@ struct TransactionalId {
     /// The last of them that were replicated, for those who look.
     steps: VecDeque<TransactionStep>,
     last_abort: Option<Abort>,
+    /// When it last expired, and the `transactional.id.expiration.ms` at that time.
+    expired: Option<(SimTime, SimSpan)>,
     /// Transactions that were aborted after `transaction.timeout.ms`.
     timeouts: u64,
 }
@@ -201,6 +203,7 @@ impl Transactions {
             written: Vec::new(),
             steps: VecDeque::new(),
             last_abort: None,
+            expired: None,
             timeouts: 0,
         });
         self.by_name.insert(Arc::clone(name), place);
@@ -247,6 +250,14 @@ impl Cluster {
         self.transactions
             .id(self.transactions.place_of(transactional_id)?)
             .last_abort
+    }
+
+    /// When an id expired and after how long, unless a producer has initialized it since.
+    pub(crate) fn id_expiry(&self, transactional_id: &str) -> Option<(SimTime, SimSpan)> {
+        let id = self
+            .transactions
+            .id(self.transactions.place_of(transactional_id)?);
+        id.expired.filter(|_| id.written.is_empty())
     }
 
     /// The partition of `__transaction_state` that holds a known id.

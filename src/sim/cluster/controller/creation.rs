@@ -11,8 +11,10 @@ use std::sync::Arc;
 use crate::sim::cluster::Cluster;
 use crate::sim::command::{IfNeedless, Layout, NewTopic};
 use crate::sim::config::{Config, PARTITIONS_MAX};
+use crate::sim::extension::Occurrence;
 use crate::sim::ids::{BrokerIndex, TopicIndex};
 use crate::sim::runtime::context::Context;
+use crate::sim::runtime::queue::Rank;
 
 impl Cluster {
     /// The names of the topics that the controller has.
@@ -143,6 +145,8 @@ impl Cluster {
         };
         if self.check_creation(ctx.config, &new).is_ok() {
             self.create_topic(ctx, &new);
+            let created = Occurrence::TopicAutoCreated(topic);
+            ctx.outbox.occurrence(ctx.now, Rank::CONTROLLER, created);
         }
     }
 }
