@@ -428,6 +428,11 @@ impl Insight {
         self.judge.ignores_from(index)
     }
 
+    /// The final observed value of the expectation with this index, without names and units.
+    pub(crate) fn plain_observed(&self, index: usize) -> Option<&str> {
+        self.judge.plain_observed(index)
+    }
+
     /// The diff of the expectation with this index, if it is a failed `log` expectation.
     pub(crate) fn log_diff(&self, index: usize) -> Option<&str> {
         self.judge.log_diff(index)

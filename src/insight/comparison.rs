@@ -72,9 +72,9 @@ impl Change {
                 format!("{} ({name})", measure.label())
             }
             (Values::Measured { measure, .. }, None) => measure.label().to_owned(),
-            (Values::Expected { .. }, Some(name)) => format!("\"{name}\""),
+            (Values::Expected { count: 1, .. }, Some(name)) => format!("\"{name}\""),
             (Values::Expected { count: 1, .. }, None) => "1 expectation".to_owned(),
-            (Values::Expected { count, .. }, None) => format!("{count} expectations"),
+            (Values::Expected { count, .. }, _) => format!("{count} expectations"),
         }
     }
 
@@ -102,10 +102,10 @@ impl Change {
 
     /// `lost 144 → 0`.
     pub(crate) fn text(&self, arrow: &str) -> String {
-        self.parts(arrow).concat()
+        self.label() + &self.parts(arrow).concat()
     }
 
-    /// [`Change::text`] up to the second value, and that value.
+    /// What follows the label in [`Change::text`]: up to the second value, and that value.
     pub(crate) fn parts(&self, arrow: &str) -> [String; 2] {
         let [before, after] = self.shown();
         let at = match self.measured() {
@@ -113,10 +113,7 @@ impl Change {
             Some((Measure::BufferFull, _)) => ["", "at "],
             _ => ["", ""],
         };
-        [
-            format!("{} {}{before} {arrow} {}", self.label(), at[0], at[1]),
-            after,
-        ]
+        [format!(" {}{before} {arrow} {}", at[0], at[1]), after]
     }
 
     /// An expectation is neither worse nor better, because it may describe a fault.
@@ -139,14 +136,20 @@ type Pair = [Option<f64>; 2];
 
 /// The differences that matter. Expectations follow the measures that can explain them.
 pub(crate) fn changes(before: &Summary, after: &Summary) -> Vec<Change> {
-    let totals = |measure| [before.value(measure), after.value(measure)];
-    let mut changes = Vec::new();
+    let mut changes: Vec<Change> = Vec::new();
     for &measure in Measure::ALL {
         if measure == Measure::FIRST_VOLUME {
             changes.extend(expectations(before, after));
         }
-        if measure != Measure::Dropped || totals(measure) != totals(Measure::Refused) {
-            changes.extend(of_measure(measure, before, after));
+        for change in of_measure(measure, before, after) {
+            // Unless an application retries, each refusal drops a record.
+            let repeats = |other: &Change| {
+                let both = other.measured().zip(change.measured());
+                matches!(both, Some(((Measure::Refused, one), (Measure::Dropped, two))) if one == two)
+            };
+            if !changes.iter().any(repeats) {
+                changes.push(change);
+            }
         }
     }
     // A difference that rounding hides is too small to show.
@@ -154,7 +157,8 @@ pub(crate) fn changes(before: &Summary, after: &Summary) -> Vec<Change> {
     changes
 }
 
-/// [`changes`] for one line: expectations with the same two results are counted, not named.
+/// [`changes`] for one line: expectations with the same two results are counted. A single one is
+/// named only if no measure precedes it.
 pub(crate) fn brief_changes(before: &Summary, after: &Summary) -> Vec<Change> {
     let mut brief: Vec<Change> = Vec::new();
     for mut change in changes(before, after) {
@@ -176,7 +180,7 @@ pub(crate) fn brief_changes(before: &Summary, after: &Summary) -> Vec<Change> {
                 *count += 1;
                 continue;
             }
-            change.subject = None;
+            change.subject.take_if(|_| !brief.is_empty());
         }
         brief.push(change);
     }

@@ -7,7 +7,7 @@ use super::focus::FocusSummary;
 use super::replays::Replays;
 use super::served::RealClients;
 use super::warnings::{self, WarningDetails};
-use crate::insight::names;
+use crate::insight::{Judgement, names};
 use crate::session::Session;
 use crate::session::replay::findings::{Findings, Problem};
 use crate::session::replay::{Budget, Symptom};
@@ -25,6 +25,8 @@ pub(crate) struct Details {
     pub(super) records_aborted: u64,
     /// By the name of each simulated producer.
     unsent: Vec<(String, Unsent)>,
+    /// Each observed value, and its released wording for JSON.
+    observed: Vec<(String, String)>,
     /// In the order of the report's warnings.
     pub(super) warnings: Vec<WarningDetails>,
     pub(super) focus: Option<FocusSummary>,
@@ -44,7 +46,19 @@ impl Details {
                 simulation.records_unsent(it),
             )
         };
+        let plain = |(index, judgement): (usize, &Judgement)| {
+            Some((
+                judgement.observed.clone(),
+                insight.plain_observed(index)?.to_owned(),
+            ))
+        };
         Self {
+            observed: insight
+                .judgements()
+                .iter()
+                .enumerate()
+                .filter_map(plain)
+                .collect(),
             unsent: simulation.exact_producers().map(unsent).collect(),
             diagnosis: diagnoses
                 .map(|it| Diagnosis::new(it, &findings, config))
@@ -98,6 +112,17 @@ impl Details {
         add(&mut report["ledger"]["all"], self.unsent());
         for (name, unsent) in &self.unsent {
             add(&mut report["ledger"]["producers"][name], *unsent);
+        }
+        // A served run adds expectations of its own, so positions do not identify them.
+        let mut observed = self.observed.clone();
+        for expected in report["expectations"].as_array_mut().into_iter().flatten() {
+            expected["description"] = expected["observed"].clone();
+            if let Some(index) = observed
+                .iter()
+                .position(|(text, _)| expected["observed"] == *text)
+            {
+                expected["observed"] = json!(observed.remove(index).1);
+            }
         }
         if let Some(focus) = &self.focus {
             report["focus"] = json!(focus);

@@ -1,4 +1,4 @@
-//! The comparison of two runs, on the what-if line and in `kdrill diff`.
+//! The comparison of two runs, on the what-if line and in `kdrill diff`, and observed values in JSON.
 
 use crossterm::event::KeyCode::{End, Enter};
 use kdrill::session::Session;
@@ -6,6 +6,7 @@ use kdrill::tui::Patience;
 use serde_json::{Value, json};
 
 use crate::stage::Stage;
+use crate::support::printed;
 
 /// The scenario at `at` seconds, or at its end.
 fn stage(name: &str, at: Option<f64>) -> Stage {
@@ -32,8 +33,8 @@ fn line(stage: &Stage) -> Option<String> {
 fn suggestions() -> Vec<(String, String)> {
     let files = |path| {
         std::fs::read_dir(path)
-            .unwrap()
-            .map(|it| it.unwrap().path())
+            .expect("a folder")
+            .map(|it| it.expect("an entry").path())
     };
     let folders = files(concat!(env!("CARGO_MANIFEST_DIR"), "/scenarios").into());
     let mut found = Vec::new();
@@ -41,7 +42,7 @@ fn suggestions() -> Vec<(String, String)> {
         let text = std::fs::read_to_string(&path).unwrap_or_default();
         let mut captions = text.lines().filter(|it| it.starts_with("say = "));
         if let Some(set) = captions.find_map(|it| it.split("`--set ").nth(1)?.split('`').next()) {
-            let name = path.file_stem().unwrap().to_str().unwrap();
+            let name = path.file_stem().and_then(|it| it.to_str()).expect("a name");
             found.push((name.to_owned(), set.to_owned()));
         }
     }
@@ -63,8 +64,10 @@ fn assert_changed_results_show(name: &str, set: &str) {
     };
     let whole = stage(name, None);
     let (at_end, end) = (results(&whole.run.session), whole.run.session.now());
-    let shown = check(&what_if(whole, set), &at_end);
-    println!("{name}: {shown}");
+    let mut changed = what_if(whole, set);
+    let shown = check(&changed, &at_end);
+    changed.area.width = 80;
+    println!("{name}\n  {shown}\n  {}", check(&changed, &at_end));
 
     let half = stage(name, Some(end.as_seconds() / 2.0));
     let halfway = results(&half.run.session);
@@ -96,14 +99,18 @@ fn the_line_leads_with_the_subject_of_the_lesson() {
     for (name, first) in [
         ("two-clients", "split keys"),
         ("txn-timeout", "transaction timeouts 1 → 0"),
-        ("slow-consumer", "consumed"),
+        ("slow-consumer", "peak lag"),
         ("hot-key", "max/mean"),
         ("acks-1-loss", "lost"),
     ] {
         let (_, set) = all.iter().find(|(it, _)| it == name).unwrap();
-        let line = line(&what_if(stage(name, None), set)).unwrap();
-        let mut effects = line.split("   ").skip(1).take(2);
-        assert!(effects.any(|it| it.starts_with(first)), "{name}: {line}");
+        let mut changed = what_if(stage(name, None), set);
+        for width in [120, 80] {
+            changed.area.width = width;
+            let line = line(&changed).unwrap();
+            let mut effects = line.split("   ").skip(1).take(2);
+            assert!(effects.any(|it| it.starts_with(first)), "{name}: {line}");
+        }
     }
 }
 
@@ -111,9 +118,9 @@ fn diff_changes(arguments: &str) -> Vec<Value> {
     let output = std::process::Command::new(env!("CARGO_BIN_EXE_kdrill"))
         .args(format!("diff {arguments} --format json").split(' '))
         .output()
-        .unwrap();
-    let report: Value = serde_json::from_slice(&output.stdout).unwrap();
-    report["changes"].as_array().unwrap().clone()
+        .expect("a JSON report");
+    let report: Value = serde_json::from_slice(&output.stdout).expect("a JSON report");
+    report["changes"].as_array().expect("a JSON report").clone()
 }
 
 #[test]
@@ -151,4 +158,16 @@ fn opposite_changes_of_two_producers_both_show() {
     let acked = changes.iter().filter(|it| it["name"] == "records_acked");
     let subjects: Vec<_> = acked.map(|it| &it["subject"]).collect();
     assert_eq!(subjects, ["inline", "handoff"]);
+}
+
+#[test]
+fn json_keeps_the_released_observed_value_beside_its_description() {
+    let report: Value = serde_json::from_str(&printed("too-large --format json")).unwrap();
+    let mut expectations = report["expectations"].as_array().unwrap().iter();
+    let split = expectations
+        .find(|it| it["name"] == "split batches lose no records")
+        .unwrap();
+    assert_eq!(split["observed"], "20000 at 60.000s");
+    let description = "20,000 records at 60 s: total records acknowledged (producer bulk)";
+    assert_eq!(split["description"], description);
 }

@@ -49,9 +49,9 @@ fn an_early_decision_still_reports_the_final_value() {
         ]",
     );
     let expected = [
-        (Held, "1,500 times"),
-        (Failed, "1,500 times"),
-        (Failed, "maximum 40 from"),
+        (Held, "1,500 record-refused events"),
+        (Failed, "1,500 record-refused events"),
+        (Failed, "maximum 40 records from"),
     ];
     for (index, (outcome, observed)) in expected.into_iter().enumerate() {
         let it = &session.insight().judgements()[index];
@@ -68,10 +68,10 @@ fn a_stopped_run_reports_the_window_that_it_covered() {
       { metric = 'ledger.records-acked', reduce = 'max', below = 50 },
     ]";
     let session = run_until(WORKERS, expect, 10.0);
-    let observed = format!("maximum 40 from {} to {}", seconds(0.0), seconds(10.0));
+    let observed = "maximum 40 records from 0 s to 10 s: records acknowledged (all producers)";
     let all = session.insight().judgements();
     assert_eq!([all[0].outcome, all[1].outcome], [Held, Inconclusive]);
-    assert!(all.iter().all(|it| it.observed.ends_with(&observed)));
+    assert!(all.iter().all(|it| it.observed.ends_with(observed)));
 }
 
 #[test]
@@ -102,9 +102,10 @@ fn a_failed_wildcard_names_the_offending_metric() {
         ]",
     );
     let expected = [
-        "2 of 3 within the bound; producer.w2.record-send-total: last value 30",
-        "0 of 3 within the bound; producer.w2.record-send-total: last value 30",
-        "2 of 3 within the bound; producer.big.kdrill-ack-latency-p99-ms: no value",
+        "2 of 3 within the bound; 30 records at 30 s: records sent (producer w2)",
+        "0 of 3 within the bound; 30 records at 30 s: records sent (producer w2)",
+        "2 of 3 within the bound; no value from 0 s to 30 s: 99th percentile send-to-ack latency \
+         of all batches (producer big)",
     ];
     for (index, observed) in expected.into_iter().enumerate() {
         let it = &session.insight().judgements()[index];

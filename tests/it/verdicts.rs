@@ -201,7 +201,8 @@ fn the_end_of_a_run_counts_between_two_samples() {
     let text = scenario(IMPATIENT, "", &[(21, "link cut app *")], expect);
     let all = judged(&text.replace("title", "sample = '20s', title"));
     assert_eq!([all[0].0, all[1].0], [Failed, Failed], "{all:?}");
-    assert_eq!(all[2].1, "0 at 20.000s, the last sample before 25.000s");
+    let observed = "0 records at 20 s, the last sample before 25 s: ";
+    assert!(all[2].1.starts_with(observed), "{all:?}");
 }
 
 #[test]

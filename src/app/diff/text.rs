@@ -42,13 +42,12 @@ pub(super) fn render(comparison: &Comparison, changes: &[Change]) -> String {
         text.push_str("\nChanges from A to B\n");
     }
     for change in changes {
-        let [before, after] = change.shown();
-        let values = format!("{before} → {after}");
+        let values = change.parts("→").concat();
         let label = cut(
             &change.label(),
-            COLUMNS.saturating_sub(values.chars().count() + 3),
+            COLUMNS.saturating_sub(values.chars().count() + 2),
         );
-        append(&mut text, format_args!("  {label} {values}\n"));
+        append(&mut text, format_args!("  {label}{values}\n"));
     }
     parting(&mut text, comparison);
     if comparison.is_same() {

@@ -5,6 +5,10 @@ use crate::text::number;
 
 /// Values that differ by a smaller share of the larger one count as equal.
 const NOISE: f64 = 0.02;
+/// The same for a p99, which depends on few batches.
+const LATENCY_NOISE: f64 = 0.1;
+/// Up to this max/mean, a topic counts as even.
+const EVEN: f64 = 1.25;
 
 #[derive(Clone, Copy, PartialEq)]
 enum Unit {
@@ -86,15 +90,17 @@ measures! {
     /// Thread time spent waiting for buffer space.
     Blocked "blocked_seconds" "blocked" Seconds LESS 0.001;
     /// Records of a topic's fullest partition over the mean.
-    Skew "max_over_mean" "max/mean" Ratio LESS 0.1;
+    Skew "max_over_mean" "max/mean" Ratio LESS 0.05;
     Lag "lag" "lag" Count LESS 100.0;
+    /// The largest lag so far, of the groups whose lag is sampled.
+    PeakLag "lag_peak" "peak lag" Count LESS 100.0;
     /// The age of the oldest open transaction.
     OpenTime "transaction_open_seconds" "transaction open for" Seconds LESS 1.0;
+    Acked "records_acked" "acked" Count MORE 1.0;
     /// The p99 of the time from `send()` to the acknowledgement.
-    Latency "latency_p99_seconds" "p99" Seconds LESS 0.0005;
+    Latency "latency_p99_seconds" "p99" Seconds LESS 0.002;
     /// Records without a delivery result.
     Pending "records_under_way" "pending" Count LESS 100.0;
-    Acked "records_acked" "acked" Count MORE 1.0;
     /// Neutral, because it includes duplicates.
     Consumed "records_consumed" "consumed" Count NEUTRAL 1.0;
     Rebalances "rebalances" "rebalances" Count LESS 1.0;
@@ -126,7 +132,7 @@ impl Measure {
     pub(super) fn combine(self, one: f64, other: f64) -> f64 {
         match self {
             Self::BufferFull => one.min(other),
-            Self::Skew | Self::OpenTime | Self::Latency => one.max(other),
+            Self::Skew | Self::PeakLag | Self::OpenTime | Self::Latency => one.max(other),
             _ => one + other,
         }
     }
@@ -143,6 +149,11 @@ impl Measure {
 
     pub(super) fn matters(self, pair: Pair) -> bool {
         let larger = pair.into_iter().flatten().fold(0.0, f64::max);
-        self.increase(pair).abs() >= self.least_difference().max(NOISE * larger)
+        let noise = match self {
+            Self::Skew if larger <= EVEN => return false,
+            Self::Latency => LATENCY_NOISE,
+            _ => NOISE,
+        };
+        self.increase(pair).abs() >= self.least_difference().max(noise * larger)
     }
 }

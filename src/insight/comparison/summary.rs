@@ -5,13 +5,16 @@ use std::sync::Arc;
 use super::{Measure, Pair};
 use crate::compact::SortedMap;
 use crate::insight::metrics::latency::{PRODUCERS_MAX, Stage};
+use crate::insight::metrics::metric::{GroupFigure, Metric};
 use crate::insight::metrics::reading::{Spread, of_topic};
 use crate::insight::metrics::registry::consumer::consumed;
+use crate::insight::metrics::series::Series;
 use crate::insight::{Insight, Outcome, names};
 use crate::sim::Simulation;
 use crate::sim::config::Config;
 use crate::sim::fact::Fact;
 use crate::sim::ids::{GroupIndex, ProducerIndex, TopicIndex};
+use crate::sim::time::SimTime;
 
 /// A topic's skew counts from this many records per partition on.
 const SKEW_RECORDS_MIN: u64 = 10;
@@ -146,7 +149,7 @@ impl Summary {
             let load = insight.sampler().pressure().loads.get(producer.index());
             let sampled = load.and_then(|load| load.first_full);
             let full = sampled.map(|at| exhausted.get(&producer).map_or(at, |it| at.min(*it)));
-            self.add(subject, Measure::BufferFull, full.map(|at| at.as_seconds()));
+            self.add(subject, Measure::BufferFull, full.map(SimTime::as_seconds));
             if producer.index() < PRODUCERS_MAX {
                 self.add(subject, Measure::Latency, p99(producer));
             } else {
@@ -192,7 +195,11 @@ impl Summary {
                 (Measure::Rebalances, group.generation.max(0) as u64),
                 (Measure::Consumed, consumed(&reading, group) as u64),
             ];
-            self.count(&Subject::Group(group.index), &counts);
+            let subject = &Subject::Group(group.index);
+            self.count(subject, &counts);
+            let lag = insight.series(Metric::Group(group.index, GroupFigure::Lag));
+            let samples = lag.map(Series::total).filter(|it| !it.is_empty());
+            self.add(subject, Measure::PeakLag, samples.map(|it| it.max));
         }
     }
 

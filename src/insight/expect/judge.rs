@@ -94,6 +94,8 @@ pub struct Judge {
     judgements: Vec<Judgement>,
     /// Diffs of failed `log` expectations, by index.
     diffs: SortedMap<usize, String>,
+    /// Final observed values without names and units, by index.
+    plain: SortedMap<usize, String>,
     /// For each expectation, the topics whose keys it is about.
     key_topics: Arc<[Vec<TopicIndex>]>,
     /// The first limit of the engine that changed the run's course.
@@ -139,6 +141,7 @@ impl Judge {
             states: Vec::with_capacity(expectations.len()),
             judgements: Vec::with_capacity(expectations.len()),
             diffs: SortedMap::new(),
+            plain: SortedMap::new(),
             key_topics: (expectations.iter())
                 .map(|spec| keys::topics(&spec.expectation.check, config))
                 .collect(),
@@ -184,6 +187,10 @@ impl Judge {
 
     pub(crate) fn ignores_from(&self, index: usize) -> bool {
         self.expectations[index].ignores_from
+    }
+
+    pub(crate) fn plain_observed(&self, index: usize) -> Option<&str> {
+        self.plain.get(&index).map(String::as_str)
     }
 
     pub(crate) fn log_diff(&self, index: usize) -> Option<&str> {
@@ -274,9 +281,9 @@ impl Judge {
         let simulation = records.simulation;
         let now = simulation.now();
         let is_over = simulation.end() <= now;
-        let mut diffs = SortedMap::new();
+        let (mut diffs, mut plain) = (SortedMap::new(), SortedMap::new());
         for (index, ((spec, state), judgement)) in self.each().enumerate() {
-            let (decision, is_certain) = match (state, &spec.expectation.check) {
+            let (decision, is_certain) = match (&*state, &spec.expectation.check) {
                 // A window that has closed is already decided.
                 (State::Metric(state), _) => (state.finish(now), false),
                 (State::Event(state), Check::Event(check)) => (state.finish(check), is_over),
@@ -292,9 +299,16 @@ impl Judge {
                 }
                 (_, Check::Metric(_) | Check::Event(_)) => continue,
             };
+            let text = match state {
+                State::Metric(state) => state.plain(now),
+                State::Event(state) => state.plain(),
+                State::AtEnd | State::Invalid => decision.observed.clone(),
+            };
             if is_certain || judgement.outcome != Outcome::Pending {
+                plain.insert(index, text);
                 judgement.update(decision, now);
             } else {
+                plain.insert(index, format!("run stopped at {now}; {text}"));
                 let observed = format!(
                     "run stopped at {}; {}",
                     wording::time(now),
@@ -303,15 +317,21 @@ impl Judge {
                 judgement.update(Outcome::Inconclusive.with(observed), now);
             }
         }
-        self.diffs = diffs;
-        self.withdraw_unfounded(simulation, monitor);
+        self.withdraw_unfounded(simulation, monitor, &mut plain);
+        (self.diffs, self.plain) = (diffs, plain);
     }
 
     /// Makes the outcomes inconclusive that may be due to a limit of kdrill.
-    fn withdraw_unfounded(&mut self, simulation: &Simulation, monitor: &Monitor) {
+    fn withdraw_unfounded(
+        &mut self,
+        simulation: &Simulation,
+        monitor: &Monitor,
+        plain: &mut SortedMap<usize, String>,
+    ) {
         let limit = self.limit;
         let key_topics = Arc::clone(&self.key_topics);
-        for (((spec, state), judgement), topics) in self.each().zip(&*key_topics) {
+        for (index, ((spec, state), judgement)) in self.each().enumerate() {
+            let topics = &key_topics[index];
             let is_about_limit = event::is_about(spec, FactKind::LimitReached.name());
             let limit =
                 limit.filter(|(at, _)| !is_about_limit && Some(*at) <= judgement.decided_at);
@@ -332,7 +352,13 @@ impl Judge {
             };
             if let Some(reason) = reason.or_else(gap) {
                 judgement.outcome = Outcome::Inconclusive;
-                judgement.observed = format!("{}; but {reason}", judgement.observed);
+                for text in plain
+                    .get_mut(&index)
+                    .into_iter()
+                    .chain([&mut judgement.observed])
+                {
+                    *text = format!("{text}; but {reason}");
+                }
             }
         }
     }

@@ -28,6 +28,8 @@ const HEIGHT_TABLE: u16 = 44;
 const LABEL_CELLS: u16 = 8;
 /// Cells between two columns or effects.
 const GAP: u16 = 3;
+/// The most cells of a change's label, which may hold a long name.
+const NAME_CELLS: u16 = 44;
 /// Time over which the share of waiting is taken.
 const WAIT_SPAN: SimSpan = SimSpan::from_seconds(1);
 
@@ -98,7 +100,7 @@ impl<'a> Difference<'a> {
         for change in &self.changes {
             let [a, b] = change.shown();
             let cells = [
-                (change.label(), styles.text.heading),
+                (label(change, self.theme), styles.text.heading),
                 (a, styles.text.plain),
                 (b, styles.text.plain),
                 (change.difference(), styles.text.strong),
@@ -149,12 +151,17 @@ pub(super) fn effects(scene: &Scene<'_>, changes: &[Change]) -> Vec<Vec<Span<'st
     }
     let effect = |change: &Change| {
         let [lead, value] = change.parts(theme.glyphs.arrow);
+        let lead = label(change, theme) + &lead;
         vec![
             theme.plain(lead),
             Span::styled(value, theme.styles.text.strong),
         ]
     };
     changes.iter().map(effect).collect()
+}
+
+fn label(change: &Change, theme: &Theme) -> String {
+    text::fit(&change.label(), NAME_CELLS, theme.glyphs.ellipsis).into_owned()
 }
 
 /// The width of an effect with the gap before it.

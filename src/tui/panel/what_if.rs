@@ -8,13 +8,6 @@ use crate::insight::expect::judge::Outcome;
 use crate::tui::scene::Scene;
 use crate::tui::text;
 
-const ERRORS: [Measure; 4] = [
-    Measure::Lost,
-    Measure::Failed,
-    Measure::Refused,
-    Measure::Abandoned,
-];
-
 /// The line for this width; `None` without a what-if. What was changed gives way to its effects.
 pub(crate) fn line(scene: &Scene<'_>, width: u16) -> Option<Line<'static>> {
     let (what_if, before) = (scene.model.view().what_if.as_ref()?, scene.previous()?);
@@ -32,8 +25,11 @@ pub(crate) fn line(scene: &Scene<'_>, width: u16) -> Option<Line<'static>> {
                 vec![Span::styled(goals(scene), theme.styles.text.strong)],
             );
         }
+        let mut harms = Measure::ALL
+            .iter()
+            .take_while(|it| **it <= Measure::Reordered);
         // That nothing fails is the answer that the user may be looking for.
-        if ERRORS.iter().all(|&it| after.value(it) == Some(0.0)) {
+        if harms.all(|&it| after.value(it) == Some(0.0)) {
             effects.insert(effects.len().min(2), vec![theme.dim("no errors")]);
         }
         effects

@@ -84,6 +84,18 @@ impl EventState {
         self.count > 0
     }
 
+    /// The observed value in the JSON report, whose wording is released.
+    pub(super) fn plain(&self) -> String {
+        match self.span {
+            None => "never".to_owned(),
+            Some((first, _)) if self.count == 1 => format!("once, at {first}"),
+            Some((first, last)) => {
+                let count = number::count(self.count);
+                format!("{count} times, first at {first}, last at {last}")
+            }
+        }
+    }
+
     pub(super) fn observed(&self) -> String {
         let (kind, filter) = (&self.kind, &self.filter);
         match self.span.map(|(first, last)| (time(first), time(last))) {
@@ -91,7 +103,7 @@ impl EventState {
             Some((first, _)) if self.count == 1 => format!("1 {kind} event{filter}, at {first}"),
             Some((first, last)) => {
                 let count = number::count(self.count);
-                format!("{count} {kind} events{filter}, from {first} to {last}")
+                format!("{count} {kind} events{filter}, first at {first}, last at {last}")
             }
         }
     }

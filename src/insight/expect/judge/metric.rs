@@ -52,6 +52,8 @@ struct Track {
     /// What is measured, and of which subject.
     label: String,
     unit: MetricUnit,
+    /// Says which match or aggregate of a wildcard this is.
+    path: Option<String>,
     seen: Bucket,
     /// The samples since the last one that had a value.
     missing: u64,
@@ -107,18 +109,18 @@ impl MetricState {
             _ => 0,
         };
         let groups = across.groups(&watched).zip(&metrics);
+        let aggregate =
+            |count| (across.is_aggregate()).then(|| format!("{across} of {count} series"));
         let tracks = groups.map(|(group, metric)| Track {
             metrics: group.to_vec(),
             label: format!(
                 "{} ({})",
                 wording::meaning(*metric),
-                if across.is_aggregate() {
-                    format!("{across} of {} series", group.len())
-                } else {
-                    wording::subject(metric.subject, config)
-                }
+                aggregate(group.len()).unwrap_or_else(|| wording::subject(metric.subject, config))
             ),
             unit: metric.definition().unit,
+            path: aggregate(group.len())
+                .or_else(|| check.path.contains('*').then(|| metric.path(config))),
             seen: Bucket::EMPTY,
             missing: 0,
             top: BinaryHeap::new(),
@@ -235,11 +237,15 @@ impl MetricState {
 
     /// The run ends at `now`, possibly before the window does.
     pub(super) fn finish(&self, now: SimTime) -> Decision {
-        let until = match self.window {
+        self.outcome()
+            .with(self.observed(Some(self.covered_until(now))))
+    }
+
+    fn covered_until(&self, now: SimTime) -> SimTime {
+        match self.window {
             Window::Reduced { from, .. } if !self.is_closed && from <= now => now,
             Window::At(end) | Window::Reduced { to: end, .. } => end,
-        };
-        self.outcome().with(self.observed(Some(until)))
+        }
     }
 
     /// Whether any sample was above zero.
@@ -284,9 +290,8 @@ impl MetricState {
             .unwrap_or(Outcome::Inconclusive)
     }
 
-    /// Describes the samples up to `until`, which is `None` while more are to come. Of several
-    /// series it names the worst one, or the best one for `any`.
-    fn observed(&self, until: Option<SimTime>) -> String {
+    /// The worst series, or the best one for `any`.
+    fn deciding(&self) -> &Track {
         let sign = if self.across == Across::Any {
             -1.0
         } else {
@@ -300,15 +305,20 @@ impl MetricState {
             let margin = value.map_or(0.0, |value| margin(self.bound, value));
             (Ordered(sign * class), Ordered(sign * margin))
         };
-        let track = self
-            .tracks
-            .iter()
-            .min_by_key(rank)
-            .unwrap_or(&self.tracks[0]);
+        let track = self.tracks.iter().min_by_key(rank);
+        track.unwrap_or(&self.tracks[0])
+    }
+
+    /// Describes the samples up to `until`, which is `None` while more are to come.
+    fn observed(&self, until: Option<SimTime>) -> String {
+        let track = self.deciding();
         let (reduce, reduced) = (self.reduce(), track.reduced(self.reduce()));
         let value = reduced.map_or("no value".to_owned(), |value| {
             let value = wording::with_unit(&self.shown(value), track.unit);
-            format!("{}{value}", reduce_prefix(reduce))
+            match reduce {
+                Reduce::Last => value,
+                _ => format!("{} {value}", reduce_word(reduce)),
+            }
         });
         let end = |at| match at {
             SimTime::NEVER => "the scenario's end".to_owned(),
@@ -332,7 +342,39 @@ impl MetricState {
                 }
             }
         };
-        let text = format!("{value} {when}: {}{}", track.label, self.caveat(track));
+        self.among_all(format!(
+            "{value} {when}: {}{}",
+            track.label,
+            self.caveat(track)
+        ))
+    }
+
+    /// The final observed value in the JSON report, whose wording is released.
+    pub(super) fn plain(&self, now: SimTime) -> String {
+        let (track, reduce, to) = (self.deciding(), self.reduce(), self.covered_until(now));
+        let value = match (track.reduced(reduce).map(|it| self.shown(it)), self.window) {
+            (None, _) => "no value".to_owned(),
+            (Some(value), Window::At(_)) => value,
+            (Some(value), _) => format!("{} {value}", reduce_word(reduce)),
+        };
+        let when = match (self.window, to.as_nanos() % self.interval.as_nanos().max(1)) {
+            (Window::At(SimTime::NEVER), _) => "at the scenario's end".to_owned(),
+            (Window::At(_), early @ 1..) if !self.reads_end => {
+                let sampled = SimTime::from_nanos(to.as_nanos() - early);
+                format!("at {sampled}, the last sample before {to}")
+            }
+            (Window::At(_), _) => format!("at {to}"),
+            (Window::Reduced { from, .. }, _) if to == SimTime::NEVER => {
+                format!("from {from} to the scenario's end")
+            }
+            (Window::Reduced { from, .. }, _) => format!("from {from} to {to}"),
+        };
+        let path = (track.path.as_ref()).map_or_else(String::new, |path| format!("{path}: "));
+        self.among_all(format!("{path}{value} {when}{}", self.caveat(track)))
+    }
+
+    /// Says how many of several series pass, before the text about one of them.
+    fn among_all(&self, text: String) -> String {
         match self.tracks.len() {
             1 => text,
             count => {
@@ -452,14 +494,14 @@ fn margin(bound: Bound, value: f64) -> f64 {
     }
 }
 
-const fn reduce_prefix(reduce: Reduce) -> &'static str {
+const fn reduce_word(reduce: Reduce) -> &'static str {
     match reduce {
-        Reduce::Min => "minimum ",
-        Reduce::Max => "maximum ",
-        Reduce::Mean => "mean ",
-        Reduce::Last => "",
-        Reduce::P99 => "99th percentile ",
-        Reduce::Sum => "sum ",
+        Reduce::Min => "minimum",
+        Reduce::Max => "maximum",
+        Reduce::Mean => "mean",
+        Reduce::Last => "last value",
+        Reduce::P99 => "99th percentile",
+        Reduce::Sum => "sum",
     }
 }
 
