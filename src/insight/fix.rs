@@ -5,6 +5,7 @@
 mod remedies;
 
 use std::cmp::Reverse;
+use std::fmt::Display;
 
 use super::ledger::DuplicateCause;
 use super::warning::{Subject, Warning, WarningKind, Warnings};
@@ -305,7 +306,7 @@ impl<'a> Draft<'a> {
     }
 
     /// Sets `path` in the table of this kind and name. The user sees the path's last key.
-    fn set(&mut self, (kind, name): (&str, &str), path: &str, value: impl ToString) {
+    fn set(&mut self, (kind, name): (&str, &str), path: &str, value: impl Display) {
         let (config, value) = (&self.setup.config, value.to_string());
         let (table, tables) = match kind {
             "producer" => (

@@ -12,7 +12,7 @@ use crate::session::replay::Symptom;
 use crate::session::replay::findings::{Problem, Revised};
 use crate::session::replay::fixes::Verdict;
 use crate::text::number;
-use crate::text::strings::{escaped, listed};
+use crate::text::strings::{append, escaped, listed};
 
 /// The report has two lines before these.
 const LINES_MAX: usize = 10;
@@ -84,7 +84,8 @@ impl Answer {
         for (label, lines) in fitting.into_iter().flatten() {
             for (index, line) in lines.iter().enumerate() {
                 let label = if index == 0 { label } else { "" };
-                *text += &format!("  {label:<0$}{1}\n", LABEL_COLUMNS - 2, unbound(line));
+                let width = LABEL_COLUMNS - 2;
+                append(text, format_args!("  {label:<width$}{}\n", unbound(line)));
             }
         }
     }

@@ -4,6 +4,7 @@ use serde_json::{Value, json};
 
 use super::model::rounded;
 use super::text::line;
+use crate::compact::Sort;
 use crate::insight::comparison::{Change, Measure};
 use crate::insight::events::message::count;
 use crate::session::replay::Symptom;
@@ -12,7 +13,7 @@ use crate::session::replay::faults::Fault;
 use crate::session::replay::findings::Problem;
 use crate::session::replay::fixes::{Trial, UNDELIVERED, Verdict};
 use crate::text::number;
-use crate::text::strings::{escaped, listed};
+use crate::text::strings::{append, escaped, listed};
 
 /// Commands that one sentence names at most.
 const NAMED_MAX: usize = 4;
@@ -41,6 +42,10 @@ pub(super) fn command(fault: &Fault) -> String {
         escaped(&fault.line),
         rounded(fault.at.as_seconds())
     )
+}
+
+fn faults(tested: &[Tested]) -> Vec<usize> {
+    tested.iter().map(|&(fault, _)| fault).collect()
 }
 
 impl Replays<'_> {
@@ -107,87 +112,102 @@ impl Replays<'_> {
         }
     }
 
+    /// The conclusion as a sentence, and the faults about which it says everything.
+    fn conclusion(self) -> Option<(String, Vec<usize>)> {
+        let causes = &self.problem.causes;
+        Some(match &causes.conclusion {
+            Conclusion::NoFault | Conclusion::Effects => return None,
+            Conclusion::Untested => (
+                format!("The cause is untested: {}.", self.untested()),
+                causes.untested.clone(),
+            ),
+            Conclusion::Together(needed) => {
+                let left = causes
+                    .effects
+                    .iter()
+                    .filter(|(fault, _)| needed.contains(fault));
+                let left = left.map(|&(_, amount)| amount).max().unwrap_or(0);
+                let one = if needed.len() == 2 {
+                    "either"
+                } else {
+                    "any one"
+                };
+                let (commands, clause) = (self.commands(needed.clone(), "and"), self.clause(left));
+                match left {
+                    0 => (
+                        format!("{commands} are needed together: without {one}, {clause}."),
+                        needed.clone(),
+                    ),
+                    _ => (
+                        format!("{commands} are needed together for most of it."),
+                        Vec::new(),
+                    ),
+                }
+            }
+            Conclusion::Enough(enough) => {
+                let least = enough.iter().map(|&(_, amount)| amount).min().unwrap_or(0);
+                let (commands, clause) = (self.commands(faults(enough), "or"), self.clause(least));
+                let text = match enough.len() {
+                    1 => format!("{commands} is enough: with no other command, {clause}."),
+                    _ => format!(
+                        "Either {commands} is enough: with only one of them, {clause} at least."
+                    ),
+                };
+                (text, faults(enough))
+            }
+            Conclusion::Combined(left) => {
+                let all = format!(
+                    "all {} commands, {}.",
+                    self.faults.len(),
+                    self.clause(*left)
+                );
+                match causes.untested[..] {
+                    [] => (
+                        format!("No single command decides, but without {all}"),
+                        faults(&causes.others),
+                    ),
+                    _ => (format!("Without {all}"), Vec::new()),
+                }
+            }
+            Conclusion::Unrelated(left) => (
+                format!("Even without any command, {}.", self.clause(*left)),
+                faults(&causes.others),
+            ),
+            Conclusion::Chance(noise) => {
+                let (seed, clause) = (noise.furthest.0, self.clause(noise.furthest.1));
+                (
+                    format!("Replays cannot confirm a cause: with seed {seed}, {clause}."),
+                    faults(&causes.others),
+                )
+            }
+        })
+    }
+
     /// The conclusion, and then the evidence that it does not state. Empty if nothing can be
     /// left out.
     pub(super) fn causes(self) -> Vec<String> {
         let causes = &self.problem.causes;
-        let faults = |tested: &[Tested]| tested.iter().map(|&(fault, _)| fault).collect::<Vec<_>>();
-        let (mut effects, mut others) = (causes.effects.clone(), faults(&causes.others));
-        others.extend(&causes.cleared);
-        let mut alone = causes.alone.clone();
-        others.retain(|fault| !faults(&alone).contains(fault));
-        let conclusion = match &causes.conclusion {
-            Conclusion::NoFault => return Vec::new(),
-            Conclusion::Untested => Some(format!("The cause is untested: {}.", self.untested())),
-            Conclusion::Effects => None,
-            Conclusion::Together(needed) => {
-                let left = effects.iter().filter(|(fault, _)| needed.contains(fault));
-                let left = left.map(|&(_, amount)| amount).max().unwrap_or(0);
-                effects.retain(|&(fault, _)| left > 0 || !needed.contains(&fault));
-                Some(format!(
-                    "{} are needed together: without {}, {}{}.",
-                    self.commands(needed.iter().copied(), "and"),
-                    if needed.len() == 2 {
-                        "either"
-                    } else {
-                        "any one"
-                    },
-                    self.clause(left),
-                    if left > 0 { " at most" } else { "" },
-                ))
-            }
-            Conclusion::Enough(enough) => {
-                others.retain(|fault| !faults(enough).contains(fault));
-                alone.retain(|(fault, _)| !faults(enough).contains(fault));
-                let least = enough.iter().map(|&(_, amount)| amount).min().unwrap_or(0);
-                let (either, bound) = match enough.len() {
-                    1 => ("", ""),
-                    _ => ("Either ", " at least"),
-                };
-                let commands = self.commands(faults(enough), "or");
-                Some(format!(
-                    "{either}{commands} is enough: alone, {}{bound}.",
-                    self.clause(least)
-                ))
-            }
-            Conclusion::Combined(left) => {
-                let (clause, all) = (
-                    self.clause(*left),
-                    count(self.faults.len() as u64, "command"),
-                );
-                Some(match causes.untested[..] {
-                    [] => format!("No single command decides, but without all {all}, {clause}."),
-                    _ => format!("Without all {all}, {clause}."),
-                })
-            }
-            Conclusion::Unrelated(left) => {
-                others.clear();
-                Some(format!("Even without any command, {}.", self.clause(*left)))
-            }
-            Conclusion::Chance(noise) => {
-                others.clear();
-                let (seed, amount) = noise.furthest;
-                let clause = self.clause(amount);
-                Some(format!(
-                    "Replays cannot confirm a cause: with seed {seed}, {clause}."
-                ))
-            }
-        };
+        let (conclusion, stated) = self.conclusion().unzip();
+        let is_new = |fault: &usize| stated.as_ref().is_none_or(|it| !it.contains(fault));
         let mut sentences = Vec::from_iter(conclusion);
-        sentences.extend(effects.into_iter().map(|effect| self.without(effect)));
-        for (fault, amount) in alone {
+        let effects = causes.effects.iter().filter(|(fault, _)| is_new(fault));
+        sentences.extend(effects.map(|&effect| self.without(effect)));
+        for &(fault, amount) in causes.alone.iter().filter(|(fault, _)| is_new(fault)) {
             let (command, clause) = (command(&self.faults[fault]), self.clause(amount));
             sentences.push(format!("With only {command}, {clause}."));
         }
-        if !others.is_empty() {
-            sentences.push(format!(
-                "No clear effect: {}.",
-                self.commands(others, "and")
-            ));
-        }
-        if !causes.untested.is_empty() && causes.conclusion != Conclusion::Untested {
-            let commands = self.commands(causes.untested.iter().copied(), "and");
-            sentences.push(format!("Untested ({}): {commands}.", self.untested()));
+        let mut others = [faults(&causes.others), causes.cleared.clone()].concat();
+        others.retain(|fault| !faults(&causes.alone).contains(fault));
+        let untested = format!("Untested ({})", self.untested());
+        for (label, mut named) in [
+            ("No clear effect", others),
+            (&untested, causes.untested.clone()),
+        ] {
+            named.retain(is_new);
+            named.stable_sort_by_key(|&fault| fault);
+            if !named.is_empty() {
+                sentences.push(format!("{label}: {}.", self.commands(named, "and")));
+            }
         }
         sentences
     }
@@ -265,7 +285,7 @@ impl Replays<'_> {
                     } else {
                         shell_words::quote(&set)
                     };
-                    *text += &format!("{}  --set {set}\n", head(""));
+                    append(text, format_args!("{}  --set {set}\n", head("")));
                 }
             }
         }

@@ -1,5 +1,7 @@
 //! The settings of each remedy, in the spelling of each client.
 
+use std::fmt::Display;
+
 use super::Draft;
 use crate::kafka::rdkafka_partitioner::RdkafkaPartitioner;
 use crate::kafka::settings::{Acks, CleanupPolicy, CompressionType};
@@ -21,7 +23,7 @@ const TRANSACTIONAL_ID_EXPIRATION: u64 = 604_800_000;
 
 type Setting = Option<(&'static str, String)>;
 
-fn setting(is_needed: bool, key: &'static str, value: impl ToString) -> Setting {
+fn setting(is_needed: bool, key: &'static str, value: impl Display) -> Setting {
     is_needed.then(|| (key, value.to_string()))
 }
 
@@ -59,7 +61,7 @@ impl Draft<'_> {
         }
     }
 
-    fn brokers(&mut self, key: &str, value: impl ToString) {
+    fn brokers(&mut self, key: &str, value: impl Display) {
         self.set(("cluster", ""), &format!("config.{key}"), value);
     }
 

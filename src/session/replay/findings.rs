@@ -100,7 +100,7 @@ impl Findings {
                     .diagnoses
                     .extend(replayer.revise(symptom, &attributions)),
                 Symptom::Warning(kind) => {
-                    warnings.extend(replayer.warnings(kind).zip(attributions))
+                    warnings.extend(replayer.warnings(kind).zip(attributions));
                 }
                 Symptom::Expectations => {}
             }
@@ -248,7 +248,9 @@ impl<'a> Replayer<'a> {
             Some(seen) => {
                 let mut links = seen.cause.links().to_vec();
                 links.truncate(links.len() - usize::from(fault.is_some()));
-                links.iter_mut().for_each(|link| link.at = None);
+                for link in &mut links {
+                    link.at = None;
+                }
                 self.ending_at(links, fault)
             }
             None => self.redirected(&harm.cause, fault),
