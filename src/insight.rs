@@ -102,6 +102,7 @@ pub struct Insight {
     log: EventLog,
     history: why::History,
     diagnoses: why::Diagnoses,
+    is_diagnosing: bool,
     warnings: Warnings,
     evidence: Evidence,
     judge: Judge,
@@ -136,6 +137,7 @@ impl Insight {
             log: EventLog::default(),
             history: why::History::default(),
             diagnoses: why::Diagnoses::default(),
+            is_diagnosing: true,
             warnings: Warnings::default(),
             evidence: Evidence::new(producers),
             judge,
@@ -477,7 +479,15 @@ impl Insight {
         self.warnings.check(&checkup);
     }
 
+    /// Saves the time that diagnoses take, in a run of which only the totals matter.
+    pub(crate) const fn stop_diagnosing(&mut self) {
+        self.is_diagnosing = false;
+    }
+
     fn diagnose(&mut self, simulation: &Simulation) {
+        if !self.is_diagnosing {
+            return;
+        }
         let mut diagnoses = std::mem::take(&mut self.diagnoses);
         diagnoses.sample(simulation, self);
         self.diagnoses = diagnoses;

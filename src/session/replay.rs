@@ -26,6 +26,9 @@ use faults::Fault;
 /// Copies of the run just before its faults that are kept at most.
 const SNAPSHOTS_MAX: usize = 16;
 
+/// A replay is expected to take up to one part in so many more than the run.
+const MARGIN_PARTS: u64 = 8;
+
 /// The engine events that all replays of one run may take together.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Budget(u64);
@@ -167,7 +170,8 @@ impl<'a> Replayer<'a> {
 
     /// Whether so many replays from the start are expected to fit.
     fn affords(&self, replays: u64) -> bool {
-        self.spent.saturating_add(self.cost.saturating_mul(replays)) <= self.limit
+        let needed = (self.cost + self.cost / MARGIN_PARTS).saturating_mul(replays);
+        self.spent.saturating_add(needed) <= self.limit
     }
 
     fn known(&self, variation: &Variation) -> Option<Rc<Outcome>> {
@@ -183,13 +187,17 @@ impl<'a> Replayer<'a> {
         if let Some(outcome) = self.known(&variation) {
             return Ok(outcome);
         }
-        if !self.affords(1) {
+        if self.spent.saturating_add(self.cost) > self.limit {
             return Err(Skipped::Budget);
         }
         let mut session = match variation.omitted.first() {
             Some(&first) if variation.seed == 0 => self.before(self.faults[first].at)?,
             _ => self.start(self.scenario(&variation)?),
         };
+        // Only replays of the same seed and settings lend their chains to the run.
+        if variation.seed > 0 || !variation.overrides.is_empty() {
+            session.insight.stop_diagnosing();
+        }
         for &fault in &variation.omitted {
             session.omit(&self.faults[fault].commands);
         }

@@ -1,6 +1,7 @@
 //! The diagnosis of a headless report: each kind of harm, down to its fault or setting.
 
 mod decoys;
+mod replays;
 
 use kdrill::scenario::{Overrides, Source, open};
 use kdrill::session::{Memory, Session};

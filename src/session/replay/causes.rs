@@ -7,11 +7,12 @@ use std::cmp::Reverse;
 
 use super::{Replayer, Symptom, Variation};
 use crate::compact::{Sort, SortedSet};
+use crate::insight::comparison::Measure;
 use crate::sim::time::SimTime;
 
 /// Other seeds that are replayed at most.
 const SEEDS_MAX: u64 = 3;
-/// Fewer harmed records can be a batch or two that happened to be in flight.
+/// Fewer harmed records can be a batch or two.
 const RECORDS_FEW: u64 = 100;
 /// From this many, faults that no chain names are tested as a group.
 const GROUP_MIN: usize = 3;
@@ -109,7 +110,12 @@ impl Replayer<'_> {
     /// One other seed is enough if it gives about the same large amount.
     pub(super) fn noise(&mut self, symptom: Symptom) -> Option<Noise> {
         let total = self.original().amount(symptom);
-        let is_few = matches!(symptom, Symptom::Records(_)) && total < RECORDS_FEW;
+        // A record fails after a long wait, but other harm can hit whatever is in flight.
+        let is_timed = matches!(
+            symptom,
+            Symptom::Records(Measure::Failed | Measure::Refused)
+        );
+        let is_few = matches!(symptom, Symptom::Records(_)) && !is_timed && total < RECORDS_FEW;
         let mut others = Vec::new();
         for offset in 1..=SEEDS_MAX {
             let variation = Variation::seed(offset);

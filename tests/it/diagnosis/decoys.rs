@@ -1,4 +1,5 @@
-//! Generated runs with one harmful fault and one decoy.
+//! Generated runs with one harmful fault and one decoy, and their chains without replays, as `w`
+//! shows them.
 //!
 //! Runs decide which is which, by the totals of their reports and not by the diagnosis: the plan
 //! harms no record without faults or with the decoy alone, and does with the other fault.
@@ -13,7 +14,7 @@ use crate::sandbox::Sandbox;
 
 /// Runs a plan with each of these sets of faults.
 fn reports(sandbox: &Sandbox, plan: &Plan, faults: &[Vec<&Episode>]) -> Vec<Value> {
-    let mut line = "run --format json base.toml".to_owned();
+    let mut line = "run --format json --replay-budget 0 base.toml".to_owned();
     for (index, episodes) in faults.iter().enumerate() {
         let plan = Plan {
             episodes: episodes.iter().copied().cloned().collect(),
