@@ -331,11 +331,16 @@ fn names_a_real_cause(sandbox: &Sandbox, seed: u64) -> Option<bool> {
     let mut named = episodes
         .iter()
         .filter(|it| it.steps.iter().any(|step| Some(step.at_ms) == root));
-    Some(named.any(|fault| {
+    let is_real = named.any(|fault| {
         let left = total(&unreplayed(&|other| other != fault), kind);
         2 * total(&report, kind).saturating_sub(left) >= records
             || 2 * total(&unreplayed(&|other| other == fault), kind) >= records
-    }))
+    });
+    if !is_real {
+        run(&|_| true, "--replay-budget 0");
+        println!("{}\n{}\n", sandbox.read("plan.toml"), chain(found));
+    }
+    Some(is_real)
 }
 
 /// The seeds that miss among `count` runs, half from even and half from odd seeds.
