@@ -143,11 +143,8 @@ pub(crate) fn changes(before: &Summary, after: &Summary) -> Vec<Change> {
         }
         for change in of_measure(measure, before, after) {
             // Unless an application retries, each refusal drops a record.
-            let repeats = |other: &Change| {
-                let both = other.measured().zip(change.measured());
-                matches!(both, Some(((Measure::Refused, one), (Measure::Dropped, two))) if one == two)
-            };
-            if !changes.iter().any(repeats) {
+            let refusals = change.measured().map(|(_, pair)| (Measure::Refused, pair));
+            if measure != Measure::Dropped || changes.iter().all(|it| it.measured() != refusals) {
                 changes.push(change);
             }
         }

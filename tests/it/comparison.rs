@@ -1,10 +1,11 @@
-//! The comparison of two runs, on the what-if line and in `kdrill diff`, and observed values in JSON.
+//! The comparison of two runs, on the what-if line, in `kdrill diff` and in a debrief.
 
-use crossterm::event::KeyCode::{End, Enter};
+use crossterm::event::KeyCode::{End, Enter, Right, Up};
 use kdrill::session::Session;
 use kdrill::tui::Patience;
 use serde_json::{Value, json};
 
+use crate::sandbox::Sandbox;
 use crate::stage::Stage;
 use crate::support::printed;
 
@@ -64,10 +65,7 @@ fn assert_changed_results_show(name: &str, set: &str) {
     };
     let whole = stage(name, None);
     let (at_end, end) = (results(&whole.run.session), whole.run.session.now());
-    let mut changed = what_if(whole, set);
-    let shown = check(&changed, &at_end);
-    changed.area.width = 80;
-    println!("{name}\n  {shown}\n  {}", check(&changed, &at_end));
+    let shown = check(&what_if(whole, set), &at_end);
 
     let half = stage(name, Some(end.as_seconds() / 2.0));
     let halfway = results(&half.run.session);
@@ -112,6 +110,15 @@ fn the_line_leads_with_the_subject_of_the_lesson() {
             assert!(effects.any(|it| it.starts_with(first)), "{name}: {line}");
         }
     }
+}
+
+#[test]
+fn a_control_before_the_end_reports_the_skew() {
+    let changed = stage("hot-key", Some(20.0)).type_in("t");
+    changed
+        .press(&[Up, Up, Up, Right])
+        .shows("max/mean 2.4")
+        .shows("→ 4.5");
 }
 
 fn diff_changes(arguments: &str) -> Vec<Value> {
@@ -170,4 +177,15 @@ fn json_keeps_the_released_observed_value_beside_its_description() {
     assert_eq!(split["observed"], "20000 at 60.000s");
     let description = "20,000 records at 60 s: total records acknowledged (producer bulk)";
     assert_eq!(split["description"], description);
+}
+
+#[test]
+fn a_debrief_compares_what_its_table_lacks_and_gives_units() {
+    let sandbox = Sandbox::of("incidents");
+    sandbox.write("idle.txt", "");
+    // Nothing fails in this incident: without a repair, `shop` only stays blocked for longer.
+    let debrief = sandbox.run("rehearse dark-brokers --script idle.txt --mode operator", 1);
+    debrief
+        .has("From reference solution to this attempt: unsent ")
+        .has("it rose by 0 records)");
 }

@@ -94,6 +94,25 @@ fn every_built_in_challenge_is_solved_by_its_solution_and_by_nothing_lazier() {
 }
 
 #[test]
+fn every_built_in_answer_is_justified_by_a_sentence() {
+    let sandbox = course();
+    for number in 1..=24 {
+        let printed = sandbox.pipe("1\n", &format!("learn {number}"), 0);
+        assert!(!printed.out.contains("Observed:"), "{}", printed.out);
+        printed.has(if number == 7 {
+            "on four partitions"
+        } else {
+            "Your prediction was"
+        });
+    }
+}
+
+#[test]
+fn an_answer_without_evidence_shows_the_observed_value() {
+    attempt("").has("BufferExhaustedException events, first at");
+}
+
+#[test]
 fn the_documented_challenge_is_sound() {
     let sandbox = course();
     fs::create_dir(sandbox.path("own")).expect("a folder");

@@ -7,6 +7,8 @@ use crate::text::number;
 const NOISE: f64 = 0.02;
 /// The same for a p99, which depends on few batches.
 const LATENCY_NOISE: f64 = 0.1;
+/// The same for acknowledged records, which depend on how many are pending.
+const ACKED_NOISE: f64 = 0.05;
 /// Up to this max/mean, a topic counts as even.
 const EVEN: f64 = 1.25;
 
@@ -94,8 +96,8 @@ measures! {
     Lag "lag" "lag" Count LESS 100.0;
     /// The largest lag so far, of the groups whose lag is sampled.
     PeakLag "lag_peak" "peak lag" Count LESS 100.0;
-    /// The age of the oldest open transaction.
-    OpenTime "transaction_open_seconds" "transaction open for" Seconds LESS 1.0;
+    /// The longest time that a transaction was open, or has been so far.
+    OpenTime "transaction_longest_seconds" "longest transaction" Seconds LESS 1.0;
     Acked "records_acked" "acked" Count MORE 1.0;
     /// The p99 of the time from `send()` to the acknowledgement.
     Latency "latency_p99_seconds" "p99" Seconds LESS 0.002;
@@ -152,6 +154,7 @@ impl Measure {
         let noise = match self {
             Self::Skew if larger <= EVEN => return false,
             Self::Latency => LATENCY_NOISE,
+            Self::Acked => ACKED_NOISE,
             _ => NOISE,
         };
         self.increase(pair).abs() >= self.least_difference().max(noise * larger)

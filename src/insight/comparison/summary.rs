@@ -213,10 +213,9 @@ impl Summary {
                 (Measure::Commits, stats.commits),
             ];
             self.count(subject, &counts);
-            let open = stats
-                .opened
-                .map(|at| simulation.now().since(at).as_seconds());
-            self.add(subject, Measure::OpenTime, open.or(Some(0.0)));
+            let open = stats.opened.map(|at| simulation.now().since(at));
+            let longest = open.max(stats.longest_duration).unwrap_or_default();
+            self.add(subject, Measure::OpenTime, Some(longest.as_seconds()));
         }
     }
 }

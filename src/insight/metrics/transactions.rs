@@ -21,6 +21,7 @@ pub(crate) struct TransactionStats {
     /// When the open transaction began.
     pub(crate) opened: Option<SimTime>,
     pub(super) last_duration: Option<SimSpan>,
+    pub(crate) longest_duration: Option<SimSpan>,
     pub(super) partitions: usize,
     pub(super) producer: Option<ProducerIdAndEpoch>,
 }
@@ -53,6 +54,7 @@ impl Transactions {
                     stats.commits += u64::from(*state == CompleteCommit);
                     stats.aborts += u64::from(*state == CompleteAbort);
                     stats.last_duration = Some(stamped.at.since(opened));
+                    stats.longest_duration = stats.longest_duration.max(stats.last_duration);
                 }
             }
         }
