@@ -59,10 +59,10 @@ impl Session {
         let mut sets = self.scenario.origin.overrides.set.clone();
         let changes = self.choose_variants(changes, &mut sets)?.into_iter();
         let (paths, keys): (Vec<_>, Vec<_>) = changes.partition(|it| is_scenario_path(&it.0));
-        self.check_unchanged()?;
+        let reopened = self.reopen_unchanged()?;
         if !keys.is_empty() {
             let producer = producer.ok_or_else(|| problem("the scenario has no producer"))?;
-            let table = self.table_of(producer)?;
+            let table = self.table_of(producer, &reopened)?;
             if self.names.producers().nth(1).is_some() {
                 let all = if table == self.names.producer_name(producer) {
                     ""
@@ -190,20 +190,23 @@ impl Session {
     }
 
     /// An edit of the files would show up as an effect of the what-if.
-    fn check_unchanged(&self) -> Result<(), CommandProblem> {
-        if self
-            .reopen(&[])
-            .is_ok_and(|it| scenario::continued::is_same_run(&it, &self.scenario))
+    fn reopen_unchanged(&self) -> Result<Loaded, CommandProblem> {
+        if let Ok(reopened) = self.reopen(&[])
+            && scenario::continued::is_same_run(&reopened, &self.scenario)
         {
-            return Ok(());
+            return Ok(reopened);
         }
         let text = "the scenario's files no longer give this run";
         Err(problem(text).hint("restart to load them again"))
     }
 
     /// The name of a producer's table: its own, or that of all instances of a `count`.
-    fn table_of(&self, producer: ProducerIndex) -> Result<&str, CommandProblem> {
-        let service = self.scenario.setup.focus.service_of(producer);
+    fn table_of<'a>(
+        &self,
+        producer: ProducerIndex,
+        scenario: &'a Loaded,
+    ) -> Result<&'a str, CommandProblem> {
+        let service = scenario.setup.focus.service_of(producer);
         service.map(|service| service.name.as_str()).ok_or_else(|| {
             let name = self.names.producer_name(producer);
             problem(format!("`{name}` was started by a command")).hint("change it with `deploy`")

@@ -350,10 +350,9 @@ impl Inquiry<'_, '_> {
             .iter()
             .filter(|&&(_, saved, taken)| covers(saved, taken));
         let best = saving.max_by_key(|&&(fault, saved, _)| (self.has_effect(fault), saved, fault));
-        // Chance does not overrule a chain that ends at a setting.
-        if let Some(&(fault, ..)) = best.filter(|it| self.has_effect(it.0) || claim.fault.is_some())
-        {
-            return Some(attribution(Some(fault), self.has_effect(fault)));
+        let best = best.map(|&(fault, ..)| attribution(Some(fault), self.has_effect(fault)));
+        if let Some(best) = best.filter(|best| best.is_confirmed) {
+            return Some(best);
         }
         if let Some(fault) = claim
             .fault
@@ -363,6 +362,9 @@ impl Inquiry<'_, '_> {
         }
         if covers(self.only(&[])?, 0) {
             return Some(attribution(None, true));
+        }
+        if best.is_some() {
+            return best;
         }
         let alone = |(fault, _, taken)| Some((self.alone(fault)?.saturating_sub(taken), fault));
         let (effect, fault) = candidates.into_iter().filter_map(alone).max()?;

@@ -48,10 +48,9 @@ pub(crate) fn with_offers(
     lines
 }
 
+/// Several to a line, as far as they fit.
 fn offer_lines(theme: &Theme, offers: &[Offer], width: u16) -> Vec<Line<'static>> {
-    let mut lines = vec![Line::from(
-        theme.dim("Untested so far. To check it with a what-if:"),
-    )];
+    let mut lines = vec![Line::from(theme.dim("Test it:"))];
     for (key, offer) in ('a'..).zip(offers) {
         let words = match offer {
             Offer::Without(fault) => {
@@ -63,13 +62,21 @@ fn offer_lines(theme: &Theme, offers: &[Offer], width: u16) -> Vec<Line<'static>
             }
             Offer::Try(fix) => format!("try {}", fix.label()),
         };
-        let mut key = format!("{key} ");
-        for words in text::wrap(&text::visible(&words), width.saturating_sub(2)) {
-            let key = std::mem::replace(&mut key, "  ".to_owned());
-            lines.push(Line::from(vec![
+        let mut key = format!("  {key} ");
+        for words in text::wrap(&text::visible(&words), width.saturating_sub(4)) {
+            let key = std::mem::replace(&mut key, " ".repeat(4));
+            let spans = [
                 Span::styled(key, theme.styles.text.accent),
                 theme.plain(words),
-            ]));
+            ];
+            let cells: usize = spans.iter().map(Span::width).sum();
+            match lines
+                .last_mut()
+                .filter(|line| line.width() + cells <= width.into())
+            {
+                Some(line) => line.extend(spans),
+                None => lines.push(Line::from(Vec::from(spans))),
+            }
         }
     }
     lines
