@@ -20,6 +20,7 @@ pub mod ledger;
 pub(crate) mod metrics;
 pub(crate) mod monitor;
 pub mod names;
+pub(crate) mod obstacle;
 pub(crate) mod overview;
 pub(crate) mod pipeline;
 pub mod placing;
@@ -468,6 +469,7 @@ impl Insight {
 
     fn check_up(&mut self, simulation: &Simulation) {
         self.evidence.note_groups(&self.views.groups);
+        self.ledger.follow_idempotence(simulation);
         let checkup = Checkup {
             simulation,
             producers: &self.views.producers,

@@ -43,6 +43,34 @@ impl Observed {
     }
 }
 
+/// The first finding that stops or slows a producer, in the order of the warnings.
+pub(super) fn holding_up(producer: ProducerIndex, simulation: &Simulation) -> Option<Observed> {
+    let checks = [
+        authentication_failing,
+        authorization_failing,
+        address_unreachable,
+        idle_connections_dropped,
+        slow_callbacks,
+        compression_bound,
+        host_bandwidth_bound,
+        socket_buffer_bound,
+        protocol_mismatch,
+        transactional_id_expired,
+    ];
+    checks.iter().find_map(|check| check(producer, simulation))
+}
+
+/// The first finding that slows a running broker, in the order of the warnings.
+pub(super) fn overloading(broker: BrokerIndex, simulation: &Simulation) -> Option<Observed> {
+    let checks = [
+        heap_pressure,
+        handlers_saturated,
+        broker_bandwidth_bound,
+        replication_buffer_bound,
+    ];
+    checks.iter().find_map(|check| check(broker, simulation))
+}
+
 pub(super) fn authentication_failing(
     producer: ProducerIndex,
     simulation: &Simulation,

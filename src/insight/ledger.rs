@@ -353,6 +353,14 @@ impl Ledger {
         }
     }
 
+    /// A deploy can change `enable.idempotence`, which decides the cause of a duplicate.
+    pub(super) fn follow_idempotence(&mut self, simulation: &Simulation) {
+        for producer in simulation.exact_producers() {
+            let is_idempotent = simulation.client_settings(producer).is_idempotent();
+            self.identity(producer).is_idempotent = is_idempotent;
+        }
+    }
+
     fn identity(&mut self, producer: ProducerIndex) -> &mut Identity {
         if self.identities.len() <= producer.index() {
             self.identities

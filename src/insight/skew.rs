@@ -17,6 +17,7 @@ use crate::sim::view::{BrokerView, PartitionView};
 
 use super::metrics::reading::Spread;
 use super::names;
+use super::obstacle::{DISK_SKEWS, of_follower};
 use super::placing::{Placer, Placing, placers};
 
 /// A partition with more than so many times the mean of its topic is flagged.
@@ -30,8 +31,6 @@ const SPREAD_BYTES: u64 = 1024 * 1024;
 const CAUSE_SHARE: f64 = 0.5;
 /// Keys that are looked at, the hottest.
 const HOTTEST_MAX: usize = 64;
-/// A disk that is this far behind makes its broker slow.
-const DISK_BEHIND: SimSpan = SimSpan::from_millis(100);
 /// A broker whose handlers need so much longer for a request than the quickest one's is slow.
 const REQUEST_TIME_BEHIND: SimSpan = SimSpan::from_millis(5);
 /// Requests in hand, over the mean of all brokers, from which a broker is slow.
@@ -100,9 +99,7 @@ impl Skew {
 
     /// [`Cause::words`], as far as the cause is known.
     pub(crate) fn words(&self, simulation: &Simulation) -> String {
-        let known = self.known_cause(simulation);
-        let unknown = || "the keys or partitioner of a real client favor it".to_owned();
-        known.map_or_else(unknown, |it| it.words(simulation.config()))
+        (self.cause).words_for(self.spread.fullest.name().topic, simulation)
     }
 
     /// [`Cause::brief`], likewise.
@@ -119,6 +116,14 @@ impl Skew {
 }
 
 impl Cause {
+    /// [`Cause::words`], unless real clients write to the topic.
+    pub(super) fn words_for(&self, topic: TopicIndex, simulation: &Simulation) -> String {
+        if simulation.has_real_records(topic) {
+            return "the keys or partitioner of a real client favor it".to_owned();
+        }
+        self.words(simulation.config())
+    }
+
     /// It in a few words: `key tenant-1 has 15.8 % of the records`.
     pub fn words(&self, config: &Config) -> String {
         match self {
@@ -284,7 +289,16 @@ fn cause_without_keys(
     let is_behind = |other: Option<BrokerIndex>| {
         other.is_none_or(|other| slow.contains(&other) || is_link_slow(simulation, loads, other))
     };
-    if others.into_iter().any(is_behind) {
+    let awaits_follower = |other: &PartitionView| {
+        let leader = other.leader.filter(|_| other.index != fullest.index);
+        let is_held = |&it: &BrokerIndex| {
+            leader
+                .and_then(|leader| of_follower(it, leader, simulation))
+                .is_some()
+        };
+        other.isr.iter().any(is_held)
+    };
+    if others.into_iter().any(is_behind) || partitions.iter().any(awaits_follower) {
         return Cause::SlowOthers;
     }
     Cause::Chance
@@ -327,7 +341,7 @@ pub fn slow_brokers(simulation: &Simulation) -> BTreeSet<BrokerIndex> {
             REQUESTS_MIN <= view.requests && REQUESTS_OVER_MEAN * mean < f64::from(view.requests);
         let takes_long =
             quickest.is_some_and(|least| least + REQUEST_TIME_BEHIND <= view.request_time);
-        DISK_BEHIND <= view.disk_backlog || has_many || takes_long
+        DISK_SKEWS <= view.disk_backlog || has_many || takes_long
     };
     views
         .iter()

@@ -17,19 +17,23 @@ mod findings;
 mod groups;
 mod harm;
 mod history;
+pub(crate) mod page;
+mod partitioning;
 mod producer;
 pub(crate) mod row;
 mod symptoms;
+mod warnings;
 
 use std::sync::Arc;
 
 use super::Insight;
 use super::metrics::subject::transactional_id;
-use super::warning::{Subject, Warning, WarningKind};
+use super::obstacle::Obstacle;
+use super::warning::{Subject, WarningKind};
 use crate::sim::Simulation;
 use crate::sim::config::{Config, Peer};
 use crate::sim::fact::Fact;
-use crate::sim::ids::{BrokerIndex, GroupIndex, PartitionIndex, ProducerIndex, TopicIndex};
+use crate::sim::ids::{BrokerIndex, GroupIndex, PartitionIndex, ProducerIndex};
 use crate::sim::symptom::SymptomKind;
 use crate::sim::time::SimTime;
 
@@ -37,7 +41,6 @@ pub(crate) use diagnosis::{Diagnoses, Diagnosis};
 pub(crate) use harm::{Family, Harm};
 use history::Applied;
 pub(super) use history::History;
-pub(super) use producer::{DISK_BEHIND, REQUEST_SLOW, connection, is_throttled, longest_wait};
 
 /// Links of a chain at most.
 pub const LINKS_MAX: usize = 12;
@@ -105,7 +108,9 @@ enum Effect {
     /// A producer's records are on their way and do not come to an end.
     Unfinished(ProducerIndex),
     /// A producer's requests to a broker get no answer, or may not be sent.
-    Unanswered(ProducerIndex, BrokerIndex),
+    Unanswered(ProducerIndex, BrokerIndex, Obstacle),
+    /// A producer exceeds its quota.
+    Throttled(ProducerIndex),
     /// A client does not know its topics.
     NoMetadata(ProducerIndex),
     /// A client's calls wait for the coordinator of its transactions.
@@ -118,22 +123,30 @@ enum Effect {
     Deposed(PartitionIndex, BrokerIndex),
     /// A partition has lost the end of its log.
     Truncated(PartitionIndex),
-    /// One partition of a topic has far more records than the others.
-    Skewed(TopicIndex),
+    /// A partition gets far more records than the others of its topic.
+    Skewed(PartitionIndex),
+    /// Keys or partitioners prefer a partition.
+    Favored(PartitionIndex),
+    /// A replica is not in the ISR.
+    OutOfSync(PartitionIndex, BrokerIndex),
     /// A partition has fewer replicas in sync than acks=all needs.
     TooFewInSync(PartitionIndex),
     /// A leader waits for a follower before it answers acks=all.
-    FollowerBehind(PartitionIndex, BrokerIndex),
+    FollowerBehind(PartitionIndex, Option<BrokerIndex>),
     /// A broker does not serve.
     Away(BrokerIndex),
     /// A broker halted by itself, or had to recover its logs.
     Halted(BrokerIndex, SymptomKind),
     /// A broker's disk is behind.
     DiskBehind(BrokerIndex),
+    /// A broker's handlers take long for each request.
+    SlowRequests(BrokerIndex),
     /// Nothing, or little, passes between two ends.
     LinkBroken(Peer, Peer),
     /// A group is behind.
     GroupBehind(GroupIndex),
+    /// A group processes less than is produced.
+    SlowConsumers(GroupIndex),
     /// A group rebalances repeatedly.
     Rebalances(GroupIndex),
     /// Restarts of a group's members cause rebalances.
@@ -144,12 +157,18 @@ enum Effect {
     SourceRewound(GroupIndex),
     /// A transaction is open in a partition, and holds readers up.
     OpenTransaction(PartitionIndex),
+    /// No coordinator tracks a partition's open transaction.
+    Hanging(PartitionIndex),
     /// A partition lacks a transaction's marker.
     MarkerSkipped(PartitionIndex),
+    /// Another producer has the same transactional id.
+    SharedId(ProducerIndex),
     /// An application process is stopped, or gone.
     ProcessStopped(ProducerIndex),
     /// A problem with a socket, host, address, login, thread, disk or heap.
     Finding(WarningKind, Subject),
+    /// An active warning.
+    Warned(WarningKind, Subject),
 }
 
 /// What an effect comes from.
@@ -160,7 +179,9 @@ enum Cause {
     Command(Applied),
     /// A setting or circumstance at which the chain ends.
     Root(Link),
-    /// Nothing that is known.
+    /// One more link, and the command behind it. That command is not a fault in force.
+    Via(Link, Box<Self>),
+    /// Nothing more that is known.
     Unknown,
 }
 
@@ -199,7 +220,7 @@ pub fn why(question: Question, simulation: &Simulation, insight: &Insight) -> Ve
     case.chains(case.asked(question))
 }
 
-/// The same, followed by the diagnoses of the harm so far.
+/// The same, followed by the diagnoses of the harm so far. Without either, the warnings.
 pub(crate) fn with_diagnoses(
     question: Question,
     simulation: &Simulation,
@@ -218,6 +239,9 @@ pub(crate) fn with_diagnoses(
             Question::Cluster => false,
         },
     );
+    if chains.is_empty() && question != Question::Warnings {
+        return with_diagnoses(Question::Warnings, simulation, insight);
+    }
     chains
 }
 
@@ -246,10 +270,11 @@ impl<'a> Case<'a> {
         let mut chains: Vec<Chain> = Vec::new();
         for effect in effects {
             let chain = self.follow(Cause::Effect(effect)).chain.to_vec();
-            let root = chain.last().cloned();
-            // Of the chains that end at the same command, keep the longest.
-            let is_same = |other: &Chain| {
-                other.last() == root.as_ref() && other.iter().any(|link| chain.contains(link))
+            // Of the chains that end at the same command, keep the longest. Each hot partition
+            // keeps its own.
+            let is_same = |other: &Chain| match effect {
+                Effect::Skewed(_) => other.contains(&chain[0]),
+                _ => other.last() == chain.last(),
             };
             match chains.iter().position(is_same) {
                 Some(place) if chains[place].len() < chain.len() => chains[place] = chain,
@@ -271,53 +296,8 @@ impl<'a> Case<'a> {
             Question::Partitions => self.of_partitions(),
             Question::Transactions => self.of_transactions(),
             Question::Cluster => self.of_cluster(),
-            Question::Warnings => {
-                let warnings = self.insight.warnings().active();
-                let mut effects: Vec<_> = warnings.flat_map(|it| self.of_warning(it)).collect();
-                effects.dedup();
-                effects
-            }
+            Question::Warnings => self.of_warnings(|_| true),
             Question::Events => self.of_events(),
-        }
-    }
-
-    fn of_warning(self, warning: &Warning) -> Vec<Effect> {
-        match (warning.subject, warning.kind()) {
-            (Subject::Producer(producer), Some(WarningKind::MetadataBlocked)) => {
-                vec![Effect::NoMetadata(producer)]
-            }
-            (
-                Subject::Producer(producer),
-                Some(WarningKind::TinyBatches | WarningKind::LingerBound),
-            ) if longest_wait(&self.simulation.producer(producer)).is_some() => {
-                vec![Effect::Waits(producer)]
-            }
-            (Subject::Producer(producer), _) => self.of_producer(producer),
-            (Subject::Broker(broker), _) => self.of_broker(broker),
-            (Subject::Topic(topic), Some(WarningKind::MarkerSkipped)) => {
-                let partitions = self.harmful_skips().map(|it| it.partition);
-                let of_topic = partitions.filter(|it| it.name().topic == topic);
-                of_topic.map(Effect::MarkerSkipped).collect()
-            }
-            (Subject::Topic(topic), _) => {
-                let mut effects = self.of_partitions();
-                effects.retain(|effect| match effect {
-                    Effect::Leaderless(partition) | Effect::TooFewInSync(partition) => {
-                        partition.name().topic == topic
-                    }
-                    _ => false,
-                });
-                if effects.is_empty() && self.skew(topic).is_some() {
-                    effects.push(Effect::Skewed(topic));
-                }
-                effects
-            }
-            (Subject::Group(group), _) => {
-                let mut effects = self.findings(warning.subject);
-                effects.push(groups::of_warning(group, warning));
-                effects
-            }
-            (Subject::Run, _) => self.of_partitions(),
         }
     }
 
@@ -354,7 +334,12 @@ impl<'a> Case<'a> {
         }
     }
 
-    fn follow(self, mut cause: Cause) -> Explanation {
+    fn follow(self, cause: Cause) -> Explanation {
+        self.trace(cause).0
+    }
+
+    /// Also says whether the chain ends at a setting that is a problem by itself.
+    fn trace(self, mut cause: Cause) -> (Explanation, bool) {
         let (mut chain, mut explained) = (Vec::new(), Vec::new());
         while let Cause::Effect(effect) = cause {
             if explained.contains(&effect) || LINKS_MAX <= chain.len() {
@@ -367,6 +352,24 @@ impl<'a> Case<'a> {
         }
         let is_load = matches!(explained.last(), Some(Effect::Load(_)));
         let is_fault = matches!(cause, Cause::Command(_)) && !is_load;
+        if let Cause::Via(link, fault) = cause {
+            chain.push(link);
+            cause = *fault;
+        }
+        let is_setting = matches!(
+            explained.last(),
+            Some(
+                Effect::Finding(..)
+                    | Effect::Warned(..)
+                    | Effect::Throttled(_)
+                    | Effect::SlowRequests(_)
+                    | Effect::SlowConsumers(_)
+                    | Effect::Favored(_)
+                    | Effect::Hanging(_)
+                    | Effect::MarkerSkipped(_)
+                    | Effect::SharedId(_)
+            )
+        );
         let mut command = None;
         match cause {
             Cause::Command(applied) => {
@@ -374,13 +377,14 @@ impl<'a> Case<'a> {
                 command = Some(Arc::new(applied));
             }
             Cause::Root(link) => chain.push(link),
-            Cause::Effect(_) | Cause::Unknown => {}
+            Cause::Effect(_) | Cause::Via(..) | Cause::Unknown => {}
         }
-        Explanation {
+        let explanation = Explanation {
             chain: chain.into(),
             is_fault,
             command,
-        }
+        };
+        (explanation, is_setting)
     }
 
     fn explain(self, effect: Effect) -> (Link, Cause) {
@@ -389,14 +393,17 @@ impl<'a> Case<'a> {
             Effect::Restarting(producer) => self.restarting(producer),
             Effect::Full(producer) => self.full(producer),
             Effect::Unfinished(producer) => self.unfinished(producer),
-            Effect::Unanswered(producer, broker) => self.unanswered(producer, broker),
+            Effect::Unanswered(producer, broker, it) => self.unanswered(producer, broker, it),
+            Effect::Throttled(producer) => self.throttled(producer),
             Effect::NoMetadata(producer) => self.no_metadata(producer),
             Effect::Coordinator(producer) => self.coordinator(producer),
             Effect::Load(producer) => self.load(producer),
             Effect::Leaderless(partition) => self.leaderless(partition),
             Effect::Deposed(partition, broker) => self.deposed(partition, broker),
             Effect::Truncated(partition) => self.truncated(partition),
-            Effect::Skewed(topic) => self.skewed(topic),
+            Effect::Skewed(partition) => self.skewed(partition),
+            Effect::Favored(partition) => self.favored(partition),
+            Effect::OutOfSync(partition, broker) => self.out_of_sync(partition, broker),
             Effect::TooFewInSync(partition) => self.too_few_in_sync(partition),
             Effect::FollowerBehind(partition, follower) => {
                 self.follower_behind(partition, follower)
@@ -404,16 +411,21 @@ impl<'a> Case<'a> {
             Effect::Away(broker) => self.away(broker),
             Effect::Halted(broker, kind) => self.halted(broker, kind),
             Effect::DiskBehind(broker) => self.disk_behind(broker),
+            Effect::SlowRequests(broker) => self.slow_requests(broker),
             Effect::LinkBroken(a, b) => self.link_broken(a, b),
             Effect::GroupBehind(group) => self.group_behind(group),
+            Effect::SlowConsumers(group) => self.slow_consumers(group),
             Effect::Rebalances(group) => self.rebalances(group),
             Effect::Restarts(group) => self.restarts(group),
             Effect::SourceDuplicates(group) => self.source_duplicates(group),
             Effect::SourceRewound(group) => self.source_rewound(group),
             Effect::OpenTransaction(partition) => self.open_transaction(partition),
+            Effect::Hanging(partition) => self.hanging(partition),
             Effect::MarkerSkipped(partition) => self.marker_skipped(partition),
+            Effect::SharedId(producer) => self.shared_id(producer),
             Effect::ProcessStopped(producer) => self.process_stopped(producer),
             Effect::Finding(finding, subject) => self.finding(finding, subject),
+            Effect::Warned(kind, subject) => self.warned(kind, subject),
         }
     }
 }

@@ -56,7 +56,7 @@ pub struct Debrief {
     pub faults: Vec<Moment>,
     /// What each warning said when it was first raised, and when that was.
     pub warnings: Vec<Moment>,
-    /// From what was seen when an alert fired last, first, to where it came from, last.
+    /// From the page, first, to its fault, last. Empty if no such chain was found.
     pub chains: Vec<Vec<String>>,
     /// What really happened, in words.
     pub cause: String,

@@ -19,6 +19,7 @@ pub(crate) mod inspection;
 pub(crate) mod log;
 pub mod narration;
 pub(crate) mod operator;
+mod page;
 pub mod plan;
 pub(crate) mod playbook;
 pub(crate) mod result_note;
@@ -36,7 +37,8 @@ use std::sync::Arc;
 use crate::compact::Sort;
 use crate::insight::Insight;
 use crate::insight::events::row::Event;
-use crate::insight::why::{Chain, Question, why};
+use crate::insight::why::Chain;
+use crate::insight::why::page::{Paged, of_page};
 use crate::sim::Simulation;
 use crate::sim::config::Config;
 use crate::sim::event_batch::EventBatch;
@@ -174,7 +176,7 @@ pub struct Rehearsal {
     taken: usize,
     /// Records that were acknowledged later than the objective allows.
     late: u64,
-    /// Where it came from, as it stood when an alert fired last: it is told in the debrief.
+    /// The chain of the first page that has one, for the debrief.
     chains: Vec<Chain>,
     verdict: Verdict,
     /// The last sample.
@@ -275,8 +277,10 @@ impl Rehearsal {
         self.now = now;
         let pages = self.pages.len();
         self.sample_alerts(insight, now);
-        if pages < self.pages.len() && self.verdict == Verdict::UnderWay {
-            self.ask_why(insight, simulation);
+        if self.chains.is_empty() && self.verdict == Verdict::UnderWay {
+            let mut new = self.pages[pages..].iter();
+            let chain = new.find_map(|page| self.ask_why(page, attempt, insight, simulation));
+            self.chains.extend(chain);
         }
         let firing = self.firing();
         let entries = attempt.log.entries().get(self.taken..).unwrap_or_default();
@@ -450,26 +454,29 @@ impl Rehearsal {
         hints
     }
 
-    /// From what was seen when an alert fired last to where it came from.
+    /// The chain from the first page with a known cause to its fault; at most one.
     pub fn chains(&self) -> &[Chain] {
         &self.chains
     }
 
     // === Inside ===
 
-    fn ask_why(&mut self, insight: &Insight, simulation: &Simulation) {
-        const QUESTIONS: [Question; 4] = [
-            Question::Warnings,
-            Question::Partitions,
-            Question::Transactions,
-            Question::Cluster,
-        ];
-        let mut answers = QUESTIONS
-            .iter()
-            .map(|asked| why(*asked, simulation, insight));
-        if let Some(chains) = answers.find(|chains| !chains.is_empty()) {
-            self.chains = chains;
-        }
+    fn ask_why(
+        &self,
+        page: &Page,
+        attempt: &Attempt,
+        insight: &Insight,
+        simulation: &Simulation,
+    ) -> Option<Chain> {
+        let (subjects, since) = page::describe(&self.alerts[page.alert].0, insight, &self.config);
+        let scheduled = attempt.log.entries().iter().flat_map(|it| &it.scheduled);
+        let paged = Paged {
+            alert: &self.playbook.alerts[page.alert].name,
+            subjects,
+            since,
+            operated: scheduled.map(|it| it.at).collect(),
+        };
+        of_page(&paged, simulation, insight)
     }
 
     fn firing(&self) -> Vec<bool> {

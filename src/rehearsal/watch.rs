@@ -147,6 +147,19 @@ impl Watch {
         &self.predicate
     }
 
+    /// The metrics that meet the condition now.
+    pub(super) fn holding(&self) -> impl Iterator<Item = &MetricId> {
+        let groups = match &*self.predicate {
+            Predicate::Metric {
+                metrics, across, ..
+            } => Some(across.groups(metrics)),
+            _ => None,
+        };
+        let all = groups.into_iter().flatten().zip(&self.tracks);
+        all.filter(|(_, track)| track.since.is_some())
+            .flat_map(|(metrics, _)| metrics)
+    }
+
     /// Whether it follows a Prometheus rule.
     pub(super) fn is_rule(&self) -> bool {
         matches!(*self.predicate, Predicate::Rule(_))

@@ -1,6 +1,7 @@
 //! Everything that is tested from outside, in one binary: each further one would link the whole
 //! simulator once more, in time and on disk.
 
+mod agreement;
 mod alerts;
 mod cases;
 mod charts;

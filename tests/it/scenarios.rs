@@ -1,13 +1,14 @@
 //! Runs every library scenario: its expectations hold, its record counts balance, its captions
-//! fire, no pane shows NaN, doing nothing loses an incident, and its report matches the regression snapshot in
-//! `tests/golden/scenarios`.
+//! fire, no pane shows NaN, its views agree, doing nothing loses an incident, and its report
+//! matches the regression snapshot in `tests/golden/scenarios`.
 
+use crate::agreement::disagreements;
 use crate::narration::caption_problems;
 use crate::support::{assert_kept, report_of};
 use kdrill::insight::judge::Outcome;
 use kdrill::scenario::{self, Overrides, Source, library};
 use kdrill::session::{Memory, Session};
-use kdrill::sim::time::SimSpan;
+use kdrill::sim::time::{SimSpan, SimTime};
 use kdrill::tui::model::{Detail, Origin};
 use kdrill::tui::pace::Speed;
 use kdrill::tui::pane::Pane;
@@ -49,7 +50,8 @@ fn lines_with_nan(run: &mut Run) -> Vec<String> {
     found
 }
 
-/// Runs a scenario in the dashboard, checking the frames at its start, key moment and end.
+/// Runs a scenario in the dashboard, checking the frames at its start, key moment and end, and
+/// comparing its views about every sixth of its duration.
 fn run_on_screen(name: &str, problems: &mut Vec<String>) -> Session {
     let session = open(name, &Overrides::default());
     let mut run = Run::new(
@@ -60,11 +62,19 @@ fn run_on_screen(name: &str, problems: &mut Vec<String>) -> Session {
     );
     let end = run.session.end();
     problems.extend(lines_with_nan(&mut run));
+    // Warnings are checked at whole seconds.
+    let interval = SimSpan::from_seconds((end.as_seconds() as u64).div_ceil(6).max(1));
+    let (mut comparison, mut is_key_past) = (SimTime::ZERO + interval, false);
     while run.session.now() < end {
-        run.go_to(run.session.now() + SimSpan::from_millis(100));
-        if run.session.captions().any(|(_, caption)| caption.is_key) {
+        let step = run.session.now() + SimSpan::from_millis(100);
+        run.go_to(if is_key_past { comparison } else { step }.min(end));
+        if !is_key_past && run.session.captions().any(|(_, caption)| caption.is_key) {
             problems.extend(lines_with_nan(&mut run));
-            run.go_to(end);
+            is_key_past = true;
+        }
+        if comparison <= run.session.now() {
+            problems.extend(disagreements(&mut run));
+            comparison += interval;
         }
     }
     problems.extend(lines_with_nan(&mut run));
@@ -79,6 +89,7 @@ fn every_scenario_meets_its_expectations_and_matches_its_snapshot() {
         if incidents.contains(&name) {
             let debrief = session.debrief().unwrap();
             assert_eq!((debrief.verdict, debrief.score), ("lost", 0), "{name}");
+            assert_eq!(debrief.chains.len(), 1, "{name}");
         }
         problems.extend(caption_problems(&session));
         assert_kept(&session);

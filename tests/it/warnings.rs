@@ -205,13 +205,13 @@ const TRANSACTIONAL: [&str; 2] = ["client.transactional.id=id", "load.transactio
 const STALLS: &[(&[&str], &str)] = &[
     (
         &["0s link cut p *"],
-        "metadata; the link to broker 1 is cut",
+        "metadata; the links to brokers 1, 2 and 3 are cut",
     ),
-    (&["3s link cut p *"], "the link to broker"),
+    (&["3s link cut p *"], "the links to brokers 1, 2 and 3"),
     (&["3s link refuse p *"], "are refused"),
     (
         &["3s broker pause *", "scenario.duration=11s"],
-        "is unresponsive",
+        "brokers 1, 2 and 3 are unresponsive",
     ),
     (
         &[
@@ -273,7 +273,7 @@ const STALLS: &[(&[&str], &str)] = &[
             "client.enable.idempotence=false",
             "3s link cut p *",
         ],
-        "is cut",
+        "are cut",
     ),
     (&["3s producer pause p"], "its process is paused"),
     (&["3s producer crash p"], "its process has exited"),

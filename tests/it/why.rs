@@ -1,5 +1,6 @@
 //! Chains of causes in scenarios of the library: the last line is where it came from.
 
+mod obstacles;
 mod root_causes;
 
 use std::fmt::Write as _;

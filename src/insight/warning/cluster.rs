@@ -3,14 +3,12 @@
 use super::{Checkup, Verdict};
 use crate::insight::events::message::count;
 use crate::insight::names;
+use crate::insight::obstacle::DISK_BOUND;
 use crate::sim::fact::BrokerState;
 use crate::sim::ids::BrokerIndex;
-use crate::sim::time::SimSpan;
 
 /// Share of a buffer or queue that partitions without a leader must hold.
 const PINNED_SHARE: f64 = 0.25;
-/// A disk that is this far behind holds up whoever waits for it.
-const DISK_BEHIND: SimSpan = SimSpan::from_millis(1_000);
 
 /// Acknowledged records are in no log.
 pub(super) fn acknowledged_loss(checkup: &Checkup<'_>) -> Option<Verdict> {
@@ -70,7 +68,7 @@ pub(super) fn dead_leader_pins_pool(checkup: &Checkup<'_>) -> Option<Verdict> {
 /// A disk takes less than what comes.
 pub(super) fn disk_bound(broker: BrokerIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
     let view = checkup.simulation.broker(broker);
-    if view.disk_backlog < DISK_BEHIND {
+    if view.disk_backlog < DISK_BOUND {
         return None;
     }
     Some(Verdict::Raised(format!(

@@ -2,9 +2,7 @@
 
 use super::{Checkup, Verdict, bottleneck};
 use crate::insight::events::message::sentence;
-use crate::insight::names;
-use crate::insight::pipeline::outage;
-use crate::insight::why::longest_wait;
+use crate::insight::obstacle::longest_wait;
 use crate::kafka::settings::Acks;
 use crate::sim::Simulation;
 use crate::sim::config::{AtEnd, Call, ProducerConfig};
@@ -133,6 +131,7 @@ fn reason(view: &ProducerView, progress: &Progress, simulation: &Simulation) -> 
         let text = sentence(&it.fact, simulation.config());
         format!("its last error was {}", text.trim_end_matches('.'))
     });
+    let in_transaction = matches!(blocked_on(view), Some(BlockedOn::Transaction(_)));
     let cause = match (view.state, error) {
         (ProcessState::Paused, _) => Some("its process is paused".to_owned()),
         (ProcessState::Exited, None) => Some("its process has exited".to_owned()),
@@ -141,54 +140,12 @@ fn reason(view: &ProducerView, progress: &Progress, simulation: &Simulation) -> 
             Some(format!("its transactions keep aborting; {error}"))
         }
         (_, error) => bottleneck::of(view.index, simulation)
-            .or_else(|| wait(view, simulation))
+            .or_else(|| in_transaction.then(|| "it waits for its transaction coordinator".into()))
             .or(error),
     };
     cause.unwrap_or_else(|| match progress.blocker {
         Some(Blocker::Source) => "the consumer of its source gets no records".to_owned(),
         Some(Blocker::Unstored) => "no broker appends what it sends with acks=0".to_owned(),
         _ => "its requests get no response".to_owned(),
-    })
-}
-
-/// What the client waits for other than a partition's leader.
-fn wait(view: &ProducerView, simulation: &Simulation) -> Option<String> {
-    let (producer, config) = (view.index, simulation.config());
-    let outage = |broker| {
-        let obstacle = outage(producer, broker, simulation)?;
-        Some(format!(
-            "; {}",
-            bottleneck::describe(obstacle, broker, config)
-        ))
-    };
-    let queue = view.queue.unwrap_or_default();
-    let blocked_on = blocked_on(view);
-    if 0 < queue.unassigned || matches!(blocked_on, Some(BlockedOn::Metadata { .. })) {
-        let outages: Option<Vec<_>> = config.broker_indices().map(outage).collect();
-        let mut topics = config.producers[producer.index()]
-            .loads
-            .iter()
-            .map(|it| it.topic);
-        let missing = topics.find(|&it| simulation.partitions_of(it) == 0);
-        let missing =
-            missing.map(|it| format!("; topic {} does not exist", names::topic(config, it)));
-        let cause = outages.and_then(|it| it.into_iter().next()).or(missing);
-        return Some(format!(
-            "it waits for metadata{}",
-            cause.unwrap_or_default()
-        ));
-    }
-    if queue.messages / 2 < queue.reported && 0 < queue.full {
-        return Some("its queue is full of delivery reports that it does not poll".to_owned());
-    }
-    let id = simulation.client_settings(producer).transactional_id()?;
-    matches!(blocked_on, Some(BlockedOn::Transaction(_))).then(|| {
-        let mut views = simulation.transactions().into_iter();
-        let own = views.find(|it| *it.transactional_id == *id);
-        let cause = own.and_then(|it| outage(it.coordinator?));
-        format!(
-            "it waits for its transaction coordinator{}",
-            cause.unwrap_or_default()
-        )
     })
 }

@@ -7,6 +7,7 @@ use super::{Case, Cause, Link};
 use crate::insight::names;
 use crate::sim::command::{BrokerFault, Command, LinkFault, ProducerFault};
 use crate::sim::config::Peer;
+use crate::sim::deploy::ApplicationChanges;
 use crate::sim::fact::{BrokerState, Fact, LinkState};
 use crate::sim::ids::{BrokerIndex, ProducerIndex, TopicIndex};
 use crate::sim::operation::Step;
@@ -26,12 +27,16 @@ pub(super) fn joins(named: (Peer, Peer), ends: (Peer, Peer)) -> bool {
     (a.includes(ends.0) && b.includes(ends.1)) || (a.includes(ends.1) && b.includes(ends.0))
 }
 
-/// The end of a chain whose symptom has outlasted its fault.
-pub(super) fn ended(change: Change<'_>) -> Cause {
-    Cause::Root(Link::since(
-        change.applied.at,
-        "the fault has since ended".to_owned(),
-    ))
+/// The command behind a change, if that is a fault.
+pub(super) fn blame(change: Option<Change<'_>>) -> Cause {
+    let fault = change.filter(|it| it.is_fault);
+    fault.map_or(Cause::Unknown, |it| Cause::Command(it.applied.clone()))
+}
+
+/// The cause of a symptom that has outlasted its fault.
+pub(super) fn ended(cure: Change<'_>, fault: Cause) -> Cause {
+    let link = Link::since(cure.applied.at, "the fault has since ended".to_owned());
+    Cause::Via(link, Box::new(fault))
 }
 
 impl<'a> Case<'a> {
@@ -46,22 +51,16 @@ impl<'a> Case<'a> {
         })
     }
 
-    /// The command behind a change, if that is a fault.
-    pub(super) fn blame(self, change: Option<Change<'_>>) -> Cause {
-        let fault = change.filter(|it| it.is_fault);
-        fault.map_or(Cause::Unknown, |it| Cause::Command(it.applied.clone()))
-    }
-
     /// The latest command that did this, as the end of a chain.
     pub(super) fn caused_by(self, is_it: impl Fn(&Command) -> bool) -> Cause {
-        self.blame(self.last_change(|it| {
+        blame(self.last_change(|it| {
             matches!(&it.step, Step::Command(command) if is_it(command)).then_some(true)
         }))
     }
 
     /// What took a broker away, unless it has been running again since.
     pub(super) fn deed_against(self, broker: BrokerIndex) -> Cause {
-        let cause = self.blame(self.last_change(|it| it.takes_down(broker).then_some(true)));
+        let cause = blame(self.last_change(|it| it.takes_down(broker).then_some(true)));
         let state = BrokerState::Running;
         let back = self.last(|fact| *fact == Fact::BrokerChanged { broker, state });
         match cause {
@@ -103,13 +102,13 @@ impl<'a> Case<'a> {
             }
             _ => None,
         });
-        self.blame(fill.filter(|it| it.is_fault).or(resize))
+        blame(fill.filter(|it| it.is_fault).or(resize))
     }
 
     /// What shrank a broker's heap.
     pub(super) fn shrunk_heap(self, broker: BrokerIndex) -> Cause {
         let configured = self.simulation.environment().broker(broker).heap.size;
-        self.blame(self.last_resize(configured, |step| match *step {
+        blame(self.last_resize(configured, |step| match *step {
             Step::ResizeHeap(other, size) if other == broker => Some(size),
             _ => None,
         }))
@@ -131,7 +130,7 @@ impl<'a> Case<'a> {
 
     /// What made a broker's requests slow.
     pub(super) fn deed_against_requests(self, broker: BrokerIndex) -> Cause {
-        self.blame(self.last_change(|it| match it.step {
+        blame(self.last_change(|it| match it.step {
             Step::Command(Command::Broker(other, BrokerFault::Slow(by))) if other == broker => {
                 Some(by > SimSpan::ZERO)
             }
@@ -165,7 +164,7 @@ impl<'a> Case<'a> {
             })
         });
         let faults = changes.filter(|it| it.is_fault);
-        self.blame(faults.max_by_key(|it| it.applied.at))
+        blame(faults.max_by_key(|it| it.applied.at))
     }
 
     /// The command that last deleted a topic.
@@ -176,7 +175,7 @@ impl<'a> Case<'a> {
 
     /// What stopped a producer's process.
     pub(super) fn deed_to_process(self, producer: ProducerIndex) -> Cause {
-        self.blame(self.last_change(|it| match it.step {
+        blame(self.last_change(|it| match it.step {
             Step::Command(Command::Producer(other, fault)) if other == producer => {
                 Some(matches!(fault, ProducerFault::Pause | ProducerFault::Crash))
             }
@@ -200,6 +199,47 @@ impl<'a> Case<'a> {
         changes
             .next()
             .map_or(Cause::Unknown, |it| Cause::Command(it.clone()))
+    }
+
+    /// The deploy that gave a producer the behavior that `is_set` finds in it, unless it is undone.
+    pub(super) fn deployed(
+        self,
+        producer: ProducerIndex,
+        is_set: fn(&ApplicationChanges) -> Option<bool>,
+    ) -> Cause {
+        blame(self.last_change(|it| match &it.step {
+            Step::Deploy(deploy) if deploy.target.hosts().contains(&Peer::Producer(producer)) => {
+                (deploy.rollback.map(|_| false)).or_else(|| is_set(&deploy.application))
+            }
+            _ => None,
+        }))
+    }
+
+    /// The latest command that set the send rate of one of these producers, or this group's rate.
+    pub(super) fn rate_change(self, is_affected: impl Fn(Peer) -> bool) -> Cause {
+        blame(self.last_change(|it| {
+            let peers = match &it.step {
+                &Step::Command(Command::SetRate { producer, .. }) => vec![Peer::Producer(producer)],
+                &Step::Command(Command::SetConsumerRate { group, .. }) => vec![Peer::Group(group)],
+                Step::Deploy(deploy) if deploy.application.rate.is_some() => deploy.target.hosts(),
+                _ => return None,
+            };
+            peers.into_iter().any(&is_affected).then_some(true)
+        }))
+    }
+
+    /// What added a producer to a run that had already begun.
+    pub(super) fn arrival(self, producer: ProducerIndex) -> Cause {
+        let is_it =
+            |it: &Command| matches!(*it, Command::CloneProducer { clone, .. } if clone == producer);
+        let config = &self.config().producers[producer.index()];
+        self.caused_by(is_it).or_else(|| {
+            if config.start == SimTime::ZERO || self.simulation.now() < config.start {
+                return Cause::Unknown;
+            }
+            let name = names::producer(self.config(), producer);
+            Cause::Root(Link::since(config.start, format!("producer {name} starts")))
+        })
     }
 
     /// What changed how much a producer sends, or how.

@@ -1,10 +1,13 @@
 //! The faults that have recently delayed or interrupted one producer.
 
-use super::actions::joins;
-use super::producer::longest_wait;
+use std::sync::Arc;
+
+use super::actions::{blame, joins};
+use super::history::Applied;
 use super::{Case, Cause, Effect, Explanation, Link};
 use crate::compact::SortedMap;
 use crate::insight::ledger::DuplicateCause;
+use crate::insight::obstacle::longest_wait;
 use crate::kafka::error::ErrorCode;
 use crate::sim::command::{Command, LinkFault};
 use crate::sim::config::Peer;
@@ -45,6 +48,8 @@ pub(super) struct Clues {
     delays: Vec<Delay>,
     /// When a delay was last explained, and since when the producer had been waiting then.
     delayed: Option<(SimTime, SimTime)>,
+    /// The fault that last added to the present delay, unless that began without a fault.
+    origin: Option<Arc<Applied>>,
 }
 
 /// A fault that was seen to delay the producer.
@@ -67,10 +72,16 @@ impl Clues {
         since: SimTime,
     ) {
         let now = case.simulation.now();
-        self.delayed = Some((now, since));
+        let is_new = (self.delayed.replace((now, since)))
+            .is_none_or(|(at, _)| at < since && AFTERMATH < now.since(at));
+        self.origin.take_if(|_| is_new);
         let Some(cause) = case.fault(case.holdup(producer)) else {
             return;
         };
+        let is_onset = |fault: &Applied| is_new && fault.at <= since + DELAYED;
+        if self.origin.is_some() || cause.command.as_deref().is_some_and(is_onset) {
+            self.origin.clone_from(&cause.command);
+        }
         let is_same = |it: &Delay| it.cause.chain.last() == cause.chain.last();
         let known = self.delays.iter().position(is_same);
         let first = known.map_or(now, |index| self.delays.remove(index).first);
@@ -82,6 +93,14 @@ impl Clues {
             first,
             last: now,
         });
+    }
+
+    /// The fault since which the producer has not caught up.
+    pub(super) fn backlog_origin(&self, now: SimTime) -> Option<&Applied> {
+        let (at, _) = self.delayed?;
+        self.origin
+            .as_deref()
+            .filter(|_| now.since(at) <= AFTERMATH)
     }
 
     pub(super) fn note(&mut self, interruption: Interruption) {
@@ -117,6 +136,12 @@ impl Clues {
         kind.and_then(|it| self.interrupted.get(&it))
             .or_else(latest)
             .cloned()
+    }
+
+    /// The fault that last delayed or interrupted the producer, and when.
+    pub(super) fn latest(&self) -> Option<(Explanation, SimTime)> {
+        let delay = self.delays.last().map(|it| (it.cause.clone(), it.last));
+        (delay.into_iter().chain(self.interrupted(None))).max_by_key(|(_, at)| *at)
     }
 
     /// The fault that delayed the producer for the longest part of the time since `since`.
@@ -247,7 +272,7 @@ impl Case<'_> {
             _ => it.takes_down(broker).then_some(true),
         });
         let now = self.simulation.now();
-        self.blame(change.filter(|it| now.since(it.applied.at) <= AFTERMATH))
+        blame(change.filter(|it| now.since(it.applied.at) <= AFTERMATH))
     }
 }
 

@@ -1,20 +1,19 @@
 //! What is wrong with brokers, their partitions and the ways between them.
 
-use super::actions::{ended, joins};
-use super::producer::DISK_BEHIND;
-use super::{Case, Cause, Effect, Link};
+use super::actions::{blame, ended, joins};
+use super::{CHAINS_MAX, Case, Cause, Effect, Link};
+use crate::compact::{Sort, SortedMap};
 use crate::insight::events::action;
-use crate::insight::events::message::{link_state, state_words};
+use crate::insight::events::message::{count, link_state, state_words};
 use crate::insight::metrics::metric::{BrokerFigure, Metric};
-use crate::insight::metrics::reading::{Spread, of_topic};
 use crate::insight::metrics::series::Series;
 use crate::insight::names;
-use crate::insight::skew::{self, Finding};
-use crate::insight::warning::{Subject, sticky};
-use crate::sim::command::{Command, LinkFault, Reassign};
+use crate::insight::obstacle;
+use crate::insight::warning::Subject;
+use crate::sim::command::{BrokerFault, Command, LinkFault, Reassign};
 use crate::sim::config::Peer;
 use crate::sim::fact::{BrokerState, Fact, LinkState};
-use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex};
+use crate::sim::ids::{BrokerIndex, PartitionIndex};
 use crate::sim::operation::Step;
 use crate::sim::time::SimTime;
 use crate::sim::view::PartitionView;
@@ -24,49 +23,79 @@ impl Case<'_> {
     pub(super) fn of_cluster(self) -> Vec<Effect> {
         let brokers = (0..self.config().brokers.len()).map(|place| BrokerIndex(place as u16));
         let mut effects: Vec<Effect> = brokers.flat_map(|broker| self.of_broker(broker)).collect();
-        effects.extend(self.of_partitions());
+        effects.extend(self.of_replication(&self.simulation.partition_views()));
+        effects.extend(self.of_producers());
+        effects.extend(self.of_warned_groups());
+        effects.extend(self.insight.history.steps().filter_map(|it| {
+            match it.step {
+                Step::Command(Command::Link(a, b, _)) => (self.simulation.link_state(a, b)
+                    != LinkState::Up)
+                    .then_some(Effect::LinkBroken(a, b)),
+                _ => None,
+            }
+        }));
         effects
     }
 
     pub(super) fn of_broker(self, broker: BrokerIndex) -> Vec<Effect> {
-        let view = self.simulation.broker(broker);
-        if view.state != BrokerState::Running {
-            vec![Effect::Away(broker)]
-        } else if view.disk_backlog >= DISK_BEHIND {
-            vec![Effect::DiskBehind(broker)]
-        } else {
-            self.findings(Subject::Broker(broker))
+        if self.is_away(broker) {
+            return vec![Effect::Away(broker)];
         }
+        let slow = obstacle::slow_broker(broker, self.simulation);
+        let mut effects = match slow.map(|it| self.at_broker(None, broker, it)) {
+            Some(Cause::Effect(effect)) => vec![effect],
+            _ => Vec::new(),
+        };
+        effects.extend(self.findings(Subject::Broker(broker)));
+        effects
     }
 
-    /// Partitions in danger first, then producers whose records wait.
-    pub(super) fn of_partitions(self) -> Vec<Effect> {
-        let views = self.simulation.partition_views();
-        let leaderless = views.iter().filter(|view| view.leader.is_none());
-        let mut effects: Vec<Effect> = leaderless
-            .map(|view| Effect::Leaderless(view.index))
-            .collect();
-        let under = views
-            .iter()
-            .filter(|view| view.leader.is_some() && view.isr.len() < view.min_isr);
-        effects.extend(under.map(|view| Effect::TooFewInSync(view.index)));
+    pub(super) fn of_producers(self) -> Vec<Effect> {
         let producers = self.insight.producers().iter();
-        effects.extend(producers.flat_map(|view| self.of_producer(view.index)));
-        effects.extend(self.of_warned_groups());
+        producers
+            .flat_map(|view| self.of_producer(view.index))
+            .collect()
+    }
+
+    /// Partitions in danger first, then producers whose records wait, lag, split keys and skew.
+    pub(super) fn of_partitions(self) -> Vec<Effect> {
+        let mut effects = self.of_replication(&self.simulation.partition_views());
+        effects.extend(self.of_producers());
+        effects.extend(self.of_warnings(|it| matches!(it, Subject::Group(_) | Subject::Topic(_))));
+        let hot = self
+            .config()
+            .topic_indices()
+            .flat_map(|it| self.hot_partitions(it));
+        effects.extend(hot.take(CHAINS_MAX).map(Effect::Skewed));
+        effects
+    }
+
+    /// Offline partitions, those under min ISR, and one for each broker that is out of sync, in the
+    /// order in which the brokers failed.
+    pub(super) fn of_replication(self, views: &[PartitionView]) -> Vec<Effect> {
+        let offline = views.iter().filter(|view| view.leader.is_none());
+        let mut effects: Vec<_> = offline.map(|view| Effect::Leaderless(view.index)).collect();
+        let mut missing = SortedMap::new();
+        for view in views.iter().filter(|view| view.leader.is_some()) {
+            if view.isr.len() < view.min_isr {
+                effects.push(Effect::TooFewInSync(view.index));
+            }
+            for &broker in view.replicas.iter().filter(|it| !view.isr.contains(it)) {
+                missing.entry(broker).or_insert(view.index);
+            }
+        }
+        let mut missing: Vec<_> = missing.into_iter().collect();
+        missing.stable_sort_by_cached_key(|&(broker, _)| self.changed(broker));
+        effects.extend(
+            missing
+                .into_iter()
+                .map(|(broker, it)| Effect::OutOfSync(it, broker)),
+        );
         effects
     }
 
     pub(super) fn of_replicas(self, partition: PartitionIndex) -> Vec<Effect> {
-        let view = self.simulation.partition_state(partition);
-        match view.leader {
-            None => vec![Effect::Leaderless(partition)],
-            Some(_) if view.isr.len() < view.min_isr => vec![Effect::TooFewInSync(partition)],
-            Some(_) => {
-                let missing = self.missing(&view);
-                let away = missing.filter(|broker| self.is_away(*broker));
-                away.map(Effect::Away).into_iter().collect()
-            }
-        }
+        self.of_replication(&[self.simulation.partition_state(partition)])
     }
 
     pub(super) fn leaderless(self, partition: PartitionIndex) -> (Link, Cause) {
@@ -89,7 +118,7 @@ impl Case<'_> {
             ),
             None => format!("{name} is offline"),
         };
-        let cause = heir.map_or(Cause::Unknown, |heir| Cause::Effect(Effect::Away(heir)));
+        let cause = heir.map_or(Cause::Unknown, |heir| self.last_outage(heir, None));
         (Link { at, text }, cause)
     }
 
@@ -99,7 +128,15 @@ impl Case<'_> {
             names::broker(self.config(), broker),
             names::partition(self.config(), partition),
         );
-        (Link::now(text), self.last_outage(broker))
+        let leader = self.simulation.partition_state(partition).leader;
+        match (self.last_outage(broker, None), leader) {
+            (Cause::Unknown, Some(leader)) => {
+                let name = names::broker(self.config(), leader);
+                let text = format!("{text} to broker {name}, which had returned");
+                (Link::now(text), self.last_outage(leader, None))
+            }
+            (cause, _) => (Link::now(text), cause),
+        }
     }
 
     pub(super) fn truncated(self, partition: PartitionIndex) -> (Link, Cause) {
@@ -109,7 +146,7 @@ impl Case<'_> {
         let cause = match (leader.filter(|&it| self.is_away(it)), former) {
             (Some(leader), _) => Cause::Effect(Effect::Away(leader)),
             (None, Some((former, _))) => Cause::Effect(Effect::Deposed(partition, former)),
-            (None, None) => leader.map_or(Cause::Unknown, |it| self.last_outage(it)),
+            (None, None) => leader.map_or(Cause::Unknown, |it| self.last_outage(it, None)),
         };
         let at = self.last(|fact| {
             matches!(*fact, Fact::RecordsTruncated { partition: it, .. }
@@ -119,47 +156,27 @@ impl Case<'_> {
         (Link { at, text }, cause)
     }
 
-    /// What has taken a broker out of the cluster, or did so last.
-    fn last_outage(self, broker: BrokerIndex) -> Cause {
+    /// What has taken a broker out of the cluster or cut it off from `leader`, or did so last.
+    fn last_outage(self, broker: BrokerIndex, leader: Option<BrokerIndex>) -> Cause {
         if self.is_away(broker) {
             return Cause::Effect(Effect::Away(broker));
         }
-        let ends = (Peer::Broker(broker), Peer::Controller);
+        let peers = [
+            Peer::Controller,
+            leader.map_or(Peer::Controller, Peer::Broker),
+        ];
         let change = self.last_change(|it| match it.step {
-            Step::Command(Command::Link(a, b, LinkFault::Cut | LinkFault::Refuse)) => {
-                joins((a, b), ends).then_some(true)
-            }
+            Step::Command(Command::Link(a, b, LinkFault::Cut | LinkFault::Refuse)) => (peers
+                .iter()
+                .any(|&peer| joins((a, b), (Peer::Broker(broker), peer))))
+            .then_some(true),
             Step::Command(
                 Command::ElectLeaders { .. } | Command::Reassign(Reassign::Execute { .. }),
             ) => Some(true),
             _ => it.takes_down(broker).then_some(true),
         });
         let failure = self.broker_failure(broker, change.map(|it| it.applied.at));
-        failure.unwrap_or_else(|| self.blame(change))
-    }
-
-    /// The largest partition of a skewed topic, and the reason for the skew.
-    pub(super) fn skew(self, topic: TopicIndex) -> Option<(PartitionIndex, String)> {
-        let partitions = of_topic(self.insight.partitions(), topic);
-        let other = || match skew::find(self.simulation, topic, partitions) {
-            Finding::Skewed(it) => Some((it.spread.fullest, it.words(self.simulation))),
-            Finding::Even | Finding::TooFew => None,
-        };
-        sticky::find(self.simulation, partitions, self.insight.groups()).or_else(other)
-    }
-
-    pub(super) fn skewed(self, topic: TopicIndex) -> (Link, Cause) {
-        let spread = Spread::of(of_topic(self.insight.partitions(), topic));
-        let Some((spread, (fullest, reason))) = spread.zip(self.skew(topic)) else {
-            let name = names::topic(self.config(), topic);
-            return (Link::now(format!("{name} was skewed")), Cause::Unknown);
-        };
-        let (name, factor) = (
-            names::partition(self.config(), fullest),
-            spread.max_over_mean,
-        );
-        let text = format!("{name} has {factor:.2} times the mean record count");
-        (Link::now(text), Cause::Root(Link::now(reason)))
+        failure.unwrap_or_else(|| blame(change))
     }
 
     pub(super) fn too_few_in_sync(self, partition: PartitionIndex) -> (Link, Cause) {
@@ -181,50 +198,52 @@ impl Case<'_> {
         (Link { at, text }, cause)
     }
 
+    pub(super) fn out_of_sync(
+        self,
+        partition: PartitionIndex,
+        broker: BrokerIndex,
+    ) -> (Link, Cause) {
+        let text = format!(
+            "{} is under-replicated: broker {} is not in its ISR",
+            names::partition(self.config(), partition),
+            names::broker(self.config(), broker),
+        );
+        let leader = self.simulation.partition_state(partition).leader;
+        (
+            Link::now(text),
+            self.parted(broker, leader.unwrap_or(broker)),
+        )
+    }
+
     pub(super) fn follower_behind(
         self,
         partition: PartitionIndex,
-        follower: BrokerIndex,
+        follower: Option<BrokerIndex>,
     ) -> (Link, Cause) {
         let view = self.simulation.partition_state(partition);
-        let name = names::broker(self.config(), follower);
-        let behind = view.log_end_offset.saturating_sub(view.high_watermark);
-        let plural = if behind == 1 { "" } else { "s" };
+        let name = names::partition(self.config(), partition);
+        let Some(follower) = follower else {
+            let text = format!("acks=all waits for the followers of {name}");
+            return (Link::now(text), self.heaviest_load());
+        };
         let text = format!(
-            "acks=all waits for broker {name}, which is in the ISR but {behind} record{plural} behind \
-             on {}",
-            names::partition(self.config(), partition),
+            "acks=all waits for broker {}, which is in the ISR but {} behind on {name}",
+            names::broker(self.config(), follower),
+            count(
+                view.log_end_offset.saturating_sub(view.high_watermark),
+                "record"
+            ),
         );
         let leader = view.leader.unwrap_or(follower);
         (Link::now(text), self.parted(follower, leader))
     }
 
-    /// What keeps a follower from its leader.
+    /// What keeps a follower from its leader, or did so before it began to catch up.
     fn parted(self, follower: BrokerIndex, leader: BrokerIndex) -> Cause {
-        let (here, there) = (Peer::Broker(follower), Peer::Broker(leader));
-        if self.is_away(follower) {
-            Cause::Effect(Effect::Away(follower))
-        } else if self.simulation.link_state(here, there) != LinkState::Up {
-            Cause::Effect(Effect::LinkBroken(here, there))
-        } else if self.simulation.link_state(here, Peer::Controller) != LinkState::Up {
-            Cause::Effect(Effect::LinkBroken(here, Peer::Controller))
-        } else if self.simulation.broker(follower).disk_backlog >= DISK_BEHIND {
-            Cause::Effect(Effect::DiskBehind(follower))
-        } else {
-            self.broker_finding(follower).unwrap_or(Cause::Unknown)
+        match obstacle::of_follower(follower, leader, self.simulation) {
+            Some(obstacle) => self.at_broker(None, follower, obstacle),
+            None => self.last_outage(follower, Some(leader)),
         }
-    }
-
-    /// The in-sync follower that a partition's high watermark waits for, if something keeps it.
-    pub(super) fn laggard(self, view: &PartitionView) -> Option<BrokerIndex> {
-        let leader = view.leader?;
-        let ends = self.simulation.replica_ends(view.index);
-        let followers = ends
-            .into_iter()
-            .filter(|(broker, _)| *broker != leader && view.isr.contains(broker));
-        let (slowest, end) = followers.min_by_key(|(_, end)| *end)?;
-        let is_kept = !matches!(self.parted(slowest, leader), Cause::Unknown);
-        (end < view.log_end_offset && is_kept).then_some(slowest)
     }
 
     /// A replica that should be in sync and is not: of those that are away the one that went last.
@@ -265,7 +284,10 @@ impl Case<'_> {
             Cause::Unknown => {
                 let (here, there) = (Peer::Broker(broker), Peer::Controller);
                 match self.simulation.link_state(here, there) {
-                    LinkState::Up => Cause::Unknown,
+                    LinkState::Up => self.caused_by(|command| {
+                        matches!(*command, Command::Link(a, b, LinkFault::Cut | LinkFault::Refuse)
+                            if joins((a, b), (here, there)))
+                    }),
                     _ => Cause::Effect(Effect::LinkBroken(here, there)),
                 }
             }
@@ -291,12 +313,31 @@ impl Case<'_> {
         // Without a configured limit, a backlog can only be left over from a fault.
         let is_limited = self.config().brokers[broker.index()].append_rate.is_some();
         let cause = match self.disk_rate_change(broker) {
-            Some(cure) if !cure.is_fault && !is_limited => ended(cure),
-            change => (self.blame(change))
+            Some(cure) if !cure.is_fault && !is_limited => {
+                let slowed = self.caused_by(|command| {
+                    matches!(*command, Command::Broker(it, BrokerFault::DiskRate(Some(_)))
+                        if it == broker)
+                });
+                ended(cure, slowed)
+            }
+            change => blame(change)
                 .or_else(|| self.deed_against_requests(broker))
                 .or_else(|| self.heaviest_load()),
         };
         (Link::now(text), cause)
+    }
+
+    pub(super) fn slow_requests(self, broker: BrokerIndex) -> (Link, Cause) {
+        let text = format!(
+            "broker {} takes {} ms to handle a request",
+            names::broker(self.config(), broker),
+            self.simulation.broker(broker).request_time.as_millis(),
+        );
+        let setting = || Cause::Root(Link::now("that is its configured request-time".to_owned()));
+        (
+            Link::now(text),
+            self.deed_against_requests(broker).or_else(setting),
+        )
     }
 
     /// The producer that asks for most: with nothing done to the disk, it is simply too much.

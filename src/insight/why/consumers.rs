@@ -1,17 +1,18 @@
 //! What holds transactions up, and those who read.
 
+use super::actions::{blame, joins};
 use super::{Case, Cause, Effect, Link};
 use crate::insight::events::message::count;
-use crate::insight::metrics::metric::{GroupFigure, Metric};
-use crate::insight::metrics::series::Series;
 use crate::insight::metrics::subject::transactional_id;
-use crate::insight::names;
 use crate::insight::warning::Subject;
+use crate::insight::{names, obstacle};
 use crate::kafka::settings::IsolationLevel;
+use crate::sim::command::{Command, LinkFault};
 use crate::sim::config::Peer;
 use crate::sim::extension::SkippedMarker;
-use crate::sim::fact::{Fact, LinkState};
-use crate::sim::ids::{GroupIndex, PartitionIndex, ProducerIndex, TopicIndex};
+use crate::sim::fact::Fact;
+use crate::sim::ids::{GroupIndex, PartitionIndex, ProducerIndex};
+use crate::sim::operation::Step;
 use crate::sim::time::SimSpan;
 use crate::sim::view::{
     EntryKind, GroupPartitionView, GroupState, GroupView, ProcessState, TransactionView,
@@ -27,27 +28,32 @@ impl<'a> Case<'a> {
             .filter(|view| transactional_id(self.config(), view.index).is_some())
             .flat_map(|view| self.of_producer(view.index))
             .collect();
-        let stuck = self
-            .config()
-            .group_indices()
-            .filter(|&it| self.stuck_at(it).is_some());
+        let is_rebalancing = |it| {
+            !matches!(
+                self.simulation.group(it).state,
+                GroupState::Stable | GroupState::Empty
+            )
+        };
+        let groups = self.config().group_indices();
+        let stuck = groups.filter(|&it| self.stuck_at(it).is_some() || is_rebalancing(it));
         effects.extend(stuck.map(Effect::GroupBehind));
         effects.extend(self.of_warned_groups());
+        if self.simulation.hanging_transactions() > 0 {
+            let partitions = self.insight.partitions().iter();
+            let open = partitions.filter(|it| it.last_stable_offset < it.high_watermark);
+            let oldest =
+                open.min_by_key(|it| self.simulation.appended_at(it.index, it.last_stable_offset));
+            effects.extend(oldest.map(|it| Effect::OpenTransaction(it.index)));
+        }
         effects
     }
 
     /// Groups that a warning is about: some lag is there between any two commits.
     pub(super) fn of_warned_groups(self) -> Vec<Effect> {
-        let warnings = self.insight.warnings().active();
-        warnings
-            .filter_map(|warning| match warning.subject {
-                Subject::Group(group) => Some(super::groups::of_warning(group, warning)),
-                _ => None,
-            })
-            .collect()
+        self.of_warnings(|subject| matches!(subject, Subject::Group(_)))
     }
 
-    /// The partition whose last stable offset keeps a group of committed readers.
+    /// The partition whose last stable offset has blocked a `read_committed` group longest.
     fn stuck_at(self, group: GroupIndex) -> Option<PartitionIndex> {
         let mut members = self.config().consumers.iter();
         let is_committed = members.any(|member| {
@@ -55,12 +61,17 @@ impl<'a> Case<'a> {
                 && member.settings.fetch.isolation == IsolationLevel::ReadCommitted
         });
         let view = self.insight.groups().get(group.index())?;
-        view.partitions.iter().find_map(|read| {
+        let stuck = view.partitions.iter().filter_map(|read| {
             let log = self.simulation.partition_state(read.partition);
             let has_all = read.position.is_some_and(|at| at >= log.last_stable_offset);
             let is_stuck = has_all && log.last_stable_offset < log.high_watermark;
-            (is_committed && is_stuck).then_some(read.partition)
-        })
+            let since = || {
+                self.simulation
+                    .appended_at(log.index, log.last_stable_offset)
+            };
+            (is_committed && is_stuck).then(|| (since(), read.partition))
+        });
+        stuck.min_by_key(|(since, _)| *since).map(|(_, it)| it)
     }
 
     pub(super) fn group_behind(self, group: GroupIndex) -> (Link, Cause) {
@@ -94,25 +105,25 @@ impl<'a> Case<'a> {
             let at = self.last(|fact| {
                 matches!(fact, Fact::GroupRebalancing { group: other, .. } if *other == group)
             });
-            Cause::Root(Link { at, text })
+            Cause::Via(Link { at, text }, Box::new(self.member_change(group)))
         } else if let Some(away) = read.find_map(|it| self.leader_away(it.partition)) {
             Cause::Effect(away)
-        } else if let Some(topic) = self.lagging_hot_partition(view, lag) {
-            Cause::Effect(Effect::Skewed(topic))
+        } else if let Some(partition) = self.lagging_hot_partition(view, lag) {
+            Cause::Effect(Effect::Skewed(partition))
         } else if lag >= LAG_MIN {
-            Cause::Root(self.slow_application(group))
+            Cause::Effect(Effect::SlowConsumers(group))
         } else {
             Cause::Unknown
         };
         (Link::now(text), cause)
     }
 
-    /// The skewed topic whose largest partition has most of a group's lag.
-    fn lagging_hot_partition(self, view: &GroupView, lag: u64) -> Option<TopicIndex> {
+    /// The hot partition that has most of a group's lag.
+    fn lagging_hot_partition(self, view: &GroupView, lag: u64) -> Option<PartitionIndex> {
         let worst = view.partitions.iter().max_by_key(|it| it.lag())?;
-        let topic = worst.partition.name().topic;
-        let is_hot = self.skew(topic)?.0 == worst.partition;
-        (is_hot && lag >= LAG_MIN && worst.lag()? > lag / 2).then_some(topic)
+        let hot = self.hot_partitions(worst.partition.name().topic);
+        let is_hot = hot.contains(&worst.partition);
+        (is_hot && lag >= LAG_MIN && worst.lag()? > lag / 2).then_some(worst.partition)
     }
 
     fn leader_away(self, partition: PartitionIndex) -> Option<Effect> {
@@ -122,14 +133,16 @@ impl<'a> Case<'a> {
         self.is_away(leader).then_some(Effect::Away(leader))
     }
 
-    fn slow_application(self, group: GroupIndex) -> Link {
-        let series = self
-            .insight
-            .series(Metric::Group(group, GroupFigure::ConsumeRate));
-        let rate = series.and_then(Series::last).unwrap_or(0.0);
-        Link::now(format!(
-            "its consumers process {rate:.0} records/s, less than is produced"
-        ))
+    pub(super) fn slow_consumers(self, group: GroupIndex) -> (Link, Cause) {
+        let text = "its consumers process fewer records than are produced".to_owned();
+        let partitions = self.simulation.group(group).partitions;
+        let cause = self.rate_change(|peer| match peer {
+            Peer::Producer(producer) => {
+                (partitions.iter()).any(|it| self.writes_to(producer, it.partition.name().topic))
+            }
+            _ => peer == Peer::Group(group),
+        });
+        (Link::now(text), cause)
     }
 
     pub(super) fn open_transaction(self, partition: PartitionIndex) -> (Link, Cause) {
@@ -165,8 +178,11 @@ impl<'a> Case<'a> {
                     Cause::Effect(Effect::MarkerSkipped(partition)),
                 );
             }
-            let root = "the transaction is hanging; abort it with kafka-transactions.sh".to_owned();
-            return (Link::now(text), Cause::Root(Link::now(root)));
+            // A coordinator that is away lists none of its transactions.
+            let away = (self.config().broker_indices()).find(|&it| self.is_away(it));
+            let away = away.filter(|_| self.simulation.hanging_transactions() == 0);
+            let cause = away.map_or(Effect::Hanging(partition), Effect::Away);
+            return (Link::now(text), Cause::Effect(cause));
         };
         let shown = names::shown(&id.transactional_id);
         let text = format!("{held}: transaction {shown} is {}", id.state.name());
@@ -175,6 +191,29 @@ impl<'a> Case<'a> {
             text,
         };
         (link, self.owner_of(id))
+    }
+
+    /// A hanging transaction, and the delay that let its batch arrive after its marker.
+    pub(super) fn hanging(self, partition: PartitionIndex) -> (Link, Cause) {
+        let view = self.simulation.partition_state(partition);
+        let appended = (self.simulation).appended_at(partition, view.last_stable_offset);
+        let is_writer = |&producer: &ProducerIndex| {
+            transactional_id(self.config(), producer).is_some()
+                && self.writes_to(producer, view.topic)
+        };
+        let delay = self.last_change(|it| {
+            let named = match it.step {
+                Step::DelayRequest(delay) => (delay.from, delay.to),
+                Step::Command(Command::Link(a, b, LinkFault::Delay(_))) => (a, b),
+                _ => return None,
+            };
+            let leader = Peer::Broker(view.leader?);
+            let mut writers = self.config().producer_indices().filter(is_writer);
+            (it.at < appended && writers.any(|it| joins(named, (Peer::Producer(it), leader))))
+                .then_some(true)
+        });
+        let text = "the transaction is hanging; abort it with kafka-transactions.sh";
+        (Link::now(text.to_owned()), blame(delay))
     }
 
     /// Skipped markers whose records do not have the outcome that was decided.
@@ -232,66 +271,29 @@ impl<'a> Case<'a> {
         let shown = names::shown(id);
         let ids = self.simulation.transactions();
         let known = ids.iter().find(|view| &*view.transactional_id == id);
+        let obstacle = self.producer_finding(producer).or_else(|| {
+            Some(self.behind(
+                producer,
+                &obstacle::of_coordinator(producer, self.simulation)?,
+            ))
+        });
         let Some((view, coordinator)) = known.and_then(|id| Some((id, id.coordinator?))) else {
             let text = format!("the coordinator of {shown} is unavailable");
-            let cause = (self.producer_finding(producer))
-                .or_else(|| self.coordinator_obstacle(producer))
-                .or_else(|| self.held_request(producer, None))
-                .or_else(|| self.any_unreachable(producer));
-            return (Link::now(text), cause.unwrap_or(Cause::Unknown));
+            let cause =
+                (obstacle.unwrap_or_else(|| self.held_request(producer, None))).or_else(|| {
+                    self.behind(producer, &obstacle::of_metadata(producer, self.simulation))
+                });
+            return (Link::now(text), cause.or_else(|| self.aftermath(producer)));
         };
         let broker = names::broker(self.config(), coordinator);
         let text = format!(
             "the coordinator of {shown}, broker {broker}, reports state {}",
             view.state.name()
         );
-        let cause = self
-            .coordinator_obstacle(producer)
-            .unwrap_or(match view.state.prepared() {
-                Some(_) => Cause::Unknown,
-                None => Cause::Effect(Effect::Unfinished(producer)),
-            });
+        let cause = obstacle.unwrap_or(match view.state.prepared() {
+            Some(_) => self.aftermath(producer),
+            None => Cause::Effect(Effect::Unfinished(producer)),
+        });
         (Link::since(view.updated, text), cause)
-    }
-
-    /// What keeps a producer's transaction coordinator from responding, or from writing markers.
-    pub(super) fn coordinator_obstacle(self, producer: ProducerIndex) -> Option<Cause> {
-        let id = transactional_id(self.config(), producer)?;
-        let log = self
-            .simulation
-            .partition_state(self.simulation.state_partition(id)?);
-        let Some(coordinator) = log.leader else {
-            return Some(Cause::Effect(Effect::Leaderless(log.index)));
-        };
-        let markers = || {
-            let ids = self.simulation.transactions();
-            let view = ids.iter().find(|view| &*view.transactional_id == id)?;
-            view.state.prepared()?;
-            let mut partitions = view.partitions.iter();
-            partitions.find_map(|&it| self.write_obstacle(Peer::Broker(coordinator), it))
-        };
-        (self.outage(producer, coordinator, &[log.index]))
-            .or_else(|| self.write_obstacle(Peer::Producer(producer), log.index))
-            .or_else(|| self.held_request(producer, None))
-            .or_else(markers)
-    }
-
-    /// What keeps a write to a partition from reaching all replicas that are in sync.
-    fn write_obstacle(self, writer: Peer, partition: PartitionIndex) -> Option<Cause> {
-        let view = self.simulation.partition_state(partition);
-        let link = || {
-            let leader = Peer::Broker(view.leader?);
-            let is_up =
-                writer == leader || self.simulation.link_state(writer, leader) == LinkState::Up;
-            (!is_up).then_some(Effect::LinkBroken(writer, leader))
-        };
-        let too_few = (view.isr.len() < view.min_isr).then_some(Effect::TooFewInSync(partition));
-        let behind = || Some(Effect::FollowerBehind(partition, self.laggard(&view)?));
-        let effect = self
-            .leader_away(partition)
-            .or(too_few)
-            .or_else(behind)
-            .or_else(link);
-        effect.map(Cause::Effect)
     }
 }

@@ -1,84 +1,86 @@
-//! What stands between a producer's records and their acknowledgement.
+//! From a producer's obstacle to the effect or command behind it.
 
-use super::producer::{DISK_BEHIND, REQUEST_SLOW, connection, is_throttled, longest_wait};
 use super::{Case, Cause, Effect, Link};
 use crate::insight::events::message::count;
 use crate::insight::names;
-use crate::insight::pipeline::{BACKED_UP, Obstacle, outage};
-use crate::kafka::settings::Acks;
+use crate::insight::obstacle::{self, Awaited, Bottleneck, Obstacle, connection, longest_wait};
 use crate::sim::command::Command;
 use crate::sim::config::Peer;
-use crate::sim::fact::{BlockedOn, Fact, LinkState, Node};
+use crate::sim::fact::{BlockedOn, Fact, Node};
 use crate::sim::ids::{BrokerIndex, PartitionIndex, ProducerIndex};
-use crate::sim::time::SimSpan;
-use crate::sim::view::queues::PartitionQueue;
-use crate::sim::view::{ConnectionState, PartitionView, ProducerView};
+use crate::sim::view::{ConnectionState, ProducerView};
 
 impl Case<'_> {
-    /// The queues of a producer that hold records.
-    fn backlog(self, producer: ProducerIndex) -> Vec<PartitionQueue> {
-        let mut queues = self.simulation.partition_queues(producer);
-        queues.retain(|queue| queue.len() > 0);
-        queues
-    }
-
-    /// Where a producer's unacknowledged records wait: for a partition without a leader, or for
-    /// the broker that holds up most of them.
+    /// A producer's first obstacle, or else its load.
     pub(super) fn suspect(self, view: &ProducerView) -> Cause {
-        let producer = view.index;
-        if let Some(cause) = self.producer_finding(producer) {
-            return cause;
-        }
-        if let Some(queue) = view.queue {
-            if queue.reported > queue.messages / 2 {
-                let text = "the queue holds mostly delivery reports: the application is not \
-                            calling poll()";
-                return Cause::Root(Link::now(text.to_owned()));
-            }
-            if queue.unassigned > queue.messages / 2 {
-                return Cause::Effect(Effect::NoMetadata(producer));
-            }
-        }
-        let queues = self.backlog(producer);
-        let offline = queues.iter().filter(|queue| queue.leader.is_none());
-        if let Some(queue) = offline.max_by(|a, b| a.share.total_cmp(&b.share)) {
-            return Cause::Effect(Effect::Leaderless(queue.partition));
-        }
-        let linger = self.simulation.client_settings(producer).linger();
-        let overdue = self.simulation.now() - linger - BACKED_UP;
-        let routes = self.config().broker_indices().filter_map(|broker| {
-            let led = || queues.iter().filter(move |it| it.leader == Some(broker));
-            let is_late = led().map(|it| it.oldest).min()? < overdue;
-            let partitions: Vec<_> = led().map(|it| it.partition).collect();
-            let obstacle = self.obstacle(producer, broker, &partitions);
-            let is_blocked = !matches!(obstacle, Cause::Effect(Effect::Load(_)));
-            let share: f64 = led().map(|it| it.share).sum();
-            Some(((is_late, is_blocked), share, broker))
-        });
-        match routes.max_by(|a, b| a.0.cmp(&b.0).then(a.1.total_cmp(&b.1))) {
-            Some(((false, _), ..)) if self.is_lingering(view, &queues) => self.lingering(view),
-            Some((_, _, broker)) => Cause::Effect(Effect::Unanswered(producer, broker)),
-            None => self.indirect_obstacle(producer),
-        }
+        self.through(view.index, obstacle::first(view, self.simulation))
     }
 
-    /// Whether all that a producer holds is waiting for `linger.ms`.
-    fn is_lingering(self, view: &ProducerView, queues: &[PartitionQueue]) -> bool {
-        let linger = self.simulation.client_settings(view.index).linger();
-        let is_waiting = |it: &PartitionQueue| {
-            it.in_flight + it.retrying == 0 && self.simulation.now().since(it.oldest) <= linger
+    /// The request that a bottleneck holds up, as the step before its obstacle.
+    pub(super) fn through(self, producer: ProducerIndex, bottleneck: Option<Bottleneck>) -> Cause {
+        let Some(bottleneck) = bottleneck else {
+            return Cause::Effect(Effect::Load(producer));
         };
-        queues.iter().all(is_waiting)
+        Cause::Effect(match (bottleneck.awaited, bottleneck.brokers.first()) {
+            (Awaited::Metadata, _) => Effect::NoMetadata(producer),
+            (Awaited::Transaction, _) => Effect::Coordinator(producer),
+            (_, Some(&broker)) => Effect::Unanswered(producer, broker, bottleneck.obstacle),
+            (_, None) => return self.behind(producer, &bottleneck),
+        })
     }
 
-    fn lingering(self, view: &ProducerView) -> Cause {
-        let linger = names::linger_setting(self.simulation.client_settings(view.index));
-        let mut text = format!("its batches wait for {linger}");
-        if let Some((BlockedOn::Acks | BlockedOn::Reports, _)) = longest_wait(view) {
-            text += ", and cannot fill while the application waits for each acknowledgement: \
-                     lower linger.ms, or send without waiting";
+    /// What is behind the obstacle of a bottleneck.
+    pub(super) fn behind(self, producer: ProducerIndex, bottleneck: &Bottleneck) -> Cause {
+        let text = || bottleneck.obstacle.text(&[], producer, self.simulation);
+        let wait = || longest_wait(&self.simulation.producer(producer));
+        match (bottleneck.obstacle, bottleneck.brokers.first()) {
+            (obstacle, Some(&broker)) => self.at_broker(Some(producer), broker, obstacle),
+            (Obstacle::NoLeader(partition), _) => Cause::Effect(Effect::Leaderless(partition)),
+            (Obstacle::NoTopic(it), _) if self.simulation.deletions_of(it) > 0 => self.deletion(it),
+            (Obstacle::Client, _) => self.producer_finding(producer).unwrap_or(Cause::Unknown),
+            (Obstacle::NoMetadata, _) => self.held_request(producer, None),
+            (Obstacle::Linger, _)
+                if matches!(wait(), Some((BlockedOn::Acks | BlockedOn::Reports, _))) =>
+            {
+                Cause::Root(Link::now(
+                    text()
+                        + ", and cannot fill while the application waits for each \
+                           acknowledgement: lower linger.ms, or send without waiting",
+                ))
+            }
+            _ => Cause::Root(Link::now(text())),
         }
-        Cause::Root(Link::now(text))
+    }
+
+    /// What is behind an obstacle at a broker. A follower's obstacle has no producer.
+    pub(super) fn at_broker(
+        self,
+        producer: Option<ProducerIndex>,
+        broker: BrokerIndex,
+        obstacle: Obstacle,
+    ) -> Cause {
+        Cause::Effect(match (obstacle, producer) {
+            (Obstacle::Broker(_), _) => Effect::Away(broker),
+            (Obstacle::Link(_, peer), _) => Effect::LinkBroken(peer, Peer::Broker(broker)),
+            (Obstacle::MinIsr(partition), _) => Effect::TooFewInSync(partition),
+            (Obstacle::Replicas(partition, follower), _) => {
+                Effect::FollowerBehind(partition, follower)
+            }
+            (Obstacle::Handlers, _) => Effect::SlowRequests(broker),
+            (Obstacle::Disk, _) => Effect::DiskBehind(broker),
+            (Obstacle::Quota, Some(producer)) => Effect::Throttled(producer),
+            (Obstacle::Withheld, Some(producer)) => {
+                let swallow = self.caused_by(|command| {
+                    matches!(*command, Command::SwallowResponses { broker: it, .. } if it == broker)
+                        && self.simulation.swallows(broker, producer)
+                });
+                return swallow.or_else(|| self.held_request(producer, Some(broker)));
+            }
+            (Obstacle::Overloaded, _) | (_, None) => {
+                return self.broker_finding(broker).unwrap_or(Cause::Unknown);
+            }
+            (_, Some(producer)) => Effect::Load(producer),
+        })
     }
 
     /// Why a producer's records for one partition are not acknowledged.
@@ -90,7 +92,38 @@ impl Case<'_> {
         self.producer_finding(producer).unwrap_or(cause)
     }
 
-    pub(super) fn unanswered(self, producer: ProducerIndex, broker: BrokerIndex) -> (Link, Cause) {
+    /// What stops or delays writes to these partitions of a leader.
+    pub(super) fn obstacle(
+        self,
+        producer: ProducerIndex,
+        leader: BrokerIndex,
+        partitions: &[PartitionIndex],
+    ) -> Cause {
+        let view = self.simulation.producer(producer);
+        match obstacle::at_leader(&view, leader, partitions, self.simulation) {
+            Some(obstacle) => self.at_broker(Some(producer), leader, obstacle),
+            None => self.through(producer, obstacle::indirect(&view, self.simulation)),
+        }
+    }
+
+    /// The same, if it stops every write.
+    pub(super) fn outage(
+        self,
+        producer: ProducerIndex,
+        leader: BrokerIndex,
+        partitions: &[PartitionIndex],
+    ) -> Option<Cause> {
+        let view = self.simulation.producer(producer);
+        let obstacle = obstacle::at_leader(&view, leader, partitions, self.simulation)?;
+        (obstacle.is_outage()).then(|| self.at_broker(Some(producer), leader, obstacle))
+    }
+
+    pub(super) fn unanswered(
+        self,
+        producer: ProducerIndex,
+        broker: BrokerIndex,
+        obstacle: Obstacle,
+    ) -> (Link, Cause) {
         let view = self.simulation.producer(producer);
         let name = names::broker(self.config(), broker);
         let connection = connection(&view, broker);
@@ -115,127 +148,9 @@ impl Case<'_> {
         };
         let is_ready = connection.is_some_and(|it| it.state == ConnectionState::Ready);
         let at = (!is_ready).then(|| self.last(is_it)).flatten();
-        let led = self
-            .backlog(producer)
-            .into_iter()
-            .filter(|it| it.leader == Some(broker));
-        let partitions: Vec<_> = led.map(|it| it.partition).collect();
         (
             Link { at, text },
-            self.obstacle(producer, broker, &partitions),
+            self.at_broker(Some(producer), broker, obstacle),
         )
-    }
-
-    /// What cuts a producer off from a broker.
-    pub(super) fn unreachable(self, producer: ProducerIndex, broker: BrokerIndex) -> Option<Cause> {
-        let effect = match outage(producer, broker, self.simulation)? {
-            Obstacle::Link(_) => Effect::LinkBroken(Peer::Producer(producer), Peer::Broker(broker)),
-            _ => Effect::Away(broker),
-        };
-        Some(Cause::Effect(effect))
-    }
-
-    /// What cuts a producer off from the first broker that it cannot reach.
-    pub(super) fn any_unreachable(self, producer: ProducerIndex) -> Option<Cause> {
-        let mut brokers = self.config().broker_indices();
-        brokers.find_map(|broker| self.unreachable(producer, broker))
-    }
-
-    /// What stops every write to these partitions of a broker.
-    pub(super) fn outage(
-        self,
-        producer: ProducerIndex,
-        broker: BrokerIndex,
-        partitions: &[PartitionIndex],
-    ) -> Option<Cause> {
-        let too_few = || {
-            let mut views = self.replicated(producer, partitions);
-            let view = views.find(|view| view.isr.len() < view.min_isr)?;
-            Some(Cause::Effect(Effect::TooFewInSync(view.index)))
-        };
-        let swallowed = || {
-            let is_it = |command: &Command| match *command {
-                Command::SwallowResponses { broker: other, .. } => other == broker,
-                _ => false,
-            };
-            (self.simulation.swallows(broker, producer)).then(|| self.caused_by(is_it))
-        };
-        (self.unreachable(producer, broker))
-            .or_else(too_few)
-            .or_else(swallowed)
-            .or_else(|| self.held_request(producer, Some(broker)))
-    }
-
-    /// The partitions, if the producer waits for their replicas.
-    fn replicated(
-        self,
-        producer: ProducerIndex,
-        partitions: &[PartitionIndex],
-    ) -> impl Iterator<Item = PartitionView> {
-        let waits = self.simulation.client_settings(producer).acks() == Some(Acks::All);
-        let partitions = partitions.iter().filter(move |_| waits);
-        partitions.map(move |&it| self.simulation.partition_state(it))
-    }
-
-    /// What delays a broker's response to writes to these partitions.
-    pub(super) fn obstacle(
-        self,
-        producer: ProducerIndex,
-        broker: BrokerIndex,
-        partitions: &[PartitionIndex],
-    ) -> Cause {
-        if let Some(cause) = self.outage(producer, broker, partitions) {
-            return cause;
-        }
-        let simulation = self.simulation;
-        if is_throttled(simulation, &simulation.producer(producer), broker) {
-            let text = "brokers throttle the client: it exceeds its producer_byte_rate quota";
-            return Cause::Root(Link::now(text.to_owned()));
-        }
-        let mut views = self.replicated(producer, partitions);
-        if let Some((partition, it)) = views.find_map(|it| Some((it.index, self.laggard(&it)?))) {
-            return Cause::Effect(Effect::FollowerBehind(partition, it));
-        }
-        let view = simulation.broker(broker);
-        // Slow requests also queue up in front of the disk, unless that is slowed itself.
-        let is_disk_slowed = || self.disk_rate_change(broker).is_some_and(|it| it.is_fault);
-        if view.request_time >= REQUEST_SLOW
-            && !(view.disk_backlog >= DISK_BEHIND && is_disk_slowed())
-            && let Cause::Command(link) = self.deed_against_requests(broker)
-        {
-            return Cause::Command(link);
-        }
-        if view.disk_backlog >= DISK_BEHIND {
-            return Cause::Effect(Effect::DiskBehind(broker));
-        }
-        if let Some(cause) = self.broker_finding(broker) {
-            return cause;
-        }
-        let (here, there) = (Peer::Producer(producer), Peer::Broker(broker));
-        if simulation.link_state(here, there) == LinkState::Degraded {
-            return Cause::Effect(Effect::LinkBroken(here, there));
-        }
-        // One connection queues one request at a time, so a slowed disk may show little backlog.
-        if view.disk_backlog > SimSpan::ZERO
-            && let Cause::Command(link) = self.blame(self.disk_rate_change(broker))
-        {
-            return Cause::Command(link);
-        }
-        self.indirect_obstacle(producer)
-    }
-
-    /// What holds a producer up although its leaders are healthy: a request to a former leader or
-    /// for a producer id, or its transaction coordinator.
-    fn indirect_obstacle(self, producer: ProducerIndex) -> Cause {
-        let view = self.simulation.producer(producer);
-        let mut busy = view.connections.iter().filter(|it| it.in_flight > 0);
-        let stuck = busy.find_map(|it| {
-            let (Node::Broker(broker) | Node::Bootstrap(broker)) = it.node;
-            self.unreachable(producer, broker)
-        });
-        stuck
-            .or_else(|| self.held_request(producer, None))
-            .or_else(|| self.coordinator_obstacle(producer))
-            .unwrap_or(Cause::Effect(Effect::Load(producer)))
     }
 }

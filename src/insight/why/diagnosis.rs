@@ -167,6 +167,10 @@ impl Diagnoses {
         }
     }
 
+    pub(super) fn clues(&self, producer: ProducerIndex) -> Option<&Clues> {
+        self.watches.get(&producer).map(|it| &it.clues)
+    }
+
     fn watch(&mut self, producer: ProducerIndex) -> &mut Watch {
         self.watches.entry(producer).or_default()
     }

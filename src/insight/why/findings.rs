@@ -1,5 +1,6 @@
 //! Chains through findings: sockets, hosts, addresses, logins, threads, disks and heaps.
 
+use super::actions::blame;
 use super::{Case, Cause, Effect, Link};
 use crate::insight::finding::Observed;
 use crate::insight::warning::{Subject, WarningKind};
@@ -7,7 +8,7 @@ use crate::sim::command::{BrokerFault, Command};
 use crate::sim::ids::{BrokerIndex, ProducerIndex};
 use crate::sim::operation::Step;
 use crate::sim::symptom::{Seen, SymptomKind};
-use crate::sim::time::SimTime;
+use crate::sim::time::{SimSpan, SimTime};
 
 impl<'a> Case<'a> {
     pub(super) fn findings(self, subject: Subject) -> Vec<Effect> {
@@ -53,7 +54,13 @@ impl<'a> Case<'a> {
                 .or_else(|| self.shrunk_heap(broker)),
             (WarningKind::HandlersSaturated, Subject::Broker(broker)) => self
                 .deed_against_requests(broker)
-                .or_else(|| self.blame(self.disk_rate_change(broker))),
+                .or_else(|| blame(self.disk_rate_change(broker))),
+            (WarningKind::SlowCallbacks, Subject::Producer(producer)) => {
+                self.deployed(producer, |it| Some(it.callback_time? > SimSpan::ZERO))
+            }
+            (WarningKind::ClientChurn, Subject::Producer(producer)) => {
+                self.deployed(producer, |it| Some(it.records_per_client? > 0))
+            }
             _ => seen.map_or(Cause::Unknown, |it| self.symptom_cause(&it)),
         };
         let general = || Cause::Root(Link::now(definition.cause.to_owned()));
@@ -121,8 +128,16 @@ impl<'a> Case<'a> {
         let crash = self.last_symptom(broker, &crashes).filter(|it| {
             kind == SymptomKind::LogRecovery && Some(it.last) > change.map(|it| it.applied.at)
         });
+        let setting = || {
+            let finding = match kind {
+                SymptomKind::LogDirectoryFailed => WarningKind::DiskFull,
+                SymptomKind::OutOfMemory => WarningKind::HeapPressure,
+                _ => return Cause::Unknown,
+            };
+            Cause::Root(Link::now(finding.definition().cause.to_owned()))
+        };
         let cause = crash.map_or_else(
-            || self.blame(change),
+            || blame(change).or_else(setting),
             |it| Cause::Effect(Effect::Halted(broker, it.symptom.kind)),
         );
         (

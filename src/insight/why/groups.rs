@@ -1,23 +1,15 @@
 //! Why a group rebalances repeatedly, and why a `source` load lags or duplicates records.
 
+use super::actions::blame;
 use super::{Case, Cause, Effect, Link};
 use crate::insight::events::message::count;
 use crate::insight::names;
-use crate::insight::warning::{Warning, WarningKind, rebalances};
+use crate::insight::warning::rebalances;
 use crate::sim::command::{Command, ConsumerFault, ProducerFault};
 use crate::sim::fact::Fact;
 use crate::sim::ids::GroupIndex;
 use crate::sim::operation::Step;
 use crate::sim::simulation::source::{Interruption, InterruptionKind};
-
-/// Where the chain of a warning about a group begins.
-pub(super) fn of_warning(group: GroupIndex, warning: &Warning) -> Effect {
-    match warning.kind() {
-        Some(WarningKind::RepeatedRebalances) => Effect::Rebalances(group),
-        Some(WarningKind::SourceDuplicates) => Effect::SourceDuplicates(group),
-        _ => Effect::GroupBehind(group),
-    }
-}
 
 impl Case<'_> {
     pub(super) fn rebalances(self, group: GroupIndex) -> (Link, Cause) {
@@ -116,7 +108,7 @@ impl Case<'_> {
 
     /// The last command that stopped the producer before the interruption.
     fn stopped_at(self, interruption: Interruption) -> Cause {
-        self.blame(self.last_change(|it| match it.step {
+        blame(self.last_change(|it| match it.step {
             Step::Command(Command::Producer(producer, fault)) => {
                 let stops = producer == interruption.producer && fault != ProducerFault::Resume;
                 (stops && it.at <= interruption.at).then_some(true)

@@ -24,7 +24,7 @@ const STEPS_MAX: usize = 4_096;
 #[derive(Clone, Debug, Default)]
 pub(in crate::insight) struct History {
     steps: Arc<VecDeque<Applied>>,
-    /// By partition: the broker that last lost its leadership or a divergent tail, and when.
+    /// By partition: the broker that last lost its leadership, and when it lost that or its tail.
     former_leaders: Arc<SortedMap<PartitionIndex, (BrokerIndex, SimTime)>>,
 }
 
@@ -71,7 +71,14 @@ impl History {
             }
             Fact::TailCut {
                 partition, broker, ..
-            } => (partition, Some(broker)),
+            } => {
+                // A follower also loses a tail, if it was ahead of the new leader.
+                let former = self.former_leader(partition);
+                (
+                    partition,
+                    former.is_none_or(|it| it.0 == broker).then_some(broker),
+                )
+            }
             _ => return,
         };
         if let Some(broker) = former {

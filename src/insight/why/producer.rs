@@ -5,33 +5,32 @@ use crate::insight::events::message::{count, sentence};
 use crate::insight::metrics::metric::{Metric, OwnFigure};
 use crate::insight::metrics::series::Series;
 use crate::insight::names;
+use crate::insight::obstacle::{self, longest_wait};
 use crate::insight::pipeline::restart_text;
 use crate::insight::warning::Subject;
-use crate::kafka::metric_name::ProducerMetric;
-use crate::kafka::rdkafka_metric::{RdkafkaBrokerMetric, WindowField};
-use crate::sim::Simulation;
-use crate::sim::config::{Call, RATE_MAX};
-use crate::sim::fact::{BlockedOn, Fact, Node};
-use crate::sim::ids::{BrokerIndex, ProducerIndex, TopicIndex};
+use crate::kafka::quota::{ANONYMOUS, quota_of};
+use crate::sim::command::Command;
+use crate::sim::config::RATE_MAX;
+use crate::sim::environment::ClientIndex;
+use crate::sim::fact::{BlockedOn, Fact};
+use crate::sim::ids::{ProducerIndex, TopicIndex};
 use crate::sim::time::{SimSpan, SimTime};
-use crate::sim::view::{ConnectionView, ProcessState, ProducerView, RdkafkaFigure, ThreadState};
+use crate::sim::view::ProcessState;
 use crate::text::number::bytes;
 
 /// Share of a pool or queue that is worth a question.
 const USED_SHARE: f64 = 0.10;
-/// A disk that is this far behind holds up whoever waits for it.
-pub(in crate::insight) const DISK_BEHIND: SimSpan = SimSpan::from_millis(20);
 /// An age of a batch, or message, that is worth a question.
 const AGE_LONG: SimSpan = SimSpan::from_millis(1_000);
 /// A wait that is worth a question.
 const WAIT_LONG: SimSpan = SimSpan::from_millis(100);
-/// Time on one request from which a broker is slow.
-pub(in crate::insight) const REQUEST_SLOW: SimSpan = SimSpan::from_millis(5);
 
 impl Case<'_> {
     pub(super) fn of_producer(self, producer: ProducerIndex) -> Vec<Effect> {
         let mut effects = self.delays(producer);
-        effects.extend(self.findings(Subject::Producer(producer)));
+        let findings = self.findings(Subject::Producer(producer));
+        effects.retain(|it| !findings.contains(it));
+        effects.extend(findings);
         effects
     }
 
@@ -56,7 +55,12 @@ impl Case<'_> {
         if view.fill().0 >= USED_SHARE || age.is_some_and(|age| AGE_LONG <= age) {
             return vec![Effect::Unfinished(producer)];
         }
-        Vec::new()
+        let first = obstacle::first(&view, self.simulation).filter(|it| it.is_flagged);
+        match (first.map(|it| self.through(producer, Some(it))), age) {
+            (Some(_), Some(_)) => vec![Effect::Unfinished(producer)],
+            (Some(Cause::Effect(effect)), None) => vec![effect],
+            _ => Vec::new(),
+        }
     }
 
     pub(super) fn waits(self, producer: ProducerIndex) -> (Link, Cause) {
@@ -151,38 +155,57 @@ impl Case<'_> {
             ),
             None => format!("{name} has no metadata for its topics"),
         };
-        let cause = self.any_unreachable(producer);
-        let cause = cause.or_else(|| self.held_request(producer, None));
-        let no_topic = || {
-            let mut topics = (0..).map(TopicIndex).zip(self.config().first_topics());
-            let (topic, unknown) = topics.find(|&(it, _)| {
-                self.simulation.partitions_of(it) == 0 && self.writes_to(producer, it)
-            })?;
-            if self.simulation.deletions_of(topic) > 0 {
-                return Some(self.deletion(topic));
-            }
-            let text = format!("topic {} does not exist", unknown.name);
-            Some(Cause::Root(Link::now(text)))
-        };
         let at = forgot.or_else(|| longest_wait(&view).map(|(_, since)| since));
-        let finding = self.producer_finding(producer);
-        let cause = finding
-            .or_else(no_topic)
-            .or(cause)
-            .unwrap_or(Cause::Unknown);
-        (Link { at, text }, cause)
+        let cause = (self.producer_finding(producer)).unwrap_or_else(|| {
+            self.behind(producer, &obstacle::of_metadata(producer, self.simulation))
+        });
+        (
+            Link { at, text },
+            cause.or_else(|| self.aftermath(producer)),
+        )
+    }
+
+    /// The fault that is over, but since which a producer has not caught up.
+    pub(super) fn aftermath(self, producer: ProducerIndex) -> Cause {
+        let clues = self.insight.diagnoses().clues(producer);
+        let fault = clues.and_then(|it| it.backlog_origin(self.simulation.now()));
+        fault.map_or(Cause::Unknown, |fault| {
+            let text = "the client has not yet recovered from an earlier fault".to_owned();
+            Cause::Via(Link::now(text), Box::new(Cause::Command(fault.clone())))
+        })
     }
 
     pub(super) fn writes_to(self, producer: ProducerIndex, topic: TopicIndex) -> bool {
-        let config = &self.config().producers[producer.index()];
-        let mut script = config.script.iter();
-        config.loads.iter().any(|load| load.topic == topic)
-            || script
-                .any(|step| matches!(&step.call, Call::Produce(record) if record.topic == topic))
+        obstacle::writes_to(producer, topic, self.config())
+    }
+
+    pub(super) fn throttled(self, producer: ProducerIndex) -> (Link, Cause) {
+        let client = ClientIndex::Producer(producer);
+        let user = (self.simulation.environment()).principal(self.config(), client);
+        let id = self.simulation.client_settings(producer).client_id();
+        let quota = quota_of(
+            self.simulation.quotas(),
+            user.as_deref().unwrap_or(ANONYMOUS),
+            id,
+        );
+        let cause = self.caused_by(|command| {
+            matches!(command, Command::SetQuota { entity, .. }
+                if quota.is_some_and(|it| it.entity == *entity))
+        });
+        let text = "brokers throttle the client: it exceeds its producer_byte_rate quota";
+        (Link::now(text.to_owned()), cause)
     }
 
     pub(super) fn load(self, producer: ProducerIndex) -> (Link, Cause) {
         let name = names::producer(self.config(), producer);
+        let change = self.deed_to_load(producer);
+        let clues = self.insight.diagnoses().clues(producer);
+        if let Some(fault) = clues.and_then(|it| it.backlog_origin(self.simulation.now()))
+            && !matches!(&change, Cause::Command(change) if fault.at < change.at)
+        {
+            let text = format!("{name} is still draining the backlog from an earlier fault");
+            return (Link::now(text), Cause::Command(fault.clone()));
+        }
         let figure = |figure| {
             let series = self.insight.series(Metric::own(producer, figure));
             series.and_then(Series::last)
@@ -199,7 +222,7 @@ impl Case<'_> {
             }
             None => wish,
         };
-        (Link::now(text), self.deed_to_load(producer))
+        (Link::now(text), change)
     }
 
     pub(super) fn process_stopped(self, producer: ProducerIndex) -> (Link, Cause) {
@@ -228,41 +251,13 @@ impl Case<'_> {
             self.deed_to_process(producer)
         };
         let finding = || self.producer_finding(producer);
+        let fenced = || {
+            self.namesake(producer)
+                .map(|_| Cause::Effect(Effect::SharedId(producer)))
+        };
         (
             link,
-            command.or_else(|| finding().unwrap_or(Cause::Unknown)),
+            command.or_else(|| finding().or_else(fenced).unwrap_or(Cause::Unknown)),
         )
     }
-}
-
-pub(in crate::insight) fn is_throttled(
-    simulation: &Simulation,
-    view: &ProducerView,
-    broker: BrokerIndex,
-) -> bool {
-    let is_muted = connection(view, broker).is_some_and(|connection| connection.is_throttled);
-    let figure = if view.queue.is_none() {
-        simulation.producer_metric(view.index, ProducerMetric::ProduceThrottleTimeAvg)
-    } else {
-        let average = RdkafkaBrokerMetric::Throttle(WindowField::Avg);
-        simulation.rdkafka_figure(view.index, RdkafkaFigure::Broker(broker, average))
-    };
-    is_muted || figure.is_some_and(|throttled| throttled > 0.0)
-}
-
-/// What the thread that waits longest waits for, and since when.
-pub(in crate::insight) fn longest_wait(view: &ProducerView) -> Option<(BlockedOn, SimTime)> {
-    let waits = view.threads.iter().filter_map(|thread| match thread.state {
-        ThreadState::Blocked { on, since } => Some((on, since)),
-        _ => None,
-    });
-    waits.min_by_key(|(_, since)| *since)
-}
-
-pub(in crate::insight) fn connection(
-    view: &ProducerView,
-    broker: BrokerIndex,
-) -> Option<&ConnectionView> {
-    let mut connections = view.connections.iter();
-    connections.find(|connection| connection.node == Node::Broker(broker))
 }

@@ -35,7 +35,7 @@ pub(crate) fn explain(about: About<'_>, simulation: &Simulation, insight: &Insig
         About::Warning(it) => {
             let mut chains = case.chains(case.of_warning(it));
             add_diagnoses(&mut chains, simulation, insight, |producer| {
-                it.subject == Subject::Producer(producer)
+                it.subject == Subject::Producer(producer) || it.subject == Subject::Run
             });
             chains
         }
@@ -62,9 +62,7 @@ impl Case<'_> {
         let is_asked = |partition| only.is_none_or(|it| it == partition);
         let (mut effects, mut has_queue) = (Vec::new(), false);
         for view in views.iter().filter(|view| is_asked(view.index)) {
-            if view.leader.is_none() || view.isr.len() < view.min_isr {
-                effects.extend(self.of_replicas(view.index));
-            }
+            effects.extend(self.of_replicas(view.index));
             for effect in view.replicas.iter().flat_map(|it| self.of_broker(*it)) {
                 if !effects.contains(&effect) {
                     effects.push(effect);
@@ -80,9 +78,9 @@ impl Case<'_> {
                 effects.extend(self.of_producer(ProducerIndex(index)));
             }
         }
-        if self.skew(topic).is_some_and(|it| is_asked(it.0)) {
-            effects.insert(0, Effect::Skewed(topic));
-        }
+        let hot = self.hot_partitions(topic).into_iter();
+        effects.splice(..0, hot.filter(|&it| is_asked(it)).map(Effect::Skewed));
+        effects.extend(self.of_warnings(|it| only.is_none() && it == Subject::Topic(topic)));
         self.chains(effects)
     }
 }

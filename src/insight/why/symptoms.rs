@@ -1,8 +1,9 @@
 //! The command behind a client's symptom.
 
-use super::actions::{Change, ended, joins};
+use super::actions::{Change, blame, ended, joins};
 use super::{Case, Cause, Link};
 use crate::insight::finding::RECENT;
+use crate::insight::obstacle;
 use crate::kafka::acl::{AclOperation, Authorizer};
 use crate::sim::config::Peer;
 use crate::sim::environment::ClientIndex;
@@ -24,8 +25,10 @@ impl<'a> Case<'a> {
             }),
         };
         match change {
-            Some(cure) if !cure.is_fault && seen.last <= cure.applied.at => ended(cure),
-            change => self.blame(change),
+            Some(cure) if !cure.is_fault && seen.last <= cure.applied.at => {
+                ended(cure, self.fault_before(seen))
+            }
+            change => blame(change),
         }
     }
 
@@ -41,15 +44,19 @@ impl<'a> Case<'a> {
             .flat_map(|it| self.simulation.symptoms(it, client));
         let seen = seen.filter(|it| !it.is_resolved).max_by_key(|it| it.last)?;
         // A fatal error outlasts its fault, so look for what was in force at the time.
-        let change = match &seen.symptom.detail {
+        let symptom = || Cause::Root(Link::since(seen.last, seen.symptom.text(self.config())));
+        Some(self.fault_before(seen).or_else(symptom))
+    }
+
+    /// The fault that was in force when a symptom was last seen.
+    fn fault_before(self, seen: &Seen) -> Cause {
+        blame(match &seen.symptom.detail {
             Detail::AuthorizationFailed(denial) => self.acl_change(denial, seen.last),
             _ => self.last_change(|it| {
                 self.is_fault_for(&it.step, seen)
                     .filter(|&is_fault| is_fault && it.at <= seen.last)
             }),
-        };
-        let symptom = || Cause::Root(Link::since(seen.last, seen.symptom.text(self.config())));
-        Some(self.blame(change).or_else(symptom))
+        })
     }
 
     /// The `request delay` that is holding a request of this producer, to one broker or to any.
@@ -57,17 +64,9 @@ impl<'a> Case<'a> {
         self,
         producer: ProducerIndex,
         broker: Option<BrokerIndex>,
-    ) -> Option<Cause> {
-        let client = Some(ClientIndex::Producer(producer));
-        let mut holds = self
-            .simulation
-            .symptoms(SymptomKind::RequestDelayed, client);
-        let hold = holds.find(|it| {
-            matches!(it.symptom.detail, Detail::RequestDelayed(delay)
-                if self.simulation.now() <= it.last + delay.by + self.config().sample)
-                && broker.is_none_or(|broker| broker == it.symptom.broker)
-        })?;
-        Some(self.symptom_cause(hold))
+    ) -> Cause {
+        let hold = obstacle::held_request(producer, broker, self.simulation);
+        hold.map_or(Cause::Unknown, |it| self.symptom_cause(it))
     }
 
     /// Whether a step causes this symptom or ends it; `None` if it is about something else.

@@ -279,7 +279,7 @@ fn timeline(debrief: &Debrief, chains: &[Vec<String>], clock: Clock, page: &mut 
     let parts = [
         ("Faults and routine changes:", &faults[..]),
         ("Warnings, by time first raised:", &warnings),
-        ("Causal chain when the last alert fired:", chains),
+        ("Causal chain, from the page to the fault:", chains),
     ];
     for (index, (title, items)) in parts.iter().filter(|it| !it.1.is_empty()).enumerate() {
         if index == 0 {

@@ -18,7 +18,8 @@ use ratatui::text::{Line, Span};
 use super::metrics::{self, Metrics};
 use super::{Panel, list};
 use crate::insight::names;
-use crate::insight::pipeline::{Obstacle, Pipeline};
+use crate::insight::obstacle::{Obstacle, connection};
+use crate::insight::pipeline::Pipeline;
 use crate::text::number;
 use crate::tui::layout::{below, right_of};
 use crate::tui::listing::Listing;
@@ -105,12 +106,13 @@ impl<'a> FlowPane<'a> {
 
 /// The followed producer's pipeline, while it has a client.
 fn pipeline(scene: &Scene<'_>) -> Option<Pipeline> {
-    let (simulation, insight) = (scene.session.simulation(), scene.session.insight());
-    let mut pipeline = Pipeline::of(scene.producer()?, simulation, insight);
-    // A blind rehearsal shows only what the cluster pane does.
+    use Obstacle::{Broker, Linger, NoLeader, NoMetadata, Unpolled};
+    let mut pipeline = Pipeline::of(scene.producer()?, scene.session.simulation());
+    // A blind rehearsal shows only what the cluster pane and the client's own buffer do.
     let is_visible = |it: &Obstacle| {
-        !scene.is_secret() || matches!(it, Obstacle::NoLeader | Obstacle::Broker(_))
+        !scene.is_secret() || matches!(it, NoLeader(_) | Broker(_) | Linger | NoMetadata | Unpolled)
     };
+    (pipeline.bottlenecks).retain(|it| it.is_flagged && is_visible(&it.obstacle));
     for route in &mut pipeline.routes {
         route.obstacle = route.obstacle.filter(is_visible);
     }
@@ -395,15 +397,18 @@ impl<'a> Picture<'a> {
         };
         let mut spans = vec![theme.dim(format!("{} ", glyphs.joints[joint]))];
         if is_first {
-            let route = &self.pipeline.routes[number];
+            let (route, view) = (&self.pipeline.routes[number], &self.pipeline.view);
             if self.slots > 0 {
-                spans.extend(self.slots(route.in_flight));
+                let connection = route.leader.and_then(|it| connection(view, it));
+                spans.extend(self.slots(connection.map_or(0, |it| it.in_flight)));
             }
             if self.rate > 0 {
-                let rate = format!("{}/s", number::short(route.ack_rate));
+                let rates = self.scene.session.insight().sampler().ack_rates();
+                let rate = route.leader.map_or(0.0, |it| rates.rate(view.index, it));
+                let rate = format!("{}/s", number::short(rate));
                 spans.push(theme.plain(format!("{rate:>0$}", self.rate.into())));
             }
-            let is_outage = route.obstacle.is_some_and(status::is_outage);
+            let is_outage = route.obstacle.is_some_and(Obstacle::is_outage);
             let (arrow, tone) = if is_outage {
                 (glyphs.failed, styles.tone.bad)
             } else {

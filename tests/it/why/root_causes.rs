@@ -110,7 +110,11 @@ fn a_reverted_or_healed_fault_is_not_blamed() {
         (12, "credentials renew alpha"),
     ];
     for timeline in [&reverted[..], &healed] {
-        assert_eq!(roots(&run("", SASL, timeline), ALPHA), [ENDED]);
+        let session = run("", SASL, timeline);
+        for chain in why(ALPHA, session.simulation(), session.insight()) {
+            assert_eq!(chain[chain.len() - 2].text, ENDED);
+        }
+        assert_eq!(roots(&session, ALPHA), [timeline[0].1]);
     }
 }
 

@@ -8,6 +8,7 @@ use crate::rehearsal::debrief::Debrief;
 use crate::rehearsal::operator::TEAMS;
 use crate::rehearsal::script;
 use crate::scenario::library;
+use crate::sim::time::SimSpan;
 
 fn arranged(name: &str, variant: u64) -> Arranged {
     let setting = Setting {
@@ -37,6 +38,50 @@ fn debrief_of(scenario: &Loaded, commands: impl Iterator<Item = String>) -> Debr
     session.debrief().expect("a rehearsal")
 }
 
+/// For each incident, words of the timeline entry that its `cause` describes.
+const FAULTS: [(&str, &str); 20] = [
+    ("dark-brokers", "killed"),
+    ("double-orders", "connections reset"),
+    ("failed-checkouts", "credentials expire"),
+    ("failed-invoices", "kafka-acls.sh --remove"),
+    ("failed-shipments", "address refuse"),
+    ("falling-brokers", "records-per-client"),
+    ("fighting-replicas", " starts"),
+    ("frozen-settlement", "paused producer"),
+    ("late-alarms", "idle-timeout"),
+    ("late-cache", "send rate set"),
+    ("missing-replica", "disk full"),
+    ("one-lagging-reader", "send rate set"),
+    ("rejected-writes", "stopped gracefully"),
+    ("slow-acks", "disk limited"),
+    ("slow-receipts", "callback-time"),
+    ("slow-reports", "producer_byte_rate"),
+    ("stalled-fleet", "link cut"),
+    ("stuck-payroll", "request delay"),
+    ("thin-replicas", "link cut"),
+    ("two-addresses", " starts"),
+];
+
+/// The chain leads from the first page to the fault. Routine changes are at least 5 s earlier than
+/// the incident.
+fn check_chain(name: &str, case: &str, session: &Session) {
+    let rehearsal = session.rehearsal().unwrap();
+    let (page, playbook) = (rehearsal.pages()[0], rehearsal.playbook());
+    let [chain] = rehearsal.chains() else {
+        panic!("{case} has no chain");
+    };
+    let (first, root) = (&chain[0], chain.last().unwrap());
+    let (_, fault) = FAULTS.iter().find(|(it, _)| *it == name).unwrap();
+    let routine = playbook.begins - SimSpan::from_seconds(5);
+    assert!(
+        first.text.starts_with(&playbook.alerts[page.alert].name)
+            && first.at == Some(page.fired)
+            && root.text.contains(fault)
+            && root.at.is_some_and(|at| routine < at && at < page.fired),
+        "{case}: {chain:#?}"
+    );
+}
+
 /// Checks one variant, and returns its cause and solution, which name the victims. It opens only
 /// if doing nothing loses.
 fn check(name: &str, variant: u64) -> String {
@@ -56,6 +101,7 @@ fn check(name: &str, variant: u64) -> String {
     let solved = played(scenario.clone(), &playbook.solution.lines, Mode::Operator).unwrap();
     let mut log = solved.command_log().entries().iter();
     assert!(!log.any(|it| matches!(it.kind, Kind::Refused(_))), "{case}");
+    check_chain(name, &case, &solved);
     let debrief = solved.debrief().unwrap();
     assert_eq!(debrief.verdict, "won", "{case}");
     // The solution uses no error budget by definition, and time costs 20 points at most.

@@ -10,6 +10,7 @@ use super::Cluster;
 use crate::insight::finding::SATURATED;
 use crate::insight::metrics::metric::{BrokerFigure, Metric};
 use crate::insight::names;
+use crate::insight::obstacle::DISK_BOUND;
 use crate::sim::fact::BrokerState;
 use crate::sim::ids::BrokerIndex;
 use crate::sim::time::SimSpan;
@@ -21,8 +22,6 @@ use crate::tui::text;
 use crate::tui::theme::Theme;
 use crate::tui::widget::table::{Column, Table, total_cells};
 
-/// A disk that is further behind than this is in trouble.
-const BACKLOG_BAD: SimSpan = SimSpan::from_seconds(1);
 /// A broker with this many pending requests is listed before the others.
 const REQUESTS_MANY: u32 = 100;
 /// A broker's id with its rack takes at most this many cells.
@@ -83,7 +82,7 @@ impl Cluster<'_> {
         let (word, tone) = state(self.theme, row.state);
         let backlog = match row.backlog {
             SimSpan::ZERO => styles.text.dim,
-            behind if behind > BACKLOG_BAD => styles.tone.warn,
+            behind if behind > DISK_BOUND => styles.tone.warn,
             _ => styles.text.plain,
         };
         let appended = row
@@ -191,7 +190,7 @@ pub(super) fn broker_order(scene: &Scene<'_>, brokers: &[BrokerRow], height: u16
         let row = &brokers[index];
         (
             row.state != BrokerState::Running,
-            row.backlog > BACKLOG_BAD,
+            row.backlog > DISK_BOUND,
             (row.requests / REQUESTS_MANY).checked_ilog10(),
         )
     });

@@ -5,7 +5,8 @@ use std::cmp::Reverse;
 
 use crate::compact::Sort;
 use crate::insight::names;
-use crate::insight::pipeline::{Pipeline, Route};
+use crate::insight::obstacle::Route;
+use crate::insight::pipeline::Pipeline;
 use crate::insight::skew::FLAG_FACTOR;
 use crate::sim::view::queues::PartitionQueue;
 use crate::tui::scene::Scene;

@@ -5,7 +5,8 @@ use ratatui::text::{Line, Span};
 use crate::insight::events::message::count;
 use crate::insight::metrics::metric::{Metric, OwnFigure};
 use crate::insight::names;
-use crate::insight::pipeline::{Obstacle, Pipeline, Route, restart_text};
+use crate::insight::obstacle::{Awaited, Bottleneck, Obstacle, Route, longest_wait};
+use crate::insight::pipeline::{Pipeline, restart_text};
 use crate::sim::fact::{BlockedOn, BrokerState, LinkState};
 use crate::sim::time::SimSpan;
 use crate::sim::view::ProcessState;
@@ -53,7 +54,7 @@ fn stall(scene: &Scene<'_>, pipeline: &Pipeline) -> Option<Stall> {
         let amount = left.map_or_else(String::new, |it| format!("{it} left"));
         return stall("closing", amount, String::new());
     }
-    if let Some((on, since)) = pipeline.wait().filter(|it| LONG_WAIT <= now.since(it.1)) {
+    if let Some((on, since)) = longest_wait(view).filter(|it| LONG_WAIT <= now.since(it.1)) {
         let text = match on {
             BlockedOn::Memory { .. } | BlockedOn::Room => format!("{call} is blocked"),
             BlockedOn::Metadata { .. } => format!("{call} waits for metadata"),
@@ -101,8 +102,7 @@ pub(super) fn application(scene: &Scene<'_>, pipeline: &Pipeline) -> Vec<Vec<Spa
 /// The bottleneck in a sentence, if there is one. It starts with the symptom if that fits.
 pub(super) fn line(scene: &Scene<'_>, pipeline: &Pipeline, width: u16) -> Option<Line<'static>> {
     let theme = scene.theme();
-    let cause = queue_cause(pipeline)
-        .or_else(|| Some(route_cause(scene, pipeline, pipeline.bottleneck()?)));
+    let cause = (pipeline.bottlenecks.first()).and_then(|it| cause(scene, pipeline, it));
     let symptom = stall(scene, pipeline).map(|it| it.text);
     let restart = restart_text(scene.session.simulation(), &pipeline.view);
     let sentence = match (restart, symptom, cause) {
@@ -118,124 +118,91 @@ pub(super) fn line(scene: &Scene<'_>, pipeline: &Pipeline, width: u16) -> Option
     Some(Line::from(Span::styled(sentence, theme.styles.tone.warn)))
 }
 
-/// What fills the buffer although no leader is waited for: open batches, or messages that
-/// librdkafka holds outside the queues of its partitions.
-fn queue_cause(pipeline: &Pipeline) -> Option<String> {
-    let Some(queue) = pipeline.view.queue else {
-        let buffer = pipeline.view.buffer;
-        let share = buffer.open_bytes as f64 / buffer.total_bytes as f64;
-        return (share > 0.5)
-            .then(|| format!("open batches hold {:.0}% of the pool", share * 100.0));
-    };
-    let is_old = queue.oldest_age.is_some_and(|age| LONG_WAIT <= age);
-    let is_filling = queue
-        .messages_max
-        .is_some_and(|max| queue.messages as f64 >= SHARE_MIN * f64::from(max));
-    if queue.reported > queue.messages / 2 && is_filling {
-        Some(format!(
-            "{} delivery reports wait for poll()",
-            number::count(queue.reported)
-        ))
-    } else if queue.unassigned > queue.messages / 2 && is_old {
-        Some(format!(
-            "{} messages wait for metadata",
-            number::count(queue.unassigned)
-        ))
-    } else {
-        None
-    }
-}
-
-/// The obstacle of a route, and who holds the buffer if it is mostly one partition or leader.
-fn route_cause(scene: &Scene<'_>, pipeline: &Pipeline, route: &Route) -> String {
-    let config = scene.config();
-    let alike = pipeline
-        .routes
-        .iter()
-        .filter(|it| it.obstacle == route.obstacle);
-    let leaders: Vec<_> = alike.filter_map(|it| it.leader).collect();
-    let (subject, is_plural) = match leaders[..] {
-        [leader] => (format!("broker {}", names::broker(config, leader)), false),
-        _ => (format!("{} brokers", leaders.len()), true),
-    };
-    let (is, waits) = if is_plural {
-        ("are", "wait")
-    } else {
-        ("is", "waits")
-    };
-    let cause = match route.obstacle.unwrap_or(Obstacle::InFlightLimit) {
-        Obstacle::NoLeader => "no leader".to_owned(),
-        Obstacle::Link(LinkState::Cut) => format!("link cut to {subject}"),
-        Obstacle::Link(LinkState::Refusing) => format!("connections to {subject} are refused"),
-        Obstacle::Link(_) => format!("slow link to {subject}"),
-        it @ Obstacle::Broker(_) => format!("{subject} {is} {}", label(it)),
-        Obstacle::Quota => format!("throttled by {subject}"),
-        Obstacle::MinIsr => format!("too few in-sync replicas on {subject}"),
-        Obstacle::Replicas => format!("{subject} {waits} for replicas"),
-        Obstacle::Disk => format!("slow disk on {subject}"),
-        Obstacle::Handlers => format!("{subject} {is} slow to handle requests"),
-        Obstacle::Disconnected => format!("not connected to {subject}"),
-        Obstacle::Retries => format!("retrying requests to {subject}"),
-        Obstacle::InFlightLimit => format!("in-flight limit reached for {subject}"),
-    };
-    let used: f64 = pipeline.routes.iter().map(Route::share).sum();
-    let longest = route
-        .queues
-        .iter()
-        .max_by(|a, b| a.share.total_cmp(&b.share));
-    let buffer = if pipeline.view.queue.is_some() {
-        "queue"
-    } else {
-        "pool"
-    };
-    match longest {
-        Some(queue) if queue.share >= SHARE_MIN && queue.share > used / 2.0 => format!(
-            "{} holds {:.0}% of the {buffer} ({cause})",
-            names::partition(config, queue.partition),
-            queue.share * 100.0
+/// An obstacle in few words. `None` if the symptom says it all.
+fn cause(scene: &Scene<'_>, pipeline: &Pipeline, bottleneck: &Bottleneck) -> Option<String> {
+    let (view, brokers) = (&pipeline.view, &bottleneck.brokers);
+    let (at, is, waits) = match brokers[..] {
+        [it] => (
+            format!("broker {}", names::broker(scene.config(), it)),
+            "is",
+            "waits",
         ),
-        Some(queue) if route.leader.is_none() => match route.queues.len() {
-            1 => format!(
-                "{} has no leader",
-                names::partition(config, queue.partition)
-            ),
-            several => format!("{several} partitions have no leader"),
-        },
-        _ => cause,
-    }
+        _ => (format!("{} brokers", brokers.len()), "are", "wait"),
+    };
+    let cause = match (bottleneck.obstacle, view.queue) {
+        (Obstacle::Linger, None) if view.buffer.open_bytes > view.buffer.total_bytes / 2 => {
+            let share = view.buffer.open_bytes as f64 / view.buffer.total_bytes as f64;
+            format!("open batches hold {:.0}% of the pool", share * 100.0)
+        }
+        (Obstacle::Unpolled, Some(queue)) => {
+            format!(
+                "{} delivery reports wait for poll()",
+                number::count(queue.reported)
+            )
+        }
+        (Obstacle::NoMetadata, queue) => {
+            format!(
+                "{} messages wait for metadata",
+                number::count(queue?.unassigned)
+            )
+        }
+        (Obstacle::Link(LinkState::Cut, _), _) => format!("link cut to {at}"),
+        (Obstacle::Link(LinkState::Refusing, _), _) => format!("connections to {at} are refused"),
+        (Obstacle::Link(..), _) => format!("slow link to {at}"),
+        (it @ Obstacle::Broker(_), _) => format!("{at} {is} {}", label(it)),
+        (Obstacle::Quota, _) => format!("throttled by {at}"),
+        (Obstacle::MinIsr(_), _) => format!("too few in-sync replicas on {at}"),
+        (Obstacle::Replicas(..), _) => format!("{at} {waits} for replicas"),
+        (Obstacle::Disk, _) => format!("slow disk on {at}"),
+        (Obstacle::Disconnected, _) => format!("not connected to {at}"),
+        (Obstacle::Retries, _) => format!("retrying requests to {at}"),
+        (Obstacle::InFlightLimit, _) => format!("in-flight limit reached for {at}"),
+        (other, _) => other.text(brokers, view.index, scene.session.simulation()),
+    };
+    let route = pipeline.routes.iter().find(|route| {
+        (route.leader, route.obstacle) == (brokers.first().copied(), Some(bottleneck.obstacle))
+            && bottleneck.awaited == Awaited::Produce
+    });
+    (route.and_then(|it| holder(scene, pipeline, it, &cause))).or(Some(cause))
 }
 
-/// Whether nothing gets through.
-pub(super) const fn is_outage(obstacle: Obstacle) -> bool {
-    matches!(
-        obstacle,
-        Obstacle::NoLeader
-            | Obstacle::Link(LinkState::Cut | LinkState::Refusing)
-            | Obstacle::Broker(BrokerState::Dead | BrokerState::Fenced | BrokerState::Paused)
-            | Obstacle::MinIsr
-            | Obstacle::Disconnected
-    )
+/// Who holds the buffer, if it is mostly one partition of a route, or several offline ones.
+fn holder(scene: &Scene<'_>, pipeline: &Pipeline, route: &Route, cause: &str) -> Option<String> {
+    let used: f64 = pipeline.routes.iter().map(Route::share).sum();
+    let longest = (route.queues.iter()).max_by(|a, b| a.share.total_cmp(&b.share))?;
+    if longest.share < SHARE_MIN || longest.share <= used / 2.0 {
+        let offline = Some(route.queues.len()).filter(|&it| route.leader.is_none() && it > 1)?;
+        return Some(format!("{offline} partitions have no leader"));
+    }
+    Some(format!(
+        "{} holds {:.0}% of the {} ({})",
+        names::partition(scene.config(), longest.partition),
+        longest.share * 100.0,
+        pipeline.view.queue.map_or("pool", |_| "queue"),
+        route.leader.map_or("no leader", |_| cause),
+    ))
 }
 
 /// At most nine cells.
 pub(super) const fn label(obstacle: Obstacle) -> &'static str {
     match obstacle {
-        Obstacle::NoLeader => "no leader",
-        Obstacle::Link(LinkState::Cut) => "link cut",
-        Obstacle::Link(LinkState::Refusing) => "refused",
-        Obstacle::Link(_) => "slow link",
+        Obstacle::NoLeader(_) => "no leader",
+        Obstacle::Link(LinkState::Cut, _) => "link cut",
+        Obstacle::Link(LinkState::Refusing, _) => "refused",
+        Obstacle::Link(..) => "slow link",
         Obstacle::Broker(BrokerState::Paused) => "paused",
         Obstacle::Broker(BrokerState::ShuttingDown) => "stopping",
         Obstacle::Broker(BrokerState::Starting) => "starting",
         Obstacle::Broker(BrokerState::Fenced) => "fenced",
         Obstacle::Broker(_) => "down",
         Obstacle::Quota => "quota",
-        Obstacle::MinIsr => "min ISR",
-        Obstacle::Replicas => "replicas",
+        Obstacle::MinIsr(_) => "min ISR",
+        Obstacle::Replicas(..) => "replicas",
         Obstacle::Disk => "slow disk",
-        Obstacle::Handlers => "slow",
+        Obstacle::Withheld => "no reply",
         Obstacle::Disconnected => "no conn.",
         Obstacle::Retries => "retries",
         Obstacle::InFlightLimit => "in flight",
+        _ => "slow",
     }
 }

@@ -1,0 +1,520 @@
+//! What holds a producer up: the one ranking behind the flow view, warnings and `why`.
+//!
+//! It reads only the engine's present state. `why` adds the commands that led to that state.
+
+mod text;
+
+use std::cmp::Reverse;
+use std::mem::discriminant;
+
+use super::finding;
+use crate::compact::Sort;
+use crate::kafka::metric_name::ProducerMetric;
+use crate::kafka::rdkafka_metric::{RdkafkaBrokerMetric, WindowField};
+use crate::kafka::settings::Acks;
+use crate::sim::Simulation;
+use crate::sim::config::{Call, Config, Peer};
+use crate::sim::environment::ClientIndex;
+use crate::sim::fact::{BlockedOn, BrokerState, LinkState, Node};
+use crate::sim::ids::{BrokerIndex, PartitionIndex, ProducerIndex, TopicIndex};
+use crate::sim::symptom::{Detail, Seen, SymptomKind};
+use crate::sim::time::{SimSpan, SimTime};
+use crate::sim::view::queues::PartitionQueue;
+use crate::sim::view::{
+    ConnectionState, ConnectionView, PartitionView, ProducerView, RdkafkaFigure, ThreadState,
+};
+
+/// A queue is backed up when its oldest record has waited this much longer than `linger.ms`.
+const BACKED_UP: SimSpan = SimSpan::from_millis(100);
+/// The share of a buffer or queue from which even a short delay is a bottleneck.
+const CROWDED: f64 = 0.5;
+/// The share of librdkafka's queue from which unpolled delivery reports are a bottleneck.
+const UNPOLLED_MIN: f64 = 0.02;
+/// A record that the followers lack for this long keeps `acks=all` waiting.
+const REPLICATION_SLOW: SimSpan = SimSpan::from_millis(10);
+/// The time per request from which a broker's handlers are slow.
+const REQUEST_SLOW: SimSpan = SimSpan::from_millis(5);
+/// The write backlog from which a disk delays requests.
+pub(super) const DISK_DELAYS: SimSpan = SimSpan::from_millis(20);
+/// The write backlog from which a disk can skew a sticky partitioner.
+pub(super) const DISK_SKEWS: SimSpan = SimSpan::from_millis(100);
+/// The write backlog from which a broker is disk-bound.
+pub(crate) const DISK_BOUND: SimSpan = SimSpan::from_seconds(1);
+
+/// Why a producer's records are not acknowledged in time. From `Broker` on, it is at a broker.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Obstacle {
+    /// A finding about the producer, such as a failed login or slow callbacks.
+    Client,
+    /// librdkafka's queue holds mostly delivery reports.
+    Unpolled,
+    Linger,
+    NoMetadata,
+    NoTopic(TopicIndex),
+    NoLeader(PartitionIndex),
+    Broker(BrokerState),
+    /// The link between this peer and the broker.
+    Link(LinkState, Peer),
+    /// Fewer replicas are in sync than `min.insync.replicas`.
+    MinIsr(PartitionIndex),
+    /// A command delays a request, or drops its response.
+    Withheld,
+    Quota,
+    /// `acks=all` waits for followers; one is named if it has an obstacle of its own.
+    Replicas(PartitionIndex, Option<BrokerIndex>),
+    /// The broker's request handlers.
+    Handlers,
+    Disk,
+    /// A finding about the broker, such as a full heap or a saturated network interface.
+    Overloaded,
+    Disconnected,
+    Retries,
+    /// Nothing is at fault, but all in-flight slots are taken.
+    InFlightLimit,
+}
+
+/// The kind of request that an obstacle holds up.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Awaited {
+    Produce,
+    Metadata,
+    /// A request to the transaction coordinator, or its markers.
+    Transaction,
+}
+
+/// An obstacle, and the brokers that share it.
+#[derive(Clone, Debug)]
+pub(crate) struct Bottleneck {
+    /// As it is at the first broker.
+    pub(crate) obstacle: Obstacle,
+    /// The worst first; empty if the obstacle is not at a broker.
+    pub(crate) brokers: Vec<BrokerIndex>,
+    pub(crate) awaited: Awaited,
+    /// Whether it is serious enough to be shown without a question.
+    pub(crate) is_flagged: bool,
+}
+
+/// The partitions that one broker leads.
+#[derive(Debug)]
+pub(crate) struct Route {
+    pub(crate) leader: Option<BrokerIndex>,
+    /// In the order of topics and numbers; never empty.
+    pub(crate) queues: Vec<PartitionQueue>,
+    pub(crate) obstacle: Option<Obstacle>,
+    pub(super) urgency: Urgency,
+    /// The obstacle is a cause, and not only a sign of load or of an earlier fault.
+    is_fault: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Urgency {
+    Unflagged,
+    /// The leader is unreachable, or the buffer is crowded.
+    Flagged,
+    BackedUp,
+    /// Records wait for partitions without a leader.
+    Offline,
+}
+
+impl Obstacle {
+    /// Whether no write gets through.
+    pub(crate) const fn is_outage(self) -> bool {
+        matches!(
+            self,
+            Self::NoLeader(_)
+                | Self::Broker(_)
+                | Self::Link(LinkState::Cut | LinkState::Refusing, _)
+                | Self::MinIsr(_)
+                | Self::Withheld
+                | Self::Disconnected
+        )
+    }
+
+    /// Whether both are of one kind, whatever their subjects.
+    fn is_like(self, other: Self) -> bool {
+        match (self, other) {
+            (Self::Link(one, _), Self::Link(two, _)) => one == two,
+            (Self::Broker(one), Self::Broker(two)) => one == two,
+            _ => discriminant(&self) == discriminant(&other),
+        }
+    }
+}
+
+impl Bottleneck {
+    fn new(obstacle: Obstacle, broker: Option<BrokerIndex>, awaited: Awaited) -> Self {
+        Self {
+            obstacle,
+            brokers: Vec::from_iter(broker),
+            awaited,
+            is_flagged: true,
+        }
+    }
+}
+
+impl Route {
+    /// The part of the buffer that its queues hold.
+    pub(crate) fn share(&self) -> f64 {
+        self.queues.iter().map(|queue| queue.share).sum()
+    }
+
+    fn new(view: &ProducerView, queues: &[PartitionQueue], simulation: &Simulation) -> Self {
+        let mut held: Vec<_> = queues.iter().filter(|queue| queue.len() > 0).collect();
+        held.stable_sort_by_key(|queue| queue.oldest);
+        let (leader, oldest) = (queues[0].leader, held.first().copied());
+        let is_backed_up = oldest.is_some_and(|it| it.oldest < overdue(view.index, simulation));
+        let is_pressed = is_backed_up || (oldest.is_some() && CROWDED <= view.fill().0);
+        let outage = match leader {
+            Some(leader) => unreachable(Peer::Producer(view.index), leader, simulation),
+            None => Some(Obstacle::NoLeader(oldest.unwrap_or(&queues[0]).partition)),
+        };
+        let partitions: Vec<_> = held.iter().map(|queue| queue.partition).collect();
+        let fault =
+            outage.or_else(|| at_leader(view, oldest.and(leader)?, &partitions, simulation));
+        let sign = || sign_of_load(view, oldest.filter(|_| is_pressed)?, simulation);
+        Self {
+            leader,
+            queues: queues.to_vec(),
+            obstacle: fault.or_else(sign),
+            urgency: match leader {
+                None if oldest.is_some() => Urgency::Offline,
+                _ if is_backed_up => Urgency::BackedUp,
+                _ if is_pressed || outage.is_some() => Urgency::Flagged,
+                _ => Urgency::Unflagged,
+            },
+            is_fault: fault.is_some(),
+        }
+    }
+}
+
+/// A queue whose oldest record is older than this is backed up.
+pub(super) fn overdue(producer: ProducerIndex, simulation: &Simulation) -> SimTime {
+    simulation.now() - simulation.client_settings(producer).linger() - BACKED_UP
+}
+
+/// Offline partitions first, then by broker.
+pub(super) fn routes(view: &ProducerView, simulation: &Simulation) -> Vec<Route> {
+    let mut queues = simulation.partition_queues(view.index);
+    queues.stable_sort_by_key(|queue| (queue.leader, queue.partition.name()));
+    let by_leader = queues.chunk_by(|a, b| a.leader == b.leader);
+    by_leader
+        .map(|queues| Route::new(view, queues, simulation))
+        .collect()
+}
+
+/// The first of [`ranked`].
+pub(super) fn first(view: &ProducerView, simulation: &Simulation) -> Option<Bottleneck> {
+    let all = ranked(view, &routes(view, simulation), simulation);
+    all.into_iter().next()
+}
+
+/// A producer's obstacles: what stops the whole client, then offline partitions, faults that back
+/// queues up, signs of load, and whatever has not caused a delay yet. The share of the buffer
+/// decides between equals.
+pub(super) fn ranked(
+    view: &ProducerView,
+    routes: &[Route],
+    simulation: &Simulation,
+) -> Vec<Bottleneck> {
+    let mut order: Vec<&Route> = routes.iter().collect();
+    order.stable_sort_by(|a, b| b.share().total_cmp(&a.share()));
+    order.stable_sort_by_key(|it| Reverse((it.urgency, it.is_fault)));
+    let mut all = Vec::from_iter(of_client(view, simulation));
+    match order.first().filter(|it| Urgency::BackedUp <= it.urgency) {
+        Some(worst) if worst.is_fault => {}
+        Some(_) => all.extend(indirect(view, simulation)),
+        None => all.extend(lingering(view, simulation)),
+    }
+    let mut of_routes: Vec<Bottleneck> = Vec::new();
+    for (route, obstacle) in order.iter().filter_map(|it| Some((it, it.obstacle?))) {
+        match (of_routes.iter_mut()).find(|it| it.obstacle.is_like(obstacle)) {
+            Some(known) => known.brokers.extend(route.leader),
+            None => of_routes.push(Bottleneck {
+                is_flagged: route.urgency != Urgency::Unflagged,
+                ..Bottleneck::new(obstacle, route.leader, Awaited::Produce)
+            }),
+        }
+    }
+    all.extend(of_routes);
+    all.stable_sort_by_key(|it| !it.is_flagged);
+    all
+}
+
+/// What holds up all partitions of a producer.
+fn of_client(view: &ProducerView, simulation: &Simulation) -> Option<Bottleneck> {
+    let own = |obstacle| Bottleneck::new(obstacle, None, Awaited::Produce);
+    if finding::holding_up(view.index, simulation).is_some() {
+        return Some(own(Obstacle::Client));
+    }
+    let (queue, wait) = (view.queue.unwrap_or_default(), longest_wait(view));
+    let overdue = overdue(view.index, simulation);
+    let is_old = (view.oldest_age()).is_some_and(|age| simulation.now() - age < overdue);
+    let (bottleneck, is_flagged) = match wait {
+        Some((BlockedOn::Metadata { .. }, since)) => {
+            (of_metadata(view.index, simulation), since < overdue)
+        }
+        Some((BlockedOn::Transaction(_), _)) => (of_coordinator(view.index, simulation)?, true),
+        _ if queue.reported > queue.messages / 2 => {
+            (own(Obstacle::Unpolled), UNPOLLED_MIN <= view.fill().0)
+        }
+        _ if queue.unassigned > queue.messages / 2 => (of_metadata(view.index, simulation), is_old),
+        _ => return None,
+    };
+    Some(Bottleneck {
+        is_flagged,
+        ..bottleneck
+    })
+}
+
+fn lingering(view: &ProducerView, simulation: &Simulation) -> Option<Bottleneck> {
+    let linger = simulation.client_settings(view.index).linger();
+    let is_open = view.buffer.open_bytes > view.buffer.total_bytes / 2;
+    (view.oldest_age()? <= linger || is_open).then(|| Bottleneck {
+        is_flagged: CROWDED <= view.fill().0,
+        ..Bottleneck::new(Obstacle::Linger, None, Awaited::Produce)
+    })
+}
+
+/// Why a producer lacks the metadata of a topic.
+pub(super) fn of_metadata(producer: ProducerIndex, simulation: &Simulation) -> Bottleneck {
+    let config = simulation.config();
+    let mut topics = config.topic_indices();
+    let missing =
+        topics.find(|&it| simulation.partitions_of(it) == 0 && writes_to(producer, it, config));
+    let outage = |broker| unreachable(Peer::Producer(producer), broker, simulation);
+    let first = (missing.map(Obstacle::NoTopic))
+        .or_else(|| config.broker_indices().find_map(outage))
+        .unwrap_or(Obstacle::NoMetadata);
+    let is_alike = |&broker: &BrokerIndex| outage(broker).is_some_and(|it| it.is_like(first));
+    Bottleneck {
+        brokers: config.broker_indices().filter(is_alike).collect(),
+        ..Bottleneck::new(first, None, Awaited::Metadata)
+    }
+}
+
+/// What keeps a producer's transaction coordinator from responding, or from writing markers.
+pub(super) fn of_coordinator(
+    producer: ProducerIndex,
+    simulation: &Simulation,
+) -> Option<Bottleneck> {
+    let id = simulation.client_settings(producer).transactional_id()?;
+    let log = simulation.partition_state(simulation.state_partition(id)?);
+    let write = |writer: Peer, partition: &PartitionView| {
+        let Some(leader) = partition.leader else {
+            return Some((Obstacle::NoLeader(partition.index), None));
+        };
+        let partitions = std::slice::from_ref(partition);
+        let obstacle = unreachable(writer, leader, simulation)
+            .or_else(|| under_min_isr(partitions))
+            .or_else(|| slow_follower(partitions, SimSpan::ZERO, simulation))
+            .or_else(|| link(writer, leader, simulation))?;
+        Some((obstacle, Some(leader)))
+    };
+    let withheld = || {
+        let swallowing = log.leader.filter(|&it| simulation.swallows(it, producer));
+        let holding = || Some(held_request(producer, None, simulation)?.symptom.broker);
+        Some((Obstacle::Withheld, Some(swallowing.or_else(holding)?)))
+    };
+    let markers = || {
+        let (coordinator, ids) = (Peer::Broker(log.leader?), simulation.transactions());
+        let view = ids.iter().find(|view| &*view.transactional_id == id)?;
+        view.state.prepared()?;
+        let mut partitions = view.partitions.iter();
+        partitions.find_map(|&it| write(coordinator, &simulation.partition_state(it)))
+    };
+    let (obstacle, broker) = write(Peer::Producer(producer), &log)
+        .or_else(withheld)
+        .or_else(markers)?;
+    Some(Bottleneck::new(obstacle, broker, Awaited::Transaction))
+}
+
+/// What holds a producer up although its leaders are healthy: a request to a former leader or for a
+/// producer id, or its transaction coordinator.
+pub(super) fn indirect(view: &ProducerView, simulation: &Simulation) -> Option<Bottleneck> {
+    let mut busy = view.connections.iter().filter(|it| it.in_flight > 0);
+    let stuck = busy.find_map(|connection| {
+        let (Node::Broker(broker) | Node::Bootstrap(broker)) = connection.node;
+        unreachable(Peer::Producer(view.index), broker, simulation).zip(Some(broker))
+    });
+    let held = || {
+        let hold = held_request(view.index, None, simulation)?;
+        Some((Obstacle::Withheld, hold.symptom.broker))
+    };
+    let found = stuck.or_else(held);
+    (found.map(|(obstacle, broker)| Bottleneck::new(obstacle, Some(broker), Awaited::Produce)))
+        .or_else(|| of_coordinator(view.index, simulation))
+}
+
+/// The fault that stops or delays a producer's writes to these partitions of one leader.
+pub(super) fn at_leader(
+    view: &ProducerView,
+    leader: BrokerIndex,
+    partitions: &[PartitionIndex],
+    simulation: &Simulation,
+) -> Option<Obstacle> {
+    let (producer, broker) = (view.index, simulation.broker(leader));
+    let awaits_replicas = simulation.client_settings(producer).acks() == Some(Acks::All);
+    let replicated = partitions.iter().filter(|_| awaits_replicas);
+    let replicated: Vec<_> = (replicated.map(|&it| simulation.partition_state(it))).collect();
+    let is_withheld = || {
+        simulation.swallows(leader, producer)
+            || held_request(producer, Some(leader), simulation).is_some()
+    };
+    unreachable(Peer::Producer(producer), leader, simulation)
+        .or_else(|| under_min_isr(&replicated))
+        .or_else(|| is_withheld().then_some(Obstacle::Withheld))
+        .or_else(|| is_throttled(view, leader, simulation).then_some(Obstacle::Quota))
+        .or_else(|| slow_follower(&replicated, broker.disk_backlog, simulation))
+        .or_else(|| slow_broker(leader, simulation))
+        .or_else(|| link(Peer::Producer(producer), leader, simulation))
+        // One connection queues one request at a time, so a slowed disk may show little backlog.
+        .or_else(|| {
+            (SimSpan::ZERO < broker.disk_backlog && is_disk_slowed(leader, simulation))
+                .then_some(Obstacle::Disk)
+        })
+}
+
+/// What limits a queue whose leader has no fault.
+fn sign_of_load(
+    view: &ProducerView,
+    queue: &PartitionQueue,
+    simulation: &Simulation,
+) -> Option<Obstacle> {
+    let (leader, client) = (queue.leader?, simulation.client_settings(view.index));
+    let partition = simulation.partition_state(queue.partition);
+    let awaits_replicas = client.acks() == Some(Acks::All) && partition.isr.len() > 1;
+    let ready = connection(view, leader).filter(|it| it.state == ConnectionState::Ready);
+    Some(match ready {
+        None => Obstacle::Disconnected,
+        _ if awaits_replicas && REPLICATION_SLOW <= replication_time(&partition, simulation) => {
+            Obstacle::Replicas(queue.partition, None)
+        }
+        _ if SimSpan::ZERO < simulation.broker(leader).disk_backlog => Obstacle::Disk,
+        _ if queue.retrying > 0 => Obstacle::Retries,
+        Some(it) if client.max_in_flight() <= it.in_flight => Obstacle::InFlightLimit,
+        Some(_) => return None,
+    })
+}
+
+/// What keeps a peer from reaching a broker at all.
+fn unreachable(peer: Peer, broker: BrokerIndex, simulation: &Simulation) -> Option<Obstacle> {
+    let state = simulation.broker(broker).state;
+    (link(peer, broker, simulation))
+        .filter(|it| !matches!(it, Obstacle::Link(LinkState::Degraded, _)))
+        .or_else(|| (state != BrokerState::Running).then_some(Obstacle::Broker(state)))
+}
+
+fn link(peer: Peer, broker: BrokerIndex, simulation: &Simulation) -> Option<Obstacle> {
+    let other = Some(Peer::Broker(broker)).filter(|&it| it != peer)?;
+    let state = simulation.link_state(peer, other);
+    (state != LinkState::Up).then_some(Obstacle::Link(state, peer))
+}
+
+fn under_min_isr(partitions: &[PartitionView]) -> Option<Obstacle> {
+    let partition = partitions.iter().find(|it| it.isr.len() < it.min_isr)?;
+    Some(Obstacle::MinIsr(partition.index))
+}
+
+/// What slows a running broker down.
+pub(super) fn slow_broker(broker: BrokerIndex, simulation: &Simulation) -> Option<Obstacle> {
+    let view = simulation.broker(broker);
+    let is_disk_behind = DISK_DELAYS <= view.disk_backlog;
+    // Slow requests also queue up in front of the disk, unless that is slowed itself.
+    if REQUEST_SLOW <= view.request_time && !(is_disk_behind && is_disk_slowed(broker, simulation))
+    {
+        return Some(Obstacle::Handlers);
+    }
+    (is_disk_behind.then_some(Obstacle::Disk))
+        .or_else(|| finding::overloading(broker, simulation).map(|_| Obstacle::Overloaded))
+}
+
+/// Whether a command has changed the disk's configured rate.
+fn is_disk_slowed(broker: BrokerIndex, simulation: &Simulation) -> bool {
+    simulation.disk_rate(broker) != simulation.config().brokers[broker.index()].append_rate
+}
+
+/// What keeps a follower from replicating; the obstacle is at the follower.
+pub(super) fn of_follower(
+    follower: BrokerIndex,
+    leader: BrokerIndex,
+    simulation: &Simulation,
+) -> Option<Obstacle> {
+    let state = simulation.broker(follower).state;
+    ((state != BrokerState::Running).then_some(Obstacle::Broker(state)))
+        .or_else(|| link(Peer::Broker(leader), follower, simulation))
+        .or_else(|| link(Peer::Controller, follower, simulation))
+        .or_else(|| slow_broker(follower, simulation))
+}
+
+/// The in-sync follower with an obstacle that is furthest behind, if it costs more time than the
+/// write backlog of the leader.
+fn slow_follower(
+    partitions: &[PartitionView],
+    leader_backlog: SimSpan,
+    simulation: &Simulation,
+) -> Option<Obstacle> {
+    partitions.iter().find_map(|partition| {
+        let leader = partition.leader?;
+        let is_waiting = partition.high_watermark < partition.log_end_offset
+            && (leader_backlog < DISK_DELAYS
+                || leader_backlog.times(2) < replication_time(partition, simulation));
+        let mut followers = is_waiting.then(|| simulation.replica_ends(partition.index))?;
+        followers.retain(|(broker, _)| *broker != leader && partition.isr.contains(broker));
+        followers.stable_sort_by_key(|(_, end)| *end);
+        let mut followers = followers.into_iter().map(|(broker, _)| broker);
+        let follower = followers.find(|&it| of_follower(it, leader, simulation).is_some())?;
+        Some(Obstacle::Replicas(partition.index, Some(follower)))
+    })
+}
+
+/// How long the record at the high watermark has waited for the followers.
+fn replication_time(partition: &PartitionView, simulation: &Simulation) -> SimSpan {
+    let appended = simulation.appended_at(partition.index, partition.high_watermark);
+    simulation.now().since(appended)
+}
+
+/// The `request delay` that is holding a request of this producer, to one broker or to any.
+pub(super) fn held_request(
+    producer: ProducerIndex,
+    broker: Option<BrokerIndex>,
+    simulation: &Simulation,
+) -> Option<&Seen> {
+    let client = Some(ClientIndex::Producer(producer));
+    let mut holds = simulation.symptoms(SymptomKind::RequestDelayed, client);
+    holds.find(|hold| {
+        matches!(hold.symptom.detail, Detail::RequestDelayed(delay)
+            if simulation.now() <= hold.last + delay.by + simulation.config().sample)
+            && broker.is_none_or(|broker| broker == hold.symptom.broker)
+    })
+}
+
+fn is_throttled(view: &ProducerView, broker: BrokerIndex, simulation: &Simulation) -> bool {
+    let is_muted = connection(view, broker).is_some_and(|connection| connection.is_throttled);
+    let throttle_ms = if view.queue.is_none() {
+        simulation.producer_metric(view.index, ProducerMetric::ProduceThrottleTimeAvg)
+    } else {
+        let average = RdkafkaBrokerMetric::Throttle(WindowField::Avg);
+        simulation.rdkafka_figure(view.index, RdkafkaFigure::Broker(broker, average))
+    };
+    is_muted || throttle_ms.is_some_and(|it| it > 0.0)
+}
+
+/// What the thread that has waited longest waits for, and since when.
+pub(crate) fn longest_wait(view: &ProducerView) -> Option<(BlockedOn, SimTime)> {
+    let waits = view.threads.iter().filter_map(|thread| match thread.state {
+        ThreadState::Blocked { on, since } => Some((on, since)),
+        _ => None,
+    });
+    waits.min_by_key(|(_, since)| *since)
+}
+
+pub(crate) fn connection(view: &ProducerView, broker: BrokerIndex) -> Option<&ConnectionView> {
+    let mut connections = view.connections.iter();
+    connections.find(|connection| connection.node == Node::Broker(broker))
+}
+
+pub(super) fn writes_to(producer: ProducerIndex, topic: TopicIndex, config: &Config) -> bool {
+    let producer = &config.producers[producer.index()];
+    let mut script = producer.script.iter();
+    producer.loads.iter().any(|load| load.topic == topic)
+        || script.any(|step| matches!(&step.call, Call::Produce(record) if record.topic == topic))
+}

@@ -1,0 +1,76 @@
+//! An obstacle as a clause about its producer.
+
+use super::{Awaited, Bottleneck, Obstacle};
+use crate::compact::Sort;
+use crate::insight::events::message::{count, state_words};
+use crate::insight::{finding, names};
+use crate::sim::Simulation;
+use crate::sim::fact::LinkState;
+use crate::sim::ids::{BrokerIndex, ProducerIndex};
+
+/// More brokers than this are counted instead of listed.
+const LISTED_MAX: usize = 5;
+
+impl Bottleneck {
+    /// The obstacle, after the request that it holds up unless that is Produce.
+    pub(crate) fn text(&self, producer: ProducerIndex, simulation: &Simulation) -> String {
+        let text = self.obstacle.text(&self.brokers, producer, simulation);
+        match self.awaited {
+            Awaited::Metadata if self.obstacle != Obstacle::NoMetadata => {
+                format!("it waits for metadata; {text}")
+            }
+            Awaited::Transaction => format!("it waits for its transaction coordinator; {text}"),
+            Awaited::Metadata | Awaited::Produce => text,
+        }
+    }
+}
+
+impl Obstacle {
+    pub(crate) fn text(
+        self,
+        brokers: &[BrokerIndex],
+        producer: ProducerIndex,
+        simulation: &Simulation,
+    ) -> String {
+        let (config, client) = (simulation.config(), simulation.client_settings(producer));
+        let mut ids: Vec<_> = (brokers.iter().map(|it| config.brokers[it.index()].id)).collect();
+        ids.stable_sort();
+        let (at, s, is, verb_s) = match ids.len() {
+            1 => (format!("broker {}", ids[0]), "", "is", "s"),
+            ..=LISTED_MAX => (format!("brokers {}", names::numbers(&ids)), "s", "are", ""),
+            more => (format!("{more} brokers"), "s", "are", ""),
+        };
+        let observed = |it: Option<finding::Observed>| it.map(|it| it.text).unwrap_or_default();
+        match self {
+            Self::Client => observed(finding::holding_up(producer, simulation)),
+            Self::Unpolled => "its queue holds mostly delivery reports: the application is not \
+                               calling poll()"
+                .to_owned(),
+            Self::Linger => format!("its batches wait for {}", names::linger_setting(client)),
+            Self::NoMetadata => "it waits for metadata".to_owned(),
+            Self::NoTopic(it) => format!("topic {} does not exist", names::topic(config, it)),
+            Self::NoLeader(it) => format!("{} has no leader", names::partition(config, it)),
+            Self::Broker(state) => format!("{at} {}", state_words(state).replacen("is", is, 1)),
+            Self::Link(LinkState::Cut, _) => format!("the link{s} to {at} {is} cut"),
+            Self::Link(LinkState::Refusing, _) => format!("connections to {at} are refused"),
+            Self::Link(..) => format!("the link{s} to {at} {is} slow"),
+            Self::MinIsr(it) => format!("{} is under min ISR", names::partition(config, it)),
+            Self::Withheld => format!("a request to {at} gets no response"),
+            Self::Quota => {
+                format!("{at} throttle{verb_s} the client for its producer_byte_rate quota")
+            }
+            Self::Replicas(..) => format!("{at} wait{verb_s} for followers (acks=all)"),
+            Self::Handlers => format!("{at} {is} slow to handle requests"),
+            Self::Disk => format!("the disk{s} of {at} {is} the bottleneck"),
+            Self::Overloaded => {
+                observed((brokers.first()).and_then(|&it| finding::overloading(it, simulation)))
+            }
+            Self::Disconnected => format!("it is not connected to {at}"),
+            Self::Retries => format!("it keeps retrying requests to {at}"),
+            Self::InFlightLimit => format!(
+                "it is at the in-flight limit for {at} ({} without a response)",
+                count(client.max_in_flight().into(), "request")
+            ),
+        }
+    }
+}

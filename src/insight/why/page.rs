@@ -1,0 +1,136 @@
+//! The chain from a page to the fault behind it.
+
+use super::clues::Clues;
+use super::history::Applied;
+use super::{Case, Cause, Chain, Effect, Explanation, Link};
+use crate::compact::Sort;
+use crate::insight::metrics::reading::of_topic;
+use crate::insight::metrics::subject::transactional_id;
+use crate::insight::transaction_history::Activity;
+use crate::insight::warning::Subject;
+use crate::insight::{Insight, names};
+use crate::sim::Simulation;
+use crate::sim::ids::ProducerIndex;
+use crate::sim::time::{SimSpan, SimTime};
+
+/// Chains that are followed for one subject at most.
+const CANDIDATES_MAX: usize = 64;
+/// How long a client's windowed metrics still show a delay or a retry.
+const METRIC_WINDOW: SimSpan = SimSpan::from_seconds(60);
+
+/// An alert that has just fired.
+pub(crate) struct Paged<'a> {
+    pub(crate) alert: &'a str,
+    /// `Subject::Run` if it is about the whole cluster.
+    pub(crate) subjects: Vec<Subject>,
+    /// Since when its condition has held.
+    pub(crate) since: SimTime,
+    /// When commands of the operator took effect.
+    pub(crate) operated: Vec<SimTime>,
+}
+
+/// From the page to a command of the scenario, or else to a setting; `None` if neither is found.
+pub(crate) fn of_page(
+    page: &Paged<'_>,
+    simulation: &Simulation,
+    insight: &Insight,
+) -> Option<Chain> {
+    let case = Case {
+        simulation,
+        insight,
+    };
+    let all = page.subjects.iter().flat_map(|&subject| {
+        let candidates = case.candidates(subject, page.since).into_iter();
+        candidates.map(move |it| (subject, it))
+    });
+    let is_fault = |command: &Applied, chain: &[Link]| {
+        let effect = chain.iter().rev().nth(1).and_then(|link| link.at);
+        !page.operated.contains(&command.at) && effect.is_none_or(|at| command.at <= at)
+    };
+    // A command comes before a setting, and one that preceded the condition before a later one.
+    let (subject, found) = all
+        .filter(|(_, it)| {
+            (it.command.as_deref()).is_none_or(|command| is_fault(command, &it.chain))
+        })
+        .min_by_key(|(_, it)| {
+            (it.command.as_ref()).map_or((true, true), |it| (false, page.since < it.at))
+        })?;
+    let config = simulation.config();
+    let about = match subject {
+        Subject::Producer(it) => format!("producer {}", names::producer(config, it)),
+        Subject::Broker(it) => format!("broker {}", names::broker(config, it)),
+        Subject::Topic(it) => format!("topic {}", names::topic(config, it)),
+        Subject::Group(it) => format!("group {}", names::group(config, it)),
+        Subject::Run => "the cluster".to_owned(),
+    };
+    let link = Link::since(
+        simulation.now(),
+        format!("{} fired for {about}", page.alert),
+    );
+    Some(found.after(link).chain.to_vec())
+}
+
+impl Case<'_> {
+    /// The chains about a subject that end at a command or a setting, the most direct first.
+    fn candidates(self, subject: Subject, since: SimTime) -> Vec<Explanation> {
+        let partitions = self.insight.partitions();
+        let mut effects = match subject {
+            Subject::Producer(it) if self.namesake(it).is_some() => vec![Effect::SharedId(it)],
+            Subject::Producer(it) => self.of_producer(it),
+            Subject::Group(it) => [self.findings(subject), vec![Effect::GroupBehind(it)]].concat(),
+            Subject::Topic(it) => {
+                let mut effects = self.of_replication(of_topic(partitions, it));
+                effects.extend(self.hot_partitions(it).into_iter().map(Effect::Skewed));
+                effects
+            }
+            Subject::Broker(it) => [self.of_broker(it), self.of_replication(partitions)].concat(),
+            Subject::Run => self.of_cluster(),
+        };
+        // These are one per broker, so the limit keeps them however many partitions are affected.
+        effects.stable_sort_by_key(|it| !matches!(it, Effect::OutOfSync(..)));
+        let traced =
+            (effects.into_iter().take(CANDIDATES_MAX)).map(|it| self.trace(Cause::Effect(it)));
+        let rooted = traced.filter(|(found, is_setting)| found.command.is_some() || *is_setting);
+        let mut all: Vec<_> = rooted.map(|(found, _)| found).collect();
+        if let Subject::Producer(producer) = subject {
+            let diagnoses = self.insight.diagnoses();
+            let mut ongoing = diagnoses.all();
+            ongoing.retain(|it| since <= it.last && it.producers.contains(&producer));
+            let harm = ongoing.into_iter().map(|it| Explanation {
+                chain: it.chain(self.config()).into(),
+                ..it.cause.clone()
+            });
+            let clue = diagnoses.clues(producer).and_then(Clues::latest);
+            let recent = clue.filter(|(_, at)| since <= *at + METRIC_WINDOW);
+            all.extend((harm.chain(recent.map(|(it, _)| it))).filter(|it| it.is_fault));
+        }
+        all
+    }
+
+    /// Another producer with the same transactional id, if one of the two has been fenced.
+    pub(super) fn namesake(self, producer: ProducerIndex) -> Option<ProducerIndex> {
+        let id = transactional_id(self.config(), producer)?;
+        let lanes = &self.insight.transaction_history().producers;
+        let was_fenced =
+            |it| (lanes.get(&it)).is_some_and(|lane| lane.last(Activity::Fenced).is_some());
+        self.config().producer_indices().find(|&other| {
+            other != producer
+                && transactional_id(self.config(), other) == Some(id)
+                && (was_fenced(producer) || was_fenced(other))
+        })
+    }
+
+    pub(super) fn shared_id(self, producer: ProducerIndex) -> (Link, Cause) {
+        let (config, other) = (self.config(), self.namesake(producer).unwrap_or(producer));
+        let text = format!(
+            "{} and {} fence each other, because both have transactional.id={}",
+            names::producer(config, producer),
+            names::producer(config, other),
+            names::shown(transactional_id(config, producer).unwrap_or("")),
+        );
+        let newer = std::cmp::max_by_key(producer, other, |it| {
+            (config.producers[it.index()].start, *it)
+        });
+        (Link::now(text), self.arrival(newer))
+    }
+}

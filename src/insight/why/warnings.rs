@@ -1,0 +1,114 @@
+//! Where the chain of each warning begins.
+
+use super::clues::Clues;
+use super::{Case, Cause, Effect, Link};
+use crate::insight::metrics::reading::of_topic;
+use crate::insight::obstacle::longest_wait;
+use crate::insight::warning::{Subject, Warning, WarningKind as Kind};
+use crate::sim::time::SimSpan;
+
+/// The time between two checks of the warnings.
+const CHECK_INTERVAL: SimSpan = SimSpan::from_seconds(1);
+
+impl<'a> Case<'a> {
+    /// The active warnings about some subjects.
+    pub(super) fn of_warnings(self, is_asked: impl Fn(Subject) -> bool) -> Vec<Effect> {
+        let warnings = self.insight.warnings().active();
+        let asked = warnings.filter(|it| is_asked(it.subject));
+        let mut effects: Vec<_> = asked.flat_map(|it| self.of_warning(it)).collect();
+        effects.dedup();
+        effects
+    }
+
+    /// The state that a warning is about. If that has no chain, an active warning starts one.
+    pub(super) fn of_warning(self, warning: &Warning) -> Vec<Effect> {
+        let (subject, Some(kind)) = (warning.subject, warning.kind()) else {
+            return Vec::new();
+        };
+        let effects = match (subject, kind) {
+            (Subject::Producer(it), Kind::MetadataBlocked) => vec![Effect::NoMetadata(it)],
+            (Subject::Producer(it), Kind::TinyBatches | Kind::LingerBound)
+                if longest_wait(&self.simulation.producer(it)).is_some() =>
+            {
+                vec![Effect::Waits(it)]
+            }
+            (Subject::Producer(it), _) => self.of_producer(it),
+            (Subject::Broker(it), _) => self.of_broker(it),
+            (Subject::Topic(topic), Kind::MarkerSkipped) => {
+                let partitions = self.harmful_skips().map(|it| it.partition);
+                let of_topic = partitions.filter(|it| it.name().topic == topic);
+                of_topic.map(Effect::MarkerSkipped).collect()
+            }
+            (Subject::Topic(it), Kind::PartitionsOffline | Kind::UnderMinIsr) => {
+                self.of_replication(of_topic(self.insight.partitions(), it))
+            }
+            (Subject::Topic(it), Kind::SkewedPartitions | Kind::StickySkew) => {
+                let hot = self.hot_partitions(it).into_iter();
+                hot.map(Effect::Skewed).collect()
+            }
+            (Subject::Group(it), Kind::RepeatedRebalances) => vec![Effect::Rebalances(it)],
+            (Subject::Group(it), Kind::SourceDuplicates) => vec![Effect::SourceDuplicates(it)],
+            (
+                Subject::Group(it),
+                Kind::LagGrows | Kind::ReadersWaitForTransaction | Kind::RebalanceStalls,
+            ) => [self.findings(subject), vec![Effect::GroupBehind(it)]].concat(),
+            (Subject::Group(_), Kind::ConsumersLockedOut | Kind::FetchBufferBound) => {
+                self.findings(subject)
+            }
+            (_, Kind::DeadLeaderPinsPool) => self.of_producers(),
+            _ => Vec::new(),
+        };
+        // The diagnoses explain lost records.
+        let is_open = effects.is_empty() && kind != Kind::AcknowledgedLoss;
+        match self.warning(kind, subject) {
+            Some(_) if is_open => vec![Effect::Warned(kind, subject)],
+            _ => effects,
+        }
+    }
+
+    /// The warning, while it is active.
+    pub(super) fn warning(self, kind: Kind, subject: Subject) -> Option<&'a Warning> {
+        let mut active = self.insight.warnings().active();
+        active.find(|it| it.subject == subject && it.kind() == Some(kind))
+    }
+
+    /// A warning about a recent fault or a setting. Its text names the setting.
+    pub(super) fn warned(self, kind: Kind, subject: Subject) -> (Link, Cause) {
+        let warning = self.warning(kind, subject);
+        let (text, raised) =
+            warning.map_or_else(Default::default, |it| (it.text.clone(), it.first));
+        let cause = match (subject, kind) {
+            (Subject::Topic(it), Kind::SplitKeys) => self.keys_moved(it),
+            (Subject::Topic(it), Kind::MixedHashing) => self.partitioner_change(it),
+            (Subject::Group(it), Kind::OutOfOrderReads) => {
+                let first = self
+                    .simulation
+                    .reads_out_of_order(it)
+                    .and_then(|it| it.first);
+                first.map_or(Cause::Unknown, |it| {
+                    self.keys_moved(it.partition.name().topic)
+                })
+            }
+            (Subject::Producer(it), Kind::Throttled) => Cause::Effect(Effect::Throttled(it)),
+            (Subject::Producer(it), Kind::LostAtExit) => {
+                self.process_change(it, raised - CHECK_INTERVAL)
+            }
+            (
+                Subject::Producer(it),
+                Kind::BufferBound
+                | Kind::BufferFilling
+                | Kind::QueueFull
+                | Kind::BatchesExpiring
+                | Kind::ReorderingRisk
+                | Kind::NoProgress
+                | Kind::TransactionTimedOut,
+            ) => {
+                let fault = self.insight.diagnoses().clues(it).and_then(Clues::latest);
+                (fault.and_then(|(it, _)| it.command))
+                    .map_or(Cause::Unknown, |it| Cause::Command((*it).clone()))
+            }
+            _ => Cause::Unknown,
+        };
+        (Link::now(text), cause)
+    }
+}
