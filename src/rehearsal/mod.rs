@@ -474,6 +474,7 @@ impl Rehearsal {
             alert: &self.playbook.alerts[page.alert].name,
             subjects,
             since,
+            begins: self.playbook.begins,
             operated: scheduled.map(|it| it.at).collect(),
         };
         of_page(&paged, simulation, insight)

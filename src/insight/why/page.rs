@@ -1,6 +1,5 @@
 //! The chain from a page to the fault behind it.
 
-use super::clues::Clues;
 use super::history::Applied;
 use super::{Case, Cause, Chain, Effect, Explanation, Link};
 use crate::compact::Sort;
@@ -25,6 +24,8 @@ pub(crate) struct Paged<'a> {
     pub(crate) subjects: Vec<Subject>,
     /// Since when its condition has held.
     pub(crate) since: SimTime,
+    /// When the incident begins. Earlier commands are its setup, or routine changes.
+    pub(crate) begins: SimTime,
     /// When commands of the operator took effect.
     pub(crate) operated: Vec<SimTime>,
 }
@@ -45,7 +46,9 @@ pub(crate) fn of_page(
     });
     let is_fault = |command: &Applied, chain: &[Link]| {
         let effect = chain.iter().rev().nth(1).and_then(|link| link.at);
-        !page.operated.contains(&command.at) && effect.is_none_or(|at| command.at <= at)
+        page.begins <= command.at
+            && !page.operated.contains(&command.at)
+            && effect.is_none_or(|at| command.at <= at)
     };
     // A command comes before a setting, and one that preceded the condition before a later one.
     let (subject, found) = all
@@ -100,8 +103,11 @@ impl Case<'_> {
                 chain: it.chain(self.config()).into(),
                 ..it.cause.clone()
             });
-            let clue = diagnoses.clues(producer).and_then(Clues::latest);
-            let recent = clue.filter(|(_, at)| since <= *at + METRIC_WINDOW);
+            let clues = diagnoses.clues(producer).into_iter();
+            let clues = clues.flat_map(|it| [it.latest(), it.interrupted(None)]);
+            let recent = clues
+                .flatten()
+                .filter(|(_, at)| since <= *at + METRIC_WINDOW);
             all.extend((harm.chain(recent.map(|(it, _)| it))).filter(|it| it.is_fault));
         }
         all
