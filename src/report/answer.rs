@@ -7,6 +7,7 @@ use super::text::COLUMNS;
 use super::{Details, Report};
 use crate::insight::comparison::Measure;
 use crate::insight::events::message::count;
+use crate::insight::warning::WarningKind::{SkewedPartitions, StickySkew};
 use crate::insight::why::Link;
 use crate::session::replay::Symptom;
 use crate::session::replay::findings::{Problem, Revised};
@@ -250,10 +251,14 @@ fn links(problem: &Problem, report: &Report, details: &Details) -> Vec<String> {
     let Some(((warning, _), explained)) = warning else {
         return Vec::new();
     };
+    // The text of these warnings already has the reason.
+    let is_skew = matches!(
+        problem.symptom,
+        Symptom::Warning(SkewedPartitions | StickySkew)
+    );
     let root = explained
-        .links
-        .last()
-        .filter(|root| !warning.text.contains(&root.text));
+        .root()
+        .filter(|_| !is_skew || explained.attribution.fault.is_some());
     [escaped(&warning.text)]
         .into_iter()
         .chain(root.map(text_of))

@@ -60,7 +60,7 @@ impl WarningDetails {
             fix: warning.fix(session.simulation()),
             cause: match explained.attribution.fault {
                 Some(fault) => Some(command(&findings.faults[fault])),
-                None => explained.links.last().map(|root| escaped(&root.text)),
+                None => explained.root().map(|root| escaped(&root.text)),
             },
             replay: warning.kind().map_or(Status::Untested, |kind| {
                 Status::of(explained.attribution, Symptom::Warning(kind), findings)

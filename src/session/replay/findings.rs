@@ -58,6 +58,15 @@ pub(crate) struct Explained {
     pub(crate) attribution: Attribution,
 }
 
+impl Explained {
+    /// The end of a warning's chain, unless the chain only restates the warning.
+    pub(crate) fn root(&self) -> Option<&Link> {
+        self.links
+            .last()
+            .filter(|_| self.links.len() > 1 || self.attribution.fault.is_some())
+    }
+}
+
 impl Findings {
     /// An interruption ends the replays like a spent budget.
     pub(crate) fn of(run: &Session, budget: Budget) -> Self {
