@@ -84,7 +84,7 @@ struct Draft<'a> {
     services: Vec<(&'a str, &'a ProducerConfig)>,
     topics: Vec<TopicIndex>,
     groups: Vec<GroupIndex>,
-    /// From the first to the last occurrence of the problem.
+    /// From the start of the problem, or of its fault, to its last occurrence.
     duration: SimSpan,
     /// Whether a transaction has timed out.
     has_timed_out: bool,
@@ -116,7 +116,8 @@ pub(crate) fn for_harm<'a>(
     let mut fixes = Vec::new();
     for (&harm, diagnoses) in &alike {
         let producers = diagnoses.iter().flat_map(|it| it.producers.iter().copied());
-        let duration = diagnoses.iter().map(|it| it.last.since(it.first)).max();
+        let start = |it: &Diagnosis| it.cause.command().map_or(it.first, |(at, _)| at);
+        let duration = diagnoses.iter().map(|it| it.last.since(start(it))).max();
         let mut draft = Draft::new(setup, producers, duration.unwrap_or_default());
         draft.has_timed_out = has_timed_out;
         draft.is_client_fault = diagnoses.iter().all(|it| {
@@ -134,6 +135,13 @@ pub(crate) fn for_harm<'a>(
     }
     fixes.stable_sort_by_key(|&(_, records)| Reverse(records));
     fixes
+}
+
+/// The fixes for records of a producer that a fault has kept from being sent or acknowledged.
+pub(crate) fn for_stall(producer: ProducerIndex, fault: &Step, setup: &Setup) -> Vec<Fix> {
+    let mut draft = Draft::new(setup, std::iter::once(producer), SimSpan::ZERO);
+    draft.is_client_fault = is_at_client(fault);
+    draft.complete(&[&[to::replicate], &[to::larger_buffer]])
 }
 
 /// Whether a fault is in a client or its access to the cluster, where replicas cannot help.
@@ -179,6 +187,7 @@ fn remedies(harm: Harm) -> &'static [&'static [Remedy]] {
             &[to::replicate],
             &[to::tolerate_one_replica],
             &[to::longer_delivery],
+            &[to::longer_delivery, to::replicate],
             &[to::compress],
         ],
         (_, Some(Family::TooLarge)) => &[&[to::larger_records]],
@@ -300,9 +309,29 @@ impl<'a> Draft<'a> {
                 before = draft.fix.changes.len();
                 remedy(&mut draft);
             }
-            (before < draft.fix.changes.len()).then_some(draft.fix)
+            let is_new = before < draft.fix.changes.len();
+            (is_new && !draft.is_overridden()).then_some(draft.fix)
         };
         fixes.iter().filter_map(complete).collect()
+    }
+
+    /// Whether the timeline gives the clients another value for one of the settings.
+    fn is_overridden(&self) -> bool {
+        let deploys = self
+            .setup
+            .timeline
+            .iter()
+            .flat_map(|(_, operation)| operation.client_changes());
+        let mut own = deploys.filter(|deploy| {
+            let service = |host: Peer| match host {
+                Peer::Producer(producer) => self.setup.focus.service_of(producer),
+                _ => None,
+            };
+            let mut services = deploy.target.hosts().into_iter().filter_map(service);
+            services.any(|service| self.services.iter().any(|(name, _)| *name == service.name))
+        });
+        let is_set = |(key, _): &(String, _)| self.fix.settings.iter().any(|(own, _)| own == key);
+        own.any(|deploy| deploy.settings.iter().any(is_set))
     }
 
     /// Sets `path` in the table of this kind and name. The user sees the path's last key.

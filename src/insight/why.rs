@@ -220,7 +220,8 @@ pub fn why(question: Question, simulation: &Simulation, insight: &Insight) -> Ve
     case.chains(case.asked(question))
 }
 
-/// The same, followed by the diagnoses of the harm so far. Without either, the warnings.
+/// The same, followed by the diagnoses of the harm so far. Without either, the warnings, or
+/// else the partitions.
 pub(crate) fn with_diagnoses(
     question: Question,
     simulation: &Simulation,
@@ -242,7 +243,24 @@ pub(crate) fn with_diagnoses(
     if chains.is_empty() && question != Question::Warnings {
         return with_diagnoses(Question::Warnings, simulation, insight);
     }
+    if chains.is_empty() {
+        // A producer can be held up on some partitions without a warning.
+        return why(Question::Partitions, simulation, insight);
+    }
     chains
+}
+
+/// What holds a producer up now.
+pub(crate) fn holdup(
+    producer: ProducerIndex,
+    simulation: &Simulation,
+    insight: &Insight,
+) -> Explanation {
+    let case = Case {
+        simulation,
+        insight,
+    };
+    case.follow(case.holdup(producer))
 }
 
 /// Adds the diagnoses of some producers. One whose root is shown already keeps only its ends.

@@ -49,7 +49,7 @@ impl Answer {
             question: escaped(&question.join(" ")),
             result: result(report, details),
             links: main.map_or_else(Vec::new, |problem| links(problem, report, details)),
-            replays: main.map_or_else(Vec::new, |problem| details.replays(problem).causes()),
+            replays: main.map_or_else(Vec::new, |problem| replays(problem, details)),
             fix: main
                 .and_then(|problem| fix(problem, details))
                 .unwrap_or_default(),
@@ -170,10 +170,10 @@ fn result(report: &Report, details: &Details) -> String {
                 ));
             }
             Symptom::Warning(kind) => warnings.push(kind.name()),
-            Symptom::Expectations => {}
+            Symptom::Unsent | Symptom::Stuck | Symptom::Expectations => {}
         }
     }
-    let is_troubled = !harms.is_empty() || !warnings.is_empty();
+    let is_troubled = !details.findings.problems.is_empty();
     let mut records = vec![format!(
         "{} acknowledged",
         count(report.totals.records_acked, "record")
@@ -221,6 +221,19 @@ fn result(report: &Report, details: &Details) -> String {
     sentences.join(". ") + "."
 }
 
+/// The causes of the main problem, and those of unsent records if there are more of them.
+fn replays(main: &Problem, details: &Details) -> Vec<String> {
+    let mut sentences = details.replays(main).causes();
+    let unsent = details.problem(Symptom::Unsent).filter(|unsent| {
+        let is_harm = matches!(main.symptom, Symptom::Records(_));
+        is_harm && unsent.problem.amount > main.amount && !unsent.problem.causes.effects.is_empty()
+    });
+    if let Some(first) = unsent.and_then(|unsent| unsent.causes().into_iter().next()) {
+        sentences.insert(sentences.len().min(1), first);
+    }
+    sentences
+}
+
 /// The chain of the problem's largest part.
 fn links(problem: &Problem, report: &Report, details: &Details) -> Vec<String> {
     let findings = &details.findings;
@@ -241,6 +254,10 @@ fn links(problem: &Problem, report: &Report, details: &Details) -> Vec<String> {
             return largest.map_or_else(Vec::new, |it| {
                 it.explained.links.iter().map(text_of).collect()
             });
+        }
+        Symptom::Unsent | Symptom::Stuck => {
+            let links = problem.explained.iter().flat_map(|it| &it.links);
+            return links.map(text_of).collect();
         }
         Symptom::Warning(kind) => warnings.find(|((_, details), _)| details.kind == Some(kind)),
         // Only a warning with the same cause explains a failed expectation.
@@ -280,17 +297,29 @@ fn fix(main: &Problem, details: &Details) -> Option<String> {
     let trials =
         problems.flat_map(|problem| problem.trials.iter().map(move |trial| (problem, trial)));
     let best = |verdict| trials.clone().find(|(_, trial)| trial.verdict == verdict);
-    if let Some((problem, trial)) = best(Verdict::Helps).or_else(|| best(Verdict::Untested)) {
+    let text = |verdict| {
+        let (problem, trial) = best(verdict)?;
         // The end of a warning says little without the measure that improves.
-        return Some(details.replays(problem).trial(trial, usize::from(!is_harm)));
+        Some(details.replays(problem).trial(trial, usize::from(!is_harm)))
+    };
+    let found = (text(Verdict::Helps).or_else(|| details.replays(main).undo()))
+        .or_else(|| text(Verdict::Inconclusive))
+        .or_else(|| text(Verdict::Untested));
+    if found.is_some() {
+        return found;
     }
     let tried: Vec<_> = trials
         .map(|(_, trial)| escaped(&trial.fix.label()))
         .collect();
     let advice = details
-        .warnings
+        .findings
+        .problems
         .iter()
-        .find(|it| it.kind.map(Symptom::Warning) == Some(main.symptom));
+        .filter(|_| !is_harm)
+        .find_map(|problem| {
+            let mut warnings = details.warnings.iter();
+            warnings.find(|it| it.kind.map(Symptom::Warning) == Some(problem.symptom))
+        });
     match (&tried[..], advice) {
         ([_, ..], _) => Some(format!(
             "No setting that was tried helps: {}.",

@@ -9,6 +9,7 @@ use super::Details;
 use super::model::rounded;
 use super::text::line;
 use crate::compact::Sort;
+use crate::insight::events::message::count;
 use crate::insight::names;
 use crate::insight::why::Link;
 use crate::session::replay::Symptom;
@@ -92,10 +93,6 @@ impl Diagnosis {
             harm: found,
             explained,
         } = revised;
-        let step = |link: &Link| Step {
-            seconds: link.at.map(|at| rounded(at.as_seconds())),
-            text: link.text.clone(),
-        };
         let (producers, symptom) = (
             found.producers.iter(),
             Symptom::Records(found.harm.measure()),
@@ -112,7 +109,7 @@ impl Diagnosis {
             chain: [&found.headline(config)]
                 .into_iter()
                 .chain(&explained.links)
-                .map(step)
+                .map(Step::of)
                 .collect(),
             replay: Status::of(explained.attribution, symptom, findings),
             symptom,
@@ -120,43 +117,76 @@ impl Diagnosis {
     }
 
     fn write(&self, text: &mut String) {
-        for (depth, step) in self.chain.iter().enumerate() {
-            let time = step
-                .seconds
-                .map_or_else(String::new, |it| format!("{it:.3} s"));
-            let mut words = escaped(&step.text);
-            if depth == 0 && step.seconds != Some(self.last_seconds) {
-                let _written = write!(words, " (until {:.3} s)", self.last_seconds);
-            }
-            if depth > 0 && depth + 1 == self.chain.len() {
-                words += self.replay.note();
-            }
-            let arrow = if depth == 0 { "" } else { "← " };
-            line(text, &format!("  {time:>11}  {arrow}"), &words);
+        let mut chain = self.chain.clone();
+        if chain[0].seconds != Some(self.last_seconds) {
+            let _written = write!(chain[0].text, " (until {:.3} s)", self.last_seconds);
+        }
+        write_chain(text, &chain, self.replay);
+    }
+}
+
+impl Step {
+    fn of(link: &Link) -> Self {
+        Self {
+            seconds: link.at.map(|at| rounded(at.as_seconds())),
+            text: link.text.clone(),
         }
     }
 }
 
-/// For each kind of harm, its chains, its replays and its fixes. Empty if no record was harmed.
+/// The first chain opens the section.
+fn write_chain(text: &mut String, chain: &[Step], status: Status) {
+    *text += if text.is_empty() {
+        "\nDiagnosis\n"
+    } else {
+        "\n"
+    };
+    for (depth, step) in chain.iter().enumerate() {
+        let time = step
+            .seconds
+            .map_or_else(String::new, |it| format!("{it:.3} s"));
+        let note = if depth > 0 && depth + 1 == chain.len() {
+            status.note()
+        } else {
+            ""
+        };
+        let arrow = if depth == 0 { "" } else { "← " };
+        line(
+            text,
+            &format!("  {time:>11}  {arrow}"),
+            &(escaped(&step.text) + note),
+        );
+    }
+}
+
+/// For each kind of harm, and for unsent and stuck records, the chains, replays and fixes.
 pub(super) fn text(details: &Details) -> String {
     let mut text = String::new();
     for problem in &details.findings.problems {
         let mut chains: Vec<_> = details.diagnosis.iter().collect();
         chains.retain(|chain| chain.symptom == problem.symptom);
-        if chains.is_empty() {
-            continue;
-        }
         chains.stable_sort_by_key(|chain| Reverse(chain.records));
         for chain in chains.iter().take(CHAINS_MAX) {
-            text += if text.is_empty() {
-                "\nDiagnosis\n"
-            } else {
-                "\n"
-            };
             chain.write(&mut text);
         }
         if let Some(more @ 1..) = chains.len().checked_sub(CHAINS_MAX) {
             let _written = writeln!(text, "\n               … {more} more in `--format json`");
+        }
+        if let Some(explained) = &problem.explained {
+            let what = match problem.symptom {
+                Symptom::Stuck => "stuck: pending for over 5 s at the end",
+                _ => "due, but never sent",
+            };
+            let headline = format!("{} {what}", count(problem.amount, "record"));
+            let mut chain = vec![Step {
+                seconds: None,
+                text: headline,
+            }];
+            chain.extend(explained.links.iter().map(Step::of));
+            let status = Status::of(explained.attribution, problem.symptom, &details.findings);
+            write_chain(&mut text, &chain, status);
+        } else if chains.is_empty() {
+            continue;
         }
         details
             .replays(problem)

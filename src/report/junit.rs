@@ -60,8 +60,8 @@ fn of_run(report: &Report, details: Option<&Details>) -> TestSuite {
         let status = skipped(served::COMMAND_IS_DOWN);
         suite.add_test_case(case(served::COMMAND_SUCCEEDS, status));
     }
-    if let Some(details) = details.filter(|it| !it.diagnosis.is_empty()) {
-        suite.set_system_out(diagnosis::text(details).trim_start());
+    if let Some(text) = details.map(diagnosis::text).filter(|text| !text.is_empty()) {
+        suite.set_system_out(text.trim_start());
     }
     suite
 }

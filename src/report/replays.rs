@@ -59,6 +59,10 @@ impl Replays<'_> {
                 return format!("{} holds for {}", kind.name(), self.value(amount));
             }
             Symptom::Expectations => ("expectation", ["fails", "fail"].map(str::to_owned)),
+            Symptom::Unsent | Symptom::Stuck => (
+                "record",
+                ["is", "are"].map(|verb| format!("{verb} {}", self.name())),
+            ),
             Symptom::Records(Measure::Failed) => ("record", ["fails", "fail"].map(str::to_owned)),
             Symptom::Records(measure) => (
                 if measure == Measure::Refused {
@@ -73,6 +77,16 @@ impl Replays<'_> {
             0 => format!("no {noun} {one}"),
             1 => format!("1 {noun} {one}"),
             _ => format!("{} {several}", count(amount, noun)),
+        }
+    }
+
+    pub(super) fn name(self) -> &'static str {
+        match self.problem.symptom {
+            Symptom::Records(measure) => measure.label(),
+            Symptom::Unsent => Measure::Unsent.label(),
+            Symptom::Stuck => "stuck",
+            Symptom::Expectations => "expectations",
+            Symptom::Warning(kind) => kind.name(),
         }
     }
 
@@ -102,6 +116,18 @@ impl Replays<'_> {
         };
         let (command, clause) = (command(&self.faults[fault]), self.clause(amount));
         format!("Without {command}, {clause}{instead}.")
+    }
+
+    /// The fix for a cause that is itself a change of settings: its replay is the test.
+    pub(super) fn undo(self) -> Option<String> {
+        let mut effects = self.problem.causes.effects.iter();
+        let &(fault, amount) = effects.find(|&&(fault, _)| self.faults[fault].is_setting())?;
+        let [before, after] = [self.problem.amount, amount].map(|it| self.value(it));
+        let command = command(&self.faults[fault]);
+        Some(format!(
+            "Leave out {command}: {} {before} → {after}.",
+            self.name()
+        ))
     }
 
     pub(super) fn untested(self) -> &'static str {
@@ -218,10 +244,10 @@ impl Replays<'_> {
         let Some(amount) = trial.amount else {
             return format!("{label} is untested: {}.", self.untested());
         };
-        let (name, own) = match self.problem.symptom {
-            Symptom::Records(measure) => (measure.label(), Some(measure)),
-            Symptom::Warning(kind) => (kind.name(), None),
-            Symptom::Expectations => ("failed expectations", None),
+        let own = match self.problem.symptom {
+            Symptom::Records(measure) => Some(measure),
+            Symptom::Unsent => Some(Measure::Unsent),
+            _ => None,
         };
         let [before, after] = [self.problem.amount, amount].map(|it| self.value(it));
         let is_gain = |change: &&Change| {
@@ -237,14 +263,23 @@ impl Replays<'_> {
             .filter(is_price)
             .chain(gains)
             .map(|change| change.text("→"));
-        let effects = [format!("{name} {before} → {after}")]
+        let ([failed, fail], is_help) =
+            (trial.failed_expectations, trial.verdict == Verdict::Helps);
+        let expectations =
+            (is_help && failed != fail).then(|| format!("failed expectations {failed} → {fail}"));
+        let effects = [format!("{} {before} → {after}", self.name())]
             .into_iter()
-            .chain(others);
+            .chain(others)
+            .chain(expectations);
         let effects = effects
             .map(|it| it.replace(' ', BOND))
             .collect::<Vec<_>>()
             .join(", ");
         match (trial.verdict, trial.fix.caveat) {
+            (Verdict::Helps, _) if trial.stuck > 0 && own == Some(Measure::Failed) => {
+                let stuck = count(trial.stuck, "record");
+                format!("{label} leaves {stuck} stuck, which may fail later: {effects}.")
+            }
             (Verdict::Helps, Some(caveat)) => format!("{label}: {effects}; {caveat}."),
             (Verdict::Helps, None) => format!("{label}: {effects}."),
             (Verdict::Postpones, _) => {
@@ -327,11 +362,7 @@ impl Replays<'_> {
             })
         };
         json!({
-            "symptom": match self.problem.symptom {
-                Symptom::Records(measure) => measure.label(),
-                Symptom::Expectations => "expectations",
-                Symptom::Warning(kind) => kind.name(),
-            },
+            "symptom": self.name(),
             "amount": self.problem.amount,
             "conclusion": <&str>::from(&causes.conclusion),
             "causes": named,

@@ -8,6 +8,7 @@ pub(crate) mod findings;
 pub(crate) mod fixes;
 pub(crate) mod offers;
 
+use std::path::PathBuf;
 use std::rc::Rc;
 use std::str::FromStr;
 use std::sync::Arc;
@@ -19,13 +20,16 @@ use crate::insight::Outcome as Judged;
 use crate::insight::comparison::{Measure, Summary};
 use crate::insight::warning::{History, WarningKind};
 use crate::insight::why::Diagnosis;
-use crate::scenario::Loaded;
+use crate::scenario::{self, Loaded, Source};
+use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
 use faults::Fault;
 
 /// Copies of the run just before its faults that are kept at most.
 const SNAPSHOTS_MAX: usize = 16;
 
+/// A record that has waited this long beyond `linger.ms` is not merely on its way.
+const STUCK: SimSpan = SimSpan::from_seconds(5);
 /// A replay is expected to take up to one part in so many more than the run.
 const MARGIN_PARTS: u64 = 8;
 
@@ -68,6 +72,10 @@ impl FromStr for Budget {
 pub(crate) enum Symptom {
     /// The number of records with one kind of harm.
     Records(Measure),
+    /// The number of records that were due, but that `send()` never accepted.
+    Unsent,
+    /// The number of records that have been pending for [`STUCK`] at the end.
+    Stuck,
     /// The number of failed expectations.
     Expectations,
     /// The seconds for which warnings of one kind held, at least one for each.
@@ -92,6 +100,7 @@ struct Outcome {
     /// For each warning.
     warnings: Vec<(Option<WarningKind>, u64)>,
     failed_expectations: u64,
+    stuck: u64,
 }
 
 impl Outcome {
@@ -110,12 +119,19 @@ impl Outcome {
                 .map(|(it, history)| (it.kind(), seconds(history)))
                 .collect(),
             failed_expectations: failed.count() as u64,
+            stuck: session
+                .simulation
+                .exact_producers()
+                .map(|it| stuck(session, it))
+                .sum(),
         }
     }
 
     fn amount(&self, symptom: Symptom) -> u64 {
         match symptom {
             Symptom::Records(measure) => self.summary.value(measure).unwrap_or(0.0) as u64,
+            Symptom::Unsent => self.amount(Symptom::Records(Measure::Unsent)),
+            Symptom::Stuck => self.stuck,
             Symptom::Expectations => self.failed_expectations,
             Symptom::Warning(kind) => {
                 let of_kind = self
@@ -133,7 +149,7 @@ impl Outcome {
 enum Skipped {
     /// It exceeds the budget, or was interrupted.
     Budget,
-    /// The scenario rejects its overrides.
+    /// The scenario rejects its overrides, or cannot be read again.
     Invalid,
 }
 
@@ -212,8 +228,20 @@ impl<'a> Replayer<'a> {
         let mut loaded = if variation.overrides.is_empty() {
             Loaded::clone(&self.run.scenario)
         } else {
-            let reopened = self.run.reopen(&variation.overrides);
-            reopened.map_err(|_problems| Skipped::Invalid)?
+            let (own, mut origin) = (&self.run.scenario, self.run.scenario.origin.clone());
+            origin.overrides.set.extend_from_slice(&variation.overrides);
+            // A pipe cannot be read again.
+            let is_pipe = |file: &PathBuf| !file.is_file() || file.starts_with("/dev");
+            match own.files() {
+                [only] if is_pipe(only) && own.path.is_some() => {
+                    let (name, text) = (own.name.clone(), own.text.clone());
+                    origin.source = Source::Text { name, text };
+                }
+                files if files.iter().any(is_pipe) => return Err(Skipped::Invalid),
+                _ => {}
+            }
+            scenario::open(origin.source, &origin.overrides)
+                .map_err(|_problems| Skipped::Invalid)?
         };
         if variation.seed > 0 {
             Arc::make_mut(&mut loaded.setup.config).seed = self.seed(variation.seed);
@@ -265,6 +293,12 @@ impl<'a> Replayer<'a> {
         self.spent += events(session) - start;
         (to <= session.now()).then_some(()).ok_or(Skipped::Budget)
     }
+}
+
+fn stuck(session: &Session, producer: ProducerIndex) -> u64 {
+    let simulation = session.simulation();
+    let limit = simulation.client_settings(producer).linger() + STUCK;
+    simulation.records_waiting(producer, limit)
 }
 
 fn events(session: &Session) -> u64 {

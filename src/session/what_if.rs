@@ -175,7 +175,7 @@ impl Session {
         Ok(others)
     }
 
-    pub(super) fn reopen(&self, sets: &[String]) -> Result<Loaded, Problems> {
+    fn reopen(&self, sets: &[String]) -> Result<Loaded, Problems> {
         self.open_with([&self.scenario.origin.overrides.set, sets].concat())
     }
 

@@ -83,6 +83,14 @@ fn retries(client: &ClientConfig) -> u32 {
     }
 }
 
+/// In milliseconds; `None` without transactions.
+fn transaction_timeout(client: &ClientConfig) -> Option<u64> {
+    client.transactional_id().map(|_| match client {
+        ClientConfig::Java(settings) => settings.transaction_timeout_ms,
+        ClientConfig::Rdkafka(settings) => settings.transaction_timeout_ms,
+    })
+}
+
 // === Durability ===
 
 pub(super) fn acks_all(draft: &mut Draft<'_>) {
@@ -159,16 +167,22 @@ pub(super) fn retry(draft: &mut Draft<'_>) {
     draft.clients(|client| setting(retries(client) < RETRIES, "retries", RETRIES));
 }
 
+/// A transaction must be allowed to last as long as its records.
 pub(super) fn longer_delivery(draft: &mut Draft<'_>) {
     let outlasting = draft.outlasting();
+    let longer = |client: &ClientConfig| Some(outlasting(client.delivery_timeout()?.as_millis()));
     draft.clients(|client| {
         let key = client
             .java()
             .map_or("message.timeout.ms", |_| "delivery.timeout.ms");
+        setting(true, key, longer(client)?)
+    });
+    draft.clients(|client| {
+        let longer = longer(client)?.min(TRANSACTION_MAX_TIMEOUT);
         setting(
-            true,
-            key,
-            outlasting(client.delivery_timeout()?.as_millis()),
+            transaction_timeout(client)? < longer,
+            "transaction.timeout.ms",
+            longer,
         )
     });
 }
@@ -199,13 +213,9 @@ pub(super) fn longer_transactions(draft: &mut Draft<'_>) {
     }
     let outlasting = draft.outlasting();
     draft.clients(|client| {
-        let timeout = match client {
-            ClientConfig::Java(settings) => settings.transaction_timeout_ms,
-            ClientConfig::Rdkafka(settings) => settings.transaction_timeout_ms,
-        };
+        let timeout = transaction_timeout(client)?;
         let longer = outlasting(timeout).clamp(60_000, TRANSACTION_MAX_TIMEOUT);
-        let is_needed = client.transactional_id().is_some() && timeout < longer;
-        setting(is_needed, "transaction.timeout.ms", longer)
+        setting(timeout < longer, "transaction.timeout.ms", longer)
     });
 }
 

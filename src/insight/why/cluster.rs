@@ -269,7 +269,10 @@ impl Case<'_> {
 
     pub(super) fn away(self, broker: BrokerIndex) -> (Link, Cause) {
         let state = self.simulation.broker(broker).state;
-        let at = self.changed(broker);
+        // A start is later than the effects of the outage that it ends.
+        let at = self
+            .changed(broker)
+            .filter(|_| state != BrokerState::Starting);
         let text = format!(
             "broker {} {}",
             names::broker(self.config(), broker),

@@ -95,8 +95,20 @@ impl<'a> Case<'a> {
             );
         }
         let mut read = view.partitions.iter();
+        let mut members = self
+            .insight
+            .consumers()
+            .iter()
+            .filter(|it| it.group == group);
+        let paused = members.find(|it| it.state == ProcessState::Paused && !it.assigned.is_empty());
         let cause = if let Some(effect) = self.blocked_source(group) {
             Cause::Effect(effect)
+        } else if let Some(member) = paused {
+            let text = format!(
+                "consumer {} is paused",
+                names::consumer(self.config(), member.index)
+            );
+            Cause::Via(Link::now(text), Box::new(self.member_change(group)))
         } else if view.state != GroupState::Stable {
             let text = format!(
                 "the group is in state {}: consumption is paused",

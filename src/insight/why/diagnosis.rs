@@ -11,6 +11,7 @@ use super::harm::{Harm, Incident};
 use super::{Case, Cause, Chain, Explanation, Link};
 use crate::compact::{Sort, SortedMap, SortedSet};
 use crate::insight::ledger::{DuplicateCause, Tally};
+use crate::insight::warning::WarningKind;
 use crate::insight::{Insight, names};
 use crate::kafka::settings::Acks;
 use crate::sim::Simulation;
@@ -257,7 +258,6 @@ impl Diagnoses {
             insight,
         };
         self.count(case);
-        self.explain_warnings(case);
         // A clue is only of use if it leads to a command.
         if !insight.history.is_empty() {
             self.update_clues(case);
@@ -267,13 +267,20 @@ impl Diagnoses {
                 ongoing.diagnose(case, &mut watch.clues, &mut self.found);
             }
         }
+        self.explain_warnings(case);
     }
 
     fn explain_warnings(&mut self, case: Case<'_>) {
         for warning in &case.insight.warnings().all()[self.warnings.len()..] {
             let effects = case.of_warning(warning).into_iter();
             let cause = effects.map(Cause::Effect).next().unwrap_or(Cause::Unknown);
-            self.warnings.push(case.follow(cause));
+            let is_loss = warning.kind() == Some(WarningKind::AcknowledgedLoss);
+            let loss = self
+                .found
+                .iter()
+                .find(|it| is_loss && it.harm == Harm::Lost);
+            self.warnings
+                .push(loss.map_or_else(|| case.follow(cause), |it| it.cause.clone()));
         }
     }
 

@@ -132,7 +132,10 @@ impl Case<'_> {
             .filter(|((held, _), _)| *held > 0)
             .map(|((_, shown), words)| format!("{shown} {words}"))
             .collect();
-        let text = if held.is_empty() {
+        let reports = view.queue.map_or(0, |queue| queue.reported);
+        let text = if held.is_empty() && reports > 0 {
+            format!("{name} holds {}", count(reports, "delivery report"))
+        } else if held.is_empty() {
             format!("{name} has no records to send")
         } else {
             format!("{name} has unacknowledged records: {}", held.join(", "))

@@ -27,6 +27,20 @@ impl Fault {
         &self.commands[0].operation.steps
     }
 
+    /// Whether it changes a setting of a client, topic or broker, or a quota.
+    pub(crate) fn is_setting(&self) -> bool {
+        use Command::{SetBroker, SetClient, SetQuota, SetTopic};
+        self.steps().iter().any(|step| {
+            matches!(
+                step,
+                Step::Deploy(_)
+                    | Step::Command(
+                        SetClient { .. } | SetTopic { .. } | SetBroker { .. } | SetQuota { .. }
+                    )
+            )
+        })
+    }
+
     /// Whether one of its commands, or the end of its `--for`, takes effect at this time.
     pub(crate) fn acts_at(&self, at: SimTime) -> bool {
         let end = self.commands[0]

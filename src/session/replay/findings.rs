@@ -7,13 +7,15 @@ use strum::VariantArray;
 use super::causes::{Attribution, Causes, Claim};
 use super::faults::{self, Fault};
 use super::fixes::Trial;
-use super::{Budget, Replayer, Symptom};
+use super::{Budget, Replayer, Symptom, stuck};
 use crate::compact::{Sort, SortedSet};
+use crate::insight::comparison::Measure;
 use crate::insight::events::action;
 use crate::insight::fix::{self, Fix};
-use crate::insight::warning::WarningKind;
-use crate::insight::why::{Chain, Diagnosis, Explanation, Link};
+use crate::insight::warning::{Subject, WarningKind};
+use crate::insight::why::{self, Chain, Diagnosis, Explanation, Link};
 use crate::session::Session;
+use crate::sim::ids::ProducerIndex;
 use crate::sim::operation::Step;
 use crate::text::strings::escaped;
 
@@ -22,10 +24,13 @@ use crate::text::strings::escaped;
 const PARTS_FOR_HARM: u64 = 2;
 const PARTS_FOR_WARNINGS: u64 = 8;
 
+/// Unsent or stuck records are a problem from one for so many that were acknowledged.
+const ACKED_PER_STALLED: u64 = 100;
+
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Findings {
     pub(crate) faults: Vec<Fault>,
-    /// Harmed records, failed expectations and warnings, the most important first.
+    /// Harmed records, failed expectations, undelivered records and warnings, in that order.
     pub(crate) problems: Vec<Problem>,
     /// In the order in which their harm began.
     pub(crate) diagnoses: Vec<Revised>,
@@ -42,6 +47,8 @@ pub(crate) struct Problem {
     pub(crate) amount: u64,
     pub(crate) causes: Causes,
     pub(crate) trials: Vec<Trial>,
+    /// For unsent and stuck records, which have no diagnosis.
+    pub(crate) explained: Option<Explained>,
 }
 
 /// A diagnosis with the causes that the replays left it.
@@ -73,20 +80,10 @@ impl Findings {
         let mut replayer = Replayer::new(run);
         let symptoms = replayer.symptoms();
         let claims: Vec<_> = symptoms.iter().map(|&it| replayer.claims(it)).collect();
-        let is_harm = |symptom: &Symptom| !matches!(symptom, Symptom::Warning(_));
-        let has_harm = symptoms.iter().any(is_harm);
+        let has_harm = symptoms.iter().copied().any(is_harm);
 
-        // Replays are cached, so this pass only decides what the budget is spent on.
         replayer.limit = budget.0;
-        let mut disputed: Vec<_> = symptoms.iter().zip(&claims).collect();
-        disputed
-            .retain(|(symptom, claims)| is_harm(symptom) && replayer.suspects(claims).len() > 1);
-        disputed.stable_sort_by_key(|(_, claims)| Reverse(claims.iter().map(|it| it.amount).max()));
-        // A decision takes another seed and at least two faults.
-        disputed.retain(|_| replayer.affords(3));
-        for (&symptom, claims) in disputed {
-            replayer.causes(symptom, claims);
-        }
+        replayer.decide_between_faults(&symptoms, &claims);
         let parts = if has_harm {
             PARTS_FOR_HARM
         } else {
@@ -99,12 +96,18 @@ impl Findings {
         let mut findings = Self::default();
         let mut warnings = Vec::new();
         for (&symptom, claims) in symptoms.iter().zip(&claims) {
-            let is_secondary = has_harm && !is_harm(&symptom);
+            let is_secondary = has_harm && !is_harm(symptom);
             if is_secondary {
                 replayer.limit = 0;
             }
             let (causes, attributions) = replayer.causes(symptom, claims);
+            let mut explained = None;
             match symptom {
+                Symptom::Unsent | Symptom::Stuck => {
+                    explained = replayer
+                        .stall(symptom)
+                        .map(|(_, cause)| replayer.explain(&cause, attributions[0]));
+                }
                 Symptom::Records(_) => findings
                     .diagnoses
                     .extend(replayer.revise(symptom, &attributions)),
@@ -123,11 +126,14 @@ impl Findings {
                 amount: replayer.original().amount(symptom),
                 causes,
                 trials: replayer.trials(symptom, proposals),
+                explained,
             });
         }
         warnings.stable_sort_by_key(|&(index, _)| index);
         findings.warnings = (warnings.into_iter())
-            .map(|(index, attribution)| replayer.explain_warning(index, attribution))
+            .filter_map(|(index, attribution)| {
+                Some(replayer.explain(run.insight().diagnoses().of_warning(index)?, attribution))
+            })
             .collect();
         findings
             .diagnoses
@@ -138,7 +144,26 @@ impl Findings {
     }
 }
 
+/// Whether it is worse than a delay.
+const fn is_harm(symptom: Symptom) -> bool {
+    matches!(symptom, Symptom::Records(_) | Symptom::Expectations)
+}
+
 impl<'a> Replayer<'a> {
+    /// Gives harm with several suspects the first claim on the budget. Its replays stay cached.
+    fn decide_between_faults(&mut self, symptoms: &[Symptom], claims: &[Vec<Claim>]) {
+        // A decision takes another seed and at least two faults.
+        if !self.affords(3) {
+            return;
+        }
+        let mut disputed: Vec<_> = symptoms.iter().copied().zip(claims).collect();
+        disputed.retain(|&(symptom, claims)| is_harm(symptom) && self.suspects(claims).len() > 1);
+        disputed.stable_sort_by_key(|(_, claims)| Reverse(claims.iter().map(|it| it.amount).max()));
+        for (symptom, claims) in disputed {
+            self.causes(symptom, claims);
+        }
+    }
+
     fn symptoms(&self) -> Vec<Symptom> {
         use WarningKind::{CompressedInVain, MoreMembersThanPartitions, TinyBatches};
         let original = self.original();
@@ -156,8 +181,13 @@ impl<'a> Replayer<'a> {
                 TinyBatches | CompressedInVain | MoreMembersThanPartitions
             )
         });
+        let least = original.amount(Symptom::Records(Measure::Acked)) / ACKED_PER_STALLED;
+        let mut stalls = vec![Symptom::Unsent, Symptom::Stuck];
+        stalls.retain(|&stall| original.amount(stall) > least);
+        stalls.stable_sort_by_key(|&stall| Reverse(original.amount(stall)));
         let others = [Symptom::Expectations]
             .into_iter()
+            .chain(stalls)
             .chain(warnings.into_iter().map(Symptom::Warning));
         harms
             .chain(others.filter(|&it| original.amount(it) > 0))
@@ -175,6 +205,31 @@ impl<'a> Replayer<'a> {
         all.filter_map(move |(index, warning)| (warning.kind() == Some(kind)).then_some(index))
     }
 
+    /// The producer with most unsent or stuck records, and why it has them.
+    fn stall(&self, symptom: Symptom) -> Option<(ProducerIndex, Explanation)> {
+        let (simulation, insight) = (self.run.simulation(), self.run.insight());
+        let amount = |&producer: &ProducerIndex| match symptom {
+            Symptom::Unsent => simulation.records_unsent(producer).total(),
+            Symptom::Stuck => stuck(self.run, producer),
+            _ => 0,
+        };
+        let producer = simulation
+            .exact_producers()
+            .filter(|it| amount(it) > 0)
+            .max_by_key(amount)?;
+        // What kept records from being sent may be over.
+        let warnings = insight.warnings().with_history().enumerate();
+        let own = warnings.filter(|(_, (it, _))| {
+            symptom == Symptom::Unsent && it.subject == Subject::Producer(producer)
+        });
+        let longest = own.max_by_key(|(_, (_, history))| history.held);
+        let earlier = longest.and_then(|(index, _)| insight.diagnoses().of_warning(index).cloned());
+        Some((
+            producer,
+            earlier.unwrap_or_else(|| why::holdup(producer, simulation, insight)),
+        ))
+    }
+
     fn fault_of(&self, explanation: &Explanation) -> Option<usize> {
         faults::find(&self.faults, explanation.command()?)
     }
@@ -190,7 +245,14 @@ impl<'a> Replayer<'a> {
             Symptom::Records(_) => (self.diagnoses(symptom))
                 .map(|it| claim(it.records, it.last, Some(&it.cause)))
                 .collect(),
-            Symptom::Expectations => vec![claim(original.amount(symptom), self.run.now(), None)],
+            Symptom::Unsent | Symptom::Stuck | Symptom::Expectations => {
+                let cause = self.stall(symptom).map(|(_, cause)| cause);
+                vec![claim(
+                    original.amount(symptom),
+                    self.run.now(),
+                    cause.as_ref(),
+                )]
+            }
             Symptom::Warning(kind) => (self.warnings(kind))
                 .map(|index| {
                     let (amount, last) = (
@@ -208,6 +270,17 @@ impl<'a> Replayer<'a> {
         let (setup, warnings) = (self.run.scenario.setup(), self.run.insight().warnings());
         match symptom {
             _ if self.run.is_live() => Vec::new(),
+            Symptom::Unsent | Symptom::Stuck => {
+                let (stall, amount) = (self.stall(symptom), self.original().amount(symptom));
+                let fixes = stall.and_then(|(producer, cause)| {
+                    Some(fix::for_stall(producer, cause.command()?.1, setup))
+                });
+                fixes
+                    .into_iter()
+                    .flatten()
+                    .map(|fix| (fix, amount))
+                    .collect()
+            }
             Symptom::Warning(kind) => {
                 let all: Vec<_> = self.warnings(kind).map(|it| &warnings.all()[it]).collect();
                 let amount = self.original().amount(symptom);
@@ -293,11 +366,11 @@ impl<'a> Replayer<'a> {
         links
     }
 
-    fn explain_warning(&self, index: usize, attribution: Attribution) -> Explained {
-        let links = match self.run.insight().diagnoses().of_warning(index) {
-            Some(cause) if self.fault_of(cause) == attribution.fault => cause.links().to_vec(),
-            Some(cause) => self.redirected(cause, attribution.fault),
-            None => Vec::new(),
+    fn explain(&self, cause: &Explanation, attribution: Attribution) -> Explained {
+        let links = if self.fault_of(cause) == attribution.fault {
+            cause.links().to_vec()
+        } else {
+            self.redirected(cause, attribution.fault)
         };
         Explained { links, attribution }
     }

@@ -25,6 +25,10 @@ pub(crate) struct Trial {
     /// The amount of the symptom with the fix; `None` if it is untested.
     pub(crate) amount: Option<u64>,
     pub(crate) changes: Vec<Change>,
+    /// Records that have long been pending when the replay ends.
+    pub(crate) stuck: u64,
+    /// Without and with the fix.
+    pub(crate) failed_expectations: [u64; 2],
 }
 
 /// In the order in which trials are listed.
@@ -84,10 +88,10 @@ impl Replayer<'_> {
             verdict: Verdict::Untested,
             amount: None,
             changes: Vec::new(),
+            stuck: 0,
+            failed_expectations: [0; 2],
         };
-        // A pipe cannot be read again.
-        let is_readable = self.run.scenario.files().iter().all(|file| file.is_file());
-        let Some(noise) = is_readable.then(|| self.noise(symptom)).flatten() else {
+        let Some(noise) = self.noise(symptom) else {
             return Some(trial);
         };
         match self.replay(variation) {
@@ -96,6 +100,8 @@ impl Replayer<'_> {
                 trial.verdict = judge(symptom, [&original, &outcome], aim, noise);
                 trial.amount = Some(outcome.amount(symptom));
                 trial.changes = changes(&original.summary, &outcome.summary);
+                trial.stuck = outcome.stuck;
+                trial.failed_expectations = [original, outcome].map(|it| it.failed_expectations);
             }
             Err(Skipped::Budget) => {}
             Err(Skipped::Invalid) => return None,
@@ -125,6 +131,7 @@ fn judge(symptom: Symptom, [before, after]: [&Outcome; 2], aim: u64, noise: Nois
             UNDELIVERED.into_iter().map(increase).sum::<f64>() >= increase(own) / 2.0
                 && (increase(own) < 0.0 || increase(Measure::Acked) <= 0.0)
         }
+        Symptom::Unsent | Symptom::Stuck => 2.0 * increase(Measure::Acked) < saved as f64,
         _ => false,
     };
     if saved == 0 || 4 * saved < aim {

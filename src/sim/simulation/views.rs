@@ -54,11 +54,13 @@ impl Simulation {
 
     /// Records that clients took more than so long ago, and of which they know no outcome yet.
     pub fn records_waiting_over(&self, age: SimSpan) -> u64 {
-        let is_old = |taken| age < self.now.since(taken);
         let counted = self.exact_producers().filter(|it| self.focus().counts(*it));
-        counted
-            .map(|it| self.producers[it.index()].records_waiting(is_old))
-            .sum()
+        counted.map(|it| self.records_waiting(it, age)).sum()
+    }
+
+    /// The same for one producer.
+    pub(crate) fn records_waiting(&self, producer: ProducerIndex, age: SimSpan) -> u64 {
+        self.producers[producer.index()].records_waiting(|taken| age < self.now.since(taken))
     }
 
     /// A consumer.

@@ -134,6 +134,45 @@ fn a_timeout_that_outlasts_the_run_is_no_fix() {
 }
 
 #[test]
+fn records_that_are_stuck_or_never_sent_have_a_cause() {
+    let patient = "--set producer.app.config.delivery.timeout.ms=120000";
+    let stuck = orders(&[(20, "link cut app 1")], patient);
+    assert!(diagnoses(&stuck).is_empty());
+    assert_eq!(
+        problem(&stuck, "stuck")["causes"][0]["command"],
+        "link cut app 1"
+    );
+    let small = format!("{patient} --set producer.app.config.buffer.memory=4194304");
+    let timeline = [(5, "link cut app * --for 20s")];
+    let unsent = orders(&timeline, &small);
+    let fix = &problem(&unsent, "unsent")["fixes"][0];
+    let fixed = orders(&timeline, &format!("{small} {}", options(fix)));
+    assert_eq!(fix["verdict"], "helps");
+    assert_eq!(fix["amount"], fixed["totals"]["records_unsent"]);
+}
+
+#[test]
+fn a_setting_that_a_deploy_overwrites_is_not_tried() {
+    let deploy = (2, "deploy app delivery.timeout.ms=4000");
+    let patient = "--set producer.app.config.delivery.timeout.ms=60000";
+    let report = orders(&[deploy, (10, "link cut app 1 --for 10s")], patient);
+    assert_eq!(problem(&report, "failed")["fixes"], serde_json::json!([]));
+    let answer = report["answer"]["fix"].as_str().expect("text");
+    assert!(answer.starts_with("Leave out `deploy app"), "{answer}");
+}
+
+#[test]
+fn fixes_are_tried_for_a_scenario_on_standard_input() {
+    let sandbox = Sandbox::of("replays");
+    let text = sandbox
+        .read("base.toml")
+        .replace("partitions = 3", "config.cleanup.policy = 'compact'");
+    sandbox
+        .pipe(text, "run - --headless", 0)
+        .has("`key={uniform=1000}`: failed");
+}
+
+#[test]
 fn a_failed_expectation_is_traced_to_its_fault() {
     let sandbox = Sandbox::of("replays");
     let text = r#"
