@@ -138,10 +138,16 @@ pub(crate) fn for_harm<'a>(
 }
 
 /// The fixes for records of a producer that a fault has kept from being sent or acknowledged.
-pub(crate) fn for_stall(producer: ProducerIndex, fault: &Step, setup: &Setup) -> Vec<Fix> {
+pub(crate) fn for_stall(
+    producer: ProducerIndex,
+    fault: &Step,
+    is_unsent: bool,
+    setup: &Setup,
+) -> Vec<Fix> {
     let mut draft = Draft::new(setup, std::iter::once(producer), SimSpan::ZERO);
     draft.is_client_fault = is_at_client(fault);
-    draft.complete(&[&[to::replicate], &[to::larger_buffer]])
+    let fixes: &[&[Remedy]] = &[&[to::replicate], &[to::larger_buffer]];
+    draft.complete(if is_unsent { fixes } else { &fixes[..1] })
 }
 
 /// Whether a fault is in a client or its access to the cluster, where replicas cannot help.

@@ -170,7 +170,11 @@ pub(super) fn retry(draft: &mut Draft<'_>) {
 /// A transaction must be allowed to last as long as its records.
 pub(super) fn longer_delivery(draft: &mut Draft<'_>) {
     let outlasting = draft.outlasting();
-    let longer = |client: &ClientConfig| Some(outlasting(client.delivery_timeout()?.as_millis()));
+    // The first failure ends a transactional producer, so the outage may be longer than it seems.
+    let least = |client: &ClientConfig| client.transactional_id().map_or(0, |_| 60_000);
+    let longer = |client: &ClientConfig| {
+        Some(outlasting(client.delivery_timeout()?.as_millis()).max(least(client)))
+    };
     draft.clients(|client| {
         let key = client
             .java()
@@ -294,13 +298,21 @@ pub(super) fn keep_codec(draft: &mut Draft<'_>) {
     draft.topics(|_| setting(true, "config.compression.type", "producer"));
 }
 
-/// Four times the capacity.
+/// Four times the capacity, and at least the default.
 pub(super) fn larger_buffer(draft: &mut Draft<'_>) {
     draft.clients(|client| match client {
-        ClientConfig::Java(java) => setting(true, "buffer.memory", java.buffer_memory * 4),
+        ClientConfig::Java(java) => setting(
+            true,
+            "buffer.memory",
+            (java.buffer_memory * 4).max(32 << 20),
+        ),
         ClientConfig::Rdkafka(rdkafka) => {
             let messages = u64::from(rdkafka.queue.messages_max?);
-            setting(true, "queue.buffering.max.messages", messages * 4)
+            setting(
+                true,
+                "queue.buffering.max.messages",
+                (messages * 4).max(100_000),
+            )
         }
     });
 }

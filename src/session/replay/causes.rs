@@ -107,7 +107,7 @@ impl Variation {
 }
 
 impl Replayer<'_> {
-    /// One other seed is enough if it gives about the same large amount.
+    /// For a large amount, one other seed is enough if it gives about the same, and otherwise two.
     pub(super) fn noise(&mut self, symptom: Symptom) -> Option<Noise> {
         let total = self.original().amount(symptom);
         // A record fails after a long wait, but other harm can hit whatever is in flight.
@@ -125,7 +125,7 @@ impl Replayer<'_> {
             }
             let amount = self.amount(variation, symptom)?;
             others.push((self.seed(offset), amount));
-            if !is_few && offset == 1 && amount.abs_diff(total) <= total / PARTS {
+            if !is_few && (offset == 2 || amount.abs_diff(total) <= total / PARTS) {
                 break;
             }
         }

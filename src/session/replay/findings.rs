@@ -20,9 +20,13 @@ use crate::sim::operation::Step;
 use crate::text::strings::escaped;
 
 /// Replays that do not decide between faults may take one part in so many of the budget if
-/// records were harmed or expectations failed, and if there were only warnings.
+/// records were harmed or expectations failed, and otherwise.
 const PARTS_FOR_HARM: u64 = 2;
-const PARTS_FOR_WARNINGS: u64 = 8;
+const PARTS_FOR_DELAYS: u64 = 4;
+/// Without such harm, a run is replayed only if the budget has room for so many like it.
+const RUNS_FOR_DELAYS: u64 = 24;
+/// Failures and refusals are a side effect if the main problem has so many times their number.
+const SIDE_EFFECT: u64 = 50;
 
 /// Unsent or stuck records are a problem from one for so many that were acknowledged.
 const ACKED_PER_STALLED: u64 = 100;
@@ -84,14 +88,12 @@ impl Findings {
 
         replayer.limit = budget.0;
         replayer.decide_between_faults(&symptoms, &claims);
-        let parts = if has_harm {
-            PARTS_FOR_HARM
-        } else {
-            PARTS_FOR_WARNINGS
+        let share = match has_harm {
+            true => budget.0 / PARTS_FOR_HARM,
+            false if replayer.cost <= budget.0 / RUNS_FOR_DELAYS => budget.0 / PARTS_FOR_DELAYS,
+            false => 0,
         };
-        replayer.limit = budget
-            .0
-            .min(replayer.spent.saturating_add(budget.0 / parts));
+        replayer.limit = budget.0.min(replayer.spent.saturating_add(share));
 
         let mut findings = Self::default();
         let mut warnings = Vec::new();
@@ -116,14 +118,22 @@ impl Findings {
                 }
                 Symptom::Expectations => {}
             }
-            let proposals = if is_secondary {
+            let amount = replayer.original().amount(symptom);
+            let is_side_effect = matches!(
+                symptom,
+                Symptom::Records(Measure::Failed | Measure::Refused)
+            ) && findings
+                .problems
+                .first()
+                .is_some_and(|main| amount * SIDE_EFFECT <= main.amount);
+            let proposals = if is_secondary || is_side_effect {
                 Vec::new()
             } else {
                 replayer.proposals(symptom)
             };
             findings.problems.push(Problem {
                 symptom,
-                amount: replayer.original().amount(symptom),
+                amount,
                 causes,
                 trials: replayer.trials(symptom, proposals),
                 explained,
@@ -273,7 +283,12 @@ impl<'a> Replayer<'a> {
             Symptom::Unsent | Symptom::Stuck => {
                 let (stall, amount) = (self.stall(symptom), self.original().amount(symptom));
                 let fixes = stall.and_then(|(producer, cause)| {
-                    Some(fix::for_stall(producer, cause.command()?.1, setup))
+                    Some(fix::for_stall(
+                        producer,
+                        cause.command()?.1,
+                        symptom == Symptom::Unsent,
+                        setup,
+                    ))
                 });
                 fixes
                     .into_iter()

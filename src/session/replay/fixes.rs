@@ -6,9 +6,12 @@ use crate::compact::Sort;
 use crate::insight::comparison::{Change, Measure, changes};
 use crate::insight::fix::Fix;
 use crate::insight::warning::WarningKind;
+use crate::scenario::Source;
 
 /// Fixes that are tried for one symptom at most.
 const FIXES_MAX: usize = 5;
+/// A fix that leaves one part in so many is a cure.
+const CURED: u64 = 100;
 /// The ways in which a record is not delivered by the end of a run.
 pub(crate) const UNDELIVERED: [Measure; 5] = [
     Measure::Failed,
@@ -62,10 +65,10 @@ impl Trial {
 impl Replayer<'_> {
     /// `proposals` has each fix with the amount that it is meant to prevent. The best is first.
     pub(super) fn trials(&mut self, symptom: Symptom, proposals: Vec<(Fix, u64)>) -> Vec<Trial> {
-        let mut trials: Vec<Trial> = Vec::new();
+        let (mut trials, total) = (Vec::<Trial>::new(), self.original().amount(symptom));
         for (fix, amount) in proposals {
-            // Nothing is better than a complete cure that harms no other record.
-            let is_cure = |trial: &Trial| trial.rank() == (Verdict::Helps, Some(0), 0);
+            // Nothing is better than a cure that harms no other record.
+            let is_cure = |trial: &Trial| matches!(trial.rank(), (Verdict::Helps, Some(left), 0) if left * CURED <= total);
             if trials.len() == FIXES_MAX || trials.iter().any(is_cure) {
                 break;
             }
@@ -101,7 +104,11 @@ impl Replayer<'_> {
                 trial.amount = Some(outcome.amount(symptom));
                 trial.changes = changes(&original.summary, &outcome.summary);
                 trial.stuck = outcome.stuck;
-                trial.failed_expectations = [original, outcome].map(|it| it.failed_expectations);
+                // The expectations of a library scenario describe its fault.
+                if !matches!(self.run.scenario.origin.source, Source::Embedded(_)) {
+                    trial.failed_expectations =
+                        [original, outcome].map(|it| it.failed_expectations);
+                }
             }
             Err(Skipped::Budget) => {}
             Err(Skipped::Invalid) => return None,
