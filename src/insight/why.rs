@@ -263,7 +263,8 @@ pub(crate) fn holdup(
     case.follow(case.holdup(producer))
 }
 
-/// Adds the diagnoses of some producers. One whose root is shown already keeps only its ends.
+/// Adds the diagnoses of some producers. One whose root is shown already keeps only its harm, its
+/// direct cause and its root.
 fn add_diagnoses(
     chains: &mut Vec<Chain>,
     simulation: &Simulation,
@@ -276,8 +277,8 @@ fn add_diagnoses(
         .take(CHAINS_MAX)
     {
         let mut chain = diagnosis.chain(simulation.config());
-        if chain.len() > 2 && chains.iter().any(|it| it.last() == chain.last()) {
-            chain.drain(1..chain.len() - 1);
+        if chain.len() > 3 && chains.iter().any(|it| it.last() == chain.last()) {
+            chain.drain(2..chain.len() - 1);
         }
         chains.push(chain);
     }

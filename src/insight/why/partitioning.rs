@@ -1,6 +1,7 @@
 //! Why a partition is hot, and why a key is on several partitions.
 
 use super::{Case, Cause, Effect, Link};
+use crate::compact::Sort;
 use crate::insight::metrics::metric::{Metric, PartitionFigure};
 use crate::insight::metrics::reading::of_topic;
 use crate::insight::placing::placers;
@@ -19,7 +20,9 @@ impl Case<'_> {
         let sticky = sticky::find(self.simulation, partitions, self.insight.groups());
         let mut hot = Vec::from_iter(sticky.map(|(partition, _)| partition));
         for (_, factors) in self.over_mean(partitions) {
-            for (partition, factor) in partitions.iter().zip(factors) {
+            let mut ranked: Vec<_> = partitions.iter().zip(factors).collect();
+            ranked.stable_sort_by(|one, other| other.1.total_cmp(&one.1));
+            for (partition, factor) in ranked {
                 if FLAG_FACTOR < factor && !hot.contains(&partition.index) {
                     hot.push(partition.index);
                 }

@@ -24,7 +24,7 @@ use crate::text::strings::escaped;
 const PARTS_FOR_HARM: u64 = 2;
 const PARTS_FOR_DELAYS: u64 = 4;
 /// Without such harm, a run is replayed only if the budget has room for so many like it.
-const RUNS_FOR_DELAYS: u64 = 24;
+const RUNS_FOR_DELAYS: u64 = 16;
 /// Failures and refusals are a side effect if the main problem has so many times their number.
 const SIDE_EFFECT: u64 = 50;
 

@@ -68,7 +68,10 @@ impl Replayer<'_> {
         let (mut trials, total) = (Vec::<Trial>::new(), self.original().amount(symptom));
         for (fix, amount) in proposals {
             // Nothing is better than a cure that harms no other record.
-            let is_cure = |trial: &Trial| matches!(trial.rank(), (Verdict::Helps, Some(left), 0) if left * CURED <= total);
+            let is_cure = |trial: &Trial| match trial.rank() {
+                (Verdict::Helps, Some(left), 0) => left * CURED <= total,
+                _ => false,
+            };
             if trials.len() == FIXES_MAX || trials.iter().any(is_cure) {
                 break;
             }
