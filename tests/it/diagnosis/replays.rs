@@ -379,10 +379,6 @@ fn names_a_real_cause(sandbox: &Sandbox, seed: u64) -> Option<bool> {
         2 * total(&report, kind).saturating_sub(left) >= records
             || 2 * total(&unreplayed(&|other| other == fault), kind) >= records
     });
-    if !is_real {
-        run(&|_| true, "--replay-budget 0");
-        println!("{}\n{}\n", sandbox.read("plan.toml"), chain(found));
-    }
     Some(is_real)
 }
 
