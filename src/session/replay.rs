@@ -113,7 +113,7 @@ impl Outcome {
             .iter()
             .filter(|it| it.outcome == Judged::Failed);
         Self {
-            summary: Summary::of(session.simulation(), insight),
+            summary: session.summary(),
             diagnoses: insight.diagnoses().all().into_iter().cloned().collect(),
             warnings: warnings
                 .map(|(it, history)| (it.kind(), seconds(history)))

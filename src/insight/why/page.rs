@@ -78,7 +78,9 @@ impl Case<'_> {
     fn candidates(self, subject: Subject, since: SimTime) -> Vec<Explanation> {
         let partitions = self.insight.partitions();
         let mut effects = match subject {
-            Subject::Producer(it) if self.namesake(it).is_some() => vec![Effect::SharedId(it)],
+            Subject::Producer(it) if self.id_shared_with(it).is_some() => {
+                vec![Effect::SharedId(it)]
+            }
             Subject::Producer(it) => self.of_producer(it),
             Subject::Group(it) => [self.findings(subject), vec![Effect::GroupBehind(it)]].concat(),
             Subject::Topic(it) => {
@@ -114,7 +116,7 @@ impl Case<'_> {
     }
 
     /// Another producer with the same transactional id, if one of the two has been fenced.
-    pub(super) fn namesake(self, producer: ProducerIndex) -> Option<ProducerIndex> {
+    pub(super) fn id_shared_with(self, producer: ProducerIndex) -> Option<ProducerIndex> {
         let id = transactional_id(self.config(), producer)?;
         let lanes = &self.insight.transaction_history().producers;
         let was_fenced =
@@ -127,7 +129,10 @@ impl Case<'_> {
     }
 
     pub(super) fn shared_id(self, producer: ProducerIndex) -> (Link, Cause) {
-        let (config, other) = (self.config(), self.namesake(producer).unwrap_or(producer));
+        let (config, other) = (
+            self.config(),
+            self.id_shared_with(producer).unwrap_or(producer),
+        );
         let text = format!(
             "{} and {} fence each other, because both have transactional.id={}",
             names::producer(config, producer),

@@ -255,7 +255,7 @@ impl Case<'_> {
         };
         let finding = || self.producer_finding(producer);
         let fenced = || {
-            self.namesake(producer)
+            self.id_shared_with(producer)
                 .map(|_| Cause::Effect(Effect::SharedId(producer)))
         };
         (
