@@ -394,11 +394,12 @@ impl Session {
         let kind = match &reply {
             Ok(_) if is_read => Kind::Read,
             Ok(_) => Kind::Change,
+            Err(_) if output::fails_midway(&operation, &self.simulation) => Kind::Change,
             Err(problem) => Kind::Refused(problem.message.clone()),
         };
         let operation = Arc::new(operation);
         let entry = Entry {
-            operation: reply.is_ok().then(|| Arc::clone(&operation)),
+            operation: (!matches!(kind, Kind::Refused(_))).then(|| Arc::clone(&operation)),
             // The error of a read is a finding too.
             meanings: if reply.is_ok() || is_read {
                 meanings

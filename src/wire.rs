@@ -100,7 +100,12 @@ impl Server {
         let brokers = simulation.config().broker_indices();
         let windows: Vec<_> = brokers.map(|it| simulation.receive_window(it)).collect();
         let sockets = Sockets::bind(listen, &windows)?;
-        let shared = Shared::new(&listen.advertised, sockets.ports(), stored_max);
+        let shared = Shared::new(
+            &listen.advertised,
+            sockets.ports(),
+            stored_max,
+            session.now(),
+        );
         session.listen_at(shared.bootstrap());
         Ok(Self {
             shared,

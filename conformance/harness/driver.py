@@ -47,6 +47,7 @@ PROBES = [
     "old_brokers",
     "log_lines",
     "exporter",
+    "protocol",
 ]
 
 

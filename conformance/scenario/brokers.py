@@ -70,13 +70,13 @@ class Brokers(ExitStack):
         deadline = time.monotonic() + START_SECONDS_MAX
         for broker in self.plan.brokers:
             while not self.knows_all_brokers(broker):
-                self.check_running(deadline)
+                self.check_running(deadline, self.nodes)
                 time.sleep(0.2)
         self.start_seconds.clear()
 
-    def check_running(self, deadline: float) -> None:
-        for number, process in self.processes.items():
-            if process.poll() is not None or time.monotonic() > deadline:
+    def check_running(self, deadline: float, nodes: list[int]) -> None:
+        for number in nodes:
+            if self.processes[number].poll() is not None or time.monotonic() > deadline:
                 log = (
                     self.properties(number)
                     .with_suffix(".log")
@@ -194,11 +194,15 @@ class Brokers(ExitStack):
 
     def tool(self, words: list[str]) -> str | None:
         """Runs a tool. Returns what it printed if it failed."""
+        reply = self.run_tool(words)
+        return None if reply["exit"] == 0 else str(reply["output"]).strip()
+
+    def run_tool(self, words: list[str]) -> Table:
+        """A tool's `exit` code and `output`."""
         tool, *arguments = (self.argument(word) for word in words)
         arguments = ["--bootstrap-server", self.addresses(), *arguments]
         with self.tools_lock:
-            reply = self.tools.ask({"tool": TOOLS[tool], "arguments": arguments})
-        return None if reply["exit"] == 0 else str(reply["output"]).strip()
+            return dict(self.tools.ask({"tool": TOOLS[tool], "arguments": arguments}))
 
     def argument(self, word: str) -> str:
         """kdrill takes JSON where the tools want a file."""

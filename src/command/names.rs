@@ -18,6 +18,8 @@ pub struct Names {
     producers: Vec<ProducerNames>,
     brokers: Vec<u32>,
     topics: Vec<TopicNames>,
+    /// The partition counts of [`TopicIndex::INTERNAL`].
+    internal: [u32; 2],
     groups: Vec<GroupNames>,
     /// Traced keys that are text.
     keys: Vec<String>,
@@ -86,6 +88,7 @@ impl Names {
                 .collect(),
             brokers: config.brokers.iter().map(|broker| broker.id).collect(),
             topics: topics.collect(),
+            internal: TopicIndex::INTERNAL.map(|it| config.internal_partitions(it.0)),
             groups: group_names(config),
             keys: traced_keys(config),
             transactional_ids: transactional_ids(config),
@@ -362,9 +365,26 @@ impl Names {
 
     /// A topic's name.
     pub fn topic_name(&self, topic: TopicIndex) -> &str {
-        self.topics
-            .get(topic.index())
-            .map_or("?", |topic| &topic.name)
+        let own = self.topics.get(topic.index());
+        own.map_or_else(|| topic.internal_name().unwrap_or("?"), |it| &it.name)
+    }
+
+    /// The internal topics that the cluster has, with their names and partition counts.
+    pub(crate) fn internal_topics(&self) -> impl Iterator<Item = (TopicIndex, &str, u32)> {
+        let all = TopicIndex::INTERNAL.into_iter().zip(self.internal);
+        all.filter(|it| it.1 > 0)
+            .map(|((topic, name), count)| (topic, name, count))
+    }
+
+    /// Like [`Names::partition`], for the tools that also act on internal topics.
+    pub(crate) fn admin_partition(&self, topic: &str, number: u64) -> Option<TopicPartition> {
+        match self.internal_topics().find(|it| it.1 == topic) {
+            Some((topic, _, count)) => {
+                let number = u32::try_from(number).ok().filter(|&it| it < count)?;
+                Some(TopicPartition { topic, number })
+            }
+            None => self.partition(&format!("{topic}-{number}")),
+        }
     }
 
     /// A partition's name.

@@ -488,9 +488,14 @@ impl Resolver<'_> {
     /// The problem if `name` is an internal topic, or one of its partitions.
     pub(super) fn internal_topic(&self, name: &str) -> Option<Problem> {
         const INTERNAL: &str = "__consumer_offsets __transaction_state __cluster_metadata";
-        let message = "describing or altering internal topics is not simulated";
-        is_in(name.split('-').next().unwrap_or(name), INTERNAL)
-            .then(|| Problem::unsupported(message, self.place.of(name)))
+        let topic = name.split('-').next().unwrap_or(name);
+        let message = if self.names.internal_topics().any(|it| it.1 == topic) {
+            "an internal topic can only be described, configured and reassigned, or have its \
+             leaders elected"
+        } else {
+            "this internal topic does not exist in the scenario, or is not simulated"
+        };
+        is_in(topic, INTERNAL).then(|| Problem::unsupported(message, self.place.of(name)))
     }
 
     pub(super) fn above_zero(&self, rate: Option<u64>, hint: &str) -> Result<(), Problem> {

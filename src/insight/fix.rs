@@ -219,6 +219,7 @@ pub(crate) fn for_warnings(warnings: &[&Warning], setup: &Setup) -> Vec<Fix> {
         ) => &[&[to::compress]],
         Some(Kind::ReportsUnpolled) => &[&[to::poll]],
         Some(Kind::ReorderingRisk | Kind::LateRequests) => &[&[to::idempotence]],
+        Some(Kind::HandoverLossRisk) => &[&[to::acks_all]],
         Some(Kind::TinyBatches) => &[&[to::asynchronous], &[to::linger]],
         Some(Kind::LingerBound) => &[&[to::no_linger]],
         Some(Kind::MixedHashing | Kind::SplitKeys) => &[&[to::murmur2]],

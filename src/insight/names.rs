@@ -1,6 +1,5 @@
 //! Names of things as people know them, from the configuration of a run.
 
-use crate::kafka::transaction::TRANSACTION_STATE_TOPIC;
 use crate::kafka::transaction_message::AwaitedOperation;
 use crate::sim::config::{ClientConfig, Config, Peer};
 use crate::sim::fact::Node;
@@ -60,12 +59,9 @@ pub fn transactional_call(
     }
 }
 
-/// The name of a topic; behind those of the configuration comes the coordinators' own.
+/// The name of a topic, which may be internal.
 pub fn topic(config: &Config, topic: TopicIndex) -> &str {
-    config
-        .topics
-        .get(topic.index())
-        .map_or(TRANSACTION_STATE_TOPIC, |topic| &topic.name)
+    config.topic_name(topic)
 }
 
 /// A broker by its Kafka node id.

@@ -22,8 +22,6 @@ pub(crate) enum Gauge {
     BufferFill,
     /// `bufferpool-wait-ratio`.
     WaitRatio,
-    /// `record-queue-time-avg`, in seconds.
-    QueueTime,
     /// Seconds from a batch's first timestamp until it was read from the socket.
     EstimatedQueueTime,
 }

@@ -184,6 +184,7 @@ templates! {
         COORDINATOR_FOUND INFO "Discovered group coordinator %s"
         COORDINATOR_LOST INFO "Group coordinator %s is unavailable or invalid due to cause: coordinator unavailable. isDisconnected: true. Rediscovery will be attempted."
         COORDINATOR_INVALID INFO "Group coordinator %s is unavailable or invalid due to cause: error response %s. isDisconnected: false. Rediscovery will be attempted."
+        COORDINATOR_SILENT INFO "Group coordinator %s is unavailable or invalid due to cause: session timed out without receiving a heartbeat response. isDisconnected: false. Rediscovery will be attempted."
         ALREADY_REBALANCING INFO "Request joining group due to: group is already rebalancing"
         JOINING INFO "(Re-)joining group"
         JOINED INFO "Successfully joined group with generation Generation{generationId=%d, memberId='%s', protocol='%s'}"
@@ -202,6 +203,7 @@ templates! {
         OUT_OF_RANGE INFO "Fetch position FetchPosition{offset=%d, offsetEpoch=%s, currentLeader=LeaderAndEpoch{leader=Optional[%s], epoch=%d}} is out of range for partition %s, resetting offset"
     }
     "org.apache.kafka.clients.consumer.internals.SubscriptionState" "[%c] " {
+        TRUNCATED INFO "Truncation detected for partition %s at offset FetchPosition{offset=%d, offsetEpoch=Optional[%d], currentLeader=LeaderAndEpoch{leader=Optional[%s], epoch=%d}}, resetting offset to the first offset known to diverge FetchPosition{offset=%d, offsetEpoch=Optional[%d], currentLeader=LeaderAndEpoch{leader=Optional[%s], epoch=%d}}"
         RESETTING INFO "Resetting offset for partition %s to position FetchPosition{offset=%d, offsetEpoch=Optional.empty, currentLeader=LeaderAndEpoch{leader=Optional[%s], epoch=%d}}."
     }
 

@@ -20,11 +20,11 @@ pub use broker::Broker;
 pub(crate) use broker::meters::{Meters, Timer, Traffic};
 pub use controller::Controller;
 pub(super) use controller::quorum::NO_CONTROLLER;
+pub(crate) use controller::reassign::ReassignFailure;
 pub(crate) use monitoring::{LeaderState, ReplicaState};
 
 use crate::compact::SortedMap;
-use crate::kafka::config::broker::dynamic::Level;
-use crate::sim::cluster::group::Group;
+use crate::sim::cluster::group::{Group, OffsetsTopic};
 use crate::sim::cluster::transaction::Transactions;
 use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicPartition};
 use crate::sim::log::batches::RealRecords;
@@ -39,6 +39,7 @@ use broker::fetch_session::FetchSessions;
 use broker::quotas::Quotas;
 use broker::recompression::Recompression;
 use broker::replication::FetcherState;
+use controller::configs::TopicConfigs;
 use controller::quorum::Quorum;
 use partitions::Partitions;
 
@@ -54,6 +55,7 @@ pub struct Cluster {
     fetch_sessions: FetchSessions,
     controller: Controller,
     groups: Vec<Group>,
+    offsets_topic: OffsetsTopic,
     quotas: Quotas,
     recompression: Recompression,
     transactions: Transactions,
@@ -63,8 +65,7 @@ pub struct Cluster {
     deleted: SortedMap<TopicPartition, PartitionIndex>,
     /// The counts of the deleted partitions that had real records.
     deleted_real: Vec<RealRecords>,
-    /// By topic: what was set on it.
-    topic_configs: Arc<Vec<Level>>,
+    topic_configs: Arc<TopicConfigs>,
     dynamic: Dynamic,
     /// When brokers next look for idle connections.
     idle_check_at: SimTime,

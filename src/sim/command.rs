@@ -175,6 +175,10 @@ impl Command {
                 config.producers[producer.index()].client.component(),
                 vec![key],
             ),
+            Self::SetTopic {
+                topic: TopicIndex::CONSUMER_OFFSETS,
+                changes,
+            } => return changes.iter().map(|(key, _)| key).collect(),
             Self::SetTopic { changes, .. } => (
                 Component::Topic,
                 changes.iter().map(|(key, _)| key).collect(),

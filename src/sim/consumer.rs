@@ -25,6 +25,7 @@ mod source;
 mod subscription;
 #[cfg(test)]
 mod tests;
+mod truncation;
 mod view;
 
 use std::collections::VecDeque;
@@ -86,6 +87,8 @@ pub struct Consumer {
     subscription: Subscription,
     /// What was fetched and not yet returned by `poll()`, in order of arrival.
     buffered: VecDeque<Buffered>,
+    /// What the next `poll()` throws.
+    exception: Option<Arc<Exception>>,
     draws: Stream,
     totals: ConsumerTotals,
     metrics: Metrics,
@@ -127,6 +130,7 @@ impl Consumer {
             application: Application::new(),
             subscription: Subscription::new(config.brokers.len()),
             buffered: VecDeque::new(),
+            exception: None,
             metrics: Metrics::new(&settings),
             draws: Stream::new(config.seed, Purpose::Consumer, u32::from(me.0), 0),
             totals: ConsumerTotals::default(),
@@ -241,6 +245,7 @@ impl Consumer {
         }
         self.subscription.reset();
         self.buffered.clear();
+        self.exception = None;
         self.state = state;
         let fact = Fact::ConsumerExited { consumer: self.me };
         ctx.fact(self.rank, fact);
@@ -318,15 +323,18 @@ impl Consumer {
             (About::ListOffsets, ConsumerResponse::Offsets(offsets)) => {
                 self.on_list_offsets(ctx, &offsets, sent.broker);
             }
-            (About::Committed, ConsumerResponse::Offsets(offsets)) => {
+            (About::Committed, ConsumerResponse::Committed(offsets)) => {
                 self.on_committed(ctx, &offsets);
             }
             (About::Commit, answer) => {
                 if let (ConsumerResponse::Error(error), ConsumerRequest::Commit(_, offsets)) =
                     (&answer, &call.ask)
-                    && let Some(&(partition, offset)) = offsets.first()
+                    && let Some((partition, Some(commit))) = offsets.first()
                 {
-                    self.log(ctx, ConsumerEvent::CommitFailed(partition, offset, *error));
+                    self.log(
+                        ctx,
+                        ConsumerEvent::CommitFailed(*partition, commit.offset, *error),
+                    );
                 }
                 self.on_commit_answer(ctx, sent, &answer);
             }

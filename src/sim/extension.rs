@@ -79,6 +79,17 @@ pub enum Occurrence {
     MarkerSkipped(SkippedMarker),
     /// Brokers created a topic because a client asked for its metadata.
     TopicAutoCreated(TopicIndex),
+    /// A consumer found that the leader lacks records which it has read (KIP-320).
+    TruncationDetected(Truncation),
+}
+
+/// A consumer's step back to the offset at which the leader's log diverges from what it has read.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Truncation {
+    pub(crate) consumer: ConsumerIndex,
+    pub(crate) partition: PartitionIndex,
+    pub(crate) position: u64,
+    pub(crate) offset: u64,
 }
 
 /// A transaction marker that was not sent, because its partition had no leader.

@@ -1,7 +1,7 @@
 //! The types through which real clients use the engine. Sockets and record bytes stay outside.
 
 pub(crate) use super::protocol::consumer::{
-    ConsumerRequest, ConsumerResponse, Fetch, FetchPart, Identity, Join, Leaving, MemberId,
+    Commit, ConsumerRequest, ConsumerResponse, Fetch, FetchPart, Identity, Join, Leaving, MemberId,
 };
 pub(crate) use super::protocol::external::{
     Details, Exchange, ExternalEvent, ExternalRequest, KnownErrors, Protocols,

@@ -3,6 +3,8 @@
 use std::fmt;
 use std::hash::{Hash, Hasher};
 
+use crate::kafka::transaction::TRANSACTION_STATE_TOPIC;
+
 macro_rules! dense_id {
     ($(#[$doc:meta])* $name:ident($inner:ty)) => {
         $(#[$doc])*
@@ -44,6 +46,19 @@ dense_id! {
 impl TopicIndex {
     /// `__transaction_state`: behind all topics, however many are made.
     pub const TRANSACTION_STATE: Self = Self(u16::MAX);
+    /// `__consumer_offsets`, which has replicas and leaders but no log.
+    pub(crate) const CONSUMER_OFFSETS: Self = Self(u16::MAX - 1);
+    /// The internal topics with their names.
+    pub(crate) const INTERNAL: [(Self, &str); 2] = [
+        (Self::CONSUMER_OFFSETS, "__consumer_offsets"),
+        (Self::TRANSACTION_STATE, TRANSACTION_STATE_TOPIC),
+    ];
+
+    /// `None` for a topic of the scenario.
+    pub(crate) fn internal_name(self) -> Option<&'static str> {
+        let found = Self::INTERNAL.iter().find(|it| it.0 == self);
+        found.map(|it| it.1)
+    }
 }
 
 /// A partition by its name (Kafka's `TopicPartition`), whether it exists already or not.

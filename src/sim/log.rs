@@ -2,7 +2,7 @@
 
 pub(crate) mod batches;
 pub(super) mod compaction;
-mod leader_epochs;
+pub(crate) mod leader_epochs;
 pub(crate) mod partition;
 pub mod segments;
 mod sums;

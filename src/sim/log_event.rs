@@ -275,6 +275,8 @@ pub(crate) enum ConsumerEvent {
     CoordinatorFound(BrokerIndex),
     /// With the error, unless the connection ended.
     CoordinatorLost(BrokerIndex, Option<ErrorCode>),
+    /// No heartbeat was answered for a whole session.
+    CoordinatorSilent(BrokerIndex),
     Rebalancing,
     Joining,
     Joined {
@@ -294,6 +296,8 @@ pub(crate) enum ConsumerEvent {
         is_closing: bool,
     },
     OutOfRange(Position),
+    /// With the offset at which the logs diverge, and the leader epochs before and after.
+    Truncated(Position, u64, [i32; 2]),
     Reset(Position),
     CommitFailed(PartitionIndex, u64, ErrorCode),
 }

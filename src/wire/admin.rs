@@ -12,7 +12,8 @@ use kafka_protocol::messages::{
 };
 use kafka_protocol::protocol::StrBytes;
 
-use super::context::{Code, Context, Plan, text};
+use super::configs;
+use super::context::{Code, Context, Plan, repeated, text};
 use crate::kafka::config;
 use crate::kafka::error::ErrorCode;
 use crate::sim::command::{Command, IfNeedless, Layout, NewTopic};
@@ -62,6 +63,10 @@ fn layout(context: &Context<'_>, topic: &CreatableTopic) -> Result<Layout, Refus
             factor: u16::try_from(factor).ok(),
         });
     }
+    if (topic.num_partitions, topic.replication_factor) != (-1, -1) {
+        let why = "With a replica assignment, the partition count and the factor must be -1.";
+        return Err(refusal(ResponseError::InvalidRequest, why));
+    }
     let placed = (0..topic.assignments.len() as i32).map(|number| {
         let own = topic
             .assignments
@@ -89,6 +94,13 @@ fn creation(context: &mut Context<'_>, topic: &CreatableTopic) -> Result<NewTopi
         let why = format!("Topic '{name}' already exists.");
         return Err(refusal(ErrorCode::TopicAlreadyExists, why));
     }
+    if let Some(null) = topic.configs.iter().find(|it| it.value.is_none()) {
+        let why = format!(
+            "Null value not supported for topic configs: {}",
+            &*null.name
+        );
+        return Err(refusal(ResponseError::InvalidConfig, why));
+    }
     let given = topic.configs.iter();
     let given = given.filter_map(|it| Some((it.name.to_string(), it.value.as_ref()?.to_string())));
     let (given, config) = (given.collect::<Vec<_>>(), context.simulation().config());
@@ -97,6 +109,9 @@ fn creation(context: &mut Context<'_>, topic: &CreatableTopic) -> Result<NewTopi
         .map_err(|problems| refusal(ResponseError::InvalidConfig, problems[0].text.clone()))?;
     let layout = layout(context, topic)?;
     let error = match layout {
+        _ if context.simulation().colliding_topic(&name).is_some() => {
+            ResponseError::InvalidTopicException
+        }
         Layout::Counted { factor, .. }
             if usize::from(factor.unwrap_or(defaults.default_replication_factor))
                 > config.brokers.len() =>
@@ -123,20 +138,30 @@ pub(super) fn create_topics(
     request: CreateTopicsRequest,
 ) -> Plan<CreateTopicsResponse> {
     Plan::read(move |context| {
+        let twice = repeated(request.topics.iter().map(|it| it.name.clone()));
         let topics = request.topics.into_iter().map(|topic| {
-            let (new, mut result) = (creation(context, &topic), CreatableTopicResult::default());
+            let new = if twice.contains(&topic.name) {
+                Err(refusal(
+                    ResponseError::InvalidRequest,
+                    "Duplicate topic name.",
+                ))
+            } else {
+                creation(context, &topic)
+            };
+            let mut result = CreatableTopicResult::default().with_name(topic.name);
             (result.error_code, result.error_message) = status(&new);
-            if let (Ok(new), false) = (new, request.validate_only) {
+            let Ok(new) = new else {
+                return result;
+            };
+            let (partitions, factor) = context.simulation().layout_counts(&new.layout);
+            (result.num_partitions, result.replication_factor) = (partitions as i32, factor as i16);
+            result.configs = Some(configs::of_new_topic(context, &new.given));
+            if !request.validate_only {
                 let index = new.topic;
                 context.session.apply_live(Command::CreateTopic(new));
-                let simulation = context.simulation();
-                let first = simulation.metadata().partitions_of(index).next();
-                let replicas = first.map_or(0, |it| simulation.partition_log(it).replicas.len());
                 result.topic_id = context.topic_id(index);
-                result.num_partitions = simulation.partitions_of(index) as i32;
-                result.replication_factor = replicas as i16;
             }
-            result.with_name(topic.name)
+            result
         });
         CreateTopicsResponse::default().with_topics(topics.collect())
     })

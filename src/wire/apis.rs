@@ -169,6 +169,9 @@ impl Accepted {
         context.version = version;
         let is_unanswered = request.is_unanswered();
         let body = (self.finish)(context, request);
+        if context.must_close {
+            return Err("a Produce request with acks=0 failed".to_owned());
+        }
         if is_unanswered {
             return Ok(None);
         }

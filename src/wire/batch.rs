@@ -3,6 +3,7 @@
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 
 use super::context::Code;
+use super::records::summarize;
 use crate::kafka::error::ErrorCode;
 use crate::kafka::settings::CompressionType;
 use crate::kafka::transaction::TransactionResult;
@@ -41,12 +42,15 @@ impl Batch {
     /// A partition of a Produce request has exactly one batch.
     pub(super) fn parse(bytes: Bytes) -> Result<Self, Code> {
         let (corrupt, invalid) = (ErrorCode::CorruptMessage, ErrorCode::InvalidRecord);
-        let mut header = bytes.get(8..HEADER_BYTES).ok_or(corrupt)?;
-        let length = header.get_u32() as usize;
+        if bytes.is_empty() {
+            return Err(invalid.into());
+        }
+        let mut header = bytes.get(..HEADER_BYTES).ok_or(corrupt)?;
+        let (base_offset, length) = (header.get_u64(), header.get_u32() as usize);
         let (_leader_epoch, magic, checksum) =
             (header.get_i32(), header.get_i8(), header.get_u32());
         let (attributes, last_offset_delta) = (header.get_i16(), header.get_i32());
-        let batch = Self {
+        let mut batch = Self {
             codec: match attributes & CODEC_MASK {
                 0 => CompressionType::None,
                 1 => CompressionType::Gzip,
@@ -79,8 +83,16 @@ impl Batch {
             batch.base_sequence >= 0 && batch.epoch >= 0
         };
         let is_valid = is_counted && batch.records <= batch.records_max() && is_sequenced;
-        if !is_valid || batch.records == 0 || attributes & CONTROL != 0 {
+        if !is_valid || batch.records == 0 || attributes & CONTROL != 0 || base_offset != 0 {
             return Err(invalid.into());
+        }
+        // Sarama leaves the highest timestamp at -1, and the broker computes it.
+        if batch.max_timestamp < batch.first_timestamp
+            && let Some(highest) =
+                summarize(&batch).and_then(|all| all.iter().map(|it| it.timestamp).max())
+        {
+            batch.rewrite(0, highest);
+            batch.max_timestamp = highest;
         }
         Ok(batch)
     }
@@ -101,12 +113,18 @@ impl Batch {
 
     /// Gives all its records this timestamp.
     pub(super) fn set_append_time(&mut self, timestamp: i64) {
+        self.rewrite(LOG_APPEND_TIME, timestamp);
+        self.append_time = Some(timestamp);
+    }
+
+    /// Adds flags to the header's attributes, and replaces its highest timestamp.
+    fn rewrite(&mut self, flags: i16, timestamp: i64) {
         let (mut checked, mut bytes) = (self.bytes[CHECKED_FROM..].to_vec(), BytesMut::new());
         let attributes = (&checked[..]).get_i16();
-        (&mut checked[..]).put_i16(attributes | LOG_APPEND_TIME);
+        (&mut checked[..]).put_i16(attributes | flags);
         (&mut checked[MAX_TIMESTAMP_FROM - CHECKED_FROM..]).put_i64(timestamp);
         write_checked((0, 0), &checked, &mut bytes);
-        (self.bytes, self.append_time) = (bytes.freeze(), Some(timestamp));
+        self.bytes = bytes.freeze();
     }
 
     /// The highest timestamp that consumers see.

@@ -1,9 +1,10 @@
 //! Describing configurations, and altering those of topics.
 
 use kafka_protocol::ResponseError;
+use kafka_protocol::messages::create_topics_response::CreatableTopicConfigs;
 use kafka_protocol::messages::describe_configs_request::DescribeConfigsResource;
 use kafka_protocol::messages::describe_configs_response::{
-    DescribeConfigsResourceResult, DescribeConfigsResult,
+    DescribeConfigsResourceResult, DescribeConfigsResult, DescribeConfigsSynonym,
 };
 use kafka_protocol::messages::incremental_alter_configs_request::AlterConfigsResource;
 use kafka_protocol::messages::incremental_alter_configs_response::AlterConfigsResourceResponse;
@@ -15,8 +16,8 @@ use kafka_protocol::protocol::StrBytes;
 
 use super::admin::{Refusal, check_controller, refusal, status};
 use super::context::{Context, Plan, text};
-use crate::command::tools::configs::output::{synonyms, topic_synonyms};
-use crate::kafka::config::{self, DefaultValue, secrets};
+use crate::command::tools::configs::output::{Synonym, synonyms};
+use crate::kafka::config::{self, ConfigKey, DefaultValue, MASK, secrets};
 use crate::sim::command::Command;
 
 /// Resource types.
@@ -30,46 +31,133 @@ const SOURCES: [&str; 5] = [
     "STATIC_BROKER_CONFIG",
     "DEFAULT_CONFIG",
 ];
+/// `ConfigType`, from 1.
+const TYPES: [&str; 9] = [
+    "boolean", "string", "int", "short", "long", "double", "list", "class", "password",
+];
 /// The operations of `IncrementalAlterConfigs` that do not edit a list.
 const SET: i8 = 0;
 const DELETE: i8 = 1;
 
-/// Every key of a topic, or the broker keys that give topics their defaults. Those hold no secrets.
+/// A key with all the values that it is given, the effective one first.
+type Entry<'a> = (&'static ConfigKey, Vec<Synonym<'a>>);
+
+fn source(name: &str) -> i8 {
+    SOURCES
+        .iter()
+        .position(|it| *it == name)
+        .map_or(0, |it| it as i8 + 1)
+}
+
+/// A secret is null, as in Kafka.
+fn shown(key: &str, value: &str) -> Option<StrBytes> {
+    (secrets::shown(key, value) != MASK).then(|| text(value))
+}
+
+/// Every key of a topic with these overrides.
+fn topic_entries<'a>(
+    context: &'a Context<'_>,
+    own: impl Fn(&str) -> Option<&'a str>,
+) -> impl Iterator<Item = Entry<'a>> {
+    let simulation = context.simulation();
+    config::topic::table().map(move |key| {
+        let mut values = Vec::from_iter(own(key.name).map(|it| (SOURCES[0], key.name, it)));
+        let of_broker = config::broker::dynamic::synonym(key.name).into_iter();
+        values.extend(of_broker.flat_map(|it| synonyms(it.name, context.broker, simulation)));
+        // A broker key with another name can have another unit, so the topic's default stands.
+        values.retain(|it| it.0 != SOURCES[4]);
+        if let DefaultValue::Text(default) = key.default(simulation.config().kafka) {
+            values.push((SOURCES[4], key.name, default));
+        }
+        (key, values)
+    })
+}
+
+/// The configuration in a `CreateTopics` response.
+pub(super) fn of_new_topic(
+    context: &Context<'_>,
+    given: &[(String, String)],
+) -> Vec<CreatableTopicConfigs> {
+    let own = |name: &str| {
+        given
+            .iter()
+            .rfind(|it| it.0 == name)
+            .map(|it| it.1.as_str())
+    };
+    let config = |(key, values): Entry<'_>| {
+        let &(from, _, value) = values.first()?;
+        let config = CreatableTopicConfigs::default().with_name(text(key.name));
+        Some(
+            config
+                .with_value(shown(key.name, value))
+                .with_config_source(source(from)),
+        )
+    };
+    topic_entries(context, own).filter_map(config).collect()
+}
+
+/// Every key of the broker itself. The defaults of topics have a value even if they are not set.
+fn broker_entries<'a>(context: &'a Context<'_>) -> impl Iterator<Item = Entry<'a>> {
+    let simulation = context.simulation();
+    config::broker::table().map(move |key| {
+        let mut values = synonyms(key.name, context.broker, simulation);
+        let is_synonym = |it: &&ConfigKey| {
+            config::broker::dynamic::synonym(it.name).is_some_and(|it| it.name == key.name)
+        };
+        let is_unset = values.is_empty() && key.name.starts_with("log.");
+        if let Some(of_topic) = config::topic::table().filter(|_| is_unset).find(is_synonym)
+            && let DefaultValue::Text(default) = of_topic.default(simulation.config().kafka)
+        {
+            values.push((SOURCES[4], key.name, default));
+        }
+        (key, values)
+    })
+}
+
+/// Keys without a value are left out.
 fn configs(
     context: &mut Context<'_>,
     resource: &DescribeConfigsResource,
+    includes_synonyms: bool,
 ) -> Result<Vec<DescribeConfigsResourceResult>, Refusal> {
     let name = &resource.resource_name;
-    let topic = match resource.resource_type {
-        TOPIC => Some(context.existing_topic(name)?),
-        BROKER if name.parse() == Ok(context.broker_id(context.broker).0) => None,
+    let entries: Vec<_> = match resource.resource_type {
+        TOPIC => {
+            let topic = context.existing_topic(name)?;
+            let own = context.simulation().topic_configs(topic);
+            topic_entries(context, |key| own.get(key).map(String::as_str)).collect()
+        }
+        BROKER if name.parse() == Ok(context.broker_id(context.broker).0) => {
+            broker_entries(context).collect()
+        }
         _ => {
             let why = "kdrill describes topics, and each broker itself.";
             return Err(refusal(ResponseError::InvalidRequest, why));
         }
     };
-    let (simulation, wanted) = (context.simulation(), &resource.configuration_keys);
-    let entries = config::topic::table().filter_map(|key| {
-        let (name, mut values) = if let Some(topic) = topic {
-            (key.name, topic_synonyms(key.name, topic, simulation))
-        } else {
-            let name = config::broker::dynamic::synonym(key.name)?.name;
-            (name, synonyms(name, context.broker, simulation))
-        };
-        // A broker key with another name can have another unit, so the topic's default stands.
-        values.retain(|it| it.0 != SOURCES[4] || topic.is_none());
-        if let DefaultValue::Text(default) = key.default(simulation.config().kafka) {
-            values.push((SOURCES[4], name, default));
-        }
-        let (source, _, value) = values.first()?;
-        let entry = DescribeConfigsResourceResult::default()
-            .with_name(text(name))
-            .with_value(Some(text(value)))
-            .with_config_source(SOURCES.iter().position(|it| it == source)? as i8 + 1);
-        let is_wanted = |keys: &Vec<StrBytes>| keys.is_empty() || keys.contains(&entry.name);
-        wanted.as_ref().is_none_or(is_wanted).then_some(entry)
-    });
-    Ok(entries.collect())
+    let synonym = |&(from, name, value): &Synonym<'_>| {
+        let synonym = DescribeConfigsSynonym::default().with_name(text(name));
+        synonym
+            .with_value(shown(name, value))
+            .with_source(source(from))
+    };
+    let wanted = resource.configuration_keys.as_deref().unwrap_or_default();
+    let result = |(key, values): Entry<'_>| {
+        let is_wanted = wanted.is_empty() || wanted.iter().any(|it| it.as_str() == key.name);
+        let &(from, _, value) = values.first().filter(|_| is_wanted)?;
+        let synonyms = values.iter().filter(|_| includes_synonyms).map(synonym);
+        let kind = TYPES.iter().position(|it| *it == key.kind.name());
+        Some(
+            DescribeConfigsResourceResult::default()
+                .with_name(text(key.name))
+                .with_value(shown(key.name, value))
+                .with_is_sensitive(shown(key.name, value).is_none())
+                .with_config_source(source(from))
+                .with_config_type(kind.map_or(0, |it| it as i8 + 1))
+                .with_synonyms(synonyms.collect()),
+        )
+    };
+    Ok(entries.into_iter().filter_map(result).collect())
 }
 
 pub(super) fn describe(
@@ -79,7 +167,7 @@ pub(super) fn describe(
     Plan::read(move |context| {
         let results = request.resources.into_iter().map(|resource| {
             let (configs, mut result) = (
-                configs(context, &resource),
+                configs(context, &resource, request.include_synonyms),
                 DescribeConfigsResult::default(),
             );
             (result.error_code, result.error_message) = status(&configs);

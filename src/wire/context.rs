@@ -1,6 +1,6 @@
 //! What a request handler works with, and the translation between names and indexes.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use kafka_protocol::ResponseError;
@@ -16,6 +16,7 @@ use crate::session::Session;
 use crate::sim::Simulation;
 use crate::sim::external::{ExternalRequest, Request};
 use crate::sim::ids::{BrokerIndex, GroupIndex, PartitionIndex, TopicIndex, TopicPartition};
+use crate::sim::time::SimTime;
 
 /// The upper half of every topic id: "kdrill" and two zero bytes.
 const TOPIC_ID_PREFIX: u64 = 0x6b64_7269_6c6c_0000;
@@ -51,6 +52,12 @@ pub(super) fn text(text: &str) -> StrBytes {
 /// A negative number of milliseconds or bytes counts as 0.
 pub(super) fn unsigned(value: i32) -> u32 {
     value.max(0) as u32
+}
+
+/// The items that occur more than once.
+pub(super) fn repeated<T: Ord>(items: impl Iterator<Item = T>) -> BTreeSet<T> {
+    let mut seen = BTreeSet::new();
+    items.filter_map(|it| seen.replace(it)).collect()
 }
 
 /// The clock that real records are stamped by, unlike the scenario's.
@@ -110,6 +117,8 @@ pub(super) struct Shared {
     ports: Vec<u16>,
     topics: BTreeMap<String, TopicIndex>,
     pub(super) store: Store,
+    /// The Unix time, in milliseconds, of simulated time zero.
+    pub(super) start_ms: i64,
     /// The records of the topics that clients have deleted.
     pub(super) deleted: Census,
     /// Each note once, and how many of them were taken.
@@ -117,8 +126,9 @@ pub(super) struct Shared {
 }
 
 impl Shared {
-    pub(super) fn new(host: &str, ports: Vec<u16>, stored_max: u64) -> Self {
+    pub(super) fn new(host: &str, ports: Vec<u16>, stored_max: u64, now: SimTime) -> Self {
         Self {
+            start_ms: unix_time().as_millis() as i64 - now.as_millis() as i64,
             host: host.to_owned(),
             ports,
             topics: BTreeMap::new(),
@@ -165,6 +175,8 @@ pub(super) struct Context<'a> {
     pub(super) connection: u64,
     pub(super) version: i16,
     pub(super) client_id: StrBytes,
+    /// Set if a request with `acks=0` fails. Closing the connection is the only way to say so.
+    pub(super) must_close: bool,
 }
 
 impl<'a> Context<'a> {
@@ -181,6 +193,7 @@ impl<'a> Context<'a> {
             connection,
             version: 0,
             client_id: StrBytes::default(),
+            must_close: false,
         }
     }
 

@@ -10,7 +10,7 @@ use bytes::BytesMut;
 use kafka_protocol::ResponseError;
 use kafka_protocol::messages::fetch_request::FetchPartition;
 use kafka_protocol::messages::fetch_response::{
-    AbortedTransaction, FetchableTopicResponse, PartitionData,
+    self, AbortedTransaction, FetchableTopicResponse, PartitionData,
 };
 use kafka_protocol::messages::list_offsets_request::ListOffsetsPartition;
 use kafka_protocol::messages::list_offsets_response::{
@@ -25,7 +25,7 @@ use kafka_protocol::messages::{
 };
 
 use super::batch::{write_gap, write_marker};
-use super::context::{Code, Context, Plan, code, unsigned};
+use super::context::{Code, Context, Plan, code, repeated, unsigned};
 use super::groups::exchange;
 use super::records::summarize;
 use crate::kafka::error::ErrorCode;
@@ -122,7 +122,7 @@ impl<'a> Led<'a> {
             }
             next = batch.end_offset();
             if let Content::Marker(result, epoch) = batch.stamp.content {
-                let timestamp = self.context.simulation().epoch_ms(batch.appended);
+                let timestamp = self.context.shared.start_ms + batch.appended.as_millis() as i64;
                 write_marker(&batch, (result, epoch), timestamp, &mut out);
                 continue;
             }
@@ -135,7 +135,7 @@ impl<'a> Led<'a> {
             aborted.extend(first.map(|offset| (offset, id)));
         }
         if next < to {
-            let epoch = self.partition.epochs.before(to).last();
+            let epoch = self.partition.epochs.before(to).next_back();
             write_gap(next, to, epoch.map_or(self.epoch, |it| it.epoch), &mut out);
         }
         let aborted = aborted.into_iter().map(|(offset, id)| {
@@ -149,6 +149,20 @@ impl<'a> Led<'a> {
             .with_log_start_offset(log.first_fetchable() as i64)
             .with_aborted_transactions(lists_aborted.then(|| aborted.collect()))
             .with_records(Some(out.freeze())))
+    }
+
+    /// Where the epoch of a client's last fetched record ends, if its log differs from this one.
+    fn divergence(&self, wanted: &FetchPartition) -> Option<PartitionData> {
+        let last = u32::try_from(wanted.last_fetched_epoch).ok()?;
+        let end = (self.partition.epochs).end_of(last, self.partition.log.end_offset())?;
+        let diverging = fetch_response::EpochEndOffset::default()
+            .with_epoch(end.epoch as i32)
+            .with_end_offset(end.end_offset as i64);
+        (end.epoch < last || diverging.end_offset < wanted.fetch_offset).then(|| {
+            PartitionData::default()
+                .with_high_watermark(self.end_offset(IsolationLevel::ReadUncommitted) as i64)
+                .with_diverging_epoch(diverging)
+        })
     }
 
     /// The offset and timestamp for a `ListOffsets` request.
@@ -167,7 +181,6 @@ impl<'a> Led<'a> {
             LATEST => return Some((end, -1)),
             EARLIEST | EARLIEST_LOCAL => return Some((self.start_offset().min(end), -1)),
             MAX_TIMESTAMP => batches().map(|it| it.1.latest_timestamp()).max()?,
-            ..0 => return None,
             _ => timestamp,
         };
         let mut late_enough = batches().filter(|it| it.1.latest_timestamp() >= wanted);
@@ -184,37 +197,41 @@ impl<'a> Led<'a> {
     }
 }
 
-/// The partition of a fetch, unless the broker can refuse it at once.
+/// The partition of a fetch and whether its log diverges, unless the broker can refuse it at once.
 fn check(
     context: &mut Context<'_>,
     topic: &str,
     wanted: &FetchPartition,
-) -> Result<PartitionIndex, Code> {
+) -> Result<(PartitionIndex, bool), Code> {
     let index = context.partition(topic, wanted.partition)?;
-    Led::new(context, index, wanted.current_leader_epoch)?;
+    let led = Led::new(context, index, wanted.current_leader_epoch)?;
     if wanted.fetch_offset < 0 {
         return Err(ErrorCode::OffsetOutOfRange.into());
     }
-    Ok(index)
+    Ok((index, led.divergence(wanted).is_some()))
 }
 
 pub(super) fn fetch(context: &mut Context<'_>, request: FetchRequest) -> Plan<FetchResponse> {
     let (mut fetch, mut slots, mut partition_bytes) = (Fetch::without_session(), Vec::new(), 0);
+    let mut any_diverges = false;
     for topic in &request.topics {
         for wanted in &topic.partitions {
             let slot = fetch.parts.len() as u32;
-            slots.push(check(context, &topic.topic, wanted).map(|index| {
-                let from = wanted.fetch_offset as u64;
-                fetch
-                    .parts
-                    .push(FetchPart::new(index, (slot, (0, slot)), from));
-                (slot, index)
-            }));
+            slots.push(
+                check(context, &topic.topic, wanted).map(|(index, diverges)| {
+                    any_diverges |= diverges;
+                    let from = wanted.fetch_offset as u64;
+                    fetch
+                        .parts
+                        .push(FetchPart::new(index, (slot, (0, slot)), from));
+                    (slot, index)
+                }),
+            );
             partition_bytes = partition_bytes.max(wanted.partition_max_bytes);
         }
     }
     let isolation = isolation(request.isolation_level);
-    let may_wait = slots.iter().all(Result::is_ok) && !slots.is_empty();
+    let may_wait = slots.iter().all(Result::is_ok) && !slots.is_empty() && !any_diverges;
     let limits = FetchSettings {
         min_bytes: unsigned(request.min_bytes),
         max_bytes: unsigned(request.max_bytes).clamp(1, RESPONSE_BYTES_MAX),
@@ -242,10 +259,13 @@ pub(super) fn fetch(context: &mut Context<'_>, request: FetchRequest) -> Plan<Fe
                 .map(|(wanted, slot)| {
                     let data = slot.and_then(|(slot, index)| {
                         let part = parts.as_ref().map_err(|error| *error)?.get(&slot);
+                        let led = Led::new(context, index, wanted.current_leader_epoch)?;
+                        if let Some(diverging) = led.divergence(wanted) {
+                            return Ok(diverging);
+                        }
                         part.and_then(|it| it.error).map_or(Ok(()), Err)?;
                         let (from, to) = (wanted.fetch_offset as u64, part.map_or(0, |it| it.to));
-                        Led::new(context, index, wanted.current_leader_epoch)?
-                            .read(from, to, isolation)
+                        led.read(from, to, isolation)
                     });
                     let error = code(&data);
                     (data.unwrap_or_else(|_| PartitionData::default().with_high_watermark(-1)))
@@ -267,13 +287,22 @@ fn list_offset(
     wanted: &ListOffsetsPartition,
     isolation: IsolationLevel,
 ) -> Result<ListOffsetsPartitionResponse, Code> {
+    let first_version = match wanted.timestamp {
+        MAX_TIMESTAMP => 7,
+        EARLIEST_LOCAL => 8,
+        ..EARLIEST_LOCAL => i16::MAX,
+        _ => 0,
+    };
+    if context.version < first_version {
+        return Err(ErrorCode::UnsupportedVersion.into());
+    }
     let index = context.partition(topic, wanted.partition_index)?;
     let led = Led::new(context, index, wanted.current_leader_epoch)?;
     let mut response = ListOffsetsPartitionResponse::default();
     if let Some((offset, timestamp)) = led.offset_at(wanted.timestamp, isolation) {
         (response.offset, response.timestamp) = (offset as i64, timestamp);
         if context.version >= 4 {
-            let epoch = led.partition.epochs.before(offset + 1).last();
+            let epoch = led.partition.epochs.before(offset + 1).next_back();
             response.leader_epoch = epoch.map_or(-1, |it| it.epoch as i32);
         }
     }
@@ -286,9 +315,18 @@ pub(super) fn list_offsets(
 ) -> Plan<ListOffsetsResponse> {
     Plan::read(move |context| {
         let isolation = isolation(request.isolation_level);
+        let named = request.topics.iter().flat_map(|topic| {
+            let numbers = topic.partitions.iter().map(|it| it.partition_index);
+            numbers.map(|it| (topic.name.clone(), it))
+        });
+        let twice = repeated(named);
         let topics = request.topics.into_iter().map(|topic| {
             let partitions = topic.partitions.iter().map(|wanted| {
-                let found = list_offset(context, &topic.name, wanted, isolation);
+                let found = if twice.contains(&(topic.name.clone(), wanted.partition_index)) {
+                    Err(ResponseError::InvalidRequest.into())
+                } else {
+                    list_offset(context, &topic.name, wanted, isolation)
+                };
                 let error = code(&found);
                 let response = found.unwrap_or_default().with_error_code(error);
                 response.with_partition_index(wanted.partition_index)

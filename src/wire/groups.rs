@@ -32,6 +32,8 @@ const SESSION_TIMEOUTS_MS: RangeInclusive<i32> = 6_000..=1_800_000;
 const MEMBER_PREFIX: &str = "member-";
 /// The first version of `JoinGroup` in which a new member joins twice (KIP-394).
 const REQUIRES_MEMBER_ID: i16 = 4;
+/// The first version that can tell a returning static leader not to assign (KIP-814).
+const SKIPS_ASSIGNMENT: i16 = 9;
 
 fn member_name(member: MemberId) -> StrBytes {
     format!("{MEMBER_PREFIX}{member}").into()
@@ -135,7 +137,7 @@ pub(super) fn join(
     };
     let join = join_of(context, &request).map(|it| ConsumerRequest::Join(Box::new(it)));
     let ask = join.map(|it| ExternalRequest::Consumer(it, details));
-    Plan::unless_refused(ask, move |_, done| {
+    Plan::unless_refused(ask, move |context, done| {
         let response = JoinGroupResponse::default().with_member_id(request.member_id);
         let (joined, generation) = match exchange(done).map(|it| (it.response, it.generation)) {
             Ok((ConsumerResponse::Joined(joined), Some(generation))) => (joined, generation),
@@ -154,19 +156,21 @@ pub(super) fn join(
                 .with_group_instance_id(instance.as_deref().map(text))
                 .with_metadata(Bytes::copy_from_slice(metadata))
         });
-        // A leader that is told of no members must not assign, as before KIP-814.
-        let is_idle_leader = generation.leader == joined.member && generation.members.is_empty();
-        response
+        let response = response
             .with_generation_id(joined.generation)
             .with_protocol_type(Some(request.protocol_type))
             .with_protocol_name(Some(text(&generation.protocol)))
-            .with_leader(member_name(if is_idle_leader {
-                0
-            } else {
-                generation.leader
-            }))
-            .with_member_id(member_name(joined.member))
-            .with_members(members.collect())
+            .with_member_id(member_name(joined.member));
+        match generation.replaced_leader {
+            // It does not assign, because it takes another member for the leader.
+            Some(old) if context.version < SKIPS_ASSIGNMENT => {
+                response.with_leader(member_name(old))
+            }
+            replaced => response
+                .with_leader(member_name(generation.leader))
+                .with_skip_assignment(replaced.is_some())
+                .with_members(members.collect()),
+        }
     })
 }
 
@@ -190,9 +194,14 @@ pub(super) fn sync(
             assigned_partitions(context, it.assignment),
         ));
     }
-    let ask = context.group(&request.group_id).map(|group| {
+    let ask = context.group(&request.group_id).and_then(|group| {
         let member = identity(group, &request.member_id, request.generation_id);
-        ExternalRequest::Consumer(ConsumerRequest::Sync(member, typed), Details::Sync(opaque))
+        let protocol = [&request.protocol_type, &request.protocol_name].map(Option::as_deref);
+        if context.simulation().contradicts_group(member, protocol) {
+            return Err(ResponseError::InconsistentGroupProtocol.into());
+        }
+        let sync = ConsumerRequest::Sync(member, typed);
+        Ok(ExternalRequest::Consumer(sync, Details::Sync(opaque)))
     });
     Plan::unless_refused(ask, move |_, done| {
         let assignment = exchange(done).map(|it| Bytes::copy_from_slice(&it.assignment));
@@ -235,17 +244,24 @@ pub(super) fn leave(
         )
     });
     Plan::unless_refused(ask, move |_, done| {
+        // A version that lists members has their errors in that list.
+        let error = code(&exchange(done));
+        let is_own = !request.members.is_empty()
+            && [ErrorCode::UnknownMemberId, ErrorCode::FencedInstanceId]
+                .map(|it| it as i16)
+                .contains(&error);
+        let (own, shared) = if is_own { (error, 0) } else { (0, error) };
         let members = request.members.into_iter().enumerate().map(|(index, it)| {
             MemberResponse::default()
                 .with_member_id(it.member_id)
                 .with_group_instance_id(it.group_instance_id)
                 .with_error_code(if index == 0 {
-                    0
+                    own
                 } else {
                     ResponseError::InvalidRequest.code()
                 })
         });
         let response = LeaveGroupResponse::default().with_members(members.collect());
-        response.with_error_code(code(&exchange(done)))
+        response.with_error_code(shared)
     })
 }

@@ -1,5 +1,7 @@
 //! Metadata and `DescribeCluster`.
 
+use std::collections::BTreeSet;
+
 use kafka_protocol::ResponseError;
 use kafka_protocol::messages::describe_cluster_response::DescribeClusterBroker;
 use kafka_protocol::messages::metadata_request::MetadataRequestTopic;
@@ -11,6 +13,8 @@ use kafka_protocol::messages::{
 };
 
 use super::context::{Code, Context, Note, Plan, text};
+use crate::command::tools::topics::create::{INTERNAL, flaw};
+use crate::kafka::acl::AclOperation;
 use crate::kafka::error::ErrorCode;
 use crate::sim::external::{ExternalRequest, Image};
 use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex};
@@ -31,13 +35,15 @@ pub(super) fn metadata(
         .topics
         .filter(|it| context.version > 0 || !it.is_empty());
     let is_all = named.is_none();
-    let named = named.unwrap_or_else(|| {
+    let mut named = named.unwrap_or_else(|| {
         let all = simulation.config().topic_indices();
         let name = |it| MetadataRequestTopic::default().with_name(Some(context.topic_name(it)));
         all.filter(|it| simulation.partitions_of(*it) > 0)
             .map(name)
             .collect()
     });
+    let mut seen = BTreeSet::new();
+    named.retain(|it| seen.insert((it.name.clone(), it.topic_id)));
     let found: Vec<_> = named.iter().map(|it| find(context, it, creates)).collect();
     let topics: Vec<_> = found.iter().flatten().copied().collect();
     let mut missing = topics.clone();
@@ -58,6 +64,10 @@ pub(super) fn metadata(
                 _ => Ok(it),
             });
             match found {
+                Ok(topic) if request.include_topic_authorized_operations => Some(
+                    describe(context, image, topic)
+                        .with_topic_authorized_operations(authorized_operations(context, topic)),
+                ),
                 Ok(topic) => Some(describe(context, image, topic)),
                 Err(_) if is_all => None,
                 Err(error) => {
@@ -89,6 +99,13 @@ fn find(
 ) -> Result<TopicIndex, Code> {
     match &topic.name {
         Some(name) if topic.topic_id.is_nil() && creates => context.reserve_topic(name),
+        Some(name)
+            if topic.topic_id.is_nil()
+                && flaw(name).is_some()
+                && !INTERNAL.contains(&name.as_str()) =>
+        {
+            Err(ErrorCode::InvalidTopicException.into())
+        }
         Some(name) if topic.topic_id.is_nil() => context.existing_topic(name),
         _ => (context.topic_with_id(topic.topic_id)).ok_or(ResponseError::UnknownTopicId.into()),
     }
@@ -110,6 +127,17 @@ fn note_if_created(context: &mut Context<'_>, topic: TopicIndex) {
             is_problem: false,
         });
     }
+}
+
+/// One bit for each operation that the clients may perform on a topic, by its code.
+fn authorized_operations(context: &Context<'_>, topic: TopicIndex) -> i32 {
+    use AclOperation::{
+        Alter, AlterConfigs, Create, Delete, Describe, DescribeConfigs, Read, Write,
+    };
+    let codes = (3..).zip([Read, Write, Create, Delete, Alter, Describe]);
+    let codes = codes.chain((10..).zip([DescribeConfigs, AlterConfigs]));
+    let allowed = codes.filter(|it| context.simulation().allows_real_clients(it.1, topic));
+    allowed.fold(0, |bits, (code, _)| bits | 1 << code)
 }
 
 fn unfenced(image: &Image) -> impl Iterator<Item = BrokerIndex> {

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use kafka_protocol::ResponseError;
 use kafka_protocol::messages::offset_commit_response::{
     OffsetCommitResponsePartition, OffsetCommitResponseTopic,
 };
@@ -12,10 +13,13 @@ use kafka_protocol::messages::{
     OffsetCommitRequest, OffsetCommitResponse, OffsetFetchRequest, OffsetFetchResponse, TopicName,
 };
 
-use super::context::{Code, Context, Plan, code};
+use super::context::{Code, Context, Plan, code, text};
 use super::groups::{exchange, identity};
-use crate::sim::external::{ConsumerRequest, ConsumerResponse, Details, ExternalRequest};
+use crate::sim::external::{Commit, ConsumerRequest, ConsumerResponse, Details, ExternalRequest};
 use crate::sim::ids::{GroupIndex, PartitionIndex};
+
+/// One more than the default of `offset.metadata.max.bytes`.
+const METADATA_BYTES_OVER: usize = 4097;
 
 pub(super) fn commit(
     context: &mut Context<'_>,
@@ -25,11 +29,20 @@ pub(super) fn commit(
     for topic in &request.topics {
         for partition in &topic.partitions {
             let index = context.partition(&topic.name, partition.partition_index);
-            offsets.extend(
-                index
-                    .ok()
-                    .zip(u64::try_from(partition.committed_offset).ok()),
-            );
+            let metadata = partition
+                .committed_metadata
+                .as_deref()
+                .filter(|it| !it.is_empty());
+            let index = index.and_then(|it| match metadata.map(str::len) {
+                Some(METADATA_BYTES_OVER..) => Err(ResponseError::OffsetMetadataTooLarge.into()),
+                _ => Ok(it),
+            });
+            let commit = u64::try_from(partition.committed_offset).map(|offset| Commit {
+                offset,
+                epoch: partition.committed_leader_epoch,
+                metadata: metadata.map(Into::into),
+            });
+            offsets.extend(index.ok().map(|it| (it, commit.ok())));
             found.push(index);
         }
     }
@@ -99,20 +112,28 @@ pub(super) fn fetch(
     };
     let ask = group.map(|it| ConsumerRequest::Committed(it, partitions));
     let ask = ask.map(|it| ExternalRequest::Consumer(it, details));
-    Plan::unless_refused(ask, move |_, done| {
+    Plan::unless_refused(ask, move |context, done| {
         let offsets = exchange(done).map(|it| match it.response {
-            ConsumerResponse::Offsets(offsets) => offsets.into_iter().collect(),
+            ConsumerResponse::Committed(offsets) => offsets.into_iter().collect(),
             _ => BTreeMap::new(),
         });
         let partition = |(number, index): (i32, Option<PartitionIndex>)| {
             let offset = offsets.as_ref().map_err(|error| *error).and_then(|all| {
                 let known = index.and_then(|it| all.get(&it));
-                known.map_or(Ok(None), |it| it.map_err(Code::from))
+                known.map_or(Ok(None), |it| it.clone().map_err(Code::from))
             });
-            OffsetFetchResponsePartition::default()
+            let mut response = OffsetFetchResponsePartition::default()
                 .with_partition_index(number)
                 .with_error_code(code(&offset))
-                .with_committed_offset(offset.ok().flatten().map_or(-1, |it| it as i64))
+                .with_committed_offset(-1);
+            if let Ok(Some(commit)) = offset {
+                response.committed_offset = commit.offset as i64;
+                response.metadata = Some(text(commit.metadata.as_deref().unwrap_or("")));
+                if context.version >= 5 {
+                    response.committed_leader_epoch = commit.epoch;
+                }
+            }
+            response
         };
         let topics = wanted.into_iter().map(|(name, partitions)| {
             let topic = OffsetFetchResponseTopic::default().with_name(name);

@@ -15,11 +15,13 @@ use super::validation::{Invalid, Validator};
 use crate::kafka::error::ErrorCode;
 use crate::kafka::settings::TimestampType;
 use crate::kafka::transaction::TransactionVersion;
-use crate::sim::external::{ExternalRequest, Part, Request, TxnAsk};
+use crate::sim::external::{ExternalRequest, KnownErrors, Part, Request, TxnAsk};
 use crate::sim::ids::PartitionIndex;
 
 /// The first version that can name the new leader (KIP-951).
 const NAMES_LEADER: i16 = 10;
+/// The first version that knows `TRANSACTION_ABORTABLE`.
+const KNOWS_ABORTABLE: i16 = 11;
 /// The first version of transaction version 2.
 const TRANSACTIONS_V2: i16 = 12;
 /// The engine numbers the batches of a request in 16 bits.
@@ -92,6 +94,10 @@ pub(super) fn produce(context: &mut Context<'_>, request: ProduceRequest) -> Pla
         timeout_ms: unsigned(request.timeout_ms),
         parts,
         invalid: errors,
+        known: match context.version {
+            KNOWS_ABORTABLE.. => KnownErrors::TransactionAbortable,
+            _ => KnownErrors::InvalidProducerEpoch,
+        },
         transaction: id.map(|it| TxnAsk::Produce(it.as_str().into(), version)),
     };
     Plan::new(external, move |context, done| {
@@ -113,6 +119,8 @@ fn respond(
     }
     for (name, partitions) in topics {
         let partitions = partitions.into_iter().map(|(number, sent)| {
+            // The engine closes the connection for the batches that it refuses itself.
+            context.must_close |= sent.is_err() && done.is_unanswered();
             let all = (&done.parts[..], fingerprints);
             let outcome = outcome(context, sent, all, &mut response.node_endpoints);
             if outcome.error_code != 0 {

@@ -66,7 +66,8 @@ impl Fingerprint {
 #[derive(Clone, Copy, Debug)]
 struct Attempt {
     ordinal: u64,
-    /// `None` once it has failed. Otherwise an equal batch on this connection is a new one.
+    /// `None` once it has failed. Otherwise an equal batch on this connection is a new one,
+    /// unless it has the same sequence.
     connection: Option<u64>,
     /// The producer epoch and the first sequence.
     sequence: (i16, i32),
@@ -144,7 +145,11 @@ impl Store {
         );
         let earlier = self.attempts.get(&fingerprint);
         let mut ordinal = own.next_ordinal;
-        if let Some(earlier) = earlier.filter(|it| it.connection != Some(origin.connection)) {
+        let is_retry = |it: &&Attempt| {
+            it.connection != Some(origin.connection)
+                || (batch.producer_id >= 0 && it.sequence == (batch.epoch, batch.base_sequence))
+        };
+        if let Some(earlier) = earlier.filter(is_retry) {
             ordinal = earlier.ordinal;
         } else if let Some(earlier) = self.restamped(fingerprint, &batch, origin) {
             ordinal = earlier;

@@ -2,6 +2,9 @@
 //!
 //! The body is OpenTelemetry's `MetricsData`. Five fields of it are needed, so it is read without
 //! a protobuf crate.
+//!
+//! `record.queue.time.avg` is not requested. In librdkafka it is the time that a request spends in
+//! the output buffer, which stays flat while messages wait.
 
 use bytes::Buf;
 use kafka_protocol::messages::{
@@ -18,7 +21,6 @@ const PREFIX: &str = "org.apache.kafka.producer.";
 const AVAILABLE: &str = "buffer.available.bytes";
 const TOTAL: &str = "buffer.total.bytes";
 const WAIT_RATIO: &str = "bufferpool.wait.ratio";
-const QUEUE_TIME_MS: &str = "record.queue.time.avg";
 /// The default of `telemetry.max.bytes`.
 const PUSH_BYTES_MAX: i32 = 1 << 20;
 /// An older timestamp is taken to be the application's own.
@@ -30,7 +32,7 @@ pub(super) fn subscriptions(
 ) -> Plan<GetTelemetrySubscriptionsResponse> {
     Plan::read(move |context| {
         let id = Some(request.client_instance_id).filter(|it| !it.is_nil());
-        let names = [AVAILABLE, TOTAL, WAIT_RATIO, QUEUE_TIME_MS];
+        let names = [AVAILABLE, TOTAL, WAIT_RATIO];
         GetTelemetrySubscriptionsResponse::default()
             .with_client_instance_id(id.unwrap_or(Uuid::from_u64_pair(1, context.connection)))
             .with_subscription_id(1)
@@ -53,7 +55,6 @@ pub(super) fn push(
                 used.map(|(free, total)| 1.0 - free / total),
             ),
             (Gauge::WaitRatio, value(WAIT_RATIO)),
-            (Gauge::QueueTime, value(QUEUE_TIME_MS).map(|it| it / 1e3)),
         ] {
             let value = value.unwrap_or(f64::NAN);
             (context.session).record_gauge(gauge, context.connection, value);

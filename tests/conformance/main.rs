@@ -41,6 +41,7 @@ mod retries_reset;
 mod sampled;
 mod scenarios;
 mod security;
+mod sequences;
 mod sizes;
 mod sizes_compressed;
 mod static_members;
@@ -64,7 +65,7 @@ use comparison::Comparison;
 use not_yet_modelled::{NOT_YET_MODELLED, matches};
 
 /// What compares the cases of each probe.
-const COMPARED: [fn() -> Vec<Comparison>; 41] = [
+const COMPARED: [fn() -> Vec<Comparison>; 42] = [
     acls_tool::compare,
     addresses::compare,
     client_tools::compare,
@@ -94,6 +95,7 @@ const COMPARED: [fn() -> Vec<Comparison>; 41] = [
     retries_reset::compare,
     scenarios::compare,
     security::compare,
+    sequences::compare,
     sizes::compare,
     sizes_compressed::compare,
     static_members::compare,

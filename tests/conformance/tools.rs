@@ -251,7 +251,7 @@ config = { enable.idempotence = true, batch.num.messages = 10, linger.ms = 500 }
     session_of(text)
 }
 
-fn session_of(text: String) -> Session {
+pub fn session_of(text: String) -> Session {
     let name = "tools".to_string();
     let scenario = scenario::load(Source::Text { name, text }, &Overrides::default())
         .unwrap_or_else(|problems| panic!("{}", problems.render(Paint::Plain)));

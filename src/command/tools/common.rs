@@ -1,12 +1,13 @@
 //! Argument lookups and formats that several tools share.
 
+use regex::Regex;
+
 use crate::command::parse::Resolver;
 use crate::command::problem::Problem;
 use crate::kafka::config::shown;
 use crate::sim::Simulation;
 use crate::sim::ids::{BrokerIndex, TopicIndex, TopicPartition};
 use crate::sim::operation::Address;
-use crate::sim::view::PartitionView;
 
 impl Resolver<'_> {
     /// Something is missing at the end of the line.
@@ -34,13 +35,24 @@ impl Resolver<'_> {
             .ok_or_else(|| self.unknown("topic", name, self.names.topics()))
     }
 
-    /// The existing topics whose whole name matches; a comma is an alternative, as in Kafka.
-    pub(crate) fn matching_topics(&self, pattern: &str) -> Result<Vec<TopicIndex>, Problem> {
+    /// The same for the tools that also act on internal topics.
+    pub(crate) fn admin_topic(&self, name: &str) -> Result<TopicIndex, Problem> {
+        let internal = self.names.internal_topics().find(|it| it.1 == name);
+        internal.map_or_else(|| self.some_topic(name), |it| Ok(it.0))
+    }
+
+    /// It matches whole names, and a comma is an alternative, as in Kafka.
+    pub(crate) fn topic_pattern(&self, pattern: &str) -> Result<Regex, Problem> {
         let alternatives = pattern.replace(',', "|").replace(' ', "");
-        let regex = regex::Regex::new(&format!("^(?:{alternatives})$")).map_err(|_| {
+        Regex::new(&format!("^(?:{alternatives})$")).map_err(|_| {
             let message = format!("`{pattern}` is not a supported regular expression");
             Problem::unsupported(message, self.place.of(pattern))
-        })?;
+        })
+    }
+
+    /// The existing topics that match, without internal ones.
+    pub(crate) fn matching_topics(&self, pattern: &str) -> Result<Vec<TopicIndex>, Problem> {
+        let regex = self.topic_pattern(pattern)?;
         let topics = (0..).map(TopicIndex).zip(self.names.topics());
         let matching =
             topics.filter(|&(it, name)| self.names.partitions_of(it) > 0 && regex.is_match(name));
@@ -79,14 +91,7 @@ pub(crate) fn existing_topics(simulation: &Simulation) -> impl Iterator<Item = T
 }
 
 pub(super) fn topic_name(simulation: &Simulation, topic: TopicIndex) -> &str {
-    &simulation.config().topics[topic.index()].name
-}
-
-pub(super) fn partition_views(simulation: &Simulation, topic: TopicIndex) -> Vec<PartitionView> {
-    let own = simulation
-        .partitions()
-        .filter(|it| it.name().topic == topic);
-    own.map(|it| simulation.partition_state(it)).collect()
+    simulation.config().topic_name(topic)
 }
 
 /// The brokers in a metadata response.

@@ -182,7 +182,7 @@ impl Resolver<'_> {
 
     fn topic_of_configs(&self, name: &str) -> Result<TopicIndex, Problem> {
         let message = format!("The topic '{name}' doesn't exist and doesn't have dynamic config.");
-        self.some_topic(name).map_err(|it| it.saying(&message))
+        self.admin_topic(name).map_err(|it| it.saying(&message))
     }
 
     /// What is to be set, and what is to be deleted.

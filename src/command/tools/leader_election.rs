@@ -134,19 +134,18 @@ impl Resolver<'_> {
         number: u32,
     ) -> Result<TopicPartition, Problem> {
         let name = format!("{topic}-{number}");
-        self.names.partition(&name).ok_or_else(|| {
-            if let Some(problem) = self.internal_topic(topic) {
-                return problem;
-            }
-            let why = if self.names.topic(topic).is_some() {
-                format!("No such partition as {name}")
-            } else {
-                format!("No such topic as {topic}")
-            };
-            let class = "org.apache.kafka.common.errors.UnknownTopicOrPartitionException";
-            let message = failure(election, &name, &format!("{class}: {why}"));
-            Problem::new(message, self.place.of(topic))
-        })
+        self.names
+            .admin_partition(topic, number.into())
+            .ok_or_else(|| {
+                let why = if self.admin_topic(topic).is_ok() {
+                    format!("No such partition as {name}")
+                } else {
+                    format!("No such topic as {topic}")
+                };
+                let class = "org.apache.kafka.common.errors.UnknownTopicOrPartitionException";
+                let message = failure(election, &name, &format!("{class}: {why}"));
+                Problem::new(message, self.place.of(topic))
+            })
     }
 }
 

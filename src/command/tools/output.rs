@@ -26,6 +26,9 @@ fn command_outcome(
     let result = match (check_reachable(bootstrap, simulation), command) {
         (Err(exception), _) => Err(exception),
         (_, Command::Inquire(Inquiry::Inspect(it))) => query::of(it).output(simulation),
+        (_, Command::Inquire(Inquiry::FilterTopics(None, it))) => {
+            Ok(topics::filter_all(*it, simulation))
+        }
         _ => command_result(command, simulation)?.map(Reply::from),
     };
     Some(result.map_err(|text| failure(&text, line)))
@@ -50,6 +53,16 @@ pub(crate) fn of_operation(
         _ => return command_outcome(operation.command()?, bootstrap, line, simulation),
     };
     Some(result.map_err(|text| failure(&text, line)))
+}
+
+/// Whether the tool of an operation fails only after it has changed something.
+pub(crate) fn fails_midway(operation: &Operation, simulation: &Simulation) -> bool {
+    let Some(Command::Reassign(reassign)) = operation.command() else {
+        return false;
+    };
+    check_reachable(Bootstrap::Broker, simulation).is_ok()
+        && reassign_partitions::check(reassign, simulation).is_ok()
+        && (simulation.reassign_failure(reassign)).is_some_and(|it| it.is_partial)
 }
 
 /// The output of a read-only invocation, or its error message.

@@ -11,7 +11,6 @@ use crate::compact::{Sort, SortedSet};
 use crate::kafka::message::REASSIGNMENT_EXISTS;
 use crate::sim::Simulation;
 use crate::sim::command::{Command, EarlierMoves, Inquiry, Placement, Reassign, Throttles};
-use crate::sim::config::Config;
 use crate::sim::ids::BrokerIndex;
 use crate::sim::view::PartitionView;
 
@@ -162,7 +161,7 @@ impl Resolver<'_> {
             return Err(wrong(message.to_owned()));
         };
         let name = format!("{topic}-{number}");
-        let partition = self.names.partition(&name).ok_or_else(|| {
+        let partition = self.names.admin_partition(topic, number).ok_or_else(|| {
             let message =
                 format!("The proposed assignment contains non-existent partitions: [{name}]");
             wrong(message)
@@ -231,14 +230,14 @@ fn plan_json(partitions: impl IntoIterator<Item = String>) -> String {
     format!("{{\"version\":1,\"partitions\":[{}]}}", joined(partitions))
 }
 
-/// One partition of a printed plan; `folder` gives the log directory for a broker id.
+/// One partition of a printed plan; `folder` gives the log directory of a broker, if it is known.
 fn partition_json(
     view: &PartitionView,
     replicas: &[BrokerIndex],
-    folder: fn(u32) -> String,
+    folder: impl Fn(BrokerIndex) -> Option<String>,
     simulation: &Simulation,
 ) -> String {
-    let quoted = |&it: &BrokerIndex| format!("\"{}\"", folder(broker_id(simulation, it)));
+    let quoted = |&it: &BrokerIndex| format!("\"{}\"", folder(it).as_deref().unwrap_or("any"));
     format!(
         "{{\"topic\":\"{}\",\"partition\":{},\"replicas\":[{}],\"log_dirs\":[{}]}}",
         topic_name(simulation, view.topic),
@@ -250,27 +249,44 @@ fn partition_json(
 
 /// The same where its replicas are now.
 fn current_json(view: &PartitionView, simulation: &Simulation) -> String {
-    let folder = |id| format!("{LOG_DIR}{id}");
+    let folder =
+        |it| (simulation.is_listed(it)).then(|| format!("{LOG_DIR}{}", broker_id(simulation, it)));
     partition_json(view, &view.replicas, folder, simulation)
+}
+
+/// The tool's own checks. It knows only the brokers that are not fenced.
+pub(crate) fn check(reassign: &Reassign, simulation: &Simulation) -> Result<(), String> {
+    let Reassign::Execute { plan, earlier, .. } = reassign else {
+        return Ok(());
+    };
+    if *earlier == EarlierMoves::Forbidden && !simulation.moving_partitions().is_empty() {
+        return Err(REASSIGNMENT_EXISTS.to_owned());
+    }
+    let brokers = plan.iter().flat_map(|it| &it.replicas);
+    let fenced = brokers.filter(|&&it| !simulation.is_listed(it));
+    match fenced.map(|&it| broker_id(simulation, it)).min() {
+        Some(id) => Err(format!(
+            "Error: Unknown broker id {id}; # kdrill: a plan cannot name a broker that is fenced"
+        )),
+        None => Ok(()),
+    }
 }
 
 /// What the tool prints, and whether it refuses.
 pub(crate) fn outcome(reassign: &Reassign, simulation: &Simulation) -> Result<String, String> {
-    match reassign {
+    check(reassign, simulation)?;
+    if let Some(failure) = simulation.reassign_failure(reassign) {
+        return Err(failure.message);
+    }
+    Ok(match reassign {
         Reassign::Execute {
             plan,
             throttle_bytes_per_second,
-            earlier,
-        } => {
-            let moving = simulation.moving_partitions();
-            if *earlier == EarlierMoves::Forbidden && !moving.is_empty() {
-                return Err(REASSIGNMENT_EXISTS.to_owned());
-            }
-            Ok(executed(plan, *throttle_bytes_per_second, simulation))
-        }
-        Reassign::Verify { plan, throttles } => Ok(verified(plan, *throttles, simulation)),
-        Reassign::Cancel { plan, throttles } => Ok(cancelled(plan, *throttles, simulation)),
-    }
+            ..
+        } => executed(plan, *throttle_bytes_per_second, simulation),
+        Reassign::Verify { plan, throttles } => verified(plan, *throttles, simulation),
+        Reassign::Cancel { plan, throttles } => cancelled(plan, *throttles, simulation),
+    })
 }
 
 /// `--list`.
@@ -335,14 +351,12 @@ fn verified(plan: &[Placement], throttles: Throttles, simulation: &Simulation) -
     let moving = simulation.moving_partitions();
     let mut text = "Status of partition reassignment:\n".to_owned();
     let mut lines = Vec::new();
-    let mut is_ongoing = false;
     for placement in plan {
         let name = config.partition_name(placement.partition);
         let index = simulation.find_partition(placement.partition);
-        let replicas = index.map(|index| simulation.partition_state(index).replicas);
-        let replicas = replicas.unwrap_or_default();
+        let view = simulation.described_partition(placement.partition);
+        let replicas = view.map(|it| it.replicas).unwrap_or_default();
         let moves = index.is_some_and(|index| moving.contains(&index));
-        is_ongoing |= moves;
         lines.push(if moves {
             format!("Reassignment of partition {name} is still in progress.")
         } else if replicas == placement.replicas {
@@ -357,8 +371,8 @@ fn verified(plan: &[Placement], throttles: Throttles, simulation: &Simulation) -
         });
     }
     append(&mut text, format_args!("{}\n\n", lines.join("\n")));
-    if !is_ongoing && throttles == Throttles::Lifted {
-        text.push_str(&cleared(plan, config));
+    if moving.is_empty() && throttles == Throttles::Lifted {
+        text.push_str(&cleared(plan, simulation));
     }
     text
 }
@@ -382,33 +396,31 @@ fn cancelled(plan: &[Placement], throttles: Throttles, simulation: &Simulation) 
     };
     text.push_str("None of the specified partition moves are active.");
     if throttles == Throttles::Lifted {
-        text.push_str(&cleared(plan, config));
+        text.push_str(&cleared(plan, simulation));
     }
     text
 }
 
 /// Which throttles the tool lifts.
-fn cleared(plan: &[Placement], config: &Config) -> String {
-    let mut brokers: Vec<_> = config.brokers.iter().map(|broker| broker.id).collect();
-    brokers.stable_sort();
-    let topics: SortedSet<_> = plan
+fn cleared(plan: &[Placement], simulation: &Simulation) -> String {
+    let brokers = simulation.brokers_to_clear(plan).into_iter();
+    let brokers: SortedSet<_> = brokers.map(|it| broker_id(simulation, it)).collect();
+    let topics = plan
         .iter()
-        .map(|p| config.topics[p.partition.topic.index()].name.as_str())
-        .collect();
-    let plural = if topics.len() == 1 { "" } else { "s" };
+        .map(|it| topic_name(simulation, it.partition.topic));
+    let topics: SortedSet<_> = topics.collect();
+    let plural = |count| if count == 1 { "" } else { "s" };
     format!(
-        "Clearing broker-level throttles on brokers {}\n\
-         Clearing topic-level throttles on topic{plural} {}\n",
-        joined(brokers),
-        joined(topics)
+        "Clearing broker-level throttles on broker{} {}\n\
+         Clearing topic-level throttles on topic{} {}\n",
+        plural(brokers.len()),
+        joined(&brokers),
+        plural(topics.len()),
+        joined(&topics)
     )
 }
 
 fn views(plan: &[Placement], simulation: &Simulation) -> Vec<PartitionView> {
-    let found = plan
-        .iter()
-        .filter_map(|placement| simulation.find_partition(placement.partition));
-    found
-        .map(|index| simulation.partition_state(index))
-        .collect()
+    let described = |it: &Placement| simulation.described_partition(it.partition);
+    plan.iter().filter_map(described).collect()
 }

@@ -49,7 +49,7 @@ pub(crate) struct KafkaTopics {
     /// With `--describe`: only partitions whose ISR is at `min.insync.replicas`
     #[arg(long)]
     at_min_isr_partitions: bool,
-    /// Accepted for compatibility; internal topics are never shown
+    /// Leave out `__consumer_offsets` and `__transaction_state`
     #[arg(long)]
     exclude_internal: bool,
     /// Create a topic
@@ -107,22 +107,30 @@ impl Resolver<'_> {
         }
     }
 
-    /// `None` unless `--topic` selects what is listed, or is a pattern that matches.
+    /// `None` unless the flags select what is listed, or `--topic` is a pattern that matches.
     fn matching(&self, tool: &KafkaTopics) -> Result<Option<Matching>, Problem> {
-        let Some(pattern) = tool.topic.clone() else {
-            return Ok(None);
+        let excludes_internal = tool.exclude_internal;
+        let pattern = match &tool.topic {
+            Some(pattern) => pattern.as_str(),
+            None if excludes_internal => ".*",
+            None => return Ok(None),
         };
         let shown = match (tool.list, tool.describe) {
             (true, _) => Shown::Names,
-            (_, true) if self.topic(&pattern).is_err() => Shown::Partitions(self.filter(tool)?),
+            (_, true) if self.admin_topic(pattern).is_err() => {
+                Shown::Partitions(self.filter(tool)?)
+            }
             _ => return Ok(None),
         };
-        let topics = self.matching_topics(&pattern)?;
-        let may_be_empty = tool.list || tool.if_exists;
+        let (mut topics, regex) = (self.matching_topics(pattern)?, self.topic_pattern(pattern)?);
+        let internal = self.names.internal_topics().filter(|_| !excludes_internal);
+        topics.extend(internal.filter(|it| regex.is_match(it.1)).map(|it| it.0));
+        let may_be_empty = tool.list || tool.if_exists || tool.topic.is_none();
         Ok((may_be_empty || !topics.is_empty()).then_some(Matching {
-            pattern,
+            pattern: tool.topic.clone(),
             topics,
             shown,
+            excludes_internal,
         }))
     }
 
@@ -130,7 +138,11 @@ impl Resolver<'_> {
         if tool.create || tool.delete {
             return self.create_or_delete(tool);
         }
-        let topic = tool.topic.as_ref().map(|it| self.topic(it)).transpose()?;
+        let find = |name: &String| match self.admin_topic(name) {
+            Ok(topic) if tool.describe => Ok(topic),
+            _ => self.topic(name),
+        };
+        let topic = tool.topic.as_ref().map(find).transpose()?;
         if tool.list {
             return Ok(Command::Inquire(Inquiry::ListTopics));
         }

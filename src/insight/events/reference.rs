@@ -70,6 +70,11 @@ fn occurrence(kind: OccurrenceKind) -> [&'static str; 3] {
             "consumer",
             "A static member took its assignment back without a rebalance.",
         ],
+        OccurrenceKind::TruncationDetected => [
+            "warn",
+            "consumer, topic",
+            "A consumer went back to where a new leader's log diverges from what it had read.",
+        ],
         OccurrenceKind::TopicAutoCreated => [
             "note",
             "topic",

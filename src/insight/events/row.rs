@@ -30,6 +30,7 @@ pub(crate) enum OccurrenceKind {
     RuleProblem,
     StaticMemberRejoined,
     TopicAutoCreated,
+    TruncationDetected,
 }
 
 /// An event and its immediate repetitions.
@@ -61,6 +62,9 @@ impl Event<'_> {
             Self::Occurrence(Occurrence::TopicAutoCreated(_)) => {
                 OccurrenceKind::TopicAutoCreated.into()
             }
+            Self::Occurrence(Occurrence::TruncationDetected(_)) => {
+                OccurrenceKind::TruncationDetected.into()
+            }
         }
     }
 
@@ -78,7 +82,8 @@ impl Event<'_> {
             Self::Occurrence(
                 Occurrence::OperationRefused(..)
                 | Occurrence::RuleProblem(..)
-                | Occurrence::MarkerSkipped(_),
+                | Occurrence::MarkerSkipped(_)
+                | Occurrence::TruncationDetected(_),
             ) => Severity::Warning,
             Self::Occurrence(Occurrence::AlertFiring(..)) => Severity::Error,
             Self::Occurrence(Occurrence::Symptom(symptom)) => symptom.kind.definition().0,
@@ -129,6 +134,14 @@ impl Event<'_> {
                 "topic {} was created automatically (auto.create.topics.enable); until it has \
                  leaders, clients warn of UNKNOWN_TOPIC_OR_PARTITION",
                 names::topic(config, *topic)
+            ),
+            Self::Occurrence(Occurrence::TruncationDetected(it)) => format!(
+                "truncation detected on {}: {} goes back to offset {}, and {} that it had read no \
+                 longer exist",
+                names::partition(config, it.partition),
+                names::consumer(config, it.consumer),
+                it.offset,
+                super::message::count(it.position - it.offset, "offset"),
             ),
         }
     }

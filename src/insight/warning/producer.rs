@@ -4,6 +4,8 @@ use super::evidence::SECONDS;
 use super::progress::is_exit_due;
 use super::{Checkup, Verdict};
 use crate::insight::events::message::{count, sentence};
+use crate::insight::names;
+use crate::kafka::settings::Acks;
 use crate::sim::config::{AwaitAcks, ClientConfig};
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimSpan;
@@ -54,6 +56,25 @@ pub(super) fn reordering_risk(producer: ProducerIndex, checkup: &Checkup<'_>) ->
         recently(retried, evidence.counts.batches_retried),
         client.max_in_flight(),
     )))
+}
+
+/// Real brokers apply a leader change at different times, so the old leader can acknowledge a
+/// record after the new one has stopped fetching. The simulated ones apply it together.
+pub(super) fn handover_loss_risk(
+    producer: ProducerIndex,
+    checkup: &Checkup<'_>,
+) -> Option<Verdict> {
+    let (at, partition) = checkup.simulation.last_handover(producer)?;
+    let is_recent = checkup.now().since(at) <= SimSpan::from_seconds(SECONDS as u64);
+    let is_unharmed = checkup.ledger.of(producer).acknowledged_lost == 0;
+    (is_recent && is_unharmed && checkup.client(producer).acks() == Some(Acks::Leader)).then(|| {
+        Verdict::Raised(format!(
+            "producer {} wrote with acks=1 while the leader of {} changed: nothing is lost here, \
+             but real brokers can lose records that they acknowledge during the handover",
+            names::producer(checkup.config(), producer),
+            names::partition(checkup.config(), partition),
+        ))
+    })
 }
 
 /// A process ended while its client held records.

@@ -24,7 +24,7 @@ pub(super) fn partitions_offline(topic: TopicIndex, checkup: &Checkup<'_>) -> Op
         .map(|broker| names::broker(checkup.config(), broker))
         .collect();
     let until = match &heirs[..] {
-        [] => String::new(),
+        [] => ", and no replica is eligible, so it needs an unclean election".to_owned(),
         heirs => format!(" until broker {} returns", heirs.join(" or ")),
     };
     let name = names::partition(checkup.config(), first.index);
@@ -74,5 +74,6 @@ fn heirs(partition: &PartitionView) -> Vec<BrokerIndex> {
     if heirs.is_empty() {
         heirs.extend(partition.last_known_leader);
     }
+    heirs.retain(|it| partition.replicas.contains(it));
     heirs
 }

@@ -70,7 +70,25 @@ pub(super) const ZSTD_LEVEL: ConfigKey = key(
 .valid(Valid::Between(-131_072, 22))
 .since(3, 8);
 
+/// The keys that list a topic's throttled replicas: as leaders, and as followers.
+pub(crate) const THROTTLED_REPLICAS: [&str; 2] = [
+    "leader.replication.throttled.replicas",
+    "follower.replication.throttled.replicas",
+];
+
 const KEYS: &[ConfigKey] = &[
+    key(
+        THROTTLED_REPLICAS[0],
+        Text,
+        "",
+        "Replicas to throttle as leaders: PARTITION:BROKER,… or *.",
+    ),
+    key(
+        THROTTLED_REPLICAS[1],
+        Text,
+        "",
+        "Replicas to throttle as followers: PARTITION:BROKER,… or *.",
+    ),
     key(
         "segment.bytes",
         Int,
@@ -241,6 +259,17 @@ pub fn validate(
                     .maybe(nearest(key, table()))
             }),
     );
+    for (key, list) in pairs {
+        let is_list = THROTTLED_REPLICAS.contains(&key.as_str());
+        if is_list && list.trim() != "*" && throttled_replicas(list).is_none() {
+            let text = format!(
+                "Invalid value [{list}] for configuration {key}: {key} must be the literal '*' or \
+                 a list of replicas in the following format: \
+                 [partitionId]:[brokerId],[partitionId]:[brokerId],..."
+            );
+            problems.push(ConfigProblem::new(key, text));
+        }
+    }
     for problem in &mut problems {
         problem.error = ConfigError::Exception {
             class: ExceptionClass::InvalidConfiguration,
@@ -255,6 +284,16 @@ pub fn validate(
     } else {
         Err(problems)
     }
+}
+
+/// The partition numbers and broker ids in a list such as `0:1,0:2`; `None` if it is malformed.
+pub(crate) fn throttled_replicas(list: &str) -> Option<Vec<(u32, u32)>> {
+    let items = list.split(',').map(str::trim).filter(|it| !it.is_empty());
+    let replica = |item: &str| {
+        let (partition, broker) = item.split_once(':')?;
+        Some((partition.parse().ok()?, broker.parse().ok()?))
+    };
+    items.map(replica).collect()
 }
 
 /// The key among `changes` that kdrill cannot change during a run, if any.

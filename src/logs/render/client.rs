@@ -201,6 +201,9 @@ impl Writer<'_> {
             ConsumerEvent::CoordinatorLost(it, Some(error)) => {
                 self.write(t::COORDINATOR_INVALID, &[&coordinator(it), &error.name()]);
             }
+            ConsumerEvent::CoordinatorSilent(it) => {
+                self.write(t::COORDINATOR_SILENT, &[&coordinator(it)])
+            }
             ConsumerEvent::Rebalancing => self.write(t::ALREADY_REBALANCING, &[]),
             ConsumerEvent::Joining => self.write(t::JOINING, &[]),
             ConsumerEvent::Joined {
@@ -234,6 +237,15 @@ impl Writer<'_> {
                 self.write(
                     t::OUT_OF_RANGE,
                     &[&it.offset, &"Optional.empty", &node, &it.epoch, &name],
+                );
+            }
+            ConsumerEvent::Truncated(it, offset, [old, new]) => {
+                let (name, node) = (self.partition(it.partition), leader(it.leader));
+                self.write(
+                    t::TRUNCATED,
+                    &[
+                        &name, &it.offset, &old, &node, &it.epoch, &offset, &new, &node, &it.epoch,
+                    ],
                 );
             }
             ConsumerEvent::Reset(it) => {

@@ -30,6 +30,11 @@ pub(super) fn of<'a>(event: Event<'_>, config: &'a Config) -> Line<'a> {
             })
         }
         Event::Occurrence(Occurrence::StaticMemberRejoined(it)) => line.consumer(*it),
+        Event::Occurrence(Occurrence::TruncationDetected(it)) => line
+            .consumer(it.consumer)
+            .partition(it.partition)
+            .with("position", it.position)
+            .with("offset", it.offset),
         Event::Occurrence(Occurrence::TopicAutoCreated(topic)) => line.topic(*topic),
         Event::Occurrence(
             Occurrence::AlertFiring(rule, message) | Occurrence::RuleProblem(rule, message),

@@ -6,7 +6,6 @@ use crate::insight::expect::expectation::{
     Bound, Check, EventCheck, EventKind, Expectation, MetricCheck, Reduce, Window,
 };
 use crate::insight::expect::spec::{Across, Forbidden, Options, Spec, event_kinds};
-use crate::kafka::exception::ExceptionClass;
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
 use crate::scenario::shape::{number, written};
@@ -14,7 +13,7 @@ use crate::scenario::sources::Location;
 use crate::scenario::tree::Node;
 use crate::sim::config::Config;
 use crate::sim::fact::ErrorClass;
-use crate::sim::fact::exception::AUTHENTICATION_SUBCLASSES;
+use crate::sim::fact::exception::SUBCLASSES;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::text::pattern;
@@ -252,11 +251,10 @@ pub(super) fn event_check(
     let simple_name = name
         .strip_prefix("org.apache.kafka.common.errors.")
         .unwrap_or(name);
-    options.subclass = AUTHENTICATION_SUBCLASSES
-        .into_iter()
-        .find(|it| *it == simple_name);
-    let event = match options.subclass {
-        Some(_) => EventKind::Exception(ExceptionClass::Authentication.into()),
+    let subclass = SUBCLASSES.into_iter().find(|it| it.0 == simple_name);
+    options.subclass = subclass.map(|it| it.0);
+    let event = match subclass {
+        Some((_, class)) => EventKind::Exception(class.into()),
         None => event(world, name, fields)?,
     };
     let mut sentence = name.to_owned();
@@ -341,7 +339,7 @@ fn event(world: &mut World<'_>, name: &str, fields: &Fields<'_>) -> Option<Event
         name,
         event_kinds()
             .chain(ErrorClass::names())
-            .chain(AUTHENTICATION_SUBCLASSES),
+            .chain(SUBCLASSES.map(|it| it.0)),
     );
     let problem = Problem::unknown(format!("event `{name}`"));
     let problem = problem.at(

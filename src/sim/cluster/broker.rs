@@ -25,9 +25,9 @@ pub(super) mod recompression;
 pub(super) mod replication;
 pub(super) mod retention;
 mod sockets;
+mod throttle;
 
 pub use disk::Space;
-pub(super) use disk::transfer_time;
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -41,7 +41,7 @@ use crate::sim::cluster::broker::meters::Meters;
 use crate::sim::cluster::broker::pool::HandlerPool;
 use crate::sim::cluster::broker::quotas::ShareKey;
 use crate::sim::cluster::broker::sockets::Sockets;
-use crate::sim::cluster::controller::reassign::ReplicationQuota;
+use crate::sim::cluster::broker::throttle::Throttle;
 use crate::sim::config::BrokerConfig;
 use crate::sim::environment::{BrokerHost, Capacity};
 use crate::sim::fact::BrokerState;
@@ -94,7 +94,7 @@ pub struct Broker {
     pub(crate) unanswered_requests: u64,
     /// What it asks the controller for.
     pub(super) isr_requests: IsrRequests,
-    pub(super) replication_quota: ReplicationQuota,
+    throttle: Throttle,
     pub(super) heartbeats: Heartbeats,
     pub(super) last_end: LastEnd,
     /// What each share of a quota has sent lately, and how long clients were throttled so far.
@@ -163,7 +163,7 @@ impl Broker {
             produce_requests: 0,
             unanswered_requests: 0,
             isr_requests: IsrRequests::default(),
-            replication_quota: ReplicationQuota::default(),
+            throttle: Throttle::default(),
             heartbeats: Heartbeats::Regular,
             last_end: LastEnd::Clean,
             quota_sensors: SortedMap::new(),

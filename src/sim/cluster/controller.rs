@@ -2,9 +2,10 @@
 //!
 //! Source: `BrokerHeartbeatManager`, `ReplicationControlManager`, `PartitionChangeBuilder`.
 //!
-//! Elections are in `election`, in-sync replicas in `isr`, who controls in `quorum`.
+//! `change` decides each partition's metadata, and `quorum` which controller is active.
 
-mod configs;
+pub(super) mod change;
+pub(super) mod configs;
 mod creation;
 mod deletion;
 pub(super) mod election;
@@ -16,14 +17,15 @@ pub(super) mod reassign;
 use std::ops::Range;
 use std::sync::{Arc, OnceLock};
 
+use crate::compact::SortedMap;
 use crate::sim::cluster::Cluster;
 use crate::sim::cluster::broker::{Fencing, Heartbeats, Process};
-use crate::sim::cluster::controller::election::{Election, Eligible, Retirement};
+use crate::sim::cluster::controller::election::{Eligible, Retirement};
 use crate::sim::cluster::controller::quorum::TASKS_BEGIN;
 use crate::sim::config::Config;
 use crate::sim::extension::Occurrence;
 use crate::sim::fact::{BrokerState, Fact};
-use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex, TopicPartition};
+use crate::sim::ids::{BrokerIndex, PartitionIndex, ProducerIndex, TopicIndex, TopicPartition};
 use crate::sim::log_event::{BrokerEvent, ControllerEvent, Registration};
 use crate::sim::protocol::metadata::Image;
 use crate::sim::runtime::context::Context;
@@ -35,6 +37,11 @@ use crate::sim::time::{SimSpan, SimTime};
 const PRODUCER_ID_BLOCK: i64 = 1000;
 /// A second stale broker is fenced this long after the first.
 const NEXT_FENCING: SimSpan = SimSpan::from_millis(10);
+
+/// A producer counts as writing during a handover if it has one of the last so many records of the
+/// partition, and that is no older than this.
+const HANDOVER_RECORDS: u64 = 1000;
+const HANDOVER_TIME: SimSpan = SimSpan::from_seconds(5);
 
 /// What the controller knows.
 #[derive(Clone, Debug)]
@@ -52,6 +59,8 @@ pub struct Controller {
     /// By broker, once somebody has asked: how many partitions of the image it leads.
     leader_counts: OnceLock<Vec<u32>>,
     unclean_elections: u64,
+    /// The last time that a running leader gave up a partition to which a producer was writing.
+    handovers: SortedMap<ProducerIndex, (SimTime, PartitionIndex)>,
 }
 
 impl Controller {
@@ -68,11 +77,19 @@ impl Controller {
             eligible: Eligible::of(config),
             leader_counts: OnceLock::new(),
             unclean_elections: 0,
+            handovers: SortedMap::new(),
         }
     }
 
     pub(crate) const fn unclean_elections(&self) -> u64 {
         self.unclean_elections
+    }
+
+    pub(crate) fn last_handover(
+        &self,
+        producer: ProducerIndex,
+    ) -> Option<(SimTime, PartitionIndex)> {
+        self.handovers.get(&producer).copied()
     }
 
     /// Whether eligible leader replicas are tracked (KIP-966).
@@ -107,6 +124,11 @@ impl Controller {
 
     pub(super) fn is_in_controlled_shutdown(&self, broker: BrokerIndex) -> bool {
         self.leaving[broker.index()]
+    }
+
+    /// Whether a broker may lead or join an ISR.
+    pub(super) fn is_active(&self, image: &Image, broker: BrokerIndex) -> bool {
+        image.unfenced[broker.index()] && !self.is_in_controlled_shutdown(broker)
     }
 
     /// The latest metadata, for a broker to keep.
@@ -280,10 +302,11 @@ impl Cluster {
         let mut image = (*self.controller.image).clone();
         image.unfenced[broker.index()] = true;
         self.controller.leaving[broker.index()] = false;
-        for index in self.brokers[broker.index()].replica_of.clone() {
-            if image.partition(index).leader.is_none() {
-                self.controller
-                    .elect(&self.partitions, &mut image, index, Election::Online);
+        // Also those without a replica on this broker, which may allow unclean elections by now.
+        for place in 0..image.partitions.len() {
+            if image.partitions[place].leader.is_none() && !image.partitions[place].is_deleted {
+                let index = self.partition_at(place);
+                self.change_partition(&mut image, index, self.automatic_election(index));
             }
         }
         self.log_registration(ctx, (broker, Registration::Unfenced), &image);
@@ -329,13 +352,9 @@ impl Cluster {
         self.controller.leader_counts.take();
         let before = std::mem::replace(&mut self.controller.image, Arc::new(image));
         let after = self.controller.image.clone();
-        self.settle_reassignments();
+        self.elect_coordinators();
         for (place, (old, new)) in before.partitions.iter().zip(&after.partitions).enumerate() {
-            let name = TopicPartition {
-                topic: self.partitions[place].topic,
-                number: self.partitions[place].number,
-            };
-            let partition = PartitionIndex::new(place as u32, name);
+            let partition = self.partition_at(place);
             if old.is_deleted || new.is_deleted || self.transactions.is_unused(partition) {
                 continue;
             }
@@ -344,6 +363,9 @@ impl Cluster {
                 let unclean = new
                     .leader
                     .is_some_and(|leader| !old.isr.contains(&leader) && !old.elr.contains(&leader));
+                if new.leader.is_some() {
+                    self.note_handover(ctx.now, partition, old.leader);
+                }
                 if unclean {
                     self.count_unclean_election(ctx);
                 }
@@ -367,6 +389,27 @@ impl Cluster {
         for broker in 0..self.brokers.len() as u16 {
             self.send_metadata(ctx, BrokerIndex(broker));
         }
+    }
+
+    /// Notes the producers that were writing when a running leader gave a partition up.
+    fn note_handover(&mut self, now: SimTime, index: PartitionIndex, old: Option<BrokerIndex>) {
+        if old.is_some_and(|it| self.brokers[it.index()].is_serving()) {
+            let log = &self.partitions[index.index()].log;
+            let tail = log.batches_from(log.end_offset().saturating_sub(HANDOVER_RECORDS));
+            for batch in tail.filter(|it| now.since(it.appended) <= HANDOVER_TIME) {
+                self.controller
+                    .handovers
+                    .insert(batch.producer, (now, index));
+            }
+        }
+    }
+
+    fn partition_at(&self, place: usize) -> PartitionIndex {
+        let name = TopicPartition {
+            topic: self.partitions[place].topic,
+            number: self.partitions[place].number,
+        };
+        PartitionIndex::new(place as u32, name)
     }
 
     /// Every controller that replays the election counts it.

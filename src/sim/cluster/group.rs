@@ -8,6 +8,8 @@ mod committed;
 mod coordinator;
 mod external;
 mod log_events;
+mod offsets;
+mod offsets_topic;
 mod static_members;
 mod tool;
 
@@ -28,6 +30,7 @@ use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::{GroupMemberView, GroupPartitionView, GroupState, GroupView};
 
 use committed::Committed;
+pub(super) use offsets_topic::OffsetsTopic;
 
 /// One group.
 #[derive(Clone, Debug)]
@@ -36,8 +39,8 @@ pub struct Group {
     generation: i32,
     /// In the order in which they came.
     members: Vec<Member>,
-    /// Names that were given to members which have not used them yet (KIP-394).
-    pending: Vec<MemberId>,
+    /// Member ids that were given out and not used yet, and when each expires (KIP-394).
+    pending: Vec<(MemberId, SimTime)>,
     last_member: MemberId,
     /// The `group.instance.id` of every member id that was given to a static member.
     instances: SortedMap<MemberId, Arc<str>>,
@@ -54,6 +57,8 @@ pub struct Group {
     first_join: FirstJoin,
     /// The broker that has the group loaded.
     host: Option<BrokerIndex>,
+    /// Requests that wait at a former coordinator until it learns that it has lost the group.
+    abandoned: Vec<CallId>,
     /// The assignments of real members, as their leader encoded them.
     opaque_assignments: SortedMap<MemberId, Opaque>,
 }
@@ -62,7 +67,8 @@ pub struct Group {
 #[derive(Clone, Debug, Default)]
 struct PendingOffsets {
     epoch: i16,
-    offsets: Vec<(PartitionIndex, u64)>,
+    /// Each with the number of its write.
+    offsets: Vec<(PartitionIndex, u64, u64)>,
 }
 
 /// Whether a rebalance is the first of an empty group, which waits for more members
@@ -96,7 +102,7 @@ struct Member {
     joining: Option<CallId>,
     /// Its `SyncGroup` that waits for the leader.
     syncing: Option<CallId>,
-    /// When a static member that missed the rebalance is removed.
+    /// When it is removed unless it has sent `SyncGroup` in this generation.
     sync_deadline: Option<SimTime>,
     assignment: Vec<PartitionIndex>,
 }
@@ -118,6 +124,7 @@ impl Group {
             turn: 0,
             first_join: FirstJoin::No,
             host: None,
+            abandoned: Vec::new(),
             opaque_assignments: SortedMap::new(),
         }
     }
@@ -137,7 +144,9 @@ impl Group {
         if pending.epoch != epoch {
             (pending.epoch, pending.offsets) = (epoch, Vec::new());
         }
-        pending.offsets.extend(offsets);
+        let write = self.committed.next_write();
+        let numbered = offsets.into_iter().map(|it| (it.0, it.1, write));
+        pending.offsets.extend(numbered);
     }
 
     /// Commits or discards a transaction's offsets.
@@ -145,7 +154,9 @@ impl Group {
         if let Some(pending) = self.pending_offsets.remove(&producer_id)
             && result == TransactionResult::Commit
         {
-            self.committed.extend(pending.offsets);
+            for (partition, offset, write) in pending.offsets {
+                self.committed.insert(partition, offset.into(), write);
+            }
         }
     }
 
@@ -154,7 +165,7 @@ impl Group {
         let stays = |index: &PartitionIndex| index.name().topic != topic;
         self.committed.retain(stays);
         for pending in self.pending_offsets.values_mut() {
-            pending.offsets.retain(|(index, _)| stays(index));
+            pending.offsets.retain(|(index, ..)| stays(index));
         }
     }
 
@@ -208,6 +219,21 @@ impl Group {
 
     fn member(&self, id: MemberId) -> Option<&Member> {
         self.members.iter().find(|member| member.id == id)
+    }
+
+    const fn identity(&self, group: GroupIndex, member: MemberId) -> Identity {
+        Identity {
+            group,
+            member,
+            generation: self.generation,
+        }
+    }
+
+    fn abandon_requests(&mut self) {
+        for member in &mut self.members {
+            self.abandoned.extend(member.joining.take());
+            self.abandoned.extend(member.syncing.take());
+        }
     }
 
     /// Whether everybody has joined.
@@ -316,8 +342,7 @@ impl Cluster {
         &self,
         group: GroupIndex,
     ) -> impl Iterator<Item = (PartitionIndex, u64)> {
-        let committed = self.groups[group.index()].committed.iter();
-        committed.map(|(partition, offset)| (*partition, *offset))
+        self.groups[group.index()].committed.offsets()
     }
 
     /// Every topic for which a group has ever committed an offset.

@@ -37,13 +37,11 @@ impl LeaderState {
         } else {
             &partition.stale_leader(at)?.isr
         };
-        let moving = partition.reassignment.as_ref();
         Some(Self {
             isr: isr.len(),
             min_isr: partition.effective_min_isr(),
-            replication_factor: moving
-                .map_or_else(|| partition.assignment().count(), |it| it.original.len()),
-            is_reassigning: moving.is_some(),
+            replication_factor: partition.assignment().count() - partition.adding().len(),
+            is_reassigning: partition.reassignment.is_some(),
         })
     }
 }

@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use crate::compact::{Sort, SortedMap};
-use crate::kafka::config::broker::dynamic::Level;
 use crate::kafka::settings::TopicSettings;
 use crate::sim::cluster::background::Background;
 use crate::sim::cluster::broker::cleaner::CLEANER_BACKOFF;
@@ -15,8 +14,9 @@ use crate::sim::cluster::broker::replication::FetcherState;
 use crate::sim::cluster::broker::retention::RETENTION_DELAY;
 use crate::sim::cluster::broker::{Broker, heap, idle};
 use crate::sim::cluster::controller::Controller;
+use crate::sim::cluster::controller::configs::TopicConfigs;
 use crate::sim::cluster::controller::quorum::Quorum;
-use crate::sim::cluster::group::Group;
+use crate::sim::cluster::group::{Group, OffsetsTopic};
 use crate::sim::cluster::partitions::Partitions;
 use crate::sim::cluster::transaction::{Transactions, lay_out_state_log, schedule_scans};
 use crate::sim::cluster::{Cluster, Event};
@@ -80,7 +80,7 @@ impl Cluster {
         schedule_upkeep(&partitions, (&brokers, state_log), queue);
         let quorum = Quorum::new(&config.controllers, brokers.len(), config.seed);
         quorum.schedule(queue);
-        Self {
+        let mut cluster = Self {
             idle_check_at: idle::schedule_check(&brokers, queue, SimTime::ZERO),
             controller: Controller::new(config, session_check_period(&brokers), image),
             fetchers: fetchers(&partitions, brokers.len()),
@@ -96,11 +96,16 @@ impl Cluster {
             quorum,
             deleted: SortedMap::new(),
             deleted_real: Vec::new(),
-            topic_configs: Arc::new(config.topics.iter().map(own_configs).collect()),
+            topic_configs: Arc::new(TopicConfigs::new(config)),
+            offsets_topic: OffsetsTopic::new(config),
             dynamic: Dynamic::new(config),
             background: Background::new(setup, queue),
             has_new_bulks: 0,
+        };
+        for topic in config.topic_indices() {
+            cluster.list_throttled_replicas(config, topic);
         }
+        cluster
     }
 
     /// Makes room for producers and topics that commands have named since.
@@ -108,17 +113,9 @@ impl Cluster {
         let (producers, topics) = (config.producers.len(), config.topics.len());
         self.quotas.make_room(producers);
         self.topics.resize(topics, Arc::default());
-        Arc::make_mut(&mut self.topic_configs).resize(topics, Level::new());
+        Arc::make_mut(&mut self.topic_configs).reserve(topics);
         self.controller.reserve_topics(topics);
     }
-}
-
-fn own_configs(topic: &TopicConfig) -> Level {
-    topic
-        .existing
-        .iter()
-        .flat_map(|it| it.given.clone())
-        .collect()
 }
 
 fn new_brokers(setup: &Setup, image: &Arc<Image>) -> Vec<Broker> {

@@ -109,23 +109,11 @@ struct Loaded {
     pending: Option<TransactionState>,
 }
 
-/// Whether a cluster needs `__transaction_state`, and can have it.
-pub(super) fn has_state_log(config: &Config) -> bool {
-    let Some(first) = config.brokers.first() else {
-        return false;
-    };
-    let factor = usize::from(first.settings.transactions.state_log_replication_factor);
-    config.is_transactional() && factor >= 1 && factor <= config.brokers.len()
-}
-
 /// The partitions of `__transaction_state`, behind all others.
 pub(super) fn lay_out_state_log(config: &Config) -> Vec<Partition> {
     let Some(first) = config.brokers.first() else {
         return Vec::new();
     };
-    if !has_state_log(config) {
-        return Vec::new();
-    }
     let settings = &first.settings.transactions;
     let brokers = config.brokers.len() as u32;
     let topic = TopicIndex::TRANSACTION_STATE;
@@ -144,7 +132,7 @@ pub(super) fn lay_out_state_log(config: &Config) -> Vec<Partition> {
         let place = (topic, number);
         Partition::new(place, &of_topic, &replicas, 0, HistoryDetail::Sums)
     };
-    (0..settings.state_log_num_partitions)
+    (0..config.internal_partitions(topic))
         .map(partition)
         .collect()
 }
@@ -241,6 +229,10 @@ impl Transactions {
 }
 
 impl Cluster {
+    pub(crate) fn has_transactional_ids(&self) -> bool {
+        !self.transactions.ids.is_empty()
+    }
+
     pub(crate) fn transaction_timeouts(&self, transactional_id: &str) -> u64 {
         let place = self.transactions.place_of(transactional_id);
         place.map_or(0, |place| self.transactions.id(place).timeouts)

@@ -105,6 +105,10 @@ impl Consumer {
         if self.throw_if_fenced(ctx) || self.is_held_up() {
             return false;
         }
+        if let Some(exception) = self.exception.take() {
+            self.fail(ctx, exception);
+            return false;
+        }
         self.auto_commit(ctx);
         self.repeat_commit(ctx);
         self.find_positions(ctx);

@@ -280,7 +280,7 @@ impl Consumer {
     }
 
     /// The consumer closes a connection by itself.
-    fn hang_up(&self, ctx: &mut Context<'_>, broker: BrokerIndex, lane: Lane) {
+    pub(super) fn hang_up(&self, ctx: &mut Context<'_>, broker: BrokerIndex, lane: Lane) {
         let closed = Message::ConsumerClosed(self.wire(broker, lane));
         self.emit(ctx, (broker, lane), (closed, SEGMENT_BYTES), SimSpan::ZERO);
     }

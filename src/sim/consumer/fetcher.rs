@@ -8,7 +8,6 @@ use crate::sim::consumer::Consumer;
 use crate::sim::consumer::in_flight::{About, Sent};
 use crate::sim::consumer::subscription::Position;
 use crate::sim::ids::PartitionIndex;
-use crate::sim::log_event::ConsumerEvent;
 use crate::sim::protocol::consumer::{ConsumerRequest, Fetch, FetchPart};
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::network::Lane;
@@ -70,14 +69,14 @@ impl Consumer {
             match part.error {
                 None => {
                     self.subscription.make_buffered(index);
+                    if self.settings.version.at_least(2, 3) {
+                        self.subscription.set_epoch(index, part.epoch);
+                    }
                     records += self.buffer(part, &fetch.hidden);
                     bytes += part.bytes;
                 }
                 Some(ErrorCode::OffsetOutOfRange) => {
-                    let position = self.position(part.partition, part.from, sent.broker);
-                    self.log(ctx, ConsumerEvent::OutOfRange(position));
-                    self.subscription.seek(index, Position::Reset);
-                    self.subscription.make_idle(index);
+                    self.on_invalid_position(ctx, index, part, sent.broker);
                 }
                 Some(_) => {
                     self.subscription.back_off(index, self.retry_at(ctx));

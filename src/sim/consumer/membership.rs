@@ -45,6 +45,8 @@ pub(super) struct Membership {
     last_assignment: Vec<PartitionIndex>,
     heartbeat_at: SimTime,
     pub(super) last_heartbeat: SimTime,
+    /// When the coordinator was found, or last confirmed the membership.
+    last_response: SimTime,
     not_before: SimTime,
     failed_attempts: u32,
     /// Requests about offsets wait until then.
@@ -90,6 +92,7 @@ impl Membership {
             last_assignment: Vec::new(),
             heartbeat_at: SimTime::NEVER,
             last_heartbeat: SimTime::ZERO,
+            last_response: SimTime::ZERO,
             not_before: SimTime::ZERO,
             failed_attempts: 0,
             offsets_not_before: SimTime::ZERO,
@@ -160,6 +163,9 @@ impl Consumer {
             self.drop_lost(ctx);
         }
         if self.membership.stage == MemberStage::Stable {
+            if self.gives_up_on(ctx, coordinator) {
+                return;
+            }
             self.heartbeat(ctx, coordinator);
             if is_polling && self.membership.rejoin == Rejoin::Wanted {
                 self.prepare_to_join(ctx);
@@ -286,6 +292,22 @@ impl Consumer {
         }
     }
 
+    /// Without a heartbeat response for `session.timeout.ms`, it looks for the coordinator again.
+    fn gives_up_on(&mut self, ctx: &mut Context<'_>, coordinator: BrokerIndex) -> bool {
+        let session = SimSpan::from_millis(self.settings.session_timeout_ms);
+        let deadline = self.membership.last_response + session;
+        if ctx.now < deadline {
+            self.wake_by(deadline);
+            return false;
+        }
+        self.membership.coordinator = None;
+        self.log(ctx, ConsumerEvent::CoordinatorSilent(coordinator));
+        self.hang_up(ctx, coordinator, Lane::Bootstrap);
+        self.disconnect(ctx, coordinator, Lane::Bootstrap);
+        self.find_coordinator(ctx);
+        true
+    }
+
     fn schedule_heartbeat(&mut self, ctx: &Context<'_>) {
         let interval = SimSpan::from_millis(self.settings.heartbeat_interval_ms);
         self.membership.heartbeat_at = ctx.now + interval;
@@ -353,6 +375,10 @@ impl Consumer {
         answer: ConsumerResponse,
     ) {
         let took = ctx.now.since(sent.at);
+        if !matches!(answer, ConsumerResponse::Error(error) if error != ErrorCode::RebalanceInProgress)
+        {
+            self.membership.last_response = ctx.now;
+        }
         match (sent.about, answer) {
             (About::FindCoordinator, ConsumerResponse::Coordinator(Some(broker))) => {
                 self.log(ctx, ConsumerEvent::CoordinatorFound(broker));

@@ -9,11 +9,11 @@ use crate::kafka::exception::ExceptionClass;
 use crate::kafka::settings::OffsetReset;
 use crate::sim::consumer::Consumer;
 use crate::sim::consumer::in_flight::{About, Sent};
-use crate::sim::consumer::subscription::Position;
+use crate::sim::consumer::subscription::{Assigned, Position};
 use crate::sim::fact::{Exception, Fact};
 use crate::sim::ids::{BrokerIndex, PartitionIndex};
 use crate::sim::log_event::ConsumerEvent;
-use crate::sim::protocol::consumer::{ConsumerRequest, ConsumerResponse};
+use crate::sim::protocol::consumer::{Commit, ConsumerRequest, ConsumerResponse, NO_EPOCH};
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::network::Lane;
 use crate::sim::time::{SimSpan, SimTime};
@@ -22,8 +22,8 @@ use crate::sim::time::{SimSpan, SimTime};
 const OFFSETS_BYTES: u32 = 90;
 const OFFSETS_PARTITION_BYTES: u32 = 20;
 
-/// An offset of a partition, or why there is none.
-type Offsets = [(PartitionIndex, Result<Option<u64>, ErrorCode>)];
+/// The result for each partition of a request.
+type Results<T> = [(PartitionIndex, Result<T, ErrorCode>)];
 
 impl Consumer {
     /// Asks for the positions that are still unknown.
@@ -97,14 +97,21 @@ impl Consumer {
     }
 
     /// The group's committed offsets.
-    pub(super) fn on_committed(&mut self, ctx: &mut Context<'_>, offsets: &Offsets) {
-        for &(partition, offset) in offsets {
+    pub(super) fn on_committed(
+        &mut self,
+        ctx: &mut Context<'_>,
+        offsets: &Results<Option<Commit>>,
+    ) {
+        for &(partition, ref commit) in offsets {
             let first = self.first_offset(partition);
             let Some(index) = self.find_at(partition, Position::Unknown) else {
                 continue;
             };
-            match offset {
-                Ok(offset) => {
+            match commit {
+                Ok(commit) => {
+                    let offset = commit.as_ref().map(|it| it.offset);
+                    let epoch = commit.as_ref().map_or(NO_EPOCH, |it| it.epoch);
+                    self.subscription.set_epoch(index, epoch);
                     if let (None, Some(first)) = (offset, first) {
                         ctx.coverage.begin(self.group, partition.name(), first);
                     }
@@ -120,14 +127,14 @@ impl Consumer {
     pub(super) fn on_list_offsets(
         &mut self,
         ctx: &mut Context<'_>,
-        offsets: &Offsets,
+        offsets: &Results<u64>,
         leader: BrokerIndex,
     ) {
         for &(partition, offset) in offsets {
             let Some(index) = self.find_at(partition, Position::Reset) else {
                 continue;
             };
-            let Ok(Some(offset)) = offset else {
+            let Ok(offset) = offset else {
                 self.metadata.request_update();
                 self.back_off_offsets(ctx);
                 continue;
@@ -192,11 +199,18 @@ impl Consumer {
         if identity.generation < 0 {
             return false;
         }
-        let offsets: Vec<(PartitionIndex, u64)> = self
+        let commit = |assigned: &Assigned| {
+            let commit = Commit {
+                epoch: assigned.epoch,
+                ..assigned.next_offset()?.into()
+            };
+            Some((assigned.partition, Some(commit)))
+        };
+        let offsets: Vec<_> = self
             .subscription
             .assigned()
             .iter()
-            .filter_map(|assigned| Some((assigned.partition, assigned.next_offset()?)))
+            .filter_map(commit)
             .collect();
         if offsets.is_empty() || !self.approach(ctx, coordinator, Lane::Bootstrap) {
             return false;

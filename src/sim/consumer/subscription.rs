@@ -10,7 +10,7 @@ use crate::sim::cache::{prefetch_at, prefetch_from, prefetch_start};
 use crate::sim::config::BROKERS_MAX;
 use crate::sim::consumer::metadata::Metadata;
 use crate::sim::ids::{BrokerIndex, PartitionIndex};
-use crate::sim::protocol::consumer::{Fetch, FetchPart};
+use crate::sim::protocol::consumer::{Fetch, FetchPart, NO_EPOCH};
 use crate::sim::runtime::pool::ones;
 use crate::sim::time::SimTime;
 
@@ -41,6 +41,8 @@ pub(super) struct Subscription {
 pub(super) struct Assigned {
     pub(super) partition: PartitionIndex,
     pub(super) position: Position,
+    /// The leader epoch of the last record that it fetched, or [`NO_EPOCH`].
+    pub(super) epoch: i32,
     fetch: FetchState,
     /// As of the current plan.
     leader: Option<BrokerIndex>,
@@ -106,6 +108,7 @@ impl Assigned {
         Self {
             partition,
             position: Position::Unknown,
+            epoch: NO_EPOCH,
             fetch: FetchState::Idle,
             leader: None,
             slot: None,
@@ -187,6 +190,10 @@ impl Subscription {
         if !matches!((before, position), (Position::At(_), Position::At(_))) {
             self.plan = None;
         }
+    }
+
+    pub(super) fn set_epoch(&mut self, index: usize, epoch: i32) {
+        self.assigned[index].epoch = epoch;
     }
 
     /// Sorts all partitions by what they wait for, unless nothing has changed.
@@ -295,8 +302,10 @@ impl Subscription {
             });
             assigned.fetch = FetchState::InSession(broker);
             let order = (assigned.turn, index);
-            let part = FetchPart::new(assigned.partition, (slot, order), from);
-            fetch.parts.push(part);
+            fetch.parts.push(FetchPart {
+                epoch: assigned.epoch,
+                ..FetchPart::new(assigned.partition, (slot, order), from)
+            });
             false
         });
         session.members += fetch.parts.len() as u32;

@@ -20,11 +20,16 @@ pub struct Exception {
 pub(crate) const SSL_HANDSHAKE_FAILED: &str = "SSL handshake failed";
 pub(crate) const SSL_POST_HANDSHAKE_FAILED: &str = "Failed to process post-handshake messages";
 pub(crate) const SASL_UNEXPECTED: &str = "Unexpected handshake request with client mechanism";
-/// The subclasses of `AuthenticationException`, which the released [`ExceptionClass`] lacks.
-pub(crate) const AUTHENTICATION_SUBCLASSES: [&str; 3] = [
-    "SaslAuthenticationException",
-    "SslAuthenticationException",
-    "IllegalSaslStateException",
+pub(crate) const LOG_TRUNCATED: &str = "Truncated partitions detected with divergent offsets";
+/// The subclasses that the released [`ExceptionClass`] lacks, each with its superclass.
+pub(crate) const SUBCLASSES: [(&str, ExceptionClass); 4] = [
+    (
+        "SaslAuthenticationException",
+        ExceptionClass::Authentication,
+    ),
+    ("SslAuthenticationException", ExceptionClass::Authentication),
+    ("IllegalSaslStateException", ExceptionClass::Authentication),
+    ("LogTruncationException", ExceptionClass::OffsetOutOfRange),
 ];
 
 impl Exception {
@@ -37,13 +42,15 @@ impl Exception {
         })
     }
 
-    /// The most specific name. An authentication failure's subclass follows from its message.
+    /// The most specific name. One of [`SUBCLASSES`] follows from the message.
     pub(crate) fn name(&self) -> &'static str {
-        if self.class != ErrorClass::Java(ExceptionClass::Authentication) {
-            return self.class.name();
-        }
-        let [sasl, ssl, illegal_state] = AUTHENTICATION_SUBCLASSES;
+        let [sasl, ssl, illegal_state, truncation] = SUBCLASSES.map(|it| it.0);
+        let is = |class| self.class == ErrorClass::Java(class);
         match self.text.as_str() {
+            text if is(ExceptionClass::OffsetOutOfRange) && text.starts_with(LOG_TRUNCATED) => {
+                truncation
+            }
+            _ if !is(ExceptionClass::Authentication) => self.class.name(),
             SSL_HANDSHAKE_FAILED | SSL_POST_HANDSHAKE_FAILED => ssl,
             text if text.starts_with(SASL_UNEXPECTED) => illegal_state,
             _ => sasl,

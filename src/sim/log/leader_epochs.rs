@@ -58,7 +58,7 @@ impl LeaderEpochs {
     }
 
     /// Those that have a record before `end_offset`.
-    pub fn before(&self, end_offset: u64) -> impl Iterator<Item = EpochStart> + '_ {
+    pub fn before(&self, end_offset: u64) -> impl DoubleEndedIterator<Item = EpochStart> + '_ {
         let kept = self
             .0
             .partition_point(|start| start.start_offset < end_offset);

@@ -34,7 +34,7 @@ use lines::Line;
 pub(crate) use memory::batch_of;
 use memory::remember;
 pub use producer_state::{ProducerState, Verdict, next_sequence};
-pub use replica::{Reassignment, Replica, Source};
+pub use replica::{Assignment, Replica, Source};
 pub use stale::StaleLeader;
 
 /// One partition. Its fields are in the order in which they are prefetched.
@@ -48,7 +48,7 @@ pub struct Partition {
     /// Whether `min.insync.replicas` is capped at the replica count and also holds back the high
     /// watermark, as from 3.7 (KIP-966).
     pub has_strict_min_isr: bool,
-    /// Whether replicas that are not in sync get records at a limited rate only.
+    /// Whether any bit of `throttled` is set.
     pub is_throttled: bool,
     /// Its topic.
     pub topic: TopicIndex,
@@ -81,8 +81,10 @@ pub struct Partition {
     pub injected: VecDeque<ErrorCode>,
     /// Its number in the topic.
     pub number: u32,
-    /// Where it moves to.
-    pub reassignment: Option<Reassignment>,
+    /// Set while a reassignment is in progress.
+    pub reassignment: Option<Box<Assignment>>,
+    /// One bit for each broker that its topic throttles as a leader, and as a follower.
+    pub throttled: [u128; 2],
     /// Where each leader epoch began in it.
     pub epochs: LeaderEpochs,
     /// What replicas hold that this log lacks.
@@ -158,6 +160,7 @@ impl Partition {
             pending_isr: None,
             reassignment: None,
             is_throttled: false,
+            throttled: [0; 2],
             leaving: Vec::new(),
             purgatory: Purgatory::new(),
             injected: VecDeque::new(),
@@ -250,11 +253,11 @@ impl Partition {
         if part.base_sequence < 0 {
             return Verdict::Append;
         }
+        if (self.transactions()).is_some_and(|it| it.has_open(part.producer_id)) {
+            return Verdict::Refuse(ErrorCode::InvalidTxnState);
+        }
         let latest = producers.get(producer.index());
-        let mut states = latest
-            .into_iter()
-            .flat_map(ProducerState::with_predecessors);
-        let state = states.find(|state| state.producer_id() == part.producer_id);
+        let state = latest.and_then(|it| it.find(part.producer_id));
         // Without state any sequence is accepted.
         state.map_or(Verdict::Append, |state| state.judge(part))
     }
@@ -264,11 +267,9 @@ impl Partition {
         let batch = batch_of(producer, part, Content::Plain);
         let base_offset = self.extend_log(batch, now);
         self.note_compression(part);
-        if part.base_sequence >= 0
-            && let Some(last_write) =
-                remember(&mut self.producers, producer, part, (base_offset, now))
-        {
-            self.retire(last_write);
+        if part.base_sequence >= 0 {
+            remember(&mut self.producers, producer, part, (base_offset, now));
+            self.retire_oldest(producer);
         }
         base_offset
     }

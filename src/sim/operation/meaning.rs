@@ -151,10 +151,11 @@ impl Meaning {
     }
 
     pub(crate) fn topics(self, topics: &[TopicIndex], config: &Config) -> Self {
-        let known = topics.iter().filter_map(|it| config.topics.get(it.index()));
-        known
-            .map(|it| it.name.as_str())
-            .fold(self, Self::topic_named)
+        let name = |it: &TopicIndex| match config.topics.get(it.index()) {
+            Some(topic) => Some(topic.name.as_str()),
+            None => it.internal_name(),
+        };
+        topics.iter().filter_map(name).fold(self, Self::topic_named)
     }
 
     pub(crate) fn partition(self, partition: TopicPartition, config: &Config) -> Self {

@@ -123,8 +123,8 @@ pub enum ConsumerRequest {
     Heartbeat(Identity),
     /// `LeaveGroup`.
     Leave(Identity, Leaving),
-    /// `OffsetCommit`: the next offset to read of each partition.
-    Commit(Identity, Vec<(PartitionIndex, u64)>),
+    /// `OffsetCommit`. `None` stands for a negative offset, which replaces the committed one.
+    Commit(Identity, Vec<(PartitionIndex, Option<Commit>)>),
     /// `OffsetFetch`.
     Committed(GroupIndex, Vec<PartitionIndex>),
     /// `ListOffsets`.
@@ -149,6 +149,30 @@ impl ConsumerRequest {
             Self::ListOffsets(..) => Api::ListOffsets,
             Self::Fetch(_) => Api::Fetch,
         })
+    }
+}
+
+/// The leader epoch of a position whose last record is unknown.
+pub const NO_EPOCH: i32 = -1;
+
+/// A committed offset.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Commit {
+    /// The next offset to read.
+    pub offset: u64,
+    /// The leader epoch of the record before it, or [`NO_EPOCH`].
+    pub epoch: i32,
+    /// Only real clients set it.
+    pub metadata: Option<Arc<str>>,
+}
+
+impl From<u64> for Commit {
+    fn from(offset: u64) -> Self {
+        Self {
+            offset,
+            epoch: NO_EPOCH,
+            metadata: None,
+        }
     }
 }
 
@@ -227,8 +251,11 @@ pub struct FetchPart {
     pub order: (u64, u32),
     /// First offset wanted.
     pub from: u64,
-    /// Offset after the last record in the response.
+    /// Offset after the last record in the response. After a truncation, it is the offset at which
+    /// the logs diverge, and so below `from`.
     pub to: u64,
+    /// The leader epoch of the record before `from` in a request, and before `to` in a response.
+    pub epoch: i32,
     /// Bytes of records in the response.
     pub bytes: u64,
     /// How long the consumer takes to decompress them.
@@ -249,6 +276,7 @@ impl FetchPart {
             order,
             from,
             to: from,
+            epoch: NO_EPOCH,
             bytes: 0,
             decompression: SimSpan::ZERO,
             high_watermark: 0,
@@ -276,8 +304,10 @@ pub enum ConsumerResponse {
     Joined(Box<Joined>),
     /// What this member reads from now on.
     Assigned(Vec<PartitionIndex>),
-    /// The next offset to read of each partition, where there is one.
-    Offsets(Vec<(PartitionIndex, Result<Option<u64>, ErrorCode>)>),
+    /// The result of `ListOffsets`.
+    Offsets(Vec<(PartitionIndex, Result<u64, ErrorCode>)>),
+    /// The result of `OffsetFetch`.
+    Committed(Vec<(PartitionIndex, Result<Option<Commit>, ErrorCode>)>),
     /// It failed.
     Error(ErrorCode),
     /// The client is not authorized, and `poll()` throws this.

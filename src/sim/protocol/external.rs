@@ -30,6 +30,7 @@ pub(crate) enum ExternalRequest {
         parts: Vec<Part>,
         /// See [`Details::Produce`].
         invalid: Vec<Option<ErrorCode>>,
+        known: KnownErrors,
         transaction: Option<TxnAsk>,
     },
     Transactional(TxnAsk, Details),
@@ -48,7 +49,7 @@ pub(crate) enum Details {
     /// The member that commits offsets in a transaction (KIP-447).
     Source(Identity),
     /// By part: the error for its records, which a broker cannot read.
-    Produce(Vec<Option<ErrorCode>>),
+    Produce(Vec<Option<ErrorCode>>, KnownErrors),
     Fetch(FetchSettings),
     /// From `JoinGroup` v4, a new member joins twice (KIP-394).
     Join {
@@ -105,6 +106,8 @@ impl Protocols {
 pub(crate) struct Generation {
     pub(crate) protocol: Arc<str>,
     pub(crate) leader: MemberId,
+    /// The previous id of a static leader that returns to a stable group, and must not assign.
+    pub(crate) replaced_leader: Option<MemberId>,
     /// For the leader: each member's instance id and metadata.
     pub(crate) members: Vec<(MemberId, Option<Arc<str>>, Opaque)>,
 }

@@ -32,6 +32,8 @@ pub struct PartitionImage {
     pub leader: Option<BrokerIndex>,
     /// Leader epoch.
     pub epoch: u32,
+    /// Grows with every change of the leader, the ISR or the assignment.
+    pub partition_epoch: u32,
     /// In-sync replicas.
     pub isr: Vec<BrokerIndex>,
     /// Replicas that left the ISR while too few remained, and may lead when it is empty.
@@ -59,6 +61,7 @@ impl PartitionImage {
         Self {
             leader: isr.first().copied(),
             epoch: 0,
+            partition_epoch: 0,
             isr,
             elr: Vec::new(),
             last_known_leader: None,

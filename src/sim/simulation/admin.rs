@@ -1,8 +1,8 @@
 //! Validates admin requests. Simplification: they reach the controller without network delay.
 
 use crate::kafka::config::broker::dynamic::Level;
-use crate::sim::cluster::NO_CONTROLLER;
-use crate::sim::command::Command;
+use crate::sim::cluster::{NO_CONTROLLER, ReassignFailure};
+use crate::sim::command::{Command, Layout, Placement, Reassign};
 use crate::sim::ids::{BrokerIndex, TopicIndex};
 use crate::sim::simulation::Simulation;
 use crate::sim::time::SimTime;
@@ -39,6 +39,26 @@ impl Simulation {
             }
             _ => Ok(()),
         }
+    }
+
+    /// The existing topic that a new name collides with.
+    pub(crate) fn colliding_topic(&self, name: &str) -> Option<&str> {
+        self.cluster.colliding_topic(&self.config, name)
+    }
+
+    /// The partition count and replication factor that a new topic gets.
+    pub(crate) fn layout_counts(&self, layout: &Layout) -> (u32, usize) {
+        self.cluster.counts(layout)
+    }
+
+    /// Why `kafka-reassign-partitions.sh` would fail now, although its own checks pass.
+    pub(crate) fn reassign_failure(&self, command: &Reassign) -> Option<ReassignFailure> {
+        self.cluster.reassign_failure(&self.config, command)
+    }
+
+    /// The brokers whose throttles that tool removes for a plan.
+    pub(crate) fn brokers_to_clear(&self, plan: &[Placement]) -> Vec<BrokerIndex> {
+        self.cluster.brokers_to_clear(plan)
     }
 
     /// The dynamic configuration of a broker, or the default of the cluster.

@@ -8,6 +8,7 @@ mod process;
 
 use std::sync::Arc;
 
+use crate::kafka::acl::{AclOperation, ResourceType};
 use crate::kafka::settings::{Acks, JavaProducerSettings};
 use crate::sim::command::{Command, ProducerFault};
 use crate::sim::config::{ClientConfig, TOPICS_MAX, TopicConfig};
@@ -109,6 +110,12 @@ impl Simulation {
             }) => all.iter().try_for_each(|&it| self.check_simulated(it)),
             _ => Ok(()),
         })
+    }
+
+    pub(crate) fn allows_real_clients(&self, operation: AclOperation, topic: TopicIndex) -> bool {
+        let resource = (ResourceType::Topic, self.config.topic_name(topic));
+        let client = self.external_producer().map(ClientIndex::Producer);
+        client.is_some_and(|it| self.access.allows(it, operation, resource))
     }
 
     pub(crate) fn has_real_records(&self, topic: TopicIndex) -> bool {
@@ -240,6 +247,7 @@ impl Simulation {
                 timeout_ms,
                 parts,
                 invalid,
+                known,
                 transaction,
             } => {
                 (request.api, request.acks, request.timeout_ms) =
@@ -249,7 +257,7 @@ impl Simulation {
                     self.cluster.keep_batches(part.partition, channel.producer);
                 }
                 let is_idempotent = parts.iter().all(|it| it.producer_id >= 0);
-                (request.parts, details) = (parts, Details::Produce(invalid));
+                (request.parts, details) = (parts, Details::Produce(invalid, known));
                 self.note_guarantees(channel.producer, acks, is_idempotent);
             }
             ExternalRequest::Transactional(ask, given) => {

@@ -1,7 +1,8 @@
 //! Views of partitions, which combine the log, the controller's metadata and producers' queues.
 
-use crate::sim::ids::{PartitionIndex, ProducerIndex};
+use crate::sim::ids::{PartitionIndex, ProducerIndex, TopicIndex, TopicPartition};
 use crate::sim::simulation::Simulation;
+use crate::sim::time::SimTime;
 use crate::sim::view::PartitionView;
 use crate::sim::view::queues::PartitionQueue;
 
@@ -70,6 +71,45 @@ impl Simulation {
         view
     }
 
+    /// The partitions of a topic as Kafka's tools describe them. The topic may be internal.
+    pub(crate) fn described_partitions(&self, topic: TopicIndex) -> Vec<PartitionView> {
+        let names = (0..).map(|number| TopicPartition { topic, number });
+        names.map_while(|it| self.described_partition(it)).collect()
+    }
+
+    /// A partition of `__consumer_offsets` has only replicas, and no valid index.
+    pub(crate) fn described_partition(&self, name: TopicPartition) -> Option<PartitionView> {
+        if let Some(index) = self.cluster.find(name) {
+            return Some(self.partition_state(index));
+        }
+        let (replicas, leader) = self.cluster.offsets_partition(name)?;
+        let is_in_sync = |it: &_| self.cluster.is_unfenced(*it);
+        Some(PartitionView {
+            leader,
+            isr: replicas.iter().copied().filter(is_in_sync).collect(),
+            min_isr: 1,
+            replicas: replicas.to_vec(),
+            ..PartitionView::empty(PartitionIndex::new(u32::MAX, name))
+        })
+    }
+
+    /// When a running leader last gave up a partition to which a producer was writing, and which.
+    pub(crate) fn last_handover(
+        &self,
+        producer: ProducerIndex,
+    ) -> Option<(SimTime, PartitionIndex)> {
+        self.cluster.controller().last_handover(producer)
+    }
+
+    /// The internal topics that brokers have created by now.
+    pub(crate) fn internal_topics(&self) -> impl Iterator<Item = TopicIndex> {
+        let offsets = self.cluster.offsets_partitions().next().map(|it| it.topic);
+        let has_ids = self.cluster.has_transactional_ids();
+        offsets
+            .into_iter()
+            .chain(has_ids.then_some(TopicIndex::TRANSACTION_STATE))
+    }
+
     /// What one producer holds for each partition that it has sent to.
     pub(crate) fn partition_queues(&self, producer: ProducerIndex) -> Vec<PartitionQueue> {
         let mut queues = self.producers[producer.index()].partition_queues();
@@ -108,7 +148,7 @@ impl Simulation {
         view.min_isr = partition.effective_min_isr();
         view.replicas.clear();
         view.replicas.extend(partition.assignment());
-        (view.adding, view.removing) = (partition.adding(), partition.removing());
+        (view.adding, view.removing) = (partition.adding().into(), partition.removing().into());
         view.log_start_offset = partition.log.start_offset();
         view.log_end_offset = partition.log.end_offset();
         view.high_watermark = partition.high_watermark;

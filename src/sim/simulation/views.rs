@@ -207,11 +207,7 @@ impl Simulation {
         election: ElectionType,
         partition: Option<TopicPartition>,
     ) -> Vec<(TopicPartition, ElectionOutcome)> {
-        let planned = self.cluster.plan_election(election, partition);
-        let named = planned.into_iter();
-        named
-            .map(|(index, outcome)| (index.name(), outcome))
-            .collect()
+        self.cluster.plan_election(election, partition)
     }
 
     /// Partitions that move to other brokers now.

@@ -66,6 +66,13 @@ impl Coverage {
         covered.next = covered.next.max(read.end);
     }
 
+    /// The records that the group has read from `offset` on were truncated, so it reads new ones.
+    pub(crate) fn truncate(&mut self, group: GroupIndex, partition: TopicPartition, offset: u64) {
+        if let Some(covered) = self.0[group.index()].get_mut(&partition) {
+            covered.next = covered.next.min(offset);
+        }
+    }
+
     /// A partition that ends at `end` is deleted. Its offsets begin at zero if it is created again.
     pub(crate) fn delete(&mut self, partition: TopicPartition, end: u64) {
         for covered in self.0.iter_mut().filter_map(|it| it.get_mut(&partition)) {

@@ -34,8 +34,8 @@ impl<'a> RealBuffer<'a> {
     pub(super) fn read(scene: &'a Scene<'a>, pane: Pane) -> Option<Self> {
         let real = scene.session.real_clients()?;
         let gauges: &[Gauge] = match pane {
-            Pane::Fill => &[Gauge::BufferFill, Gauge::QueueTime],
-            Pane::Wait => &[Gauge::WaitRatio, Gauge::EstimatedQueueTime],
+            Pane::Fill => &[Gauge::BufferFill, Gauge::EstimatedQueueTime],
+            Pane::Wait => &[Gauge::WaitRatio],
             _ => return None,
         };
         let is_real = scene.is_real_producer()
@@ -72,9 +72,9 @@ impl<'a> RealBuffer<'a> {
                  {bootstrap}"
             ),
             (Pane::Fill, Some(_)) => {
-                "The client has pushed no metrics (KIP-714), so its buffer is unknown.".to_owned()
+                "No client has sent metrics, or a record with a current timestamp.".to_owned()
             }
-            _ => "No client has sent metrics, or a record with a current timestamp.".to_owned(),
+            _ => "No client has pushed a wait ratio (KIP-714). Only Java's has one.".to_owned(),
         }
     }
 
@@ -83,7 +83,6 @@ impl<'a> RealBuffer<'a> {
         let (name, source) = match gauge {
             Gauge::BufferFill => ("used", "pushed"),
             Gauge::WaitRatio => ("reported", "pushed"),
-            Gauge::QueueTime => ("queue time", "pushed"),
             Gauge::EstimatedQueueTime => ("estimated queue time", "batch"),
         };
         let now = self.scene.now();
@@ -107,7 +106,7 @@ fn label(gauge: Gauge) -> fn(f64) -> String {
     match gauge {
         Gauge::BufferFill => number::percent,
         Gauge::WaitRatio => wait::axis_label,
-        Gauge::QueueTime | Gauge::EstimatedQueueTime => number::seconds,
+        Gauge::EstimatedQueueTime => number::seconds,
     }
 }
 

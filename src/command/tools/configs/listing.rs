@@ -22,9 +22,7 @@ use crate::text::strings::escaped;
 
 const STATIC: &str = "STATIC_BROKER_CONFIG";
 /// The defaults of the topic keys that the simulation does not read.
-const OTHER_TOPIC_DEFAULTS: [(&str, &str); 9] = [
-    ("follower.replication.throttled.replicas", ""),
-    ("leader.replication.throttled.replicas", ""),
+const OTHER_TOPIC_DEFAULTS: [(&str, &str); 7] = [
     ("local.retention.bytes", "-2"),
     ("local.retention.ms", "-2"),
     ("remote.log.copy.disable", "false"),
@@ -165,10 +163,8 @@ impl Query for Listing {
         let (topics, mut stderr) = (existing_topics(simulation), String::new());
         let stdout = match self {
             Self::Topics => topics.map(|it| describe_topic(it, simulation)).collect(),
-            Self::TopicKeys(only) => topics
-                .filter(|it| only.is_none_or(|only| only == *it))
-                .map(|it| topic_keys(it, simulation))
-                .collect(),
+            Self::TopicKeys(Some(it)) => topic_keys(*it, simulation),
+            Self::TopicKeys(None) => topics.map(|it| topic_keys(it, simulation)).collect(),
             Self::BrokerKeys(only) => {
                 let brokers = only.map_or_else(|| listed_brokers(simulation), |it| vec![it]);
                 let texts = brokers.into_iter().map(|it| broker_keys(it, simulation));
@@ -194,7 +190,7 @@ impl Query for Listing {
 
 fn topic_keys(topic: TopicIndex, simulation: &Simulation) -> String {
     let config = simulation.config();
-    let name = &config.topics[topic.index()].name;
+    let name = config.topic_name(topic);
     let mut text = format!("All configs for topic {name} are:\n");
     let mut keys: Vec<_> = topic::table().collect();
     keys.stable_sort_by_key(|key| key.name);

@@ -19,7 +19,7 @@ use crate::text::strings::append;
 pub fn completed(command: &Command, config: &Config) -> Option<String> {
     let of = match command {
         Command::SetTopic { topic, .. } => {
-            format!("config for topic {}", config.topics[topic.index()].name)
+            format!("config for topic {}", config.topic_name(*topic))
         }
         Command::SetBroker { broker, .. } => match broker {
             Some(broker) => format!("config for broker {}", config.brokers[broker.index()].id),
@@ -50,8 +50,8 @@ pub(crate) fn altered(command: &Command, simulation: &Simulation) -> Result<Stri
 
 /// `--describe` of a topic.
 pub(crate) fn describe_topic(topic: TopicIndex, simulation: &Simulation) -> String {
-    let name = &simulation.config().topics[topic.index()].name;
-    if simulation.partitions_of(topic) == 0 {
+    let name = simulation.config().topic_name(topic);
+    if simulation.partitions_of(topic) == 0 && topic.internal_name().is_none() {
         return format!("The topic '{name}' doesn't exist and doesn't have dynamic config.\n");
     }
     let mut text = format!("Dynamic configs for topic {name} are:\n");

@@ -17,7 +17,7 @@ use super::{KafkaReassignPartitions, current_json, partition_json, plan_json};
 use crate::command::names::Names;
 use crate::command::parse::Resolver;
 use crate::command::problem::Problem;
-use crate::command::tools::common::{joined, partition_views, topic_name};
+use crate::command::tools::common::{joined, topic_name};
 
 const USAGE: &str = "usage: kafka-reassign-partitions.sh --generate --broker-list 1,2,3 \
                      --topics-to-move-json-file '{\"version\":1,\"topics\":[{\"topic\":\
@@ -58,9 +58,8 @@ impl Resolver<'_> {
         for entry in listed {
             let name = entry.get("topic").and_then(Value::as_str);
             let name = name.ok_or_else(|| wrong("each entry of `topics` needs a `topic`"))?;
-            let found = self.names.topic(name);
-            let topic = found.filter(|topic| self.names.partitions_of(*topic) > 0);
-            let topic = topic.ok_or_else(|| wrong(&format!("unknown topic `{name}`")))?;
+            let topic = self.admin_topic(name);
+            let topic = topic.map_err(|_| wrong(&format!("unknown topic `{name}`")))?;
             if !topics.contains(&topic) {
                 topics.push(topic);
             }
@@ -96,7 +95,7 @@ pub(crate) fn answer(
     let mut topics = topics.to_vec();
     topics.stable_sort_by_key(|&topic| topic_name(simulation, topic));
     for topic in topics {
-        let views = partition_views(simulation, topic);
+        let views = simulation.described_partitions(topic);
         let factor = views.first().map_or(0, |view| view.replicas.len());
         if factor > brokers.len() {
             return Err(format!(
@@ -108,8 +107,7 @@ pub(crate) fn answer(
         for view in &views {
             current.push(current_json(view, simulation));
             let replicas = spread(view.number as usize, factor, brokers);
-            let any = |_| "any".to_owned();
-            proposed.push(partition_json(view, &replicas, any, simulation));
+            proposed.push(partition_json(view, &replicas, |_| None, simulation));
         }
     }
     Ok(format!(

@@ -19,7 +19,7 @@ use crate::command::problem::{Kind, Problem};
 /// Characters of a topic's name at most.
 const NAME_CHARS_MAX: usize = 249;
 /// Topics of the cluster itself.
-const INTERNAL: [&str; 3] = [
+pub(crate) const INTERNAL: [&str; 3] = [
     "__consumer_offsets",
     "__transaction_state",
     "__cluster_metadata",

@@ -1,11 +1,12 @@
 //! `kafka-topics.sh --list` and `--describe` of the topics that a regular expression selects.
 
 use super::describe_line;
-use super::output::describe_topics;
+use super::output::{all_topics, describe_topics};
 use crate::command::names::Names;
 use crate::command::reply::Reply;
+use crate::command::tools::common::flag;
 use crate::command::tools::query::Query;
-use crate::compact::Sort;
+use crate::compact::{Sort, SortedSet};
 use crate::sim::Simulation;
 use crate::sim::command::TopicFilter;
 use crate::sim::config::Config;
@@ -14,9 +15,11 @@ use crate::sim::operation::Verb;
 use crate::sim::operation::meaning::Meaning;
 
 pub(super) struct Matching {
-    pub(super) pattern: String,
+    /// `None` selects every topic.
+    pub(super) pattern: Option<String>,
     pub(super) topics: Vec<TopicIndex>,
     pub(super) shown: Shown,
+    pub(super) excludes_internal: bool,
 }
 
 #[derive(Clone, Copy)]
@@ -31,8 +34,11 @@ impl Query for Matching {
             Shown::Names => Verb::ListTopics,
             Shown::Partitions(_) => Verb::DescribeTopics,
         };
+        let Some(pattern) = &self.pattern else {
+            return Meaning::read(verb);
+        };
         Meaning::read(verb)
-            .topic_named(&self.pattern)
+            .topic_named(pattern)
             .topics(&self.topics, config)
     }
 
@@ -41,14 +47,17 @@ impl Query for Matching {
             Shown::Names => super::LIST_LINE.to_owned(),
             Shown::Partitions(filter) => describe_line(None, filter, names),
         };
-        format!("{start} --topic {}", shell_words::quote(&self.pattern))
+        let exclusion = self.excludes_internal.then_some(" --exclude-internal");
+        start + &flag("--topic", self.pattern.as_ref()) + exclusion.unwrap_or("")
     }
 
     fn output(&self, simulation: &Simulation) -> Result<Reply, String> {
-        let topics = self.topics.iter();
+        let all: SortedSet<_> = all_topics(simulation).collect();
+        let exists = |it: &&TopicIndex| all.contains(*it);
+        let topics = self.topics.iter().filter(exists);
         let mut parts: Vec<String> = topics
             .map(|&topic| match self.shown {
-                Shown::Names => format!("{}\n", simulation.config().topics[topic.index()].name),
+                Shown::Names => format!("{}\n", simulation.config().topic_name(topic)),
                 Shown::Partitions(filter) => describe_topics(Some(topic), filter, simulation),
             })
             .collect();

@@ -4,9 +4,8 @@
 //! hash map; `TopicId` is made of the name and the seed; `Configs` has no hash order.
 
 use crate::command::problem::CommandProblem;
-use crate::command::tools::common::{
-    broker_ids, existing_topics, joined, partition_views, topic_name, uuid,
-};
+use crate::command::reply::Reply;
+use crate::command::tools::common::{broker_ids, existing_topics, joined, topic_name, uuid};
 use crate::compact::Sort;
 use crate::kafka::config::broker::dynamic::Level;
 use crate::kafka::message::TOPICS_COMMAND_ERROR;
@@ -25,8 +24,13 @@ pub fn refusal(text: &str, line: &str) -> CommandProblem {
     )
 }
 
+/// The internal topics come last.
+pub(super) fn all_topics(simulation: &Simulation) -> impl Iterator<Item = TopicIndex> {
+    existing_topics(simulation).chain(simulation.internal_topics())
+}
+
 pub(crate) fn list(simulation: &Simulation) -> String {
-    let mut names: Vec<&str> = existing_topics(simulation)
+    let mut names: Vec<&str> = all_topics(simulation)
         .map(|topic| topic_name(simulation, topic))
         .collect();
     names.stable_sort();
@@ -39,24 +43,45 @@ pub(crate) fn describe_topics(
     filter: Option<TopicFilter>,
     simulation: &Simulation,
 ) -> String {
-    existing_topics(simulation)
-        .filter(|topic| only.is_none_or(|only| only == *topic))
-        .map(|topic| match filter {
-            Some(filter) => filtered(simulation, topic, filter),
-            None => describe(simulation, topic),
-        })
-        .collect()
+    let of = |topic| match filter {
+        Some(filter) => filtered(simulation, topic, filter),
+        None => describe(simulation, topic),
+    };
+    if let Some(topic) = only {
+        return of(topic);
+    }
+    let is_counted = |&it: &TopicIndex| it != TopicIndex::CONSUMER_OFFSETS || !is_health(filter);
+    all_topics(simulation).filter(is_counted).map(of).collect()
+}
+
+/// Whether a filter selects the partitions that a broker metric counts.
+fn is_health(filter: Option<TopicFilter>) -> bool {
+    filter.is_some_and(|it| it != TopicFilter::WithOverrides)
+}
+
+/// A filter over all topics. It agrees with the metrics, which do not count `__consumer_offsets`.
+pub(crate) fn filter_all(filter: TopicFilter, simulation: &Simulation) -> Reply {
+    let topic = TopicIndex::CONSUMER_OFFSETS;
+    let mut reply = Reply::from(describe_topics(None, Some(filter), simulation));
+    if is_health(Some(filter))
+        && simulation.internal_topics().any(|it| it == topic)
+        && !filtered(simulation, topic, filter).is_empty()
+    {
+        reply.stderr += "# kdrill: as in the metrics, __consumer_offsets is left out; name it with \
+                         --topic\n";
+    }
+    reply
 }
 
 /// What of a topic a filter lets through.
 fn filtered(simulation: &Simulation, topic: TopicIndex, filter: TopicFilter) -> String {
-    let views = partition_views(simulation, topic);
+    let views = simulation.described_partitions(topic);
     if filter == TopicFilter::WithOverrides {
         return summary(simulation, topic, &views).unwrap_or_default();
     }
     let is_shown = |view: &PartitionView| match filter {
         TopicFilter::WithOverrides => false,
-        TopicFilter::UnderReplicated => view.isr.len() < view.replicas.len(),
+        TopicFilter::UnderReplicated => view.isr.len() < replication_factor(view),
         TopicFilter::Unavailable => view.leader.is_none(),
         TopicFilter::UnderMinIsr => view.isr.len() < view.min_isr,
         TopicFilter::AtMinIsr => view.isr.len() == view.min_isr,
@@ -68,7 +93,7 @@ fn filtered(simulation: &Simulation, topic: TopicIndex, filter: TopicFilter) -> 
 }
 
 fn describe(simulation: &Simulation, topic: TopicIndex) -> String {
-    let views = partition_views(simulation, topic);
+    let views = simulation.described_partitions(topic);
     let Some(mut text) = summary(simulation, topic, &views) else {
         return String::new();
     };
@@ -78,7 +103,15 @@ fn describe(simulation: &Simulation, topic: TopicIndex) -> String {
 
 /// The first line of a topic's description, if the topic exists.
 fn summary(simulation: &Simulation, topic: TopicIndex, views: &[PartitionView]) -> Option<String> {
-    let (first, settings) = (views.first()?, simulation.topic_settings(topic)?);
+    let first = views.first()?;
+    let internal = TopicSettings {
+        min_insync_replicas: first.min_isr as u32,
+        ..TopicSettings::defaults()
+    };
+    let settings = match topic.internal_name() {
+        Some(_) => &internal,
+        None => simulation.topic_settings(topic)?,
+    };
     let name = topic_name(simulation, topic);
     Some(format!(
         "Topic: {name}\tTopicId: {}\tPartitionCount: {}\tReplicationFactor: {}\tConfigs: {}\n",
@@ -87,9 +120,14 @@ fn summary(simulation: &Simulation, topic: TopicIndex, views: &[PartitionView]) 
             simulation.config().seed ^ u64::from(simulation.deletions_of(topic))
         ),
         views.len(),
-        first.replicas.len(),
+        replication_factor(first),
         configs(settings, simulation.topic_configs(topic)),
     ))
+}
+
+/// Without the replicas that a reassignment adds.
+fn replication_factor(view: &PartitionView) -> usize {
+    view.replicas.len() - view.adding.len()
 }
 
 fn describe_partition(simulation: &Simulation, view: &PartitionView) -> String {

@@ -142,7 +142,11 @@ pub(super) fn focus_gap(spec: &Spec, simulation: &Simulation) -> Option<String> 
         FactKind::OutOfOrderRead,
     ];
     let kinds = OF_GROUPS.map(FactKind::name).into_iter();
-    (kinds.chain([OccurrenceKind::StaticMemberRejoined.into()])).find(|it| is_about(spec, it))?;
+    let others = [
+        OccurrenceKind::StaticMemberRejoined,
+        OccurrenceKind::TruncationDetected,
+    ];
+    (kinds.chain(others.map(Into::into))).find(|it| is_about(spec, it))?;
     let config = simulation.config();
     let group = (config.group_indices()).find(|&it| !simulation.focus().has_group(it))?;
     let name = names::shown(&config.groups[group.index()].name);

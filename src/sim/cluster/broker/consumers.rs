@@ -200,10 +200,8 @@ impl Cluster {
                 let partition = &self.partitions[index.index()];
                 let offset = match partition.readable_by(at, isolation) {
                     None => Err(ErrorCode::NotLeaderOrFollower),
-                    Some(_) if reset == OffsetReset::Earliest => {
-                        Ok(Some(partition.log.start_offset()))
-                    }
-                    Some(end) => Ok(Some(end)),
+                    Some(_) if reset == OffsetReset::Earliest => Ok(partition.log.start_offset()),
+                    Some(end) => Ok(end),
                 };
                 (index, offset)
             })

@@ -99,7 +99,7 @@ impl Disk {
     }
 }
 
-pub(crate) fn transfer_time(bytes: u64, rate: u64) -> SimSpan {
+fn transfer_time(bytes: u64, rate: u64) -> SimSpan {
     let nanos = u128::from(bytes) * u128::from(NANOS_PER_SECOND) / u128::from(rate.max(1));
     SimSpan::from_nanos(u64::try_from(nanos).unwrap_or(u64::MAX))
 }

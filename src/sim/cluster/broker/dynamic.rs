@@ -4,21 +4,20 @@
 //! cluster, and the broker's file. A change takes effect with the metadata that brings it.
 //! Source: `DynamicBrokerConfig`, `ConfigurationControlManager`.
 //!
-//! Simplifications: all replicas of a partition have the settings of its leader; a broker has one
-//! replication throttle, the lower of the two; of the thread counts only `num.io.threads` acts.
+//! Simplifications: all replicas of a partition have the settings of its leader; replication
+//! throttles apply at once; of the thread counts only `num.io.threads` acts.
 
 use std::sync::Arc;
 
 use crate::kafka::config::broker::dynamic::{self, Level, THROTTLES};
-use crate::kafka::config::{broker, topic};
+use crate::kafka::config::{ConfigKey, broker, topic};
 use crate::kafka::settings::{BrokerSettings, TopicSettings};
 use crate::sim::cluster::Cluster;
+use crate::sim::cluster::controller::configs::MIN_ISR;
 use crate::sim::cluster::controller::election::Eligible;
 use crate::sim::config::Config;
 use crate::sim::ids::{BrokerIndex, TopicIndex};
 use crate::sim::runtime::context::Context;
-
-const MIN_ISR: &str = "min.insync.replicas";
 
 /// The dynamic configurations of brokers, as the controller has them.
 #[derive(Clone, Debug)]
@@ -40,16 +39,6 @@ impl Dynamic {
         Self {
             levels: Arc::new(levels),
             is_changed: false,
-        }
-    }
-
-    /// `kafka-reassign-partitions.sh` has throttled all brokers, or lifted that.
-    pub(crate) fn note_throttle(&mut self, rate: Option<u64>) {
-        let rate = rate.map(|rate| rate.to_string());
-        for level in &mut Arc::make_mut(&mut self.levels)[1..] {
-            for key in THROTTLES {
-                dynamic::apply(level, &[(key.name.to_owned(), rate.clone())]);
-            }
         }
     }
 
@@ -134,19 +123,50 @@ impl Cluster {
         changes: &[(String, Option<String>)],
     ) {
         self.dynamic.change(broker, changes);
-        // Whom it may elect the controller decides by the default of the cluster, and at once.
+        self.apply_throttle_rates();
+        // Unlike that of a topic, a broker's setting is written even if its value stays.
+        let clears_elr = self.controller.tracks_elr() && changes.iter().any(|it| it.0 == MIN_ISR);
+        // The controller reads the cluster's default at once, also for partitions without a leader.
         let defaults = self.log_defaults(ctx.config, None);
         for (topic, partitions) in (0..).map(TopicIndex).zip(&self.topics) {
-            let may = self
-                .settings_over(ctx.config, topic, &defaults)
-                .unclean_leader_election;
+            let new = self.settings_over(ctx.config, topic, &defaults);
             for index in partitions.iter() {
-                self.partitions[index.index()]
-                    .settings
-                    .unclean_leader_election = may;
+                let settings = &mut self.partitions[index.index()].settings;
+                settings.unclean_leader_election = new.unclean_leader_election;
+                if clears_elr {
+                    settings.min_insync_replicas = new.min_insync_replicas;
+                }
             }
         }
-        self.publish(ctx, self.controller.image().clone());
+        let mut image = self.controller.image().clone();
+        if clears_elr {
+            let all: Vec<_> = self.partitions_in(&image).collect();
+            Self::clear_elr(&mut image, &all);
+        }
+        self.publish(ctx, image);
+    }
+
+    /// Sets or removes both replication throttles of some brokers. One that is down keeps its own.
+    pub(crate) fn set_throttle_rates(&mut self, brokers: &[BrokerIndex], rate: Option<u64>) {
+        let change = |key: &ConfigKey| (key.name.to_owned(), rate.map(|it| it.to_string()));
+        let changes: Vec<_> = THROTTLES.iter().map(change).collect();
+        for &broker in brokers {
+            if self.brokers[broker.index()].is_serving() {
+                let levels = Arc::make_mut(&mut self.dynamic.levels);
+                dynamic::apply(&mut levels[place(Some(broker))], &changes);
+            }
+        }
+        self.apply_throttle_rates();
+    }
+
+    fn apply_throttle_rates(&mut self) {
+        let (default, levels) = (&self.dynamic.levels[0], &self.dynamic.levels[1..]);
+        for (broker, own) in self.brokers.iter_mut().zip(levels) {
+            for (quota, key) in broker.throttle.quotas.iter_mut().zip(THROTTLES) {
+                let rate = own.get(key.name).or_else(|| default.get(key.name));
+                quota.rate = rate.and_then(|it| it.trim().parse().ok());
+            }
+        }
     }
 
     /// A broker has the latest metadata: so it has the latest configuration, and so have the
@@ -158,13 +178,7 @@ impl Cluster {
         let pairs = self
             .dynamic
             .over(&config.brokers[at.index()].given, Some(at));
-        let throttles = pairs
-            .iter()
-            .filter(|(name, _)| THROTTLES.iter().any(|key| key.name == name));
         let broker = &mut self.brokers[at.index()];
-        broker
-            .replication_quota
-            .limit(throttles.filter_map(|(_, rate)| rate.parse().ok()).min());
         let changed = settings(config, pairs);
         broker.settings.transactions = changed.transactions;
         broker.settings.requests.num_io_threads = changed.requests.num_io_threads;

@@ -9,10 +9,11 @@ use crate::kafka::settings::{FetchSettings, IsolationLevel};
 use crate::sim::cluster::Cluster;
 use crate::sim::ids::{BrokerIndex, PartitionIndex};
 use crate::sim::log::batches::FetchMinimum;
+use crate::sim::log::leader_epochs::EpochEnd;
 use crate::sim::log::partition::Partition;
 use crate::sim::log::transactions::producer_states::Hide;
 use crate::sim::protocol::consumer::{
-    CallId, Calls, ConnectionId, ConsumerRequest, ConsumerResponse, Fetch, FetchPart,
+    CallId, Calls, ConnectionId, ConsumerRequest, ConsumerResponse, Fetch, FetchPart, NO_EPOCH,
 };
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::Event;
@@ -61,10 +62,10 @@ impl Cluster {
         fetch.parts.clear();
         fetch.hidden.clear();
         let limits = self.fetch_sessions.limits(session);
-        let (mut total, mut is_refused) = (0, false);
+        let (mut total, mut available, mut is_refused) = (0, 0, false);
         self.fetch_sessions.visit(session, |at, mut part| {
             let partition = &self.partitions[part.partition.index()];
-            read_part(partition, (at, limits), total, &mut part);
+            available += read_part(partition, (at, limits), total, &mut part);
             total += part.bytes;
             is_refused |= part.error.is_some();
             if part.to > part.from && partition.transactions().is_some() {
@@ -81,7 +82,7 @@ impl Cluster {
             }
             part.error.is_none() && part.from == part.high_watermark
         });
-        is_refused || total >= u64::from(limits.min_bytes)
+        is_refused || available >= u64::from(limits.min_bytes)
     }
 
     /// The high watermark of a partition moved, or its leader is gone: waiting fetches may be done.
@@ -146,32 +147,62 @@ impl Cluster {
 }
 
 /// Reads one partition, after `total` bytes of others. The first one that has records gets a batch,
-/// however large.
+/// however large. Returns the bytes that count towards `fetch.min.bytes`: a real broker fills the
+/// limit with the beginning of the next batch.
 fn read_part(
     partition: &Partition,
     (at, limits): (BrokerIndex, FetchSettings),
     total: u64,
     part: &mut FetchPart,
-) {
+) -> u64 {
     let Some(readable_end) = partition.readable_by(at, limits.isolation) else {
         part.error = Some(ErrorCode::NotLeaderOrFollower);
-        return;
+        return 0;
     };
     part.high_watermark = readable_end;
     let log = &partition.log;
-    let room = u64::from(limits.max_bytes).saturating_sub(total);
+    let leader_epoch = partition.serving.map(|it| it.1 as i32);
+    let is_current = leader_epoch == Some(part.epoch);
+    if !is_current && let Some(end) = truncation(partition, at, part) {
+        (part.to, part.epoch) = (end.end_offset, end.epoch as i32);
+        part.error = Some(ErrorCode::OffsetOutOfRange);
+        return 0;
+    }
     if part.from < log.start_offset() || part.from > log.end_offset() {
         part.error = Some(ErrorCode::OffsetOutOfRange);
-    } else if room > 0 && part.from < readable_end {
-        let limit = room.min(u64::from(limits.max_partition_bytes));
-        let least = if total == 0 {
-            FetchMinimum::OneBatch
-        } else {
-            FetchMinimum::Nothing
-        };
-        (part.to, part.bytes) = log.read((part.from, readable_end), limit, least);
-        part.decompression = partition.decompression_time(part.bytes);
+        return 0;
     }
+    let room = u64::from(limits.max_bytes).saturating_sub(total);
+    if room == 0 || part.from >= readable_end {
+        return 0;
+    }
+    let limit = room.min(u64::from(limits.max_partition_bytes));
+    let least = if total == 0 {
+        FetchMinimum::OneBatch
+    } else {
+        FetchMinimum::Nothing
+    };
+    (part.to, part.bytes) = log.read((part.from, readable_end), limit, least);
+    part.decompression = partition.decompression_time(part.bytes);
+    if !is_current && part.to > part.from {
+        let last = partition.epochs.before(part.to).next_back();
+        part.epoch = last.map_or(NO_EPOCH, |it| it.epoch as i32);
+    }
+    if part.to < readable_end {
+        part.bytes.max(limit)
+    } else {
+        part.bytes
+    }
+}
+
+/// Where the consumer's last epoch ends in the leader's log, if that is before its position
+/// (KIP-320). A real consumer asks with `OffsetsForLeaderEpoch` before it fetches from a new leader.
+fn truncation(partition: &Partition, at: BrokerIndex, part: &FetchPart) -> Option<EpochEnd> {
+    let epoch = u32::try_from(part.epoch)
+        .ok()
+        .filter(|_| partition.is_led_by(at))?;
+    let end = partition.epochs.end_of(epoch, partition.log.end_offset())?;
+    (end.end_offset < part.from).then_some(end)
 }
 
 fn fetch_of(calls: &mut Calls, id: CallId) -> Option<(ConnectionId, &mut Fetch)> {

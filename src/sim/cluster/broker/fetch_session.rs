@@ -49,6 +49,7 @@ struct Member {
     partition: PartitionIndex,
     state: State,
     from: u64,
+    epoch: i32,
     /// The turn of the fetch with which it joined, and its order in that one.
     joined: u64,
     order: (u64, u32),
@@ -74,12 +75,12 @@ struct Watch {
 }
 
 /// All that decides whether a consumer at the end of a partition has anything to read: the leader,
-/// the log start offset, the last stable offset and the high watermark.
-type Readable = (BrokerIndex, u64, u64, u64);
+/// its epoch, the log start offset, the last stable offset and the high watermark.
+type Readable = ((BrokerIndex, u32), u64, u64, u64);
 
 /// `None` without a single leader.
 fn readable(partition: &Partition) -> Option<Readable> {
-    let (leader, _) = partition.serving.filter(|_| partition.stale.is_empty())?;
+    let leader = partition.serving.filter(|_| partition.stale.is_empty())?;
     let (start, stable) = (partition.log.start_offset(), partition.last_stable_offset());
     Some((leader, start, stable, partition.high_watermark))
 }
@@ -163,6 +164,7 @@ impl FetchSessions {
                 partition: part.partition,
                 state: State::Unread,
                 from: part.from,
+                epoch: part.epoch,
                 joined: fetch.turn,
                 order: part.order,
             };
@@ -227,7 +229,10 @@ impl FetchSessions {
         });
         session.unread.retain(|&mut slot| {
             let member = &mut members[slot as usize];
-            let part = FetchPart::new(member.partition, (slot, member.order), member.from);
+            let part = FetchPart {
+                epoch: member.epoch,
+                ..FetchPart::new(member.partition, (slot, member.order), member.from)
+            };
             if read(session.wire.broker(), part) {
                 member.state = State::CaughtUp;
             }

@@ -11,7 +11,7 @@
 //! [`REACH_AGAIN`], where a real one repeats its request until it is answered.
 
 use crate::sim::cluster::Cluster;
-use crate::sim::cluster::broker::Fencing;
+use crate::sim::cluster::controller::change::Change;
 use crate::sim::ids::{BrokerIndex, PartitionIndex};
 use crate::sim::protocol::metadata::{Image, Recovery};
 use crate::sim::runtime::context::Context;
@@ -232,20 +232,20 @@ impl Cluster {
             return ctx.queue.push(again, Rank::broker(at), event);
         }
         let mut image: Option<Image> = None;
-        for proposal in &broker.isr_requests.sent {
+        let linger = SimSpan::from_millis(broker.settings.controller.append_linger_ms);
+        for proposal in &broker.isr_requests.sent.clone() {
             let current = image.as_ref().unwrap_or(self.controller.image());
             if !self.may_be_isr(current, at, proposal) {
                 continue;
             }
             let image = image.get_or_insert_with(|| self.controller.image().clone());
-            let state = &mut image.partitions[proposal.partition.index()];
-            let was = std::mem::replace(&mut state.isr, proposal.isr.clone());
-            state.recovery = Recovery::Recovered;
-            self.controller
-                .track_eligible(&self.partitions, image, proposal.partition, &was);
-            self.complete_reassignment(image, proposal.partition);
+            image.partitions[proposal.partition.index()].recovery = Recovery::Recovered;
+            let change = Change {
+                isr: Some(proposal.isr.clone()),
+                ..Change::default()
+            };
+            self.change_partition(image, proposal.partition, change);
         }
-        let linger = SimSpan::from_millis(broker.settings.controller.append_linger_ms);
         let answered = ctx.now + linger + ctx.network.latency(ctx.network.controller(at));
         let event = Event::IsrAltered {
             broker: at,
@@ -258,16 +258,17 @@ impl Cluster {
     }
 
     /// The controller's checks (`validateAlterPartitionData`): the broker leads in that epoch, and
-    /// whoever shall join is alive.
+    /// whoever shall join is a live replica.
     fn may_be_isr(&self, image: &Image, at: BrokerIndex, proposal: &Proposal) -> bool {
         let state = image.partition(proposal.partition);
+        let partition = &self.partitions[proposal.partition.index()];
         let joins = proposal.isr.iter().filter(|b| !state.isr.contains(b));
         let mut joins = joins.copied();
         state.leader == Some(at)
             && state.epoch == proposal.leader_epoch
             && joins.all(|broker| {
-                self.controller.fencing(broker) == Fencing::Unfenced
-                    && !self.controller.is_in_controlled_shutdown(broker)
+                self.controller.is_active(image, broker)
+                    && partition.assignment().any(|it| it == broker)
             })
     }
 

@@ -11,6 +11,7 @@ use crate::sim::fact::{Appended, Fact, Flow};
 use crate::sim::ids::{BrokerIndex, PartitionIndex, ProducerIndex};
 use crate::sim::log::batches::LogBatch;
 use crate::sim::log::partition::Source;
+use crate::sim::protocol::metadata::Image;
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::queue::Rank;
 use crate::sim::time::SimTime;
@@ -31,13 +32,14 @@ impl Cluster {
         }
         let before = std::mem::replace(&mut broker.image, self.controller.shared_image());
         self.apply_configs(ctx.config, at);
-        self.apply_leaders(ctx, at);
+        self.apply_leaders(ctx, at, &before);
         self.apply_followers(ctx, at);
         self.log_epochs(ctx, at, Some(&before));
         self.serve_fetchers_of(ctx, at);
+        self.apply_coordinators(ctx, at);
     }
 
-    fn apply_leaders(&mut self, ctx: &mut Context<'_>, at: BrokerIndex) {
+    fn apply_leaders(&mut self, ctx: &mut Context<'_>, at: BrokerIndex, before: &Image) {
         let image = self.brokers[at.index()].image.clone();
         let mut is_led = vec![false; image.topics.len()];
         for index in self.brokers[at.index()].replica_of.clone() {
@@ -49,12 +51,16 @@ impl Cluster {
                 *is_led = true;
             }
             let partition = &mut self.partitions[index.index()];
-            if partition.serving != Some((at, state.epoch)) {
+            let is_new = partition.serving != Some((at, state.epoch));
+            if is_new {
                 self.make_leader(ctx, (at, state.epoch), (index, &state.isr));
             } else if partition.pending_isr.is_none() {
                 partition.isr.clone_from(&state.isr);
             }
-            if self.partitions[index.index()].advance_high_watermark() {
+            // A change of `min.insync.replicas` alone does not move the high watermark.
+            let known = before.find(index).map(|it| it.partition_epoch);
+            let is_changed = is_new || known != Some(state.partition_epoch);
+            if is_changed && self.partitions[index.index()].advance_high_watermark() {
                 self.check_purgatory(ctx, index);
             }
             self.propose_isr(ctx, (at, index), IsrChange::Expand);
@@ -84,6 +90,17 @@ impl Cluster {
         self.delete_replicas(at);
         newly.retain(|index| self.partitions[index.index()].replica(at).is_some());
         self.follow(ctx, at, &newly);
+    }
+
+    /// A broker deletes the replicas that a reassignment has taken from it.
+    pub(super) fn delete_replicas(&mut self, at: BrokerIndex) {
+        self.brokers[at.index()].replica_of.retain(|index| {
+            let is_leaving = self.partitions[index.index()].is_leaving(at);
+            if is_leaving {
+                self.partitions[index.index()].delete_replica(at);
+            }
+            !is_leaving
+        });
     }
 
     /// A broker that led learns that it does not: all who wait hear it.

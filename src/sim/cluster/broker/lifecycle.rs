@@ -119,6 +119,7 @@ impl Cluster {
         broker.handlers.clear(ctx.now);
         broker.disk.drop_queued_writes(ctx.now);
         broker.isr_requests = IsrRequests::default();
+        broker.throttle.reset();
         broker.heartbeats = Heartbeats::Regular;
         for message in std::mem::take(&mut broker.stalled) {
             match message {

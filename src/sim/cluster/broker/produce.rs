@@ -46,14 +46,22 @@ impl Cluster {
             let membership = self.membership(at, request);
             (request.acks, request.channel.producer, membership)
         };
-        let mut waiting = 0;
+        let (mut waiting, mut released) = (0, Vec::new());
         for (place, part) in parts.iter_mut().enumerate() {
             let invalid = match ctx.requests.get(id).details() {
-                Some(Details::Produce(invalid)) => invalid[place],
+                Some(Details::Produce(invalid, _)) => invalid[place],
                 _ => None,
             };
             self.append(ctx, (at, acks, membership), producer, part, invalid);
             let partition = &mut self.partitions[part.partition.index()];
+            // Requests can wait at a leader without followers once `min.insync.replicas` is lowered.
+            if part.base_offset.is_some()
+                && partition.is_led_by(at)
+                && partition.advance_high_watermark()
+                && (!partition.purgatory.is_empty() || self.transactions.waits_for_replicas())
+            {
+                released.push(part.partition);
+            }
             let is_committed = partition.high_watermark_at(at) >= part.required_offset;
             if acks == -1 && part.error.is_none() && !is_committed {
                 waiting += 1;
@@ -81,6 +89,9 @@ impl Cluster {
         self.kick_followers(ctx, at, id);
         if !ctx.config.consumers.is_empty() || self.fetch_sessions.has_any() {
             self.wake_fetches_of(ctx, id);
+        }
+        for index in released {
+            self.check_purgatory(ctx, index);
         }
     }
 
@@ -207,12 +218,10 @@ fn append_batch(
     (producer, now): (ProducerIndex, SimTime),
     part: &Part,
 ) -> u64 {
-    let base_offset = match membership {
+    match membership {
         Membership::None => partition.append(producer, part, now),
         Membership::OfTransaction(_) => partition.append_in_transaction(producer, part, now),
-    };
-    partition.advance_high_watermark();
-    base_offset
+    }
 }
 
 fn say_appended(

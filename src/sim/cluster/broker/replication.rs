@@ -270,6 +270,7 @@ impl Cluster {
             follower, leader, ..
         } = fetcher;
         let place = self.fetcher_place(follower, leader);
+        let may_start = self.may_start_fetching(ctx.now, follower, index);
         let partition = &mut self.partitions[index.index()];
         let office = partition.leadership_of(leader);
         let source = partition.replica(follower).map(|replica| replica.source);
@@ -279,8 +280,8 @@ impl Cluster {
         if from != leader {
             return;
         }
-        if office != Some(epoch) {
-            // `FENCED_LEADER_EPOCH`, `UNKNOWN_LEADER_EPOCH` or `NOT_LEADER_OR_FOLLOWER`.
+        if office != Some(epoch) || !may_start {
+            // `FENCED_LEADER_EPOCH`, `UNKNOWN_LEADER_EPOCH`, `NOT_LEADER_OR_FOLLOWER`, or a throttle.
             let backoff = self.brokers[follower.index()]
                 .settings
                 .replication
@@ -362,8 +363,10 @@ impl Cluster {
         let limits = self.brokers[follower.index()].settings.replication;
         let dirty = std::mem::take(&mut self.fetchers[place].dirty);
         let (mut taking, mut left, mut bytes) = (SmallVec::new(), SmallVec::new(), 0);
+        let mut throttled = Vec::new();
         for index in dirty {
-            let may_send = self.may_send(ctx, (follower, leader), index);
+            let is_throttled = self.partitions[index.index()].is_throttled;
+            let may_send = !is_throttled || self.may_send(ctx, (follower, leader), index);
             let partition = self.partitions.untracked(index.index());
             let Some(replica) = partition.replica_mut(follower) else {
                 continue;
@@ -387,8 +390,13 @@ impl Cluster {
                     high_watermark: partition.high_watermark_at(leader),
                 });
                 bytes += taken;
-                self.note_sent(ctx.now, (follower, leader), (index, taken));
+                if is_throttled {
+                    throttled.push((index, taken));
+                }
             }
+        }
+        for sent in throttled {
+            self.record_throttled(ctx.now, (follower, leader), sent);
         }
         let state = &mut self.fetchers[place];
         if left.is_empty() {

@@ -1,4 +1,4 @@
-//! Topics whose configuration changes while the cluster runs.
+//! The configuration overrides of topics.
 //!
 //! Simplification: a change reaches all brokers at once.
 
@@ -8,16 +8,77 @@ use crate::kafka::config::broker::dynamic::{self, Level};
 use crate::kafka::config::topic::altered;
 use crate::sim::cluster::Cluster;
 use crate::sim::cluster::controller::quorum::NO_CONTROLLER;
+use crate::sim::config::Config;
 use crate::sim::ids::TopicIndex;
 use crate::sim::runtime::context::Context;
+
+pub(in crate::sim::cluster) const MIN_ISR: &str = "min.insync.replicas";
+
+/// The overrides of every topic.
+#[derive(Clone, Debug)]
+pub(in crate::sim::cluster) struct TopicConfigs {
+    /// By topic.
+    own: Vec<Level>,
+    consumer_offsets: Level,
+    transaction_state: Level,
+}
+
+impl TopicConfigs {
+    pub(in crate::sim::cluster) fn new(config: &Config) -> Self {
+        let level = |pairs: &[(&str, &str)]| -> Level {
+            let compacted = [
+                ("cleanup.policy", "compact"),
+                ("segment.bytes", "104857600"),
+            ];
+            let all = compacted.iter().chain(pairs);
+            all.map(|&(key, value)| (key.into(), value.into()))
+                .collect()
+        };
+        let first = config.brokers.first();
+        let min_isr = first.map_or(1, |it| it.settings.transactions.state_log_min_isr);
+        let own = config.topics.iter().map(|topic| {
+            let given = topic.existing.iter().flat_map(|it| it.given.clone());
+            given.collect()
+        });
+        Self {
+            own: own.collect(),
+            consumer_offsets: level(&[("compression.type", "producer")]),
+            transaction_state: level(&[
+                ("compression.type", "uncompressed"),
+                (MIN_ISR, &min_isr.to_string()),
+                ("unclean.leader.election.enable", "false"),
+            ]),
+        }
+    }
+
+    pub(in crate::sim::cluster) fn reserve(&mut self, topics: usize) {
+        self.own.resize(topics, Level::new());
+    }
+}
 
 impl Cluster {
     /// What was set on a topic itself.
     pub fn topic_configs(&self, topic: TopicIndex) -> &Level {
-        &self.topic_configs[topic.index()]
+        match topic {
+            TopicIndex::CONSUMER_OFFSETS => &self.topic_configs.consumer_offsets,
+            TopicIndex::TRANSACTION_STATE => &self.topic_configs.transaction_state,
+            _ => &self.topic_configs.own[topic.index()],
+        }
+    }
+
+    pub(super) fn topic_configs_mut(&mut self, topic: TopicIndex) -> &mut Level {
+        let all = Arc::make_mut(&mut self.topic_configs);
+        match topic {
+            TopicIndex::CONSUMER_OFFSETS => &mut all.consumer_offsets,
+            TopicIndex::TRANSACTION_STATE => &mut all.transaction_state,
+            _ => &mut all.own[topic.index()],
+        }
     }
 
     /// `kafka-configs.sh --alter` of a topic: what has no value is the brokers' default again.
+    ///
+    /// The high watermark stays. After a lower `min.insync.replicas`, waiting requests complete only
+    /// with the next append, follower fetch or ISR change (`TopicConfigHandler.updateLogConfig`).
     pub fn set_topic(
         &mut self,
         ctx: &mut Context<'_>,
@@ -27,22 +88,36 @@ impl Cluster {
         if !self.is_controlled(ctx) {
             return Err(NO_CONTROLLER);
         }
-        if self.controller.image().topic(topic).partitions.is_empty() {
+        let image = self.controller.image();
+        if image.topic(topic).partitions.is_empty() && topic.internal_name().is_none() {
             return Err("the topic does not exist");
         }
-        for &index in self.topics[topic.index()].clone().iter() {
+        let partitions = self.partitions_of(topic).to_vec();
+        for &index in &partitions {
             let leader = self.controller.image.partition(index).leader;
             let defaults = self.log_defaults(ctx.config, leader);
             let partition = &mut self.partitions[index.index()];
             partition.settings = altered(ctx.config.kafka, &partition.settings, &defaults, changes)
                 .map_err(|_| "the broker rejects this configuration")?;
-            // A lower min.insync.replicas may commit what waited for it.
-            if partition.advance_high_watermark() {
-                self.check_purgatory(ctx, index);
+        }
+        let old_min_isr = self.topic_configs(topic).get(MIN_ISR).cloned();
+        self.store_topic_configs(ctx.config, topic, changes);
+        if self.topic_configs(topic).get(MIN_ISR) != old_min_isr.as_ref() {
+            let mut image = (*self.controller.image).clone();
+            if Self::clear_elr(&mut image, &partitions) {
+                self.publish(ctx, image);
             }
         }
-        let own = &mut Arc::make_mut(&mut self.topic_configs)[topic.index()];
-        dynamic::apply(own, changes);
         Ok(())
+    }
+
+    pub(super) fn store_topic_configs(
+        &mut self,
+        config: &Config,
+        topic: TopicIndex,
+        changes: &[(String, Option<String>)],
+    ) {
+        dynamic::apply(self.topic_configs_mut(topic), changes);
+        self.list_throttled_replicas(config, topic);
     }
 }

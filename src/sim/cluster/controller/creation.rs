@@ -6,13 +6,11 @@
 //! has none; so a topic that is made with `cleanup.policy=compact` is cleaned only if the scenario
 //! began with a compacted one of that name.
 
-use std::sync::Arc;
-
 use crate::sim::cluster::Cluster;
 use crate::sim::command::{IfNeedless, Layout, NewTopic};
 use crate::sim::config::{Config, PARTITIONS_MAX};
 use crate::sim::extension::Occurrence;
-use crate::sim::ids::{BrokerIndex, TopicIndex};
+use crate::sim::ids::TopicIndex;
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::queue::Rank;
 
@@ -42,9 +40,7 @@ impl Cluster {
                 IfNeedless::Pass => Ok(()),
             };
         }
-        let in_metrics = |name: &str| name.replace('.', "_");
-        let mut others = self.existing(config);
-        if let Some((_, other)) = others.find(|(_, other)| in_metrics(other) == in_metrics(name)) {
+        if let Some(other) = self.colliding_topic(config, name) {
             return Err(format!(
                 "Topic '{name}' collides with existing topic: {other}"
             ));
@@ -63,16 +59,19 @@ impl Cluster {
         self.check_brokers(&new.layout, factor)
     }
 
+    /// An existing topic with the same name in metrics, where `.` becomes `_`.
+    pub(crate) fn colliding_topic<'a>(&'a self, config: &'a Config, name: &str) -> Option<&'a str> {
+        let in_metrics = |name: &str| name.replace('.', "_");
+        let mut others = self.existing(config).map(|it| it.1);
+        others.find(|other| in_metrics(other) == in_metrics(name))
+    }
+
     fn check_brokers(&self, layout: &Layout, factor: usize) -> Result<(), String> {
         let unfenced = &self.controller.image.unfenced;
-        let is_dark = |replicas: &Vec<BrokerIndex>| !replicas.iter().any(|b| unfenced[b.index()]);
-        if let Layout::Placed(placed) = layout
-            && let Some(number) = placed.iter().position(is_dark)
-        {
-            return Err(format!(
-                "All brokers specified in the manual partition assignment for partition {number} \
-                 are fenced or in controlled shutdown."
-            ));
+        if let Layout::Placed(placed) = layout {
+            for (number, replicas) in placed.iter().enumerate() {
+                self.check_any_active(number, replicas)?;
+            }
         }
         let unable = format!("Unable to replicate the partition {factor} time(s)");
         if !unfenced.contains(&true) {
@@ -90,7 +89,7 @@ impl Cluster {
     }
 
     /// Partitions, and replicas of each.
-    fn counts(&self, layout: &Layout) -> (u32, usize) {
+    pub(crate) fn counts(&self, layout: &Layout) -> (u32, usize) {
         let defaults = &self.brokers[0].settings;
         let factor = match layout {
             Layout::Counted { factor, .. } => {
@@ -120,7 +119,7 @@ impl Cluster {
             Layout::Counted { .. } => self.place(ctx.config, topic, 0..partitions, factor),
             Layout::Placed(placed) => placed.clone(),
         };
-        Arc::make_mut(&mut self.topic_configs)[topic.index()] = new.given.iter().cloned().collect();
+        *self.topic_configs_mut(topic) = new.given.iter().cloned().collect();
         let settings = self.settings_over(ctx.config, topic, &self.log_defaults(ctx.config, None));
         self.grow_with(ctx, topic, placed, &settings);
     }

@@ -38,7 +38,7 @@ impl Cluster {
         };
         let mut image = self.remove_partitions(ctx, topic);
         image.topics[topic.index()].deletions += 1;
-        Arc::make_mut(&mut self.topic_configs)[topic.index()].clear();
+        self.topic_configs_mut(topic).clear();
 
         for group in &mut self.groups {
             group.remove_topic(topic);

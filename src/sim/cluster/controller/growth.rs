@@ -23,18 +23,20 @@ use crate::sim::runtime::context::Context;
 use crate::sim::runtime::queue::Rank;
 use crate::sim::runtime::rng::{Purpose, Stream};
 
-/// Nobody who lives shall have a replica.
-const NOBODY_ALIVE: &str = "every broker assigned to one of the partitions is offline";
-
 impl Cluster {
-    /// The partition of this name, if it exists; `__transaction_state` comes behind all topics.
+    /// The partition of this name, if it exists and has a log.
     pub fn find(&self, name: TopicPartition) -> Option<PartitionIndex> {
-        let partitions = match self.topics.get(name.topic.index()) {
-            Some(of_topic) => of_topic,
-            None => self.transactions.state_log(),
-        };
-        let found = partitions.get(name.number as usize).copied();
-        found.filter(|index| index.name() == name)
+        let partitions = self.partitions_of(name.topic);
+        partitions.get(name.number as usize).copied()
+    }
+
+    /// By number; also those of `__transaction_state`.
+    pub(crate) fn partitions_of(&self, topic: TopicIndex) -> &[PartitionIndex] {
+        match self.topics.get(topic.index()) {
+            Some(partitions) => partitions,
+            None if topic == TopicIndex::TRANSACTION_STATE => self.transactions.state_log(),
+            None => &[],
+        }
     }
 
     /// Whether a topic can get so many partitions; if not, why, in the controller's words.
@@ -79,11 +81,39 @@ impl Cluster {
     ) -> Result<(), String> {
         self.check_growth(config, topic, replicas.len() as u32)?;
         let image = &self.controller.image;
-        let mut placed = replicas.iter().skip(image.topic(topic).partitions.len());
-        if placed.any(|replicas| !replicas.iter().any(|b| image.unfenced[b.index()])) {
-            return Err(NOBODY_ALIVE.to_owned());
+        let existing = &image.topic(topic).partitions;
+        let factor = self.partitions[existing[0].index()].assignment().count();
+        for (number, replicas) in replicas.iter().enumerate().skip(existing.len()) {
+            if replicas.len() != factor {
+                return Err(format!(
+                    "The manual partition assignment includes a partition with {} replica(s), but \
+                     this is not consistent with previous partitions, which have {factor} \
+                     replica(s).",
+                    replicas.len()
+                ));
+            }
+            self.check_any_active(number, replicas)?;
         }
         Ok(())
+    }
+
+    /// A new partition needs a broker that can lead it.
+    pub(super) fn check_any_active(
+        &self,
+        number: usize,
+        replicas: &[BrokerIndex],
+    ) -> Result<(), String> {
+        let image = &self.controller.image;
+        if replicas
+            .iter()
+            .any(|&it| self.controller.is_active(image, it))
+        {
+            return Ok(());
+        }
+        Err(format!(
+            "All brokers specified in the manual partition assignment for partition {number} are \
+             fenced or in controlled shutdown."
+        ))
     }
 
     /// A topic gets so many partitions; the new ones have as many replicas as its first.
@@ -100,7 +130,7 @@ impl Cluster {
         let image = &self.controller.image;
         let ids = &image.topic(topic).partitions;
         let from = ids.len() as u32;
-        let factor = self.partitions[ids[0].index()].replicas.len();
+        let factor = self.partitions[ids[0].index()].assignment().count();
         let placed = self.place(ctx.config, topic, from..partitions, factor);
         self.grow(ctx, topic, placed);
         Ok(())
@@ -169,6 +199,7 @@ impl Cluster {
         }
         self.topics[topic.index()] = ids.into();
         image.topics[topic.index()].partitions = Arc::clone(&self.topics[topic.index()]);
+        self.list_throttled_replicas(ctx.config, topic);
         let to = self.topics[topic.index()].len() as u32;
         ctx.fact(Rank::CONTROLLER, Fact::PartitionsAdded { topic, from, to });
         self.publish(ctx, image);

@@ -1,63 +1,35 @@
-//! Partitions that move to other brokers (`kafka-reassign-partitions.sh`).
+//! What `kafka-reassign-partitions.sh` changes: assignments, and the throttles around them.
 //!
-//! New replicas fetch the whole log; when all of the target are in sync the others leave, and who
-//! led among those gives its leadership up. A throttle limits the bytes per second that a broker
-//! sends to, and takes as, replicas of these partitions that are not in sync.
+//! Source: `ReplicationControlManager.alterPartitionReassignments`, `ReassignPartitionsCommand`.
 //!
-//! Source: `ReplicationControlManager.alterPartitionReassignments`,
-//! `PartitionReassignmentReplicas`, `ReplicationQuotaManager`,
-//! `ReplicaManager.shouldLeaderThrottle`.
-//!
-//! Simplifications: leaders know of new replicas at once; a throttle spaces fetches so that their
-//! mean is the rate, where a real one lets through what keeps the mean of 11 s below it.
+//! Simplification: leaders know of new replicas at once.
 
 use std::borrow::Cow;
 
+use crate::compact::{Sort, SortedMap, SortedSet};
+use crate::kafka::config::topic::THROTTLED_REPLICAS;
 use crate::kafka::message::REASSIGNMENT_EXISTS;
 use crate::sim::cluster::Cluster;
-use crate::sim::cluster::broker::transfer_time;
-use crate::sim::cluster::controller::election::Election;
+use crate::sim::cluster::controller::change::{Change, without};
 use crate::sim::cluster::controller::quorum::NO_CONTROLLER;
 use crate::sim::command::{EarlierMoves, Placement, Reassign, Throttles};
-use crate::sim::ids::{BrokerIndex, PartitionIndex};
-use crate::sim::log::partition::{Reassignment, Replica};
-use crate::sim::protocol::metadata::Image;
+use crate::sim::config::Config;
+use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicPartition};
+use crate::sim::log::partition::Assignment;
 use crate::sim::runtime::context::Context;
-use crate::sim::runtime::event::Event;
-use crate::sim::runtime::queue::Rank;
-use crate::sim::time::SimTime;
 
-/// What a broker may send to, or take as, replicas that are not in sync.
-#[derive(Clone, Copy, Debug, Default)]
-pub struct ReplicationQuota {
-    /// Bytes per second; without one there is no limit.
-    rate: Option<u64>,
-    /// When what was let through is paid for.
-    free_at: SimTime,
-    /// When the broker looks again.
-    wakes: SimTime,
-}
+/// The brokers that a partition is copied from, and those that it is copied to.
+type Move = [Vec<BrokerIndex>; 2];
 
-impl ReplicationQuota {
-    /// Another limit; what was let through under an earlier one counts as paid for.
-    pub(crate) fn limit(&mut self, rate: Option<u64>) {
-        if self.rate != rate {
-            (self.rate, self.free_at) = (rate, SimTime::ZERO);
-        }
-    }
-
-    fn is_free(&self, now: SimTime) -> bool {
-        self.rate.is_none() || self.free_at <= now
-    }
-
-    fn take(&mut self, now: SimTime, bytes: u64) {
-        let Some(rate) = self.rate else { return };
-        self.free_at = self.free_at.max(now) + transfer_time(bytes, rate);
-    }
+/// Why the tool fails after its own checks have passed.
+pub(crate) struct ReassignFailure {
+    pub(crate) message: String,
+    /// Whether it has changed something by then.
+    pub(crate) is_partial: bool,
 }
 
 impl Cluster {
-    /// Kafka's tool at work.
+    /// Applies as much of the command as the tool does before any failure.
     pub fn on_reassign(
         &mut self,
         ctx: &mut Context<'_>,
@@ -66,6 +38,7 @@ impl Cluster {
         if !self.is_controlled(ctx) {
             return Err(NO_CONTROLLER.into());
         }
+        let failure = self.reassign_failure(ctx.config, command);
         match command {
             Reassign::Execute {
                 plan,
@@ -75,242 +48,236 @@ impl Cluster {
                 if *earlier == EarlierMoves::Forbidden && self.moves().next().is_some() {
                     return Err(REASSIGNMENT_EXISTS.into());
                 }
-                self.reassign(ctx, plan, *throttle_bytes_per_second)
+                if plan
+                    .iter()
+                    .any(|it| self.assignment_of(it.partition).is_none())
+                {
+                    return Err("the partition does not exist".into());
+                }
+                if let Some(rate) = *throttle_bytes_per_second {
+                    self.throttle(ctx.config, plan, rate);
+                }
+                if failure.is_none() {
+                    self.reassign(ctx, plan);
+                }
             }
             Reassign::Verify { plan, throttles } => {
-                if *throttles == Throttles::Lifted {
-                    self.remove_throttles(plan);
+                if *throttles == Throttles::Lifted && self.moves().next().is_none() {
+                    self.remove_throttles(ctx.config, plan);
                 }
-                Ok(())
             }
             Reassign::Cancel { plan, throttles } => {
-                self.cancel_reassignments(ctx, plan);
-                if *throttles == Throttles::Lifted {
-                    self.remove_throttles(plan);
+                let (allowed, refused) = self.cancellations(plan);
+                self.cancel(ctx, &allowed);
+                if *throttles == Throttles::Lifted && refused.is_empty() {
+                    self.remove_throttles(ctx.config, plan);
                 }
-                Ok(())
             }
         }
+        failure.map_or(Ok(()), |it| Err(it.message.into()))
     }
 
-    /// Partitions that move.
+    pub(crate) fn reassign_failure(
+        &self,
+        config: &Config,
+        command: &Reassign,
+    ) -> Option<ReassignFailure> {
+        let (brokers, result) = match command {
+            Reassign::Execute {
+                plan,
+                throttle_bytes_per_second: Some(_),
+                ..
+            } => (
+                moving_brokers(&self.planned_moves(plan)),
+                "nothing moves, but the other throttles are set. Leave out --throttle",
+            ),
+            Reassign::Verify { plan, throttles }
+                if *throttles == Throttles::Lifted && self.moves().next().is_none() =>
+            {
+                let result = "the topics' throttles stay. Run it again when the broker is back";
+                (self.brokers_to_clear(plan), result)
+            }
+            Reassign::Cancel { plan, throttles } => {
+                let (allowed, refused) = self.cancellations(plan);
+                if !refused.is_empty() {
+                    return Some(ReassignFailure {
+                        message: unclean_cancellation(config, &refused),
+                        is_partial: !allowed.is_empty(),
+                    });
+                }
+                let brokers =
+                    (*throttles == Throttles::Lifted).then(|| self.brokers_to_clear(plan));
+                (
+                    brokers?,
+                    "the moves are cancelled, but the topics' throttles stay",
+                )
+            }
+            _ => return None,
+        };
+        let silent = |it: BrokerIndex| Some((it, self.check_answers(it).err()?));
+        let (broker, exception) = brokers.into_iter().find_map(silent)?;
+        let id = config.brokers[broker.index()].id;
+        Some(ReassignFailure {
+            message: format!(
+                "Error: org.apache.kafka.common.errors.{exception} Call: incrementalAlterConfigs; \
+                 # kdrill: broker {id} does not respond, so {result}"
+            ),
+            is_partial: true,
+        })
+    }
+
+    /// The partitions with a reassignment in progress.
     pub fn moves(&self) -> impl Iterator<Item = PartitionIndex> + '_ {
-        self.indices()
+        self.partitions_in(self.controller.image())
             .filter(|index| self.partitions[index.index()].reassignment.is_some())
     }
 
-    /// Begins to move partitions; those that have nothing to copy are done at once.
-    fn reassign(
-        &mut self,
-        ctx: &mut Context<'_>,
-        plan: &[Placement],
-        throttle: Option<u64>,
-    ) -> Result<(), Cow<'static, str>> {
+    fn assignment_of(&self, name: TopicPartition) -> Option<Assignment> {
+        match self.find(name) {
+            Some(index) => Some(self.partitions[index.index()].full_assignment()),
+            None => Some(self.offsets_partition(name)?.0.to_vec().into()),
+        }
+    }
+
+    fn reassign(&mut self, ctx: &mut Context<'_>, plan: &[Placement]) {
         let mut image = (*self.controller.image).clone();
-        let mut indices = Vec::new();
         for placement in plan {
-            let index = self.find(placement.partition);
-            let index = index.ok_or("the partition does not exist")?;
-            indices.push(index);
-        }
-        for (placement, &index) in plan.iter().zip(&indices) {
-            self.begin_reassignment(index, &placement.replicas);
-            if throttle.is_some() {
-                self.partitions[index.index()].is_throttled = true;
-            }
-            self.complete_reassignment(&mut image, index);
-        }
-        if throttle.is_some() {
-            for broker in &mut self.brokers {
-                broker.replication_quota.rate = throttle;
-            }
-            self.dynamic.note_throttle(throttle);
-        }
-        self.publish(ctx, image);
-        Ok(())
-    }
-
-    /// Gives moves up: new replicas go again.
-    fn cancel_reassignments(&mut self, ctx: &mut Context<'_>, plan: &[Placement]) {
-        let found: Vec<_> = plan.iter().filter_map(|p| self.find(p.partition)).collect();
-        let mut image = (*self.controller.image).clone();
-        for index in found {
-            let Some(reassignment) = self.partitions[index.index()].reassignment.take() else {
+            let Some(index) = self.find(placement.partition) else {
+                self.move_offsets_partition(placement.partition, &placement.replicas);
                 continue;
             };
-            let state = &mut image.partitions[index.index()];
-            state
-                .isr
-                .retain(|member| reassignment.original.contains(member));
-            if state
-                .leader
-                .is_some_and(|leader| !reassignment.original.contains(&leader))
-            {
-                self.controller
-                    .elect(&self.partitions, &mut image, index, Election::Online);
-            }
-            self.partitions[index.index()].arrange(&reassignment.original);
+            let current = self.partitions[index.index()].full_assignment();
+            let change = Change {
+                assignment: Some(towards(current, &placement.replicas)),
+                ..Change::default()
+            };
+            self.change_partition(&mut image, index, change);
         }
         self.publish(ctx, image);
     }
 
-    /// Nothing is throttled any more, if none of these partitions moves.
-    fn remove_throttles(&mut self, plan: &[Placement]) {
-        let found = plan.iter().filter_map(|p| self.find(p.partition));
-        let found: Vec<_> = found.collect();
-        let moves = |index: &PartitionIndex| {
+    /// The plan's moving partitions: those that can be cancelled, and those that would be left
+    /// without an in-sync replica although their topic forbids unclean elections.
+    fn cancellations(&self, plan: &[Placement]) -> (Vec<PartitionIndex>, Vec<PartitionIndex>) {
+        let found = plan.iter().filter_map(|it| self.find(it.partition));
+        let moving = found.filter(|it| self.partitions[it.index()].reassignment.is_some());
+        moving.partition(|&index| {
             let partition = &self.partitions[index.index()];
-            partition.reassignment.is_some()
-        };
-        if found.iter().any(moves) {
-            return;
-        }
-        for index in found {
-            self.partitions[index.index()].is_throttled = false;
-        }
-        for broker in &mut self.brokers {
-            broker.replication_quota.rate = None;
-        }
-        self.dynamic.note_throttle(None);
+            let isr = &self.controller.image.partition(index).isr;
+            partition.settings.unclean_leader_election
+                || !without(isr, partition.adding()).is_empty()
+        })
     }
 
-    fn begin_reassignment(&mut self, index: PartitionIndex, target: &[BrokerIndex]) {
-        let partition = &mut self.partitions[index.index()];
-        let original: Vec<_> = match partition.reassignment.take() {
-            Some(earlier) => earlier.original,
-            None => partition.assignment().collect(),
-        };
-        let start_offset = partition.log.start_offset();
-        for &broker in target {
-            if partition.replica(broker).is_none() {
-                partition.replicas.push(Replica::new(broker, start_offset));
-                self.brokers[broker.index()].replica_of.push(index);
+    /// Removes the added replicas. The others keep their order, not that from before the move.
+    fn cancel(&mut self, ctx: &mut Context<'_>, partitions: &[PartitionIndex]) {
+        let mut image = (*self.controller.image).clone();
+        for &index in partitions {
+            let current = self.partitions[index.index()].full_assignment();
+            let replicas = without(&current.replicas, &current.adding);
+            let mut isr = without(&image.partition(index).isr, &current.adding);
+            if isr.is_empty() {
+                isr.extend(replicas.first());
             }
-        }
-        let others = original.iter().filter(|broker| !target.contains(broker));
-        let all: Vec<_> = target.iter().chain(others).copied().collect();
-        let partition = &mut self.partitions[index.index()];
-        partition.arrange(&all);
-        partition.reassignment = Some(Reassignment {
-            target: target.to_vec(),
-            original,
-        });
-    }
-
-    /// A move whose target is in sync is over: the others leave the ISR, and their leaderships.
-    pub(crate) fn complete_reassignment(&self, image: &mut Image, index: PartitionIndex) {
-        let Some(reassignment) = &self.partitions[index.index()].reassignment else {
-            return;
-        };
-        let target = &reassignment.target;
-        let state = &mut image.partitions[index.index()];
-        if !target.iter().all(|broker| state.isr.contains(broker)) {
-            return;
-        }
-        state.isr.retain(|member| target.contains(member));
-        state.elr.retain(|member| target.contains(member));
-        if state.leader.is_some_and(|leader| !target.contains(&leader)) {
-            self.controller
-                .elect(&self.partitions, image, index, Election::Online);
-        }
-    }
-
-    /// Moves that the controller has completed: who is no longer wanted goes when it hears of it.
-    pub(crate) fn settle_reassignments(&mut self) {
-        let image = self.controller.image.clone();
-        for (index, state) in image.partitions.iter().enumerate() {
-            let Some(reassignment) = &self.partitions[index].reassignment else {
-                continue;
+            let change = Change {
+                isr: Some(isr),
+                assignment: Some(replicas.into()),
+                ..self.automatic_election(index)
             };
-            let target = reassignment.target.clone();
-            let is_done = target.iter().all(|broker| state.isr.contains(broker))
-                && state.isr.iter().all(|member| target.contains(member));
-            if is_done {
-                self.partitions[index].reassignment = None;
-                self.partitions[index].arrange(&target);
+            self.change_partition(&mut image, index, change);
+        }
+        self.publish(ctx, image);
+    }
+
+    /// The moves in progress, with those of the plan in their place or beside them.
+    fn planned_moves(&self, plan: &[Placement]) -> SortedMap<TopicPartition, Move> {
+        let of = |name: TopicPartition, target: Option<&[BrokerIndex]>| {
+            let current = self.assignment_of(name)?;
+            let sources = without(&current.replicas, &current.adding);
+            let destinations = without(target.unwrap_or(&current.adding), &sources);
+            Some((name, [sources, destinations]))
+        };
+        let mut moves: SortedMap<_, _> =
+            self.moves().filter_map(|it| of(it.name(), None)).collect();
+        moves.extend(
+            plan.iter()
+                .filter_map(|it| of(it.partition, Some(&it.replicas))),
+        );
+        moves
+    }
+
+    /// `--throttle` lists the sources as leaders and the destinations as followers.
+    fn throttle(&mut self, config: &Config, plan: &[Placement], rate: u64) {
+        let moves = self.planned_moves(plan);
+        let mut lists = SortedMap::<_, [SortedSet<String>; 2]>::new();
+        for (name, roles) in &moves {
+            for (list, brokers) in lists.entry(name.topic).or_default().iter_mut().zip(roles) {
+                let ids = brokers.iter().map(|it| config.brokers[it.index()].id);
+                list.extend(ids.map(|id| format!("{}:{id}", name.number)));
+            }
+        }
+        for (topic, lists) in lists {
+            let values = lists.map(|it| Some(Vec::from_iter(it).join(",")));
+            let keys = THROTTLED_REPLICAS.map(str::to_owned);
+            let changes: Vec<_> = keys.into_iter().zip(values).collect();
+            self.store_topic_configs(config, topic, &changes);
+        }
+        self.set_throttle_rates(&moving_brokers(&moves), Some(rate));
+    }
+
+    /// The unfenced brokers and those of the plan, whose throttles the tool removes.
+    pub(crate) fn brokers_to_clear(&self, plan: &[Placement]) -> Vec<BrokerIndex> {
+        let all = (0..self.brokers.len() as u16).map(BrokerIndex);
+        let is_planned = |broker| plan.iter().any(|it| it.replicas.contains(&broker));
+        all.filter(|&it| self.is_unfenced(it) || is_planned(it))
+            .collect()
+    }
+
+    /// The topics' lists are removed only if every broker has responded.
+    fn remove_throttles(&mut self, config: &Config, plan: &[Placement]) {
+        let brokers = self.brokers_to_clear(plan);
+        self.set_throttle_rates(&brokers, None);
+        if brokers.iter().all(|&it| self.check_answers(it).is_ok()) {
+            let changes = THROTTLED_REPLICAS.map(|key| (key.to_owned(), None));
+            for topic in SortedSet::from_iter(plan.iter().map(|it| it.partition.topic)) {
+                self.store_topic_configs(config, topic, &changes);
             }
         }
     }
+}
 
-    /// A broker hears that it holds a replica no more: it deletes its log.
-    pub(crate) fn delete_replicas(&mut self, at: BrokerIndex) {
-        let unwanted: Vec<_> = self.brokers[at.index()]
-            .replica_of
-            .iter()
-            .copied()
-            .filter(|index| self.partitions[index.index()].is_leaving(at))
-            .collect();
-        for index in unwanted {
-            self.partitions[index.index()].delete_replica(at);
-            self.brokers[at.index()]
-                .replica_of
-                .retain(|&other| other != index);
-        }
+/// The assignment on the way to `target`. As in Kafka, a list that this move leaves empty keeps the
+/// brokers of the move that it replaces.
+fn towards(current: Assignment, target: &[BrokerIndex]) -> Assignment {
+    let mut removing = without(&current.replicas, target);
+    let mut adding = without(target, &current.replicas);
+    removing.stable_sort();
+    adding.stable_sort();
+    let or = |new: Vec<_>, old| if new.is_empty() { old } else { new };
+    Assignment {
+        replicas: [target, &removing].concat(),
+        adding: or(adding, current.adding),
+        removing: or(removing, current.removing),
     }
+}
 
-    // === Throttles
+fn moving_brokers(moves: &SortedMap<TopicPartition, Move>) -> Vec<BrokerIndex> {
+    let all = moves.values().flatten().flatten().copied();
+    Vec::from_iter(all.collect::<SortedSet<_>>())
+}
 
-    /// Whether a leader may send this partition to a follower now; if not, it looks again when it
-    /// may.
-    pub(crate) fn may_send(
-        &mut self,
-        ctx: &mut Context<'_>,
-        (follower, leader): (BrokerIndex, BrokerIndex),
-        index: PartitionIndex,
-    ) -> bool {
-        if !self.is_limited(follower, index) {
-            return true;
-        }
-        let quotas = [leader, follower].map(|b| self.brokers[b.index()].replication_quota);
-        if quotas.iter().all(|quota| quota.is_free(ctx.now)) {
-            return true;
-        }
-        let free_at = quotas.map(|quota| quota.free_at);
-        let free_at = free_at[0].max(free_at[1]);
-        let broker = &mut self.brokers[leader.index()];
-        let wakes = broker.replication_quota.wakes;
-        if wakes <= ctx.now || free_at < wakes {
-            broker.replication_quota.wakes = free_at;
-            let event = Event::ReplicationQuota {
-                broker: leader,
-                incarnation: broker.incarnation,
-            };
-            ctx.queue.push(free_at, Rank::broker(leader), event);
-        }
-        false
-    }
-
-    /// These bytes go to a replica that may be limited.
-    pub(crate) fn note_sent(
-        &mut self,
-        now: SimTime,
-        (follower, leader): (BrokerIndex, BrokerIndex),
-        (index, bytes): (PartitionIndex, u64),
-    ) {
-        if self.is_limited(follower, index) {
-            for broker in [leader, follower] {
-                self.brokers[broker.index()]
-                    .replication_quota
-                    .take(now, bytes);
-            }
-        }
-    }
-
-    fn is_limited(&self, follower: BrokerIndex, index: PartitionIndex) -> bool {
-        let partition = &self.partitions[index.index()];
-        partition.is_throttled && !partition.isr.contains(&follower)
-    }
-
-    /// What a broker sent is paid for: waiting fetches are looked at again.
-    pub(crate) fn on_replication_quota(
-        &mut self,
-        ctx: &mut Context<'_>,
-        at: BrokerIndex,
-        incarnation: u32,
-    ) {
-        let broker = &self.brokers[at.index()];
-        if broker.incarnation == incarnation && broker.is_serving() {
-            self.serve_fetchers_of(ctx, at);
-        }
-    }
+fn unclean_cancellation(config: &Config, refused: &[PartitionIndex]) -> String {
+    let reason = |index: &PartitionIndex| {
+        let (topic, number) = (config.topic_name(index.name().topic), index.name().number);
+        format!(
+            "{topic}-{number}: Unable to revert partition assignment for {topic}:{number} because \
+             it would require an unclean leader election."
+        )
+    };
+    let reasons: Vec<_> = refused.iter().map(reason).collect();
+    let plural = if refused.len() == 1 { "" } else { "s" };
+    format!(
+        "Error cancelling partition reassignment{plural} for: {}",
+        reasons.join(" ")
+    )
 }

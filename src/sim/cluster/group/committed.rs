@@ -1,24 +1,47 @@
 //! A group's committed offsets, with a version so that views of idle groups need no update.
 
-use std::ops::Deref;
-
 use crate::compact::{SortedMap, SortedSet};
 use crate::sim::ids::{PartitionIndex, TopicIndex};
+use crate::sim::protocol::consumer::Commit;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Committed {
-    offsets: SortedMap<PartitionIndex, u64>,
+    /// Each with the number of the write that brought it.
+    offsets: SortedMap<PartitionIndex, (Commit, u64)>,
     topics: SortedSet<TopicIndex>,
     version: u64,
+    writes: u64,
 }
 
 impl Committed {
-    pub(super) fn extend(&mut self, offsets: impl IntoIterator<Item = (PartitionIndex, u64)>) {
-        for (partition, offset) in offsets {
-            if self.offsets.insert(partition, offset) != Some(offset) {
+    /// Numbers a write to the group's log. A transaction takes its number before it commits.
+    pub(super) const fn next_write(&mut self) -> u64 {
+        self.writes += 1;
+        self.writes
+    }
+
+    /// Of two offsets for a partition, the one that was written last counts.
+    pub(super) fn insert(&mut self, partition: PartitionIndex, commit: Commit, write: u64) {
+        let known = self.offsets.get_mut(&partition);
+        match known {
+            Some(known) if known.1 > write => {}
+            Some(known) => {
+                self.version += u64::from(known.0.offset != commit.offset);
+                *known = (commit, write);
+            }
+            None => {
+                self.offsets.insert(partition, (commit, write));
                 self.topics.insert(partition.name().topic);
                 self.version += 1;
             }
+        }
+    }
+
+    /// Commits offsets without a leader epoch.
+    pub(super) fn extend(&mut self, offsets: impl IntoIterator<Item = (PartitionIndex, u64)>) {
+        let write = self.next_write();
+        for (partition, offset) in offsets {
+            self.insert(partition, offset.into(), write);
         }
     }
 
@@ -27,19 +50,25 @@ impl Committed {
         self.version += 1;
     }
 
+    pub(super) fn get(&self, partition: PartitionIndex) -> Option<&Commit> {
+        self.offsets.get(&partition).map(|it| &it.0)
+    }
+
+    pub(super) fn offsets(&self) -> impl Iterator<Item = (PartitionIndex, u64)> {
+        self.offsets
+            .iter()
+            .map(|(partition, it)| (*partition, it.0.offset))
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.offsets.is_empty()
+    }
+
     pub(super) const fn topics(&self) -> &SortedSet<TopicIndex> {
         &self.topics
     }
 
     pub(super) const fn version(&self) -> u64 {
         self.version
-    }
-}
-
-impl Deref for Committed {
-    type Target = SortedMap<PartitionIndex, u64>;
-
-    fn deref(&self) -> &Self::Target {
-        &self.offsets
     }
 }

@@ -1,16 +1,9 @@
-//! The group coordinator: joins, syncs, heartbeats, offset commits and rebalances.
+//! The group coordinator: joins, syncs, heartbeats and rebalances.
 //!
-//! Source: `GroupMetadataManager` and `ClassicGroup` (classic protocol), `OffsetMetadataManager`.
-//! A group lives on the broker that leads its partition of `__consumer_offsets`.
-//!
-//! Simplifications: that topic has no log here; its leader is the first live replica of its usual
-//! place, and a new coordinator has a group loaded at once.
+//! Source: `GroupMetadataManager` and `ClassicGroup` (classic protocol).
 
 use crate::kafka::error::ErrorCode;
-use crate::kafka::hash::coordinator_partition;
 use crate::sim::cluster::Cluster;
-use crate::sim::cluster::broker::Fencing;
-use crate::sim::cluster::group::external::requires_stable_offsets;
 use crate::sim::cluster::group::{Came, FirstJoin, Member};
 use crate::sim::config::Config;
 use crate::sim::fact::{Fact, MemberLoss};
@@ -28,24 +21,12 @@ use crate::sim::view::GroupState;
 /// While nobody coordinates a group, its timers look again so often.
 const UNCOORDINATED: SimSpan = SimSpan::from_seconds(1);
 /// Bytes of a response about a group without its lists: an estimate.
-const GROUP_RESPONSE_BYTES: u32 = 60;
+pub(super) const GROUP_RESPONSE_BYTES: u32 = 60;
 /// Bytes of a member and of a partition in such a response.
 const MEMBER_BYTES: u32 = 80;
-const PARTITION_BYTES: u32 = 12;
+pub(super) const PARTITION_BYTES: u32 = 12;
 
 impl Cluster {
-    /// Who coordinates a group now; nobody while all its replicas are fenced.
-    pub(crate) fn coordinator_of(&self, config: &Config, group: GroupIndex) -> Option<BrokerIndex> {
-        let count = self.brokers.len() as u32;
-        let settings = self.brokers.first()?.settings.groups;
-        let name = &config.groups[group.index()].name;
-        let partition = coordinator_partition(name, settings.offsets_num_partitions);
-        let factor = u32::from(settings.offsets_replication_factor).clamp(1, count);
-        (0..factor)
-            .map(|place| BrokerIndex(((partition % count + place) % count) as u16))
-            .find(|&broker| self.controller.fencing(broker) == Fencing::Unfenced)
-    }
-
     /// A request about a group.
     pub(crate) fn on_group_request(
         &mut self,
@@ -77,11 +58,10 @@ impl Cluster {
                     Leaving::Closed => MemberLoss::Left,
                     Leaving::PollInterval => MemberLoss::PollInterval,
                 };
-                self.respond_to_consumer(ctx, id, ConsumerResponse::Nothing, GROUP_RESPONSE_BYTES);
-                self.remove_member(ctx, at, identity, why);
+                self.on_leave(ctx, (at, id), identity, why);
             }
             ConsumerRequest::Commit(identity, offsets) => {
-                self.on_commit(ctx, id, identity, &offsets);
+                self.on_commit(ctx, id, identity, offsets);
             }
             ConsumerRequest::Committed(group, partitions) => {
                 self.on_committed(ctx, id, group, &partitions);
@@ -99,39 +79,9 @@ impl Cluster {
         );
     }
 
-    fn initial_rebalance_delay(&self, at: BrokerIndex) -> SimSpan {
+    pub(super) fn initial_rebalance_delay(&self, at: BrokerIndex) -> SimSpan {
         let groups = &self.brokers[at.index()].settings.groups;
         SimSpan::from_millis(groups.initial_rebalance_delay_ms)
-    }
-
-    /// A broker becomes a group's coordinator: sessions begin anew, and what waited elsewhere is
-    /// sent back.
-    fn load_group(&mut self, ctx: &mut Context<'_>, at: BrokerIndex, index: GroupIndex) {
-        let initial = self.initial_rebalance_delay(at);
-        let group = &mut self.groups[index.index()];
-        if group.host.replace(at).is_none_or(|host| host == at) {
-            return;
-        }
-        let mut waiting = Vec::new();
-        for member in &mut group.members {
-            member.last_seen = ctx.now;
-            waiting.extend(member.joining.take());
-            waiting.extend(member.syncing.take());
-        }
-        if group.state == GroupState::PreparingRebalance {
-            // Kafka has not stored the members of a first rebalance, so it begins again.
-            let wait = match group.first_join {
-                FirstJoin::Waiting { .. } => group.await_first_members(initial),
-                FirstJoin::No => group.rebalance_timeout(),
-            };
-            group.turn += 1;
-            let (turn, deadline) = (group.turn, ctx.now + wait);
-            let event = Event::GroupRebalance { group: index, turn };
-            ctx.queue.push(deadline, Rank::broker(at), event);
-        }
-        for id in waiting {
-            self.refuse(ctx, id, ErrorCode::NotCoordinator);
-        }
     }
 
     /// `JoinGroup`.
@@ -143,12 +93,14 @@ impl Cluster {
                 return self.on_static_join(ctx, at, (id, join), instance);
             }
             group.last_member += 1;
-            group.pending.push(group.last_member);
+            group
+                .pending
+                .push((group.last_member, ctx.now + join.session));
             let answer = ConsumerResponse::MemberIdRequired(group.last_member);
             return self.respond_to_consumer(ctx, id, answer, GROUP_RESPONSE_BYTES);
         }
         let member = join.member;
-        if let Some(place) = group.pending.iter().position(|&known| known == member) {
+        if let Some(place) = group.pending.iter().position(|it| it.0 == member) {
             group.pending.remove(place);
             return self.add_member(ctx, at, (id, join));
         }
@@ -262,13 +214,51 @@ impl Cluster {
     fn complete_if_all_joined(&mut self, ctx: &mut Context<'_>, index: GroupIndex) {
         let group = &self.groups[index.index()];
         let waits = group.first_join != FirstJoin::No;
-        if group.state == GroupState::PreparingRebalance && !waits && group.is_complete() {
-            self.complete_join(ctx, index);
+        if group.state != GroupState::PreparingRebalance || waits || !group.is_complete() {
+            return;
+        }
+        // A new member that has been given its id is about to join.
+        match group.pending.iter().find(|it| it.1 > ctx.now) {
+            Some(&(member, expires)) => {
+                let event = Event::GroupSession {
+                    group: index,
+                    member,
+                };
+                ctx.queue.push(expires, Rank::CONTROLLER, event);
+            }
+            None => self.complete_join(ctx, index),
+        }
+    }
+
+    /// `LeaveGroup`.
+    fn on_leave(
+        &mut self,
+        ctx: &mut Context<'_>,
+        (at, id): (BrokerIndex, CallId),
+        identity: Identity,
+        why: MemberLoss,
+    ) {
+        let group = &self.groups[identity.group.index()];
+        let is_pending = group.pending.iter().any(|it| it.0 == identity.member);
+        if !is_pending && group.member(identity.member).is_none() {
+            return self.refuse(ctx, id, group.absence_error(identity.member));
+        }
+        self.respond_to_consumer(ctx, id, ConsumerResponse::Nothing, GROUP_RESPONSE_BYTES);
+        self.remove_member(ctx, at, identity, why);
+        self.drop_pending(ctx, identity.group, identity.member);
+    }
+
+    fn drop_pending(&mut self, ctx: &mut Context<'_>, index: GroupIndex, member: MemberId) {
+        let pending = &mut self.groups[index.index()].pending;
+        if let Some(place) = pending.iter().position(|it| it.0 == member) {
+            pending.remove(place);
+            self.complete_if_all_joined(ctx, index);
         }
     }
 
     /// A rebalance has waited long enough: for more members of a new group, or for members that
-    /// have not come back, which are removed unless they are static.
+    /// have not come back, which are removed unless they are static. After the join, the same
+    /// timeout applies to `SyncGroup`.
     pub(crate) fn on_group_rebalance(
         &mut self,
         ctx: &mut Context<'_>,
@@ -276,7 +266,15 @@ impl Cluster {
         turn: u32,
     ) {
         let group = &self.groups[index.index()];
-        if group.turn != turn || group.state != GroupState::PreparingRebalance {
+        let is_late = |it: &&Member| it.sync_deadline.is_some_and(|at| at <= ctx.now);
+        let unsynced: Vec<_> = group
+            .members
+            .iter()
+            .filter(is_late)
+            .map(|it| it.id)
+            .collect();
+        let is_preparing = group.state == GroupState::PreparingRebalance;
+        if group.turn != turn || (!is_preparing && unsynced.is_empty()) {
             return;
         }
         let Some(at) = self.live_host(ctx.config, index) else {
@@ -285,6 +283,13 @@ impl Cluster {
                 .queue
                 .push(ctx.now + UNCOORDINATED, Rank::CONTROLLER, event);
         };
+        if !is_preparing {
+            for member in unsynced {
+                let identity = self.groups[index.index()].identity(index, member);
+                self.remove_member(ctx, at, identity, MemberLoss::RebalanceTimeout);
+            }
+            return;
+        }
         let initial = self.initial_rebalance_delay(at);
         let group = &mut self.groups[index.index()];
         if let FirstJoin::Waiting { left, came } = group.first_join {
@@ -339,9 +344,13 @@ impl Cluster {
         let leader = present.clone().find(|&id| group.leader == Some(id));
         group.leader = leader.or_else(|| present.next());
         group.state = GroupState::CompletingRebalance;
+        let (deadline, turn) = (ctx.now + group.rebalance_timeout(), group.turn);
+        let event = Event::GroupRebalance { group: index, turn };
+        let rank = group.host.map_or(Rank::CONTROLLER, Rank::broker);
+        ctx.queue.push(deadline, rank, event);
         let mut joined = Vec::new();
         for member in &mut group.members {
-            member.last_seen = ctx.now;
+            (member.last_seen, member.sync_deadline) = (ctx.now, Some(deadline));
             if let Some(id) = member.joining.take() {
                 joined.push((id, member.id));
             }
@@ -454,61 +463,6 @@ impl Cluster {
         self.respond_to_consumer(ctx, id, ConsumerResponse::Nothing, GROUP_RESPONSE_BYTES);
     }
 
-    /// `OffsetCommit`.
-    fn on_commit(
-        &mut self,
-        ctx: &mut Context<'_>,
-        id: CallId,
-        identity: Identity,
-        offsets: &[(PartitionIndex, u64)],
-    ) {
-        if let Some(error) = self.groups[identity.group.index()].validate_commit(identity) {
-            return self.refuse(ctx, id, error);
-        }
-        let group = &mut self.groups[identity.group.index()];
-        if group.state == GroupState::CompletingRebalance {
-            return self.refuse(ctx, id, ErrorCode::RebalanceInProgress);
-        }
-        if let Some(member) = group.member_mut(identity.member) {
-            member.last_seen = ctx.now;
-        }
-        let exists = |(index, _): &(PartitionIndex, u64)| !self.deleted.contains_key(&index.name());
-        group
-            .committed
-            .extend(offsets.iter().copied().filter(exists));
-        let bytes = GROUP_RESPONSE_BYTES + PARTITION_BYTES * offsets.len() as u32;
-        self.respond_to_consumer(ctx, id, ConsumerResponse::Nothing, bytes);
-    }
-
-    /// `OffsetFetch`.
-    fn on_committed(
-        &mut self,
-        ctx: &mut Context<'_>,
-        id: CallId,
-        group: GroupIndex,
-        partitions: &[PartitionIndex],
-    ) {
-        let group = &self.groups[group.index()];
-        let requires_stable = requires_stable_offsets(ctx, id);
-        let is_unstable = |partition: &PartitionIndex| {
-            let mut pending = group.pending_offsets.values();
-            pending.any(|pending| pending.offsets.iter().any(|(known, _)| known == partition))
-        };
-        let offsets = partitions
-            .iter()
-            .map(|partition| {
-                let offset = if requires_stable && is_unstable(partition) {
-                    Err(ErrorCode::UnstableOffsetCommit)
-                } else {
-                    Ok(group.committed.get(partition).copied())
-                };
-                (*partition, offset)
-            })
-            .collect();
-        let bytes = GROUP_RESPONSE_BYTES + PARTITION_BYTES * 2 * partitions.len() as u32;
-        self.respond_to_consumer(ctx, id, ConsumerResponse::Offsets(offsets), bytes);
-    }
-
     /// A member has been silent for as long as its session lasts, or will be.
     pub(crate) fn on_group_session(
         &mut self,
@@ -519,7 +473,7 @@ impl Cluster {
         let host = self.live_host(ctx.config, index);
         let group = &self.groups[index.index()];
         let Some(member) = group.member(id) else {
-            return;
+            return self.drop_pending(ctx, index, id);
         };
         let event = Event::GroupSession {
             group: index,
@@ -533,8 +487,7 @@ impl Cluster {
         let is_waiting = member.joining.is_some() || member.syncing.is_some();
         let session = member.join.session;
         let expires = member.last_seen + session;
-        let is_late = member.sync_deadline.is_some_and(|at| at <= ctx.now);
-        if is_waiting || (expires > ctx.now && !is_late) {
+        if is_waiting || expires > ctx.now {
             let next = if is_waiting {
                 ctx.now + session
             } else {
@@ -542,17 +495,8 @@ impl Cluster {
             };
             return ctx.queue.push(next, Rank::broker(at), event);
         }
-        let identity = Identity {
-            group: index,
-            member: id,
-            generation: group.generation,
-        };
-        let why = if is_late {
-            MemberLoss::RebalanceTimeout
-        } else {
-            MemberLoss::SessionTimeout
-        };
-        self.remove_member(ctx, at, identity, why);
+        let identity = group.identity(index, id);
+        self.remove_member(ctx, at, identity, MemberLoss::SessionTimeout);
     }
 
     /// The broker that coordinates a group, if its process can do so.
@@ -591,6 +535,10 @@ impl Cluster {
     /// A broker is gone, and with it all answers that it owed to members.
     pub(crate) fn drop_group_calls(&mut self, ctx: &mut Context<'_>, at: BrokerIndex) {
         for group in &mut self.groups {
+            let is_here = |id: &mut _| ctx.calls.get(*id).is_none_or(|it| it.wire.broker() == at);
+            for id in Vec::from_iter(group.abandoned.extract_if(.., is_here)) {
+                ctx.calls.take(id);
+            }
             for member in &mut group.members {
                 for slot in [&mut member.joining, &mut member.syncing] {
                     let is_here = slot

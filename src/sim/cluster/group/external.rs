@@ -7,9 +7,12 @@ use crate::kafka::error::ErrorCode;
 use crate::sim::cluster::Cluster;
 use crate::sim::config::Config;
 use crate::sim::ids::{BrokerIndex, ConsumerIndex, GroupIndex};
-use crate::sim::protocol::consumer::{CallId, ConsumerRequest, ConsumerResponse, Identity, Join};
+use crate::sim::protocol::consumer::{
+    CallId, ConsumerRequest, ConsumerResponse, Identity, Join, MemberId,
+};
 use crate::sim::protocol::external::{Details, Exchange, Generation, Protocols};
 use crate::sim::runtime::context::Context;
+use crate::sim::time::SimTime;
 use crate::sim::view::GroupState;
 
 impl Group {
@@ -19,7 +22,7 @@ impl Group {
     }
 
     /// The protocol that all members support and most prefer.
-    fn choose_protocol(&self) -> Option<Arc<str>> {
+    pub(super) fn choose_protocol(&self) -> Option<Arc<str>> {
         let is_shared = |name: &str| self.protocols().all(|it| it.metadata(name).is_some());
         let votes = self.protocols().filter_map(|member| {
             let mut names = member.offers.iter().map(|it| &it.0);
@@ -27,6 +30,14 @@ impl Group {
         });
         let count = |name: &&Arc<str>| votes.clone().filter(|vote| vote == name).count();
         votes.clone().max_by_key(count).cloned()
+    }
+
+    /// The previous id of a static leader that has rejoined without a rebalance.
+    fn replaced_leader(&self, member: MemberId) -> Option<MemberId> {
+        let is_back = self.state == GroupState::Stable && self.leader == Some(member);
+        let instance = self.instances.get(&member).filter(|_| is_back)?;
+        let mut earlier = self.instances.iter().rev().filter(|it| *it.0 < member);
+        earlier.find(|it| it.1 == instance).map(|it| *it.0)
     }
 
     /// Like [`Group::validate`], but a consumer that assigns its own partitions may commit to an
@@ -94,7 +105,7 @@ impl Cluster {
             ) if join.member == 0 && join.instance.is_none() && is_coordinator(join.group) => {
                 let group = &mut self.groups[join.group.index()];
                 group.last_member += 1;
-                group.pending.push(group.last_member);
+                group.pending.push((group.last_member, SimTime::ZERO));
                 join.member = group.last_member;
             }
             (ConsumerRequest::Sync(identity, _), Details::Sync(assignments))
@@ -126,6 +137,7 @@ impl Cluster {
                     Generation {
                         members: members.collect(),
                         leader: group.leader.unwrap_or(0),
+                        replaced_leader: group.replaced_leader(joined.member),
                         protocol,
                     }
                 });
@@ -144,12 +156,23 @@ impl Cluster {
         let members = self.groups[join.group.index()].members.iter();
         let others = members.filter(|it| it.id != join.member);
         let others = others.filter_map(|it| it.join.protocols.as_deref());
-        join.protocols.as_ref().is_some_and(|own| {
+        let own = join.protocols.as_ref().filter(|it| !it.kind.is_empty());
+        own.is_some_and(|own| {
             own.offers.iter().any(|(name, _)| {
                 let mut others = others.clone();
                 others.all(|it| it.kind == own.kind && it.metadata(name).is_some())
             })
         })
+    }
+
+    /// Whether a member's `SyncGroup` names another protocol type or protocol than its generation's.
+    pub(crate) fn contradicts(&self, member: Identity, [kind, name]: [Option<&str>; 2]) -> bool {
+        let group = &self.groups[member.group.index()];
+        let is_other_kind = |kind| group.protocols().any(|it| &*it.kind != kind);
+        let is_other_name = |name| group.choose_protocol().is_some_and(|it| &*it != name);
+        group.validate(member).is_none()
+            && group.state != GroupState::PreparingRebalance
+            && (kind.is_some_and(is_other_kind) || name.is_some_and(is_other_name))
     }
 
     /// The members of a group, each with its slot and instance id.

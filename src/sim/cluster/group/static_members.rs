@@ -61,21 +61,13 @@ impl Cluster {
         at: BrokerIndex,
         index: GroupIndex,
     ) -> bool {
-        let group = &mut self.groups[index.index()];
+        let group = &self.groups[index.index()];
         let deadline = ctx.now + group.rebalance_timeout();
         if !group.members.is_empty() && group.members.iter().all(|it| it.joining.is_none()) {
             let turn = group.turn;
             let event = Event::GroupRebalance { group: index, turn };
             ctx.queue.push(deadline, Rank::broker(at), event);
             return true;
-        }
-        for absent in group.members.iter_mut().filter(|it| it.joining.is_none()) {
-            absent.sync_deadline = Some(deadline);
-            let event = Event::GroupSession {
-                group: index,
-                member: absent.id,
-            };
-            ctx.queue.push(deadline, Rank::broker(at), event);
         }
         false
     }
@@ -109,6 +101,7 @@ impl Cluster {
             sync_deadline: None,
             assignment: group.members[place].assignment.clone(),
         };
+        let protocol = group.choose_protocol();
         let old = std::mem::replace(&mut group.members[place], new);
         if let Some(assignment) = group.opaque_assignments.remove(&old.id) {
             group.opaque_assignments.insert(member, assignment);
@@ -116,7 +109,9 @@ impl Cluster {
         if group.leader == Some(old.id) {
             group.leader = Some(member);
         }
-        if group.state == GroupState::Stable && group.assignor == Some(group.choose_assignor()) {
+        let is_same =
+            group.assignor == Some(group.choose_assignor()) && protocol == group.choose_protocol();
+        if group.state == GroupState::Stable && is_same {
             let mut joined = group.generation_for(member);
             // From 3.2 a returning leader gets the subscriptions, so that it notices new
             // partitions (KIP-814). A stable group ignores its assignment.

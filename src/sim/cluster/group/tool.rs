@@ -114,6 +114,7 @@ impl Cluster {
             pending: std::mem::take(&mut group.pending),
             sources: std::mem::take(&mut group.sources),
             host: group.host,
+            abandoned: std::mem::take(&mut group.abandoned),
             ..Group::new()
         };
         Ok(())
@@ -127,7 +128,7 @@ impl Cluster {
     ) -> Vec<PartitionIndex> {
         let group = &self.groups[index.index()];
         let mut partitions: Vec<PartitionIndex> = match scope {
-            GroupScope::AllTopics => group.committed.keys().copied().collect(),
+            GroupScope::AllTopics => group.committed.offsets().map(|it| it.0).collect(),
             GroupScope::Topics(topics) => self
                 .indices()
                 .filter(|partition| topics.contains(&partition.name().topic))
@@ -148,7 +149,7 @@ impl Cluster {
     ) -> Result<u64, Refusal> {
         let known = self.partition(partition);
         let (earliest, latest) = (known.log.start_offset(), known.high_watermark);
-        let committed = group.committed.get(&partition).copied();
+        let committed = group.committed.get(partition).map(|it| it.offset);
         let wanted = match to {
             ResetTo::Earliest => earliest,
             ResetTo::Latest => latest,

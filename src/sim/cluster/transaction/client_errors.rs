@@ -20,7 +20,7 @@ pub(super) fn downgraded(ctx: &Context<'_>, id: RequestId, error: ErrorCode) -> 
     let client = &ctx.config.producers[request.channel.producer.index()].client;
     let ask = request.transaction.as_ref().map(|it| &it.ask);
     let (knows_fenced, knows_abortable) = match (request.details(), client) {
-        (Some(&Details::Errors(known)), _) => (
+        (Some(&(Details::Errors(known) | Details::Produce(_, known))), _) => (
             known >= KnownErrors::ProducerFenced,
             known >= KnownErrors::TransactionAbortable,
         ),

@@ -311,7 +311,9 @@ impl Cluster {
             at: ctx.now,
         };
         let offset = partition.append_marker(marker, control.version, ctx.now);
-        partition.advance_high_watermark();
+        if partition.advance_high_watermark() && !partition.purgatory.is_empty() {
+            self.check_purgatory(ctx, index);
+        }
         self.mark_dirty(index, at);
         let (producer_id, epoch) = control.producer;
         let fact = Fact::MarkerWritten {

@@ -13,9 +13,6 @@ use crate::sim::time::SimTime;
 
 use super::{Partition, ProducerState, Producers};
 
-/// Earlier producer ids of one application that are kept in full; older ones are only counted.
-const PREDECESSORS_MAX: usize = 8;
-
 impl Partition {
     /// What a leader knows of producers is made of its log: of what the last batches in it say, and
     /// of what it remembered of batches before those.
@@ -121,31 +118,25 @@ fn part_of(partition: &Partition, batch: &LogBatch) -> Part {
     }
 }
 
-/// A leader remembers a batch that it appended. If that displaces the state of an earlier producer
-/// id, returns when that one last wrote.
+/// A leader remembers a batch that it appended.
 pub(super) fn remember(
     producers: &mut Producers,
     producer: ProducerIndex,
     part: &Part,
     (base_offset, now): (u64, SimTime),
-) -> Option<SimTime> {
+) {
     let new = || ProducerState::new((part.producer_id, part.epoch));
-    let is_it = |state: &ProducerState| state.producer_id() == part.producer_id;
     let mut state = producers.get_or_insert_with(producer.index(), new);
-    let mut displaced = None;
-    if is_it(state) {
+    if state.producer_id() == part.producer_id {
         // Nearly every batch.
-    } else if let Some(index) = state.predecessors.iter().position(is_it) {
+    } else if let Ok(index) = state.search(part.producer_id) {
         state = &mut state.predecessors[index];
     } else {
         let mut previous = std::mem::replace(state, new());
         state.predecessors = std::mem::take(&mut previous.predecessors);
-        if state.predecessors.len() == PREDECESSORS_MAX {
-            displaced = Some(state.predecessors.remove(0).last_write());
-        }
-        state.predecessors.push(previous);
+        let (Ok(index) | Err(index)) = state.search(previous.producer_id());
+        state.predecessors.insert(index, previous);
     }
     state.append(part, base_offset);
     state.note_write(now);
-    displaced
 }

@@ -22,7 +22,7 @@ pub struct ProducerState {
     count: u8,
     last: u8,
     batches: [Remembered; BATCHES_RETAINED],
-    /// Earlier producer ids of the same application, oldest first. Their requests may still arrive.
+    /// The other producer ids of the same application, or of all real clients, sorted by id.
     pub(super) predecessors: Vec<Self>,
 }
 
@@ -64,6 +64,21 @@ impl ProducerState {
 
     pub(super) fn with_predecessors(&self) -> impl Iterator<Item = &Self> {
         std::iter::once(self).chain(&self.predecessors)
+    }
+
+    /// The index of an id among the predecessors, or where it belongs.
+    pub(super) fn search(&self, producer_id: i64) -> Result<usize, usize> {
+        (self.predecessors).binary_search_by_key(&producer_id, Self::producer_id)
+    }
+
+    /// This state or a predecessor.
+    pub(super) fn find(&self, producer_id: i64) -> Option<&Self> {
+        if self.producer_id == producer_id {
+            return Some(self);
+        }
+        self.search(producer_id)
+            .ok()
+            .map(|it| &self.predecessors[it])
     }
 
     /// Its id.

@@ -30,13 +30,31 @@ pub struct Replica {
     pub source: Source,
 }
 
-/// A move of a partition to other brokers.
-#[derive(Clone, Debug)]
-pub struct Reassignment {
-    /// Who shall hold it, in assignment order.
-    pub target: Vec<BrokerIndex>,
-    /// Who held it before.
-    pub original: Vec<BrokerIndex>,
+/// The brokers that hold a partition.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Assignment {
+    /// The first is the preferred leader. During a reassignment, the target and then `removing`.
+    pub replicas: Vec<BrokerIndex>,
+    /// The replicas that a reassignment in progress adds.
+    pub adding: Vec<BrokerIndex>,
+    /// The replicas that it removes when it completes.
+    pub removing: Vec<BrokerIndex>,
+}
+
+impl Assignment {
+    /// Whether a reassignment is in progress.
+    pub fn is_moving(&self) -> bool {
+        !self.adding.is_empty() || !self.removing.is_empty()
+    }
+}
+
+impl From<Vec<BrokerIndex>> for Assignment {
+    fn from(replicas: Vec<BrokerIndex>) -> Self {
+        Self {
+            replicas,
+            ..Self::default()
+        }
+    }
 }
 
 /// From whom a replica fetches, under which leader epoch.
@@ -92,37 +110,31 @@ impl Partition {
         self.leaving.contains(&broker)
     }
 
-    /// These brokers hold it, in this order; all others leave.
-    pub fn arrange(&mut self, assignment: &[BrokerIndex]) {
-        let place = |replica: &Replica| {
-            let place = assignment.iter().position(|&b| b == replica.broker);
-            place.unwrap_or(usize::MAX)
-        };
-        self.replicas.stable_sort_by_key(place);
+    /// [`Partition::assignment`] with the reassignment in progress.
+    pub fn full_assignment(&self) -> Assignment {
+        let moving = self.reassignment.as_deref().cloned();
+        moving.unwrap_or_else(|| Vec::from_iter(self.assignment()).into())
+    }
+
+    /// Orders the replicas, which must all exist. The others leave.
+    pub fn assign(&mut self, assignment: Assignment) {
+        let order = &assignment.replicas;
+        let place = |replica: &Replica| order.iter().position(|&it| it == replica.broker);
+        self.replicas
+            .stable_sort_by_key(|it| place(it).unwrap_or(usize::MAX));
         let holders = self.replicas.iter().map(|replica| replica.broker);
-        self.leaving = holders.filter(|b| !assignment.contains(b)).collect();
+        self.leaving = holders.filter(|it| !order.contains(it)).collect();
+        self.reassignment = assignment.is_moving().then(|| Box::new(assignment));
     }
 
-    /// Who comes in by the move in flight.
-    pub fn adding(&self) -> Vec<BrokerIndex> {
-        let Some(moving) = &self.reassignment else {
-            return Vec::new();
-        };
-        let new = moving.target.iter();
-        new.filter(|b| !moving.original.contains(b))
-            .copied()
-            .collect()
+    /// The replicas that the reassignment in progress adds.
+    pub fn adding(&self) -> &[BrokerIndex] {
+        self.reassignment.as_ref().map_or(&[], |it| &it.adding)
     }
 
-    /// Who goes when the move in flight is over.
-    pub fn removing(&self) -> Vec<BrokerIndex> {
-        let Some(moving) = &self.reassignment else {
-            return Vec::new();
-        };
-        let old = moving.original.iter();
-        old.filter(|b| !moving.target.contains(b))
-            .copied()
-            .collect()
+    /// The replicas that it removes.
+    pub fn removing(&self) -> &[BrokerIndex] {
+        self.reassignment.as_ref().map_or(&[], |it| &it.removing)
     }
 
     /// A broker deleted its log.

@@ -1,12 +1,14 @@
 //! What a partition takes of a broker's disk and heap.
 
 use super::Partition;
-use crate::sim::ids::BrokerIndex;
+use crate::sim::ids::{BrokerIndex, ProducerIndex};
 use crate::sim::log::compaction::Compaction;
 use crate::sim::log::segments::Segments;
 use crate::sim::log::transactions::producer_states::ProducerStates;
-use crate::sim::time::{SimSpan, SimTime};
+use crate::sim::time::SimSpan;
 
+/// Earlier producer ids of one simulated application that are kept in full.
+const PREDECESSORS_MAX: usize = 8;
 /// Retired producer ids whose last writes are this close expire together.
 const RETIREMENT_STEP: SimSpan = SimSpan::from_seconds(1);
 
@@ -53,7 +55,19 @@ impl Partition {
             + u64::from(self.background_ids)
     }
 
-    pub(super) fn retire(&mut self, last_write: SimTime) {
+    /// A simulated application uses one id at a time, so its oldest are only counted. Any id of the
+    /// real clients may write again.
+    #[inline]
+    pub(super) fn retire_oldest(&mut self, producer: ProducerIndex) {
+        let Some(state) = self.producers.get_mut(producer.index()) else {
+            return;
+        };
+        let others = &mut state.predecessors;
+        if others.len() <= PREDECESSORS_MAX || self.log.has_real_records() {
+            return;
+        }
+        let oldest = (0..others.len()).min_by_key(|&it| others[it].last_write());
+        let last_write = others.remove(oldest.unwrap_or(0)).last_write();
         match self.retired.back_mut() {
             Some((first, count)) if last_write.since(*first) < RETIREMENT_STEP => *count += 1,
             _ => self.retired.push_back((last_write, 1)),

@@ -350,6 +350,11 @@ impl ProducerStates {
         state.is_some_and(|state| state.open_since.is_some() && state.batches.epoch() == epoch)
     }
 
+    /// Whether a producer id has an open transaction in any epoch.
+    pub(crate) fn has_open(&self, producer_id: i64) -> bool {
+        (self.epoch(producer_id)).is_some_and(|epoch| self.is_open(producer_id, epoch))
+    }
+
     fn epoch(&self, producer_id: i64) -> Option<i16> {
         let state = self.now.producers.get(&producer_id)?;
         Some(state.batches.epoch())

@@ -167,7 +167,8 @@ impl Rdkafka {
                 let deadline = match self.handshake_step(slot) {
                     Some(HandshakeStep::Tls) => SimTime::NEVER,
                     Some(HandshakeStep::ApiVersions) => {
-                        ctx.now + SimSpan::from_millis(api_versions_ms.into())
+                        let own = ctx.now + SimSpan::from_millis(api_versions_ms.into());
+                        own.min(self.socket_deadline(ctx.now))
                     }
                     _ => self.socket_deadline(ctx.now),
                 };

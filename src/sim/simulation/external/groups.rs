@@ -6,7 +6,7 @@ use crate::kafka::config::consumer;
 use crate::kafka::version::KafkaVersion;
 use crate::sim::config::{CONSUMERS_MAX, ConsumerConfig, GroupConfig};
 use crate::sim::ids::{ConsumerIndex, GroupIndex, PartitionIndex};
-use crate::sim::protocol::consumer::{Join, MemberId};
+use crate::sim::protocol::consumer::{Identity, Join, MemberId};
 use crate::sim::protocol::request::RequestId;
 use crate::sim::simulation::Simulation;
 use crate::sim::simulation::group_views::Roster;
@@ -42,6 +42,11 @@ impl Simulation {
     /// Whether the group can take this member at all.
     pub(crate) fn can_join(&self, join: &Join) -> bool {
         self.has_real_members(join.group) && self.cluster.supports(join)
+    }
+
+    /// Whether a `SyncGroup` with this protocol type and protocol is refused.
+    pub(crate) fn contradicts_group(&self, member: Identity, protocol: [Option<&str>; 2]) -> bool {
+        self.cluster.contradicts(member, protocol)
     }
 
     /// Whether the group has reached a limit on members.
