@@ -376,6 +376,10 @@ impl Insight {
         &self.ledger
     }
 
+    pub(crate) const fn ledger_mut(&mut self) -> &mut Ledger {
+        &mut self.ledger
+    }
+
     /// Acknowledged records whose transaction was aborted.
     pub(crate) fn aborted(&self) -> &Aborted {
         &self.aborted

@@ -1,6 +1,6 @@
 """Plays a scenario with real clients and brokers on loopback, and compares kdrill with them.
 
-Exits with 0 if every value agrees, 1 if one differs, and 2 if the scenario cannot be played.
+Exits with 0 if one run agrees in every value, 1 if none does, and 2 if the scenario cannot be played.
 """
 
 import argparse
@@ -79,17 +79,17 @@ def main() -> int:
         recording["runs"].append(record(plan, arguments.keep))
         if arguments.save:
             save(path, recording)
-    differences = print_comparison(prediction, recording["runs"])
+    misses = print_comparison(prediction, recording["runs"])
     if recording["runs"]:
         partly = f"; {len(plan.not_played)} not played (see above)" * bool(
             plan.not_played
         )
         print(
-            f"\n{differences or 'No'} value{'s' * (differences > 1)} outside the tolerance{partly}"
+            f"\n{misses or 'No'} value{'s' * (misses > 1)} outside the tolerance of the closest run{partly}"
         )
-    if differences:
+    if misses:
         print_other_seeds(arguments.scenario, plan, recording["runs"])
-    return int(differences > 0)
+    return int(misses > 0)
 
 
 def print_other_seeds(scenario: str, plan: Plan, runs: list[Table]) -> None:
@@ -97,7 +97,7 @@ def print_other_seeds(scenario: str, plan: Plan, runs: list[Table]) -> None:
     agreeing = []
     for seed in map(str, OTHER_SEEDS):
         values = measures.predicted(plan, kdrill.simulate(scenario, "--seed", seed))
-        if not any(differs(name, value, runs) for name, value in values.items()):
+        if not differences(values, runs):
             agreeing.append(seed)
     found = (
         f"kdrill agrees with --seed {' or '.join(agreeing)}"
@@ -110,12 +110,25 @@ def print_other_seeds(scenario: str, plan: Plan, runs: list[Table]) -> None:
 def recorded(name: str, runs: list[Table]) -> list[tuple[Any, float]]:
     """A value and its tolerance, from each run that has it."""
     runs = [it for it in runs if name in it["values"]]
+    if name in measures.HARMS:
+        # Older recordings have a wider tolerance for these.
+        values = [it["values"][name] for it in runs]
+        return [(it, measures.harm_tolerance(it)) for it in values]
     return [(it["values"][name], it["tolerances"].get(name, 0)) for it in runs]
 
 
-def differs(name: str, prediction: Value, runs: list[Table]) -> bool:
-    real = recorded(name, runs)
-    return bool(real) and not any(measures.agrees(prediction, *it) for it in real)
+def differences(prediction: measures.Values, runs: list[Table]) -> set[str]:
+    """The values outside their tolerance, in the run that has the fewest."""
+
+    def of(run: Table) -> set[str]:
+        return {
+            name
+            for name, value in prediction.items()
+            for real in recorded(name, [run])
+            if not measures.agrees(value, *real)
+        }
+
+    return min(map(of, runs), key=len, default=set())
 
 
 @contextmanager
@@ -154,12 +167,11 @@ def save(path: Path, recording: Table) -> None:
 
 
 def print_comparison(prediction: measures.Values, runs: list[Table]) -> int:
-    """Prints the values that are not zero everywhere. Returns how many differ from every run."""
-    differences, width = 0, max(map(len, prediction))
+    """Prints the values that are not zero everywhere. Returns how many differ from the closest run."""
+    different, width = differences(prediction, runs), max(map(len, prediction))
     print(f"\n  {'':{width}}  {'predicted':>9}  recorded")
     for name, value in prediction.items():
-        real, is_different = recorded(name, runs), differs(name, value, runs)
-        differences += is_different
+        real, is_different = recorded(name, runs), name in different
         mark = "✗" if is_different else " "
         if isinstance(value, list):
             for error in sorted({*value, *(error for it, _ in real for error in it)}):
@@ -178,7 +190,7 @@ def print_comparison(prediction: measures.Values, runs: list[Table]) -> int:
     for number, run in enumerate(runs, 1):
         for remark in run["remarks"]:
             print(f"Run {number}: {remark}")
-    return differences
+    return len(different)
 
 
 def shown(value: Value) -> str:

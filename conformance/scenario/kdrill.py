@@ -1,5 +1,6 @@
 """Runs the `kdrill` binary."""
 
+import csv
 import json
 import os
 import shutil
@@ -14,6 +15,7 @@ Table = dict[str, Any]
 ROOT = Path(__file__).resolve().parents[2]
 # Every expectation held, one failed, or one is inconclusive.
 VERDICTS = (0, 1, 3)
+ACKNOWLEDGED = "kdrill-records-acked"
 
 
 class Unplayable(Exception):
@@ -26,6 +28,8 @@ class Simulation:
 
     report: Table
     events: list[Table]
+    # By producer: the start of each 0.1 s sample in which records were acknowledged.
+    acknowledgements: dict[str, list[float]]
 
 
 def binary() -> str:
@@ -49,9 +53,23 @@ def output(*arguments: str) -> str:
 def simulate(scenario: str, *flags: str) -> Simulation:
     with tempfile.TemporaryDirectory(prefix="kdrill-conformance-") as folder:
         trace = Path(folder, "trace")
-        flags = (*flags, "--format", "json", "--trace", str(trace))
-        report = json.loads(output("run", scenario, *flags))
-        return Simulation(report, read_lines(trace))
+        run = ("run", scenario, *flags)
+        report = json.loads(output(*run, "--format=json", f"--trace={trace}"))
+        samples = output(*run, "--format=csv", f"--metric=producer.*.{ACKNOWLEDGED}")
+        return Simulation(report, read_lines(trace), acknowledgements(samples))
+
+
+def acknowledgements(samples: str) -> dict[str, list[float]]:
+    times: dict[str, list[float]] = {}
+    counts: dict[str, float] = {}
+    for row in csv.DictReader(samples.splitlines()):
+        path, _, metric = row["path"].rpartition(".")
+        name = path.removeprefix("producer.")
+        if metric == ACKNOWLEDGED:
+            if float(row["last"]) > counts.get(name, 0):
+                times.setdefault(name, []).append(float(row["from_seconds"]))
+            counts[name] = float(row["last"])
+    return times
 
 
 def read_lines(path: Path) -> list[Table]:

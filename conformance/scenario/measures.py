@@ -5,6 +5,7 @@
 
 import re
 from collections import Counter
+from itertools import pairwise
 
 from scenario import support
 from scenario.kdrill import Simulation, Table
@@ -18,6 +19,10 @@ Values = dict[str, Value]
 SHARE = 0.15
 # The controller checks sessions every 1.125 s, at a phase that a recording cannot choose.
 TIME_SECONDS = 1.2
+GAP = "longest gap between acknowledgements, s"
+# These counts depend on what is in flight at one instant, not on the duration of a fault.
+HARMS = ("duplicates", "failed but stored", "acknowledged but lost")
+HARM_RECORDS = 2
 # Where the application meets an error, by event kind.
 PLACES = {
     "batch-failed": "callback",
@@ -37,6 +42,8 @@ def predicted(plan: Plan, simulation: Simulation) -> Values:
         kinds = ("acked_present", "lost_acknowledged", "unconfirmed")
         acknowledged = sum(ledger[f"records_{kind}"] for kind in kinds)
         values |= of_producer(producer.name, acknowledged, events)
+        times = simulation.acknowledgements.get(producer.name, [])
+        values[f"{producer.name}: {GAP}"] = longest_gap(plan, times)
     if plan.keeps_logs:
         totals = simulation.report["totals"]
         values["duplicates"] = totals["records_duplicated"]
@@ -62,8 +69,11 @@ def recorded(plan: Plan, run: Run, reads_logs: bool = True) -> Values:
     acknowledged = [it for it in events if it["kind"] == "acknowledged"]
     values: Values = {}
     for producer in plan.producers:
-        count = sum(it["producer"] == producer.name for it in acknowledged)
-        values |= of_producer(producer.name, count, events)
+        times = [
+            it["at_seconds"] for it in acknowledged if it["producer"] == producer.name
+        ]
+        values |= of_producer(producer.name, len(times), events)
+        values[f"{producer.name}: {GAP}"] = longest_gap(plan, times)
     if not (reads_logs and plan.keeps_logs):
         return values
     logs = [log for partitions in run.logs.values() for log in partitions]
@@ -105,6 +115,12 @@ def of_producer(name: str, acknowledged: int, events: list[Table]) -> Values:
     return {f"{name}: {key}": value for key, value in values.items()}
 
 
+def longest_gap(plan: Plan, times: list[float]) -> float:
+    """The start and the end of the run count as acknowledgements."""
+    ordered = sorted([0, *times, plan.duration])
+    return round(max(after - before for before, after in pairwise(ordered)), 2)
+
+
 def first(events: list[Table]) -> float | None:
     return min((round(it["at_seconds"], 2) for it in events), default=None)
 
@@ -120,12 +136,20 @@ def tolerance(plan: Plan, name: str, real: Value) -> float:
     """How far a prediction may be from one recorded value. Zero must be zero, and vice versa."""
     if real is None or isinstance(real, list) or real == 0:
         return 0
+    if name in HARMS:
+        return harm_tolerance(real)
+    if name.endswith(GAP):
+        return round(max(SHARE * real, TIME_SECONDS), 2)
     if name.endswith(", s"):
         fault = min((command.at for command in plan.commands), default=0)
         return round(max(SHARE * (real - fault), TIME_SECONDS), 2)
     second_of_load = sum(support.peak_rate(it.table) for it in plan.producers)
     counts_records = not name.endswith(("markers", "exits"))
     return round(max(SHARE * real, second_of_load * counts_records), 2)
+
+
+def harm_tolerance(real: float) -> float:
+    return round(max(SHARE * real, HARM_RECORDS), 2) if real else 0
 
 
 def agrees(prediction: Value, real: Value, allowed: float) -> bool:

@@ -83,6 +83,8 @@ class Lab(Brokers):
 
     def play(self, sequence: Sequence) -> list[Table]:
         """The observations before the first step, and after each one."""
+        if self.played:
+            self.clean_up()
         self.played += 1
         self.topic = f"{TOPIC}{self.played}"
         self.must(create(self.topic, sequence.replicas, sequence.config))
@@ -106,7 +108,6 @@ class Lab(Brokers):
                 time.sleep(max(0, began + THROTTLED_SECONDS - time.monotonic()))
                 settle(self.describe, QUIET_SECONDS / 2)
             observations.append(answer | self.observe(lost))
-        self.clean_up()
         return observations
 
     def apply(self, step: str) -> Table:
@@ -180,8 +181,9 @@ class Lab(Brokers):
 
     def clean_up(self) -> None:
         self.clients.ask({"do": "end"})
-        self.must(["kafka-topics", "--delete", "--topic", self.topic])
+        # A broker can fail to start if it finds the log of a deleted topic.
         self.bring_up([it for it in BROKERS if it not in self.responsive])
+        self.must(["kafka-topics", "--delete", "--topic", self.topic])
         alter = ["kafka-configs", "--alter"]
         self.must(
             [*alter, "--broker-defaults", "--add-config", "min.insync.replicas=1"]

@@ -26,6 +26,8 @@ mod tally;
 #[cfg(test)]
 mod tests;
 
+use std::collections::BTreeMap;
+
 use crate::compact::Sort;
 use crate::kafka::settings::{Acks, RequiredAcks};
 use crate::sim::Simulation;
@@ -88,6 +90,8 @@ pub struct Ledger {
     tallies: Vec<Tally>,
     /// Over all producers.
     total: Tally,
+    /// For the partitions that real clients write to: whether every batch had a producer id.
+    sequenced: BTreeMap<(ProducerIndex, PartitionIndex), bool>,
 }
 
 impl Ledger {
@@ -104,6 +108,7 @@ impl Ledger {
             resent: Resent::default(),
             tallies: Vec::new(),
             total: Tally::default(),
+            sequenced: BTreeMap::new(),
         };
         for producer in &config.producers {
             ledger.add_producer(&producer.client);
@@ -116,6 +121,16 @@ impl Ledger {
         self.confirmation.push(confirmation(client));
         self.identities.push(Identity::new(client.is_idempotent()));
         self.tallies.push(Tally::default());
+    }
+
+    /// Notes a batch of the real clients, which all count as one `producer`. The leader keeps the
+    /// order within a producer id, and there is none between ids.
+    pub(crate) fn note_real_batch(
+        &mut self,
+        key: (ProducerIndex, PartitionIndex),
+        has_producer_id: bool,
+    ) {
+        *self.sequenced.entry(key).or_insert(true) &= has_producer_id;
     }
 
     /// Takes a whole batch.
@@ -329,6 +344,8 @@ impl Ledger {
         let place = self.place(appended.producer, appended.partition);
         self.resent.touch(place, range.0, range.1);
         let entry = &mut self.entries[place as usize];
+        let sequenced = self.sequenced.get(&(appended.producer, appended.partition));
+        entry.is_sequenced = sequenced == Some(&true);
         let nobody = Identity::default();
         let identity = self.identities.get(appended.producer.index());
         let identity = identity.unwrap_or(&nobody);

@@ -10,6 +10,7 @@ use crate::insight::real_clients::{Gauge, RealClients};
 use crate::os::interrupt::Interrupted;
 use crate::scenario::served::Served;
 use crate::sim::command::Command;
+use crate::sim::ids::PartitionIndex;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::{Advance, Simulation};
 
@@ -118,6 +119,14 @@ impl Session {
         expectations.chain(commands).collect()
     }
 
+    /// Tells the ledger whether a real client's batch is idempotent.
+    pub(crate) fn note_batch(&mut self, partition: PartitionIndex, has_producer_id: bool) {
+        if let Some(producer) = self.simulation.external_producer() {
+            let ledger = self.insight.ledger_mut();
+            ledger.note_real_batch((producer, partition), has_producer_id);
+        }
+    }
+
     /// Notes a batch that a broker has answered with this error code.
     pub(crate) fn count_rejected(&mut self, error: i16) {
         if let Some(real) = &mut self.real_clients {
@@ -162,6 +171,7 @@ impl Session {
     pub(crate) fn apply_live(&mut self, command: Command) {
         self.simulation.submit(self.now(), command.into());
         let _reached = self.advance_to(self.now(), u64::MAX);
+        self.simulation.deliver_metadata();
     }
 
     /// Without waiting for the wall clock, plays what is left of the timeline, and then as long as

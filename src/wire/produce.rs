@@ -160,6 +160,7 @@ fn store(
     };
     let pieces = (context.shared.store).insert(partition, batch.clone(), origin);
     super::telemetry::estimate_queue_time(context, batch.first_timestamp);
+    (context.session).note_batch(partition, batch.producer_id >= 0);
     let new_records = pieces.iter().map(|it| it.new_records).sum();
     (context.session.live()).count_sent(&context.client_id, new_records);
     let part = |stored: Stored| {

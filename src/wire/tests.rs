@@ -1,6 +1,7 @@
 //! The server as a client sees it. Error codes are Kafka's numbers.
 
 mod client;
+mod coordinators;
 mod faults;
 mod malformed;
 mod reports;
@@ -210,7 +211,11 @@ fn a_group_passes_opaque_bytes_and_keeps_offsets() {
         .with_assignments(vec![own.with_assignment(Bytes::from_static(b"work"))]);
     assert_eq!(&cluster.call(&mut stream, 5, &sync).assignment[..], b"work");
 
-    let partitions = vec![OffsetCommitRequestPartition::default().with_committed_offset(7)];
+    let partition = OffsetCommitRequestPartition::default()
+        .with_committed_offset(7)
+        .with_committed_leader_epoch(0)
+        .with_committed_metadata(Some(text("hello")));
+    let partitions = vec![partition];
     let offsets = OffsetCommitRequestTopic::default().with_name(topic());
     let commit = m::OffsetCommitRequest::default()
         .with_group_id(text("g").into())
@@ -227,7 +232,12 @@ fn a_group_passes_opaque_bytes_and_keeps_offsets() {
     }
     let all = m::OffsetFetchRequest::default().with_group_id(text("g").into());
     let fetched = cluster.call(&mut stream, 7, &all.with_topics(None));
-    assert_eq!(fetched.topics[0].partitions[0].committed_offset, 7);
+    let fetched = &fetched.topics[0].partitions[0];
+    assert_eq!(
+        (fetched.committed_offset, fetched.committed_leader_epoch),
+        (7, 0)
+    );
+    assert_eq!(fetched.metadata, Some(text("hello")));
     let summary = &cluster.report()["consumers"]["g"];
     assert!(summary["generation"] == 1 && summary["records_consumed"].is_null());
 }
@@ -240,6 +250,7 @@ fn a_rebalance_timeout_of_zero_does_not_stop_time() {
         .with_group_id(text("g").into())
         .with_session_timeout_ms(30_000)
         .with_rebalance_timeout_ms(0)
+        .with_protocol_type(text("consumer"))
         .with_protocols(vec![JoinGroupRequestProtocol::default()]);
     let absent = join.clone().with_group_instance_id(Some(text("a")));
     let absent = cluster.call(&mut stream, 5, &absent);
@@ -277,7 +288,6 @@ fn topics_are_created_described_and_refused_as_by_kafka() {
         created.iter().map(|it| it.error_code).collect::<Vec<_>>(),
         [0, 36, 38, 40, 17]
     );
-    cluster.skip(SimSpan::from_seconds(1));
 
     let named =
         ["a", "b"].map(|it| MetadataRequestTopic::default().with_name(Some(text(it).into())));

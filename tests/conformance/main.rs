@@ -32,6 +32,7 @@ mod lost_follower;
 mod not_yet_modelled;
 mod old_brokers;
 mod partitions_added;
+mod protocol;
 mod rdkafka_config;
 mod rdkafka_queue;
 mod retries;
@@ -156,7 +157,11 @@ fn what_is_modelled_agrees_with_what_was_recorded() {
 fn every_recorded_case_is_compared_or_listed() {
     let compared: BTreeSet<_> = COMPARISONS.iter().map(|c| c.case.as_str()).collect();
     let mut forgotten = Vec::new();
-    for golden in golden::all() {
+    // The protocol's cases have a test of their own, which compares all of them.
+    for golden in golden::all()
+        .iter()
+        .filter(|it| it.probe != protocol::PROBE)
+    {
         let paths = golden.cases.keys().map(|case| golden.path(case));
         forgotten
             .extend(paths.filter(|path| !compared.contains(path.as_str()) && !is_listed(path)));

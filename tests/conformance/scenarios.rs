@@ -18,13 +18,22 @@ use crate::golden;
 pub const PROBE: &str = "scenarios";
 
 /// The folders of `tests/fixtures/played`, and what each compares.
-const SETS: [(&str, &str); 6] = [
+const SETS: [(&str, &str); 7] = [
     ("survey", "two mechanisms at once"),
     ("first-holdout", "two mechanisms at once"),
     ("second-holdout", "two mechanisms at once"),
     ("third-holdout", "two mechanisms at once"),
     ("listeners", "security protocol mismatch"),
     ("releases", "markers of a partition without a leader"),
+    ("operators", "a fault and an operator's action"),
+];
+
+const GAP: &str = "longest gap between acknowledgements, s";
+/// The counts whose tolerance is 15% or two records. Older recordings have a wider one.
+const HARMS: [(&str, &str); 3] = [
+    ("duplicates", "records_duplicated"),
+    ("failed but stored", "records_failed_present"),
+    ("acknowledged but lost", "records_lost_acknowledged"),
 ];
 
 type Values = Map<String, Value>;
@@ -34,8 +43,12 @@ pub fn compare() -> Vec<Comparison> {
     let played = SETS.iter().flat_map(|(folder, mechanism)| {
         let files = files_in(folder).into_iter();
         files.map(|(name, path)| {
-            let simulated = simulate(&path);
-            comparison(&name, mechanism, &simulated, runs(&recordings[&name]))
+            let (mut simulated, runs) = (simulate(&path), runs(&recordings[&name]));
+            let mut names = runs.iter().flat_map(|run| values(run).keys());
+            if names.any(|it| it.ends_with(GAP)) {
+                simulated.extend(longest_gaps(&path));
+            }
+            comparison(&name, mechanism, &simulated, runs)
         })
     });
     played.collect()
@@ -48,10 +61,11 @@ pub fn first_try() -> String {
         "## First-try agreement\n\n\
          These scenarios combine two mechanisms. Their predictions were saved before they were\n\
          [played on real Kafka](../conformance/README.md#playing-a-scenario). A prediction agrees if\n\
-         each value is within the tolerance of one of the runs. The survey was predicted before\n\
-         the model was corrected, and the holdouts afterwards, all three with the same model.\n\n\
+         one run has every value within its tolerance. The survey was predicted before the model was\n\
+         corrected, and the holdouts afterwards, all three with the same model. These recordings do not\n\
+         have the longest gap between acknowledgements, so a wrong length of a stall goes unnoticed.\n\n\
          Each scenario was played twice. Because races and random choices decide some outcomes,\n\
-         those that the corrected model missed were played twice more. That rule was set after the\n\
+         those that missed under a wider tolerance were played twice more. That rule was set after the\n\
          second holdout, and before the third was written. Four scenarios were played again after a\n\
          fault in the player was corrected; their predictions stayed the same.\n\n\
          | Set | Client | Scenarios | Agreed in two runs | In all runs | Missed in all runs |\n\
@@ -84,6 +98,10 @@ fn runs(recording: &Value) -> &[Value] {
     recording["runs"].as_array().expect("a list")
 }
 
+fn values(run: &Value) -> &Values {
+    run["values"].as_object().expect("an object")
+}
+
 /// By name.
 fn files_in(folder: &str) -> BTreeMap<String, PathBuf> {
     let played = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/played");
@@ -92,29 +110,35 @@ fn files_in(folder: &str) -> BTreeMap<String, PathBuf> {
     paths.map(|path| (golden::stem(&path), path)).collect()
 }
 
-/// Compares each value with the recorded run that is closest to it.
+/// Compares with the run that has the fewest differences, and then the smallest.
 fn comparison(
     name: &str,
     mechanism: &'static str,
     simulated: &Values,
     runs: &[Value],
 ) -> Comparison {
-    assert!(!runs.is_empty(), "{name} was not played");
-    let names: BTreeSet<_> = runs
-        .iter()
-        .flat_map(|run| run["values"].as_object().expect("an object").keys())
-        .collect();
-    let mut comparison = Comparison::new(format!("{PROBE}/{name}"), mechanism);
-    for name in names {
-        let value = simulated.get(name).unwrap_or(&Value::Null);
-        let figures = runs.iter().filter_map(|run| {
-            let allowed = run["tolerances"][name].as_f64();
-            Some(figure(name, run["values"].get(name)?, value, allowed))
-        });
-        let closest = figures.min_by(|a, b| a.strain().total_cmp(&b.strain()));
-        comparison.figures.extend(closest);
-    }
-    comparison
+    let against = |run: &Value| {
+        let mut comparison = Comparison::new(format!("{PROBE}/{name}"), mechanism);
+        let names: BTreeSet<_> = values(run).keys().collect();
+        for name in names {
+            let (real, value) = (&run["values"][name], simulated.get(name));
+            let mut allowed = run["tolerances"][name].as_f64();
+            if HARMS.iter().any(|(harm, _)| harm == name) {
+                allowed = allowed.and(real.as_f64()).map(|it| (0.15 * it).max(2.0));
+            }
+            let figure = figure(name, real, value.unwrap_or(&Value::Null), allowed);
+            comparison.figures.push(figure);
+        }
+        comparison
+    };
+    let distance = |comparison: &Comparison| {
+        let strains = comparison.figures.iter().map(Figure::strain);
+        let sum: f64 = strains.filter(|it| it.is_finite()).sum();
+        (comparison.differences().count(), sum)
+    };
+    let compared = runs.iter().map(against);
+    let closest = compared.min_by(|a, b| distance(a).partial_cmp(&distance(b)).expect("finite"));
+    closest.unwrap_or_else(|| panic!("{name} was not played"))
 }
 
 fn figure(name: &str, real: &Value, simulated: &Value, allowed: Option<f64>) -> Figure {
@@ -122,7 +146,11 @@ fn figure(name: &str, real: &Value, simulated: &Value, allowed: Option<f64>) -> 
     const LEAST: f64 = 0.01;
     let tolerance = real.as_f64().zip(allowed).map(|(real, allowed)| {
         let low = (real - allowed).max(LEAST);
-        Tolerance::Range(low, real + allowed, "15%, a second of load, or 1.2 s")
+        Tolerance::Range(
+            low,
+            real + allowed,
+            "15%, or the minimum for the kind of value",
+        )
     });
     // Of two sets of errors, only what the other lacks is shown.
     let shown = |value: &Value, other: &Value| match (value, other.as_array()) {
@@ -171,11 +199,7 @@ fn simulate(scenario: &Path) -> Values {
         let named = of_producer(ledger, &own).map(|(key, it)| (format!("{name}: {key}"), it));
         values.extend(named);
     }
-    for (name, total) in [
-        ("duplicates", "records_duplicated"),
-        ("failed but stored", "records_failed_present"),
-        ("acknowledged but lost", "records_lost_acknowledged"),
-    ] {
+    for (name, total) in HARMS {
         values.insert(name.into(), report["totals"][total].clone());
     }
     for kind in ["COMMIT", "ABORT"] {
@@ -193,6 +217,33 @@ fn simulate(scenario: &Path) -> Values {
         .into();
     }
     values
+}
+
+/// For each producer, from samples of 0.1 s. The start and the end count as acknowledgements.
+fn longest_gaps(scenario: &Path) -> Values {
+    const METRIC: &str = ".kdrill-records-acked";
+    let mut command = Command::new(env!("CARGO_BIN_EXE_kdrill"));
+    command.arg("run").arg(scenario).arg("--format=csv");
+    let output = command.arg(format!("--metric=producer.*{METRIC}")).output();
+    let samples = String::from_utf8(output.expect("it starts").stdout).expect("text");
+    // The count, the time of its last increase, and the longest gap.
+    let mut producers = BTreeMap::<_, (f64, f64, f64)>::new();
+    for row in samples.lines() {
+        let cells: Vec<_> = row.split(',').collect();
+        let path = cells[1].strip_prefix("producer.");
+        let Some(name) = path.and_then(|it| it.strip_suffix(METRIC)) else {
+            continue;
+        };
+        let [at, count] = [2, 4].map(|it| cells[it].parse::<f64>().expect("a number"));
+        let (before, since, longest) = producers.entry(name).or_default();
+        *longest = longest.max(at - *since);
+        if count > *before {
+            *since = at;
+        }
+        *before = count;
+    }
+    let gap = |(name, (_, _, longest))| (format!("{name}: {GAP}"), json!(longest));
+    producers.into_iter().map(gap).collect()
 }
 
 fn of_producer(ledger: &Value, events: &[&Value]) -> [(&'static str, Value); 9] {

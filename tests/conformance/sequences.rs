@@ -209,10 +209,10 @@ fn answers(real: &Value, simulated: Result<String, String>) -> (String, String) 
     (format!("fails: {reason}"), simulated)
 }
 
-/// The message of the innermost exception, or else the last line. A timeout has no details.
+/// The message of the innermost exception, or else the last line.
 fn reason(output: &str) -> &str {
     static MESSAGE: LazyLock<Regex> = LazyLock::new(|| {
-        let pattern = r"(TimeoutException)|common\.errors\.\w+: (.*)|^Error: (.*)";
+        let pattern = r"common\.errors\.\w+: (.*)|^Error: (.*)";
         Regex::new(pattern).expect("a pattern")
     });
     let mut lines = output.lines().filter(|it| !it.is_empty());

@@ -49,6 +49,7 @@ mod old_versions;
 mod on_call_panes;
 mod openmetrics;
 mod operator;
+mod operator_actions;
 mod operator_mode;
 mod own_cluster;
 mod plain;

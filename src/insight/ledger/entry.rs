@@ -39,6 +39,8 @@ pub(super) struct Entry {
     pub(super) resent: u64,
     /// Records that were appended after a later one.
     reordered: u64,
+    /// Whether the records are of idempotent real clients, whose interleaving is no reordering.
+    pub(super) is_sequenced: bool,
     /// Ordinals below this one are only counted, in `settled`.
     floor: u64,
     settled: Tally,
@@ -59,6 +61,7 @@ impl Entry {
             retries: Retries::default(),
             resent: 0,
             reordered: 0,
+            is_sequenced: false,
             floor: 0,
             settled: Tally::default(),
             tally: Tally::default(),
@@ -76,7 +79,7 @@ impl Entry {
     }
 
     fn put(&mut self, start: u64, end: u64) {
-        if end < self.present.end_positive() {
+        if !self.is_sequenced && end < self.present.end_positive() {
             // A later record already stands in the log. Those that stand there themselves are
             // duplicates, the others come out of order.
             self.reordered += (end - start) - self.present.count_positive_within(start, end);

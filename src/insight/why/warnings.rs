@@ -32,6 +32,16 @@ impl<'a> Case<'a> {
             {
                 vec![Effect::Waits(it)]
             }
+            (Subject::Producer(it), Kind::HandoverLossRisk) => {
+                let deposed = self
+                    .simulation
+                    .last_handover(it)
+                    .and_then(|(_, partition)| {
+                        let (former, _) = self.insight.history.former_leader(partition)?;
+                        Some(Effect::Deposed(partition, former))
+                    });
+                deposed.into_iter().collect()
+            }
             (Subject::Producer(it), _) => self.of_producer(it),
             (Subject::Broker(it), _) => self.of_broker(it),
             (Subject::Topic(topic), Kind::MarkerSkipped) => {

@@ -202,7 +202,7 @@ impl Writer<'_> {
                 self.write(t::COORDINATOR_INVALID, &[&coordinator(it), &error.name()]);
             }
             ConsumerEvent::CoordinatorSilent(it) => {
-                self.write(t::COORDINATOR_SILENT, &[&coordinator(it)])
+                self.write(t::COORDINATOR_SILENT, &[&coordinator(it)]);
             }
             ConsumerEvent::Rebalancing => self.write(t::ALREADY_REBALANCING, &[]),
             ConsumerEvent::Joining => self.write(t::JOINING, &[]),

@@ -422,6 +422,15 @@ impl Cluster {
         }
     }
 
+    /// Applies the latest metadata on every broker that the controller can reach, without delay.
+    pub(crate) fn deliver_metadata(&mut self, ctx: &mut Context<'_>) {
+        for to in (0..self.brokers.len() as u16).map(BrokerIndex) {
+            if ctx.network.is_open(ctx.network.controller(to)) {
+                self.on_metadata_applied(ctx, to, self.brokers[to.index()].incarnation);
+            }
+        }
+    }
+
     /// The metadata log reaches a broker: the controller's append linger and two trips on the way.
     pub(super) fn send_metadata(&mut self, ctx: &mut Context<'_>, to: BrokerIndex) {
         let broker = &self.brokers[to.index()];

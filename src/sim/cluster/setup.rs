@@ -28,31 +28,39 @@ use crate::sim::protocol::metadata::{Image, PartitionImage, TopicImage};
 use crate::sim::runtime::queue::{EventQueue, Rank};
 use crate::sim::time::{SimSpan, SimTime};
 
+/// The partitions of all topics, each topic's metadata, and the partitions that each has or would
+/// get on creation.
+fn lay_out_topics(setup: &Setup) -> (Vec<Partition>, Vec<TopicImage>, Vec<Arc<[PartitionIndex]>>) {
+    let config = &*setup.config;
+    let mut partitions = Vec::new();
+    let (mut topics, mut laid_out) = (Vec::new(), Vec::new());
+    for (place, topic) in config.topics.iter().enumerate() {
+        let index = TopicIndex(place as u16);
+        let is_used = place < config.first_topics().len();
+        let would_be = auto_created(config, topic).filter(|_| is_used);
+        let first = partitions.len() as u32;
+        if let Some(layout) = topic.existing.as_ref().or(would_be.as_ref()) {
+            partitions.extend(lay_out(setup, index, layout));
+        }
+        let ids = indexes(index, first..partitions.len() as u32);
+        topics.push(TopicImage {
+            partitions: if topic.existing.is_some() {
+                Arc::clone(&ids)
+            } else {
+                Arc::default()
+            },
+            deletions: 0,
+        });
+        laid_out.push(ids);
+    }
+    (partitions, topics, laid_out)
+}
+
 impl Cluster {
     /// The configured cluster, with its first timers in the queue.
     pub fn new(setup: &Setup, queue: &mut EventQueue<Event>) -> Self {
         let config = &*setup.config;
-        let mut partitions = Vec::new();
-        let (mut topics, mut laid_out) = (Vec::new(), Vec::new());
-        for (place, topic) in config.topics.iter().enumerate() {
-            let index = TopicIndex(place as u16);
-            let is_used = place < config.first_topics().len();
-            let would_be = auto_created(config, topic).filter(|_| is_used);
-            let first = partitions.len() as u32;
-            if let Some(layout) = topic.existing.as_ref().or(would_be.as_ref()) {
-                partitions.extend(lay_out(setup, index, layout));
-            }
-            let ids = indexes(index, first..partitions.len() as u32);
-            topics.push(TopicImage {
-                partitions: if topic.existing.is_some() {
-                    Arc::clone(&ids)
-                } else {
-                    Arc::default()
-                },
-                deletions: 0,
-            });
-            laid_out.push(ids);
-        }
+        let (mut partitions, topics, laid_out) = lay_out_topics(setup);
         let of_topics = partitions.len();
         partitions.extend(lay_out_state_log(config));
         for partition in &mut partitions {

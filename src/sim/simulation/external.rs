@@ -76,6 +76,13 @@ impl Simulation {
         self.external.as_ref().map(|it| it.producer)
     }
 
+    /// A real controller responds to a change once it is committed, so brokers have it by the time
+    /// that the client does.
+    pub(crate) fn deliver_metadata(&mut self) {
+        let (mut ctx, cluster, _) = self.split(self.now);
+        cluster.deliver_metadata(&mut ctx);
+    }
+
     pub(super) fn check_simulated(&self, producer: ProducerIndex) -> Result<(), &'static str> {
         if self.external_producer() == Some(producer) {
             return Err("kdrill cannot change what a real application does");

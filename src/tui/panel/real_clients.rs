@@ -141,7 +141,7 @@ impl Panel for RealBuffer<'_> {
         let top = match gauge {
             Gauge::BufferFill => 1.0,
             Gauge::WaitRatio => wait::axis_top([&samples(area.width), &[]]),
-            _ => nice_top(peak(&samples(area.width)).max(QUEUE_TOP_MIN)),
+            Gauge::EstimatedQueueTime => nice_top(peak(&samples(area.width)).max(QUEUE_TOP_MIN)),
         };
         let layer = Layer {
             samples: samples(plot_columns(area, Chart::label_width(top, label(gauge)))),

@@ -113,6 +113,18 @@ fn a_rejected_record_is_unwritten_unless_it_is_sent_again() {
 }
 
 #[test]
+fn a_retry_behind_a_record_of_another_producer_id_is_in_order() {
+    assert_fails(&[], |cluster| {
+        let mut stream = cluster.connect(1);
+        let [a, b] = [(); 2].map(|()| init(cluster, &mut stream, None));
+        for (broker, value, (id, epoch)) in [(2, "a", a), (1, "b", b), (1, "a", a)] {
+            let request = produce_request(-1, &[value], (id, epoch, 0), None);
+            cluster.produce(&mut cluster.connect(broker), &request);
+        }
+    });
+}
+
+#[test]
 fn a_retry_behind_a_later_record_is_reordered() {
     assert_fails(&["reorder"], |cluster| {
         for (broker, record) in [(2, ("a", 1)), (1, ("b", 2)), (1, ("a", 1))] {

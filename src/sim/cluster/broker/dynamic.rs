@@ -92,7 +92,8 @@ impl Cluster {
         broker: Option<BrokerIndex>,
         changes: &[(String, Option<String>)],
     ) -> Result<(), String> {
-        broker.map_or(Ok(()), |broker| self.check_answers(broker))?;
+        let answer = broker.map_or(Ok(()), |broker| self.check_answers(broker));
+        answer.map_err(|timeout| format!("{timeout} Call: incrementalAlterConfigs"))?;
         let is_tracked = self.controller.tracks_elr();
         for (_, value) in changes
             .iter()

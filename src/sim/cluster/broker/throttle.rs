@@ -61,7 +61,7 @@ impl Quota {
     fn record(&mut self, now: SimTime, bytes: u64) {
         match self.samples.back_mut() {
             Some(it) if now.since(it.start) < SAMPLE => {
-                (it.last, it.bytes) = (now, it.bytes + bytes)
+                (it.last, it.bytes) = (now, it.bytes + bytes);
             }
             _ => {
                 self.samples.retain(|it| now.since(it.last) < WINDOW);
@@ -94,7 +94,9 @@ impl Cluster {
                 .get(key)
                 .map_or("", |it| it.trim());
             if list == "*" {
-                masks.iter_mut().for_each(|it| it[role] = u128::MAX);
+                for mask in &mut *masks {
+                    mask[role] = u128::MAX;
+                }
             }
             for (number, id) in throttled_replicas(list).unwrap_or_default() {
                 let broker = config.brokers.iter().position(|it| it.id == id);

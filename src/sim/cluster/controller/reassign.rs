@@ -239,7 +239,11 @@ impl Cluster {
         self.set_throttle_rates(&brokers, None);
         if brokers.iter().all(|&it| self.check_answers(it).is_ok()) {
             let changes = THROTTLED_REPLICAS.map(|key| (key.to_owned(), None));
-            for topic in SortedSet::from_iter(plan.iter().map(|it| it.partition.topic)) {
+            for topic in plan
+                .iter()
+                .map(|it| it.partition.topic)
+                .collect::<SortedSet<_>>()
+            {
                 self.store_topic_configs(config, topic, &changes);
             }
         }

@@ -536,7 +536,7 @@ impl Cluster {
     pub(crate) fn drop_group_calls(&mut self, ctx: &mut Context<'_>, at: BrokerIndex) {
         for group in &mut self.groups {
             let is_here = |id: &mut _| ctx.calls.get(*id).is_none_or(|it| it.wire.broker() == at);
-            for id in Vec::from_iter(group.abandoned.extract_if(.., is_here)) {
+            for id in group.abandoned.extract_if(.., is_here).collect::<Vec<_>>() {
                 ctx.calls.take(id);
             }
             for member in &mut group.members {

@@ -117,7 +117,7 @@ impl Cluster {
             }
             let is_here = |id: &mut _| ctx.calls.get(*id).is_none_or(|it| it.wire.broker() == at);
             let abandoned = &mut self.groups[index.index()].abandoned;
-            for id in Vec::from_iter(abandoned.extract_if(.., is_here)) {
+            for id in abandoned.extract_if(.., is_here).collect::<Vec<_>>() {
                 self.refuse(ctx, id, ErrorCode::NotCoordinator);
             }
         }

@@ -113,7 +113,7 @@ impl Partition {
     /// [`Partition::assignment`] with the reassignment in progress.
     pub fn full_assignment(&self) -> Assignment {
         let moving = self.reassignment.as_deref().cloned();
-        moving.unwrap_or_else(|| Vec::from_iter(self.assignment()).into())
+        moving.unwrap_or_else(|| self.assignment().collect::<Vec<_>>().into())
     }
 
     /// Orders the replicas, which must all exist. The others leave.

@@ -1,0 +1,28 @@
+//! The script that recorded the brokers' answers, run against `kdrill serve`.
+
+use std::path::Path;
+use std::process::Command;
+
+use crate::golden;
+
+pub const PROBE: &str = "protocol";
+
+/// The script needs only Python's standard library. In CI, a missing interpreter is a failure.
+#[test]
+fn serve_answers_as_the_recorded_brokers_did() {
+    let python = Command::new("python3").arg("--version").output();
+    if !python.is_ok_and(|it| it.status.success()) {
+        let is_required = std::env::var_os("KDRILL_ALL_CASES").is_some();
+        assert!(!is_required, "python3 is not installed");
+        return eprintln!("not checked, because python3 is not installed");
+    }
+    let output = Command::new(env!("CARGO_BIN_EXE_kdrill"))
+        .current_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("conformance"))
+        .args("serve protocol/serve.toml -- python3 -B -m protocol".split(' '))
+        .output()
+        .expect("it starts");
+    let printed = [&output.stdout, &output.stderr].map(|it| String::from_utf8_lossy(it));
+    let (printed, count) = (printed.concat(), golden::of(PROBE).cases.len());
+    let all = format!("{count} of {count} answers agree");
+    assert!(printed.contains(&all), "{printed}");
+}
