@@ -10,6 +10,7 @@ import signal
 import subprocess
 import sys
 import tempfile
+from collections import Counter
 from dataclasses import asdict, replace
 from pathlib import Path
 
@@ -24,6 +25,7 @@ from sequences import player
 from sequences.draw import Sequence, draw, running
 
 RECORDINGS = ROOT / "tests" / "golden" / "real" / "sequences"
+ATTEMPTS_MAX = 3
 
 
 def parse_arguments() -> argparse.Namespace:
@@ -113,28 +115,50 @@ def save(path: Path, recording: Table) -> None:
     unfinished.replace(path)
 
 
+def play(
+    name: str,
+    sequence: Sequence,
+    lab: player.Lab,
+    program: str,
+    arguments: argparse.Namespace,
+) -> bool:
+    """Prints the result, and returns whether the sequence agrees."""
+    print(f"Sequence {name}", file=sys.stderr, flush=True)
+    recording = record(lab, program, sequence)
+    if recording["first_try"] and arguments.shrink:
+        recording = shrink(lab, program, recording)
+    if arguments.save:
+        save(RECORDINGS / f"{arguments.save}-{name}.json", recording)
+    print(f"{name}: {'differs' if recording['first_try'] else 'agrees'}")
+    for difference in recording["first_try"]:
+        print(f"  {difference['text']}")
+    sys.stdout.flush()
+    return not recording["first_try"]
+
+
 def main() -> int:
     arguments = parse_arguments()
-    sequences, program, misses = [*map(named, arguments.sequences)], comparer(), 0
-    with (
-        tempfile.TemporaryDirectory(prefix="kdrill-conformance-") as folder,
-        player.Lab(Path(folder)) as lab,
-    ):
-        lab.prepare()
-        for name, sequence in sequences:
-            print(f"Sequence {name}", file=sys.stderr, flush=True)
-            recording = record(lab, program, sequence)
-            if recording["first_try"] and arguments.shrink:
-                recording = shrink(lab, program, recording)
-            if arguments.save:
-                save(RECORDINGS / f"{arguments.save}-{name}.json", recording)
-            misses += bool(recording["first_try"])
-            print(f"{name}: {'differs' if recording['first_try'] else 'agrees'}")
-            for difference in recording["first_try"]:
-                print(f"  {difference['text']}")
-            sys.stdout.flush()
-    print(f"{len(sequences) - misses} of {len(sequences)} agree")
-    return int(misses > 0)
+    sequences, program = [*map(named, arguments.sequences)], comparer()
+    results: list[bool] = []
+    failures: Counter[int] = Counter()
+    while len(results) < len(sequences):
+        try:
+            with (
+                tempfile.TemporaryDirectory(prefix="kdrill-conformance-") as folder,
+                player.Lab(Path(folder)) as lab,
+            ):
+                lab.prepare()
+                for name, sequence in sequences[len(results) :]:
+                    results.append(play(name, sequence, lab, program, arguments))
+        except ClusterFailed as failure:
+            # Now and then, a broker that starts never catches up with the controller.
+            failures[len(results)] += 1
+            if failures[len(results)] == ATTEMPTS_MAX:
+                raise
+            reason = str(failure).splitlines()[0].rstrip(":")
+            print(f"{reason}; trying again on a new cluster", file=sys.stderr)
+    print(f"{sum(results)} of {len(results)} agree")
+    return int(not all(results))
 
 
 if __name__ == "__main__":

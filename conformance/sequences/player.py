@@ -51,7 +51,7 @@ QUIET_SECONDS = 2.0
 # Under a throttle, a follower's first fetch from a new leader waits until the 11 s quota window
 # has passed.
 THROTTLED_SECONDS = 13.0
-WAIT_SECONDS_MAX = 90
+WAIT_SECONDS_MAX = 60
 THROTTLE_RATES = "leader.replication.throttled.rate,follower.replication.throttled.rate"
 
 

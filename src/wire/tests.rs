@@ -183,7 +183,7 @@ fn a_group_passes_opaque_bytes_and_keeps_offsets() {
     let join = m::JoinGroupRequest::default()
         .with_group_id(text("g").into())
         .with_session_timeout_ms(30_000)
-        .with_rebalance_timeout_ms(1)
+        .with_rebalance_timeout_ms(30_000)
         .with_protocol_type(text("workers"))
         .with_protocols(vec![
             protocol.with_metadata(Bytes::from_static(b"\xff hello")),

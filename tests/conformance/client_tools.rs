@@ -41,7 +41,7 @@ group.initial.rebalance.delay.ms = 0
 /// The time between two cases, in which every tool exits.
 const INTERVAL: SimSpan = SimSpan::from_seconds(10);
 
-const MASKS: [(&str, &str); 14] = [
+const MASKS: [(&str, &str); 15] = [
     (r"(?s)\nOption {5}.*|\njoptsimple.*|\n\d+ replica.*", ""),
     (
         r"(?m)^(# kdrill|WARN [o\[]|Warning: --|Option --|The consumer rebalance|Caused by).*\n",
@@ -55,6 +55,8 @@ const MASKS: [(&str, &str); 14] = [
     (r#" \(controller\)|"controllerid":\d"#, ""),
     (r"\d+ ms has passed", "N ms has passed"),
     (r"(?s)Dynamic configs for topic __consumer_offsets.*", ""),
+    // kdrill names the partitions of a third failure in a note.
+    (r"; # kdrill: also failed: __consumer_offsets-.*", ""),
     (r"(?m)^Error completing .* __consumer_offsets-.*\n?", ""),
     (r"; Error completing", "\nError completing"),
     // kdrill names the replacement instead.

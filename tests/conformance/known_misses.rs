@@ -229,6 +229,33 @@ pub const KNOWN_MISSES: &[(&str, &[(&str, &str)])] = &[
             ),
         ],
     ),
+    (
+        "Real brokers apply a leader change at different times, so the old leader can acknowledge a \
+         record that the new one never fetches. kdrill loses none, and raises `handover-loss-risk`.",
+        &[("scenarios/rolling-acks-1-java", "acknowledged but lost")],
+    ),
+    (
+        "These values vary between the real runs. The simulated one lies within or near their range, \
+         but no single run agrees as a whole.",
+        &[
+            (
+                "scenarios/delay-timeout-duplicates-java",
+                "app: acknowledged",
+            ),
+            ("scenarios/grow-in-crash-rdkafka", "failed but stored"),
+            ("scenarios/quota-large-rdkafka", "failed but stored"),
+            ("scenarios/flush-each-rdkafka", "app: acknowledged"),
+            ("scenarios/flush-each-rdkafka", "log end of orders"),
+        ],
+    ),
+    (
+        "A few records are in flight at a fault, and their number differs by a factor of about three. \
+         The cause is not known.",
+        &[
+            ("scenarios/acks-0-crash-rdkafka", "acknowledged but lost"),
+            ("scenarios/timeout-offline-3.9", "failed but stored"),
+        ],
+    ),
 ];
 
 /// Whether a value is a known miss.

@@ -173,3 +173,56 @@ fn a_handover_warns_only_a_producer_with_acks_1() {
         assert_eq!(report_of(&session).contains("handover-loss-risk"), warns);
     }
 }
+
+#[test]
+fn the_group_tool_needs_a_coordinator_and_leaders() {
+    let mut session = open_text(&orders(ALLOWS_UNCLEAN, "", UNCLEAN), Memory::ForwardsOnly);
+    let describe =
+        "kafka-consumer-groups.sh --describe --group billing | awk '/orders/ {print $5, $6}'";
+    at(&mut session, 19.0, "consumer close billing");
+    assert_eq!(at(&mut session, 21.0, describe), "- -\n");
+    let reset = "kafka-consumer-groups.sh --group billing --all-topics --reset-offsets --to-latest";
+    let refusal = session.command(reset).unwrap_err().message;
+    assert!(refusal.contains("\"orders-0\" have no leader"), "{refusal}");
+
+    let session = open_text(
+        &orders("", "", "").replace("brokers = 3", "brokers = 4"),
+        Memory::ForwardsOnly,
+    );
+    let state = "kafka-consumer-groups.sh --describe --group billing --state";
+    let offsets = "kafka-topics.sh --describe --topic __consumer_offsets --unavailable-partitions";
+    // The group's partition is number 9, and has no replica on one of the four brokers.
+    let mut refusals = 0;
+    for last in 1..=4 {
+        let mut session = session.clone();
+        for broker in (1..=4).filter(|&it| it != last) {
+            at(
+                &mut session,
+                5.0 + f64::from(broker),
+                &format!("broker stop {broker}"),
+            );
+        }
+        let is_offline = at(&mut session, 15.0, offsets).contains("Partition: 9\t");
+        assert_eq!(session.command(state).is_err(), is_offline, "broker {last}");
+        refusals += u32::from(is_offline);
+    }
+    assert_eq!(refusals, 1);
+}
+
+#[test]
+fn the_tools_use_the_configured_minimum_and_only_unfenced_brokers() {
+    let mut session = open_text(
+        &orders("config.min.insync.replicas = 3", "", ""),
+        Memory::ForwardsOnly,
+    );
+    let filter =
+        |name| format!("kafka-topics.sh --describe --topic orders --{name}-min-isr-partitions");
+    assert!(at(&mut session, 1.0, &filter("under")).contains("Isr: 2,3"));
+    assert_eq!(at(&mut session, 1.0, &filter("at")), "");
+    at(&mut session, 1.0, "broker stop 2");
+    let topics = r#"--topics-to-move-json-file '{"version":1,"topics":[{"topic":"orders"}]}'"#;
+    let generate =
+        format!("kafka-reassign-partitions.sh --generate {topics} --broker-list 1,2,3 | tail -1");
+    let proposal = at(&mut session, 5.0, &generate);
+    assert!(proposal.contains(r#""replicas":[1,3]"#), "{proposal}");
+}

@@ -137,7 +137,11 @@ impl Resolver<'_> {
         self.names
             .admin_partition(topic, number.into())
             .ok_or_else(|| {
-                let why = if self.admin_topic(topic).is_ok() {
+                let exists = self.admin_topic(topic).is_ok();
+                if let Some(problem) = self.internal_topic(topic).filter(|_| !exists) {
+                    return problem;
+                }
+                let why = if exists {
                     format!("No such partition as {name}")
                 } else {
                     format!("No such topic as {topic}")
@@ -173,7 +177,9 @@ pub(crate) fn outcome(
     simulation: &Simulation,
 ) -> Result<String, String> {
     let plan = |&partition| simulation.plan_election(election, partition);
-    let planned: Vec<_> = partitions.iter().flat_map(plan).collect();
+    let mut planned: Vec<_> = partitions.iter().flat_map(plan).collect();
+    // Few failures are shown in full, so the applications' topics come first.
+    planned.stable_sort_by_key(|(it, _)| it.topic.internal_name().is_some());
     let with = |wanted: ElectionOutcome| {
         let found = planned
             .iter()

@@ -69,8 +69,8 @@ pub(super) fn handover_loss_risk(
     let is_unharmed = checkup.ledger.of(producer).acknowledged_lost == 0;
     (is_recent && is_unharmed && checkup.client(producer).acks() == Some(Acks::Leader)).then(|| {
         Verdict::Raised(format!(
-            "producer {} wrote with acks=1 while the leader of {} changed: nothing is lost here, \
-             but real brokers can lose records that they acknowledge during the handover",
+            "producer {} wrote with acks=1 while the leader of {} changed: real brokers can lose \
+             records that they acknowledge during a handover, even where kdrill loses none",
             names::producer(checkup.config(), producer),
             names::partition(checkup.config(), partition),
         ))

@@ -452,7 +452,7 @@ warnings! {
         check: Producer(producer::handover_loss_risk),
         summary: "producers may lose records in a leader handover",
         trigger: "In the last 10 s, a running leader gave up a partition to which a producer was \
-            writing with `acks=1`. Real brokers can lose records there, although kdrill loses none.",
+            writing with `acks=1`. Real brokers can lose records there, even where kdrill loses none.",
         fix: "Use `acks=all`. With `acks=1`, even a rolling restart can lose acknowledged records.",
     }
 }

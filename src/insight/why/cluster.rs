@@ -109,15 +109,20 @@ impl Case<'_> {
             matches!(fact, Fact::LeaderChanged { partition: other, leader: None, .. }
                 if *other == partition)
         });
-        let mut heirs = view.isr.iter().chain(&view.elr).copied();
-        let heir = heirs.next().or(view.last_known_leader);
-        let text = match heir {
-            Some(heir) => format!(
-                "{name} is offline: only broker {} has all committed records",
-                names::broker(self.config(), heir)
+        let mut heirs = [&view.isr[..], &view.elr].concat();
+        if heirs.is_empty() {
+            heirs.extend(view.last_known_leader);
+        }
+        let ids = heirs.iter().map(|&it| names::broker(self.config(), it));
+        let text = match &ids.collect::<Vec<_>>()[..] {
+            [] => format!("{name} is offline"),
+            [id] => format!("{name} is offline: only broker {id} has all committed records"),
+            ids => format!(
+                "{name} is offline: only brokers {} have all committed records",
+                ids.join(" and ")
             ),
-            None => format!("{name} is offline"),
         };
+        let heir = heirs.first().copied();
         let cause = heir.map_or(Cause::Unknown, |heir| self.last_outage(heir, None));
         (Link { at, text }, cause)
     }

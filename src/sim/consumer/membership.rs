@@ -375,8 +375,7 @@ impl Consumer {
         answer: ConsumerResponse,
     ) {
         let took = ctx.now.since(sent.at);
-        if !matches!(answer, ConsumerResponse::Error(error) if error != ErrorCode::RebalanceInProgress)
-        {
+        if !matches!(answer, ConsumerResponse::Error(it) if it != ErrorCode::RebalanceInProgress) {
             self.membership.last_response = ctx.now;
         }
         match (sent.about, answer) {

@@ -201,8 +201,14 @@ impl Simulation {
                 self.each_member(at, members, |member, ctx| member.set_rate(ctx, *rate))?;
             }
             Command::ResetOffsets(reset) => cluster.reset_offsets(ctx.config, reset)?,
-            Command::DeleteOffsets { group, scope } => cluster.delete_offsets(*group, scope)?,
-            Command::DeleteGroup(group) => cluster.delete_group(*group)?,
+            Command::DeleteOffsets { group, scope } => {
+                cluster.check_coordinator(ctx.config, *group)?;
+                cluster.delete_offsets(*group, scope)?;
+            }
+            Command::DeleteGroup(group) => {
+                cluster.check_coordinator(ctx.config, *group)?;
+                cluster.delete_group(*group)?;
+            }
 
             Command::Inquire(_) | Command::Follow { .. } => {}
         }

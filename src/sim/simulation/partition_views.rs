@@ -1,6 +1,6 @@
 //! Views of partitions, which combine the log, the controller's metadata and producers' queues.
 
-use crate::sim::ids::{PartitionIndex, ProducerIndex, TopicIndex, TopicPartition};
+use crate::sim::ids::{GroupIndex, PartitionIndex, ProducerIndex, TopicIndex, TopicPartition};
 use crate::sim::simulation::Simulation;
 use crate::sim::time::SimTime;
 use crate::sim::view::PartitionView;
@@ -84,10 +84,16 @@ impl Simulation {
         }
         let (replicas, leader) = self.cluster.offsets_partition(name)?;
         let is_in_sync = |it: &_| self.cluster.is_unfenced(*it);
+        let defaults = self.cluster.log_defaults(&self.config, leader);
+        let own = self
+            .cluster
+            .topic_configs(name.topic)
+            .get("min.insync.replicas");
+        let own = own.and_then(|it| it.parse().ok());
         Some(PartitionView {
             leader,
             isr: replicas.iter().copied().filter(is_in_sync).collect(),
-            min_isr: 1,
+            min_isr: own.unwrap_or(defaults.min_insync_replicas) as usize,
             replicas: replicas.to_vec(),
             ..PartitionView::empty(PartitionIndex::new(u32::MAX, name))
         })
@@ -99,6 +105,12 @@ impl Simulation {
         producer: ProducerIndex,
     ) -> Option<(SimTime, PartitionIndex)> {
         self.cluster.controller().last_handover(producer)
+    }
+
+    /// Why a tool cannot describe or change a group.
+    pub(crate) fn check_coordinator(&self, group: GroupIndex) -> Result<(), String> {
+        let checked = self.cluster.check_coordinator(&self.config, group);
+        checked.map_err(|why| format!("Error: {why}"))
     }
 
     /// The internal topics that brokers have created by now.

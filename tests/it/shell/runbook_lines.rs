@@ -2,6 +2,8 @@
 
 use super::Shell;
 
+const TOPICS: &str = "__consumer_offsets\n__transaction_state\nbookings\nrefunds\n";
+
 /// A line gives what the bare tool gives, which has `part`.
 #[track_caller]
 fn same(line: &str, bare: &str, part: &str) {
@@ -45,7 +47,7 @@ fn a_tool_may_have_a_path() {
     Shell::new()
         .prints(
             "$KAFKA_HOME/bin/kafka-topics.sh --list --bootstrap-server kafka-1:9092",
-            "bookings\nrefunds\n",
+            TOPICS,
         )
         .shows(
             "./kafka-transactions.sh --bootstrap-server $B list",
@@ -90,6 +92,10 @@ fn json_files_are_read_beside_the_scenario() {
         .prints(&format!("{TOOL} {generate} > proposal.json"), "")
         .shows("cat proposal.json", "Current partition replica assignment")
         .prints(throttles, "")
+        // As in Kafka, a throttle cannot be set on a broker that is down.
+        .fails(&format!("{TOOL} {execute}"), "broker 3 does not respond")
+        .shows("broker start 3", "")
+        .pass(20)
         .shows(&format!("{TOOL} {execute}"), "Successfully started")
         .shows(throttles, "leader.replication.throttled.rate=30000000")
         .pass(5)
@@ -132,7 +138,7 @@ fn pipes_filter_with_regular_expressions() {
     shell
         .prints(
             "kafka-topics.sh --describe | grep \"^Topic\" | wc -l",
-            "2\n",
+            "4\n",
         )
         .prints(
             "kafka-topics.sh --list | grep 'book\\|fund'",
@@ -202,10 +208,7 @@ fn wrappers_and_aliases_run_the_tool() {
         "kubectl -n $NS exec -it $POD -c kafka --",
         "timeout 30 env KAFKA_OPTS=-Xmx1G",
     ] {
-        Shell::new().prints(
-            &format!("{wrapper} kafka-topics.sh --list"),
-            "bookings\nrefunds\n",
-        );
+        Shell::new().prints(&format!("{wrapper} kafka-topics.sh --list"), TOPICS);
     }
     Shell::new()
         .prints("ssh ash \"bash -c 'kafka-topics --bootstrap-server $BS --list | tail -1'\"", "refunds\n")

@@ -42,7 +42,7 @@ fn expansions_and_control_flow_follow_bash() {
         ),
         ("cat <<'EOF' | tee g | tr a b\n$a\nEOF\ncat g", "$b\n$a\n"),
         (
-            "kt() { kafka-topics.sh \"$@\"; }\nkt --list | head -1",
+            "kt() { kafka-topics.sh \"$@\"; }\nkt --list --exclude-internal | head -1",
             "bookings\n",
         ),
         ("alias e='echo 1'\ne 2", "1 2\n"),

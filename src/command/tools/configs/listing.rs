@@ -162,7 +162,10 @@ impl Query for Listing {
     fn output(&self, simulation: &Simulation) -> Result<Reply, String> {
         let (topics, mut stderr) = (existing_topics(simulation), String::new());
         let stdout = match self {
-            Self::Topics => topics.map(|it| describe_topic(it, simulation)).collect(),
+            Self::Topics => {
+                let all = topics.chain(simulation.internal_topics());
+                all.map(|it| describe_topic(it, simulation)).collect()
+            }
             Self::TopicKeys(Some(it)) => topic_keys(*it, simulation),
             Self::TopicKeys(None) => topics.map(|it| topic_keys(it, simulation)).collect(),
             Self::BrokerKeys(only) => {

@@ -45,7 +45,15 @@ pub fn completed(command: &Command, config: &Config) -> Option<String> {
 pub(crate) fn altered(command: &Command, simulation: &Simulation) -> Result<String, String> {
     let checked = simulation.check_admin(command);
     checked.map_err(|text| format!("{ERROR}{text}"))?;
-    Ok(completed(command, simulation.config()).unwrap_or_default())
+    let mut text = completed(command, simulation.config()).unwrap_or_default();
+    if let Command::SetTopic {
+        topic: TopicIndex::CONSUMER_OFFSETS,
+        ..
+    } = command
+    {
+        text += "\n# kdrill: __consumer_offsets has no log, so its settings have no effect";
+    }
+    Ok(text)
 }
 
 /// `--describe` of a topic.

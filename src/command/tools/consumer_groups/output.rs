@@ -51,6 +51,7 @@ pub(crate) fn answer(inquiry: &GroupsInquiry, simulation: &Simulation) -> Result
 
 /// The output of `--delete`.
 pub(crate) fn deleted(group: GroupIndex, simulation: &Simulation) -> Result<String, String> {
+    simulation.check_coordinator(group)?;
     let name = name(simulation, group);
     match simulation.check_delete_group(group) {
         Ok(()) => Ok(format!(
@@ -113,6 +114,7 @@ pub(crate) fn deleted_offsets(
     scope: &GroupScope,
     simulation: &Simulation,
 ) -> Result<String, String> {
+    simulation.check_coordinator(group)?;
     let partitions = simulation.partitions_in_scope(group, scope);
     let check = |it: &PartitionIndex| simulation.check_delete_offsets(group, it.name().topic);
     let refused = partitions.iter().filter(|it| check(it).is_err()).count();
@@ -148,6 +150,7 @@ fn describe(
     group: GroupIndex,
     detail: GroupDetail,
 ) -> Result<String, String> {
+    simulation.check_coordinator(group)?;
     let name = name(simulation, group);
     if !simulation.is_group_known(group) {
         return Err(format!(
@@ -234,10 +237,12 @@ fn offsets(
         .filter(|read| read.committed.is_some() || owner_of(read.partition).is_some());
     for read in shown {
         let owner = owner_of(read.partition);
-        let number = |offset: Option<u64>| offset.map_or("-".to_owned(), |n| n.to_string());
-        let lag = read
-            .committed
-            .map(|at| read.high_watermark.saturating_sub(at));
+        let number = |offset: Option<i128>| offset.map_or("-".to_owned(), |n| n.to_string());
+        let leader = simulation.partition_state(read.partition).leader;
+        let end = leader.map(|_| i128::from(read.high_watermark));
+        let committed = read.committed.map(i128::from);
+        // Negative after a truncation below the committed offset.
+        let lag = end.zip(committed).map(|(end, at)| end - at);
         append(
             text,
             format_args!(
@@ -245,8 +250,8 @@ fn offsets(
                  {:<id_cells$} {:<15} {}",
                 topic(simulation, read.partition),
                 read.partition.name().number,
-                number(read.committed),
-                read.high_watermark,
+                number(committed),
+                number(end),
                 number(lag),
                 owner.map_or("-".to_owned(), |it| member_id(simulation, it)),
                 owner.map_or("-".to_owned(), |_| format!("/{CLIENT_IP}")),

@@ -17,7 +17,7 @@ use super::{KafkaReassignPartitions, current_json, partition_json, plan_json};
 use crate::command::names::Names;
 use crate::command::parse::Resolver;
 use crate::command::problem::Problem;
-use crate::command::tools::common::{joined, topic_name};
+use crate::command::tools::common::{joined, listed_brokers, topic_name};
 
 const USAGE: &str = "usage: kafka-reassign-partitions.sh --generate --broker-list 1,2,3 \
                      --topics-to-move-json-file '{\"version\":1,\"topics\":[{\"topic\":\
@@ -92,7 +92,9 @@ pub(crate) fn answer(
     simulation: &Simulation,
 ) -> Result<String, String> {
     let (mut current, mut proposed) = (Vec::new(), Vec::new());
-    let mut topics = topics.to_vec();
+    let mut listed = listed_brokers(simulation);
+    listed.retain(|it| brokers.contains(it));
+    let (brokers, mut topics) = (&listed, topics.to_vec());
     topics.stable_sort_by_key(|&topic| topic_name(simulation, topic));
     for topic in topics {
         let views = simulation.described_partitions(topic);

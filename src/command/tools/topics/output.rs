@@ -79,12 +79,20 @@ fn filtered(simulation: &Simulation, topic: TopicIndex, filter: TopicFilter) -> 
     if filter == TopicFilter::WithOverrides {
         return summary(simulation, topic, &views).unwrap_or_default();
     }
+    // Unlike a broker, the tool does not cap the setting at the replication factor.
+    let settings = topic
+        .internal_name()
+        .is_none()
+        .then(|| simulation.topic_settings(topic))
+        .flatten();
+    let least =
+        |view: &PartitionView| settings.map_or(view.min_isr, |it| it.min_insync_replicas as usize);
     let is_shown = |view: &PartitionView| match filter {
         TopicFilter::WithOverrides => false,
         TopicFilter::UnderReplicated => view.isr.len() < replication_factor(view),
         TopicFilter::Unavailable => view.leader.is_none(),
-        TopicFilter::UnderMinIsr => view.isr.len() < view.min_isr,
-        TopicFilter::AtMinIsr => view.isr.len() == view.min_isr,
+        TopicFilter::UnderMinIsr => view.leader.is_none() || view.isr.len() < least(view),
+        TopicFilter::AtMinIsr => view.isr.len() == least(view),
     };
     let shown = views.into_iter().filter(is_shown);
     shown

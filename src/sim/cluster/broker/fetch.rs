@@ -196,7 +196,7 @@ fn read_part(
 }
 
 /// Where the consumer's last epoch ends in the leader's log, if that is before its position
-/// (KIP-320). A real consumer asks with `OffsetsForLeaderEpoch` before it fetches from a new leader.
+/// (KIP-320). A real consumer asks with `OffsetsForLeaderEpoch` before its first fetch.
 fn truncation(partition: &Partition, at: BrokerIndex, part: &FetchPart) -> Option<EpochEnd> {
     let epoch = u32::try_from(part.epoch)
         .ok()

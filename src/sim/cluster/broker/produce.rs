@@ -54,7 +54,7 @@ impl Cluster {
             };
             self.append(ctx, (at, acks, membership), producer, part, invalid);
             let partition = &mut self.partitions[part.partition.index()];
-            // Requests can wait at a leader without followers once `min.insync.replicas` is lowered.
+            // Requests can wait at a lone leader once `min.insync.replicas` is lowered.
             if part.base_offset.is_some()
                 && partition.is_led_by(at)
                 && partition.advance_high_watermark()

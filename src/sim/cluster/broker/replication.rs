@@ -281,7 +281,7 @@ impl Cluster {
             return;
         }
         if office != Some(epoch) || !may_start {
-            // `FENCED_LEADER_EPOCH`, `UNKNOWN_LEADER_EPOCH`, `NOT_LEADER_OR_FOLLOWER`, or a throttle.
+            // A wrong leader epoch, `NOT_LEADER_OR_FOLLOWER`, or a throttle.
             let backoff = self.brokers[follower.index()]
                 .settings
                 .replication

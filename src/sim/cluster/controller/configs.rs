@@ -77,8 +77,8 @@ impl Cluster {
 
     /// `kafka-configs.sh --alter` of a topic: what has no value is the brokers' default again.
     ///
-    /// The high watermark stays. After a lower `min.insync.replicas`, waiting requests complete only
-    /// with the next append, follower fetch or ISR change (`TopicConfigHandler.updateLogConfig`).
+    /// The high watermark stays. After a lower `min.insync.replicas`, waiting requests complete
+    /// only with the next append, fetch or ISR change (`TopicConfigHandler.updateLogConfig`).
     pub fn set_topic(
         &mut self,
         ctx: &mut Context<'_>,

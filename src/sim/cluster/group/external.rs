@@ -165,7 +165,7 @@ impl Cluster {
         })
     }
 
-    /// Whether a member's `SyncGroup` names another protocol type or protocol than its generation's.
+    /// Whether a `SyncGroup` names another protocol type or protocol than its generation's.
     pub(crate) fn contradicts(&self, member: Identity, [kind, name]: [Option<&str>; 2]) -> bool {
         let group = &self.groups[member.group.index()];
         let is_other_kind = |kind| group.protocols().any(|it| &*it.kind != kind);

@@ -19,11 +19,24 @@ type Refusal = Cow<'static, str>;
 const SUBSCRIBED: &str = "Deleting offsets of a topic is forbidden while the consumer group is \
                           actively subscribed to it.";
 
+const NO_COORDINATOR: &str = "TimeoutException: the group has no coordinator, because its \
+                              partition of __consumer_offsets has no leader";
+
 impl Cluster {
     /// Whether a group's coordinator knows it: it has, or had, members, or offsets.
     pub fn is_group_known(&self, index: GroupIndex) -> bool {
         let group = &self.groups[index.index()];
         group.generation > 0 || !group.members.is_empty() || !group.committed.is_empty()
+    }
+
+    /// Why the tool cannot describe or change a group.
+    pub(crate) fn check_coordinator(
+        &self,
+        config: &Config,
+        index: GroupIndex,
+    ) -> Result<(), Refusal> {
+        let coordinator = self.coordinator_of(config, index);
+        coordinator.map(drop).ok_or_else(|| NO_COORDINATOR.into())
     }
 
     /// Offsets that a reset would write, in the order of topics and numbers.
@@ -32,6 +45,7 @@ impl Cluster {
         config: &Config,
         reset: &ResetOffsets,
     ) -> Result<Vec<(PartitionIndex, u64)>, Refusal> {
+        self.check_coordinator(config, reset.group)?;
         let name = &config.groups[reset.group.index()].name;
         let group = &self.groups[reset.group.index()];
         if group.state != GroupState::Empty {
@@ -43,6 +57,14 @@ impl Cluster {
             .into());
         }
         let partitions = self.partitions_in_scope(reset.group, &reset.scope);
+        let is_offline =
+            |it: &&PartitionIndex| self.controller.image().partition(**it).leader.is_none();
+        let offline = partitions.iter().filter(is_offline);
+        let offline: Vec<_> = offline.map(|it| config.partition_name(it.name())).collect();
+        if !offline.is_empty() {
+            let names = offline.join(",");
+            return Err(format!("The partitions \"{names}\" have no leader").into());
+        }
         let planned = partitions.into_iter().map(|partition| {
             let offset = self.offset_after(group, partition, reset.to)?;
             Ok((partition, offset))
