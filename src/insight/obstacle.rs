@@ -57,6 +57,8 @@ pub(crate) enum Obstacle {
     Link(LinkState, Peer),
     /// Fewer replicas are in sync than `min.insync.replicas`.
     MinIsr(PartitionIndex),
+    /// A request began to wait before `min.insync.replicas` was lowered, and nothing completes it.
+    Stalled(PartitionIndex),
     /// A command delays a request, or drops its response.
     Withheld,
     Quota,
@@ -125,6 +127,7 @@ impl Obstacle {
                 | Self::Broker(_)
                 | Self::Link(LinkState::Cut | LinkState::Refusing, _)
                 | Self::MinIsr(_)
+                | Self::Stalled(_)
                 | Self::Withheld
                 | Self::Disconnected
         )
@@ -361,6 +364,10 @@ pub(super) fn at_leader(
     };
     unreachable(Peer::Producer(producer), leader, simulation)
         .or_else(|| under_min_isr(&replicated))
+        .or_else(|| {
+            let stalled = replicated.iter().find(|it| simulation.is_stalled(it.index));
+            stalled.map(|it| Obstacle::Stalled(it.index))
+        })
         .or_else(|| is_withheld().then_some(Obstacle::Withheld))
         .or_else(|| is_throttled(view, leader, simulation).then_some(Obstacle::Quota))
         .or_else(|| slow_follower(&replicated, broker.disk_backlog, simulation))

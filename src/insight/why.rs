@@ -131,6 +131,8 @@ enum Effect {
     OutOfSync(PartitionIndex, BrokerIndex),
     /// A partition has fewer replicas in sync than acks=all needs.
     TooFewInSync(PartitionIndex),
+    /// A request still waits although `min.insync.replicas` has been lowered.
+    Stalled(PartitionIndex),
     /// A leader waits for a follower before it answers acks=all.
     FollowerBehind(PartitionIndex, Option<BrokerIndex>),
     /// A broker does not serve.
@@ -424,6 +426,7 @@ impl<'a> Case<'a> {
             Effect::Favored(partition) => self.favored(partition),
             Effect::OutOfSync(partition, broker) => self.out_of_sync(partition, broker),
             Effect::TooFewInSync(partition) => self.too_few_in_sync(partition),
+            Effect::Stalled(partition) => self.stalled(partition),
             Effect::FollowerBehind(partition, follower) => {
                 self.follower_behind(partition, follower)
             }

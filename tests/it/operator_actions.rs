@@ -3,7 +3,7 @@
 
 use kdrill::session::{Memory, Session};
 
-use crate::support::{assert_kept, open_text, report_of, run_text, seconds};
+use crate::support::{assert_kept, open_text, report_of, run_text, seconds, why_warnings};
 
 /// 100 records/s to one partition on brokers 2 and 3, while broker 1 coordinates the group.
 fn orders(topic: &str, consumer: &str, rest: &str) -> String {
@@ -225,4 +225,21 @@ fn the_tools_use_the_configured_minimum_and_only_unfenced_brokers() {
         format!("kafka-reassign-partitions.sh --generate {topics} --broker-list 1,2,3 | tail -1");
     let proposal = at(&mut session, 5.0, &generate);
     assert!(proposal.contains(r#""replicas":[1,3]"#), "{proposal}");
+}
+
+#[test]
+fn a_stall_after_lowering_the_minimum_is_explained_until_the_request_times_out() {
+    let text = include_str!("../fixtures/played/operators/min-isr-late-java.toml");
+    let mut session = open_text(text, Memory::ForwardsOnly);
+    // Kafka resumed at 33 s: the kill at 3 s plus request.timeout.ms.
+    for (time, is_stalled) in [(10.5, false), (13.0, true), (32.0, true), (34.0, false)] {
+        let _ = session.advance_to(seconds(time), u64::MAX);
+        let why = why_warnings(&session);
+        assert_eq!(
+            why.contains("did not complete the request"),
+            is_stalled,
+            "{why}"
+        );
+        assert!(!is_stalled || why.contains("broker 2 killed"), "{why}");
+    }
 }

@@ -55,6 +55,10 @@ impl Obstacle {
             Self::Link(LinkState::Refusing, _) => format!("connections to {at} are refused"),
             Self::Link(..) => format!("the link{s} to {at} {is} slow"),
             Self::MinIsr(it) => format!("{} is under min ISR", names::partition(config, it)),
+            Self::Stalled(it) => format!(
+                "a request from before min.insync.replicas was lowered still waits on {}",
+                names::partition(config, it)
+            ),
             Self::Withheld => format!("a request to {at} gets no response"),
             Self::Quota => {
                 format!("{at} throttle{verb_s} the client for its producer_byte_rate quota")

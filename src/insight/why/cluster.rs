@@ -196,11 +196,25 @@ impl Case<'_> {
             view.isr.len(),
             view.min_isr,
         );
-        let cause = match (self.missing(&view), view.leader) {
+        (Link { at, text }, self.lost_follower(&view))
+    }
+
+    pub(super) fn stalled(self, partition: PartitionIndex) -> (Link, Cause) {
+        let text = format!(
+            "lowering min.insync.replicas did not complete the request that waits on {}: that \
+             takes another append, a follower's fetch or the request's timeout",
+            names::partition(self.config(), partition),
+        );
+        let view = self.simulation.partition_state(partition);
+        (Link::now(text), self.lost_follower(&view))
+    }
+
+    /// What took the latest missing replica out of the ISR.
+    fn lost_follower(self, view: &PartitionView) -> Cause {
+        match (self.missing(view), view.leader) {
             (Some(missing), Some(leader)) => self.parted(missing, leader),
             _ => Cause::Unknown,
-        };
-        (Link { at, text }, cause)
+        }
     }
 
     pub(super) fn out_of_sync(

@@ -63,6 +63,7 @@ impl Case<'_> {
             (Obstacle::Broker(_), _) => Effect::Away(broker),
             (Obstacle::Link(_, peer), _) => Effect::LinkBroken(peer, Peer::Broker(broker)),
             (Obstacle::MinIsr(partition), _) => Effect::TooFewInSync(partition),
+            (Obstacle::Stalled(partition), _) => Effect::Stalled(partition),
             (Obstacle::Replicas(partition, follower), _) => {
                 Effect::FollowerBehind(partition, follower)
             }

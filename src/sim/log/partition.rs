@@ -417,6 +417,14 @@ impl Partition {
         }
     }
 
+    /// Whether requests wait at a lone leader although the high watermark could move.
+    pub(crate) fn is_stalled(&self) -> bool {
+        self.isr.len() == 1
+            && self.effective_min_isr() <= 1
+            && !self.purgatory.is_empty()
+            && Some(self.high_watermark) < self.committed_end()
+    }
+
     /// Up to where all replicas have the log that the leader waits for, as it knows them.
     fn committed_end(&self) -> Option<u64> {
         if let [only] = self.replicas.as_slice()

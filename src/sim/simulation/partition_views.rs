@@ -107,6 +107,11 @@ impl Simulation {
         self.cluster.controller().last_handover(producer)
     }
 
+    /// Whether requests still wait for a `min.insync.replicas` that has been lowered since.
+    pub(crate) fn is_stalled(&self, partition: PartitionIndex) -> bool {
+        self.cluster.partition(partition).is_stalled()
+    }
+
     /// Why a tool cannot describe or change a group.
     pub(crate) fn check_coordinator(&self, group: GroupIndex) -> Result<(), String> {
         let checked = self.cluster.check_coordinator(&self.config, group);
