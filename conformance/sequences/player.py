@@ -151,6 +151,7 @@ class Lab(Brokers):
             r"(exit\n)?java.lang.IllegalStateException: exit\n+", "", output
         )
         output = re.sub(rf"{self.folder}/node-(\d)", r"/tmp/kafka-logs-\1", output)
+        output = re.sub(r"--bootstrap-server \S+ --command-config \S+ ", "", output)
         return output.replace(self.topic, TOPIC)
 
     def count(self) -> Table:
