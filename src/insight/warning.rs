@@ -20,7 +20,7 @@ mod progress;
 mod quota;
 mod rdkafka;
 pub(super) mod rebalances;
-mod replication;
+pub(super) mod replication;
 mod skew;
 mod source;
 pub(super) mod sticky;

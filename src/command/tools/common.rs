@@ -94,6 +94,11 @@ pub(super) fn topic_name(simulation: &Simulation, topic: TopicIndex) -> &str {
     simulation.config().topic_name(topic)
 }
 
+/// The existing topics, followed by the internal ones.
+pub(super) fn all_topics(simulation: &Simulation) -> impl Iterator<Item = TopicIndex> {
+    existing_topics(simulation).chain(simulation.internal_topics())
+}
+
 /// The brokers in a metadata response.
 pub(super) fn listed_brokers(simulation: &Simulation) -> Vec<BrokerIndex> {
     let brokers = simulation.config().broker_indices();

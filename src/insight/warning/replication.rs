@@ -68,7 +68,7 @@ fn concerned<'a>(
 }
 
 /// Who may lead a partition without a leader as soon as it is back.
-fn heirs(partition: &PartitionView) -> Vec<BrokerIndex> {
+pub(in crate::insight) fn heirs(partition: &PartitionView) -> Vec<BrokerIndex> {
     let mut heirs = partition.isr.clone();
     heirs.extend(&partition.elr);
     if heirs.is_empty() {

@@ -10,6 +10,7 @@ use crate::insight::metrics::series::Series;
 use crate::insight::names;
 use crate::insight::obstacle;
 use crate::insight::warning::Subject;
+use crate::insight::warning::replication::heirs;
 use crate::sim::command::{BrokerFault, Command, LinkFault, Reassign};
 use crate::sim::config::Peer;
 use crate::sim::fact::{BrokerState, Fact, LinkState};
@@ -109,10 +110,7 @@ impl Case<'_> {
             matches!(fact, Fact::LeaderChanged { partition: other, leader: None, .. }
                 if *other == partition)
         });
-        let mut heirs = [&view.isr[..], &view.elr].concat();
-        if heirs.is_empty() {
-            heirs.extend(view.last_known_leader);
-        }
+        let heirs = heirs(&view);
         let ids = heirs.iter().map(|&it| names::broker(self.config(), it));
         let text = match &ids.collect::<Vec<_>>()[..] {
             [] => format!("{name} is offline"),

@@ -404,12 +404,12 @@ impl Cluster {
         }
     }
 
-    fn partition_at(&self, place: usize) -> PartitionIndex {
+    fn partition_at(&self, position: usize) -> PartitionIndex {
         let name = TopicPartition {
-            topic: self.partitions[place].topic,
-            number: self.partitions[place].number,
+            topic: self.partitions[position].topic,
+            number: self.partitions[position].number,
         };
-        PartitionIndex::new(place as u32, name)
+        PartitionIndex::new(position as u32, name)
     }
 
     /// Every controller that replays the election counts it.

@@ -34,7 +34,8 @@ use lines::Line;
 pub(crate) use memory::batch_of;
 use memory::remember;
 pub use producer_state::{ProducerState, Verdict, next_sequence};
-pub use replica::{Assignment, Replica, Source};
+pub(crate) use replica::Assignment;
+pub use replica::{Replica, Source};
 pub use stale::StaleLeader;
 
 /// One partition. Its fields are in the order in which they are prefetched.
@@ -82,9 +83,9 @@ pub struct Partition {
     /// Its number in the topic.
     pub number: u32,
     /// Set while a reassignment is in progress.
-    pub reassignment: Option<Box<Assignment>>,
+    pub(crate) reassignment: Option<Box<Assignment>>,
     /// One bit for each broker that its topic throttles as a leader, and as a follower.
-    pub throttled: [u128; 2],
+    pub(crate) throttled: [u128; 2],
     /// Where each leader epoch began in it.
     pub epochs: LeaderEpochs,
     /// What replicas hold that this log lacks.

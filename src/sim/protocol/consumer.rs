@@ -153,17 +153,17 @@ impl ConsumerRequest {
 }
 
 /// The leader epoch of a position whose last record is unknown.
-pub const NO_EPOCH: i32 = -1;
+pub(crate) const NO_EPOCH: i32 = -1;
 
 /// A committed offset.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Commit {
+pub(crate) struct Commit {
     /// The next offset to read.
-    pub offset: u64,
+    pub(crate) offset: u64,
     /// The leader epoch of the record before it, or [`NO_EPOCH`].
-    pub epoch: i32,
+    pub(crate) epoch: i32,
     /// Only real clients set it.
-    pub metadata: Option<Arc<str>>,
+    pub(crate) metadata: Option<Arc<str>>,
 }
 
 impl From<u64> for Commit {
@@ -255,7 +255,7 @@ pub struct FetchPart {
     /// the logs diverge, and so below `from`.
     pub to: u64,
     /// The leader epoch of the record before `from` in a request, and before `to` in a response.
-    pub epoch: i32,
+    pub(crate) epoch: i32,
     /// Bytes of records in the response.
     pub bytes: u64,
     /// How long the consumer takes to decompress them.

@@ -33,7 +33,7 @@ pub struct PartitionImage {
     /// Leader epoch.
     pub epoch: u32,
     /// Grows with every change of the leader, the ISR or the assignment.
-    pub partition_epoch: u32,
+    pub(crate) partition_epoch: u32,
     /// In-sync replicas.
     pub isr: Vec<BrokerIndex>,
     /// Replicas that left the ISR while too few remained, and may lead when it is empty.

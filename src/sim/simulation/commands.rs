@@ -202,13 +202,9 @@ impl Simulation {
             }
             Command::ResetOffsets(reset) => cluster.reset_offsets(ctx.config, reset)?,
             Command::DeleteOffsets { group, scope } => {
-                cluster.check_coordinator(ctx.config, *group)?;
-                cluster.delete_offsets(*group, scope)?;
+                cluster.delete_offsets(ctx.config, *group, scope)?;
             }
-            Command::DeleteGroup(group) => {
-                cluster.check_coordinator(ctx.config, *group)?;
-                cluster.delete_group(*group)?;
-            }
+            Command::DeleteGroup(group) => cluster.delete_group(ctx.config, *group)?,
 
             Command::Inquire(_) | Command::Follow { .. } => {}
         }

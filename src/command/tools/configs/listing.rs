@@ -6,7 +6,7 @@ use crate::command::names::Names;
 use crate::command::parse::Resolver;
 use crate::command::problem::Problem;
 use crate::command::reply::Reply;
-use crate::command::tools::common::{broker_id, existing_topics, listed_brokers};
+use crate::command::tools::common::{all_topics, broker_id, existing_topics, listed_brokers};
 use crate::command::tools::properties;
 use crate::command::tools::query::Query;
 use crate::compact::{Sort, SortedSet};
@@ -163,7 +163,7 @@ impl Query for Listing {
         let (topics, mut stderr) = (existing_topics(simulation), String::new());
         let stdout = match self {
             Self::Topics => {
-                let all = topics.chain(simulation.internal_topics());
+                let all = all_topics(simulation);
                 all.map(|it| describe_topic(it, simulation)).collect()
             }
             Self::TopicKeys(Some(it)) => topic_keys(*it, simulation),

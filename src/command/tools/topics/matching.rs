@@ -1,10 +1,10 @@
 //! `kafka-topics.sh --list` and `--describe` of the topics that a regular expression selects.
 
 use super::describe_line;
-use super::output::{all_topics, describe_topics};
+use super::output::describe_topics;
 use crate::command::names::Names;
 use crate::command::reply::Reply;
-use crate::command::tools::common::flag;
+use crate::command::tools::common::{all_topics, flag};
 use crate::command::tools::query::Query;
 use crate::compact::{Sort, SortedSet};
 use crate::sim::Simulation;

@@ -5,7 +5,7 @@
 
 use crate::command::problem::CommandProblem;
 use crate::command::reply::Reply;
-use crate::command::tools::common::{broker_ids, existing_topics, joined, topic_name, uuid};
+use crate::command::tools::common::{all_topics, broker_ids, joined, topic_name, uuid};
 use crate::compact::Sort;
 use crate::kafka::config::broker::dynamic::Level;
 use crate::kafka::message::TOPICS_COMMAND_ERROR;
@@ -22,11 +22,6 @@ pub fn refusal(text: &str, line: &str) -> CommandProblem {
         format!("{TOPICS_COMMAND_ERROR}{text}"),
         0..line.trim_end().len(),
     )
-}
-
-/// The internal topics come last.
-pub(super) fn all_topics(simulation: &Simulation) -> impl Iterator<Item = TopicIndex> {
-    existing_topics(simulation).chain(simulation.internal_topics())
 }
 
 pub(crate) fn list(simulation: &Simulation) -> String {

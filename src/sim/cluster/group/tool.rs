@@ -99,9 +99,11 @@ impl Cluster {
     /// `--delete-offsets`, partition by partition; refused only where all of them are.
     pub(in crate::sim) fn delete_offsets(
         &mut self,
+        config: &Config,
         index: GroupIndex,
         scope: &GroupScope,
     ) -> Result<(), Refusal> {
+        self.check_coordinator(config, index)?;
         let mut partitions = self.partitions_in_scope(index, scope);
         let asked = partitions.len();
         partitions.retain(|it| self.check_delete_offsets(index, it.name().topic).is_ok());
@@ -125,7 +127,12 @@ impl Cluster {
     }
 
     /// `--delete`.
-    pub(in crate::sim) fn delete_group(&mut self, index: GroupIndex) -> Result<(), Refusal> {
+    pub(in crate::sim) fn delete_group(
+        &mut self,
+        config: &Config,
+        index: GroupIndex,
+    ) -> Result<(), Refusal> {
+        self.check_coordinator(config, index)?;
         self.check_delete_group(index)?;
         let group = &mut self.groups[index.index()];
         // A member that comes later must not get the name of one that is gone, and a timer that

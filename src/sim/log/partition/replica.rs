@@ -32,18 +32,18 @@ pub struct Replica {
 
 /// The brokers that hold a partition.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Assignment {
+pub(crate) struct Assignment {
     /// The first is the preferred leader. During a reassignment, the target and then `removing`.
-    pub replicas: Vec<BrokerIndex>,
+    pub(crate) replicas: Vec<BrokerIndex>,
     /// The replicas that a reassignment in progress adds.
-    pub adding: Vec<BrokerIndex>,
+    pub(crate) adding: Vec<BrokerIndex>,
     /// The replicas that it removes when it completes.
-    pub removing: Vec<BrokerIndex>,
+    pub(crate) removing: Vec<BrokerIndex>,
 }
 
 impl Assignment {
     /// Whether a reassignment is in progress.
-    pub fn is_moving(&self) -> bool {
+    pub(crate) fn is_moving(&self) -> bool {
         !self.adding.is_empty() || !self.removing.is_empty()
     }
 }
@@ -111,13 +111,13 @@ impl Partition {
     }
 
     /// [`Partition::assignment`] with the reassignment in progress.
-    pub fn full_assignment(&self) -> Assignment {
+    pub(crate) fn full_assignment(&self) -> Assignment {
         let moving = self.reassignment.as_deref().cloned();
         moving.unwrap_or_else(|| self.assignment().collect::<Vec<_>>().into())
     }
 
     /// Orders the replicas, which must all exist. The others leave.
-    pub fn assign(&mut self, assignment: Assignment) {
+    pub(crate) fn assign(&mut self, assignment: Assignment) {
         let order = &assignment.replicas;
         let place = |replica: &Replica| order.iter().position(|&it| it == replica.broker);
         self.replicas
@@ -128,12 +128,12 @@ impl Partition {
     }
 
     /// The replicas that the reassignment in progress adds.
-    pub fn adding(&self) -> &[BrokerIndex] {
+    pub(crate) fn adding(&self) -> &[BrokerIndex] {
         self.reassignment.as_ref().map_or(&[], |it| &it.adding)
     }
 
     /// The replicas that it removes.
-    pub fn removing(&self) -> &[BrokerIndex] {
+    pub(crate) fn removing(&self) -> &[BrokerIndex] {
         self.reassignment.as_ref().map_or(&[], |it| &it.removing)
     }
 
