@@ -1,6 +1,6 @@
 //! Recognizes Kafka's error messages in any text, and ranks their causes.
 //!
-//! What is known about each error is data, in `errors/`. A diagnosis quotes only the words that
+//! What is known about each error is data, in the TOML files of this folder. A diagnosis quotes only the words that
 //! matched, numbers and a topic name, so payloads and credentials in a log never reach it.
 
 mod catalog;

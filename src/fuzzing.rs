@@ -18,7 +18,7 @@ use crate::runbook::Runbook;
 use crate::scenario::{Overrides, Paint, Source, open, secrets};
 use crate::session::{Memory, Session};
 use crate::sim::time::SimSpan;
-use crate::tui::settings::{Settings, file};
+use crate::tui::state::settings::{Settings, file};
 
 /// Scenario files, their diagnostics and `--set`.
 pub fn scenario(text: &str) {

@@ -18,11 +18,11 @@ use std::sync::Arc;
 use crate::insight::names;
 use crate::sim::Simulation;
 use crate::sim::config::{Config, Peer};
-use crate::sim::event_batch::EventBatch;
-use crate::sim::ids::ConsumerIndex;
-use crate::sim::log_event::{
+use crate::sim::fact::event_batch::EventBatch;
+use crate::sim::fact::log_event::{
     ConsumerEvent, LogEntry, LogEvent, Process, ProducerEvent, RdkafkaEvent,
 };
+use crate::sim::ids::ConsumerIndex;
 use crate::sim::time::SimTime;
 use crate::text::strings::escaped;
 use fold::Fold;

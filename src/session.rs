@@ -55,10 +55,10 @@ use crate::rehearsal::narration::Narrator;
 use crate::scenario::{Loaded, Scenario};
 use crate::secrets;
 use crate::sim::command::Command;
-use crate::sim::event_batch::EventBatch;
+use crate::sim::command::operation::meaning::Meaning;
+use crate::sim::command::operation::{Operation, Verb};
+use crate::sim::fact::event_batch::EventBatch;
 use crate::sim::ids::TopicIndex;
-use crate::sim::operation::meaning::Meaning;
-use crate::sim::operation::{Operation, Verb};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::{Advance, Progress, Simulation};
 

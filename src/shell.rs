@@ -33,10 +33,10 @@ use crate::logs::Line;
 use crate::logs::processes::Processes;
 use crate::secrets::{Secrets, Syntax};
 use crate::sim::Simulation;
+use crate::sim::command::operation::Verb;
 use crate::sim::config::Peer;
+use crate::sim::fact::log_event::Process;
 use crate::sim::ids::BrokerIndex;
-use crate::sim::log_event::Process;
-use crate::sim::operation::Verb;
 use crate::sim::time::{SimSpan, SimTime};
 use machine::Machine;
 

@@ -32,8 +32,8 @@ jobs:
       - name: Link the C runtime statically
         if: runner.os == 'Windows'
         run: echo "RUSTFLAGS=-Ctarget-feature=+crt-static" >>"$GITHUB_ENV"
-      - run: python packaging/archive.py dist
-      - run: for checksum in dist/*.sha256; do packaging/check "${checksum%.sha256}"; done
+      - run: python .ci/release/archive.py dist
+      - run: for checksum in dist/*.sha256; do .ci/release/check "${checksum%.sha256}"; done
       - uses: actions/upload-artifact@v4
         with:
           name: ${{ matrix.os }}

@@ -14,9 +14,9 @@ use crate::os::{Exit, paint_for, print_error};
 use crate::scenario::challenge::Challenge;
 use crate::scenario::{Loaded, Source};
 use crate::text::strings::{append, escaped, nearest};
-use crate::tui::lesson::{Entry, Progress};
+use crate::tui::state::lesson::{Entry, Progress};
 
-static BUILT_IN: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/course");
+static BUILT_IN: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/src/app/learn/course");
 
 /// Challenges in their order. There is at least one.
 pub(crate) struct Course {

@@ -10,7 +10,7 @@ use super::sweep::SweepFormat;
 use super::{refuse, swarm, sweep};
 use crate::compact::SortedMap;
 use crate::os::{Exit, input, protect_inputs};
-use crate::tui::settings::Settings;
+use crate::tui::state::settings::Settings;
 
 /// The missing shards that an error lists.
 const LISTED_MAX: usize = 20;

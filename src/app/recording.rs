@@ -29,8 +29,8 @@ use crate::scenario::{Loaded, Overrides};
 use crate::session::Session;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::text::strings::escaped;
-use crate::tui::pace::Speed;
-use crate::tui::settings::Settings;
+use crate::tui::state::pace::Speed;
+use crate::tui::state::settings::Settings;
 
 pub use cast::Asciicast;
 pub use compat::{run, run_with};

@@ -24,12 +24,12 @@ use crate::scenario::{Loaded, Overrides};
 use crate::session::{Memory, Session};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::Run;
-use crate::tui::model::{Detail, Origin};
-use crate::tui::pace::Speed;
-use crate::tui::pane::Pane;
-use crate::tui::settings::Settings;
-use crate::tui::text::{self, cells};
-use crate::tui::view::View;
+use crate::tui::state::model::{Detail, Origin};
+use crate::tui::state::pace::Speed;
+use crate::tui::state::pane::Pane;
+use crate::tui::state::settings::Settings;
+use crate::tui::state::view::View;
+use crate::tui::style::text::{self, cells};
 
 pub use compat::{run, run_at_key};
 pub use palette::Background;

@@ -30,8 +30,8 @@ use crate::os::output::Destination;
 use crate::os::progress::interrupt_flag;
 use crate::os::{Exit, open_output, print_error, protect_inputs};
 use crate::scenario::Loaded;
-use crate::tui::heat_map::{self, Choice, Cursor};
-use crate::tui::settings::Settings;
+use crate::tui::frontend::heat_map::{self, Choice, Cursor};
+use crate::tui::state::settings::Settings;
 
 use plan::Plan;
 use report::Report;

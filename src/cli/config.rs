@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use crate::app::{catalog, refuse, unwritten_to};
 use crate::os::{Exit, home};
-use crate::tui::settings::{Settings, describe, file};
+use crate::tui::state::settings::{Settings, describe, file};
 
 #[derive(clap::Subcommand)]
 pub(super) enum Subcommand {

@@ -13,9 +13,9 @@ use crate::os::{Exit, Paint, print_error};
 use crate::report::serve::Exporter;
 use crate::scenario::{self, Loaded, Overrides, Source};
 use crate::session::{Memory, Session};
-use crate::tui::lesson::Lesson;
-use crate::tui::pace::Speed;
-use crate::tui::{self, Checklist, Launch, Outcome, Start, plain};
+use crate::tui::state::lesson::Lesson;
+use crate::tui::state::pace::Speed;
+use crate::tui::{self, Checklist, Launch, Outcome, Start, frontend::plain};
 use crate::wire::Server;
 
 /// What only some subcommands give the front end.

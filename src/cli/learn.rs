@@ -10,8 +10,8 @@ use super::dashboard::{self, Extras};
 use crate::app::learn::Course;
 use crate::app::{catalog, refuse};
 use crate::os::Exit;
-use crate::tui::lesson::Lesson;
-use crate::tui::pace::Speed;
+use crate::tui::state::lesson::Lesson;
+use crate::tui::state::pace::Speed;
 
 /// Take a course: predict a run, watch it, then fix it.
 ///

@@ -16,7 +16,7 @@ use crate::app::rehearse::own_cluster::variant_number;
 use crate::os::{Exit, protect_inputs};
 use crate::scenario::Overrides;
 use crate::sim::time::SimSpan;
-use crate::tui::pace::Speed;
+use crate::tui::state::pace::Speed;
 
 /// Options of `kdrill record`.
 #[derive(Clone, Debug, Args)]

@@ -6,9 +6,9 @@ use clap::Args;
 
 use crate::app::refuse;
 use crate::os::{Exit, home};
-use crate::tui::preset::Preset;
-use crate::tui::settings::{Settings, Switch, file};
-use crate::tui::theme::{Charset, Colors, Environment, Marker, ThemeName};
+use crate::tui::state::preset::Preset;
+use crate::tui::state::settings::{Settings, Switch, file};
+use crate::tui::style::theme::{Charset, Colors, Environment, Marker, ThemeName};
 
 /// Dashboard options.
 #[derive(Debug, Args)]

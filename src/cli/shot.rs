@@ -11,7 +11,7 @@ use crate::app::screenshot::{self, Background, Options, Request, StillFormat};
 use crate::os::{Exit, protect_inputs};
 use crate::scenario::Overrides;
 use crate::sim::time::SimSpan;
-use crate::tui::pane::Pane;
+use crate::tui::state::pane::Pane;
 
 /// Columns and lines of a still at most.
 const CELLS_MAX: u16 = 1_000;

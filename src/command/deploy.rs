@@ -4,10 +4,10 @@
 use crate::compact::{SortedMap, SortedSet};
 use crate::kafka::config::catalog::Component;
 use crate::kafka::config::shown;
+use crate::sim::command::deploy::{ApplicationChanges, Deploy, Rollback, Target};
+use crate::sim::command::operation::{Operation, Step};
 use crate::sim::config::Peer;
-use crate::sim::deploy::{ApplicationChanges, Deploy, Rollback, Target};
 use crate::sim::ids::ProducerIndex;
-use crate::sim::operation::{Operation, Step};
 use crate::sim::time::SimSpan;
 use crate::text::strings::nearest;
 

@@ -1,12 +1,12 @@
 //! Resolves fault commands, with their rack targets and `--for`.
 
 use crate::kafka::acl;
+use crate::sim::command::operation::{
+    Address, AddressFault, Credential, Operation, RequestDelay, Step, Validity,
+};
 use crate::sim::command::{BrokerFault, Command, LinkFault};
 use crate::sim::config::{DURATION_MAX, Peer};
 use crate::sim::ids::BrokerIndex;
-use crate::sim::operation::{
-    Address, AddressFault, Credential, Operation, RequestDelay, Step, Validity,
-};
 use crate::sim::time::SimSpan;
 
 use super::grammar::access::{

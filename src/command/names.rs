@@ -3,12 +3,12 @@
 use crate::compact::{Sort, SortedMap, SortedSet};
 use crate::kafka::transport;
 use crate::sim::Simulation;
+use crate::sim::command::deploy::Target;
+use crate::sim::command::operation::Operation;
 use crate::sim::config::{ClientConfig, Config, PARTITIONS_MAX, Peer};
-use crate::sim::deploy::Target;
 use crate::sim::ids::{
     BrokerIndex, ConsumerIndex, GroupIndex, ProducerIndex, TopicIndex, TopicPartition,
 };
-use crate::sim::operation::Operation;
 
 use super::setting::ClientVersion;
 

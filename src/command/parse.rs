@@ -7,7 +7,7 @@ use std::sync::LazyLock;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{CommandFactory, FromArgMatches};
 
-use crate::sim::operation::Operation;
+use crate::sim::command::operation::Operation;
 
 use crate::kafka::error::ErrorCode;
 use crate::sim::command::{Command, ConsumerFault, CoordinatorKill, ProducerFault};

@@ -32,7 +32,7 @@ pub(crate) mod topics;
 pub(super) mod transactions;
 
 use crate::sim::Simulation;
-use crate::sim::operation::{Operation, Step};
+use crate::sim::command::operation::{Operation, Step};
 
 use super::faults::PERMANENT;
 use super::names::Names;

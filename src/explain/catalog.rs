@@ -141,16 +141,15 @@ pub(super) fn errors() -> &'static [Error] {
     struct File {
         error: Vec<Error>,
     }
-    static FILE: LazyLock<File> = LazyLock::new(|| {
-        toml::from_str(include_str!("../../errors/errors.toml")).expect("a valid catalogue")
-    });
+    static FILE: LazyLock<File> =
+        LazyLock::new(|| toml::from_str(include_str!("errors.toml")).expect("a valid catalogue"));
     &FILE.error
 }
 
 pub(super) fn cause(id: &str) -> &'static Cause {
     static CAUSES: LazyLock<SortedMap<String, Cause>> = LazyLock::new(|| {
         let table: toml::Table =
-            toml::from_str(include_str!("../../errors/causes.toml")).expect("a valid catalogue");
+            toml::from_str(include_str!("causes.toml")).expect("a valid catalogue");
         let typed = |(id, it): (String, toml::Value)| (id, it.try_into().expect("a valid cause"));
         table.into_iter().map(typed).collect()
     });

@@ -18,7 +18,7 @@ impl Insight {
     pub fn new(config: &Arc<Config>, expectations: &Arc<[Expectation]>) -> Self {
         Self::from_specs(
             config,
-            &crate::sim::focus::Focus::default(),
+            &crate::sim::config::focus::Focus::default(),
             &Spec::all(expectations),
         )
     }

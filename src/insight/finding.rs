@@ -6,9 +6,9 @@ use super::events::symptom::client_name;
 use super::names;
 use crate::sim::Simulation;
 use crate::sim::config::DURATION_MAX;
-use crate::sim::environment::ClientIndex;
+use crate::sim::config::environment::ClientIndex;
+use crate::sim::fact::symptom::{Seen, SymptomKind};
 use crate::sim::ids::{BrokerIndex, GroupIndex, ProducerIndex};
-use crate::sim::symptom::{Seen, SymptomKind};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::text::number::{bytes, count, percent};
 

@@ -32,7 +32,7 @@ use crate::compact::Sort;
 use crate::kafka::settings::{Acks, RequiredAcks};
 use crate::sim::Simulation;
 use crate::sim::config::{ClientConfig, Config};
-use crate::sim::event_batch::EventBatch;
+use crate::sim::fact::event_batch::EventBatch;
 use crate::sim::fact::{Appended, Fact, Flow, UnassignedEnd};
 use crate::sim::ids::{PartitionIndex, ProducerIndex};
 use crate::sim::time::SimTime;

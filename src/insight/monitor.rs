@@ -15,8 +15,8 @@ use crate::compact::{SortedMap, SortedSet};
 use crate::promql::rules::Rule;
 use crate::promql::{Evaluator, Labels, Query, State, Store, Transition};
 use crate::sim::Simulation;
-use crate::sim::event_batch::{Emitted, Occurred};
 use crate::sim::extension::Occurrence;
+use crate::sim::fact::event_batch::{Emitted, Occurred};
 use crate::sim::time::{SimSpan, SimTime};
 
 pub(crate) use doubt::Doubt;

@@ -13,11 +13,11 @@ use crate::kafka::metric_name::ProducerMetric;
 use crate::kafka::rdkafka_metric::{RdkafkaBrokerMetric, WindowField};
 use crate::kafka::settings::Acks;
 use crate::sim::Simulation;
+use crate::sim::config::environment::ClientIndex;
 use crate::sim::config::{Call, Config, Peer};
-use crate::sim::environment::ClientIndex;
+use crate::sim::fact::symptom::{Detail, Seen, SymptomKind};
 use crate::sim::fact::{BlockedOn, BrokerState, LinkState, Node};
 use crate::sim::ids::{BrokerIndex, PartitionIndex, ProducerIndex, TopicIndex};
-use crate::sim::symptom::{Detail, Seen, SymptomKind};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::queues::PartitionQueue;
 use crate::sim::view::{

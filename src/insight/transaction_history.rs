@@ -16,7 +16,7 @@ use crate::kafka::exception::ExceptionClass;
 use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::kafka::transaction::{TransactionResult, TransactionState};
 use crate::sim::config::{Call, Config};
-use crate::sim::event_batch::EventBatch;
+use crate::sim::fact::event_batch::EventBatch;
 use crate::sim::fact::{Appended, Fact, Flow, Stamped};
 use crate::sim::ids::{ProducerIndex, TopicPartition};
 use crate::sim::time::{SimSpan, SimTime};

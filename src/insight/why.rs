@@ -33,8 +33,8 @@ use super::warning::{Subject, WarningKind};
 use crate::sim::Simulation;
 use crate::sim::config::{Config, Peer};
 use crate::sim::fact::Fact;
+use crate::sim::fact::symptom::SymptomKind;
 use crate::sim::ids::{BrokerIndex, GroupIndex, PartitionIndex, ProducerIndex};
-use crate::sim::symptom::SymptomKind;
 use crate::sim::time::SimTime;
 
 pub(crate) use diagnosis::{Diagnoses, Diagnosis};

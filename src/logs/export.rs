@@ -17,8 +17,8 @@ use crate::insight::names;
 use crate::os::output::WriteError;
 use crate::sim::Simulation;
 use crate::sim::config::{Config, Peer};
-use crate::sim::event_batch::EventBatch;
-use crate::sim::log_event::{LogEntry, Process};
+use crate::sim::fact::event_batch::EventBatch;
+use crate::sim::fact::log_event::{LogEntry, Process};
 use crate::sim::time::{SimSpan, SimTime};
 
 const BUFFER_BYTES: usize = 4 << 20;

@@ -5,14 +5,14 @@ use std::sync::Arc;
 use crate::compact::{Sort, SortedSet};
 use crate::kafka::listeners::Disagreement;
 use crate::sim::config::Config;
-use crate::sim::event_batch::EventBatch;
+use crate::sim::fact::event_batch::EventBatch;
 use crate::sim::fact::exception::SSL_HANDSHAKE_FAILED;
-use crate::sim::fact::{Fact, Stamped};
-use crate::sim::ids::BrokerIndex;
-use crate::sim::log_event::{
+use crate::sim::fact::log_event::{
     BrokerEvent, ControllerEvent, Failure, LogEntry, LogEvent, Process, RdkafkaEvent,
 };
-use crate::sim::symptom::{Detail, Symptom};
+use crate::sim::fact::symptom::{Detail, Symptom};
+use crate::sim::fact::{Fact, Stamped};
+use crate::sim::ids::BrokerIndex;
 use crate::sim::time::SimTime;
 
 #[derive(Clone, Debug, Default)]

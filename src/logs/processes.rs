@@ -9,11 +9,11 @@ use std::sync::Arc;
 use crate::compact::{Sort, SortedMap};
 use crate::sim::Simulation;
 use crate::sim::command::{Command, ConsumerFault, ProducerFault};
-use crate::sim::event_batch::{Emitted, EventBatch};
+use crate::sim::fact::event_batch::{Emitted, EventBatch};
+use crate::sim::fact::log_event::{BrokerEvent, LogEvent, Process};
+use crate::sim::fact::symptom::{Symptom, SymptomKind};
 use crate::sim::fact::{BrokerState, Fact, Stamped};
 use crate::sim::ids::BrokerIndex;
-use crate::sim::log_event::{BrokerEvent, LogEvent, Process};
-use crate::sim::symptom::{Symptom, SymptomKind};
 use crate::sim::time::{SimSpan, SimTime};
 
 /// Disk counters are read at most this often, and so many readings are kept.

@@ -14,8 +14,8 @@ use crate::command::tools::properties::{CLIENT_PORT as PORT, broker_ip as ip};
 use crate::insight::names;
 use crate::sim::Simulation;
 use crate::sim::config::Config;
+use crate::sim::fact::log_event::{BrokerEvent, LISTED_MAX, LogEntry, LogEvent, Member, Process};
 use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex};
-use crate::sim::log_event::{BrokerEvent, LISTED_MAX, LogEntry, LogEvent, Member, Process};
 use crate::sim::time::SimTime;
 use crate::text::strings::escaped;
 

@@ -6,7 +6,7 @@ use crate::kafka::config::catalog::Component;
 use crate::kafka::config::{ConfigKey, DefaultValue, MASK, ValueKind, consumer, java};
 use crate::kafka::version::KafkaVersion;
 use crate::sim::Simulation;
-use crate::sim::log_event::{LogEntry, Process};
+use crate::sim::fact::log_event::{LogEntry, Process};
 use crate::sim::simulation::revisions::{Client, Template};
 
 const BYTES: &str = "class org.apache.kafka.common.serialization.ByteArray";

@@ -31,7 +31,10 @@ impl Rehearsal {
 
     /// Takes the engine's output since the last call.
     pub fn observe(&mut self, output: &Output) {
-        self.observe_batch(&output.to_batch(), &crate::sim::focus::Focus::default());
+        self.observe_batch(
+            &output.to_batch(),
+            &crate::sim::config::focus::Focus::default(),
+        );
     }
 
     /// Evaluates the present sample, and what was typed before it.

@@ -9,12 +9,12 @@ use crate::insight::expect::expectation::Bound;
 use crate::insight::metrics::MetricId;
 use crate::insight::metrics::subject::Subject;
 use crate::sim::Simulation;
+use crate::sim::command::operation::Step;
+use crate::sim::command::tool::ResetTarget;
 use crate::sim::command::{Command, ProducerFault, ResetTo};
 use crate::sim::config::Config;
 use crate::sim::ids::{GroupIndex, ProducerIndex, TopicPartition};
-use crate::sim::operation::Step;
 use crate::sim::simulation::backlog::Backlog;
-use crate::sim::tool::ResetTarget;
 use crate::sim::view::ProcessState;
 
 use super::playbook::{Playbook, Predicate};

@@ -1,8 +1,8 @@
 //! Scores an attempt from its command log: steps, forbidden actions, disruption and the diagnosis.
 
+use crate::sim::command::operation::Verb;
+use crate::sim::command::operation::meaning::Meaning;
 use crate::sim::config::Peer;
-use crate::sim::operation::Verb;
-use crate::sim::operation::meaning::Meaning;
 use crate::sim::time::SimTime;
 
 use super::attempt::Attempt;

@@ -3,8 +3,8 @@
 use std::mem::discriminant;
 
 use crate::sim::command::TransactionsInquiry;
-use crate::sim::operation::Verb;
-use crate::sim::operation::meaning::Meaning;
+use crate::sim::command::operation::Verb;
+use crate::sim::command::operation::meaning::Meaning;
 
 /// Whether `typed` shows what `wanted` would, with another tool.
 pub(super) fn shows_same(wanted: &Meaning, typed: &Meaning) -> bool {

@@ -3,8 +3,8 @@
 
 use std::sync::Arc;
 
-use crate::sim::operation::meaning::Meaning;
-use crate::sim::operation::{Operation, Verb};
+use crate::sim::command::operation::meaning::Meaning;
+use crate::sim::command::operation::{Operation, Verb};
 use crate::sim::time::SimTime;
 
 use super::transcript::{Input, Transcript};

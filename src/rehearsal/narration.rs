@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use crate::insight::Insight;
 use crate::sim::config::Config;
-use crate::sim::event_batch::EventBatch;
+use crate::sim::fact::event_batch::EventBatch;
 use crate::sim::time::{SimSpan, SimTime};
 
 use super::Rehearsal;

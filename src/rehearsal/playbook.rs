@@ -5,8 +5,8 @@ use crate::insight::expect::spec::{Across, Options};
 use crate::insight::metrics::MetricId;
 use crate::insight::monitor::RuleId;
 use crate::sim::command::Command;
-use crate::sim::operation::meaning::Meaning;
-use crate::sim::operation::{Operation, Verb};
+use crate::sim::command::operation::meaning::Meaning;
+use crate::sim::command::operation::{Operation, Verb};
 use crate::sim::time::{SimSpan, SimTime};
 
 use super::plan::{Objective, Secrecy};

@@ -4,7 +4,7 @@ use serde::Serialize;
 
 use crate::insight::comparison::{Change, Measure, Summary, changes};
 use crate::insight::expect::judge::quantity;
-use crate::sim::operation::Verb;
+use crate::sim::command::operation::Verb;
 use crate::text::number;
 
 use super::attempt::Attempt;

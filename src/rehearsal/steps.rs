@@ -1,9 +1,9 @@
 //! Opens, completes and times out the steps of a playbook.
 
 use crate::insight::Insight;
+use crate::sim::command::operation::Step;
+use crate::sim::command::operation::meaning::Meaning;
 use crate::sim::command::{BrokerFault, Command};
-use crate::sim::operation::Step;
-use crate::sim::operation::meaning::Meaning;
 use crate::sim::time::SimTime;
 
 use super::log::{Entry, Kind, Request};

@@ -1,8 +1,8 @@
 //! What an escalation is about: a broker, a rack, a client or a principal.
 
 use crate::command::{self, CommandProblem, Names};
+use crate::sim::config::environment::{ClientIndex, Environment};
 use crate::sim::config::{Config, Peer};
-use crate::sim::environment::{ClientIndex, Environment};
 use crate::text::pattern::is_in;
 
 /// Words around a subject that add nothing to it.

@@ -26,7 +26,7 @@ use crate::insight::metrics::series::Bucket;
 use crate::insight::metrics::subject::Subject;
 use crate::insight::names;
 use crate::session::Session;
-use crate::sim::event_batch::Precedence;
+use crate::sim::fact::event_batch::Precedence;
 use crate::sim::ids::{BrokerIndex, ConsumerIndex, GroupIndex, ProducerIndex};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::tracking::key_places::KeySpan;

@@ -18,8 +18,8 @@ use crate::insight::events::kind::FactKind;
 use crate::insight::events::row::Event;
 use crate::scenario::Scenario;
 use crate::session::Session;
-use crate::sim::event_batch::{Emitted, EventBatch};
 use crate::sim::fact::Fact;
+use crate::sim::fact::event_batch::{Emitted, EventBatch};
 use crate::sim::time::SimTime;
 
 /// Facts in a trace at most, unless another limit is asked for.

@@ -3,7 +3,7 @@
 use toml::{Table, Value};
 
 use crate::sim::config::ClientConfig;
-use crate::sim::environment::{ClientIndex, FailedSend};
+use crate::sim::config::environment::{ClientIndex, FailedSend};
 
 use super::problem::Findings;
 use super::sources::Sources;

@@ -9,9 +9,9 @@ use crate::insight::expect::spec::{Forbidden, Spec};
 use crate::insight::metrics::pattern;
 use crate::kafka::config::java;
 use crate::kafka::version::KafkaVersion;
+use crate::sim::config::environment::ClientIndex;
+use crate::sim::config::focus::Service;
 use crate::sim::config::{ClientConfig, Config, DURATION_MAX, Peer};
-use crate::sim::environment::ClientIndex;
-use crate::sim::focus::Service;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::text::{

@@ -6,9 +6,9 @@ use crate::rehearsal::log::{Entry, Kind, Scheduled};
 use crate::rehearsal::typed::{Deed, DeedKind};
 use crate::scenario::Scenario;
 use crate::sim::Advance;
+use crate::sim::command::operation::Step;
 use crate::sim::command::{BrokerFault, Command};
 use crate::sim::fact::Stamped;
-use crate::sim::operation::Step;
 use crate::sim::time::SimTime;
 
 use super::{JournalEntry, Memory, Session};

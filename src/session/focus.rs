@@ -6,9 +6,9 @@
 
 use super::{Memory, Session};
 use crate::os::interrupt::Interrupted;
+use crate::sim::command::operation::Operation;
+use crate::sim::command::operation::meaning::Meaning;
 use crate::sim::config::Peer;
-use crate::sim::operation::Operation;
-use crate::sim::operation::meaning::Meaning;
 use crate::text::strings::{escaped, listed};
 
 impl Session {

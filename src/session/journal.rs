@@ -5,8 +5,8 @@ use std::sync::{Arc, OnceLock};
 use crate::command::{CommandProblem, render_action};
 use crate::rehearsal::log::{CommandLog, Entry, Kind, Scheduled};
 use crate::rehearsal::typed::Deed;
-use crate::sim::operation::Operation;
-use crate::sim::operation::meaning::Meaning;
+use crate::sim::command::operation::Operation;
+use crate::sim::command::operation::meaning::Meaning;
 use crate::sim::time::SimSpan;
 
 use super::{JournalEntry, Session};

@@ -4,10 +4,10 @@ use super::Session;
 use crate::command::CommandProblem;
 use crate::command::logs::{LogsCommand, NO_LINES, OMITTED, parse};
 use crate::logs::{self, Line, Logs};
+use crate::sim::command::operation::Verb;
+use crate::sim::command::operation::meaning::Meaning;
 use crate::sim::config::Peer;
-use crate::sim::log_event::Process;
-use crate::sim::operation::Verb;
-use crate::sim::operation::meaning::Meaning;
+use crate::sim::fact::log_event::Process;
 use crate::text::strings::append;
 
 /// The command prints at most this many lines, the newest, and about as many lines of settings.

@@ -11,7 +11,7 @@ use tempfile::{NamedTempFile, PersistError};
 
 use crate::scenario::continued::{self};
 use crate::scenario::{Loaded, Overrides, Source, open};
-use crate::sim::operation::Operation;
+use crate::sim::command::operation::Operation;
 
 use super::Session;
 

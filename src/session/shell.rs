@@ -12,11 +12,11 @@ use crate::rehearsal::log::{Entry, Kind};
 use crate::secrets::Secrets;
 use crate::shell::{self, Backend, Caveats, Watch};
 use crate::sim::Simulation;
+use crate::sim::command::operation::meaning::Meaning;
+use crate::sim::command::operation::{Operation, Verb};
 use crate::sim::command::{BrokerFault, Command};
 use crate::sim::config::Peer;
 use crate::sim::ids::BrokerIndex;
-use crate::sim::operation::meaning::Meaning;
-use crate::sim::operation::{Operation, Verb};
 use crate::sim::time::SimSpan;
 
 impl Session {

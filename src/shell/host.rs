@@ -15,11 +15,11 @@ use super::machine::{Machine, Status, Stop, invalid, needs_value, problem, unsup
 use super::{clock, expand, tool};
 use crate::command::Kind;
 use crate::logs::processes::{Exit, Life};
+use crate::sim::command::operation::Verb;
 use crate::sim::config::Peer;
 use crate::sim::fact::BrokerState;
+use crate::sim::fact::log_event::Process;
 use crate::sim::ids::BrokerIndex;
-use crate::sim::log_event::Process;
-use crate::sim::operation::Verb;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::ProcessState;
 use crate::text::pattern::{is_in, pattern};

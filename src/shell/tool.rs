@@ -8,7 +8,7 @@ use super::machine::{Machine, Status, Stop, WHOLE, invalid, problem};
 use crate::command::tools::dump_log::LOG_DIR;
 use crate::command::{self, Kind, Reply, units, words};
 use crate::os::interrupt;
-use crate::sim::log_event::Process;
+use crate::sim::fact::log_event::Process;
 use crate::sim::time::SimSpan;
 use crate::text::pattern::{is_in, pattern};
 

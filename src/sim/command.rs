@@ -1,8 +1,11 @@
 //! What the outside may do to the world. Names are already resolved to ids; the grammar that
 //! people type is [`crate::command`]'s business.
 
+pub(crate) mod deploy;
 mod groups;
 mod inspect;
+pub(crate) mod operation;
+pub(crate) mod tool;
 mod topics;
 
 use crate::kafka::config::catalog::Component;

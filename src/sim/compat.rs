@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use super::command::Command;
 use super::config::Config;
-use super::event_batch::{Emitted, EventBatch};
 use super::extension::Occurrence;
+use super::fact::event_batch::{Emitted, EventBatch};
 use super::fact::{Flow, Stamped};
 use super::time::SimTime;
 use super::trace::Trace;

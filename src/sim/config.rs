@@ -6,6 +6,8 @@
 mod added;
 mod buffer_limit;
 mod cluster;
+pub(crate) mod environment;
+pub(crate) mod focus;
 mod indices;
 
 use std::sync::Arc;

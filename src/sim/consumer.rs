@@ -31,9 +31,9 @@ mod view;
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use crate::sim::environment::ClientIndex;
+use crate::sim::config::environment::ClientIndex;
 use crate::sim::fact::Disconnect;
-use crate::sim::log_event::{ConsumerEvent, NetworkEvent};
+use crate::sim::fact::log_event::{ConsumerEvent, NetworkEvent};
 use crate::sim::protocol::consumer::{ConsumerRequest, ConsumerResponse, Leaving};
 
 use crate::kafka::settings::ConsumerSettings;

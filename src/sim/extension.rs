@@ -12,14 +12,14 @@ use std::sync::Arc;
 use crate::compact::SortedMap;
 use crate::kafka::transaction::TransactionResult;
 use crate::sim::config::Config;
-use crate::sim::environment::Environment;
-use crate::sim::focus::Focus;
+use crate::sim::config::environment::Environment;
+use crate::sim::config::focus::Focus;
 use crate::sim::ids::{BrokerIndex, ConsumerIndex, PartitionIndex, ProducerIndex, TopicIndex};
 use crate::sim::log::transactions::producer_states::Fate;
 use crate::sim::time::SimTime;
 
-pub use crate::sim::operation::Operation;
-pub use crate::sim::symptom::Symptom;
+pub use crate::sim::command::operation::Operation;
+pub use crate::sim::fact::symptom::Symptom;
 pub use compat::Action;
 
 /// Everything that a simulation is built from.

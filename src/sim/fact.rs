@@ -6,8 +6,11 @@
 //! each entity but not across entities, so folds over them must not depend on that order. Both
 //! enter the digest, entity by entity, which needs no order between entities either.
 
+pub(crate) mod event_batch;
 pub(crate) mod exception;
 mod flow;
+pub(crate) mod log_event;
+pub(crate) mod symptom;
 
 use std::borrow::Cow;
 use std::sync::Arc;

@@ -30,8 +30,8 @@ use std::collections::VecDeque;
 
 use crate::compact::SortedMap;
 use crate::sim::command::ProducerFault;
+use crate::sim::config::environment::LoadWork;
 use crate::sim::config::{ClientConfig, Config};
-use crate::sim::environment::LoadWork;
 use crate::sim::fact::Fact;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::producer::api::Counts;

@@ -6,8 +6,8 @@ use std::{fmt, io};
 use crate::os::home::State;
 use crate::report::serve::Exporter;
 use crate::scenario::Loaded;
-use crate::tui::pace::Speed;
-use crate::tui::settings::Settings;
+use crate::tui::state::pace::Speed;
+use crate::tui::state::settings::Settings;
 use crate::tui::{Launch, Outcome, Start, dashboard};
 
 pub use crate::tui::run::Load;

@@ -12,7 +12,7 @@ use crate::command::units::duration;
 use crate::insight::events::kind::FactKind;
 use crate::insight::events::row::OccurrenceKind;
 use crate::session::replay::Budget;
-use crate::sim::symptom::SymptomKind;
+use crate::sim::fact::symptom::SymptomKind;
 use crate::sim::time::SimSpan;
 use crate::text::strings::nearest;
 

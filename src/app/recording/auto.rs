@@ -8,9 +8,9 @@ use super::script::Action;
 use crate::compact::Sort;
 use crate::os::print_error;
 use crate::sim::time::{SimSpan, SimTime};
-use crate::tui::cue::{self, What};
-use crate::tui::pace::Speed;
-use crate::tui::scene::Scene;
+use crate::tui::render::cue::{self, What};
+use crate::tui::render::scene::Scene;
+use crate::tui::state::pace::Speed;
 
 const LENGTH_MIN: f64 = 30.0;
 /// 90 s, less a debrief and the last frame.

@@ -22,14 +22,14 @@ use crate::secrets::Syntax;
 use crate::session::{Memory, Session};
 use crate::sim::Progress;
 use crate::sim::time::{SimSpan, SimTime};
-use crate::tui::cue::News;
-use crate::tui::keymap::Context;
-use crate::tui::model::{Layer, Origin, Sheet};
-use crate::tui::msg::{Effect, Life, Msg};
-use crate::tui::pace::{Motion, Pace};
-use crate::tui::scene::Scene;
-use crate::tui::settings::Switch;
-use crate::tui::text;
+use crate::tui::keys::keymap::Context;
+use crate::tui::render::cue::News;
+use crate::tui::render::scene::Scene;
+use crate::tui::state::model::{Layer, Origin, Sheet};
+use crate::tui::state::msg::{Effect, Life, Msg};
+use crate::tui::state::pace::{Motion, Pace};
+use crate::tui::state::settings::Switch;
+use crate::tui::style::text;
 use crate::tui::{Patience, Run};
 
 /// How long viewers get to read what a presenter pauses at, or what a tool printed.

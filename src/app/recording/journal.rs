@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use crate::command::render_action;
 use crate::scenario::Loaded;
-use crate::sim::operation::commands_of;
+use crate::sim::command::operation::commands_of;
 use crate::sim::time::SimTime;
 use crate::text::strings::escaped;
 

@@ -62,7 +62,7 @@ fn write_cells(bytes: &mut String, changed: &[(u16, u16, &Cell)]) {
         }
         look.change_to(Look::of(cell), bytes);
         bytes.push_str(cell.symbol());
-        next = Some((x + crate::tui::text::width(cell.symbol()).max(1), y));
+        next = Some((x + crate::tui::style::text::width(cell.symbol()).max(1), y));
     }
     look.change_to(Look::PLAIN, bytes);
 }

@@ -19,9 +19,9 @@ use crate::command::units;
 use crate::os::input::{self, FileKind};
 use crate::sim::time::SimSpan;
 use crate::text::strings::escaped;
-use crate::tui::key::Key;
-use crate::tui::msg::Msg;
-use crate::tui::pace::Speed;
+use crate::tui::keys::key::Key;
+use crate::tui::state::msg::Msg;
+use crate::tui::state::pace::Speed;
 
 /// One thing that is done.
 #[derive(Clone, Debug, PartialEq)]

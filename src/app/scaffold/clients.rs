@@ -18,7 +18,7 @@ use crate::os::{input, print_error};
 use crate::scenario::relocate::reference;
 use crate::scenario::{ProducerFile, open_producer_file};
 use crate::sim::config::THREADS_MAX;
-use crate::sim::environment::FailedSend;
+use crate::sim::config::environment::FailedSend;
 use crate::sim::time::SimSpan;
 use crate::text::strings::escaped;
 

@@ -194,7 +194,7 @@ fn quarters(c: char) -> &'static [(u8, u8)] {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::tui::glyph::UNICODE;
+    use crate::tui::style::glyph::UNICODE;
 
     #[test]
     fn every_line_bar_and_shade_of_the_screen_is_drawn() {

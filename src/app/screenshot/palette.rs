@@ -5,7 +5,7 @@ use anstyle_lossy::{palette::VGA, xterm_to_rgb};
 use ratatui::buffer::Cell;
 use ratatui::style::{Color, Modifier};
 
-use crate::tui::theme::ThemeName;
+use crate::tui::style::theme::ThemeName;
 
 /// What the picture stands on.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, clap::ValueEnum)]

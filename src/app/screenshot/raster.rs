@@ -125,7 +125,7 @@ fn coverage(shape: &Shape, x: usize, y: usize) -> u8 {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::tui::glyph::UNICODE;
+    use crate::tui::style::glyph::UNICODE;
 
     #[test]
     fn every_dashboard_glyph_can_be_rendered() {

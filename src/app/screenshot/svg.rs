@@ -99,7 +99,7 @@ impl Picture {
         let mut stretch: Option<Stretch> = None;
         for (x, cell) in cells(buffer, y) {
             let look = Look::of(cell, self.background);
-            let columns = crate::tui::text::width(cell.symbol()).max(1);
+            let columns = crate::tui::style::text::width(cell.symbol()).max(1);
 
             if cell.modifier.contains(Modifier::HIDDEN) {
                 continue;
@@ -134,7 +134,7 @@ impl Picture {
             .map(|(x, cell)| {
                 (
                     x,
-                    crate::tui::text::width(cell.symbol()).max(1),
+                    crate::tui::style::text::width(cell.symbol()).max(1),
                     Look::of(cell, self.background).ground,
                 )
             })
@@ -171,8 +171,8 @@ impl Picture {
         let mut x = stretch.x;
         for piece in stretch.text.split_inclusive("  ") {
             let shown = piece.trim_start_matches(' ');
-            let columns = crate::tui::text::width(piece);
-            let left = columns - crate::tui::text::width(shown);
+            let columns = crate::tui::style::text::width(piece);
+            let left = columns - crate::tui::style::text::width(shown);
             let shown = shown.trim_end_matches(' ');
             if !shown.is_empty() {
                 let _always = writeln!(
@@ -180,7 +180,7 @@ impl Picture {
                     "<text x=\"{}\" y=\"{}\" textLength=\"{}\"{looks}>{}</text>",
                     u32::from(x + left) * CELL_WIDTH,
                     u32::from(y) * CELL_HEIGHT + BASELINE,
-                    u32::from(crate::tui::text::width(shown)) * CELL_WIDTH,
+                    u32::from(crate::tui::style::text::width(shown)) * CELL_WIDTH,
                     escaped(shown),
                 );
             }

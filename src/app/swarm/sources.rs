@@ -8,9 +8,9 @@ use crate::kafka::api::Api;
 use crate::kafka::settings::{IsolationLevel, OffsetReset};
 use crate::kafka::transaction::TransactionVersion;
 use crate::sim::config::ClientConfig;
-use crate::sim::environment::ClientIndex;
+use crate::sim::config::environment::ClientIndex;
+use crate::sim::fact::symptom::{Detail, SymptomKind};
 use crate::sim::ids::{GroupIndex, ProducerIndex, TopicIndex};
-use crate::sim::symptom::{Detail, SymptomKind};
 
 pub(super) fn has_source(run: &Observed, producer: ProducerIndex) -> bool {
     let groups = run.groups.iter();

@@ -14,8 +14,10 @@ use crate::app::screenshot::{Background, svg};
 use crate::scenario::Loaded;
 use crate::text::number;
 use crate::text::strings::escaped;
-use crate::tui::heat_map::{self, Cursor, Detail, Heat, Layer, Layout, Source, Status, Tile};
-use crate::tui::settings::Settings;
+use crate::tui::frontend::heat_map::{
+    self, Cursor, Detail, Heat, Layer, Layout, Source, Status, Tile,
+};
+use crate::tui::state::settings::Settings;
 
 const PICTURE_TILES_MAX: usize = 5_000;
 const PICTURE_COLUMNS_MAX: usize = 200;

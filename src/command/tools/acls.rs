@@ -16,7 +16,7 @@ use crate::kafka::acl::{
     PatternType, Permission, ResourceType,
 };
 use crate::sim::Simulation;
-use crate::sim::operation::Step;
+use crate::sim::command::operation::Step;
 use crate::sim::simulation::health::NO_AUTHORIZER;
 
 const USAGE: &str =

@@ -7,7 +7,7 @@ use super::query::Query;
 use crate::command::names::Names;
 use crate::command::reply::Reply;
 use crate::sim::Simulation;
-use crate::sim::operation::Address;
+use crate::sim::command::operation::Address;
 use crate::text::strings::escaped;
 
 const RANGES: &str = include_str!("api_versions.txt");

@@ -6,8 +6,8 @@ use crate::command::parse::Resolver;
 use crate::command::problem::Problem;
 use crate::kafka::config::shown;
 use crate::sim::Simulation;
+use crate::sim::command::operation::Address;
 use crate::sim::ids::{BrokerIndex, TopicIndex, TopicPartition};
-use crate::sim::operation::Address;
 
 impl Resolver<'_> {
     /// Something is missing at the end of the line.

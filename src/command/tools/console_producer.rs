@@ -4,9 +4,9 @@ use super::writer::{Records, Trial, described};
 use crate::command::parse::{Parsed, Resolver};
 use crate::command::problem::{Kind, Problem};
 use crate::compact::SortedMap;
+use crate::sim::command::tool::{Report, ToolProducer};
 use crate::sim::config::{AwaitAcks, Call, ScriptRecord};
 use crate::sim::ids::TopicIndex;
-use crate::sim::tool::{Report, ToolProducer};
 use crate::text::strings::{append, escaped};
 
 const READER_PROPERTIES: [&str; 4] = ["ignore.error", "key.separator", "null.marker", "parse.key"];

@@ -6,12 +6,12 @@ pub(super) mod several;
 mod tests;
 
 use crate::compact::SortedSet;
+use crate::sim::command::operation::Step;
+use crate::sim::command::tool::{GroupReset, ResetTarget};
 use crate::sim::command::{
     Command, DryRun, GroupDetail, GroupScope, GroupsInquiry, Inquiry, ResetOffsets, ResetTo,
 };
 use crate::sim::ids::{GroupIndex, TopicIndex};
-use crate::sim::operation::Step;
-use crate::sim::tool::{GroupReset, ResetTarget};
 
 use crate::command::names::Names;
 use crate::command::parse::{Parsed, Resolver};

@@ -7,8 +7,8 @@ use super::writer::{Records, Trial, described};
 use crate::command::parse::{Parsed, Resolver};
 use crate::command::problem::Problem;
 use crate::compact::SortedMap;
+use crate::sim::command::tool::Report;
 use crate::sim::config::{AwaitAcks, ScriptRecord};
-use crate::sim::tool::Report;
 
 const USAGE: &str = "usage: kcat -L [-t TOPIC] | -C -t TOPIC [-p N] [-o OFFSET] [-e] | \
                      -P -t TOPIC | -Q -t TOPIC:N:TIME";

@@ -7,9 +7,9 @@
 use crate::compact::Sort;
 use crate::kafka::error::ErrorCode;
 use crate::sim::Simulation;
+use crate::sim::command::operation::Step;
 use crate::sim::command::{Command, ElectionType};
 use crate::sim::ids::TopicPartition;
-use crate::sim::operation::Step;
 use crate::sim::view::ElectionOutcome;
 
 use crate::command::names::Names;

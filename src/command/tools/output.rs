@@ -4,8 +4,8 @@ mod compat;
 
 use crate::command::{Bootstrap, CommandProblem, Reply};
 use crate::sim::Simulation;
+use crate::sim::command::operation::{Operation, Step};
 use crate::sim::command::{Command, Inquiry};
-use crate::sim::operation::{Operation, Step};
 
 use super::configs::{output as configs, quotas};
 use super::consumer_groups::output as groups;

@@ -10,6 +10,7 @@ use crate::command::parse::{Parsed, Resolver};
 use crate::command::problem::Problem;
 use crate::command::reply::Reply;
 use crate::compact::SortedMap;
+use crate::sim::command::tool::{Report, ToolProducer};
 use crate::sim::config::{
     Arrival, AtEnd, AwaitAcks, KeyChoice, KeyConfig, LoadConfig, OnFailed, OnRefused, Pacing,
     Polling, RATE_MAX, Rate, RateStep, ValueConfig,
@@ -17,7 +18,6 @@ use crate::sim::config::{
 use crate::sim::fact::Acknowledged;
 use crate::sim::ids::TopicIndex;
 use crate::sim::time::{SimSpan, SimTime};
-use crate::sim::tool::{Report, ToolProducer};
 
 const USAGE: &str = "usage: kafka-producer-perf-test.sh --topic TOPIC --num-records N \
                      --record-size BYTES --throughput N|-1 [--command-property KEY=VALUE…]";

@@ -6,7 +6,7 @@ use crate::compact::SortedMap;
 use crate::kafka::config::shown;
 use crate::kafka::listeners::SecurityProtocol;
 use crate::sim::Simulation;
-use crate::sim::environment::ClientIndex;
+use crate::sim::config::environment::ClientIndex;
 use crate::sim::ids::BrokerIndex;
 
 /// The address at which brokers see every client.

@@ -5,10 +5,10 @@ use std::any::TypeId;
 use crate::command::names::Names;
 use crate::command::parse::Parsed;
 use crate::sim::Simulation;
+use crate::sim::command::operation::Verb;
+use crate::sim::command::operation::meaning::Meaning;
 use crate::sim::command::{Command, Inquiry, Inspection};
 use crate::sim::config::Config;
-use crate::sim::operation::Verb;
-use crate::sim::operation::meaning::Meaning;
 
 use super::{dump_log, features, metadata_quorum};
 use crate::command::reply::Reply;

@@ -5,10 +5,10 @@
 
 use crate::compact::SortedSet;
 use crate::os::interrupt::{self, Status};
+use crate::sim::command::operation::Address;
 use crate::sim::config::{Config, LoadConfig};
-use crate::sim::event_batch::EventBatch;
+use crate::sim::fact::event_batch::EventBatch;
 use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex};
-use crate::sim::operation::Address;
 use crate::sim::simulation::reading::{LogRecord, Visibility};
 use crate::sim::time::SimSpan;
 use crate::sim::{Progress, Simulation};

@@ -18,15 +18,15 @@ use crate::kafka::config::{java, rdkafka};
 use crate::kafka::rdkafka_version::RdkafkaVersion;
 use crate::kafka::version::KafkaVersion;
 use crate::os::interrupt::{self, Status};
+use crate::sim::command::operation::{Operation, Step};
+use crate::sim::command::tool::{Report, ToolProducer};
 use crate::sim::config::{
     Call, ClientConfig, LoadConfig, PRODUCERS_MAX, ScriptRecord, ScriptStep, TOPICS_MAX,
 };
-use crate::sim::event_batch::EventBatch;
+use crate::sim::fact::event_batch::EventBatch;
 use crate::sim::fact::{Acknowledged, ErrorClass, Exception, Fact, Flow};
 use crate::sim::ids::{ProducerIndex, TopicIndex};
-use crate::sim::operation::{Operation, Step};
 use crate::sim::time::{SimSpan, SimTime};
-use crate::sim::tool::{Report, ToolProducer};
 use crate::sim::{Progress, Simulation};
 use crate::text::strings::escaped;
 

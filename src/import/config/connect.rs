@@ -5,7 +5,7 @@
 use crate::import::document::Entry;
 use crate::import::pattern;
 use crate::sim::config::ClientConfig;
-use crate::sim::environment::FailedSend;
+use crate::sim::config::environment::FailedSend;
 
 use super::Imported;
 use super::names::normalized;

@@ -5,7 +5,7 @@ use strum::VariantArray;
 use super::kind::FactKind;
 use super::row::OccurrenceKind;
 use crate::compact::Sort;
-use crate::sim::symptom::SymptomKind;
+use crate::sim::fact::symptom::SymptomKind;
 
 const INTRODUCTION: &str = "\
 # Events

@@ -2,10 +2,10 @@
 
 use crate::insight::names;
 use crate::sim::config::Config;
-use crate::sim::environment::ClientIndex;
-use crate::sim::event_batch::{Emitted, Precedence};
+use crate::sim::config::environment::ClientIndex;
 use crate::sim::extension::{Occurrence, SkippedMarker};
 use crate::sim::fact::Fact;
+use crate::sim::fact::event_batch::{Emitted, Precedence};
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimTime;
 use crate::text::strings::escaped;

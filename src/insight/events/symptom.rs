@@ -4,10 +4,10 @@ use std::fmt;
 
 use super::kind::Severity;
 use crate::insight::names;
+use crate::sim::command::operation::{Address, AddressFault};
 use crate::sim::config::Config;
-use crate::sim::environment::ClientIndex;
-use crate::sim::operation::{Address, AddressFault};
-use crate::sim::symptom::{Detail, Symptom, SymptomKind};
+use crate::sim::config::environment::ClientIndex;
+use crate::sim::fact::symptom::{Detail, Symptom, SymptomKind};
 use crate::text::strings::escaped;
 
 const NO_SPACE: &str = "java.io.IOException: No space left on device";

@@ -25,7 +25,7 @@ use crate::insight::metrics::sampler::Sampler;
 use crate::insight::monitor::Monitor;
 use crate::sim::Simulation;
 use crate::sim::config::Config;
-use crate::sim::event_batch::Emitted;
+use crate::sim::fact::event_batch::Emitted;
 use crate::sim::fact::{Fact, Limit};
 use crate::sim::ids::TopicIndex;
 use crate::sim::time::SimTime;

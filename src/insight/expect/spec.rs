@@ -8,8 +8,8 @@ use super::expectation::{Check, Expectation, Harm};
 use crate::insight::events::kind::FactKind;
 use crate::insight::events::row::OccurrenceKind;
 use crate::insight::metrics::series::Bucket;
+use crate::sim::fact::symptom::SymptomKind;
 use crate::sim::ids::ProducerIndex;
-use crate::sim::symptom::SymptomKind;
 use crate::text::strings::listed;
 
 /// One `[[expect]]` with all of its keys.

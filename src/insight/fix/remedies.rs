@@ -6,11 +6,11 @@ use super::Draft;
 use crate::kafka::rdkafka_partitioner::RdkafkaPartitioner;
 use crate::kafka::settings::{Acks, CleanupPolicy, CompressionType};
 use crate::sim::command::Command;
+use crate::sim::command::operation::Step;
+use crate::sim::config::focus::Service;
 use crate::sim::config::{
     AtEnd, AwaitAcks, ClientConfig, ExistingTopic, KeyChoice, LoadConfig, Polling, ValueConfig,
 };
-use crate::sim::focus::Service;
-use crate::sim::operation::Step;
 use crate::sim::time::SimSpan;
 
 const IN_FLIGHT: &str = "max.in.flight.requests.per.connection";

@@ -9,7 +9,7 @@ use crate::insight::interval::IntervalSet;
 use crate::insight::metrics::subject::transactional_id;
 use crate::kafka::transaction::TransactionResult;
 use crate::sim::config::Config;
-use crate::sim::event_batch::EventBatch;
+use crate::sim::fact::event_batch::EventBatch;
 use crate::sim::fact::{Fact, Flow};
 use crate::sim::ids::{PartitionIndex, ProducerIndex};
 

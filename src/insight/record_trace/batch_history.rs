@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use crate::kafka::error::ErrorCode;
 use crate::sim::config::{Config, HistoryDetail};
-use crate::sim::event_batch::EventBatch;
+use crate::sim::fact::event_batch::EventBatch;
 use crate::sim::fact::{Acknowledged, Consumed, ErrorClass, Flow};
 use crate::sim::ids::{BrokerIndex, PartitionIndex, ProducerIndex};
 use crate::sim::time::SimTime;

@@ -5,12 +5,12 @@ use std::mem::discriminant;
 use super::history::Applied;
 use super::{Case, Cause, Link};
 use crate::insight::names;
+use crate::sim::command::deploy::ApplicationChanges;
+use crate::sim::command::operation::Step;
 use crate::sim::command::{BrokerFault, Command, LinkFault, ProducerFault};
 use crate::sim::config::Peer;
-use crate::sim::deploy::ApplicationChanges;
 use crate::sim::fact::{BrokerState, Fact, LinkState};
 use crate::sim::ids::{BrokerIndex, ProducerIndex, TopicIndex};
-use crate::sim::operation::Step;
 use crate::sim::time::{SimSpan, SimTime};
 
 /// The latest step that changed one condition of a subject.

@@ -9,11 +9,11 @@ use crate::compact::SortedMap;
 use crate::insight::ledger::DuplicateCause;
 use crate::insight::obstacle::longest_wait;
 use crate::kafka::error::ErrorCode;
+use crate::sim::command::operation::Step;
 use crate::sim::command::{Command, LinkFault};
 use crate::sim::config::Peer;
 use crate::sim::fact::BlockedOn;
 use crate::sim::ids::{BrokerIndex, PartitionIndex, ProducerIndex};
-use crate::sim::operation::Step;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::{ProcessState, ProducerView};
 

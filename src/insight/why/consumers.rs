@@ -7,12 +7,12 @@ use crate::insight::metrics::subject::transactional_id;
 use crate::insight::warning::Subject;
 use crate::insight::{names, obstacle};
 use crate::kafka::settings::IsolationLevel;
+use crate::sim::command::operation::Step;
 use crate::sim::command::{Command, LinkFault};
 use crate::sim::config::Peer;
 use crate::sim::extension::SkippedMarker;
 use crate::sim::fact::Fact;
 use crate::sim::ids::{GroupIndex, PartitionIndex, ProducerIndex};
-use crate::sim::operation::Step;
 use crate::sim::time::SimSpan;
 use crate::sim::view::{
     EntryKind, GroupPartitionView, GroupState, GroupView, ProcessState, TransactionView,

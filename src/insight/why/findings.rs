@@ -4,10 +4,10 @@ use super::actions::blame;
 use super::{Case, Cause, Effect, Link};
 use crate::insight::finding::Observed;
 use crate::insight::warning::{Subject, WarningKind};
+use crate::sim::command::operation::Step;
 use crate::sim::command::{BrokerFault, Command};
+use crate::sim::fact::symptom::{Seen, SymptomKind};
 use crate::sim::ids::{BrokerIndex, ProducerIndex};
-use crate::sim::operation::Step;
-use crate::sim::symptom::{Seen, SymptomKind};
 use crate::sim::time::{SimSpan, SimTime};
 
 impl<'a> Case<'a> {

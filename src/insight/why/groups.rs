@@ -5,10 +5,10 @@ use super::{Case, Cause, Effect, Link};
 use crate::insight::events::message::count;
 use crate::insight::names;
 use crate::insight::warning::rebalances;
+use crate::sim::command::operation::Step;
 use crate::sim::command::{Command, ConsumerFault, ProducerFault};
 use crate::sim::fact::Fact;
 use crate::sim::ids::GroupIndex;
-use crate::sim::operation::Step;
 use crate::sim::simulation::source::{Interruption, InterruptionKind};
 
 impl Case<'_> {

@@ -11,7 +11,7 @@ use crate::insight::warning::Subject;
 use crate::kafka::quota::{ANONYMOUS, quota_of};
 use crate::sim::command::Command;
 use crate::sim::config::RATE_MAX;
-use crate::sim::environment::ClientIndex;
+use crate::sim::config::environment::ClientIndex;
 use crate::sim::fact::{BlockedOn, Fact};
 use crate::sim::ids::{ProducerIndex, TopicIndex};
 use crate::sim::time::{SimSpan, SimTime};

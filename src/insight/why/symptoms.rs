@@ -5,12 +5,12 @@ use super::{Case, Cause, Link};
 use crate::insight::finding::RECENT;
 use crate::insight::obstacle;
 use crate::kafka::acl::{AclOperation, Authorizer};
+use crate::sim::command::operation::{Credential, Step, Validity};
 use crate::sim::config::Peer;
-use crate::sim::environment::ClientIndex;
+use crate::sim::config::environment::ClientIndex;
+use crate::sim::fact::log_event::Denial;
+use crate::sim::fact::symptom::{Detail, Seen, SymptomKind};
 use crate::sim::ids::{BrokerIndex, ProducerIndex};
-use crate::sim::log_event::Denial;
-use crate::sim::operation::{Credential, Step, Validity};
-use crate::sim::symptom::{Detail, Seen, SymptomKind};
 use crate::sim::time::SimTime;
 
 impl<'a> Case<'a> {

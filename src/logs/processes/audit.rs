@@ -5,13 +5,13 @@ use std::sync::Arc;
 
 use super::Change;
 use crate::sim::command::Command;
+use crate::sim::command::deploy::Target;
+use crate::sim::command::operation::{Operation, Step};
 use crate::sim::config::Config;
-use crate::sim::deploy::Target;
-use crate::sim::event_batch::{Emitted, EventBatch};
 use crate::sim::extension::Occurrence;
 use crate::sim::fact::Fact;
-use crate::sim::log_event::Process;
-use crate::sim::operation::{Operation, Step};
+use crate::sim::fact::event_batch::{Emitted, EventBatch};
+use crate::sim::fact::log_event::Process;
 use crate::sim::time::SimTime;
 
 /// Of each kind, so that a crash loop does not displace the change that caused it.

@@ -13,12 +13,12 @@ use crate::kafka::transport::ClientTransport;
 use crate::logs::settings;
 use crate::logs::templates::{self as t, Template};
 use crate::sim::config::ClientConfig;
-use crate::sim::fact::{Disconnect, ErrorClass, Exception, Node, Remedy};
-use crate::sim::ids::{BrokerIndex, ConsumerIndex, PartitionIndex};
-use crate::sim::log_event::{
+use crate::sim::fact::log_event::{
     ConsumerEvent, Endpoint, Failure, Lost, NetworkEvent, Process, ProducerEvent, RdkafkaEvent,
     Retry, ThreadEvent,
 };
+use crate::sim::fact::{Disconnect, ErrorClass, Exception, Node, Remedy};
+use crate::sim::ids::{BrokerIndex, ConsumerIndex, PartitionIndex};
 use crate::sim::simulation::revisions::Client;
 
 /// The one name in `bootstrap.servers`, which resolves to every broker.

@@ -3,7 +3,7 @@
 use super::{PORT, Writer, ip};
 use crate::logs::routine::CONTROLLER_PERIOD_MS;
 use crate::logs::templates as t;
-use crate::sim::log_event::{Process, Routine};
+use crate::sim::fact::log_event::{Process, Routine};
 
 impl Writer<'_> {
     pub(super) fn routine(&mut self, routine: Routine, drawn: u32) {

@@ -7,11 +7,11 @@ use crate::kafka::acl::{AclOperation, ResourceType};
 use crate::kafka::hash::coordinator_partition;
 use crate::logs::templates as t;
 use crate::sim::fact::MemberLoss;
-use crate::sim::ids::{BrokerIndex, GroupIndex, PartitionIndex};
-use crate::sim::log_event::{
+use crate::sim::fact::log_event::{
     BrokerEvent, ControllerEvent, Denial, GroupEvent, Isr, Process, Reason, Registration, Shrink,
     Transition,
 };
+use crate::sim::ids::{BrokerIndex, GroupIndex, PartitionIndex};
 
 /// An idle controller appends a record this often.
 const IDLE_RECORD_MS: u64 = 500;

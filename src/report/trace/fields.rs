@@ -4,7 +4,7 @@ use super::line::Line;
 use crate::insight::events::log::producer_of;
 use crate::insight::events::row::Event;
 use crate::sim::config::Config;
-use crate::sim::environment::ClientIndex;
+use crate::sim::config::environment::ClientIndex;
 use crate::sim::extension::Occurrence;
 use crate::sim::fact::Fact;
 

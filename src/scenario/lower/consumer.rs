@@ -10,9 +10,9 @@ use crate::kafka::settings::ConsumerSettings;
 use crate::kafka::transport::ClientTransport;
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
+use crate::sim::command::deploy::check_instance_id;
+use crate::sim::config::environment::{ClientHost, ClientIndex};
 use crate::sim::config::{CONSUMERS_MAX, ConsumerConfig, GroupConfig, ProducerConfig};
-use crate::sim::deploy::check_instance_id;
-use crate::sim::environment::{ClientHost, ClientIndex};
 use crate::sim::ids::{ConsumerIndex, GroupIndex, TopicIndex};
 use crate::sim::time::SimTime;
 

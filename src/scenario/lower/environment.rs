@@ -7,12 +7,12 @@ use crate::kafka::listeners::Listeners;
 use crate::kafka::transport::{self, ClientTransport};
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
-use crate::sim::config::{Config, ProducerConfig};
-use crate::sim::environment::{
+use crate::sim::command::operation::Step;
+use crate::sim::config::environment::{
     BrokerHost, Capacity, ClientHost, ClientIndex, FailedSend, LoadWork,
 };
+use crate::sim::config::{Config, ProducerConfig};
 use crate::sim::ids::BrokerIndex;
-use crate::sim::operation::Step;
 use crate::sim::time::SimSpan;
 
 use super::{World, zero};

@@ -3,11 +3,11 @@
 use crate::kafka::metric_name::ProducerMetric;
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
+use crate::sim::config::environment::FailedSend;
 use crate::sim::config::{
     Arrival, AtEnd, AwaitAcks, ClientConfig, LoadConfig, LoadTransaction, OnFailed, OnFenced,
     OnRefused, Pacing, Rate, RateStep, Throttle, TransactionEnd,
 };
-use crate::sim::environment::FailedSend;
 use crate::sim::ids::TopicIndex;
 use crate::sim::time::{SimSpan, SimTime};
 

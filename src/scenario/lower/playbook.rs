@@ -8,9 +8,9 @@ use crate::rehearsal::{inspection, operator};
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
 use crate::scenario::tree::{Node, Value};
+use crate::sim::command::operation::meaning::{Meaning, Target};
+use crate::sim::command::operation::{Operation, Verb};
 use crate::sim::config::Config;
-use crate::sim::operation::meaning::{Meaning, Target};
-use crate::sim::operation::{Operation, Verb};
 use crate::text::strings::nearest;
 
 use super::rehearsal::check;

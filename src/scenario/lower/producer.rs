@@ -11,9 +11,9 @@ use crate::kafka::version::KafkaVersion;
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
 use crate::scenario::set;
+use crate::sim::config::environment::ClientIndex;
+use crate::sim::config::focus::Service;
 use crate::sim::config::{ClientConfig, Monitor, PRODUCERS_MAX, ProducerConfig, THREADS_MAX};
-use crate::sim::environment::ClientIndex;
-use crate::sim::focus::Service;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
 

@@ -6,11 +6,11 @@ use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
 use crate::scenario::sources::Sources;
 use crate::scenario::tree::Place;
+use crate::sim::command::deploy::{Rollback, Target};
+use crate::sim::command::operation::Operation;
 use crate::sim::command::{Command, Inquiry};
 use crate::sim::config::Config;
-use crate::sim::deploy::{Rollback, Target};
 use crate::sim::ids::TopicIndex;
-use crate::sim::operation::Operation;
 use crate::sim::time::SimTime;
 
 use super::{World, environment};

@@ -4,7 +4,7 @@ use toml::{Table, Value};
 
 use crate::compact::Sort;
 use crate::scenario::vary::Draws;
-use crate::sim::focus::Service;
+use crate::sim::config::focus::Service;
 
 use super::{Host, Victims};
 

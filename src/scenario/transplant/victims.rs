@@ -2,7 +2,7 @@
 
 use crate::scenario::Loaded;
 use crate::scenario::vary::Draws;
-use crate::sim::environment::ClientIndex;
+use crate::sim::config::environment::ClientIndex;
 use crate::sim::ids::{BrokerIndex, GroupIndex, ProducerIndex, TopicIndex};
 use crate::text::strings::listed;
 

@@ -5,14 +5,14 @@ use crate::insight::real_clients::Usage;
 use crate::kafka::acl::ResourceType;
 use crate::session::Session;
 use crate::sim::Simulation;
+use crate::sim::command::operation::meaning::{Meaning, Subject};
+use crate::sim::command::operation::{Operation, Step, Validity, Verb};
 use crate::sim::command::{BrokerFault, Command, LinkFault};
 use crate::sim::config::Peer;
-use crate::sim::event_batch::Emitted;
 use crate::sim::extension::Occurrence;
 use crate::sim::fact::Fact;
+use crate::sim::fact::event_batch::Emitted;
 use crate::sim::ids::{BrokerIndex, PartitionIndex};
-use crate::sim::operation::meaning::{Meaning, Subject};
-use crate::sim::operation::{Operation, Step, Validity, Verb};
 use crate::sim::time::{SimSpan, SimTime};
 
 /// Why the timeline's faults prove less than they should.

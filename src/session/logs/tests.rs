@@ -6,8 +6,8 @@ use std::path::Path;
 use crate::logs::export::Export;
 use crate::scenario::{self, Overrides, Source};
 use crate::session::{Memory, Session};
+use crate::sim::fact::log_event::Process;
 use crate::sim::ids::ProducerIndex;
-use crate::sim::log_event::Process;
 
 /// The only broker is dead from 1 s, and the producers keep reconnecting.
 fn open(names: &[&str]) -> Session {

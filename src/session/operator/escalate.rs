@@ -5,8 +5,8 @@ use crate::rehearsal::log::{Entry, Kind, Request};
 use crate::rehearsal::operator::{self, ESCALATION, TEAMS};
 use crate::rehearsal::subject::{Directory, Subject};
 use crate::session::Session;
-use crate::sim::operation::Verb;
-use crate::sim::operation::meaning::{Meaning, Target};
+use crate::sim::command::operation::Verb;
+use crate::sim::command::operation::meaning::{Meaning, Target};
 use crate::text::strings::{append, escaped};
 
 use super::problem;

@@ -7,11 +7,11 @@ use crate::kafka::quota::{QuotaEntity, QuotaName};
 use crate::rehearsal::Rehearsal;
 use crate::session::Session;
 use crate::sim::command::Command;
+use crate::sim::command::deploy::{Deploy, Target};
+use crate::sim::command::operation::{Operation, Step};
 use crate::sim::config::Rate;
-use crate::sim::deploy::{Deploy, Target};
-use crate::sim::environment::ClientIndex;
+use crate::sim::config::environment::ClientIndex;
 use crate::sim::ids::GroupIndex;
-use crate::sim::operation::{Operation, Step};
 use crate::sim::view::ProcessState;
 
 /// A setting with its owner, and its value if it is set.

@@ -3,7 +3,7 @@
 use crate::command::{self, Parsed};
 use crate::scenario::{self, Overrides, Source};
 use crate::session::{Memory, Session};
-use crate::sim::operation::meaning::Meaning;
+use crate::sim::command::operation::meaning::Meaning;
 
 const CLUSTER: &str = r#"
 scenario = { title = "names that resemble each other", duration = "60s" }

@@ -7,9 +7,9 @@ use crate::compact::Sort;
 use crate::rehearsal::log::Scheduled;
 use crate::secrets::masked;
 use crate::session::Session;
+use crate::sim::command::operation::meaning::Meaning;
+use crate::sim::command::operation::{Step, Validity};
 use crate::sim::command::{BrokerFault, Command, ConsumerFault, LinkFault, ProducerFault};
-use crate::sim::operation::meaning::Meaning;
-use crate::sim::operation::{Step, Validity};
 use crate::sim::time::{SimSpan, SimTime};
 
 /// A command that can cause harm, and the later commands that undo it.

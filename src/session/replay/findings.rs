@@ -15,8 +15,8 @@ use crate::insight::fix::{self, Fix};
 use crate::insight::warning::{Subject, WarningKind};
 use crate::insight::why::{self, Chain, Diagnosis, Explanation, Link};
 use crate::session::Session;
+use crate::sim::command::operation::Step;
 use crate::sim::ids::ProducerIndex;
-use crate::sim::operation::Step;
 use crate::text::strings::escaped;
 
 /// Replays that do not decide between faults may take one part in so many of the budget if

@@ -5,7 +5,7 @@ use crate::compact::Sort;
 use crate::shell::expand;
 use crate::shell::machine::{Machine, Status, Stop, invalid, unsupported};
 use crate::shell::options::Options;
-use crate::sim::log_event::Process;
+use crate::sim::fact::log_event::Process;
 use crate::text::pattern::is_in;
 
 const GLOBAL: &str =

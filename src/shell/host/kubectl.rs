@@ -12,7 +12,7 @@ use crate::shell::machine::{Machine, Status, Stop, invalid, problem, unsupported
 use crate::shell::options::Options;
 use crate::shell::{expand, filters};
 use crate::sim::fact::BrokerState;
-use crate::sim::log_event::Process;
+use crate::sim::fact::log_event::Process;
 use crate::text::pattern::is_in;
 use platform::{RESIZE, VOLUMES};
 

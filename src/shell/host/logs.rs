@@ -8,7 +8,7 @@ use crate::shell::machine::{Machine, Status, Stop, unsupported};
 use crate::shell::options::Options;
 use crate::shell::{clock, filters, tool, work};
 use crate::sim::config::Peer;
-use crate::sim::log_event::Process;
+use crate::sim::fact::log_event::Process;
 use crate::text::pattern::is_in;
 
 const JOURNALCTL: &str = "u,unit= n,lines= # S,since= U,until= f,follow p,priority= g,grep= \

@@ -5,12 +5,12 @@ use crate::command::tools::properties::{self, broker_ip};
 use crate::shell::machine::{Machine, Status, Stop, problem, unsupported};
 use crate::shell::options::Options;
 use crate::shell::{clock, expand, filters};
+use crate::sim::command::operation::{Address, AddressFault, Credential, Validity, Verb};
 use crate::sim::config::Peer;
-use crate::sim::environment::ClientIndex;
+use crate::sim::config::environment::ClientIndex;
 use crate::sim::fact::LinkState;
+use crate::sim::fact::log_event::Process;
 use crate::sim::ids::BrokerIndex;
-use crate::sim::log_event::Process;
-use crate::sim::operation::{Address, AddressFault, Credential, Validity, Verb};
 use crate::sim::time::SimTime;
 use crate::text::pattern::is_in;
 

@@ -6,7 +6,7 @@ use crate::logs::processes::Life;
 use crate::shell::machine::{Machine, Status, Stop, problem, unsupported};
 use crate::shell::tool;
 use crate::sim::config::Peer;
-use crate::sim::log_event::Process;
+use crate::sim::fact::log_event::Process;
 use crate::sim::time::SimTime;
 
 impl Machine<'_> {

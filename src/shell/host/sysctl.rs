@@ -2,8 +2,8 @@
 
 use crate::shell::machine::{Machine, Status, unsupported};
 use crate::shell::options::Options;
+use crate::sim::command::operation::Verb;
 use crate::sim::config::Peer;
-use crate::sim::operation::Verb;
 
 const KEY: &str = "net.netfilter.nf_conntrack_tcp_timeout_established";
 /// Linux's default, five days.

@@ -7,7 +7,7 @@ use crate::shell::files::base_name;
 use crate::shell::filters;
 use crate::shell::machine::{Machine, Status, Stop, invalid, unsupported};
 use crate::shell::options::Options;
-use crate::sim::log_event::Process;
+use crate::sim::fact::log_event::Process;
 use crate::text::pattern::is_in;
 use crate::text::strings::append;
 

@@ -43,7 +43,7 @@ use crate::sim::cluster::broker::quotas::ShareKey;
 use crate::sim::cluster::broker::sockets::Sockets;
 use crate::sim::cluster::broker::throttle::Throttle;
 use crate::sim::config::BrokerConfig;
-use crate::sim::environment::{BrokerHost, Capacity};
+use crate::sim::config::environment::{BrokerHost, Capacity};
 use crate::sim::fact::BrokerState;
 use crate::sim::ids::{BrokerIndex, PartitionIndex};
 use crate::sim::protocol::consumer::{CallId, ConnectionId};

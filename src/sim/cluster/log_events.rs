@@ -4,11 +4,11 @@ use std::sync::Arc;
 
 use crate::sim::cluster::Cluster;
 use crate::sim::cluster::broker::{LastEnd, Process as State};
-use crate::sim::ids::{BrokerIndex, PartitionIndex};
-use crate::sim::log::partition::Partition;
-use crate::sim::log_event::{
+use crate::sim::fact::log_event::{
     BrokerEvent, ControllerEvent, Isr, LogEvent, Process, Registration, Shrink, Transition,
 };
+use crate::sim::ids::{BrokerIndex, PartitionIndex};
+use crate::sim::log::partition::Partition;
 use crate::sim::protocol::metadata::{Image, PartitionImage};
 use crate::sim::runtime::context::Context;
 

@@ -6,10 +6,10 @@
 
 use super::{CONSUMERS_MAX, Config, ConsumerConfig, ProducerConfig, TopicConfig};
 use crate::sim::command::Command;
+use crate::sim::command::operation::Operation;
+use crate::sim::command::tool::ToolProducer;
 use crate::sim::ids::{GroupIndex, ProducerIndex};
-use crate::sim::operation::Operation;
 use crate::sim::time::SimTime;
-use crate::sim::tool::ToolProducer;
 
 /// The most members that a group can be scaled up to.
 const SCALED_MEMBERS_MAX: u16 = 1_000;

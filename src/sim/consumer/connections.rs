@@ -9,13 +9,13 @@
 
 use crate::compact::Sort;
 use crate::kafka::listeners::Disagreement;
+use crate::sim::command::operation::{Address, AddressFault};
+use crate::sim::config::environment::ClientIndex;
 use crate::sim::consumer::Consumer;
 use crate::sim::consumer::in_flight::{About, InFlight, Sent};
-use crate::sim::environment::ClientIndex;
 use crate::sim::fact::Disconnect;
+use crate::sim::fact::log_event::NetworkEvent;
 use crate::sim::ids::BrokerIndex;
-use crate::sim::log_event::NetworkEvent;
-use crate::sim::operation::{Address, AddressFault};
 use crate::sim::protocol::consumer::{CallId, ConnectionId, ConsumerRequest, ConsumerResponse};
 use crate::sim::runtime::access::{Handshake, Progress};
 use crate::sim::runtime::context::Context;

@@ -1,12 +1,14 @@
 //! What a consumer writes to its log.
 
+use crate::sim::command::operation::{Address, AddressFault};
+use crate::sim::config::environment::ClientIndex;
 use crate::sim::consumer::Consumer;
 use crate::sim::consumer::in_flight::Sent;
-use crate::sim::environment::ClientIndex;
+use crate::sim::fact::log_event::{
+    ConsumerEvent, Endpoint, LogEvent, NetworkEvent, Position, Process,
+};
 use crate::sim::fact::{Disconnect, Node};
 use crate::sim::ids::{BrokerIndex, PartitionIndex};
-use crate::sim::log_event::{ConsumerEvent, Endpoint, LogEvent, NetworkEvent, Position, Process};
-use crate::sim::operation::{Address, AddressFault};
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::network::Lane;
 

@@ -14,8 +14,8 @@ use crate::sim::consumer::application::Stage as Loop;
 use crate::sim::consumer::assignor::assign;
 use crate::sim::consumer::in_flight::{About, Sent};
 use crate::sim::fact::Exception;
+use crate::sim::fact::log_event::{ConsumerEvent, listed};
 use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex};
-use crate::sim::log_event::{ConsumerEvent, listed};
 use crate::sim::protocol::consumer::{
     ConsumerRequest, ConsumerResponse, Identity, Join, Joined, Leaving, MemberId,
 };

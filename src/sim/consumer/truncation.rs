@@ -9,8 +9,8 @@ use crate::sim::consumer::subscription::Position;
 use crate::sim::extension::{Occurrence, Truncation};
 use crate::sim::fact::Exception;
 use crate::sim::fact::exception::LOG_TRUNCATED;
+use crate::sim::fact::log_event::ConsumerEvent;
 use crate::sim::ids::BrokerIndex;
-use crate::sim::log_event::ConsumerEvent;
 use crate::sim::protocol::consumer::{FetchPart, NO_EPOCH};
 use crate::sim::runtime::context::Context;
 

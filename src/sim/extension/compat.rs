@@ -2,7 +2,7 @@
 
 use crate::sim::Simulation;
 use crate::sim::command::Command;
-use crate::sim::operation::Operation;
+use crate::sim::command::operation::Operation;
 use crate::sim::time::SimTime;
 
 /// What a program gives to the engine.

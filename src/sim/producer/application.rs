@@ -24,8 +24,8 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use crate::kafka::size::payload_bytes;
+use crate::sim::config::environment::FailedSend;
 use crate::sim::config::{Arrival, Config, HistoryDetail, LoadConfig, Polling, ProducerConfig};
-use crate::sim::environment::FailedSend;
 use crate::sim::fact::Fact;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::producer::api::Route;

@@ -11,14 +11,14 @@ use smallvec::SmallVec;
 
 use crate::kafka::transport::ClientTransport;
 use crate::sim::cache::prefetch_from;
+use crate::sim::command::operation::Address;
 use crate::sim::fact::Node;
+use crate::sim::fact::symptom::Logins;
 use crate::sim::ids::{BrokerIndex, ProducerIndex};
-use crate::sim::operation::Address;
 use crate::sim::protocol::request::{ApiKey, RequestId};
 use crate::sim::runtime::access::Handshake;
 use crate::sim::runtime::network::{Network, Way};
 use crate::sim::runtime::queue::Rank;
-use crate::sim::symptom::Logins;
 use crate::sim::time::SimTime;
 use crate::sim::view::ConnectionState;
 

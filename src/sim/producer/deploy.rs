@@ -3,9 +3,9 @@
 use super::dialect::{Dialect, with_client};
 use super::{NextClient, Producer};
 use crate::compact::SortedMap;
+use crate::sim::command::deploy::ApplicationChanges;
 use crate::sim::config::ClientConfig;
-use crate::sim::deploy::ApplicationChanges;
-use crate::sim::environment::LoadWork;
+use crate::sim::config::environment::LoadWork;
 use crate::sim::runtime::context::Context;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::ProcessState;

@@ -2,8 +2,8 @@
 
 use crate::kafka::compression::compression_time_ns;
 use crate::kafka::settings::CompressionType;
+use crate::sim::fact::symptom::{BusyThreads, Utilization};
 use crate::sim::ids::TopicIndex;
-use crate::sim::symptom::{BusyThreads, Utilization};
 use crate::sim::time::{SimSpan, SimTime};
 
 #[derive(Clone, Debug, Default)]

@@ -1,8 +1,8 @@
 //! What every client does with its connections, whichever library it is: segments and requests on
 //! the link, and sockets that the kernel closes.
 
-use crate::sim::environment::ClientIndex;
-use crate::sim::operation::{Address, AddressFault};
+use crate::sim::command::operation::{Address, AddressFault};
+use crate::sim::config::environment::ClientIndex;
 use crate::sim::producer::connections::{Connections, InFlight, Slot};
 use crate::sim::protocol::request::{ApiKey, RequestId};
 use crate::sim::runtime::access::{Handshake, Progress};

@@ -16,10 +16,10 @@ use crate::kafka::config::catalog::Component;
 use crate::kafka::listeners::{Listeners, Mismatch};
 use crate::kafka::quota::ANONYMOUS;
 use crate::kafka::transport::{ClientTransport, Mechanism};
+use crate::sim::command::operation::{Address, AddressFault, Credential, Validity};
+use crate::sim::config::environment::{ClientIndex, Environment};
 use crate::sim::config::{Config, Peer};
-use crate::sim::environment::{ClientIndex, Environment};
 use crate::sim::ids::{BrokerIndex, ConsumerIndex};
-use crate::sim::operation::{Address, AddressFault, Credential, Validity};
 use crate::sim::time::SimTime;
 
 #[derive(Clone, Debug)]

@@ -6,10 +6,11 @@
 use std::sync::Arc;
 
 use crate::sim::config::Config;
-use crate::sim::environment::ClientIndex;
+use crate::sim::config::environment::ClientIndex;
+use crate::sim::fact::log_event::{BrokerEvent, LogEntry, LogEvent, Process};
+use crate::sim::fact::symptom::{Detail, Symptom};
 use crate::sim::fact::{Fact, Flow};
 use crate::sim::ids::{BrokerIndex, ConsumerIndex, PartitionIndex, ProducerIndex};
-use crate::sim::log_event::{BrokerEvent, LogEntry, LogEvent, Process};
 use crate::sim::protocol::consumer::Calls;
 use crate::sim::protocol::request::Requests;
 use crate::sim::runtime::access::Access;
@@ -17,7 +18,6 @@ use crate::sim::runtime::event::Event;
 use crate::sim::runtime::network::Network;
 use crate::sim::runtime::output::Outbox;
 use crate::sim::runtime::queue::{EventQueue, Rank};
-use crate::sim::symptom::{Detail, Symptom};
 use crate::sim::time::SimTime;
 use crate::sim::trace::{Trace, TraceStep};
 use crate::sim::tracking::coverage::Coverage;

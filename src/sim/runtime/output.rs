@@ -8,13 +8,13 @@ use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
 use crate::compact::Sort;
-use crate::sim::event_batch::{Emitted, EventBatch, Occurred, Precedence};
 use crate::sim::extension::{Occurrence, Operation};
+use crate::sim::fact::event_batch::{Emitted, EventBatch, Occurred, Precedence};
+use crate::sim::fact::log_event::LogEntry;
+use crate::sim::fact::symptom::{Symptom, Symptoms};
 use crate::sim::fact::{ErrorClass, Fact, Flow, Stamped};
 use crate::sim::ids::ProducerIndex;
-use crate::sim::log_event::LogEntry;
 use crate::sim::runtime::queue::Rank;
-use crate::sim::symptom::{Symptom, Symptoms};
 use crate::sim::time::SimTime;
 use crate::sim::trace::Trace;
 

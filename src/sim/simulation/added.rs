@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use crate::sim::command::Command;
 use crate::sim::config::Peer;
+use crate::sim::config::environment::ClientIndex;
 use crate::sim::consumer::Consumer;
-use crate::sim::environment::ClientIndex;
 use crate::sim::fact::LinkState;
 use crate::sim::ids::{ConsumerIndex, GroupIndex, ProducerIndex};
 use crate::sim::runtime::queue::Rank;

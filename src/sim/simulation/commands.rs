@@ -1,8 +1,8 @@
 //! Applies commands to the actors.
 
+use crate::sim::command::deploy::Deploy;
 use crate::sim::command::{BrokerFault, Command, CoordinatorKill, Inquiry};
 use crate::sim::consumer::Consumer;
-use crate::sim::deploy::Deploy;
 use crate::sim::extension::{Occurrence, Operation};
 use crate::sim::fact::Fact;
 use crate::sim::ids::{ConsumerIndex, GroupIndex};

@@ -2,14 +2,14 @@
 
 use crate::kafka::api::Api;
 use crate::sim::config::Peer;
-use crate::sim::environment::ClientIndex;
+use crate::sim::config::environment::ClientIndex;
+use crate::sim::fact::symptom::Detail;
 use crate::sim::ids::{BrokerIndex, ConsumerIndex, ProducerIndex};
 use crate::sim::protocol::consumer::{CallId, ConnectionId, ConsumerRequest, ConsumerResponse};
 use crate::sim::runtime::event::{Channel, Event, Message};
 use crate::sim::runtime::network::{Arrival, LinkIndex, Socket, Way};
 use crate::sim::runtime::queue::Rank;
 use crate::sim::simulation::Simulation;
-use crate::sim::symptom::Detail;
 use crate::sim::time::{SimSpan, SimTime};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

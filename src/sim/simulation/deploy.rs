@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use crate::kafka::config::catalog::Component;
 use crate::kafka::transport;
+use crate::sim::command::deploy::{self, Deploy, INSTANCE_ID, Target};
+use crate::sim::config::environment::{ClientIndex, Environment};
 use crate::sim::config::{ClientConfig, Config};
-use crate::sim::deploy::{self, Deploy, INSTANCE_ID, Target};
-use crate::sim::environment::{ClientIndex, Environment};
 use crate::sim::extension::Occurrence;
 use crate::sim::ids::{GroupIndex, ProducerIndex};
 use crate::sim::runtime::queue::Rank;

@@ -10,14 +10,14 @@ use std::sync::Arc;
 
 use crate::kafka::acl::{AclOperation, ResourceType};
 use crate::kafka::settings::{Acks, JavaProducerSettings};
+use crate::sim::command::deploy::{Deploy, Target};
+use crate::sim::command::operation::{Address, Operation, Step};
 use crate::sim::command::{Command, ProducerFault};
+use crate::sim::config::environment::ClientIndex;
 use crate::sim::config::{ClientConfig, TOPICS_MAX, TopicConfig};
-use crate::sim::deploy::{Deploy, Target};
-use crate::sim::environment::ClientIndex;
 use crate::sim::fact::{Acknowledged, BrokerState, Flow};
 use crate::sim::ids::{BrokerIndex, ConsumerIndex, PartitionIndex, ProducerIndex, TopicIndex};
 use crate::sim::log::partition::Partition;
-use crate::sim::operation::{Address, Operation, Step};
 use crate::sim::protocol::consumer::{ConsumerRequest, ConsumerResponse};
 use crate::sim::protocol::external::{Details, Exchange, ExternalEvent, ExternalRequest};
 use crate::sim::protocol::metadata::Image;

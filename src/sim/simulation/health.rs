@@ -4,14 +4,14 @@ use crate::compact::SortedSet;
 use crate::kafka::acl::Authorizer;
 use crate::kafka::quota::QuotaSensor;
 use crate::kafka::transport::Mechanism;
+use crate::sim::command::operation::{Address, AddressFault, Credential, Validity};
+use crate::sim::config::environment::{ClientIndex, Environment};
 use crate::sim::config::{Config, Peer};
-use crate::sim::environment::{ClientIndex, Environment};
+use crate::sim::fact::symptom::{Logins, Seen, SymptomKind};
 use crate::sim::ids::{BrokerIndex, PartitionIndex, ProducerIndex};
-use crate::sim::operation::{Address, AddressFault, Credential, Validity};
 use crate::sim::runtime::access::Access;
 use crate::sim::runtime::network::Way;
 use crate::sim::simulation::Simulation;
-use crate::sim::symptom::{Logins, Seen, SymptomKind};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::Abort;
 

@@ -4,9 +4,9 @@ use std::borrow::Cow;
 use std::sync::Arc;
 
 use crate::kafka::acl::Authorizer;
+use crate::sim::command::operation::{Operation, Step};
 use crate::sim::command::{BrokerFault, Command};
 use crate::sim::extension::Occurrence;
-use crate::sim::operation::{Operation, Step};
 use crate::sim::runtime::event::Event;
 use crate::sim::runtime::network::LinkChange;
 use crate::sim::simulation::Simulation;

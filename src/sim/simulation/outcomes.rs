@@ -1,9 +1,9 @@
 //! Records whose outcome is still open, and the limits of what the run has tracked.
 
+use crate::sim::command::operation::RequestDelay;
 use crate::sim::config::{Call, Peer, ProducerConfig};
 use crate::sim::fact::{BrokerState, LinkState};
 use crate::sim::ids::{BrokerIndex, PartitionIndex, ProducerIndex, TopicIndex};
-use crate::sim::operation::RequestDelay;
 use crate::sim::simulation::Simulation;
 use crate::sim::view::unsent::Unsent;
 use crate::sim::view::{EntryKind, ProcessState};

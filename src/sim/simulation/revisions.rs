@@ -5,10 +5,10 @@
 use std::sync::Arc;
 
 use crate::kafka::config::shown;
+use crate::sim::command::deploy::{ApplicationChanges, Deploy, INSTANCE_ID, Rollback, Target};
+use crate::sim::command::operation::{Operation, Step};
+use crate::sim::config::environment::{ClientHost, ClientIndex, Environment};
 use crate::sim::config::{ClientConfig, Config, ConsumerConfig, ProducerConfig};
-use crate::sim::deploy::{ApplicationChanges, Deploy, INSTANCE_ID, Rollback, Target};
-use crate::sim::environment::{ClientHost, ClientIndex, Environment};
-use crate::sim::operation::{Operation, Step};
 use crate::sim::simulation::Simulation;
 use crate::sim::time::SimTime;
 

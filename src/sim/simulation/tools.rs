@@ -4,16 +4,16 @@ use std::borrow::Cow;
 use std::sync::Arc;
 
 use crate::kafka::quota::QuotaEntity;
+use crate::sim::command::operation::Address;
+use crate::sim::command::tool::{GroupReset, ResetTarget, StoredQuotas, ToolProducer};
 use crate::sim::command::{GroupScope, ResetOffsets, ResetTo};
 use crate::sim::config::Peer;
-use crate::sim::environment::ClientIndex;
+use crate::sim::config::environment::ClientIndex;
 use crate::sim::fact::LinkState;
 use crate::sim::ids::{BrokerIndex, GroupIndex, PartitionIndex, ProducerIndex};
-use crate::sim::operation::Address;
 use crate::sim::producer::Producer;
 use crate::sim::simulation::Simulation;
 use crate::sim::time::SimTime;
-use crate::sim::tool::{GroupReset, ResetTarget, StoredQuotas, ToolProducer};
 use crate::sim::workload::keys_of_added;
 
 /// Client tools run beside this producer, and share the state of its links.

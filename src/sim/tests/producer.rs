@@ -528,6 +528,13 @@ proptest! {
     }
 }
 
+/// A case that the property above once found.
+#[test]
+fn a_single_cut_at_18_678_ms_changes_nothing() {
+    let config = eventful(0);
+    assert_eq!(facts_of(&config, &[]), facts_of(&config, &[18_678_000]));
+}
+
 #[test]
 fn a_thread_in_arrears_that_waits_for_memory_does_not_wait_out_the_linger() {
     let mut config = world();

@@ -7,11 +7,11 @@ use ratatui::text::Line;
 use super::{Panel, events, list, warnings};
 use crate::insight::events::kind::Severity;
 use crate::insight::warning::Standing;
-use crate::tui::model::Extent;
-use crate::tui::pane::Pane;
-use crate::tui::scene::Scene;
-use crate::tui::text;
-use crate::tui::view::selection::RowKey;
+use crate::tui::render::scene::Scene;
+use crate::tui::state::model::Extent;
+use crate::tui::state::pane::Pane;
+use crate::tui::state::view::selection::RowKey;
+use crate::tui::style::text;
 
 /// The events pane has the older ones.
 const EVENTS_MAX: usize = 100;

@@ -6,11 +6,11 @@ use ratatui::text::Line;
 
 use super::{Extent, Panel, whole};
 use crate::sim::config::Peer;
-use crate::tui::pane::Pane;
-use crate::tui::scene::Scene;
-use crate::tui::text;
-use crate::tui::theme::Theme;
-use crate::tui::view::View;
+use crate::tui::render::scene::Scene;
+use crate::tui::state::pane::Pane;
+use crate::tui::state::view::View;
+use crate::tui::style::text;
+use crate::tui::style::theme::Theme;
 
 #[derive(Debug)]
 pub(super) struct NotSimulated<'a> {

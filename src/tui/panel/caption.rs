@@ -9,12 +9,12 @@ use crate::insight::events::log::Marker;
 use crate::session::Session;
 use crate::sim::fact::Fact;
 use crate::sim::time::{SimSpan, SimTime};
-use crate::tui::cue::{self, What};
-use crate::tui::model::Model;
-use crate::tui::scene::Scene;
-use crate::tui::settings::Switch;
+use crate::tui::render::cue::{self, What};
+use crate::tui::render::scene::Scene;
+use crate::tui::state::model::Model;
+use crate::tui::state::settings::Switch;
 use crate::tui::widget::digits;
-use crate::tui::{text, tour};
+use crate::tui::{state::tour, style::text};
 
 /// From this width on, two lines hold a caption.
 const WIDTH_ROOMY: u16 = 100;
@@ -96,7 +96,7 @@ pub fn draw(scene: &Scene<'_>, area: Rect, buffer: &mut Buffer) {
 
 fn clock(scene: &Scene<'_>) -> Vec<String> {
     if scene.model.is_on_call() {
-        let time = crate::tui::clock::wall(scene.session, scene.now());
+        let time = crate::tui::style::clock::wall(scene.session, scene.now());
         return digits::large(scene.theme(), &time).to_vec();
     }
     let cells = format!("{:.1}", scene.session.end().as_seconds()).len();
@@ -140,7 +140,7 @@ fn words(scene: &Scene<'_>) -> (String, Style) {
 
 fn cue_time(scene: &Scene<'_>, at: SimTime) -> String {
     if scene.model.is_on_call() {
-        crate::tui::clock::wall(scene.session, at)
+        crate::tui::style::clock::wall(scene.session, at)
     } else {
         format!("{:.1}s", at.as_seconds())
     }
@@ -174,8 +174,8 @@ mod tests {
     use clap::ValueEnum;
 
     use crate::scenario::view::{PANES, PRESETS};
-    use crate::tui::pane::Pane;
-    use crate::tui::preset::Preset;
+    use crate::tui::state::pane::Pane;
+    use crate::tui::state::preset::Preset;
 
     fn names<T: ValueEnum>() -> Vec<String> {
         let values: Vec<_> = T::value_variants()

@@ -5,11 +5,11 @@ use pulldown_cmark::Event;
 use ratatui::style::{Modifier, Style};
 use ratatui::text::Line;
 
-use crate::tui::pane::Pane;
 use crate::tui::panel::fidelity::{FIDELITY, Level, PaneName, Row, Table};
-use crate::tui::scene::Content;
-use crate::tui::text;
-use crate::tui::theme::Theme;
+use crate::tui::render::scene::Content;
+use crate::tui::state::pane::Pane;
+use crate::tui::style::text;
+use crate::tui::style::theme::Theme;
 
 const fn pane_name(content: &Content) -> PaneName {
     match content {

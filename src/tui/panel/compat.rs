@@ -7,7 +7,7 @@ use super::events::Events;
 use super::ledger::Ledger;
 use super::partitions::Partitions;
 use super::warnings::Warnings;
-use crate::tui::scene::Scene;
+use crate::tui::render::scene::Scene;
 
 impl<'a> Cluster<'a> {
     /// The pane now.

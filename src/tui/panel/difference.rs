@@ -15,10 +15,10 @@ use crate::sim::ids::{BrokerIndex, ProducerIndex};
 use crate::sim::time::SimSpan;
 use crate::sim::view::{GroupView, ProducerTotals};
 use crate::text::number;
-use crate::tui::pane::Pane;
-use crate::tui::scene::Scene;
-use crate::tui::text;
-use crate::tui::theme::Theme;
+use crate::tui::render::scene::Scene;
+use crate::tui::state::pane::Pane;
+use crate::tui::style::text;
+use crate::tui::style::theme::Theme;
 
 /// Lines of the table.
 const TABLE_LINES: u16 = 4;

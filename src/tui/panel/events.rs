@@ -13,15 +13,15 @@ use crate::insight::events::row::{Event, Row};
 use crate::sim::config::Config;
 use crate::sim::fact::Fact;
 use crate::text::number;
-use crate::tui::line_edit::LineEdit;
-use crate::tui::model::Extent;
-use crate::tui::pane::Pane;
+use crate::tui::keys::line_edit::LineEdit;
 use crate::tui::panel::{Panel, list};
-use crate::tui::scene::Scene;
-use crate::tui::text;
-use crate::tui::theme::Theme;
-use crate::tui::view::View;
-use crate::tui::view::selection::RowKey;
+use crate::tui::render::scene::Scene;
+use crate::tui::state::model::Extent;
+use crate::tui::state::pane::Pane;
+use crate::tui::state::view::View;
+use crate::tui::state::view::selection::RowKey;
+use crate::tui::style::text;
+use crate::tui::style::theme::Theme;
 
 /// Below this width, times have one decimal.
 const WIDTH_PRECISE: u16 = 50;

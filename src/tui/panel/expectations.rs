@@ -9,12 +9,12 @@ use ratatui::widgets::Widget;
 use crate::compact::Sort;
 use crate::insight::expect::judge::{Judgement, Outcome};
 use crate::text::number;
-use crate::tui::model::Extent;
-use crate::tui::pane::Pane;
 use crate::tui::panel::{Panel, list};
-use crate::tui::scene::Scene;
-use crate::tui::text;
-use crate::tui::theme::Theme;
+use crate::tui::render::scene::Scene;
+use crate::tui::state::model::Extent;
+use crate::tui::state::pane::Pane;
+use crate::tui::style::text;
+use crate::tui::style::theme::Theme;
 
 /// An observed value begins with its number and unit, so it is cut down to this many cells.
 const OBSERVED_CELLS_MIN: u16 = 16;

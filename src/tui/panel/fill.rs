@@ -16,17 +16,17 @@ use ratatui::widgets::Widget;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::BufferView;
 use crate::text::number;
-use crate::tui::layout::below;
-use crate::tui::listing::Listing;
-use crate::tui::model::Extent;
 use crate::tui::panel::Panel;
 use crate::tui::panel::metrics::{self, Metrics};
-use crate::tui::text;
-use crate::tui::theme::Theme;
+use crate::tui::render::layout::below;
+use crate::tui::state::listing::Listing;
+use crate::tui::state::model::Extent;
+use crate::tui::state::zoom::TimeWindow;
+use crate::tui::style::text;
+use crate::tui::style::theme::Theme;
 use crate::tui::widget::bar::{Part, StackedBar};
 use crate::tui::widget::chart::{Band, Chart, Curve, Extras, Sample, Stroke};
 use crate::tui::widget::timeline::Mark;
-use crate::tui::zoom::TimeWindow;
 
 /// Width of the labels of the vertical axis.
 const LABEL_CELLS: u16 = 8;

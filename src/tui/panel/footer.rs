@@ -7,13 +7,13 @@ use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::{Clear, Widget};
 
-use crate::tui::keymap::{self, Context};
-use crate::tui::layout::right_of;
-use crate::tui::line_edit::LineEdit;
-use crate::tui::model::{Layer, Model, Notice};
-use crate::tui::msg::{Msg, Trouble};
-use crate::tui::text;
-use crate::tui::theme::Theme;
+use crate::tui::keys::keymap::{self, Context};
+use crate::tui::keys::line_edit::LineEdit;
+use crate::tui::render::layout::right_of;
+use crate::tui::state::model::{Layer, Model, Notice};
+use crate::tui::state::msg::{Msg, Trouble};
+use crate::tui::style::text;
+use crate::tui::style::theme::Theme;
 
 /// Lines that may cover the panes above the footer.
 const ABOVE_MAX: u16 = 6;

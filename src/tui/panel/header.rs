@@ -9,16 +9,16 @@ use crate::insight::expect::judge::Outcome;
 use crate::rehearsal::Mode;
 use crate::session::Session;
 use crate::sim::time::SimTime;
-use crate::tui::layout::right_of;
-use crate::tui::msg::Life;
-use crate::tui::pace::{Motion, Pace, Speed};
 use crate::tui::panel::expectations::verdict;
 use crate::tui::panel::playbook;
-use crate::tui::scene::Scene;
-use crate::tui::text;
-use crate::tui::theme::Theme;
+use crate::tui::render::layout::right_of;
+use crate::tui::render::scene::Scene;
+use crate::tui::state::msg::Life;
+use crate::tui::state::pace::{Motion, Pace, Speed};
+use crate::tui::state::zoom::TimeWindow;
+use crate::tui::style::text;
+use crate::tui::style::theme::Theme;
 use crate::tui::widget::timeline::{Mark, Timeline};
-use crate::tui::zoom::TimeWindow;
 
 /// In a narrower header, an alarm displaces the actual speed and the seed.
 const ROOMY_CELLS_MIN: u16 = 100;

@@ -8,13 +8,13 @@ use crate::command::screen::Moment;
 use crate::command::{self, screen};
 use crate::kafka::config::Modelling;
 use crate::kafka::config::catalog::Component;
-use crate::tui::keymap::{Context, KEYMAP};
-use crate::tui::model::{Model, Rehearsing};
-use crate::tui::msg::target::Target;
-use crate::tui::msg::{Msg, Scroll};
-use crate::tui::text;
-use crate::tui::view::action::Action;
-use crate::tui::view::{Help, TimeSource};
+use crate::tui::keys::keymap::{Context, KEYMAP};
+use crate::tui::state::model::{Model, Rehearsing};
+use crate::tui::state::msg::target::Target;
+use crate::tui::state::msg::{Msg, Scroll};
+use crate::tui::state::view::action::Action;
+use crate::tui::state::view::{Help, TimeSource};
+use crate::tui::style::text;
 
 /// Words of the prompt that only a rehearsal has, with what they do.
 pub(crate) const REHEARSAL_WORDS: [(&str, &str); 7] = [

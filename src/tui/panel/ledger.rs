@@ -11,14 +11,14 @@ use crate::insight::ledger::{Account, DuplicateCause};
 use crate::insight::names;
 use crate::sim::ids::ProducerIndex;
 use crate::text::number;
-use crate::tui::layout::LEDGER_LINES;
-use crate::tui::listing::{Listing, SortKey};
-use crate::tui::model::Extent;
-use crate::tui::pane::Pane;
 use crate::tui::panel::{Panel, list};
-use crate::tui::scene::Scene;
-use crate::tui::text;
-use crate::tui::theme::Theme;
+use crate::tui::render::layout::LEDGER_LINES;
+use crate::tui::render::scene::Scene;
+use crate::tui::state::listing::{Listing, SortKey};
+use crate::tui::state::model::Extent;
+use crate::tui::state::pane::Pane;
+use crate::tui::style::text;
+use crate::tui::style::theme::Theme;
 use crate::tui::widget::table::{Column, Table};
 
 /// What the pane shows.
@@ -393,7 +393,7 @@ impl Widget for &Ledger<'_> {
         self.tall(area, buffer);
         if !self.producers.is_empty() {
             self.causes(area, buffer);
-            let rest = crate::tui::layout::below(area, LEDGER_LINES + 1);
+            let rest = crate::tui::render::layout::below(area, LEDGER_LINES + 1);
             self.by_producer(rest, buffer);
         }
     }

@@ -10,13 +10,13 @@ use crate::scenario::challenge::{Challenge, TimedLine};
 use crate::session::challenge::Check;
 use crate::sim::time::SimTime;
 use crate::text::strings::listed;
-use crate::tui::lesson::{Lesson, Page, Phase};
-use crate::tui::model::{Layer, Model};
-use crate::tui::msg::Msg;
-use crate::tui::scene::Scene;
-use crate::tui::text;
-use crate::tui::theme::Theme;
-use crate::tui::view::action::Action;
+use crate::tui::render::scene::Scene;
+use crate::tui::state::lesson::{Lesson, Page, Phase};
+use crate::tui::state::model::{Layer, Model};
+use crate::tui::state::msg::Msg;
+use crate::tui::state::view::action::Action;
+use crate::tui::style::text;
+use crate::tui::style::theme::Theme;
 
 /// The lines of a page, as they are added.
 struct Writer<'a> {

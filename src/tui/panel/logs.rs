@@ -8,12 +8,12 @@ use crate::logs::{self, Level};
 use crate::sim::config::Peer;
 use crate::sim::time::SimTime;
 use crate::text::number;
-use crate::tui::clock;
-use crate::tui::model::Extent;
-use crate::tui::pane::Pane;
 use crate::tui::panel::{Panel, list};
-use crate::tui::scene::Scene;
-use crate::tui::text;
+use crate::tui::render::scene::Scene;
+use crate::tui::state::model::Extent;
+use crate::tui::state::pane::Pane;
+use crate::tui::style::clock;
+use crate::tui::style::text;
 
 /// A filter searches this many of the newest entries.
 const SEARCHED_MAX: usize = 2_000;

@@ -19,12 +19,12 @@ use crate::compact::Sort;
 use crate::kafka::transaction::TransactionState;
 use crate::sim::ids::PartitionIndex;
 use crate::sim::view::{TransactionView, TransactionalClientView};
-use crate::tui::model::Extent;
-use crate::tui::pane::Pane;
 use crate::tui::panel::{Panel, list};
-use crate::tui::scene::Scene;
-use crate::tui::text;
-use crate::tui::theme::Theme;
+use crate::tui::render::scene::Scene;
+use crate::tui::state::model::Extent;
+use crate::tui::state::pane::Pane;
+use crate::tui::style::text;
+use crate::tui::style::theme::Theme;
 
 /// What is said where nobody is transactional.
 const NONE: &str = "no transactional producers";

@@ -9,15 +9,15 @@ use crate::insight::metrics::subject::Subject;
 use crate::insight::names;
 use crate::kafka::metric_name::MetricUnit;
 use crate::text::number;
-use crate::tui::layout::below;
-use crate::tui::listing::{Listing, SortKey};
-use crate::tui::model::Extent;
-use crate::tui::pane::Pane;
 use crate::tui::panel::{list, whole};
-use crate::tui::scene::Scene;
-use crate::tui::text;
-use crate::tui::theme::Theme;
-use crate::tui::view::View;
+use crate::tui::render::layout::below;
+use crate::tui::render::scene::Scene;
+use crate::tui::state::listing::{Listing, SortKey};
+use crate::tui::state::model::Extent;
+use crate::tui::state::pane::Pane;
+use crate::tui::state::view::View;
+use crate::tui::style::text;
+use crate::tui::style::theme::Theme;
 
 /// Cells of one column of metrics.
 const COLUMN_CELLS: u16 = 58;

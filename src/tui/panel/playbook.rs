@@ -7,12 +7,12 @@ use ratatui::text::{Line, Span};
 use crate::compact::Sort;
 use crate::rehearsal::log::Kind;
 use crate::rehearsal::{AlertState, Rehearsal, Verdict};
-use crate::tui::listing::Listing;
-use crate::tui::model::Extent;
-use crate::tui::pane::Pane;
 use crate::tui::panel::{Panel, list};
-use crate::tui::scene::Scene;
-use crate::tui::text;
+use crate::tui::render::scene::Scene;
+use crate::tui::state::listing::Listing;
+use crate::tui::state::model::Extent;
+use crate::tui::state::pane::Pane;
+use crate::tui::style::text;
 
 /// With more alerting rules, the inactive ones are only counted.
 const ALERTS_LISTED_MAX: usize = 6;

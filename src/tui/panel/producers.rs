@@ -10,11 +10,11 @@ use crate::sim::config::Config;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::view::ProcessState;
 use crate::text::number;
-use crate::tui::listing::{Listing, SortKey};
-use crate::tui::pane::Pane;
-use crate::tui::scene::Scene;
-use crate::tui::text;
-use crate::tui::view::selection::RowKey;
+use crate::tui::render::scene::Scene;
+use crate::tui::state::listing::{Listing, SortKey};
+use crate::tui::state::pane::Pane;
+use crate::tui::state::view::selection::RowKey;
+use crate::tui::style::text;
 use crate::tui::widget::table::Column;
 
 const PANE: Pane = Pane::Expectations;

@@ -8,12 +8,12 @@ use ratatui::widgets::Widget;
 use super::{Extent, Panel, wait, whole};
 use crate::insight::real_clients::{Gauge, RealClients};
 use crate::text::number;
-use crate::tui::layout::below;
-use crate::tui::listing::Listing;
-use crate::tui::pane::Pane;
-use crate::tui::scene::Scene;
-use crate::tui::text;
-use crate::tui::view::View;
+use crate::tui::render::layout::below;
+use crate::tui::render::scene::Scene;
+use crate::tui::state::listing::Listing;
+use crate::tui::state::pane::Pane;
+use crate::tui::state::view::View;
+use crate::tui::style::text;
 use crate::tui::widget::chart::{Chart, Layer, Shape, nice_top, peak, plot_columns};
 
 const ADDRESSES_SHOWN: usize = 3;

@@ -5,11 +5,11 @@ use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
-use crate::tui::listing::Listing;
-use crate::tui::model::Extent;
 use crate::tui::panel::{Panel, list};
-use crate::tui::text;
-use crate::tui::theme::Theme;
+use crate::tui::state::listing::Listing;
+use crate::tui::state::model::Extent;
+use crate::tui::style::text;
+use crate::tui::style::theme::Theme;
 use crate::tui::widget::table::{Column, Table, total_cells};
 
 #[derive(Debug)]

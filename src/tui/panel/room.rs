@@ -10,20 +10,20 @@ use crate::sim::fact::BlockedOn;
 use crate::sim::time::SimTime;
 use crate::sim::view::{QueueView, ThreadState};
 use crate::text::number;
-use crate::tui::layout::below;
-use crate::tui::listing::Listing;
-use crate::tui::model::Extent;
-use crate::tui::pane::Pane;
 use crate::tui::panel::Panel;
 use crate::tui::panel::wait::{
     LABEL_CELLS, TRUTH_SPAN, axis_label, axis_top, ratio, restart, threads, thresholds,
 };
-use crate::tui::scene::Scene;
-use crate::tui::text;
-use crate::tui::theme::Theme;
+use crate::tui::render::layout::below;
+use crate::tui::render::scene::Scene;
+use crate::tui::state::listing::Listing;
+use crate::tui::state::model::Extent;
+use crate::tui::state::pane::Pane;
+use crate::tui::state::zoom::TimeWindow;
+use crate::tui::style::text;
+use crate::tui::style::theme::Theme;
 use crate::tui::widget::chart::{Chart, Curve, Extras, Sample, Stroke, plot_columns};
 use crate::tui::widget::timeline::Mark;
-use crate::tui::zoom::TimeWindow;
 
 /// What the pane shows.
 #[derive(Debug)]

@@ -5,11 +5,11 @@ use ratatui::text::{Line, Span};
 
 use crate::rehearsal::Verdict;
 use crate::runbook::{Entry, Kind};
-use crate::tui::checklist::{Checklist, PANE};
 use crate::tui::panel::playbook::Playbook;
-use crate::tui::scene::Scene;
-use crate::tui::text;
-use crate::tui::view::selection::RowKey;
+use crate::tui::render::scene::Scene;
+use crate::tui::state::checklist::{Checklist, PANE};
+use crate::tui::state::view::selection::RowKey;
+use crate::tui::style::text;
 
 /// Deeper lists are not indented further.
 const DEPTH_MAX: usize = 4;

@@ -3,8 +3,8 @@
 use clap::ValueEnum;
 use ratatui::text::{Line, Span};
 
-use crate::tui::model::Model;
-use crate::tui::settings::{Setting, word};
+use crate::tui::state::model::Model;
+use crate::tui::state::settings::{Setting, word};
 
 /// All lines of the dialog.
 pub fn lines(model: &Model, selected: Setting, width: u16) -> Vec<Line<'static>> {

@@ -6,13 +6,13 @@ use crate::command::units::show_duration;
 use crate::rehearsal::debrief::page::{Page, Role};
 use crate::session::Session;
 use crate::sim::time::SimTime;
-use crate::tui::clock;
-use crate::tui::model::Rehearsing;
-use crate::tui::msg::Msg;
-use crate::tui::preset::Preset;
-use crate::tui::scene::Scene;
-use crate::tui::text;
-use crate::tui::theme::Theme;
+use crate::tui::render::scene::Scene;
+use crate::tui::state::model::Rehearsing;
+use crate::tui::state::msg::Msg;
+use crate::tui::state::preset::Preset;
+use crate::tui::style::clock;
+use crate::tui::style::text;
+use crate::tui::style::theme::Theme;
 
 /// What the person on call knows at the start.
 pub fn briefing(scene: &Scene<'_>, width: u16) -> Vec<Line<'static>> {

@@ -13,15 +13,15 @@ use crate::insight::metrics::metric::{BrokerFigure, GroupFigure, Metric, OwnFigu
 use crate::insight::metrics::series::{Bucket, Series};
 use crate::insight::names;
 use crate::session::Session;
-use crate::tui::layout::{below, right_of};
-use crate::tui::pane::Pane;
-use crate::tui::scene::Scene;
-use crate::tui::shorten::Shortener;
-use crate::tui::text;
+use crate::tui::render::layout::{below, right_of};
+use crate::tui::render::scene::Scene;
+use crate::tui::state::pane::Pane;
+use crate::tui::state::zoom::TimeWindow;
+use crate::tui::style::shorten::Shortener;
+use crate::tui::style::text;
 use crate::tui::widget::chart::{Chart, Extras, Layer, Sample, Shape, plot_columns};
 use crate::tui::widget::raster::DOTS_X;
 use crate::tui::widget::sparkline::Sparkline;
-use crate::tui::zoom::TimeWindow;
 
 /// Cells and lines of a chart with its heading, at least.
 const WIDTH_MIN: u16 = 32;

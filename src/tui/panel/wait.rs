@@ -18,19 +18,19 @@ use crate::sim::fact::BlockedOn;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::{ProducerView, ThreadState};
 use crate::text::number;
-use crate::tui::layout::below;
-use crate::tui::listing::Listing;
-use crate::tui::model::Extent;
-use crate::tui::pane::Pane;
 use crate::tui::panel::{Panel, fill};
-use crate::tui::scene::Scene;
-use crate::tui::text;
-use crate::tui::theme::Theme;
+use crate::tui::render::layout::below;
+use crate::tui::render::scene::Scene;
+use crate::tui::state::listing::Listing;
+use crate::tui::state::model::Extent;
+use crate::tui::state::pane::Pane;
+use crate::tui::state::zoom::TimeWindow;
+use crate::tui::style::text;
+use crate::tui::style::theme::Theme;
 use crate::tui::widget::chart::{
     Chart, Curve, Extras, Sample, Stroke, nice_top, peak, plot_columns,
 };
 use crate::tui::widget::timeline::Mark;
-use crate::tui::zoom::TimeWindow;
 
 /// What the pane shows.
 #[derive(Debug)]

@@ -7,13 +7,13 @@ use ratatui::widgets::Widget;
 
 use crate::insight::warning::{History, Standing, Warning};
 use crate::text::number;
-use crate::tui::model::Extent;
-use crate::tui::pane::Pane;
 use crate::tui::panel::{Panel, list};
-use crate::tui::scene::Scene;
-use crate::tui::text;
-use crate::tui::theme::Theme;
-use crate::tui::view::selection::RowKey;
+use crate::tui::render::scene::Scene;
+use crate::tui::state::model::Extent;
+use crate::tui::state::pane::Pane;
+use crate::tui::state::view::selection::RowKey;
+use crate::tui::style::text;
+use crate::tui::style::theme::Theme;
 
 /// What the pane shows.
 #[derive(Debug)]

@@ -5,8 +5,8 @@ use ratatui::text::{Line, Span};
 use super::difference::{cells, effects, with_effects};
 use crate::insight::comparison::{Measure, brief_changes};
 use crate::insight::expect::judge::Outcome;
-use crate::tui::scene::Scene;
-use crate::tui::text;
+use crate::tui::render::scene::Scene;
+use crate::tui::style::text;
 
 /// The line for this width; `None` without a what-if. What was changed gives way to its effects.
 pub(crate) fn line(scene: &Scene<'_>, width: u16) -> Option<Line<'static>> {

@@ -5,8 +5,8 @@ use ratatui::text::{Line, Span};
 use crate::insight::why::{Chain, Link, moments};
 use crate::session::replay::offers::Offer;
 use crate::sim::time::SimTime;
-use crate::tui::text;
-use crate::tui::theme::Theme;
+use crate::tui::style::text;
+use crate::tui::style::theme::Theme;
 
 /// Cells of a number, a moment and the gap behind them.
 const MOMENT_CELLS: usize = 12;

@@ -1,7 +1,7 @@
 //! The released loader, which returns a [`Scenario`].
 
 use crate::scenario::{Loaded, Scenario};
-use crate::tui::msg::{Effect, Msg};
+use crate::tui::state::msg::{Effect, Msg};
 
 use super::Run;
 

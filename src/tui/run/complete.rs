@@ -5,9 +5,9 @@ use crate::command::{self, screen};
 use crate::session::Session;
 use crate::shell;
 use crate::sim::ids::ProducerIndex;
-use crate::tui::dialog::controls;
-use crate::tui::line_edit::LineEdit;
-use crate::tui::msg::Completion;
+use crate::tui::keys::line_edit::LineEdit;
+use crate::tui::state::dialog::controls;
+use crate::tui::state::msg::Completion;
 
 /// What the word at the end of `line` could become.
 pub(super) fn complete(run: &mut Run, line: &str) -> Completion {

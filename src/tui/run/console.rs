@@ -3,14 +3,14 @@
 use super::{Run, typed};
 use crate::compact::Sort;
 use crate::sim::time::SimTime;
-use crate::tui::clock;
-use crate::tui::console::{Console, Kind};
-use crate::tui::cue::{self, What};
-use crate::tui::line_edit::Edit;
-use crate::tui::model::{Layer, Notice, Rehearsing};
-use crate::tui::msg::{Effect, Msg};
+use crate::tui::keys::line_edit::Edit;
 use crate::tui::panel::help;
-use crate::tui::update::update;
+use crate::tui::render::cue::{self, What};
+use crate::tui::state::console::{Console, Kind};
+use crate::tui::state::model::{Layer, Notice, Rehearsing};
+use crate::tui::state::msg::{Effect, Msg};
+use crate::tui::state::update::update;
+use crate::tui::style::clock;
 
 const INTRODUCTION: &str = "Use Kafka's tools, logs, query, kubectl get events, kubectl rollout \
     undo, wait, escalate and diagnose. `help` says more.";

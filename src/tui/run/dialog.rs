@@ -6,16 +6,16 @@ use crate::command;
 use crate::command::screen::Moment;
 use crate::sim::Simulation;
 use crate::sim::ids::ProducerIndex;
-use crate::tui::dialog::controls::{self, Control};
-use crate::tui::dialog::menu::{Choice, Menu, Target};
-use crate::tui::dialog::{Controls, Dialog, Edited, Kind, Mode};
-use crate::tui::line_edit::Edit;
-use crate::tui::model::Layer;
-use crate::tui::msg::{Effect, Msg, Trouble};
-use crate::tui::seek;
-use crate::tui::update::update;
-use crate::tui::view::action::Action;
-use crate::tui::view::selection::RowKey;
+use crate::tui::keys::line_edit::Edit;
+use crate::tui::state::dialog::controls::{self, Control};
+use crate::tui::state::dialog::menu::{Choice, Menu, Target};
+use crate::tui::state::dialog::{Controls, Dialog, Edited, Kind, Mode};
+use crate::tui::state::model::Layer;
+use crate::tui::state::msg::{Effect, Msg, Trouble};
+use crate::tui::state::seek;
+use crate::tui::state::update::update;
+use crate::tui::state::view::action::Action;
+use crate::tui::state::view::selection::RowKey;
 
 impl Run {
     /// Opens the controls of a producer, by default the followed one, or says why not.

@@ -9,10 +9,10 @@ use std::mem;
 use crate::command::screen::Branch;
 use crate::session::Session;
 use crate::sim::time::SimTime;
-use crate::tui::model::Rehearsing;
-use crate::tui::msg::{Branched, Msg, Trouble};
+use crate::tui::render::scene::ask_for_series;
 use crate::tui::run::{Run, life};
-use crate::tui::scene::ask_for_series;
+use crate::tui::state::model::Rehearsing;
+use crate::tui::state::msg::{Branched, Msg, Trouble};
 
 /// Splits the run here: A goes on as it is, B is for trying something else.
 pub fn split(run: &mut Run) -> Msg {

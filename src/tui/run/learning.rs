@@ -7,15 +7,15 @@ use super::{Run, restart};
 use crate::command::screen::Moment;
 use crate::os::Paint;
 use crate::session::{self, Memory, Session};
-use crate::tui::keymap::{self, Context};
-use crate::tui::lesson::{Lesson, Page, Phase};
-use crate::tui::model::{Layer, Origin, Sheet};
-use crate::tui::msg::{Effect, Msg};
-use crate::tui::pace::{Motion, Speed};
+use crate::tui::keys::keymap::{self, Context};
 use crate::tui::panel;
-use crate::tui::seek::Target;
-use crate::tui::update::update;
-use crate::tui::view::action::Action;
+use crate::tui::state::lesson::{Lesson, Page, Phase};
+use crate::tui::state::model::{Layer, Origin, Sheet};
+use crate::tui::state::msg::{Effect, Msg};
+use crate::tui::state::pace::{Motion, Speed};
+use crate::tui::state::seek::Target;
+use crate::tui::state::update::update;
+use crate::tui::state::view::action::Action;
 
 /// The unchanged run is shown in about this many real seconds, or in real time if it is shorter.
 const WATCH_SECONDS: f64 = 20.0;

@@ -5,10 +5,10 @@ use std::time::Duration;
 use super::{Run, moved, rehearsing};
 use crate::session::live::TIME_IS_REAL;
 use crate::sim::time::SimTime;
-use crate::tui::model::Notice;
-use crate::tui::msg::{Advanced, Msg, Trouble};
-use crate::tui::update::update;
-use crate::tui::view::TimeSource;
+use crate::tui::state::model::Notice;
+use crate::tui::state::msg::{Advanced, Msg, Trouble};
+use crate::tui::state::update::update;
+use crate::tui::state::view::TimeSource;
 use crate::wire::Server;
 
 impl Run {

@@ -4,10 +4,10 @@ use super::Run;
 use crate::command::logs::LogsCommand;
 use crate::logs;
 use crate::sim::config::Peer;
-use crate::tui::model::Detail;
-use crate::tui::pane::Pane;
-use crate::tui::settings::round;
-use crate::tui::view::{LogsView, View};
+use crate::tui::state::model::Detail;
+use crate::tui::state::pane::Pane;
+use crate::tui::state::settings::round;
+use crate::tui::state::view::{LogsView, View};
 
 impl Run {
     /// Opens the pane to follow a log.

@@ -7,16 +7,16 @@ use crate::insight::names;
 use crate::insight::why::Link;
 use crate::insight::why::row::{About, explain};
 use crate::sim::ids::{ProducerIndex, TopicIndex};
-use crate::tui::model::{Detail, Layer, Notice, Sheet};
-use crate::tui::msg::Msg;
-use crate::tui::output::SIDEWAYS_CELLS;
-use crate::tui::pane::Pane;
 use crate::tui::panel::{events, producers};
-use crate::tui::scene::follow_producer;
-use crate::tui::settings::{meant, round};
-use crate::tui::view::View;
-use crate::tui::view::action::Action;
-use crate::tui::view::selection::RowKey;
+use crate::tui::render::scene::follow_producer;
+use crate::tui::state::model::{Detail, Layer, Notice, Sheet};
+use crate::tui::state::msg::Msg;
+use crate::tui::state::pane::Pane;
+use crate::tui::state::settings::{meant, round};
+use crate::tui::state::view::View;
+use crate::tui::state::view::action::Action;
+use crate::tui::state::view::selection::RowKey;
+use crate::tui::style::output::SIDEWAYS_CELLS;
 
 impl Run {
     /// Applies the scenario's `[view]`.

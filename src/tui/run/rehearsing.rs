@@ -6,15 +6,15 @@ use crate::rehearsal::Verdict;
 use crate::rehearsal::operator::TEAMS;
 use crate::session::Session;
 use crate::sim::time::SimTime;
-use crate::tui::console::Kind;
-use crate::tui::model::{Layer, Model, Notice, Rehearsing, Sheet};
-use crate::tui::msg::{Completion, Msg, Trouble};
-use crate::tui::pace::Motion;
-use crate::tui::pane::Pane;
 use crate::tui::panel::help::REHEARSAL_WORDS;
 use crate::tui::run::Run;
-use crate::tui::update::update;
-use crate::tui::view::action::Action;
+use crate::tui::state::console::Kind;
+use crate::tui::state::model::{Layer, Model, Notice, Rehearsing, Sheet};
+use crate::tui::state::msg::{Completion, Msg, Trouble};
+use crate::tui::state::pace::Motion;
+use crate::tui::state::pane::Pane;
+use crate::tui::state::update::update;
+use crate::tui::state::view::action::Action;
 
 /// A debrief compares the attempt with other runs only if one takes less real time than this.
 const COMPARISON_TIME_MAX: Duration = Duration::from_secs(10);

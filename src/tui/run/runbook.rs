@@ -4,11 +4,11 @@ use std::sync::Arc;
 
 use super::Run;
 use crate::runbook::{Entry, Kind};
-use crate::tui::checklist::{Checklist, PANE, USAGE};
-use crate::tui::model::{Detail, Layer, Model, Notice};
-use crate::tui::msg::{Msg, Trouble};
-use crate::tui::view::View;
-use crate::tui::view::selection::RowKey;
+use crate::tui::state::checklist::{Checklist, PANE, USAGE};
+use crate::tui::state::model::{Detail, Layer, Model, Notice};
+use crate::tui::state::msg::{Msg, Trouble};
+use crate::tui::state::view::View;
+use crate::tui::state::view::selection::RowKey;
 
 impl Model {
     /// The selected entry, or else the next command.

@@ -15,10 +15,10 @@ use crate::sim::Progress;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimTime;
 use crate::text::pattern::contains;
-use crate::tui::model::Detail;
-use crate::tui::msg::{Completion, Trouble};
-use crate::tui::pane::Pane;
-use crate::tui::view::View;
+use crate::tui::state::model::Detail;
+use crate::tui::state::msg::{Completion, Trouble};
+use crate::tui::state::pane::Pane;
+use crate::tui::state::view::View;
 
 /// Real time that replaying the history of a chart may take when it opens, and after a seek.
 const REPLAY_TIME: Duration = Duration::from_secs(2);

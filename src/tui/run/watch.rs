@@ -2,7 +2,7 @@
 
 use super::Run;
 use crate::command::units::show_duration;
-use crate::tui::model::{Layer, Sheet};
+use crate::tui::state::model::{Layer, Sheet};
 
 /// Stands for empty output, which would not open a sheet.
 pub(super) const NO_OUTPUT: &str = "(no output)\n";

@@ -11,12 +11,12 @@ use crate::session::replay::offers::Offer;
 use crate::session::what_if::{Change, parse};
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimTime;
-use crate::tui::model::{Layer, Notice, Rehearsing};
-use crate::tui::msg::{Life, Msg, Trouble};
-use crate::tui::pace::Motion;
 use crate::tui::panel;
-use crate::tui::scene::ask_for_series;
-use crate::tui::view::{Replay, WhatIf};
+use crate::tui::render::scene::ask_for_series;
+use crate::tui::state::model::{Layer, Notice, Rehearsing};
+use crate::tui::state::msg::{Life, Msg, Trouble};
+use crate::tui::state::pace::Motion;
+use crate::tui::state::view::{Replay, WhatIf};
 
 const USAGE: &str = "usage: what-if [PRODUCER] KEY=VALUE..., such as what-if linger.ms=50";
 

@@ -5,7 +5,7 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::widgets::Widget;
 
-use crate::tui::theme::Theme;
+use crate::tui::style::theme::Theme;
 
 /// One part of a stacked bar.
 #[derive(Clone, Copy, Debug)]

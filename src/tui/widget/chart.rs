@@ -10,11 +10,11 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::widgets::Widget;
 
-use crate::tui::text;
-use crate::tui::theme::{Marker, Theme};
+use crate::tui::state::zoom::TimeWindow;
+use crate::tui::style::text;
+use crate::tui::style::theme::{Marker, Theme};
 use crate::tui::widget::raster::{self, DOTS_Y, Raster};
 use crate::tui::widget::timeline::{Mark, MarkKind};
-use crate::tui::zoom::TimeWindow;
 
 pub(crate) use curve::{Curve, Stroke};
 pub(crate) use stack::Band;

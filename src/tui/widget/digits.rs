@@ -1,6 +1,6 @@
 //! Large digits: three cells wide and three lines high, as on a display of seven segments.
 
-use crate::tui::theme::{Charset, Theme};
+use crate::tui::style::theme::{Charset, Theme};
 
 /// Lines of a large digit.
 pub const LINES: u16 = 3;

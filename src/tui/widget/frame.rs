@@ -6,8 +6,8 @@ use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
-use crate::tui::text;
-use crate::tui::theme::Theme;
+use crate::tui::style::text;
+use crate::tui::style::theme::Theme;
 
 const UP: u8 = 1;
 const RIGHT: u8 = 2;
@@ -153,8 +153,8 @@ pub fn inside(outline: Rect) -> Rect {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::tui::settings::Settings;
-    use crate::tui::theme::{Charset, Colors};
+    use crate::tui::state::settings::Settings;
+    use crate::tui::style::theme::{Charset, Colors};
 
     #[test]
     fn neighbours_share_a_line_and_join_properly() {

@@ -4,7 +4,7 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::widgets::Widget;
 
-use crate::tui::theme::Theme;
+use crate::tui::style::theme::Theme;
 
 /// A sparkline. It stays below the top of its line, so that several do not melt into one area.
 #[derive(Debug)]

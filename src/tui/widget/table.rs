@@ -5,9 +5,9 @@ use ratatui::layout::Rect;
 use ratatui::text::Span;
 use ratatui::widgets::Widget;
 
-use crate::tui::shorten::Shortener;
-use crate::tui::text;
-use crate::tui::theme::Theme;
+use crate::tui::style::shorten::Shortener;
+use crate::tui::style::text;
+use crate::tui::style::theme::Theme;
 
 /// How a column's cells stand in it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -7,8 +7,8 @@ use ratatui::style::Style;
 use ratatui::widgets::Widget;
 
 use crate::sim::time::SimTime;
-use crate::tui::theme::Theme;
-use crate::tui::zoom::TimeWindow;
+use crate::tui::state::zoom::TimeWindow;
+use crate::tui::style::theme::Theme;
 
 /// A moment on a time axis.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

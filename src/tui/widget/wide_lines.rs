@@ -5,8 +5,8 @@ use ratatui::layout::Rect;
 use ratatui::text::Line;
 use ratatui::widgets::{Clear, Paragraph, Widget};
 
-use crate::tui::text::cut;
-use crate::tui::theme::Theme;
+use crate::tui::style::text::cut;
+use crate::tui::style::theme::Theme;
 use crate::tui::widget::frame::inside;
 
 /// Draws lines inside a frame from column `left` on, and marks on the frame where they go on.

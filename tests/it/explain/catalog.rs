@@ -16,7 +16,7 @@ fn read(text: &str) -> Value {
 }
 
 fn catalog() -> Vec<Value> {
-    let file = read(include_str!("../../../errors/errors.toml"));
+    let file = read(include_str!("../../../src/explain/errors.toml"));
     list(&file, "error").to_vec()
 }
 
@@ -103,7 +103,10 @@ fn each_listed_scenario_produces_its_error() {
 
 #[test]
 fn references_and_patterns_are_valid() {
-    let (catalog, causes) = (catalog(), read(include_str!("../../../errors/causes.toml")));
+    let (catalog, causes) = (
+        catalog(),
+        read(include_str!("../../../src/explain/causes.toml")),
+    );
     let ids = column(&catalog, "id").into_iter().collect::<BTreeSet<_>>();
     assert_eq!(ids.len(), catalog.len());
     let compile = |pattern: &Value| regex::Regex::new(text(pattern)).expect("a pattern");

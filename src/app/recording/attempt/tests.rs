@@ -7,10 +7,10 @@ use crate::app::recording::{Asciicast, Options, Script, execute};
 use crate::os::interrupt::{self, Interrupted};
 use crate::scenario::{Overrides, Source};
 use crate::sim::time::SimSpan;
-use crate::tui::model::Origin;
-use crate::tui::msg::Msg;
-use crate::tui::pace::Speed;
-use crate::tui::settings::Settings;
+use crate::tui::state::model::Origin;
+use crate::tui::state::msg::Msg;
+use crate::tui::state::pace::Speed;
+use crate::tui::state::settings::Settings;
 use crate::tui::{Patience, Run};
 
 const INCIDENT: &str = r#"

@@ -8,9 +8,9 @@ use crate::rehearsal::result_note::ResultNote;
 use crate::scenario::Loaded;
 use crate::secrets::Syntax;
 use crate::session::Session;
-use crate::tui::model::{Layer, Origin, Sheet};
-use crate::tui::msg::{Msg, Scroll};
-use crate::tui::pace::{Motion, Speed};
+use crate::tui::state::model::{Layer, Origin, Sheet};
+use crate::tui::state::msg::{Msg, Scroll};
+use crate::tui::state::pace::{Motion, Speed};
 use crate::tui::{Patience, Run};
 
 /// Simulated seconds in a second between two commands.

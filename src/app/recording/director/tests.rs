@@ -5,8 +5,8 @@ use ratatui::style::{Color, Modifier};
 use super::*;
 use crate::app::recording::{Asciicast, Script};
 use crate::scenario::Overrides;
-use crate::tui::pace::Speed;
-use crate::tui::settings::{Settings, Switch};
+use crate::tui::state::pace::Speed;
+use crate::tui::state::settings::{Settings, Switch};
 
 const SIZE: (u16, u16) = (100, 30);
 

@@ -14,10 +14,10 @@ use crate::kafka::config::catalog::Component;
 use crate::kafka::config::{DefaultValue, topic};
 use crate::kafka::quota::{QuotaEntity, QuotaName};
 use crate::sim::Simulation;
+use crate::sim::command::operation::Verb;
+use crate::sim::command::operation::meaning::Meaning;
 use crate::sim::config::{Config, Peer};
 use crate::sim::ids::{BrokerIndex, GroupIndex, TopicIndex};
-use crate::sim::operation::Verb;
-use crate::sim::operation::meaning::Meaning;
 use crate::text::strings::escaped;
 
 const STATIC: &str = "STATIC_BROKER_CONFIG";

@@ -9,7 +9,7 @@ use crate::compact::SortedSet;
 use crate::kafka::quota::{QuotaEntity, QuotaName};
 use crate::sim::Simulation;
 use crate::sim::command::Command;
-use crate::sim::operation::Step;
+use crate::sim::command::operation::Step;
 use crate::text::strings::{append, escaped, listed};
 
 /// In the order in which the tool prints them.

@@ -7,7 +7,7 @@ use crate::kafka::acl;
 use crate::kafka::quota::{QuotaEntity, QuotaName};
 use crate::kafka::transport::Mechanism;
 use crate::sim::Simulation;
-use crate::sim::operation::{Credential, Operation, Step, Validity};
+use crate::sim::command::operation::{Credential, Operation, Step, Validity};
 use crate::text::strings::escaped;
 
 fn mechanism(key: &str) -> Option<Mechanism> {

@@ -9,14 +9,14 @@ use crate::command::problem::Problem;
 use crate::command::reply::Reply;
 use crate::command::tools::query::Query;
 use crate::sim::Simulation;
+use crate::sim::command::operation::Verb;
+use crate::sim::command::operation::meaning::Meaning;
+use crate::sim::command::tool::{GroupReset, ResetTarget};
 use crate::sim::command::{DryRun, GroupDetail, GroupsInquiry};
 use crate::sim::config::{Config, Peer};
 use crate::sim::ids::{GroupIndex, TopicPartition};
-use crate::sim::operation::Verb;
-use crate::sim::operation::meaning::Meaning;
 use crate::sim::simulation::tools::OffsetSource;
 use crate::sim::time::SimSpan;
-use crate::sim::tool::{GroupReset, ResetTarget};
 use crate::text::pattern::pattern;
 use crate::text::strings::append;
 

@@ -9,10 +9,10 @@ use crate::command::tools::query::Query;
 use crate::compact::{Sort, SortedSet};
 use crate::sim::Simulation;
 use crate::sim::command::TopicFilter;
+use crate::sim::command::operation::Verb;
+use crate::sim::command::operation::meaning::Meaning;
 use crate::sim::config::Config;
 use crate::sim::ids::TopicIndex;
-use crate::sim::operation::Verb;
-use crate::sim::operation::meaning::Meaning;
 
 pub(super) struct Matching {
     /// `None` selects every topic.

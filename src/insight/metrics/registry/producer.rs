@@ -2,7 +2,7 @@
 
 use super::{Derivation, MetricId, MetricUnit, derived, millis, rate, served, value};
 use crate::insight::metrics::subject::Subject;
-use crate::sim::environment::ClientIndex;
+use crate::sim::config::environment::ClientIndex;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::view::{ProducerView, ThreadState, ThreadView};
 

@@ -9,7 +9,7 @@ use crate::shell::filters::unlines;
 use crate::shell::host::{Phase, exit_code, table};
 use crate::shell::machine::{Machine, Status};
 use crate::shell::options::Options;
-use crate::sim::log_event::Process;
+use crate::sim::fact::log_event::Process;
 use crate::text::strings::append;
 
 const DATE: &str = "%a, %d %b %Y %T +0000";

@@ -7,10 +7,10 @@ use crate::shell::host::{exit_code, row, table};
 use crate::shell::machine::{Machine, Status, Stop, unsupported};
 use crate::shell::options::Options;
 use crate::shell::{expand, work};
+use crate::sim::command::deploy::Target;
+use crate::sim::command::operation::{Credential, Operation, Step, Validity};
 use crate::sim::command::{Command, Reassign};
-use crate::sim::deploy::Target;
-use crate::sim::log_event::Process;
-use crate::sim::operation::{Credential, Operation, Step, Validity};
+use crate::sim::fact::log_event::Process;
 use crate::sim::time::SimTime;
 use crate::text::number;
 

@@ -7,9 +7,9 @@ use crate::shell::host::row;
 use crate::shell::machine::{Machine, Status, Stop, unsupported};
 use crate::shell::options::Options;
 use crate::shell::{expand, tool};
+use crate::sim::command::operation::Verb;
+use crate::sim::fact::log_event::Process;
 use crate::sim::ids::BrokerIndex;
-use crate::sim::log_event::Process;
-use crate::sim::operation::Verb;
 use crate::text::pattern::is_in;
 
 pub(super) const VOLUMES: &str = "pvc pvcs persistentvolumeclaim persistentvolumeclaims";

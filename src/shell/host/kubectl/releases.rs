@@ -5,9 +5,9 @@ use crate::shell::host::{row, table};
 use crate::shell::machine::{Machine, Status, invalid, unsupported};
 use crate::shell::options::Options;
 use crate::shell::{expand, filters, tool};
-use crate::sim::deploy::{ApplicationChanges, Target};
-use crate::sim::environment::ClientIndex;
-use crate::sim::log_event::Process;
+use crate::sim::command::deploy::{ApplicationChanges, Target};
+use crate::sim::config::environment::ClientIndex;
+use crate::sim::fact::log_event::Process;
 use crate::sim::time::{SimSpan, SimTime};
 
 /// The variable that names the client library of an image.

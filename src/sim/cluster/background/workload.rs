@@ -9,10 +9,10 @@ use crate::kafka::settings::{Acks, CompressionType, StoredCompression};
 use crate::kafka::size::{BATCH_OVERHEAD, payload_bytes, record_bytes};
 use crate::kafka::transport::ClientTransport;
 use crate::sim::cluster::broker::bulk::Batching;
+use crate::sim::config::focus::Service;
 use crate::sim::config::{
     ClientConfig, Config, KeyChoice, LinkConfig, LoadConfig, Rate, ValueConfig,
 };
-use crate::sim::focus::Service;
 use crate::sim::ids::{ProducerIndex, TopicIndex};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::workload::{Pace, payload};

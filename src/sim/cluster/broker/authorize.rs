@@ -7,15 +7,15 @@ use std::sync::Arc;
 use crate::kafka::acl::{AclOperation, CLUSTER, ResourceType};
 use crate::kafka::error::ErrorCode;
 use crate::kafka::message;
-use crate::sim::environment::ClientIndex;
+use crate::sim::config::environment::ClientIndex;
 use crate::sim::fact::Exception;
+use crate::sim::fact::log_event::{BrokerEvent, Denial};
+use crate::sim::fact::symptom::Detail;
 use crate::sim::ids::{BrokerIndex, GroupIndex, TopicIndex};
-use crate::sim::log_event::{BrokerEvent, Denial};
 use crate::sim::protocol::consumer::{CallId, ConsumerRequest};
 use crate::sim::protocol::request::{ApiKey, RequestId};
 use crate::sim::protocol::transaction::{CoordinatorKey, TxnAsk};
 use crate::sim::runtime::context::Context;
-use crate::sim::symptom::Detail;
 
 use AclOperation::{Describe, Read, Write};
 

@@ -6,14 +6,14 @@
 use crate::kafka::config::catalog::Component;
 use crate::sim::cluster::Cluster;
 use crate::sim::cluster::broker::Process;
+use crate::sim::config::environment::{BrokerHost, Capacity};
 use crate::sim::config::{BrokerConfig, Config};
-use crate::sim::environment::{BrokerHost, Capacity};
+use crate::sim::fact::log_event::BrokerEvent;
+use crate::sim::fact::symptom::Detail;
 use crate::sim::ids::BrokerIndex;
-use crate::sim::log_event::BrokerEvent;
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::Event;
 use crate::sim::runtime::queue::Rank;
-use crate::sim::symptom::Detail;
 use crate::sim::time::{NANOS_PER_SECOND, SimSpan, SimTime};
 
 /// From the first failed write to the end of the process. Calibrated with the `disks` probe.

@@ -13,8 +13,9 @@ use crate::kafka::wire::{
 use crate::sim::cluster::Cluster;
 use crate::sim::cluster::broker::sockets::Write;
 use crate::sim::cluster::broker::{Process, authorize};
+use crate::sim::config::environment::ClientIndex;
 use crate::sim::config::{Config, MovedLeader};
-use crate::sim::environment::ClientIndex;
+use crate::sim::fact::symptom::Detail;
 use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex};
 use crate::sim::log::partition::{Purgatory, Waiting};
 use crate::sim::protocol::metadata::Image;
@@ -24,7 +25,6 @@ use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::{Channel, Event, Message};
 use crate::sim::runtime::network::Way;
 use crate::sim::runtime::queue::Rank;
-use crate::sim::symptom::Detail;
 use crate::sim::time::SimSpan;
 
 /// Bytes of a TCP segment without payload (handshake, reset): IPv4 and TCP headers.

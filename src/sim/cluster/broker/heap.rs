@@ -5,11 +5,11 @@
 //! growing share of each second. At 100% the process dies.
 
 use crate::sim::cluster::Cluster;
+use crate::sim::fact::symptom::Detail;
 use crate::sim::ids::BrokerIndex;
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::Event;
 use crate::sim::runtime::queue::Rank;
-use crate::sim::symptom::Detail;
 use crate::sim::time::SimSpan;
 
 /// Heap that one `ProducerStateEntry` retains. Calibrated with the `threads` probe.

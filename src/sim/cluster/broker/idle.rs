@@ -5,12 +5,12 @@
 use crate::sim::cluster::Cluster;
 use crate::sim::cluster::broker::handler::send_reset;
 use crate::sim::cluster::broker::{Broker, consumers};
-use crate::sim::environment::ClientIndex;
+use crate::sim::config::environment::ClientIndex;
+use crate::sim::fact::symptom::Detail;
 use crate::sim::ids::BrokerIndex;
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::Event;
 use crate::sim::runtime::queue::{EventQueue, Rank};
-use crate::sim::symptom::Detail;
 use crate::sim::time::{SimSpan, SimTime};
 
 /// The poll timeout of an idle network thread, which notices expiry no more often.

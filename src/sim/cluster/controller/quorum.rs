@@ -14,8 +14,8 @@
 use crate::sim::cluster::Cluster;
 use crate::sim::cluster::broker::{FIRST_INCARNATION, Process};
 use crate::sim::fact::Fact;
+use crate::sim::fact::log_event::ControllerEvent;
 use crate::sim::ids::BrokerIndex;
-use crate::sim::log_event::ControllerEvent;
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::Event;
 use crate::sim::runtime::network::Network;

@@ -6,9 +6,9 @@ use crate::kafka::error::ErrorCode;
 use crate::sim::cluster::Cluster;
 use crate::sim::cluster::group::{Came, FirstJoin, Member};
 use crate::sim::config::Config;
+use crate::sim::fact::log_event::Reason;
 use crate::sim::fact::{Fact, MemberLoss};
 use crate::sim::ids::{BrokerIndex, GroupIndex, PartitionIndex};
-use crate::sim::log_event::Reason;
 use crate::sim::protocol::consumer::{
     CallId, ConsumerRequest, ConsumerResponse, Identity, Join, Joined, Leaving, MemberId,
 };

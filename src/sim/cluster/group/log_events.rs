@@ -1,8 +1,8 @@
 //! What a group coordinator writes to its log.
 
 use crate::sim::cluster::Cluster;
+use crate::sim::fact::log_event::{GroupEvent, LogEvent, Member, Process, Reason, listed};
 use crate::sim::ids::GroupIndex;
-use crate::sim::log_event::{GroupEvent, LogEvent, Member, Process, Reason, listed};
 use crate::sim::runtime::context::Context;
 use crate::sim::view::GroupState;
 

@@ -1,7 +1,7 @@
 //! What a client tells its application's threads, and what that means to those that wait.
 
 use crate::sim::config::OnFailed;
-use crate::sim::environment::FailedSend;
+use crate::sim::config::environment::FailedSend;
 use crate::sim::fact::{BlockedOn, Fact, Limit};
 use crate::sim::ids::TopicIndex;
 use crate::sim::producer::api::Route;

@@ -2,7 +2,7 @@
 //! commits them with their offsets, and reports back to the consumer.
 
 use crate::sim::config::Call;
-use crate::sim::environment::FailedSend;
+use crate::sim::config::environment::FailedSend;
 use crate::sim::fact::exception::Remedy;
 use crate::sim::ids::{GroupIndex, ProducerIndex};
 use crate::sim::producer::api::Outcome;

@@ -4,8 +4,8 @@
 use crate::compact::SortedMap;
 use crate::kafka::compression::compression_time_ns;
 use crate::kafka::settings::CompressionType;
+use crate::sim::config::environment::LoadWork;
 use crate::sim::config::{LoadConfig, Pacing, Polling, ValueConfig};
-use crate::sim::environment::LoadWork;
 use crate::sim::producer::application::{Application, Load, Waiting};
 use crate::sim::producer::dialect::Dialect;
 use crate::sim::runtime::context::Context;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use crate::kafka::exception::ExceptionClass;
 use crate::kafka::message;
 use crate::sim::fact::Exception;
-use crate::sim::log_event::ProducerEvent;
+use crate::sim::fact::log_event::ProducerEvent;
 use crate::sim::producer::api::Closing;
 use crate::sim::producer::application::{AppCounts, Application, Waiting};
 use crate::sim::producer::connections::Connections;

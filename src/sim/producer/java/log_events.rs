@@ -3,11 +3,13 @@
 use std::sync::Arc;
 
 use crate::kafka::error::ErrorCode;
-use crate::sim::environment::ClientIndex;
+use crate::sim::command::operation::AddressFault;
+use crate::sim::config::environment::ClientIndex;
 use crate::sim::fact::Disconnect;
+use crate::sim::fact::log_event::{
+    Endpoint, LogEvent, NetworkEvent, Process, ProducerEvent, Retry,
+};
 use crate::sim::ids::TopicIndex;
-use crate::sim::log_event::{Endpoint, LogEvent, NetworkEvent, Process, ProducerEvent, Retry};
-use crate::sim::operation::AddressFault;
 use crate::sim::producer::connections::Slot;
 use crate::sim::producer::java::batch::BatchId;
 use crate::sim::producer::java::client::Client;

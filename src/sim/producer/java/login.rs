@@ -4,8 +4,8 @@
 
 use crate::kafka::listeners::Disagreement;
 use crate::kafka::wire::api_versions_request_bytes;
+use crate::sim::fact::log_event::{Endpoint, NetworkEvent};
 use crate::sim::fact::{Disconnect, Fact};
-use crate::sim::log_event::{Endpoint, NetworkEvent};
 use crate::sim::producer::connections::Slot;
 use crate::sim::producer::java::client::{Client, Woken};
 use crate::sim::producer::java::idempotence::ProducerIdState;

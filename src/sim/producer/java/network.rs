@@ -2,8 +2,8 @@
 
 use crate::kafka::error::ErrorCode;
 use crate::kafka::wire::init_producer_id_request_bytes;
+use crate::sim::command::operation::Address;
 use crate::sim::fact::{Disconnect, Fact, Node};
-use crate::sim::operation::Address;
 use crate::sim::producer::api::Closing;
 use crate::sim::producer::connections::{Connection, InFlight, Slot, Usable};
 use crate::sim::producer::java::client::{Client, Woken};

@@ -6,9 +6,9 @@ use std::sync::Arc;
 
 use crate::kafka::error::ErrorCode;
 use crate::kafka::message;
+use crate::sim::fact::log_event::ProducerEvent;
 use crate::sim::fact::{Acknowledged, Exception, Fact, Flow, Node};
 use crate::sim::log::partition::next_sequence;
-use crate::sim::log_event::ProducerEvent;
 use crate::sim::producer::api::Closing;
 use crate::sim::producer::connections::Slot;
 use crate::sim::producer::java::batch::{BatchId, LeaderOfRetry, Stage};

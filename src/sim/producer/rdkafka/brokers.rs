@@ -5,9 +5,9 @@
 //! `rd_kafka_broker_decommission`, `rd_kafka_broker_set_state`, `rd_kafka_rebootstrap_tmr_cb`.
 
 use crate::kafka::settings::RecoveryStrategy;
+use crate::sim::fact::log_event::RdkafkaEvent;
 use crate::sim::fact::{Disconnect, Fact};
 use crate::sim::ids::BrokerIndex;
-use crate::sim::log_event::RdkafkaEvent;
 use crate::sim::producer::rdkafka::Rdkafka;
 use crate::sim::producer::rdkafka::serve::{BrokerThread, Health, Want};
 use crate::sim::runtime::context::Context;

@@ -5,11 +5,11 @@
 
 use crate::kafka::transport::HandshakeStep;
 use crate::kafka::wire::api_versions_request_bytes;
-use crate::sim::environment::ClientIndex;
+use crate::sim::command::operation::Address;
+use crate::sim::config::environment::ClientIndex;
+use crate::sim::fact::log_event;
 use crate::sim::fact::{Disconnect, Fact, Node};
 use crate::sim::ids::BrokerIndex;
-use crate::sim::log_event;
-use crate::sim::operation::Address;
 use crate::sim::producer::api::Closing;
 use crate::sim::producer::connections::Slot;
 use crate::sim::producer::rdkafka::retry::Lost;

@@ -6,8 +6,8 @@
 
 use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::sim::fact::Fact;
+use crate::sim::fact::log_event::RdkafkaEvent;
 use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex};
-use crate::sim::log_event::RdkafkaEvent;
 use crate::sim::producer::rdkafka::partitioning::Knowledge;
 use crate::sim::producer::rdkafka::toppar::{Drain, Toppar};
 use crate::sim::producer::rdkafka::{Rdkafka, exception};

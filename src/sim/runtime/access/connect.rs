@@ -1,12 +1,12 @@
 //! What a connection attempt meets before it reaches a broker.
 
 use crate::kafka::exception::ExceptionClass;
-use crate::sim::environment::ClientIndex;
+use crate::sim::command::operation::{Address, AddressFault, Validity};
+use crate::sim::config::environment::ClientIndex;
+use crate::sim::fact::symptom::{Detail, SymptomKind};
 use crate::sim::fact::{Exception, Remedy};
 use crate::sim::ids::BrokerIndex;
-use crate::sim::operation::{Address, AddressFault, Validity};
 use crate::sim::runtime::context::Context;
-use crate::sim::symptom::{Detail, SymptomKind};
 use std::sync::Arc;
 
 impl Context<'_> {

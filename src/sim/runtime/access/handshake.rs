@@ -8,15 +8,15 @@ use crate::kafka::exception::ExceptionClass;
 use crate::kafka::listeners::{Disagreement, Mismatch};
 use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::kafka::transport::{ClientTransport, HandshakeStep, Mechanism};
-use crate::sim::environment::ClientIndex;
+use crate::sim::command::operation::{Credential, Validity};
+use crate::sim::config::environment::ClientIndex;
 use crate::sim::fact::exception::{
     SASL_UNEXPECTED, SSL_HANDSHAKE_FAILED, SSL_POST_HANDSHAKE_FAILED,
 };
+use crate::sim::fact::symptom::{Detail, SymptomKind};
 use crate::sim::fact::{ErrorClass, Exception, Remedy};
 use crate::sim::ids::BrokerIndex;
-use crate::sim::operation::{Credential, Validity};
 use crate::sim::runtime::context::Context;
-use crate::sim::symptom::{Detail, SymptomKind};
 use crate::sim::time::{SimSpan, SimTime};
 
 /// The share of a session's lifetime after which a client re-authenticates, in percent. librdkafka

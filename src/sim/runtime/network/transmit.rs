@@ -4,10 +4,10 @@ use super::link::{RETRANSMISSION, resent};
 use super::stream::{Path, Stream, wire_time};
 use super::{Lane, LinkIndex, Network, Socket, Way};
 use crate::sim::config::LinkConfig;
-use crate::sim::environment::ClientIndex;
+use crate::sim::config::environment::ClientIndex;
+use crate::sim::fact::symptom::Utilization;
 use crate::sim::ids::BrokerIndex;
 use crate::sim::runtime::rng::{self, Purpose};
-use crate::sim::symptom::Utilization;
 use crate::sim::time::{SimSpan, SimTime};
 
 /// A message that is lost so often in a row is let through.

@@ -1,7 +1,7 @@
 //! `producer pause`, `resume`, `crash` and `restart` on a real application.
 
+use crate::sim::command::operation::Step;
 use crate::sim::command::{Command, ProducerFault};
-use crate::sim::operation::Step;
 use crate::sim::simulation::Simulation;
 use crate::sim::view::ProcessState;
 

@@ -6,7 +6,7 @@ use crate::kafka::metric_name::MetricUnit;
 use crate::sim::time::SimSpan;
 use crate::text::number;
 use crate::tui::panel::trend::unit;
-use crate::tui::text;
+use crate::tui::style::text;
 
 /// Values from these on are flagged.
 const FILL_FLAGGED: f64 = 0.8;

@@ -15,11 +15,11 @@ use crate::sim::fact::BrokerState;
 use crate::sim::ids::BrokerIndex;
 use crate::sim::time::SimSpan;
 use crate::text::number;
-use crate::tui::listing::SortKey;
-use crate::tui::pane::Pane;
-use crate::tui::scene::Scene;
-use crate::tui::text;
-use crate::tui::theme::Theme;
+use crate::tui::render::scene::Scene;
+use crate::tui::state::listing::SortKey;
+use crate::tui::state::pane::Pane;
+use crate::tui::style::text;
+use crate::tui::style::theme::Theme;
 use crate::tui::widget::table::{Column, Table, total_cells};
 
 /// A broker with this many pending requests is listed before the others.

@@ -8,7 +8,7 @@ use ratatui::widgets::Widget;
 use super::Cluster;
 use crate::insight::metrics::latency::{Percentiles, Stage};
 use crate::text::number;
-use crate::tui::scene::Scene;
+use crate::tui::render::scene::Scene;
 use crate::tui::widget::table::{Column, Table};
 
 /// The width of the table.

@@ -10,10 +10,10 @@ use crate::sim::config::Peer;
 use crate::sim::fact::{LinkState, Node};
 use crate::sim::ids::{BrokerIndex, ProducerIndex};
 use crate::sim::view::{ConnectionState, ProducerView};
-use crate::tui::pane::Pane;
-use crate::tui::scene::Scene;
-use crate::tui::shorten::Shortener;
-use crate::tui::text;
+use crate::tui::render::scene::Scene;
+use crate::tui::state::pane::Pane;
+use crate::tui::style::shorten::Shortener;
+use crate::tui::style::text;
 
 /// A producer's name takes at most this many cells.
 const NAME_CELLS: u16 = 12;

@@ -11,9 +11,9 @@ use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimSpan;
 use crate::sim::time::SimTime;
 use crate::sim::view::{BufferView, ProcessState, ProducerView};
-use crate::tui::pane::Pane;
 use crate::tui::panel::metrics::Metrics;
-use crate::tui::scene::Scene;
+use crate::tui::render::scene::Scene;
+use crate::tui::state::pane::Pane;
 use crate::tui::widget::chart::{Sample, bytes_top, plot_columns};
 
 /// Time over which the pool's growth is measured.

@@ -6,7 +6,7 @@ use ratatui::text::{Line, Span};
 use super::{Fill, Outlook};
 use crate::sim::time::SimTime;
 use crate::text::number;
-use crate::tui::text;
+use crate::tui::style::text;
 use crate::tui::widget::legend::{keys, legend};
 
 /// From this width on, words are spelled out.

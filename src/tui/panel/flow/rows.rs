@@ -9,9 +9,9 @@ use crate::insight::obstacle::Route;
 use crate::insight::pipeline::Pipeline;
 use crate::insight::skew::FLAG_FACTOR;
 use crate::sim::view::queues::PartitionQueue;
-use crate::tui::scene::Scene;
-use crate::tui::text;
-use crate::tui::view::selection::RowKey;
+use crate::tui::render::scene::Scene;
+use crate::tui::state::view::selection::RowKey;
+use crate::tui::style::text;
 use crate::tui::widget::chart::nice_top;
 
 /// One partition, or the sum of several.

@@ -12,8 +12,8 @@ use crate::sim::time::SimSpan;
 use crate::sim::view::ProcessState;
 use crate::text::number;
 use crate::tui::panel::wait::TRUTH_SPAN;
-use crate::tui::scene::Scene;
-use crate::tui::text;
+use crate::tui::render::scene::Scene;
+use crate::tui::style::text;
 
 /// Shorter waits come and go, and are shown as a share of time.
 const LONG_WAIT: SimSpan = SimSpan::from_seconds(1);

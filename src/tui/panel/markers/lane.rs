@@ -20,10 +20,10 @@ use crate::sim::view::PartitionView;
 use crate::text::number;
 use crate::tui::panel::markers::Detail;
 use crate::tui::panel::markers::owner::owner;
-use crate::tui::scene::Scene;
-use crate::tui::shorten::Shortener;
-use crate::tui::text;
-use crate::tui::theme::Theme;
+use crate::tui::render::scene::Scene;
+use crate::tui::style::shorten::Shortener;
+use crate::tui::style::text;
+use crate::tui::style::theme::Theme;
 use crate::tui::widget::legend::keys;
 
 /// Cells of a partition's name at most.

@@ -9,9 +9,9 @@ use crate::insight::names;
 use crate::kafka::transaction::{ProducerIdAndEpoch, TransactionState};
 use crate::sim::view::{TransactionView, TransactionalClientView};
 use crate::text::number;
-use crate::tui::scene::Scene;
-use crate::tui::text;
-use crate::tui::theme::Theme;
+use crate::tui::render::scene::Scene;
+use crate::tui::style::text;
+use crate::tui::style::theme::Theme;
 
 /// Cells of the bar that shows an age against its limit.
 const AGE_CELLS: u16 = 10;

@@ -8,8 +8,8 @@ use ratatui::widgets::Widget;
 use super::{Partitions, Row, topics};
 use crate::insight::skew::FLAG_FACTOR;
 use crate::text::number;
-use crate::tui::layout::{below, right_of};
-use crate::tui::text;
+use crate::tui::render::layout::{below, right_of};
+use crate::tui::style::text;
 use crate::tui::widget::bar::Gauge;
 use crate::tui::widget::sparkline::Sparkline;
 

@@ -11,12 +11,12 @@ use crate::insight::names;
 use crate::insight::skew::FLAG_FACTOR;
 use crate::sim::view::PartitionView;
 use crate::text::number;
-use crate::tui::listing::{Listing, SortKey};
-use crate::tui::pane::Pane;
 use crate::tui::panel::rollup::{Rollup, cell, no_value};
-use crate::tui::scene::Scene;
-use crate::tui::text;
-use crate::tui::view::selection::RowKey;
+use crate::tui::render::scene::Scene;
+use crate::tui::state::listing::{Listing, SortKey};
+use crate::tui::state::pane::Pane;
+use crate::tui::state::view::selection::RowKey;
+use crate::tui::style::text;
 use crate::tui::widget::table::Column;
 
 const PANE: Pane = Pane::Partitions;

@@ -11,15 +11,15 @@ use crate::insight::names;
 use crate::sim::ids::PartitionIndex;
 use crate::sim::view::PartitionView;
 use crate::text::number;
-use crate::tui::listing::{Listing, SortKey};
-use crate::tui::model::Extent;
-use crate::tui::pane::Pane;
 use crate::tui::panel::{Panel, list};
-use crate::tui::scene::Scene;
-use crate::tui::shorten::Shortener;
-use crate::tui::text;
-use crate::tui::theme::Charset;
-use crate::tui::view::selection::RowKey;
+use crate::tui::render::scene::Scene;
+use crate::tui::state::listing::{Listing, SortKey};
+use crate::tui::state::model::Extent;
+use crate::tui::state::pane::Pane;
+use crate::tui::state::view::selection::RowKey;
+use crate::tui::style::shorten::Shortener;
+use crate::tui::style::text;
+use crate::tui::style::theme::Charset;
 
 const PANE: Pane = Pane::Partitions;
 /// Lines of the time axis and the legend.

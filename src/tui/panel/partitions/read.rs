@@ -10,10 +10,10 @@ use crate::insight::names;
 use crate::insight::skew::{self, Cause, Finding};
 use crate::sim::ids::TopicIndex;
 use crate::sim::view::PartitionView;
-use crate::tui::pane::Pane;
-use crate::tui::scene::Scene;
-use crate::tui::text;
-use crate::tui::view::selection::RowKey;
+use crate::tui::render::scene::Scene;
+use crate::tui::state::pane::Pane;
+use crate::tui::state::view::selection::RowKey;
+use crate::tui::style::text;
 
 /// Hottest keys that are shown at most.
 const KEYS_MAX: usize = 8;

@@ -3,7 +3,7 @@
 use super::QUEUE_BATCHES_MIN;
 use crate::insight::skew::FLAG_FACTOR;
 use crate::sim::view::PartitionView;
-use crate::tui::scene::Scene;
+use crate::tui::render::scene::Scene;
 
 /// Consumer lag below this many records affects the order only if it is an outlier.
 pub(crate) const LAG_MIN: u64 = 10_000;

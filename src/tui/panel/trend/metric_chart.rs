@@ -6,8 +6,8 @@ use ratatui::layout::Rect;
 use super::{Trend, WIDTH_MIN, draw_all, places};
 use crate::compact::Sort;
 use crate::insight::metrics::MetricId;
-use crate::tui::scene::Scene;
-use crate::tui::text;
+use crate::tui::render::scene::Scene;
+use crate::tui::style::text;
 
 /// Draws one chart per metric. If not all fit, those with the highest peaks are shown.
 pub(crate) fn draw(scene: &Scene<'_>, metrics: &[MetricId], area: Rect, buffer: &mut Buffer) {

@@ -10,13 +10,13 @@ use crate::sim::fact::BlockedOn;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::view::{ThreadState, ThreadView};
 use crate::text::number;
-use crate::tui::layout::below;
-use crate::tui::listing::Listing;
-use crate::tui::model::Extent;
-use crate::tui::pane::Pane;
 use crate::tui::panel::{list, whole};
-use crate::tui::scene::Scene;
-use crate::tui::text;
+use crate::tui::render::layout::below;
+use crate::tui::render::scene::Scene;
+use crate::tui::state::listing::Listing;
+use crate::tui::state::model::Extent;
+use crate::tui::state::pane::Pane;
+use crate::tui::style::text;
 
 /// One line for each thread of the shown producer. Only the expanded pane has them.
 pub(crate) fn lines(scene: &Scene<'_>) -> Vec<Line<'static>> {

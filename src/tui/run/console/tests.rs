@@ -6,12 +6,12 @@ use ratatui::layout::{Rect, Size};
 
 use crate::scenario::{self, Overrides, Source};
 use crate::session::{Memory, Session};
-use crate::tui::console::{Console, Kind};
-use crate::tui::model::{Layer, Origin, Sheet};
-use crate::tui::pace::Speed;
 use crate::tui::run::Run;
-use crate::tui::settings::Settings;
-use crate::tui::{output, text};
+use crate::tui::state::console::{Console, Kind};
+use crate::tui::state::model::{Layer, Origin, Sheet};
+use crate::tui::state::pace::Speed;
+use crate::tui::state::settings::Settings;
+use crate::tui::{style::output, style::text};
 
 const AREA: Rect = Rect::new(0, 0, 80, 24);
 

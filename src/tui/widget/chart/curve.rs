@@ -5,8 +5,8 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 
 use super::{Chart, Sample, Shape, stack};
-use crate::tui::text;
-use crate::tui::theme::{Marker, Theme};
+use crate::tui::style::text;
+use crate::tui::style::theme::{Marker, Theme};
 use crate::tui::widget::raster::{DOTS_X, DOTS_Y, Raster};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

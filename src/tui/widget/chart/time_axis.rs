@@ -5,10 +5,10 @@ use ratatui::layout::Rect;
 
 use crate::sim::time::{SimSpan, SimTime};
 use crate::text::number;
-use crate::tui::text;
-use crate::tui::theme::Theme;
+use crate::tui::state::zoom::TimeWindow;
+use crate::tui::style::text;
+use crate::tui::style::theme::Theme;
 use crate::tui::widget::timeline::{Mark, MarkKind};
-use crate::tui::zoom::TimeWindow;
 
 /// Cells per tick, at least.
 const TICK_CELLS: u16 = 7;

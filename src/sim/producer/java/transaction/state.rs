@@ -7,7 +7,7 @@ use crate::kafka::transaction::TransactionVersion;
 use crate::kafka::transaction_message::{self as message, SequenceRecovery};
 use crate::kafka::version::KafkaVersion;
 use crate::sim::fact::Exception;
-use crate::sim::log_event::ProducerEvent;
+use crate::sim::fact::log_event::ProducerEvent;
 use crate::sim::producer::java::errors::is_fatal;
 use crate::sim::producer::java::transaction::{EpochBump, TransactionManager};
 

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::sim::fact::Fact;
 use crate::sim::fact::exception::Remedy;
-use crate::sim::log_event::RdkafkaEvent;
+use crate::sim::fact::log_event::RdkafkaEvent;
 use crate::sim::producer::api::Outcome;
 use crate::sim::producer::rdkafka::idempotence::State as IdState;
 use crate::sim::producer::rdkafka::transaction::{Bump, Caller, Stage, Transactions};

@@ -11,10 +11,10 @@ use crate::kafka::transaction::TransactionState;
 use crate::sim::ids::{ProducerIndex, TopicPartition};
 use crate::sim::view::{ProcessState, TransactionView};
 use crate::text::number;
-use crate::tui::pane::Pane;
 use crate::tui::panel::markers::owner;
-use crate::tui::scene::Scene;
-use crate::tui::text;
+use crate::tui::render::scene::Scene;
+use crate::tui::state::pane::Pane;
+use crate::tui::style::text;
 
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Subject<'a> {

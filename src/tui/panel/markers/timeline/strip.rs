@@ -9,9 +9,9 @@ use strum::VariantArray;
 use crate::compact::Sort;
 use crate::insight::transaction_history::{Activity, Lane, Run};
 use crate::sim::time::SimTime;
-use crate::tui::glyph::ASCII;
-use crate::tui::theme::Theme;
-use crate::tui::zoom::TimeWindow;
+use crate::tui::state::zoom::TimeWindow;
+use crate::tui::style::glyph::ASCII;
+use crate::tui::style::theme::Theme;
 
 /// Cells that an event may move to the right to stay visible beside earlier ones.
 const SHIFT_MAX: usize = 3;

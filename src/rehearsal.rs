@@ -1,0 +1,563 @@
+//! Rehearsals: alerts that page, the playbook, what has to be reached, score and debrief.
+//!
+//! [`Rehearsal`] is a fold over facts, samples and what the person typed. The session hands it
+//! what the engine said and lets it evaluate every sample.
+//!
+//! Invariants:
+//! - The engine does not notice: nothing here enters the digest of a run.
+//! - Everything is decided at samples, and a command counts at the first sample *after* its time,
+//!   so neither slicing nor a replay from a snapshot changes what is decided.
+//! - A verdict never changes once it is spoken.
+
+pub(crate) mod attempt;
+pub(crate) mod clock;
+mod compat;
+pub mod debrief;
+mod goals;
+pub(crate) mod grade;
+pub(crate) mod inspection;
+pub(crate) mod log;
+pub mod narration;
+pub(crate) mod operator;
+mod page;
+pub mod plan;
+pub(crate) mod playbook;
+pub(crate) mod result_note;
+pub(crate) mod review;
+pub mod score;
+pub mod script;
+mod steps;
+pub(crate) mod subject;
+pub(crate) mod transcript;
+pub mod typed;
+mod watch;
+
+use std::sync::Arc;
+
+use crate::compact::Sort;
+use crate::insight::Insight;
+use crate::insight::events::row::Event;
+use crate::insight::why::Chain;
+use crate::insight::why::page::{Paged, of_page};
+use crate::sim::Simulation;
+use crate::sim::config::Config;
+use crate::sim::config::focus::Focus;
+use crate::sim::fact::Flow;
+use crate::sim::fact::event_batch::EventBatch;
+use crate::sim::time::{SimSpan, SimTime};
+
+use attempt::Attempt;
+use goals::Referee;
+use log::{Entry, Kind};
+use plan::Plan;
+use playbook::{Check, Opening, Playbook, PlaybookStep, Task};
+use steps::{Progress, Sample};
+use typed::HintId;
+use watch::Watch;
+
+pub use operator::Mode;
+pub use review::Review;
+
+/// Pages that are remembered at most.
+pub const PAGES_MAX: usize = 1_000;
+
+/// How an alert stands, as Prometheus has it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum AlertState {
+    /// Its condition does not hold, and never fired.
+    #[default]
+    Inactive,
+    /// Its condition holds, but not for long enough yet.
+    Pending {
+        /// Since when it holds.
+        since: SimTime,
+    },
+    /// It pages.
+    Firing {
+        /// Since when it fires.
+        since: SimTime,
+    },
+    /// It fired, and its condition does not hold any more.
+    Resolved {
+        /// Since when.
+        since: SimTime,
+    },
+}
+
+impl AlertState {
+    /// One word for people.
+    pub const fn word(self) -> &'static str {
+        match self {
+            Self::Inactive => "inactive",
+            Self::Pending { .. } => "pending",
+            Self::Firing { .. } => "FIRING",
+            Self::Resolved { .. } => "resolved",
+        }
+    }
+}
+
+/// One time that an alert fired.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Page {
+    /// Which alert, by its place in the plan.
+    pub alert: usize,
+    /// When it fired.
+    pub fired: SimTime,
+    /// When it was resolved.
+    pub resolved: Option<SimTime>,
+}
+
+/// How a step of the playbook stands.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct StepState {
+    /// When it was told.
+    pub opened: Option<SimTime>,
+    /// When what it asks for was done; at once where it asks for nothing.
+    pub done: Option<SimTime>,
+    /// When its time ran out.
+    pub missed: Option<SimTime>,
+}
+
+/// How the rehearsal stands.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Verdict {
+    /// Undecided.
+    #[default]
+    UnderWay,
+    /// All that had to be reached is.
+    Won {
+        /// Since when all of it held.
+        since: SimTime,
+        /// When it had held for long enough.
+        at: SimTime,
+    },
+    /// It was not reached.
+    Lost {
+        /// When that was clear.
+        at: SimTime,
+        /// Why.
+        how: Loss,
+    },
+}
+
+/// How a rehearsal is lost.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Loss {
+    /// Time ran out.
+    TooLate,
+    /// The person gave up.
+    GaveUp,
+}
+
+/// How one goal stands.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct GoalState {
+    /// Since when it holds.
+    pub since: Option<SimTime>,
+    /// Whether it has held for long enough.
+    pub is_reached: bool,
+    /// The last figure, or number of events.
+    pub seen: Option<f64>,
+}
+
+/// A rehearsal while time passes.
+#[derive(Clone, Debug)]
+pub struct Rehearsal {
+    playbook: Arc<Playbook>,
+    /// Only for programs that ask for it.
+    summary: Arc<Plan>,
+    config: Arc<Config>,
+    alerts: Vec<(Watch, AlertState)>,
+    pages: Vec<Page>,
+    steps: Vec<Progress>,
+    goals: Vec<Watch>,
+    referee: Referee,
+    /// Entries of the command log that have been evaluated.
+    taken: usize,
+    /// Records that were acknowledged later than the objective allows.
+    late: u64,
+    /// The chain of the first page that has one, for the debrief.
+    chains: Vec<Chain>,
+    verdict: Verdict,
+    /// The last sample.
+    now: SimTime,
+}
+
+impl Rehearsal {
+    /// A rehearsal at time zero. Starts sampling the metrics that its conditions need.
+    pub(crate) fn open(
+        playbook: &Arc<Playbook>,
+        summary: &Arc<Plan>,
+        insight: &mut Insight,
+        config: &Arc<Config>,
+    ) -> Self {
+        let mut watch = |it: &Check| Watch::new(it.predicate.clone(), insight, config);
+        let alerts = playbook.alerts.iter();
+        let alerts = alerts.map(|it| (watch(&it.check), AlertState::Inactive));
+        let alerts = alerts.collect();
+        let steps = playbook.steps.iter().map(|step| Progress {
+            trigger: match &step.opens {
+                Opening::When(check) => Some(watch(check)),
+                Opening::AtPage | Opening::At(_) => None,
+            },
+            requirement: match &step.require {
+                Some(Task::State(check)) => Some(watch(check)),
+                _ => None,
+            },
+            state: StepState::default(),
+        });
+        let steps = steps.collect();
+        let goals = playbook.victory.iter().map(|it| watch(&it.check)).collect();
+        Self {
+            playbook: Arc::clone(playbook),
+            summary: Arc::clone(summary),
+            config: Arc::clone(config),
+            alerts,
+            pages: Vec::new(),
+            steps,
+            goals,
+            referee: Referee::new(playbook),
+            taken: 0,
+            late: 0,
+            chains: Vec::new(),
+            verdict: Verdict::UnderWay,
+            now: SimTime::ZERO,
+        }
+    }
+
+    // === What the world did ===
+
+    /// Commands have named more producers or topics.
+    pub fn follow_config(&mut self, config: &Arc<Config>) {
+        self.config = Arc::clone(config);
+    }
+
+    /// Sets the bad records that the error budget of its debrief leaves out.
+    pub(crate) fn set_unavoidable(&mut self, records: u64) {
+        Arc::make_mut(&mut self.playbook).unavoidable = records;
+    }
+
+    /// Takes what the engine said since the last time.
+    pub(crate) fn observe_batch(&mut self, output: &EventBatch, focus: &Focus) {
+        if let Some(objective) = self.playbook.objective {
+            let late = output.flows.iter().filter_map(|flow| match flow {
+                Flow::Acknowledged(batch) if objective.within < batch.at.since(batch.created) => {
+                    focus
+                        .counts(batch.producer)
+                        .then_some(u64::from(batch.records))
+                }
+                _ => None,
+            });
+            self.late += late.sum::<u64>();
+        }
+        for event in &output.events {
+            self.observe_event(event.into());
+        }
+    }
+
+    fn observe_event(&mut self, event: Event<'_>) {
+        let alerts = self.alerts.iter_mut().map(|(watch, _)| watch);
+        let steps = self
+            .steps
+            .iter_mut()
+            .flat_map(|step| [&mut step.trigger, &mut step.requirement]);
+        for watch in alerts.chain(steps.flatten()).chain(&mut self.goals) {
+            watch.observe(event, &self.config);
+        }
+    }
+
+    /// Evaluates the present sample, and what was typed before it.
+    pub(crate) fn evaluate(
+        &mut self,
+        insight: &Insight,
+        attempt: &Attempt,
+        simulation: &Simulation,
+    ) {
+        let now = simulation.now();
+        self.now = now;
+        let pages = self.pages.len();
+        self.sample_alerts(insight, now);
+        if self.chains.is_empty() && self.verdict == Verdict::UnderWay {
+            let mut new = self.pages[pages..].iter();
+            let chain = new.find_map(|page| self.ask_why(page, attempt, insight, simulation));
+            self.chains.extend(chain);
+        }
+        let firing = self.firing();
+        let entries = attempt.log.entries().get(self.taken..).unwrap_or_default();
+        let entries = &entries[..entries.partition_point(|it| it.at < now)];
+        self.taken += entries.len();
+        // An escalation counts from the team's reply, or its step would show that it is right.
+        let past = attempt.log.until(now).iter();
+        let replied = past.filter(|it| it.request.is_some() && !it.is_in_progress(now));
+        let counted = entries.iter().filter(|it| it.request.is_none());
+        let counted: Vec<&Entry> = counted.chain(replied).collect();
+        let sample = Sample {
+            now,
+            insight,
+            firing: &firing,
+            entries: &counted,
+            has_begun: self.called_at().is_some(),
+            counts_early: attempt.mode == Mode::Operator,
+        };
+        for (index, step) in self.playbook.steps.iter().enumerate() {
+            let is_unblocked = step.after.is_none_or(|earlier| {
+                let state = self.steps[earlier].state;
+                let is_optional = self.playbook.steps[earlier].is_optional;
+                state.done.or(state.missed).is_some() || is_optional && state.opened.is_some()
+            });
+            self.steps[index].sample(step, is_unblocked, &sample);
+        }
+        let moment = (sample.has_begun, firing.as_slice());
+        self.referee
+            .sample(&mut self.goals, (insight, simulation), moment);
+        self.verdict = self.verdict_after(entries);
+        if self.verdict == Verdict::UnderWay {
+            self.verdict = self.judged(now);
+        }
+    }
+
+    /// The run goes no further: decides what is still open.
+    pub(crate) fn conclude(&mut self, entries: &[Entry], now: SimTime) {
+        self.verdict = self.verdict_after(entries);
+        if self.verdict != Verdict::UnderWay || self.playbook.victory.is_empty() {
+            return;
+        }
+        let late = Verdict::Lost {
+            at: now,
+            how: Loss::TooLate,
+        };
+        // What nobody was paged for was prevented.
+        self.verdict = match self.all_reached(now) {
+            Some(since) if self.pages.is_empty() => Verdict::Won { since, at: now },
+            _ => late,
+        };
+    }
+
+    // === What can be read ===
+
+    pub(crate) fn playbook(&self) -> &Playbook {
+        &self.playbook
+    }
+
+    /// When the operator was called: at the first page, or when an incident without alerts begins.
+    pub(crate) fn called_at(&self) -> Option<SimTime> {
+        let has_begun = self.playbook.alerts.is_empty() && self.playbook.begins <= self.now;
+        let page = self.pages.first().map(|page| page.fired);
+        page.or(has_begun.then_some(self.playbook.begins))
+    }
+
+    /// The verdict so far. Giving up loses at once, before the next sample.
+    pub(crate) fn verdict_after(&self, entries: &[Entry]) -> Verdict {
+        let gave_up = entries.iter().find(|it| it.kind == Kind::GaveUp);
+        match (self.verdict, gave_up) {
+            (Verdict::UnderWay, Some(entry)) => Verdict::Lost {
+                at: entry.at,
+                how: Loss::GaveUp,
+            },
+            (verdict, _) => verdict,
+        }
+    }
+
+    /// How an alert stands, by its place in the plan.
+    pub fn alert(&self, place: usize) -> AlertState {
+        self.alerts
+            .get(place)
+            .map_or(AlertState::Inactive, |(_, state)| *state)
+    }
+
+    /// The last figure that an alert looked at.
+    pub fn alert_seen(&self, place: usize) -> Option<f64> {
+        self.alerts.get(place).and_then(|(watch, _)| watch.seen())
+    }
+
+    /// The times that alerts fired, oldest first.
+    pub fn pages(&self) -> &[Page] {
+        &self.pages
+    }
+
+    /// How a step stands, by its place in the plan.
+    pub fn step(&self, place: usize) -> StepState {
+        self.steps
+            .get(place)
+            .map_or_else(StepState::default, |step| step.state)
+    }
+
+    /// Whether a step is shown as done. A change that no step waits for restores the service, so
+    /// it is done only when the goals hold.
+    pub(crate) fn is_step_complete(&self, index: usize) -> bool {
+        let (steps, is_won) = (
+            &self.playbook.steps,
+            matches!(self.verdict, Verdict::Won { .. }),
+        );
+        let restores = |step: &PlaybookStep| {
+            step.requires_change()
+                && (step.is_optional || steps.iter().all(|it| it.after != Some(index)))
+        };
+        let is_open =
+            !is_won && !self.playbook.victory.is_empty() && steps.get(index).is_some_and(restores);
+        self.step(index).done.is_some() && !is_open
+    }
+
+    fn step_states(&self) -> impl Iterator<Item = (&PlaybookStep, StepState)> {
+        let states = self.steps.iter().map(|it| it.state);
+        self.playbook.steps.iter().zip(states)
+    }
+
+    /// The names of the goals that have not held for long enough.
+    pub(crate) fn unmet_goals(&self) -> impl Iterator<Item = &str> {
+        let goals = self.playbook.victory.iter().zip(&self.goals);
+        let unmet = goals.filter(|(goal, watch)| !watch.holds(goal.check.hold, self.now));
+        unmet.map(|(goal, _)| goal.name.as_str())
+    }
+
+    /// How a goal stands, by its place in the plan.
+    pub fn goal(&self, place: usize) -> Option<GoalState> {
+        let (watch, goal) = (self.goals.get(place)?, self.playbook.victory.get(place)?);
+        Some(GoalState {
+            since: watch.since(),
+            is_reached: watch.holds(goal.check.hold, self.now),
+            seen: watch.seen(),
+        })
+    }
+
+    /// Records that were acknowledged later than the objective allows.
+    pub fn late(&self) -> u64 {
+        self.late
+    }
+
+    /// When the rehearsal is lost, at the latest.
+    pub fn deadline(&self) -> SimTime {
+        let end = SimTime::ZERO + self.config.duration;
+        self.playbook.deadline.unwrap_or(end).min(end)
+    }
+
+    /// How long a step's requirement may still take.
+    pub fn time_left(&self, place: usize) -> Option<SimSpan> {
+        let state = self.step(place);
+        let (opened, before) = (state.opened?, self.playbook.steps.get(place)?.before?);
+        let is_open = state.done.is_none() && state.missed.is_none();
+        is_open.then(|| (opened + before).since(self.now))
+    }
+
+    /// The untaken hints of the steps that are open, or that only wait for an earlier step. Those
+    /// of steps that are not done come first.
+    pub(crate) fn available_hints(&self, entries: &[Entry]) -> Vec<(HintId, &str)> {
+        let mut hints = Vec::new();
+        for (index, (step, state)) in self.step_states().enumerate() {
+            if state.opened.is_some() || step.opens_at_page() && self.called_at().is_some() {
+                let texts = step.hints.iter().enumerate();
+                hints.extend(texts.map(|(hint, text)| (HintId { step: index, hint }, &**text)));
+            }
+        }
+        hints.retain(|(id, _)| entries.iter().all(|it| it.kind != Kind::Hint(*id)));
+        hints.stable_sort_by_key(|(id, _)| self.step(id.step).done.is_some());
+        hints
+    }
+
+    /// The chain from the first page with a known cause to its fault; at most one.
+    pub fn chains(&self) -> &[Chain] {
+        &self.chains
+    }
+
+    // === Inside ===
+
+    fn ask_why(
+        &self,
+        page: &Page,
+        attempt: &Attempt,
+        insight: &Insight,
+        simulation: &Simulation,
+    ) -> Option<Chain> {
+        let (subjects, since) = page::describe(&self.alerts[page.alert].0, insight, &self.config);
+        let scheduled = attempt.log.entries().iter().flat_map(|it| &it.scheduled);
+        let paged = Paged {
+            alert: &self.playbook.alerts[page.alert].name,
+            subjects,
+            since,
+            begins: self.playbook.begins,
+            operated: scheduled.map(|it| it.at).collect(),
+        };
+        of_page(&paged, simulation, insight)
+    }
+
+    fn firing(&self) -> Vec<bool> {
+        let states = self.alerts.iter();
+        states
+            .map(|(_, state)| matches!(state, AlertState::Firing { .. }))
+            .collect()
+    }
+
+    fn sample_alerts(&mut self, insight: &Insight, now: SimTime) {
+        let plan = &self.playbook;
+        for (place, ((watch, state), rule)) in self.alerts.iter_mut().zip(&plan.alerts).enumerate()
+        {
+            // An alert looks at figures and events, not at other alerts.
+            watch.sample(insight, (now, &[]));
+            let fires = watch.holds(rule.check.hold, now);
+            *state = match (*state, watch.since()) {
+                (AlertState::Firing { since }, _) if fires => AlertState::Firing { since },
+                (AlertState::Firing { .. }, _) => {
+                    let mut pages = self.pages.iter_mut().rev();
+                    if let Some(page) = pages.find(|page| page.alert == place) {
+                        page.resolved = Some(now);
+                    }
+                    AlertState::Resolved { since: now }
+                }
+                (_, Some(_)) if fires => {
+                    // A team's rule can fire all the time, as a watchdog does.
+                    let is_unrelated =
+                        watch.is_rule() && !plan.victory.is_empty() && now <= plan.begins;
+                    if self.pages.len() < PAGES_MAX && !is_unrelated {
+                        self.pages.push(Page {
+                            alert: place,
+                            fired: now,
+                            resolved: None,
+                        });
+                    }
+                    AlertState::Firing { since: now }
+                }
+                (_, Some(since)) => AlertState::Pending { since },
+                (AlertState::Resolved { since }, None) => AlertState::Resolved { since },
+                (_, None) if self.pages.iter().any(|page| page.alert == place) => {
+                    AlertState::Resolved { since: now }
+                }
+                (_, None) => AlertState::Inactive,
+            };
+        }
+    }
+
+    /// Since when everything holds, if all of it has held for long enough. What held before the
+    /// first page says nothing, so the time that something has to hold begins there.
+    fn all_reached(&self, now: SimTime) -> Option<SimTime> {
+        let page = self.pages.first().map(|page| page.fired);
+        let from = page.unwrap_or(self.playbook.begins);
+        let goals = self.goals.iter().zip(&self.playbook.victory);
+        let mut all_since = from;
+        for (watch, goal) in goals {
+            let since = watch.since()?.max(from);
+            if now.since(since) < goal.check.hold {
+                return None;
+            }
+            all_since = all_since.max(since);
+        }
+        Some(all_since)
+    }
+
+    fn judged(&self, now: SimTime) -> Verdict {
+        let plan = &self.playbook;
+        if plan.victory.is_empty() || now < plan.begins {
+            return Verdict::UnderWay;
+        }
+        let first_page = self.pages.first().map(|page| page.fired);
+        let can_be_won = first_page.is_some() || plan.alerts.is_empty();
+        let reached = can_be_won.then(|| self.all_reached(now)).flatten();
+        match reached {
+            Some(since) => Verdict::Won { since, at: now },
+            None if self.deadline() <= now && first_page.is_some() => Verdict::Lost {
+                at: now,
+                how: Loss::TooLate,
+            },
+            None => Verdict::UnderWay,
+        }
+    }
+}

@@ -1,0 +1,403 @@
+//! From a checked tree to what the engine is built from: everything that values mean together.
+//!
+//! Invariant: whatever comes out without a problem keeps the promises of [`crate::sim::config`].
+//! What is wrong is said and stands in as something harmless, so that the rest is still checked.
+
+pub(super) mod challenge;
+mod cluster;
+mod compression;
+pub(super) mod config_file;
+mod consumer;
+mod dialect;
+mod environment;
+mod expect;
+mod focus;
+mod keys;
+mod load;
+mod metric;
+mod narration;
+mod playbook;
+mod producer;
+pub(super) mod prometheus;
+mod quota;
+mod rdkafka;
+mod rehearsal;
+mod replicas;
+mod script;
+mod settings;
+mod shell;
+mod source;
+mod timeline;
+mod topic;
+mod values;
+mod version;
+
+use std::sync::Arc;
+
+use crate::compact::SortedMap;
+use crate::insight::expect::spec::Spec;
+use crate::insight::exposition::Naming;
+use crate::insight::monitor;
+use crate::kafka::version::KafkaVersion;
+use crate::rehearsal::narration::Caption;
+use crate::rehearsal::plan::Plan;
+use crate::rehearsal::playbook::Playbook;
+use crate::sim::command::operation::commands_of;
+use crate::sim::config::environment::Environment;
+use crate::sim::config::focus::Focus;
+use crate::sim::config::{
+    Added, BROKERS_MAX, BrokerConfig, CONSUMERS_MAX, Config, DURATION_MAX, Peer, TOPICS_MAX,
+    TopicConfig,
+};
+use crate::sim::extension::Setup;
+use crate::sim::extension::groups::GroupSetup;
+use crate::sim::ids::{BrokerIndex, TopicIndex};
+use crate::sim::time::{SimSpan, SimTime};
+
+use super::Overrides;
+use super::challenge::Challenge;
+use super::problem::{Findings, Problem};
+use super::read::Fields;
+use super::sources::Sources;
+use super::tree::{Place, SourceId};
+use super::view::View;
+use dialect::Dialect;
+
+/// Keys and sampled sizes of all producers together at most.
+pub const LOAD_ENTRIES_MAX: usize = 4_000_000;
+/// Bytes of the keys of all loads together at most.
+const KEY_BYTES_MAX: usize = 256 << 20;
+/// The finest sampling of figures.
+pub const SAMPLE_MIN: SimSpan = SimSpan::from_millis(1);
+
+/// What a scenario lowers to.
+pub(crate) struct Lowered {
+    pub(crate) setup: Setup,
+    pub(crate) expectations: Vec<Spec>,
+    pub(crate) plan: Option<Arc<Plan>>,
+    pub(crate) playbook: Playbook,
+    pub(crate) view: View,
+    pub(crate) shell: crate::shell::Profile,
+    pub(crate) narration: Vec<Caption>,
+    pub(crate) challenge: Option<Challenge>,
+    pub(crate) monitor: Arc<monitor::Setup>,
+    pub(crate) naming: Naming,
+}
+
+/// What the parts of a scenario share while they are lowered.
+struct World<'w> {
+    findings: &'w mut Findings,
+    sources: &'w mut Sources,
+    /// The file that the scenario was loaded from: the folder for `--set`'s paths.
+    main: SourceId,
+    kafka: KafkaVersion,
+    /// The default version of Java clients.
+    java: KafkaVersion,
+    duration: SimSpan,
+    brokers: Vec<BrokerConfig>,
+    topics: Vec<TopicConfig>,
+    initial_leaders: SortedMap<TopicIndex, Vec<BrokerIndex>>,
+    environment: Environment,
+    /// Of `[cluster] link`.
+    round_trip: SimSpan,
+    /// Whether the timeline adds any ACL.
+    adds_acls: bool,
+    producers: Vec<String>,
+    /// Consumer groups with the number of their members.
+    groups: Vec<(String, u16)>,
+    group_setup: GroupSetup,
+    /// Keys and sampled values that may still be used, of [`LOAD_ENTRIES_MAX`].
+    entries_left: usize,
+    key_bytes_left: usize,
+    /// Payload samples that were read: loads share them.
+    samples: Vec<values::ReadSample>,
+    keys: keys::shared::SharedKeys,
+    monitor: Arc<monitor::Setup>,
+    /// The clients that conditions name.
+    watched_clients: Vec<Peer>,
+}
+
+/// Lowers a whole tree.
+pub(crate) fn lower(
+    root: Fields<'_>,
+    overrides: &Overrides,
+    (sources, main): (&mut Sources, SourceId),
+    findings: &mut Findings,
+) -> Option<Lowered> {
+    let scenario = root.table("scenario")?;
+    check_counts(root, findings)?;
+    let mut world = World::new(&scenario, (sources, main), findings);
+    let sample = world.times(&scenario);
+    version::brokers(&mut world, &scenario);
+    version::check_features(&mut world, root);
+    cluster::brokers(&mut world, root);
+    let plans = producer::plan(&mut world, root);
+    consumer::groups(&mut world, root);
+    topic::topics(&mut world, root);
+    let link = cluster::default_link(&mut world, root);
+    let links = cluster::links(&mut world, root, link);
+    let lower_plan = |plan| producer::producers(&mut world, plan);
+    let mut producers: Vec<_> = plans.iter().flat_map(lower_plan).collect();
+    world.findings.producer = None;
+    let (groups, consumers) = consumer::consumers(&mut world, root, &mut producers);
+    topic::histories(&mut world, root, &producers);
+    let config = Config {
+        seed: overrides.seed.or(scenario.whole("seed")).unwrap_or(1),
+        duration: overrides.until.unwrap_or(world.duration),
+        kafka: world.kafka,
+        start_epoch_ms: scenario.instant("start").unwrap_or(0),
+        sample,
+        brokers: world.brokers.clone(),
+        links,
+        link,
+        topics: world.topics.clone(),
+        producers,
+        groups,
+        consumers,
+        quotas: quota::quotas(&mut world, root),
+        timeline: Vec::new(),
+        transactions: cluster::transactions(root, world.kafka),
+        controllers: cluster::controllers(&mut world, root),
+        moved_leader: cluster::moved_leader(root, world.kafka),
+        added: Added::default(),
+    };
+    let focus = Focus::exact(plans.iter().filter_map(producer::Plan::service).collect());
+    Some(lower_run(world, root, overrides, config, focus))
+}
+
+/// Lowers what refers to the cluster and its clients: commands, expectations and presentation.
+fn lower_run(
+    mut world: World<'_>,
+    root: Fields<'_>,
+    overrides: &Overrides,
+    mut config: Config,
+    focus: Focus,
+) -> Lowered {
+    environment::acls(&mut world, root);
+    let timeline = timeline::timeline(&mut world, root, &mut config);
+    environment::default_acls(&mut world, root, &config);
+    environment::check_protocols(&mut world, root, &config);
+    config.timeline = commands_of(&timeline);
+    if let Err(why) = config.check_buffer_limit([]) {
+        world.problem(Problem::new(why));
+    }
+    compression::curves(&mut world, root, &mut config);
+    let expectations = expect::expectations(&mut world, root, &config);
+    let mut translated = None;
+    let (root, naming) = prometheus::lower(&mut world, root, &mut translated, config.sample);
+    let first = timeline.first().map_or(SimTime::ZERO, |(at, _)| *at);
+    let playbook = rehearsal::playbook(&mut world, root, &config, first);
+    let (view, narration) =
+        narration::lower(&mut world, root, overrides, &config, playbook.as_ref());
+    let challenge = challenge::lower(&mut world, root, &config, overrides);
+    let shell = shell::lower(&mut world, root, &config);
+    let mut setup = Setup {
+        config: Arc::new(config),
+        timeline,
+        initial_leaders: std::mem::take(&mut world.initial_leaders),
+        environment: std::mem::take(&mut world.environment),
+        groups: std::mem::take(&mut world.group_setup),
+        focus,
+        external: None,
+    };
+    focus::lower(&mut world, root, &mut setup, playbook.as_ref());
+    focus::check(&mut world, &root.tables("expect"), &expectations, &setup);
+    Lowered {
+        challenge,
+        shell,
+        setup,
+        expectations,
+        plan: playbook.as_ref().map(Plan::summarizing).map(Arc::new),
+        playbook: playbook.unwrap_or_default(),
+        view,
+        narration,
+        monitor: world.monitor,
+        naming,
+    }
+}
+
+/// Checked first, because lowering compares these tables with each other.
+fn check_counts(root: Fields<'_>, findings: &mut Findings) -> Option<()> {
+    for (key, most) in [("broker", BROKERS_MAX), ("consumer", CONSUMERS_MAX)] {
+        if let Some(extra) = root.items(key).get(most) {
+            findings.problem(too_many(&format!("{key}s"), most, extra.place));
+            return None;
+        }
+    }
+    Some(())
+}
+
+impl<'w> World<'w> {
+    fn new(
+        scenario: &Fields<'_>,
+        (sources, main): (&'w mut Sources, SourceId),
+        findings: &'w mut Findings,
+    ) -> Self {
+        Self {
+            findings,
+            sources,
+            main,
+            kafka: scenario.version("kafka").unwrap_or(KafkaVersion::DEFAULT),
+            java: KafkaVersion::DEFAULT,
+            duration: SimSpan::ZERO,
+            brokers: Vec::new(),
+            topics: Vec::new(),
+            initial_leaders: SortedMap::new(),
+            environment: Environment::default(),
+            round_trip: SimSpan::ZERO,
+            adds_acls: false,
+            producers: Vec::new(),
+            groups: Vec::new(),
+            group_setup: GroupSetup::default(),
+            entries_left: LOAD_ENTRIES_MAX,
+            key_bytes_left: KEY_BYTES_MAX,
+            samples: Vec::new(),
+            keys: SortedMap::new(),
+            monitor: Arc::default(),
+            watched_clients: Vec::new(),
+        }
+    }
+
+    fn problem(&mut self, problem: Problem) {
+        self.findings.problem(problem);
+    }
+
+    /// Checks the run's length, and answers with the time between samples.
+    fn times(&mut self, scenario: &Fields<'_>) -> SimSpan {
+        self.duration = scenario.duration("duration").unwrap_or(DURATION_MAX);
+        let place = scenario.place_of("duration");
+        if self.duration == SimSpan::ZERO {
+            self.problem(zero(scenario, "duration"));
+        }
+        if self.duration > DURATION_MAX {
+            let days = DURATION_MAX.as_seconds() / 86_400.0;
+            let label = format!("the maximum is {days} days");
+            self.problem(Problem::new("`duration` is too long").at(place, label));
+        }
+        let sample = scenario
+            .duration("sample")
+            .unwrap_or(SimSpan::from_millis(100));
+        if sample < SAMPLE_MIN {
+            let label = "the minimum is 1ms";
+            let place = scenario.place_of("sample");
+            self.problem(Problem::new("`sample` is too short").at(place, label));
+            return SAMPLE_MIN;
+        }
+        sample
+    }
+
+    /// A moment of the run; `None`, with a problem, when it comes after the end.
+    fn moment(&mut self, fields: &Fields<'_>, name: &str) -> Option<SimTime> {
+        let span = fields.duration(name)?;
+        if span > self.duration {
+            let end = crate::command::units::show_duration(self.duration);
+            self.problem(
+                Problem::new(format!("`{name}` is after the end of the run"))
+                    .at(fields.place_of(name), format!("the run ends at {end}")),
+            );
+            return None;
+        }
+        Some(SimTime::ZERO + span)
+    }
+
+    /// The topic with this name; a name that the cluster does not have becomes an unknown topic.
+    fn topic(&mut self, name: &str, place: Place, dialect: Dialect) -> TopicIndex {
+        self.topic_that(name, place, dialect.of_unknown_topic())
+    }
+
+    /// The same, where a topic that is missing means something else.
+    fn topic_that(&mut self, name: &str, place: Place, waits: &str) -> TopicIndex {
+        if let Some(at) = self.topics.iter().position(|topic| topic.name == name) {
+            return TopicIndex(at as u16);
+        }
+        if self.topics.len() >= 2 * TOPICS_MAX {
+            self.problem(too_many(
+                "topics, including undeclared ones",
+                2 * TOPICS_MAX,
+                place,
+            ));
+            return TopicIndex(0);
+        }
+        let known = self.topics.iter().filter(|topic| topic.existing.is_some());
+        let near = crate::text::strings::nearest(name, known.map(|topic| topic.name.as_str()));
+        let note = Problem::new(format!("topic `{name}` does not exist"))
+            .at(place, waits)
+            .maybe(near);
+        self.findings.note(note);
+        self.topics.push(TopicConfig {
+            name: name.to_owned(),
+            existing: None,
+        });
+        TopicIndex((self.topics.len() - 1) as u16)
+    }
+
+    /// Takes some of the keys and sizes that all loads share; `false` when they are used up.
+    fn take_entries(&mut self, count: usize, place: Place) -> bool {
+        if count <= self.entries_left {
+            self.entries_left -= count;
+            return true;
+        }
+        let title = format!("more than {LOAD_ENTRIES_MAX} keys and sampled sizes");
+        self.problem(
+            Problem::new(title)
+                .at(place, format!("this adds {count}"))
+                .hint("use fewer keys, or fewer loads"),
+        );
+        self.entries_left = 0;
+        false
+    }
+
+    /// Reserves memory for keys before they are generated.
+    fn take_key_bytes(&mut self, bytes: usize, place: Place) -> Option<()> {
+        let left = self.key_bytes_left.checked_sub(bytes);
+        if left.is_none() {
+            let problem = Problem::new(format!(
+                "keys exceed the limit of {} MiB per scenario",
+                KEY_BYTES_MAX >> 20
+            ));
+            self.problem(
+                problem
+                    .at(place, format!("these need {} MiB", bytes >> 20))
+                    .hint("use fewer or shorter keys"),
+            );
+        }
+        self.key_bytes_left = left?;
+        Some(())
+    }
+
+    /// The file that a value stands in, as the start of relative paths.
+    fn home(&self, place: Place) -> SourceId {
+        if self.is_override(place) {
+            self.main
+        } else {
+            place.source
+        }
+    }
+
+    /// Whether a value comes from `--set` or a `set` entry.
+    fn is_override(&self, place: Place) -> bool {
+        self.sources.path(place.source) == super::set::SHOWN_AS
+    }
+}
+
+/// Names that a producer cannot have: they mean something else in commands.
+fn is_reserved(name: &str) -> bool {
+    name == "controller" || name.bytes().all(|byte| byte.is_ascii_digit())
+}
+
+/// The problem of a key whose value is zero.
+fn zero(fields: &Fields<'_>, key: &str) -> Problem {
+    Problem::new(format!("`{key}` is zero")).at(fields.place_of(key), "must be greater than 0")
+}
+
+/// The problem of a key that is set together with `at`.
+fn conflicts_with_at(fields: &Fields<'_>, key: &str) -> Problem {
+    Problem::new(format!("`{key}` cannot be used with `at`"))
+        .at(fields.place_of(key), "")
+        .at(fields.place_of("at"), "")
+}
+
+/// A problem about a limit over all of something.
+fn too_many(what: &str, most: usize, place: Place) -> Problem {
+    Problem::new(format!("too many {what}")).at(place, format!("the maximum is {most}"))
+}

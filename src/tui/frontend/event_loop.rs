@@ -1,0 +1,356 @@
+//! The loop behind the screen. One line waits; everything after it is synchronous: input becomes a
+//! message, the message changes the model, effects go to the session, a frame is drawn.
+
+use std::collections::VecDeque;
+use std::io;
+
+use crossterm::event::{KeyEvent, MouseEvent, MouseEventKind};
+use ratatui::buffer::Buffer;
+use tokio::time::Instant;
+
+use crate::session::{Memory, Session};
+use crate::tui::frontend::input::{FRAME, Input, Inputs, signals};
+use crate::tui::frontend::launch::{Exit, Launch, Outcome, Start};
+use crate::tui::frontend::picker::{self, Choice, Picker};
+use crate::tui::frontend::terminal::Screen;
+use crate::tui::keys::mouse::{self, Grip};
+use crate::tui::run::Run;
+use crate::tui::state::model::{Origin, Rehearsing};
+use crate::tui::state::msg::{Effect, Msg};
+use crate::tui::state::settings::{Settings, Switch};
+use crate::tui::{frontend::busy, state::tour};
+use crate::wire::Server;
+
+/// Shows the dashboard until the user quits.
+pub(crate) fn dashboard(
+    start: Start,
+    launch: Launch<'_>,
+    server: Option<Server>,
+) -> io::Result<Outcome> {
+    let stage = match start {
+        Start::Picker => Stage::Pick(Box::new(Picker::new(launch.settings.looks()))),
+        Start::Run(session) => Stage::Run(welcome(*session, Origin::CommandLine, &launch)),
+        Start::Pair(both) => {
+            let [a, b] = *both;
+            let mut run = launch.open(a, Origin::CommandLine);
+            run.set_beside(b);
+            Stage::Run(run)
+        }
+    };
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .enable_all()
+        .build()?;
+    runtime.block_on(async {
+        // Signals must find their handlers before there is a terminal to give back.
+        let inputs = Inputs::open()?;
+        let screen = Screen::enter()?;
+        App {
+            screen,
+            stage,
+            launch,
+            server,
+            clock: None,
+            drawn: None,
+            grip: Grip::Free,
+            drag: None,
+            typed_ahead: VecDeque::new(),
+        }
+        .go(inputs)
+        .await
+    })
+}
+
+/// A run, with the tour where it is the first; not for who is on call, or has an audience.
+fn welcome(session: Session, origin: Origin, launch: &Launch<'_>) -> Box<Run> {
+    let mut run = launch.open(session, origin);
+    run.open_console();
+    let has_time = run.model.rehearsing == Rehearsing::Not
+        && run.model.lesson().is_none()
+        && !run.session.is_live()
+        && launch.settings.presenter == Switch::Off;
+    if has_time && launch.state.take_tour() {
+        tour::begin(&mut run.model);
+    }
+    run
+}
+
+/// What is on the screen.
+enum Stage {
+    /// The list of scenarios.
+    Pick(Box<Picker>),
+    /// A run.
+    Run(Box<Run>),
+}
+
+/// When the screen was drawn last, and whether anything changed since.
+#[derive(Clone, Copy, Debug)]
+struct Drawn {
+    at: Instant,
+    is_stale: bool,
+}
+
+struct App<'a> {
+    screen: Screen,
+    stage: Stage,
+    launch: Launch<'a>,
+    /// Set if real clients take part. It moves the run, in place of the pace.
+    server: Option<Server>,
+    /// When the last frame began, while simulated time passes.
+    clock: Option<Instant>,
+    drawn: Option<Drawn>,
+    grip: Grip,
+    /// Where the pointer was dragged last. Only that is followed, once a frame: a seek takes time.
+    drag: Option<MouseEvent>,
+    /// Input that arrived during a long command.
+    typed_ahead: VecDeque<Input>,
+}
+
+impl App<'_> {
+    async fn go(mut self, mut inputs: Inputs) -> io::Result<Outcome> {
+        // People see something before anything else takes time.
+        self.draw()?;
+        loop {
+            let input = match self.typed_ahead.pop_front() {
+                Some(input) => input,
+                None => inputs.next(self.next_frame()).await,
+            };
+            if let Some(exit) = self.take(input)? {
+                return Ok(self.leave(exit));
+            }
+            self.draw_if_due()?;
+        }
+    }
+
+    fn leave(self, exit: Exit) -> Outcome {
+        let (run, last_frame) = match self.stage {
+            Stage::Pick(_) => (None, None),
+            Stage::Run(run) => {
+                self.launch.close(&run);
+                let last_frame = (run.model.settings.leave_last_frame == Switch::On).then(|| {
+                    let mut area = self.screen.area();
+                    let mut frame = Buffer::empty(area);
+                    run.draw(&mut frame);
+                    // The footer's keys work no more, and the shell needs a line.
+                    area.height = area.height.saturating_sub(1);
+                    frame.resize(area);
+                    frame
+                });
+                (Some(run), last_frame)
+            }
+        };
+        Outcome {
+            exit,
+            run,
+            last_frame,
+        }
+    }
+
+    fn settings(&self) -> &Settings {
+        match &self.stage {
+            Stage::Run(run) => &run.model.settings,
+            Stage::Pick(_) => &self.launch.settings,
+        }
+    }
+
+    /// When the next frame is due; never when nothing moves and nothing changed.
+    fn next_frame(&self) -> Option<Instant> {
+        let drawn = self.drawn?;
+        if self.server.is_some() {
+            return Some(drawn.at);
+        }
+        let wanted = drawn.is_stale || self.is_moving();
+        wanted.then(|| drawn.at + FRAME)
+    }
+
+    fn is_moving(&self) -> bool {
+        matches!(&self.stage, Stage::Run(run) if run.is_moving())
+    }
+
+    fn take(&mut self, input: Input) -> io::Result<Option<Exit>> {
+        match input {
+            Input::Key(key) => match self.meaning(&key) {
+                Some(msg) => self.apply(msg),
+                None => Ok(None),
+            },
+            Input::Mouse(event) if matches!(event.kind, MouseEventKind::Drag(_)) => {
+                self.drag = Some(event);
+                self.changed();
+                Ok(None)
+            }
+            Input::Mouse(event) => self.point(event).map(|()| None),
+            Input::Paste(text) => self.apply(Msg::Paste(text)),
+            Input::Resized => self.apply(Msg::Resized),
+            Input::Frame => self.frame(),
+            Input::Suspended => self.apply(Msg::Suspend),
+            Input::Continued => {
+                self.clock = None;
+                self.screen.retake()?;
+                self.changed();
+                Ok(None)
+            }
+            Input::Ended(signal) => Ok(Some(Exit::Signal(signal))),
+            Input::Lost => Ok(Some(Exit::Signal(signals::HANG_UP))),
+        }
+    }
+
+    fn meaning(&self, key: &KeyEvent) -> Option<Msg> {
+        match &self.stage {
+            Stage::Pick(_) => Picker::meaning(key),
+            Stage::Run(run) => run.meaning(key),
+        }
+    }
+
+    fn point(&mut self, event: MouseEvent) -> io::Result<()> {
+        let messages = match &self.stage {
+            Stage::Pick(_) => Vec::from_iter(mouse::wheel(event)),
+            Stage::Run(run) => self.grip.meaning(event, &run.scene()),
+        };
+        messages
+            .into_iter()
+            .try_for_each(|msg| self.apply(msg).map(|_never_leaves| ()))
+    }
+
+    /// A frame's time has come: simulated time follows.
+    fn frame(&mut self) -> io::Result<Option<Exit>> {
+        if let (Some(server), Stage::Run(run)) = (&mut self.server, &mut self.stage) {
+            run.serve(server, FRAME);
+            self.changed();
+            return Ok(None);
+        }
+        if !self.is_moving() {
+            self.clock = None;
+            return Ok(None);
+        }
+        let now = Instant::now();
+        let elapsed = self.clock.map_or(FRAME, |before| now - before);
+        self.clock = Some(now);
+        self.apply(Msg::Frame(elapsed))
+    }
+
+    fn apply(&mut self, msg: Msg) -> io::Result<Option<Exit>> {
+        self.changed();
+        match &mut self.stage {
+            Stage::Pick(picker) => {
+                let choice = picker::update(picker, msg);
+                self.choose(choice)
+            }
+            Stage::Run(run) => {
+                let apply = || run.handle(msg, self.launch.load);
+                let (effects, meanwhile) = busy::supervised(apply);
+                self.typed_ahead.extend(meanwhile.inputs);
+                if meanwhile.has_drawn {
+                    // The run does not make up for the real time that the command took.
+                    self.clock = None;
+                    self.screen.clear()?;
+                }
+                // The next key may come before the next frame.
+                run.measure(self.screen.area());
+                self.perform(effects)
+            }
+        }
+    }
+
+    fn changed(&mut self) {
+        if let Some(drawn) = &mut self.drawn {
+            drawn.is_stale = true;
+        }
+    }
+
+    fn choose(&mut self, choice: Choice) -> io::Result<Option<Exit>> {
+        match choice {
+            Choice::None => Ok(None),
+            Choice::Quit => Ok(Some(Exit::Quit)),
+            Choice::Suspend => self.suspend(),
+            Choice::Clear => self.screen.clear().map(|()| None),
+            Choice::Run(name) => {
+                let variant = match &self.stage {
+                    Stage::Pick(picker) => picker.variant().cloned(),
+                    Stage::Run(_) => None,
+                };
+                match variant.map_or_else(|| (self.launch.load)(&name), Ok) {
+                    Ok(scenario) => {
+                        let session = Session::open(scenario, Memory::Snapshots);
+                        let run = welcome(session, Origin::Picker, &self.launch);
+                        self.clock = None;
+                        self.stage = Stage::Run(run);
+                    }
+                    Err(text) => {
+                        if let Stage::Pick(picker) = &mut self.stage {
+                            picker.trouble = Some(text);
+                        }
+                    }
+                }
+                Ok(None)
+            }
+        }
+    }
+
+    fn suspend(&mut self) -> io::Result<Option<Exit>> {
+        self.screen.suspend()?;
+        self.clock = None;
+        Ok(None)
+    }
+
+    /// Performs in order what a run leaves to the terminal.
+    fn perform(&mut self, effects: Vec<Effect>) -> io::Result<Option<Exit>> {
+        for effect in effects {
+            match (effect, &mut self.stage) {
+                (Effect::Quit, _) => return Ok(Some(Exit::Quit)),
+                (Effect::Clear, _) => self.screen.clear()?,
+                (Effect::Suspend, _) => {
+                    self.suspend()?;
+                }
+                (Effect::ToPicker, _) => self.back_to_picker(),
+                (Effect::Clipboard(text), _) => self.screen.copy(&text)?,
+                (Effect::Remember(line), Stage::Run(run)) => self.launch.remember(run, &line),
+                (Effect::Keep(setting), Stage::Run(run)) => self.launch.keep(run, setting),
+                // The run has performed all others.
+                _ => {}
+            }
+        }
+        Ok(None)
+    }
+
+    fn back_to_picker(&mut self) {
+        self.launch.settings = self.settings().clone();
+        let mut picker = Picker::new(self.launch.settings.looks());
+        if let Stage::Run(run) = &self.stage {
+            self.launch.close(run);
+            picker.select(&run.session.scenario().name);
+        }
+        self.stage = Stage::Pick(Box::new(picker));
+    }
+
+    fn draw_if_due(&mut self) -> io::Result<()> {
+        let due = self
+            .drawn
+            .is_none_or(|drawn| drawn.is_stale && drawn.at.elapsed() >= FRAME);
+        if due { self.draw() } else { Ok(()) }
+    }
+
+    fn draw(&mut self) -> io::Result<()> {
+        if let Some(drag) = self.drag.take() {
+            self.point(drag)?;
+        }
+        self.screen.listen_to_mouse(self.settings().mouse)?;
+        if let Stage::Run(run) = &mut self.stage {
+            if run.model.area != self.screen.area() {
+                run.measure(self.screen.area());
+            }
+            self.launch.publish(run);
+        }
+        let stage = &self.stage;
+        self.screen.draw(|buffer| match stage {
+            Stage::Pick(picker) => picker::draw(buffer, picker),
+            Stage::Run(run) => run.draw(buffer),
+        })?;
+        // A frame's time includes the engine's, or a slow run would idle between frames.
+        let began = self.clock.filter(|_| self.is_moving());
+        let began = began.filter(|began| self.drawn.is_some_and(|it| it.at < *began));
+        self.drawn = Some(Drawn {
+            at: began.unwrap_or_else(Instant::now),
+            is_stale: false,
+        });
+        Ok(())
+    }
+}

@@ -1,0 +1,213 @@
+//! What both faces, the dashboard and plain lines, take from their surroundings and give back.
+
+use std::path::Path;
+
+use ratatui::buffer::Buffer;
+
+use crate::command::words;
+use crate::insight::events::message::count;
+use crate::os::home::State;
+use crate::report::serve::Exporter;
+use crate::scenario::secrets::redact_override;
+use crate::scenario::{self, Loaded, Overrides, Paint, Source};
+use crate::secrets::is_scenario_path;
+use crate::session::Session;
+use crate::tui::run::{Loader, Run};
+use crate::tui::state::model::{Notice, Origin};
+use crate::tui::state::msg::Trouble;
+use crate::tui::state::pace::Speed;
+use crate::tui::state::prompt::Prompt;
+use crate::tui::state::settings::{Setting, Settings, file, word};
+
+/// What a front end is started with.
+pub(crate) struct Launch<'a> {
+    pub(crate) settings: Settings,
+    /// The speed at the start.
+    pub(crate) speed: Speed,
+    pub(crate) load: &'a Loader<'a>,
+    /// History, log, and whether the tour was seen.
+    pub(crate) state: &'a State,
+    /// Where changed settings are saved.
+    pub(crate) config_file: Option<&'a Path>,
+    pub(crate) exporter: Option<&'a Exporter>,
+}
+
+/// What is shown first.
+#[derive(Debug)]
+pub enum Start {
+    /// The list of scenarios.
+    Picker,
+    /// A run.
+    Run(Box<Session>),
+    /// Two runs beside each other.
+    Pair(Box<[Session; 2]>),
+}
+
+impl Start {
+    /// Opens these scenarios again with their overrides, and any other name from the library.
+    pub(crate) fn loader(&self) -> impl Fn(&str) -> Result<Loaded, String> + use<> {
+        let sessions = match self {
+            Self::Picker => &[],
+            Self::Run(one) => std::slice::from_ref(&**one),
+            Self::Pair(both) => &both[..],
+        };
+        let scenarios = sessions.iter().map(Session::scenario);
+        let named: Vec<_> = scenarios
+            .map(|one| (one.name.clone(), one.origin.clone()))
+            .collect();
+        move |name| {
+            let loaded = match named.iter().find(|(known, _)| known == name) {
+                Some((_, origin)) => scenario::open(origin.source.clone(), &origin.overrides),
+                None => scenario::open(Source::Embedded(name.to_owned()), &Overrides::default()),
+            };
+            loaded.map_err(|problems| problems.render(Paint::Plain))
+        }
+    }
+}
+
+/// What is left when the screen is.
+#[derive(Debug)]
+pub struct Outcome {
+    /// Why it was left.
+    pub exit: Exit,
+    /// The run that was shown then.
+    pub run: Option<Box<Run>>,
+    /// Its last frame, where that is to stay in the terminal.
+    pub last_frame: Option<Buffer>,
+}
+
+/// Why the screen was left.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Exit {
+    /// A person left.
+    Quit,
+    /// A signal asked for it.
+    Signal(i32),
+}
+
+impl Exit {
+    /// The exit code of the process: 0, or 128 and the signal.
+    pub fn code(self) -> u8 {
+        match self {
+            Self::Quit => 0,
+            Self::Signal(signal) => u8::try_from(128 + signal).unwrap_or(255),
+        }
+    }
+}
+
+impl Launch<'_> {
+    /// Puts a session before the person.
+    pub(crate) fn open(&self, session: Session, origin: Origin) -> Box<Run> {
+        let scenario = session.scenario();
+        self.state.log(&format!(
+            "kdrill {} runs {} with seed {}",
+            env!("CARGO_PKG_VERSION"),
+            scenario.name,
+            scenario.config.seed
+        ));
+        let notes = scenario
+            .path
+            .as_ref()
+            .filter(|_| !scenario.is_blind() && self.settings.lesson.is_none())
+            .map_or(0, |_| scenario.notes.len());
+        let mut run = Run::new(session, self.settings.clone(), self.speed, origin).briefed();
+        run.model.prompt = Prompt::after(self.state.history());
+        run.share_secrets();
+        if notes > 0 {
+            run.model.notice = Some(Notice::Done(format!(
+                "this scenario has {}; `kdrill check` lists them",
+                count(notes as u64, "note")
+            )));
+        }
+        if let Some(exporter) = self.exporter {
+            run.model.notice = Some(Notice::Done(format!(
+                "serving metrics at {}",
+                exporter.url()
+            )));
+        }
+        if let Some(text) = self.state.repair_history() {
+            run.model.notice = Some(Notice::Failed(Trouble::new(text)));
+        }
+        Box::new(run)
+    }
+
+    /// A frame of the run is shown.
+    pub(crate) fn publish(&self, run: &Run) {
+        if let Some(exporter) = self.exporter {
+            exporter.publish(&run.session);
+        }
+    }
+
+    /// A line was typed at the prompt.
+    pub(crate) fn remember(&self, run: &Run, line: &str) {
+        let secrets = &run.model.prompt.secrets;
+        // `password=$P` shows that an earlier `P=…` had a secret.
+        self.state
+            .forget(&|earlier| !secrets.disclosures(earlier).is_empty());
+        // The history file has one command per line.
+        if line.contains('\n') || !secrets.spans(line).is_empty() || overrides_secret(line) {
+            return;
+        }
+        self.state.remember(line);
+        self.state.log_command(run.session.now(), line);
+    }
+
+    /// Writes a setting into the configuration file, and says so.
+    pub(crate) fn keep(&self, run: &mut Run, setting: Setting) {
+        let failed = |text| Notice::Failed(Trouble::new(text));
+        run.model.notice = Some(match self.config_file {
+            None => failed(
+                "cannot locate the configuration directory: set HOME or XDG_CONFIG_HOME".to_owned(),
+            ),
+            Some(path) => match file::keep(path, setting, &run.model.settings) {
+                Ok(()) => Notice::Done(format!("saved {} to {}", word(&setting), path.display())),
+                Err(cause) => failed(format!("could not write {}: {cause}", path.display())),
+            },
+        });
+    }
+
+    /// The person leaves a run.
+    pub(crate) fn close(&self, run: &Run) {
+        let (now, digest) = (run.session.now(), run.session.digest());
+        self.state.log(&format!("{now} quit, digest {digest:016x}"));
+    }
+}
+
+/// Whether a line has a scenario's `PATH=VALUE` whose value the screen hides.
+fn overrides_secret(line: &str) -> bool {
+    words::split(line).unwrap_or_default().iter().any(|word| {
+        let path = word.text.split_once('=').map(|(path, _)| path);
+        path.is_some_and(is_scenario_path) && redact_override(&word.text) != word.text
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::session::Memory;
+    use crate::tui::state::msg::Msg;
+
+    #[test]
+    fn a_restart_keeps_everything_of_a_file_that_vanishes_after_loading() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("own.toml");
+        std::fs::write(&path, "extends = 'full-buffer'").unwrap();
+        let overrides = Overrides {
+            seed: Some(77),
+            ..Overrides::default()
+        };
+        let loaded = scenario::open(Source::Path(path.clone()), &overrides).unwrap();
+        let session = Session::open(loaded, Memory::Snapshots);
+        let load = Start::Run(Box::new(session.clone())).loader();
+        let mut run = Run::new(session, Settings::default(), Speed::REAL, Origin::Picker);
+
+        // `Scenario` cannot hold a view.
+        std::fs::write(&path, "extends = 'full-buffer'\nview.focus = 'ledger'").unwrap();
+        run.handle(Msg::Restart, &|name| {
+            load(name).inspect(|_| std::fs::remove_file(&path).unwrap())
+        });
+        assert!(!path.exists());
+        assert_eq!(run.session.view().focus.as_deref(), Some("ledger"));
+        assert_eq!(run.session.scenario().config.seed, 77);
+    }
+}

@@ -1,0 +1,220 @@
+//! Drawing the list of scenarios.
+
+use ratatui::buffer::Buffer;
+use ratatui::layout::{Position, Rect};
+use ratatui::style::Style;
+use ratatui::text::{Line, Span};
+use ratatui::widgets::{Clear, Widget};
+
+use super::{PATH, Picker, Section, preview};
+use crate::scenario::library::{Entry, heading};
+use crate::sim::time::SimTime;
+use crate::text::number;
+use crate::tui::keys::keymap::Context;
+use crate::tui::panel::footer::keys_line;
+use crate::tui::render::layout::{self, centered};
+use crate::tui::style::text;
+use crate::tui::style::theme::Theme;
+use crate::tui::widget::frame::{Grid, Title, inside};
+
+/// The list's share of the width, in percent, where a preview stands beside it.
+const LIST_PERCENT: u16 = 58;
+/// Cells for a level and a length of time at the end of a line.
+const LENGTH_CELLS: u16 = 10;
+
+/// Draws the list; returns where the cursor belongs.
+pub fn draw(buffer: &mut Buffer, picker: &Picker) -> Option<Position> {
+    let area = buffer.area;
+    let cursor = if layout::is_large_enough(area) {
+        Some(draw_whole(buffer, area, picker))
+    } else {
+        for (row, entry) in (0..area.height).zip(picker.matching()) {
+            let chosen = picker
+                .selected()
+                .is_some_and(|selected| selected.name == entry.name);
+            let style = if chosen {
+                picker.theme.styles.text.selected
+            } else {
+                Style::new()
+            };
+            text::put(buffer, area, (0, row), &text::visible(&entry.name), style);
+        }
+        None
+    };
+    picker.theme.finish(buffer);
+    cursor
+}
+
+fn draw_whole(buffer: &mut Buffer, area: Rect, picker: &Picker) -> Position {
+    let styles = picker.theme.styles;
+    let room = Rect {
+        x: area.x + 1,
+        width: area.width - 2,
+        ..area
+    };
+    let after = text::put(buffer, room, (0, 0), "kdrill", styles.text.subject);
+    let about = "rehearse Kafka producer incidents in simulated time";
+    text::put(buffer, room, (after + 2, 0), about, styles.text.plain);
+    let prompt = "find ";
+    let after = text::put(buffer, room, (0, 1), prompt, styles.text.dim);
+    let typed = text::visible(&picker.filter.text()).into_owned();
+    text::put(buffer, room, (after, 1), &typed, styles.text.accent);
+    if picker.filter.is_empty() {
+        let hint = "search by name, description or level, or paste an error message";
+        text::put(buffer, room, (after + 1, 1), hint, styles.text.dim);
+    }
+    let body = Rect {
+        y: area.y + 2,
+        height: area.height - 3,
+        ..area
+    };
+    let [list, preview] = places(body);
+    Grid::new(&picker.theme, &[list, preview], Some(list)).render(area, buffer);
+    draw_list(buffer, list, picker);
+    preview::draw(buffer, preview, picker);
+    draw_trouble(buffer, body, picker);
+    let mut line = Line::from(Span::raw(" "));
+    line.extend(keys_line(
+        &picker.theme,
+        Context::Picker,
+        None,
+        area.width - 1,
+    ));
+    text::put_line(buffer, area, area.height - 1, &line);
+    let before = text::width(&text::visible(&picker.filter.before_cursor()));
+    let x = (room.x + after + before).min(area.right() - 1);
+    Position { x, y: area.y + 1 }
+}
+
+/// The list, and the preview beside or below it.
+fn places(body: Rect) -> [Rect; 2] {
+    if body.width >= 100 {
+        layout::columns(body, LIST_PERCENT)
+    } else {
+        layout::rows(body, body.height * 55 / 100)
+    }
+}
+
+/// One line of the list: a category's heading, or a scenario.
+enum Row<'a> {
+    Category(&'a str),
+    Scenario(&'a Entry),
+}
+
+fn draw_list(buffer: &mut Buffer, outline: Rect, picker: &Picker) {
+    let theme = &picker.theme;
+    let matching = picker.matches();
+    let inside = inside(outline);
+    let mut rows = Vec::new();
+    let mut category = None;
+    let selected = picker.selected();
+    let mut chosen_row = 0;
+    for found in &matching {
+        let entry = found.entry;
+        let heading = found.run.map_or(heading(entry), |_| "for this error");
+        if category.replace(heading) != Some(heading) {
+            rows.push(Row::Category(heading));
+        }
+        if selected == Some(entry) {
+            chosen_row = rows.len();
+        }
+        rows.push(Row::Scenario(entry));
+    }
+    let height = usize::from(inside.height);
+    let first = (chosen_row + 1).saturating_sub(height);
+    for (line, (place, row)) in inside.rows().zip(rows.iter().enumerate().skip(first)) {
+        draw_row(buffer, line, theme, row, place == chosen_row);
+    }
+    if matching.is_empty() {
+        text::put(
+            buffer,
+            inside,
+            (0, 0),
+            "no matching scenarios",
+            theme.styles.text.dim,
+        );
+    }
+    let name = Line::from(Span::styled("Scenarios", theme.styles.frame.title_focused));
+    let count = format!(
+        "{} level, length   {} of {}",
+        theme.glyphs.step,
+        matching.len(),
+        picker.entries.len()
+    );
+    let value = Line::from(Span::styled(count, theme.styles.text.dim));
+    (&Title { theme, name, value }).render(outline, buffer);
+}
+
+fn draw_row(buffer: &mut Buffer, line: Rect, theme: &Theme, row: &Row<'_>, chosen: bool) {
+    let styles = theme.styles;
+    match row {
+        Row::Category(name) => {
+            text::put(buffer, line, (0, 0), &text::visible(name), styles.text.dim);
+        }
+        Row::Scenario(entry) => {
+            let style = if chosen {
+                styles.text.selected
+            } else {
+                styles.text.plain
+            };
+            let mark = if chosen { theme.glyphs.selected } else { " " };
+            text::put(buffer, line, (0, 0), mark, styles.text.accent);
+            let level = theme
+                .glyphs
+                .step
+                .repeat(entry.level.map_or(0, |level| level as usize + 1));
+            let length = format!(
+                "{level:<3} {:>5}",
+                number::moment(SimTime::ZERO + entry.duration)
+            );
+            let left = Rect {
+                width: line.width.saturating_sub(LENGTH_CELLS),
+                ..line
+            };
+            let after = text::put(buffer, left, (2, 0), &text::visible(&entry.name), style);
+            let title = match Section::of(entry) {
+                Section::Path(index) => {
+                    format!("{}. {}: {}", index + 1, PATH[index].1, entry.title)
+                }
+                _ => entry.title.clone(),
+            };
+            let title = text::visible(&title);
+            let start = after.max(22) + 1;
+            let room = left.width.saturating_sub(start);
+            let title = text::fit(&title, room, theme.glyphs.ellipsis);
+            text::put(buffer, left, (start, 0), &title, styles.text.dim);
+            text::put_right(buffer, line, 0, &length, styles.text.dim);
+        }
+    }
+}
+
+fn draw_trouble(buffer: &mut Buffer, body: Rect, picker: &Picker) {
+    let Some(trouble) = &picker.trouble else {
+        return;
+    };
+    let theme = &picker.theme;
+    let lines: Vec<&str> = trouble.lines().collect();
+    let height = u16::try_from(lines.len())
+        .unwrap_or(u16::MAX)
+        .saturating_add(2);
+    let outline = centered(body, 90, height);
+    Clear.render(outline, buffer);
+    Grid::new(theme, &[outline], Some(outline)).render(outline, buffer);
+    let name = Line::from(Span::styled("Invalid scenario", theme.styles.frame.title));
+    (&Title {
+        theme,
+        name,
+        value: Line::default(),
+    })
+        .render(outline, buffer);
+    let inside = inside(outline);
+    for (row, line) in (0..inside.height).zip(lines) {
+        text::put(
+            buffer,
+            inside,
+            (0, row),
+            &text::visible(line),
+            theme.styles.text.plain,
+        );
+    }
+}

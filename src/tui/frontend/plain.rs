@@ -1,0 +1,476 @@
+//! The plain face: one line for each change of state, and no box, colour or moving cursor. It is
+//! for screen readers, dumb terminals and logs.
+//!
+//! It drives the same [`Run`] as the dashboard; a typed line goes through the same prompt.
+
+mod changes;
+mod compat;
+mod lesson;
+
+use std::io::{self, Write};
+use std::sync::mpsc::{Receiver, RecvTimeoutError};
+use std::time::Duration;
+
+use ratatui::buffer::Buffer;
+use ratatui::layout::Rect;
+use tokio::time::Instant;
+
+use crate::compact::SortedSet;
+use crate::session::Session;
+use crate::shell::input::Commands;
+use crate::sim::time::SimSpan;
+use crate::tui::frontend::input::FRAME;
+use crate::tui::frontend::launch::{Exit, Launch, Outcome};
+use crate::tui::run::{Patience, Run, next_step};
+use crate::tui::state::checklist::{self, Checklist};
+use crate::tui::state::model::{Layer, Notice, Origin, Rehearsing, Sheet};
+use crate::tui::state::msg::{Effect, Msg, Trouble};
+use crate::tui::state::pace::{Motion, Speed};
+use crate::tui::state::pane::Pane;
+use crate::tui::state::settings::{Switch, meant, words};
+use crate::tui::state::view::View;
+use crate::tui::style::theme::Charset;
+use crate::tui::{frontend::busy, panel, render::draw, style::text};
+
+use changes::Changes;
+
+pub use compat::tell;
+
+/// Simulated time that passes at most before the keyboard is looked at again.
+const STRIDE: SimSpan = SimSpan::from_seconds(10);
+/// What sheets and panes are laid out for.
+const PAGE: Rect = Rect::new(0, 0, 160, 200);
+/// Lines of a pane that leave no room for its chart.
+const ABOVE_CHART: u16 = 5;
+/// Room for the operator's metrics, without their history.
+const METRICS: Rect = Rect::new(0, 0, 28, 16);
+/// Cells that leave no room for a second table beside the first: it would be read into its rows.
+const ONE_TABLE: u16 = 100;
+/// What stands for the dashboard's keys.
+const USAGE: &str = "Enter pauses or resumes. Type status, show PANE, why [PANE], next-producer, faster, slower, \
+ flip, help [WORD], quit, or any command.";
+
+/// Prints a run to `out`: until the user quits, or without a `keyboard` until the run ends.
+pub(crate) fn print(
+    session: Session,
+    launch: &Launch<'_>,
+    keyboard: Option<&Receiver<String>>,
+    out: &mut dyn Write,
+) -> io::Result<Outcome> {
+    let mut teller = Teller {
+        run: launch.open(session, Origin::CommandLine),
+        launch,
+        out,
+        changes: Changes::default(),
+        unfinished: String::new(),
+        commands: Commands::default(),
+        watched: None,
+    };
+    teller.begin(keyboard.is_some())?;
+    // Where nobody types, time is waited for on a channel that stays silent.
+    let (_never_sends, silent) = std::sync::mpsc::channel();
+    while keyboard.is_some() || teller.run.is_moving() {
+        let hurries = teller.run.is_moving() && teller.run.model.pace.speed == Speed::Max;
+        let began = Instant::now();
+        match keyboard
+            .unwrap_or(&silent)
+            .recv_timeout(if hurries { Duration::ZERO } else { FRAME })
+        {
+            Ok(line) if matches!(line.trim(), "quit" | "q" | ":quit" | ":q") => break,
+            Err(RecvTimeoutError::Disconnected) => break,
+            Ok(line) => teller.take(&line)?,
+            Err(RecvTimeoutError::Timeout) => teller.pass(began.elapsed())?,
+        }
+        if keyboard.is_none() {
+            teller.run.model.pace.motion = Motion::Running;
+        }
+        launch.publish(&teller.run);
+    }
+    launch.close(&teller.run);
+    Ok(Outcome {
+        exit: Exit::Quit,
+        run: Some(teller.run),
+        last_frame: None,
+    })
+}
+
+struct Teller<'a> {
+    run: Box<Run>,
+    launch: &'a Launch<'a>,
+    out: &'a mut dyn Write,
+    changes: Changes,
+    /// The lines of an input that is still incomplete.
+    unfinished: String,
+    /// The commands in `unfinished`.
+    commands: Commands,
+    /// The last output of the command that is being repeated.
+    watched: Option<String>,
+}
+
+impl Teller<'_> {
+    fn begin(&mut self, is_listened_to: bool) -> io::Result<()> {
+        self.run.patience = Patience::Whole;
+        self.use_tables();
+        self.run.model.change(|settings| {
+            settings.charset = Some(Charset::Ascii);
+            if !is_listened_to {
+                settings.presenter = Switch::Off;
+            }
+        });
+        if self.run.model.lesson().is_some() {
+            return self.answer();
+        }
+        let session = &self.run.session;
+        let (name, origin, end) = (
+            text::visible(session.shown_name()),
+            panel::header::origin(session),
+            session.clock().time(session.end()),
+        );
+        writeln!(self.out, "{name}, {origin}, runs until {end}")?;
+        // Not the dashboard's sheet: that names keys.
+        if let Some(rehearsal) = self
+            .run
+            .session
+            .rehearsal()
+            .filter(|_| self.run.model.rehearsing == Rehearsing::Briefing)
+        {
+            for line in rehearsal.playbook().briefing.lines() {
+                writeln!(self.out, "{}", text::visible(line))?;
+            }
+            let limit = panel::sheet::time_limit(&self.run.session, rehearsal.deadline());
+            writeln!(self.out, "{limit}")?;
+            self.apply(Msg::Close);
+        }
+        self.answer()?;
+        if self.run.model.is_on_call() {
+            self.news()?;
+        }
+        if is_listened_to {
+            writeln!(self.out, "{USAGE}")?;
+            // A briefing is read before time begins.
+            if self.run.model.rehearsing == Rehearsing::UnderWay {
+                writeln!(
+                    self.out,
+                    "Rehearsal commands: ack, hint, show playbook, wait, escalate, diagnose, give-up."
+                )?;
+                if let Some(checklist) = self.run.model.checklist() {
+                    writeln!(self.out, "{}.\n{}", checklist::USAGE, checklist.summary())?;
+                }
+                self.pace(Msg::TogglePause)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// The flow and the activity are pictures; these views say the same in words.
+    fn use_tables(&mut self) {
+        for pane in [Pane::Fill, Pane::Warnings] {
+            self.run.model.view_mut().chosen[pane.index()] = Some(View::Standard);
+        }
+    }
+
+    /// Lets so much real time pass, looking at the same moments at every speed.
+    fn pass(&mut self, elapsed: Duration) -> io::Result<()> {
+        let now = self.run.session.now();
+        let target = self.run.model.pace.target(now, elapsed).min(now + STRIDE);
+        while self.run.is_moving() && self.run.session.now() < target {
+            let look = next_step(self.run.session.now());
+            self.run.horizon = look.min(target);
+            self.apply(Msg::Frame(elapsed));
+            if self.run.session.now() == look || !self.run.is_moving() {
+                self.news()?;
+                self.answer()?;
+                self.renew_watch()?;
+            }
+            if self.run.session.is_over() && self.run.model.lesson().is_none() {
+                self.status()?;
+            }
+        }
+        Ok(())
+    }
+
+    fn news(&mut self) -> io::Result<()> {
+        let lines = self.changes.take(&self.run.scene());
+        lines
+            .iter()
+            .try_for_each(|line| writeln!(self.out, "{line}"))
+    }
+
+    /// Collects typed lines until they are a complete input.
+    fn take(&mut self, line: &str) -> io::Result<()> {
+        let is_first = self.unfinished.is_empty();
+        let line = if is_first {
+            line.trim().trim_start_matches(':')
+        } else {
+            line
+        };
+        self.unfinished += line;
+        if self.commands.continues_after(line) {
+            self.unfinished.push('\n');
+            if is_first {
+                writeln!(self.out, "> (the command continues)")?;
+            }
+            return Ok(());
+        }
+        self.commands = Commands::default();
+        let text = std::mem::take(&mut self.unfinished);
+        if self.run.model.lesson().is_some() {
+            return self.learn(text.trim());
+        }
+        self.follow_runbook(text.trim())
+    }
+
+    /// Prints a watched command again, or the new lines of a followed log.
+    fn renew_watch(&mut self) -> io::Result<()> {
+        let session = &mut self.run.session;
+        let Some((shown, text)) = self
+            .watched
+            .as_mut()
+            .and_then(|it| Some((it, session.renew_watch()?)))
+        else {
+            return Ok(());
+        };
+        let mut lines: Vec<_> = text.lines().collect();
+        match session.watch() {
+            Some(watch) if watch.follows_from.is_none() => {
+                let now = session.clock().time(session.now());
+                writeln!(self.out, "{now} every {}:", watch.every)?;
+            }
+            _ => {
+                let old: SortedSet<_> = shown.lines().collect();
+                let is_grown = text.starts_with(shown.as_str());
+                let known = lines
+                    .iter()
+                    .rposition(|it| old.contains(it))
+                    .map_or(0, |it| it + 1);
+                lines.drain(
+                    ..if is_grown {
+                        shown.lines().count()
+                    } else {
+                        known
+                    },
+                );
+            }
+        }
+        for line in lines {
+            writeln!(self.out, "{}", text::visible(&line.replace('\t', "  ")))?;
+        }
+        *shown = text;
+        Ok(())
+    }
+
+    /// Obeys a line, and names the runbook's next command if that changes.
+    fn follow_runbook(&mut self, line: &str) -> io::Result<()> {
+        let state = |checklist: &Checklist| (checklist.progress(), checklist.next());
+        let before = self.run.model.checklist().map(state);
+        self.obey(line)?;
+        let changed = self
+            .run
+            .model
+            .checklist()
+            .filter(|it| before != Some(state(it)));
+        changed.map_or(Ok(()), |it| writeln!(self.out, "{}", it.summary()))
+    }
+
+    fn runbook(&mut self) -> io::Result<()> {
+        let Some(checklist) = self.run.model.checklist() else {
+            return Ok(());
+        };
+        (0..checklist.entries().len())
+            .try_for_each(|it| writeln!(self.out, "{}", checklist.said(it)))
+    }
+
+    fn obey(&mut self, line: &str) -> io::Result<()> {
+        let line = line.trim_start_matches(':');
+        match line.split_whitespace().collect::<Vec<_>>()[..] {
+            ["pause"] if !self.run.is_moving() => {}
+            [] | ["pause"] => return self.pace(Msg::TogglePause),
+            ["faster"] => return self.pace(Msg::Faster),
+            ["slower"] => return self.pace(Msg::Slower),
+            ["status"] => return self.status(),
+            ["runbook"] | ["show", "runbook"] if self.run.model.checklist().is_some() => {
+                return self.runbook();
+            }
+            ["help" | "?"] => {
+                return writeln!(self.out, "{USAGE} `help commands` lists the commands.");
+            }
+            ["flip"] => self.apply(Msg::Flip),
+            ["next-producer"] => {
+                self.apply(Msg::ProducerNext);
+                return self.show(Pane::Fill);
+            }
+            ["why"] => {
+                self.apply(Msg::Focus(Pane::Warnings));
+                self.apply(Msg::AskWhy);
+            }
+            [verb @ ("why" | "show"), ref name @ ..] => {
+                let Some(pane) = meant(&name.join(" ")) else {
+                    return writeln!(
+                        self.out,
+                        "error: unknown pane; the panes are {}",
+                        words::<Pane>().join(", ")
+                    );
+                };
+                self.apply(Msg::Focus(pane));
+                if verb == "show" {
+                    return self.show(pane);
+                }
+                self.apply(Msg::AskWhy);
+            }
+            _ => {
+                let before = self.run.session.now();
+                for msg in [Msg::OpenPrompt, Msg::Paste(line.to_owned()), Msg::Accept] {
+                    self.apply(msg);
+                }
+                self.watched = match &self.run.model.layer {
+                    Layer::Sheet(Sheet::Output(text)) if self.run.model.view().is_watching => {
+                        Some(text.clone())
+                    }
+                    _ => None,
+                };
+                if self.run.model.is_on_call() {
+                    self.news()?;
+                } else if self.run.session.now() != before {
+                    // Of what was skipped, only the current caption is printed.
+                    self.changes.take(&self.run.scene());
+                    if let Some((at, caption)) = self.run.session.captions().next_back() {
+                        let prefix = panel::caption::prefix(&self.run.session);
+                        writeln!(
+                            self.out,
+                            "{at} caption: {prefix}{}",
+                            text::visible(&caption.say)
+                        )?;
+                    }
+                }
+            }
+        }
+        self.answer()
+    }
+
+    fn apply(&mut self, msg: Msg) {
+        let _progress = matches!(msg, Msg::Accept).then(busy::announce_on_stderr);
+        for effect in self.run.handle(msg, self.launch.load) {
+            if let Effect::Remember(line) = effect {
+                self.launch.remember(&self.run, &line);
+            }
+        }
+    }
+
+    fn pace(&mut self, msg: Msg) -> io::Result<()> {
+        self.apply(msg);
+        let now = self.run.session.clock().time(self.run.session.now());
+        let speed = self.run.model.pace.speed.name();
+        let state = if self.run.is_moving() {
+            "running"
+        } else {
+            "paused"
+        };
+        writeln!(self.out, "{now} {state}, speed {speed}")
+    }
+
+    /// Says what the dashboard would show in its footer or lay on top, and closes it.
+    fn answer(&mut self) -> io::Result<()> {
+        let model = &mut self.run.model;
+        match model
+            .prompt
+            .trouble
+            .take()
+            .map(Notice::Failed)
+            .or(model.notice.take())
+        {
+            Some(Notice::Done(words)) => writeln!(self.out, "{}", text::visible(&words))?,
+            Some(Notice::Failed(Trouble { text: wrong, hint })) => {
+                let hint = hint.map_or_else(String::new, |hint| format!("; {hint}"));
+                writeln!(
+                    self.out,
+                    "error: {}",
+                    text::visible(&(wrong + &hint).replace('\n', " "))
+                )?;
+            }
+            None => {}
+        }
+        self.print_page()?;
+        if self.run.model.layer != Layer::None {
+            let sheet = draw::overlay_text(&self.run.scene(), PAGE);
+            write!(self.out, "{}", sheet.unwrap_or_default())?;
+            self.apply(Msg::Close);
+        }
+        if let Some(text) = draw::dialog::text(&self.run.scene(), PAGE.width) {
+            write!(self.out, "{}", text.replace(['<', '>'], " "))?;
+            self.run.model.view_mut().dialog = None;
+        }
+        Ok(())
+    }
+
+    /// The title of every pane.
+    fn status(&mut self) -> io::Result<()> {
+        if self.run.model.is_on_call() {
+            let mut panes = self.run.model.on_call_panes().unwrap_or_default();
+            panes.retain(|it| *it != Pane::Events);
+            return panes.into_iter().try_for_each(|pane| self.show(pane));
+        }
+        Pane::ALL.into_iter().try_for_each(|pane| self.title(pane))
+    }
+
+    fn title(&mut self, pane: Pane) -> io::Result<()> {
+        let scene = self.run.scene();
+        let value = panel::read(&scene, pane, PAGE).value(PAGE.width);
+        let producer = scene
+            .producer()
+            .filter(|_| pane.is_of_one_producer() && !scene.model.is_on_call());
+        let of = producer.map_or_else(String::new, |one| {
+            format!(" of {}", scene.producer_words(one))
+        });
+        writeln!(
+            self.out,
+            "{} {}{of}: {value}",
+            scene.session.clock().time(scene.now()),
+            scene.pane_name(pane)
+        )
+    }
+
+    /// The words and figures of a pane.
+    fn show(&mut self, pane: Pane) -> io::Result<()> {
+        if self.run.model.hides(pane) {
+            return writeln!(self.out, "error: hidden until the debrief");
+        }
+        self.title(pane)?;
+        if let Some(table) = panel::board::read(&self.run.scene(), pane, PAGE) {
+            return table
+                .lines()
+                .iter()
+                .try_for_each(|it| writeln!(self.out, "{it}"));
+        }
+        let area = match pane {
+            _ if self.run.scene().pane_view(pane) == View::Metrics => METRICS,
+            Pane::Fill | Pane::Wait => Rect {
+                height: ABOVE_CHART,
+                ..PAGE
+            },
+            Pane::Cluster => Rect {
+                width: ONE_TABLE,
+                ..PAGE
+            },
+            _ => PAGE,
+        };
+        let (scene, mut buffer) = (self.run.scene(), Buffer::empty(area));
+        panel::read(&scene, pane, area).draw(area, &mut buffer);
+        for line in text::of_buffer(&buffer).lines() {
+            let is_bar = |word: &&str| 1 < word.len() && !word.contains(char::is_alphanumeric);
+            let words: Vec<&str> = line
+                .split_whitespace()
+                .filter(|word| !is_bar(word))
+                .collect();
+            if !words.is_empty() {
+                writeln!(self.out, "{}", words.join(" "))?;
+            }
+        }
+        if pane == Pane::Fill
+            && !scene.model.is_on_call()
+            && let Some(line) = panel::flow::bottleneck(&scene)
+        {
+            writeln!(self.out, "{line}")?;
+        }
+        Ok(())
+    }
+}

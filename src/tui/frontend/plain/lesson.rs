@@ -1,0 +1,70 @@
+//! A lesson in plain mode. Time passes only on request, so piped input gives the same output.
+
+use std::io;
+
+use super::changes::Changes;
+use super::{PAGE, Teller};
+use crate::tui::frontend::input::FRAME;
+use crate::tui::panel;
+use crate::tui::render::draw;
+use crate::tui::state::lesson::{Page, Phase};
+use crate::tui::state::model::{Layer, Sheet};
+use crate::tui::state::msg::Msg;
+use crate::tui::state::pace::Speed;
+
+pub(super) const USAGE: &str = "Type config to list the controls, what-if [PRODUCER] KEY=VALUE \
+    to change one, and check to be judged.\n\
+    Also: hint, briefing, restart, next, show PANE, why, goto TIME, quit.";
+
+impl Teller<'_> {
+    /// Obeys a line. After a prediction, it prints the whole run.
+    pub(super) fn learn(&mut self, line: &str) -> io::Result<()> {
+        match line.trim_start_matches(':') {
+            "" | "pause" => return Ok(()),
+            "help" | "?" => return writeln!(self.out, "{USAGE}"),
+            line => self.obey(line)?,
+        }
+        self.run.model.pace.speed = Speed::Max;
+        while self.is_in(Phase::Watching) && self.run.is_moving() {
+            self.pass(FRAME)?;
+        }
+        self.apply(Msg::StopSeek);
+        Ok(())
+    }
+
+    fn is_in(&self, phase: Phase) -> bool {
+        self.run.model.lesson().is_some_and(|it| it.phase == phase)
+    }
+
+    /// Prints and closes the open page of a lesson, and says what to type next.
+    pub(super) fn print_page(&mut self) -> io::Result<()> {
+        let Some(page) = self.run.model.page() else {
+            return Ok(());
+        };
+        if page == Page::Question {
+            self.changes = Changes::default();
+            self.use_tables();
+            let title = panel::lesson::page(&self.run.scene(), PAGE.width).map(|it| it.0);
+            writeln!(self.out, "\n{}", title.unwrap_or_default())?;
+        }
+        let text = draw::overlay_text(&self.run.scene(), PAGE);
+        writeln!(self.out, "\n{}", text.unwrap_or_default())?;
+        self.run.model.layer = Layer::None;
+        let Some(lesson) = &mut self.run.model.settings.lesson else {
+            return Ok(());
+        };
+        let next = match page {
+            Page::Assessment if lesson.assessment.is_solved() => {
+                lesson.page = Page::Explanation;
+                self.run.model.open(Sheet::Briefing);
+                return self.print_page();
+            }
+            Page::Question => "Type the number of your prediction.",
+            Page::Goals => USAGE,
+            Page::Assessment => "Try again, or type hint. restart takes back all changes.",
+            Page::Explanation if lesson.next().is_none() => "You have solved the whole course.",
+            Page::Explanation => "Type next for the next challenge, or quit.",
+        };
+        writeln!(self.out, "{next}")
+    }
+}

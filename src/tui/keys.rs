@@ -1,0 +1,7 @@
+//! Translates keys and mouse events into messages.
+
+pub(super) mod bindings;
+pub mod key;
+pub mod keymap;
+pub mod line_edit;
+pub mod mouse;

@@ -1,0 +1,254 @@
+//! What a key means, and which keys the footer offers, in the current state of the screen.
+
+use crossterm::event::{KeyCode, KeyEvent};
+
+use crate::session::live::TIME_IS_REAL;
+use crate::tui::keys::key::Key;
+use crate::tui::keys::line_edit::Edit;
+use crate::tui::state::model::{Detail, Layer, Model, Origin, Rehearsing, Sheet};
+use crate::tui::state::msg::{Life, Msg, Trouble};
+use crate::tui::state::pace::{Motion, Speed};
+use crate::tui::state::preset::Preset;
+use crate::tui::state::view::TimeSource;
+use crate::tui::state::view::action::Action;
+
+pub use crate::tui::keys::bindings::{ACTIONS, Binding, Context, KEYMAP, Keymap, When, binding_of};
+
+impl Context {
+    /// The context of what lies on top.
+    pub const fn of(layer: &Layer) -> Self {
+        match layer {
+            Layer::None => Self::Dashboard,
+            Layer::Sheet(_) => Self::Text,
+            Layer::Settings(_) => Self::Settings,
+            Layer::Prompt => Self::Prompt,
+            Layer::Filter | Layer::Search(_) => Self::Filter,
+            Layer::Leave => Self::Leave,
+        }
+    }
+}
+
+impl When {
+    /// Whether that is so now.
+    pub fn holds(self, model: &Model) -> bool {
+        match self {
+            Self::Always => true,
+            Self::Running => model.life == Life::Going && model.pace.motion == Motion::Running,
+            Self::Seeking => matches!(model.pace.motion, Motion::Seeking(_)),
+            Self::Paused => model.life == Life::Going && model.pace.motion == Motion::Paused,
+            Self::Going => model.life == Life::Going,
+            Self::NotRealTime => model.life == Life::Going && model.pace.speed != Speed::REAL,
+            Self::SeveralProducers => model.producers > 1 && model.focus.is_of_one_producer(),
+            Self::Small => model.detail == Detail::Dashboard,
+            Self::Expanded => model.detail == Detail::Expanded,
+            Self::Closable => {
+                model.detail == Detail::Expanded || !model.filter.is_empty() || model.can_go_up()
+            }
+            Self::Whole => model.fork.is_none(),
+            Self::Forked => model.fork.is_some(),
+            Self::FromPicker => model.origin == Origin::Picker,
+            Self::Rehearsing => model.rehearsing == Rehearsing::UnderWay,
+            Self::Rehearsal => model.rehearsing != Rehearsing::Not,
+            Self::Explained => matches!(model.layer, Layer::Sheet(Sheet::Why(_))),
+            Self::Printed => {
+                matches!(model.layer, Layer::Sheet(Sheet::Output(_))) || model.is_at_console()
+            }
+            Self::Sortable => !model.listing.columns().is_empty(),
+            Self::InPreset => model.settings.preset != Preset::Overview,
+            Self::Touring => model.tour.is_some(),
+            Self::Scrollable => {
+                model.extents[model.focus.index()].scroll_max() > 0 || !model.view().rows.is_empty()
+            }
+        }
+    }
+}
+
+impl Action {
+    /// Whether the footer offers it now.
+    fn is_offered(self, model: &Model) -> bool {
+        let view = model.view();
+        match self {
+            Self::Runbook | Self::CopyStep => model.checklist().is_some(),
+            Self::TickStep => model.is_reading_checklist(),
+            Self::Open if model.is_reading_checklist() => false,
+            Self::Open => view.row_to_open().is_some(),
+            // A lesson shows it among its own keys.
+            Self::Controls => {
+                model.lesson().is_none() && !model.is_on_call() && model.producers > 0
+            }
+            Self::Menu => !model.is_on_call(),
+            Self::Undo => view.what_if.is_some(),
+            Self::OfferA | Self::OfferB | Self::OfferC | Self::OfferD | Self::OfferE => {
+                self.offer() < Some(view.offers.len())
+            }
+            Self::NextView => view.views > 1,
+            Self::Pin => model.is_pinned(),
+            Self::Captions => view.captions_seen > 0,
+            Self::Left | Self::Right => view.sheet_left_max > 0,
+            Self::NextLog | Self::PreviousLog => model.is_reading_logs(),
+        }
+    }
+}
+
+/// The message of a key in a context, if it means anything there. A key that is bound for another
+/// state (`When`) still means what its table line says, except that lines that hold come first.
+pub fn lookup(context: Context, model: Option<&Model>, event: &KeyEvent) -> Option<Msg> {
+    let pressed = Key::from(event);
+    let is_of_lesson = |binding: &Binding| {
+        matches!(binding.msg, Msg::Hint | Msg::OpenBriefing)
+            && model.is_some_and(|it| it.lesson().is_some())
+    };
+    let here = |binding: &&Binding| {
+        (binding.context == context || binding.context == Context::Everywhere)
+            && keys(binding, model).contains(&pressed)
+            && (is_so(binding.when, model) || is_of_lesson(binding))
+            && (context.types() || !matches!(binding.msg, Msg::Edit(_)))
+    };
+    if let Some(binding) = KEYMAP.iter().find(here) {
+        if model.is_some_and(|it| is_disabled_on_call(&binding.msg, it)) {
+            return Some(Msg::Refused(Trouble::new("hidden until the debrief")));
+        }
+        if let Some(action) = model.and_then(|it| needs_own_time(&binding.msg, it)) {
+            return Some(Msg::Refused(Trouble::new(format!(
+                "no {action}: {TIME_IS_REAL}"
+            ))));
+        }
+        return Some(binding.msg.clone());
+    }
+    match (context.types(), pressed.code) {
+        (true, KeyCode::Char(c)) if pressed.modifiers.is_empty() => {
+            Some(Msg::Edit(Edit::Insert(c)))
+        }
+        _ => None,
+    }
+}
+
+/// The bindings that do something in a context now, for the footer.
+pub fn offered(context: Context, model: Option<&Model>) -> impl Iterator<Item = &'static Binding> {
+    KEYMAP.iter().filter(move |binding| {
+        // These keys say themselves why they have to wait for the debrief.
+        let waits =
+            model.is_some_and(Model::is_on_call) && matches!(binding.msg, Msg::Fork | Msg::Save);
+        binding.context == context
+            && !binding.footer.is_empty()
+            && !model.is_some_and(|it| is_disabled_on_call(&binding.msg, it))
+            && !waits
+            && model.is_none_or(|it| needs_own_time(&binding.msg, it).is_none())
+            && Action::of(&binding.msg)
+                .zip(model)
+                .is_none_or(|(action, model)| action.is_offered(model))
+            && !keys(binding, model).is_empty()
+            && is_so(binding.when, model)
+    })
+}
+
+/// What a key does that real clients rule out, if any take part.
+fn needs_own_time(msg: &Msg, model: &Model) -> Option<&'static str> {
+    Some(match msg {
+        _ if model.view().time == TimeSource::Pace => return None,
+        Msg::TogglePause | Msg::Step => "pause",
+        Msg::Slower | Msg::Faster => "other speed",
+        Msg::StepBack | Msg::Seek(_) => "rewind or skip",
+        Msg::Fork => "fork",
+        Msg::Restart => "restart",
+        Msg::Save => "saved run",
+        _ if Action::of(msg) == Some(Action::Controls) => "what-if",
+        _ => return None,
+    })
+}
+
+/// Whether a key leads to something that operator mode hides.
+fn is_disabled_on_call(msg: &Msg, model: &Model) -> bool {
+    model.is_on_call()
+        && match *msg {
+            Msg::Focus(pane) => model.hides(pane),
+            Msg::AskWhy | Msg::Tour => true,
+            _ => Action::of(msg) == Some(Action::Captions),
+        }
+}
+
+/// Whether a binding does something now. Where no run is shown, no run goes anywhere.
+fn is_so(when: When, model: Option<&Model>) -> bool {
+    model.map_or(when != When::Seeking, |model| when.holds(model))
+}
+
+fn keys<'a>(binding: &Binding, model: Option<&'a Model>) -> &'a [Key] {
+    model.map_or(binding.keys, |model| model.settings.keymap.keys(binding))
+}
+
+#[cfg(test)]
+mod tests {
+    use crossterm::event::KeyModifiers;
+
+    use super::*;
+    use crate::command::screen::Moment;
+    use crate::tui::state::seek::Target;
+
+    #[test]
+    fn no_key_means_two_things_in_one_place_and_state() {
+        for (place, one) in KEYMAP.iter().enumerate() {
+            for other in &KEYMAP[place + 1..] {
+                let shared = one.keys.iter().any(|key| other.keys.contains(key));
+                let same = one.context == other.context && one.when == other.when;
+                assert!(
+                    !(shared && same),
+                    "{} and {}: {}",
+                    one.shown,
+                    other.shown,
+                    one.help
+                );
+            }
+        }
+    }
+
+    #[test]
+    fn shift_is_part_of_a_character() {
+        let question = KeyEvent::new(KeyCode::Char('?'), KeyModifiers::SHIFT);
+        assert_eq!(lookup(Context::Dashboard, None, &question), Some(Msg::Help));
+        let back = KeyEvent::new(KeyCode::BackTab, KeyModifiers::SHIFT);
+        assert_eq!(
+            lookup(Context::Dashboard, None, &back),
+            Some(Msg::FocusPrevious)
+        );
+    }
+
+    #[test]
+    fn letters_are_typed_where_a_line_is_typed_and_control_keys_are_not() {
+        let q = KeyEvent::new(KeyCode::Char('q'), KeyModifiers::NONE);
+        assert_eq!(lookup(Context::Dashboard, None, &q), Some(Msg::Quit));
+        assert_eq!(
+            lookup(Context::Prompt, None, &q),
+            Some(Msg::Edit(Edit::Insert('q')))
+        );
+        let control_c = KeyEvent::new(KeyCode::Char('c'), KeyModifiers::CONTROL);
+        for context in [
+            Context::Prompt,
+            Context::Filter,
+            Context::Text,
+            Context::Leave,
+        ] {
+            assert_eq!(lookup(context, None, &control_c), Some(Msg::Quit));
+        }
+        let unbound = KeyEvent::new(KeyCode::Char('x'), KeyModifiers::CONTROL);
+        assert_eq!(lookup(Context::Prompt, None, &unbound), None);
+    }
+
+    #[test]
+    fn editing_keys_do_nothing_where_no_line_is_typed() {
+        let home = KeyEvent::new(KeyCode::Home, KeyModifiers::NONE);
+        assert_eq!(
+            lookup(Context::Dashboard, None, &home),
+            Some(Msg::Seek(Target::Moment(Moment::START)))
+        );
+        let backspace = KeyEvent::new(KeyCode::Backspace, KeyModifiers::NONE);
+        assert_eq!(lookup(Context::Dashboard, None, &backspace), None);
+    }
+
+    #[test]
+    fn escape_never_quits() {
+        for binding in KEYMAP {
+            let is_escape = binding.keys.iter().any(|key| key.code == KeyCode::Esc);
+            assert!(!is_escape || binding.msg != Msg::Quit);
+        }
+    }
+}

@@ -1,0 +1,99 @@
+//! What the mouse means, where it is listened to. It does nothing that keys cannot do.
+
+use crossterm::event::{KeyModifiers, MouseButton, MouseEvent, MouseEventKind};
+use ratatui::layout::{Position, Rect};
+
+use crate::command::screen::Moment;
+use crate::sim::time::SimTime;
+use crate::tui::panel::header::Labels;
+use crate::tui::render::plan::Plan;
+use crate::tui::render::scene::Scene;
+use crate::tui::state::model::Layer;
+use crate::tui::state::msg::{Msg, Scroll};
+use crate::tui::state::seek::Target;
+use crate::tui::state::zoom::TimeWindow;
+
+/// What the left button holds.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Grip {
+    /// Nothing.
+    #[default]
+    Free,
+    /// The present, on the timeline: it follows the pointer even where that leaves the line.
+    Timeline,
+}
+
+impl Grip {
+    /// The messages that an event comes to.
+    pub fn meaning(&mut self, event: MouseEvent, scene: &Scene<'_>) -> Vec<Msg> {
+        // Shift belongs to the terminal: it selects text.
+        if event.modifiers.contains(KeyModifiers::SHIFT) {
+            return Vec::new();
+        }
+        if scene.model.layer != Layer::None {
+            return Vec::from_iter(wheel(event));
+        }
+        let plan = Plan::of(scene.model.area, scene);
+        let (at, end) = (Position::new(event.column, event.row), scene.session.end());
+        let timeline = Labels::read(scene).timeline_area(plan.dashboard.header);
+        match event.kind {
+            MouseEventKind::Down(MouseButton::Left) if timeline.contains(at) => {
+                *self = Self::Timeline;
+                vec![seek(timeline, at, end)]
+            }
+            MouseEventKind::Drag(MouseButton::Left) if *self == Self::Timeline => {
+                vec![seek(timeline, at, end)]
+            }
+            MouseEventKind::Down(MouseButton::Left)
+            | MouseEventKind::ScrollUp
+            | MouseEventKind::ScrollDown => {
+                *self = Self::Free;
+                let mut messages = focus(&plan, at, scene);
+                messages.extend(wheel(event));
+                messages
+            }
+            _ => Vec::new(),
+        }
+    }
+}
+
+/// What a turn of the wheel means.
+pub fn wheel(event: MouseEvent) -> Option<Msg> {
+    match event.kind {
+        MouseEventKind::ScrollUp => Some(Msg::Scroll(Scroll::Up)),
+        MouseEventKind::ScrollDown => Some(Msg::Scroll(Scroll::Down)),
+        _ => None,
+    }
+}
+
+fn seek(timeline: Rect, at: Position, end: SimTime) -> Msg {
+    let run = TimeWindow {
+        from: SimTime::ZERO,
+        to: end,
+    };
+    let moment = run.start_of(
+        at.x.saturating_sub(timeline.x),
+        timeline.width.saturating_sub(1),
+    );
+    Msg::Seek(Target::Moment(Moment::At(moment)))
+}
+
+fn focus(plan: &Plan, at: Position, scene: &Scene<'_>) -> Vec<Msg> {
+    if plan.console.contains(at) {
+        return vec![Msg::OpenPrompt];
+    }
+    for (slots, flip) in [
+        (&plan.dashboard.slots, None),
+        (&plan.beside, Some(Msg::Flip)),
+    ] {
+        // Of two panes that share a line, it is the lower one's: its title stands there.
+        let under = slots.iter().filter(|slot| slot.outline.contains(at));
+        if let Some(slot) = under.max_by_key(|slot| slot.outline.y) {
+            return flip
+                .into_iter()
+                .chain([Msg::Focus(scene.shown(slot))])
+                .collect();
+        }
+    }
+    Vec::new()
+}

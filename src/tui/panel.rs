@@ -1,0 +1,192 @@
+//! One file per pane. A pane first reads what it shows into plain values, then draws them.
+
+mod activity;
+mod background;
+pub(super) mod board;
+pub mod caption;
+pub mod card;
+pub mod cluster;
+mod compat;
+mod consumers;
+pub mod difference;
+pub mod events;
+pub mod expectations;
+mod fidelity;
+pub mod fill;
+pub(super) mod flow;
+pub mod footer;
+pub mod header;
+pub mod help;
+pub mod ledger;
+pub(super) mod lesson;
+mod logs;
+pub mod markers;
+pub mod metrics;
+mod overview;
+pub mod partitions;
+pub mod playbook;
+pub(super) mod producers;
+pub mod queue;
+mod real_clients;
+mod rollup;
+pub mod room;
+mod runbook;
+pub mod settings;
+pub mod sheet;
+pub mod trend;
+pub mod wait;
+pub mod warnings;
+pub(super) mod what_if;
+pub mod why;
+
+use std::fmt::Debug;
+
+use ratatui::buffer::Buffer;
+use ratatui::layout::Rect;
+use ratatui::text::Line;
+
+use crate::tui::render::scene::{Content, Scene};
+use crate::tui::state::listing::Listing;
+use crate::tui::state::model::Extent;
+use crate::tui::state::pane::Pane;
+use crate::tui::state::view::View;
+use crate::tui::state::view::selection::RowKey;
+use crate::tui::style::theme::Theme;
+
+/// A pane with everything it shows.
+pub trait Panel: Debug {
+    /// The current value, for the pane's title, where this many cells are free.
+    fn value(&self, room: u16) -> Line<'static>;
+
+    /// How much there is, and how much of it fits.
+    fn extent(&self, area: Rect) -> Extent;
+
+    /// What of it can be filtered and sorted.
+    fn listing(&self) -> Listing {
+        Listing::Lines
+    }
+
+    /// Lines that it needs of `area`; charts may have the others.
+    fn height(&self, area: Rect) -> u16 {
+        self.extent(area).lines
+    }
+
+    /// Draws into the inside of the pane.
+    fn draw(&self, area: Rect, buffer: &mut Buffer);
+}
+
+/// A pane as it is now, for this inside.
+pub fn read<'a>(scene: &'a Scene<'a>, pane: Pane, area: Rect) -> Box<dyn Panel + 'a> {
+    read_rows(scene, pane, area).0
+}
+
+/// A panel, and the row on each of its lines if it has rows to select.
+type Selectable<'a> = (Box<dyn Panel + 'a>, Vec<RowKey>);
+
+/// [`read`], with the rows.
+pub(crate) fn read_rows<'a>(scene: &'a Scene<'a>, pane: Pane, area: Rect) -> Selectable<'a> {
+    if let Some(panel) = board::read(scene, pane, area) {
+        return without_rows(panel);
+    }
+    if let Some(panel) = real_clients::RealBuffer::read(scene, pane) {
+        return without_rows(panel);
+    }
+    if let Some(panel) = background::NotSimulated::read(scene, pane) {
+        return without_rows(panel);
+    }
+    match (scene.pane_view(pane), scene.content(pane)) {
+        (View::Flow, content) => {
+            with_rows(flow::FlowPane::read(scene, area, |area| match content {
+                Content::Queue(queue) => Box::new(queue::Queue::read(scene, queue, area)),
+                _ => Box::new(fill::Fill::read(scene, area)),
+            }))
+        }
+        (View::Activity, _) => with_rows(activity::Activity::read(scene, area)),
+        (View::Chart, _) => without_rows(MetricChart(scene)),
+        (View::Metrics, _) => without_rows(overview::OverviewPane::read(scene)),
+        (View::Logs, _) => without_rows(logs::LogsPane::read(scene, area)),
+        (View::Runbook, _) => with_rows(runbook::read(scene, area)),
+        (View::Topics, _) => with_rows(partitions::by_topic::read(scene, area)),
+        (View::HeatMap, _) => with_rows(partitions::heat_map::HeatMap::read(scene, area)),
+        (View::Offsets, _) => without_rows(markers::Markers::read(scene, area)),
+        (View::Producers, _) => with_rows(producers::read(scene, area)),
+        (View::Consumers, _) | (_, Content::Consumers) => {
+            with_rows(consumers::Consumers::read(scene, area))
+        }
+        (_, Content::Queue(queue)) => without_rows(queue::Queue::read(scene, queue, area)),
+        (_, Content::Room(queue)) => without_rows(room::Room::read(scene, queue, area)),
+        (_, Content::Playbook) => without_rows(playbook::Playbook::read(scene, area)),
+        (View::Standard | View::UnfoldedEvents, Content::Usual(pane)) => match pane {
+            Pane::Fill => without_rows(fill::Fill::read(scene, area)),
+            Pane::Wait => without_rows(wait::Wait::read(scene, area)),
+            Pane::Partitions => with_rows(partitions::Partitions::read_rows(scene, area)),
+            Pane::Markers => without_rows(markers::timeline::Timeline::read(scene, area)),
+            Pane::Cluster => with_rows(cluster::Cluster::read_rows(scene, area.height)),
+            Pane::Warnings => with_rows(warnings::Warnings::read_rows(scene, area)),
+            Pane::Events => with_rows(events::Events::read_rows(scene, area)),
+            Pane::Expectations => without_rows(expectations::Expectations::read(scene)),
+            Pane::Ledger => without_rows(ledger::Ledger::for_height(scene, area.height)),
+        },
+    }
+}
+
+fn with_rows<'a>((panel, rows): (impl Panel + 'a, Vec<RowKey>)) -> Selectable<'a> {
+    (Box::new(panel), rows)
+}
+
+fn without_rows<'a>(panel: impl Panel + 'a) -> Selectable<'a> {
+    (Box::new(panel), Vec::new())
+}
+
+/// The metrics that the `chart` command named.
+#[derive(Debug)]
+struct MetricChart<'a>(&'a Scene<'a>);
+
+impl Panel for MetricChart<'_> {
+    fn value(&self, _room: u16) -> Line<'static> {
+        Line::default()
+    }
+
+    fn extent(&self, area: Rect) -> Extent {
+        whole(area)
+    }
+
+    fn listing(&self) -> Listing {
+        Listing::None
+    }
+
+    fn draw(&self, area: Rect, buffer: &mut Buffer) {
+        trend::metric_chart::draw(self.0, &self.0.model.view().charted, area, buffer);
+    }
+}
+
+/// Highlights a selected line, and marks it in the margin to its left.
+pub(super) fn highlight(buffer: &mut Buffer, theme: &Theme, line: Rect) {
+    buffer.set_style(line, theme.styles.text.selected);
+    let (x, style) = (line.x.saturating_sub(1), theme.styles.text.accent);
+    buffer.set_string(x, line.y, theme.glyphs.selected, style);
+}
+
+/// The extent of a pane that is as large as its place.
+pub(crate) const fn whole(area: Rect) -> Extent {
+    Extent {
+        lines: area.height,
+        visible: area.height,
+    }
+}
+
+/// The extent of a list of so many lines.
+pub(crate) fn list(lines: usize, visible: u16) -> Extent {
+    Extent {
+        lines: u16::try_from(lines).unwrap_or(u16::MAX),
+        visible,
+    }
+}
+
+impl Scene<'_> {
+    /// The rows that are scrolled into `height` lines.
+    pub(crate) fn visible<'r, T>(&self, pane: Pane, rows: &'r [T], height: u16) -> &'r [T] {
+        let first = usize::from(self.model.scroll_of(pane, list(rows.len(), height)));
+        &rows[first..rows.len().min(first + usize::from(height))]
+    }
+}

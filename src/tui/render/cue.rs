@@ -1,0 +1,163 @@
+//! Cues: the moments of a run that somebody would point at. They are a presenter's pauses and
+//! captions, a recording's markers, and lines of the plain screen.
+
+use crate::compact::{Sort, SortedSet};
+use crate::insight::events::message::sentence;
+use crate::insight::expect::judge::Outcome;
+use crate::rehearsal::narration::Caption;
+use crate::rehearsal::plan::{AlertRule, StepRule};
+use crate::sim::fact::Fact;
+use crate::sim::time::{SimSpan, SimTime};
+use crate::tui::render::scene::Scene;
+
+/// Cues that follow each other within this time are one pause: a dead broker moves many leaders.
+const BURST: SimSpan = SimSpan::from_seconds(1);
+
+/// A moment worth pointing at.
+#[derive(Clone, Copy, Debug)]
+pub struct Cue<'a> {
+    /// When.
+    pub at: SimTime,
+    /// What happened.
+    pub what: What<'a>,
+    id: Id,
+}
+
+/// What happened at a cue.
+#[derive(Clone, Copy, Debug)]
+pub enum What<'a> {
+    /// A fault, or what came of it.
+    Fact(&'a Fact),
+    /// An alert began to fire.
+    Fired(&'a AlertRule),
+    /// It stopped.
+    Resolved(&'a AlertRule),
+    /// A step of the playbook opened.
+    Step(&'a StepRule),
+    /// The expectation of this name was decided.
+    Judged(&'a str, Outcome),
+}
+
+/// Which cue it is: its kind, and its place among those.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Id {
+    Fact(usize),
+    Fired(usize),
+    Resolved(usize),
+    Step(usize),
+    Judged(usize),
+}
+
+impl Cue<'_> {
+    /// It in a sentence.
+    pub fn words(&self, scene: &Scene<'_>) -> String {
+        match self.what {
+            What::Fact(fact) => sentence(fact, scene.config()),
+            What::Fired(rule) => {
+                let alerts = scene
+                    .session
+                    .scenario()
+                    .plan
+                    .iter()
+                    .flat_map(|it| &it.alerts);
+                let index = alerts.take_while(|it| !std::ptr::eq(*it, rule)).count();
+                let text = scene.session.page_text(index, self.at);
+                format!("alert {} is firing: {text}", rule.name)
+            }
+            What::Resolved(rule) => format!("alert {} is resolved", rule.name),
+            What::Step(rule) => rule.say.clone(),
+            What::Judged(name, outcome) => format!("{name}: {}", outcome.word()),
+        }
+    }
+
+    fn is_hidden(&self, scene: &Scene<'_>) -> bool {
+        match self.what {
+            What::Fact(fact) => scene.hides(self.at, fact),
+            What::Judged(..) => scene.is_secret(),
+            _ => false,
+        }
+    }
+}
+
+/// Faults, alerts and steps so far that may be told, in order.
+pub fn so_far<'a>(scene: &Scene<'a>) -> Vec<Cue<'a>> {
+    let mut cues = all(scene);
+    cues.retain(|cue| !cue.is_hidden(scene));
+    cues
+}
+
+/// The first cue after `from` that a presenter pauses at.
+pub fn pause_after<'a>(scene: &Scene<'a>, from: SimTime) -> Option<Cue<'a>> {
+    let mut before: Option<SimTime> = None;
+    so_far(scene).into_iter().find(|cue| {
+        let is_first = before
+            .replace(cue.at)
+            .is_none_or(|at| BURST <= cue.at.since(at));
+        from < cue.at && (is_first || matches!(cue.what, What::Step(_)))
+    })
+}
+
+/// The text of the first caption or cue after `from` that a presenter pauses at.
+pub(crate) fn pause_text(scene: &Scene<'_>, from: SimTime) -> Option<String> {
+    let caption = scene.session.captions().find(|(at, _)| from < *at);
+    caption
+        .map(|(_, caption)| caption.say.clone())
+        .or_else(|| pause_after(scene, from).map(|cue| cue.words(scene)))
+}
+
+fn all<'a>(scene: &Scene<'a>) -> Vec<Cue<'a>> {
+    let mut cues = Vec::new();
+    let mut add = |at: Option<SimTime>, what, id| cues.extend(at.map(|at| Cue { at, what, id }));
+    for (place, mark) in scene.session.insight().log().markers().iter().enumerate() {
+        add(Some(mark.at), What::Fact(&mark.fact), Id::Fact(place));
+    }
+    if let Some(rehearsal) = scene.session.rehearsal()
+        && let Some(plan) = &scene.session.scenario().plan
+    {
+        for (place, page) in rehearsal.pages().iter().enumerate() {
+            let rule = &plan.alerts[page.alert];
+            add(Some(page.fired), What::Fired(rule), Id::Fired(place));
+            add(page.resolved, What::Resolved(rule), Id::Resolved(place));
+        }
+        let steps = plan.steps.iter().enumerate();
+        for (place, rule) in steps.filter(|it| scene.session.shows_step(it.0)) {
+            add(
+                rehearsal.step(place).opened,
+                What::Step(rule),
+                Id::Step(place),
+            );
+        }
+    }
+    cues.stable_sort_by_key(|cue| (cue.at, cue.id));
+    cues
+}
+
+/// Tells every cue once, decided expectations among them; and again after going back.
+#[derive(Debug, Default)]
+pub struct News {
+    told: SortedSet<Id>,
+    captions: usize,
+}
+
+impl News {
+    /// The captions since the last call.
+    pub(crate) fn take_captions<'a>(&mut self, scene: &Scene<'a>) -> Vec<(SimTime, &'a Caption)> {
+        let seen = std::mem::replace(&mut self.captions, scene.session.captions().count());
+        scene.session.captions().skip(seen).collect()
+    }
+
+    /// The cues since the last call.
+    pub fn take<'a>(&mut self, scene: &Scene<'a>) -> Vec<Cue<'a>> {
+        let mut cues = all(scene);
+        let judgements = scene.session.insight().judgements().iter().enumerate();
+        let decided = judgements.filter(|(_, one)| one.outcome != Outcome::Pending);
+        cues.extend(decided.map(|(place, one)| Cue {
+            at: scene.now(),
+            what: What::Judged(&one.name, one.outcome),
+            id: Id::Judged(place),
+        }));
+        let told = std::mem::replace(&mut self.told, cues.iter().map(|cue| cue.id).collect());
+        cues.retain(|cue| !told.contains(&cue.id) && !cue.is_hidden(scene));
+        cues
+    }
+}

@@ -1,0 +1,231 @@
+//! One frame: the dashboard, or one pane over all of it, and whatever lies on top. Reads only.
+
+mod console;
+pub(crate) mod dialog;
+mod overlay;
+mod slot;
+
+use ratatui::buffer::Buffer;
+use ratatui::layout::{Position, Rect};
+use ratatui::widgets::Widget;
+
+use crate::command::screen::Branch;
+use crate::session::Session;
+use crate::sim::time::SimTime;
+use crate::tui::panel::difference::Difference;
+use crate::tui::panel::footer::Footer;
+use crate::tui::panel::header::{Header, Labels};
+use crate::tui::panel::{self, caption};
+use crate::tui::render::layout::{self, Slot};
+use crate::tui::render::plan::Plan;
+use crate::tui::render::scene::Scene;
+use crate::tui::state::model::{Extent, Model};
+use crate::tui::style::text;
+use crate::tui::widget::frame::{Grid, inside};
+
+use overlay::Overlay;
+
+/// A run, and its other branch where it was split.
+pub type Branches<'a> = (&'a Session, Option<&'a Session>);
+
+/// Draws one frame into the whole of `buffer`; returns where the cursor belongs, if anywhere.
+pub fn draw(buffer: &mut Buffer, model: &Model, branches: Branches<'_>) -> Option<Position> {
+    let area = buffer.area;
+    let cursor = if layout::is_large_enough(area) {
+        let scene = Scene::new(model, branches.0).beside(branches.1);
+        draw_scene(buffer, area, &scene)
+    } else {
+        draw_too_small(buffer, area, model);
+        None
+    };
+    model.theme.finish(buffer);
+    cursor
+}
+
+fn draw_scene(buffer: &mut Buffer, area: Rect, scene: &Scene<'_>) -> Option<Position> {
+    let other = scene.other();
+    let plan = Plan::of(area, scene);
+    let dashboard = &plan.dashboard;
+    Header::read(scene).draw(&Labels::read(scene), dashboard.header, buffer);
+    let focused = if scene.model.is_at_console() {
+        Some(plan.console)
+    } else {
+        plan.focused(scene.model).map(|slot| slot.outline)
+    };
+    draw_slots(buffer, &dashboard.slots, plan.console, focused, scene);
+    if let Some(other) = &other {
+        draw_slots(buffer, &plan.beside, Rect::ZERO, None, other);
+        draw_captions(buffer, &plan, scene, other);
+    }
+    console::draw(buffer, plan.console, scene.model);
+    if let Some(difference) = Difference::read(scene) {
+        (&difference).render(plan.difference, buffer);
+    }
+    if let Some(line) = panel::what_if::line(scene, area.width) {
+        text::put_line_cut(
+            buffer,
+            plan.difference,
+            0,
+            &line,
+            scene.theme().glyphs.ellipsis,
+        );
+    }
+    caption::draw(scene, plan.band, buffer);
+    let task = layout::right_of(plan.lesson, 1);
+    for (row, line) in (0..).zip(panel::lesson::band(scene, task.width)) {
+        text::put_line_cut(buffer, task, row, &line, scene.theme().glyphs.ellipsis);
+    }
+    dialog::draw(scene, dashboard.body, buffer);
+    if let Some(overlay) = Overlay::read(scene, dashboard.body) {
+        overlay.draw(scene.theme(), buffer);
+    }
+    let footer = Footer { model: scene.model };
+    (&footer).render(dashboard.footer, buffer);
+    footer.cursor(dashboard.footer)
+}
+
+/// The panes of one branch, or of the run, and the frame of the console below them.
+fn draw_slots(
+    buffer: &mut Buffer,
+    slots: &[Slot],
+    console: Rect,
+    focused: Option<Rect>,
+    scene: &Scene<'_>,
+) {
+    let outlines: Vec<Rect> = slots
+        .iter()
+        .map(|slot| slot.outline)
+        .chain([console])
+        .collect();
+    Grid::new(scene.theme(), &outlines, focused).render(buffer.area, buffer);
+    for slot in slots {
+        slot::draw(buffer, slot, scene);
+    }
+}
+
+/// Which branch is which, and what was typed last in it alone.
+fn draw_captions(buffer: &mut Buffer, plan: &Plan, scene: &Scene<'_>, other: &Scene<'_>) {
+    let (Some(places), Some(focus)) = (plan.captions, scene.model.fork) else {
+        return;
+    };
+    let styles = scene.theme().styles;
+    let (own, others) = match focus {
+        Branch::A => (places[0], places[1]),
+        Branch::B => (places[1], places[0]),
+    };
+    for (place, branch, scene, other) in [
+        (own, focus, scene, other),
+        (others, focus.other(), other, scene),
+    ] {
+        let (mark, style) = if branch == focus {
+            (scene.theme().glyphs.selected, styles.text.subject)
+        } else {
+            (" ", styles.text.plain)
+        };
+        let name = format!(" {mark} {}  ", branch.name());
+        let after = text::put(buffer, place, (0, 0), &name, style);
+        let room = place.width.saturating_sub(after);
+        let words = branch_caption(scene.session, other.session);
+        let words = text::visible(&words).into_owned();
+        let words = text::fit(&words, room, scene.theme().glyphs.ellipsis);
+        text::put(buffer, place, (after, 0), &words, styles.text.dim);
+    }
+}
+
+/// Finds out what can be scrolled, filtered and sorted on a screen of this size.
+pub fn measure(model: &mut Model, branches: Branches<'_>, area: Rect) {
+    model.area = area;
+    if !layout::is_large_enough(area) {
+        return;
+    }
+    let scene = Scene::new(model, branches.0).beside(branches.1);
+    let plan = Plan::of(area, &scene);
+    let overlay = Overlay::read(&scene, plan.dashboard.body);
+    let focused = plan.focused(model).map(|slot| {
+        let content = slot::content_area(&scene, slot);
+        let (panel, rows) = panel::read_rows(&scene, model.focus, content);
+        (panel.extent(content), panel.listing(), rows)
+    });
+    let views = scene.views(model.focus).len();
+    let axis_span = scene.axis_end().since(SimTime::ZERO);
+    let view = model.view_mut();
+    view.axis_span = Some(axis_span);
+    view.views = views;
+    if let Some(console) = view.console.as_mut().filter(|_| !plan.console.is_empty()) {
+        console.measure(inside(plan.console).as_size());
+    }
+    view.sheet_left_max = overlay.as_ref().map_or(0, Overlay::left_max);
+    model.layer_extent = overlay.map_or_else(Extent::default, |overlay| overlay.extent());
+    if model.view().is_watching {
+        model.sheet_scroll = model.sheet_scroll.min(model.layer_extent.scroll_max());
+    }
+    if let Some((extent, listing, rows)) = focused {
+        model.extents[model.focus.index()] = extent;
+        model.listing = listing;
+        model.view_mut().rows = rows;
+        model.reveal_selection();
+    }
+}
+
+/// The whole text that lies on top, in a body of this size, if one does.
+pub fn overlay_text(scene: &Scene<'_>, body: Rect) -> Option<String> {
+    Overlay::read(scene, body).map(|overlay| overlay.text())
+}
+
+/// What goes to the clipboard: the text on top, the console's last output, or the focused pane as
+/// it stands on the screen.
+pub fn copied(scene: &Scene<'_>) -> String {
+    let plan = Plan::of(scene.model.area, scene);
+    let pane = || {
+        let slot = plan.focused(scene.model)?;
+        let mut buffer = Buffer::empty(slot.outline);
+        draw_slots(
+            &mut buffer,
+            std::slice::from_ref(slot),
+            Rect::ZERO,
+            None,
+            scene,
+        );
+        scene.theme().finish(&mut buffer);
+        Some(text::of_buffer(&buffer))
+    };
+    let console = scene
+        .model
+        .console()
+        .filter(|_| scene.model.is_at_console());
+    overlay_text(scene, plan.dashboard.body)
+        .or_else(|| Some(console?.last_output()?.to_owned()))
+        .or_else(|| dialog::text(scene, plan.dashboard.body.width))
+        .or_else(pane)
+        .unwrap_or_default()
+}
+
+/// A terminal that is too small gets a sentence.
+fn draw_too_small(buffer: &mut Buffer, area: Rect, model: &Model) {
+    let words = format!(
+        "kdrill needs {} columns and {} rows; this terminal has {} and {}. The run \
+         continues; q quits.",
+        layout::WIDTH_MIN,
+        layout::HEIGHT_MIN,
+        area.width,
+        area.height,
+    );
+    let style = model.theme.styles.text.plain;
+    for (row, line) in (0..area.height).zip(text::wrap(&words, area.width)) {
+        text::put(buffer, area, (0, row), &line, style);
+    }
+}
+
+/// What makes a branch another one: its scenario's name, or the last command of its own.
+fn branch_caption(session: &Session, other: &Session) -> String {
+    let (name, beside) = (session.shown_name(), other.shown_name());
+    let mut typed = session.command_log().schedule().iter();
+    let own = typed.rfind(|entry| !other.command_log().schedule().contains(entry));
+    match own {
+        Some(entry) => format!("{} {}", entry.at, entry.line),
+        None if name != beside => name.to_owned(),
+        None => session
+            .what_if_label(Some(other))
+            .unwrap_or_else(|| "no commands unique to this branch".to_owned()),
+    }
+}

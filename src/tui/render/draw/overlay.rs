@@ -1,0 +1,158 @@
+//! What lies over the dashboard in a box: a sheet, or the settings.
+
+use ratatui::buffer::Buffer;
+use ratatui::layout::Rect;
+use ratatui::text::{Line, Span};
+use ratatui::widgets::Widget;
+
+use crate::tui::panel::{self, board, card, help, lesson, settings, sheet, why};
+use crate::tui::render::layout::centered;
+use crate::tui::render::scene::Scene;
+use crate::tui::state::model::{Extent, Layer, Sheet};
+use crate::tui::style::output;
+use crate::tui::style::text;
+use crate::tui::style::theme::Theme;
+use crate::tui::widget::frame::{Grid, Title, inside};
+use crate::tui::widget::wide_lines;
+
+/// Cells of a line of sentences at most. What a tool prints may be as wide as the screen.
+const LINE_CELLS: u16 = 80;
+/// Cells of the box beside its text.
+const AROUND_CELLS: u16 = 4;
+
+/// A box with lines in it.
+pub(super) struct Overlay {
+    title: String,
+    lines: Vec<Line<'static>>,
+    first: u16,
+    /// Cells scrolled out on the left.
+    left: u16,
+    outline: Rect,
+}
+
+impl Overlay {
+    /// What lies on top of this body, if anything does.
+    pub(super) fn read(scene: &Scene<'_>, body: Rect) -> Option<Self> {
+        let model = scene.model;
+        let room = body.width.saturating_sub(AROUND_CELLS);
+        let (title, lines) = match &model.layer {
+            Layer::Sheet(sheet) | Layer::Search(sheet) => searched(scene, sheet, room),
+            Layer::Settings(selected) => (
+                "Settings".to_owned(),
+                settings::lines(model, *selected, room),
+            ),
+            Layer::None | Layer::Prompt | Layer::Filter | Layer::Leave => return None,
+        };
+        let widest = lines.iter().map(Line::width).max().unwrap_or(0);
+        let width = (widest.min(room.into()) as u16).max(LINE_CELLS) + AROUND_CELLS;
+        let height = u16::try_from(lines.len() + 2).unwrap_or(u16::MAX);
+        Some(Self {
+            title,
+            lines,
+            first: model.sheet_scroll,
+            left: model.view().sheet_left,
+            outline: centered(body, width, height),
+        })
+    }
+
+    /// How much there is, and how much of it fits.
+    pub(super) fn extent(&self) -> Extent {
+        panel::list(self.lines.len(), inside(self.outline).height)
+    }
+
+    /// How far it can scroll sideways.
+    pub(super) fn left_max(&self) -> u16 {
+        let widest = self.lines.iter().map(Line::width).max().unwrap_or(0);
+        u16::try_from(widest)
+            .unwrap_or(u16::MAX)
+            .saturating_sub(inside(self.outline).width)
+    }
+
+    /// All of its lines.
+    pub(super) fn text(&self) -> String {
+        self.lines
+            .iter()
+            .map(|line| line.to_string() + "\n")
+            .collect()
+    }
+
+    pub(super) fn draw(&self, theme: &Theme, buffer: &mut Buffer) {
+        let (outline, extent) = (self.outline, self.extent());
+        text::cut::clear(outline, buffer);
+        Grid::new(theme, &[outline], Some(outline)).render(outline, buffer);
+        let first = self.first.min(extent.scroll_max());
+        let more = match extent.scroll_max() {
+            0 => String::new(),
+            _ => format!(
+                "{} to {} of {}",
+                first + 1,
+                first + extent.visible,
+                extent.lines
+            ),
+        };
+        let name = Span::styled(&self.title, theme.styles.frame.title_focused).into();
+        let value = Span::styled(more, theme.styles.text.dim).into();
+        (&Title { theme, name, value }).render(outline, buffer);
+        let left = self.left.min(self.left_max());
+        let lines = &self.lines[usize::from(first)..];
+        wide_lines::draw(buffer, theme, outline, lines, left);
+    }
+}
+
+/// Title and lines of a sheet, as far as they have what is looked for.
+fn searched(scene: &Scene<'_>, sheet: &Sheet, room: u16) -> (String, Vec<Line<'static>>) {
+    let (title, mut lines) = whole(scene, sheet, room);
+    let own_title = scene.model.view().sheet_title.as_deref();
+    let title = own_title.map_or(title, |it| text::visible(it).into_owned());
+    let search = &scene.model.search;
+    if search.is_empty() {
+        return (title, lines);
+    }
+    // The help searches entries, which have several lines.
+    if *sheet != Sheet::Help {
+        lines.retain(|line| search.is_found_in(&line.to_string()));
+    }
+    if lines.is_empty() {
+        lines.push(Line::styled("no matches", scene.theme().styles.text.dim));
+    }
+    (format!("{title} /{}", text::visible(&search.text())), lines)
+}
+
+fn whole(scene: &Scene<'_>, sheet: &Sheet, room: u16) -> (String, Vec<Line<'static>>) {
+    let (theme, width) = (scene.theme(), room.min(LINE_CELLS));
+    let content = scene.content(scene.model.focus);
+    if *sheet == Sheet::Card
+        && let Some(pane) = board::read(scene, scene.model.focus, Rect::ZERO)
+    {
+        let title = format!("Sources: {}", scene.pane_name(scene.model.focus));
+        return (title, sheet::paragraphs(theme, &pane.sources(), width));
+    }
+    match sheet {
+        Sheet::Help => (
+            "Keys and commands".to_owned(),
+            help::lines(scene.model, width),
+        ),
+        Sheet::Card => (
+            format!("Fidelity: {}", content.name()),
+            card::lines(theme, &content, width),
+        ),
+        Sheet::Why(chains) => (
+            format!("Why: {}", scene.pane_name(scene.model.focus)),
+            why::with_offers(theme, chains, &scene.model.view().offers, width),
+        ),
+        Sheet::Problems(words) => (
+            "Could not reload the scenario".to_owned(),
+            printed(words, room),
+        ),
+        Sheet::Output(words) => ("Output".to_owned(), printed(words, room)),
+        Sheet::Briefing => lesson::page(scene, width)
+            .unwrap_or_else(|| ("Briefing".to_owned(), sheet::briefing(scene, width))),
+        Sheet::Debrief => ("Debrief".to_owned(), sheet::debrief(scene, width)),
+        Sheet::Hint(words) => ("Hint".to_owned(), sheet::paragraphs(theme, words, width)),
+    }
+}
+
+fn printed(words: &str, width: u16) -> Vec<Line<'static>> {
+    let rows = output::rows(words, width);
+    rows.into_iter().map(Line::from).collect()
+}

@@ -1,0 +1,223 @@
+//! One place of the dashboard: its title, its pane, charts in the room that the pane leaves, and
+//! below them what the other branch differs in.
+
+use ratatui::buffer::Buffer;
+use ratatui::layout::Rect;
+use ratatui::style::Style;
+use ratatui::text::{Line, Span};
+use ratatui::widgets::Widget;
+
+use crate::insight::names;
+use crate::tui::panel::{self, Panel, difference, trend};
+use crate::tui::render::layout::{Slot, below};
+use crate::tui::render::scene::Scene;
+use crate::tui::state::listing::Direction;
+use crate::tui::state::model::Extent;
+use crate::tui::state::pane::Pane;
+use crate::tui::state::view::View;
+use crate::tui::state::view::selection::RowKey;
+use crate::tui::style::text;
+use crate::tui::widget::frame::{Title, inside};
+
+/// Draws a place whose lines are drawn.
+pub(super) fn draw(buffer: &mut Buffer, slot: &Slot, scene: &Scene<'_>) {
+    let pane = scene.shown(slot);
+    let area = content_area(scene, slot);
+    let (panel, rows) = panel::read_rows(scene, pane, area);
+    (&title(scene, slot, panel.as_ref())).render(slot.outline, buffer);
+    let height = panel.height(area);
+    if trend::draw(scene, pane, below(area, height.saturating_add(1)), buffer) == 0 {
+        panel.draw(area, buffer);
+    } else {
+        panel.draw(Rect { height, ..area }, buffer);
+    }
+    // The flow view highlights its own part of the pane.
+    if scene.model.is_focused(pane) && scene.pane_view(pane) != View::Flow {
+        draw_selection(buffer, scene, &rows, panel.extent(area), area);
+    }
+    if let Some(row) = difference::row(scene, pane, area.width) {
+        text::put_line(buffer, inside(slot.outline), area.height, &row);
+    }
+}
+
+/// Highlights the selected row and marks it in the margin.
+fn draw_selection(
+    buffer: &mut Buffer,
+    scene: &Scene<'_>,
+    rows: &[RowKey],
+    extent: Extent,
+    area: Rect,
+) {
+    let Some(selected) = scene.model.view().selected else {
+        return;
+    };
+    let (pane, theme, top) = (scene.model.focus, scene.theme(), selected.heading_lines());
+    let height = extent.visible.min(area.height.saturating_sub(top));
+    let mut visible = scene.visible(pane, rows, height).to_vec();
+    if pane == Pane::Events {
+        visible.reverse();
+    }
+    for (line, _) in below(area, top)
+        .rows()
+        .zip(visible)
+        .filter(|(_, key)| *key == selected)
+    {
+        panel::highlight(buffer, theme, line);
+    }
+}
+
+/// The inside of a place, without the row for the other branch where it can spare one.
+pub(super) fn content_area(scene: &Scene<'_>, slot: &Slot) -> Rect {
+    let mut area = inside(slot.outline);
+    area.height -= u16::from(scene.model.fork.is_some() && area.height > 1);
+    area
+}
+
+fn title<'a>(scene: &Scene<'a>, slot: &Slot, panel: &dyn Panel) -> Title<'a> {
+    let pane = scene.shown(slot);
+    let inside = content_area(scene, slot);
+    let mut name = if slot.panes.len() > 1 {
+        tabs(scene, slot, pane)
+    } else {
+        name(scene, pane, panel.extent(inside))
+    };
+    name.push_span(Span::styled(
+        arrangement(scene, pane, panel),
+        scene.theme().styles.text.accent,
+    ));
+    let mut room = value_room(slot.outline, &name);
+    let words = producer_words(scene, pane);
+    let fits = |words: &&String| {
+        let left = room.saturating_sub(text::width(words) + 1);
+        panel.value(left).width() <= usize::from(left)
+    };
+    // Among several producers, which one it is matters more than the value.
+    let is_one_of_several = scene.config().producers.len() > 1;
+    let last_resort = words.last().filter(|_| is_one_of_several);
+    if let Some(words) = words.iter().find(fits).or(last_resort) {
+        let style = scene.theme().styles.text.dim;
+        name.push_span(Span::styled(format!(" {words}"), style));
+        room = room.saturating_sub(text::width(words) + 1);
+    }
+    let value = panel.value(room);
+    Title {
+        theme: scene.theme(),
+        name,
+        value,
+    }
+}
+
+/// ` /orders by lag↓`: how the rows are filtered and sorted.
+fn arrangement(scene: &Scene<'_>, pane: Pane, panel: &dyn Panel) -> String {
+    let (order, glyphs) = (scene.model.orders[pane.index()], scene.theme().glyphs);
+    let arrow = match order.direction {
+        Direction::Falling => glyphs.more_below,
+        Direction::Rising => glyphs.more_above,
+    };
+    let filter = scene
+        .filter(pane)
+        .map(|line| format!(" /{}", text::visible(&line.text())));
+    let sorted = order.column.and_then(|column| {
+        Some(format!(
+            " by {}{arrow}",
+            panel.listing().columns().get(column)?
+        ))
+    });
+    let topic = scene
+        .topic()
+        .filter(|_| pane == Pane::Partitions && scene.pane_view(pane) != View::Topics);
+    let topic = topic.map(|it| format!(" {}", names::topic(scene.config(), it)));
+    topic.into_iter().chain(filter).chain(sorted).collect()
+}
+
+/// `1 Accumulator fill trips`
+fn name(scene: &Scene<'_>, pane: Pane, extent: Extent) -> Line<'static> {
+    let styles = scene.theme().styles;
+    let style = title_style(scene, pane);
+    let mut spans = vec![
+        Span::styled(format!("{} ", pane.digit()), styles.text.accent),
+        Span::styled(scene.pane_name(pane), style),
+    ];
+    if scene.model.is_focused(pane) && extent.scroll_max() > 0 {
+        spans.push(Span::styled(scrolled(scene, pane, extent), styles.text.dim));
+    }
+    Line::from(spans)
+}
+
+fn title_style(scene: &Scene<'_>, pane: Pane) -> Style {
+    let styles = scene.theme().styles.frame;
+    if scene.model.is_focused(pane) {
+        styles.title_focused
+    } else {
+        styles.title
+    }
+}
+
+/// Cells that a title leaves for the value.
+fn value_room(outline: Rect, name: &Line<'_>) -> u16 {
+    const AROUND: u16 = 8;
+    let used = u16::try_from(name.width()).unwrap_or(u16::MAX);
+    outline.width.saturating_sub(used.saturating_add(AROUND))
+}
+
+/// The producer that a pane is about, in full and then short: what fits beside the value is taken.
+fn producer_words(scene: &Scene<'_>, pane: Pane) -> Vec<String> {
+    let is_of_one =
+        pane.is_of_one_producer() && matches!(scene.pane_view(pane), View::Standard | View::Flow);
+    let Some(producer) = scene.producer().filter(|_| is_of_one) else {
+        return Vec::new();
+    };
+    let name = names::producer(scene.config(), producer);
+    let pinned = if scene.model.is_pinned() {
+        " pinned"
+    } else {
+        ""
+    };
+    [
+        &scene.producer_words(producer),
+        &format!("{name}{pinned}"),
+        name,
+    ]
+    .into_iter()
+    .map(|words| text::visible(words).into_owned())
+    .collect()
+}
+
+/// Which way there is more, for the focused pane.
+fn scrolled(scene: &Scene<'_>, pane: Pane, extent: Extent) -> String {
+    let glyphs = scene.theme().glyphs;
+    let place = scene.model.scroll_of(pane, extent);
+    let (back, on) = (place > 0, place < extent.scroll_max());
+    let (above, below) = if pane == Pane::Events {
+        (on, back)
+    } else {
+        (back, on)
+    };
+    let above = if above { glyphs.more_above } else { "" };
+    let below = if below { glyphs.more_below } else { "" };
+    format!(" {above}{below}")
+}
+
+/// `5 Cluster 6 Warn 7 Events …`, the one that shows in full.
+fn tabs(scene: &Scene<'_>, slot: &Slot, shown: Pane) -> Line<'static> {
+    let styles = scene.theme().styles;
+    let room = slot.outline.width.saturating_sub(6);
+    let spelled: u16 = slot
+        .panes
+        .iter()
+        .map(|pane| text::width(scene.short_name(*pane)) + 3)
+        .sum();
+    let mut spans = Vec::new();
+    for &pane in slot.panes {
+        spans.push(Span::styled(pane.digit().to_string(), styles.text.accent));
+        if pane == shown {
+            let style = title_style(scene, pane);
+            spans.push(Span::styled(format!(" {}", scene.short_name(pane)), style));
+        } else if spelled <= room {
+            spans.push(scene.theme().dim(format!(" {}", scene.short_name(pane))));
+        }
+        spans.push(Span::raw(" "));
+    }
+    spans.pop();
+    Line::from(spans)
+}

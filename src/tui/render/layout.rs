@@ -1,0 +1,415 @@
+//! Where things stand, for every size of terminal. Saturating arithmetic throughout: a rectangle
+//! may come out empty, never wrong.
+//!
+//! ```text
+//! 80×24                     120×36                       200×60
+//! header                    header                       header
+//! ┌ fill ────────────────┐  ┌ fill ───────────────────┐  ┌ fill ──────────────┬ activity ┐
+//! │                      │  │ flow          history   │  │ flow     history   ├ cluster ─┤
+//! ├ load ─────┬ wait ────┤  ├ load ───────┬ wait ─────┤  ├ load ───┬ wait ────┼ expect. ─┤
+//! │           │          │  ├ activity ───┴───────────┤  │         │          ├ ledger ──┤
+//! ├ activity ─┴──────────┤  ├ markers ─┬ ledger ──────┤  ├ markers ┴──────────┤          │
+//! └──────────────────────┘  └──────────┴──────────────┘  └────────────────────┴──────────┘
+//! footer                    footer                       footer
+//! ```
+
+pub(crate) mod on_call;
+pub(crate) mod overview;
+
+use ratatui::layout::Rect;
+
+use crate::tui::state::pane::Pane;
+use overview::{Activity, Usage};
+
+/// The smallest width that the dashboard is made for.
+pub const WIDTH_MIN: u16 = 80;
+/// The smallest height that the dashboard is made for.
+pub const HEIGHT_MIN: u16 = 24;
+
+/// What a pane of a preset needs at least.
+const PANE_WIDTH_MIN: u16 = 38;
+const PANE_HEIGHT_MIN: u16 = 8;
+/// From this width on, the flow view gets more than half of a preset's row.
+const WIDTH_FLOW: u16 = 100;
+/// Lines above the panes.
+const HEADER_LINES: u16 = 2;
+
+/// What a run would like to show; it decides who gets the lines that are left.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Wants {
+    /// Partitions.
+    pub partitions: u16,
+    /// Brokers and producers together.
+    pub machines: u16,
+    /// Consumer groups and their members together.
+    pub consumers: u16,
+    /// Lines for transactional ids and lanes; 0 where nobody is transactional.
+    pub lanes: u16,
+    /// Expectations.
+    pub expectations: u16,
+    /// Lines of a rehearsal's playbook, which then stands in the place of expectations; else 0.
+    pub playbook: u16,
+}
+
+impl Wants {
+    /// Whether the markers' pane has neither lanes nor consumers to show.
+    pub const fn has_no_markers(self) -> bool {
+        self.lanes == 0 && self.consumers == 0
+    }
+}
+
+/// One place on the dashboard: a pane, or several that share it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Slot {
+    /// Its outline; neighbours share their lines.
+    pub outline: Rect,
+    /// The panes that can show in it.
+    pub panes: &'static [Pane],
+}
+
+impl Slot {
+    /// The pane that shows in it, where `shared` is the one that was chosen among several.
+    pub fn shown(&self, shared: Pane) -> Pane {
+        if self.panes.contains(&shared) {
+            shared
+        } else {
+            self.panes[0]
+        }
+    }
+}
+
+/// The dashboard for one size of terminal.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Dashboard {
+    /// Scenario, time, speed, timeline.
+    pub header: Rect,
+    /// All between header and footer.
+    pub body: Rect,
+    /// Places for panes.
+    pub slots: Vec<Slot>,
+    /// Keys, notices, the prompt.
+    pub footer: Rect,
+}
+
+/// Lines of the table of latencies, the blank before it included.
+pub const LATENCY_LINES: u16 = 8;
+/// Lines of the ledger with one item on each.
+pub const LEDGER_LINES: u16 = 12;
+
+/// Whether the terminal is large enough for the dashboard.
+pub const fn is_large_enough(area: Rect) -> bool {
+    area.width >= WIDTH_MIN && area.height >= HEIGHT_MIN
+}
+
+/// The dashboard for a terminal of this size with the places that `divide` makes of its body.
+pub fn dashboard(area: Rect, divide: impl FnOnce(Rect) -> Vec<Slot>) -> Dashboard {
+    let header = Rect {
+        height: HEADER_LINES.min(area.height),
+        ..area
+    };
+    let footer_y = area.bottom().saturating_sub(1).max(header.bottom());
+    let footer = Rect {
+        y: footer_y,
+        height: area.bottom().saturating_sub(footer_y),
+        ..area
+    };
+    let body = Rect {
+        y: header.bottom(),
+        height: footer_y.saturating_sub(header.bottom()),
+        ..area
+    };
+    Dashboard {
+        header,
+        body,
+        slots: divide(body),
+        footer,
+    }
+}
+
+/// Places for panes in a body of this size.
+pub fn slots(body: Rect, wants: Wants) -> Vec<Slot> {
+    overview::slots(body, wants, Usage::default())
+}
+
+/// The rows of a preset, as many rows and panes as there is room for; the first row is twice as
+/// high as the others, unless it cannot use that. A focused pane that is not among them borrows the
+/// last place; an empty one leaves its own to its neighbours.
+pub fn preset(body: Rect, wanted: &[Vec<Pane>], focus: Pane, wants: Wants) -> Vec<Slot> {
+    preset_slots(
+        body,
+        wanted,
+        wants,
+        Usage {
+            focus,
+            ..Usage::default()
+        },
+    )
+}
+
+/// [`preset`] for a run in which panes may be idle.
+pub(crate) fn preset_slots(
+    body: Rect,
+    wanted: &[Vec<Pane>],
+    wants: Wants,
+    usage: Usage,
+) -> Vec<Slot> {
+    let focus = usage.focus;
+    let count = (wanted.len() as u16).min((body.height / PANE_HEIGHT_MIN).max(1));
+    let mut wanted = wanted[..count.into()].to_vec();
+    for panes in &mut wanted {
+        for (pane, is_idle) in [
+            (Pane::Markers, wants.has_no_markers()),
+            (Pane::Warnings, usage.activity < Activity::Warnings),
+        ] {
+            if is_idle && panes.len() > 1 && focus != pane {
+                panes.retain(|it| *it != pane);
+            }
+        }
+    }
+    let mut slots = Vec::new();
+    let mut rest = body;
+    for (height, panes) in row_heights(body.height, &wanted, wants, usage)
+        .into_iter()
+        .zip(wanted)
+    {
+        let [mut row, below] = rows(rest, height + 1);
+        rest = below;
+        let count = (panes.len() as u16).min((body.width / PANE_WIDTH_MIN).max(1));
+        for (panes_left, pane) in (1..=count).rev().zip(panes) {
+            let [outline, right] = columns(
+                row,
+                match (panes_left, pane) {
+                    // Enough for all columns of the flow view.
+                    (2, Pane::Fill) if body.width >= WIDTH_FLOW => overview::LEFT,
+                    (2, _) => 52,
+                    _ => 100 / panes_left,
+                },
+            );
+            row = right;
+            slots.push(one(outline, pane.alone()));
+        }
+    }
+    if !slots.iter().any(|slot| slot.panes == [focus])
+        && let Some(last) = slots.last_mut()
+    {
+        last.panes = focus.alone();
+    }
+    slots
+}
+
+/// The height of each row with its upper line. Rows give the lines that they would leave blank to
+/// those that can use any number.
+fn row_heights(height: u16, wanted: &[Vec<Pane>], wants: Wants, usage: Usage) -> Vec<u16> {
+    /// The lines that a chart or a second table below a pane's rows needs.
+    const CHART: u16 = 6;
+    const OFFSETS: u16 = 13;
+    /// The lines of one wrapped warning.
+    const WARNING: u16 = 4;
+    let count = wanted.len() as u16;
+    let lower = (height / (count + 1)).max(PANE_HEIGHT_MIN - 1);
+    let mut heights = vec![lower; wanted.len()];
+    if let Some(first) = heights.first_mut() {
+        *first = height.saturating_sub(1 + (count - 1) * lower);
+    }
+    let usable = |pane: Pane, height: u16| match (pane, wants.partitions.saturating_add(3)) {
+        (Pane::Markers, _) if wants.lanes > 0 && height > wants.lanes.saturating_add(OFFSETS) => {
+            wants.lanes + 1 + OFFSETS
+        }
+        (Pane::Markers, _) if wants.lanes > 0 => wants.lanes.saturating_add(1),
+        (Pane::Partitions, table) if height < table.saturating_add(CHART) => table,
+        (Pane::Warnings, _) => usage
+            .warnings
+            .saturating_mul(WARNING)
+            .saturating_add(1)
+            .max(PANE_HEIGHT_MIN - 1),
+        _ => u16::MAX,
+    };
+    let is_lent = !wanted.iter().flatten().any(|&pane| pane == usage.focus);
+    let (mut spare, mut elastic) = (0, Vec::new());
+    for (index, (panes, height)) in wanted.iter().zip(&mut heights).enumerate() {
+        let most = panes
+            .iter()
+            .map(|&pane| usable(pane, *height))
+            .max()
+            .unwrap_or(0);
+        if most < *height && !(is_lent && index + 1 == wanted.len()) {
+            spare += std::mem::replace(height, most) - most;
+        } else {
+            elastic.push(index);
+        }
+    }
+    for index in elastic
+        .iter()
+        .copied()
+        .cycle()
+        .chain(std::iter::repeat(0))
+        .take(spare.into())
+    {
+        heights[index] += 1;
+    }
+    heights
+}
+
+/// The panes' part of a body, and below it a console outline of `lines` lines. The two share a
+/// line. A console that would leave the panes no content takes the whole body.
+pub(crate) fn with_console(body: Rect, lines: u16) -> [Rect; 2] {
+    match body.height.saturating_sub(lines) {
+        _ if lines == 0 => [body, below(body, body.height)],
+        0 | 1 => [Rect { height: 0, ..body }, body],
+        above => rows(body, above + 1),
+    }
+}
+
+const fn one(outline: Rect, panes: &'static [Pane]) -> Slot {
+    Slot { outline, panes }
+}
+
+/// `percent` of a length.
+fn share(length: u16, percent: u16) -> u16 {
+    (u32::from(length) * u32::from(percent) / 100) as u16
+}
+
+/// Two outlines side by side that share a vertical line, by percent of the width.
+pub(crate) fn columns(area: Rect, percent: u16) -> [Rect; 2] {
+    let left = share(area.width, percent).max(1).min(area.width);
+    [
+        Rect {
+            width: left,
+            ..area
+        },
+        right_of(area, left.saturating_sub(1)),
+    ]
+}
+
+/// Two outlines one above the other that share a horizontal line; the upper one has this many
+/// lines, both outlines included.
+pub(crate) fn rows(area: Rect, upper: u16) -> [Rect; 2] {
+    let upper = upper.max(1).min(area.height);
+    [
+        Rect {
+            height: upper,
+            ..area
+        },
+        below(area, upper.saturating_sub(1)),
+    ]
+}
+
+/// A box in the middle of `area`, at most this large.
+pub fn centered(area: Rect, width: u16, height: u16) -> Rect {
+    let (width, height) = (width.min(area.width), height.min(area.height));
+    Rect {
+        x: area.x + (area.width - width) / 2,
+        y: area.y + (area.height - height) / 2,
+        width,
+        height,
+    }
+}
+
+/// `area` from row `lines` on.
+pub fn below(area: Rect, lines: u16) -> Rect {
+    let lines = lines.min(area.height);
+    Rect {
+        y: area.y + lines,
+        height: area.height - lines,
+        ..area
+    }
+}
+
+/// `area` from column `cells` on.
+pub(crate) fn right_of(area: Rect, cells: u16) -> Rect {
+    let cells = cells.min(area.width);
+    Rect {
+        x: area.x + cells,
+        width: area.width - cells,
+        ..area
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+
+    const WANTS: Wants = Wants {
+        partitions: 12,
+        machines: 4,
+        lanes: 0,
+        consumers: 0,
+        expectations: 9,
+        playbook: 0,
+    };
+
+    proptest! {
+        #[test]
+        fn every_place_lies_inside_and_no_two_insides_overlap(
+            width in 0_u16..420, height in 0_u16..130, x in 0_u16..5, y in 0_u16..5,
+            partitions in 0_u16.., machines in 0_u16.., consumers in 0_u16..,
+            expectations in 0_u16.., lanes in 0_u16.., playbook in 0_u16..,
+            buffers in any::<bool>(), warnings in any::<bool>(),
+        ) {
+            let area = Rect::new(x, y, width, height);
+            let wants = Wants {
+                partitions, machines, consumers, lanes, expectations, playbook,
+            };
+            let activity = if warnings { Activity::Warnings } else { Activity::None };
+            let usage = Usage { are_buffers_idle: buffers, activity, ..Usage::default() };
+            let dashboard = dashboard(area, |body| overview::slots(body, wants, usage));
+            for slot in &dashboard.slots {
+                prop_assert_eq!(slot.outline.intersection(dashboard.body), slot.outline);
+            }
+            let insides: Vec<Rect> = dashboard
+                .slots
+                .iter()
+                .map(|slot| crate::tui::widget::frame::inside(slot.outline))
+                .filter(|inside| !inside.is_empty())
+                .collect();
+            for (n, one) in insides.iter().enumerate() {
+                for other in &insides[n + 1..] {
+                    prop_assert!(!one.intersects(*other), "{} {}", one, other);
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn the_four_panes_are_on_the_first_screen_at_every_size_that_is_large_enough() {
+        for (width, height) in [
+            (80, 24),
+            (100, 34),
+            (120, 36),
+            (160, 24),
+            (200, 60),
+            (400, 120),
+        ] {
+            let wants = Wants { lanes: 5, ..WANTS };
+            let dashboard = dashboard(Rect::new(0, 0, width, height), |body| slots(body, wants));
+            for pane in [Pane::Fill, Pane::Wait, Pane::Partitions, Pane::Markers] {
+                let slot = dashboard
+                    .slots
+                    .iter()
+                    .find(|slot| slot.panes.contains(&pane));
+                let inside = crate::tui::widget::frame::inside(slot.expect("a place").outline);
+                assert!(
+                    inside.width >= 30 && inside.height >= 2,
+                    "{pane:?} at {width}×{height}"
+                );
+            }
+        }
+    }
+
+    #[test]
+    fn every_pane_has_a_place_at_every_size() {
+        for (width, height) in [(80, 24), (120, 36), (200, 60)] {
+            let dashboard = dashboard(Rect::new(0, 0, width, height), |body| slots(body, WANTS));
+            for pane in Pane::ALL {
+                assert!(
+                    dashboard
+                        .slots
+                        .iter()
+                        .any(|slot| slot.panes.contains(&pane))
+                );
+            }
+        }
+    }
+}

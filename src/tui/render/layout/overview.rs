@@ -1,0 +1,249 @@
+//! The overview: the four named panes, the activity and the record count. The other panes share
+//! the activity's slot, unless the terminal is wide. Space goes to panes with something to show.
+
+use ratatui::layout::Rect;
+
+use super::{LATENCY_LINES, LEDGER_LINES, Slot, Wants, columns, one, rows};
+use crate::compact::Sort;
+use crate::tui::state::pane::Pane;
+use Pane::{Cluster, Events, Expectations, Fill, Ledger, Markers, Partitions, Wait, Warnings};
+
+/// From this width on, a column on the right has the other panes.
+const WIDTH_WIDE: u16 = 160;
+/// From this size on, each of the four named panes has its own slot.
+const WIDTH_FULL: u16 = 100;
+const BODY_HEIGHT_FULL: u16 = 27;
+/// Percent of the width for the left pane. It lines the wait ratio up with the buffer's history.
+pub(super) const LEFT: u16 = 63;
+
+/// What a run has had to show so far. A pane wakes up once, so the layout does not flicker.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Usage {
+    pub(crate) are_buffers_idle: bool,
+    pub(crate) activity: Activity,
+    pub(crate) focus: Pane,
+    /// The pane that was last chosen for the shared slot.
+    pub(crate) shared: Pane,
+    /// Active and past ones.
+    pub(crate) warnings: u16,
+}
+
+/// The most serious thing that the activity pane has had to show.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Activity {
+    None,
+    Events,
+    Warnings,
+}
+
+impl Default for Usage {
+    fn default() -> Self {
+        Self {
+            are_buffers_idle: false,
+            activity: Activity::Warnings,
+            focus: Fill,
+            shared: Warnings,
+            warnings: u16::MAX,
+        }
+    }
+}
+
+/// Which of a slot's panes is shown.
+pub(crate) fn shown(panes: &[Pane], focus: Pane, shared: Pane) -> Pane {
+    let chosen = [focus, shared, Warnings]
+        .into_iter()
+        .find(|it| panes.contains(it));
+    chosen.unwrap_or(panes[0])
+}
+
+/// One or two slots side by side, and the percent of the width that the first has.
+type Band = (Vec<&'static [Pane]>, u16);
+
+fn alone(pane: Pane) -> Band {
+    (vec![pane.alone()], 100)
+}
+
+fn pair(left: Pane, right: &'static [Pane], percent: u16) -> Band {
+    (vec![left.alone(), right], percent)
+}
+
+/// Slots for all panes, in the order of their digits.
+pub(crate) fn slots(body: Rect, wants: Wants, usage: Usage) -> Vec<Slot> {
+    let mut demand = Demand { wants, usage };
+    let mut slots = if body.width >= WIDTH_WIDE && body.height >= BODY_HEIGHT_FULL {
+        let [main, right] = columns(body, 69);
+        let mut bands = demand.named();
+        if wants.lanes == 0 {
+            bands.push(alone(Markers));
+        }
+        let mut slots = demand.stack(main, &bands);
+        demand.wants.machines = wants.machines.saturating_add(LATENCY_LINES);
+        let activity = (vec![&[Warnings, Events][..]], 100);
+        slots.extend(demand.stack(
+            right,
+            &[activity, alone(Cluster), alone(Expectations), alone(Ledger)],
+        ));
+        slots
+    } else if body.width >= WIDTH_FULL && body.height >= BODY_HEIGHT_FULL {
+        demand.stack(body, &demand.full())
+    } else {
+        demand.stack(body, &demand.compact())
+    };
+    slots.stable_sort_by_key(|slot| slot.panes[0]);
+    slots
+}
+
+#[derive(Clone, Copy)]
+struct Demand {
+    wants: Wants,
+    usage: Usage,
+}
+
+/// What a pane asks for.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Claim {
+    /// Its weight while there are too few lines.
+    weight: u16,
+    lines: u16,
+    /// Its weight for the lines that no pane asks for.
+    stretch: u16,
+}
+
+impl Demand {
+    fn claim(self, pane: Pane, width: u16) -> Claim {
+        let (wants, is_idle) = (self.wants, self.usage.are_buffers_idle);
+        let queues = wants.partitions.saturating_add(2);
+        let (weight, lines, stretch) = match pane {
+            Fill if is_idle && wants.lanes > 0 => (3, queues.min(5), 0),
+            Fill if is_idle => (7, queues.clamp(5, 14), 1),
+            Fill => (11, 11, 3),
+            Wait if is_idle => (3, 3, 0),
+            Wait => (10, 9, 2),
+            // With a heading, and a line for the cause and the hottest keys.
+            Partitions => (9, queues, 2),
+            Markers if wants.lanes > 0 => (10, wants.lanes, 0),
+            Markers if wants.consumers > 0 => (6, wants.consumers, 1),
+            Cluster => (7, wants.machines.saturating_add(1), 1),
+            Warnings if self.usage.activity == Activity::None => (5, 2, 0),
+            Warnings => (5, 6, 2),
+            Events => (7, 8, 2),
+            Expectations if wants.playbook > 0 => (9, wants.playbook, 0),
+            Expectations => (6, wants.expectations, 0),
+            Ledger if width < 72 => (3, LEDGER_LINES, 0),
+            Ledger if width < WIDTH_FULL => (5, 4, 0),
+            Markers | Ledger => (1, 1, 0),
+        };
+        Claim {
+            weight,
+            lines,
+            stretch,
+        }
+    }
+
+    /// Stacks bands, each as high as its panes ask for, as far as there are lines.
+    fn stack(self, area: Rect, bands: &[Band]) -> Vec<Slot> {
+        let claim_of = |(slots, _): &Band| {
+            let panes = slots
+                .iter()
+                .map(|it| shown(it, self.usage.focus, self.usage.shared));
+            let claims = panes.map(|pane| self.claim(pane, area.width));
+            claims.fold(
+                Claim {
+                    weight: 1,
+                    lines: 1,
+                    stretch: 0,
+                },
+                |a, b| Claim {
+                    weight: a.weight.max(b.weight),
+                    lines: a.lines.max(b.lines),
+                    stretch: a.stretch.max(b.stretch),
+                },
+            )
+        };
+        let claims: Vec<_> = bands.iter().map(claim_of).collect();
+        let mut heights = vec![1_u16; bands.len()];
+        for _ in 0..area.height.saturating_sub(2 * bands.len() as u16 + 1) {
+            let neediest = |weight: &dyn Fn(usize) -> u16| {
+                let asking = (0..bands.len()).filter(|&it| weight(it) > 0);
+                asking.min_by_key(|&it| 100 * u32::from(heights[it]) / u32::from(weight(it)))
+            };
+            let short =
+                neediest(&|it| claims[it].weight * u16::from(heights[it] < claims[it].lines));
+            let next = short.or_else(|| neediest(&|it| claims[it].stretch));
+            heights[next.unwrap_or(0)] += 1;
+        }
+        let (mut rest, mut slots) = (area, Vec::new());
+        for ((panes, percent), height) in bands.iter().zip(heights) {
+            let [band, below] = rows(rest, height + 2);
+            rest = below;
+            let outlines = columns(band, *percent);
+            slots.extend(
+                outlines
+                    .into_iter()
+                    .zip(panes)
+                    .map(|(it, panes)| one(it, panes)),
+            );
+        }
+        slots
+    }
+
+    /// The bands of the named panes, without markers that have no lanes.
+    fn named(self) -> Vec<Band> {
+        let mut bands = if self.usage.are_buffers_idle {
+            vec![pair(Fill, &[Wait], LEFT), alone(Partitions)]
+        } else {
+            vec![alone(Fill), pair(Partitions, &[Wait], LEFT)]
+        };
+        if self.wants.lanes > 0 {
+            bands.insert(2 - usize::from(self.usage.are_buffers_idle), alone(Markers));
+        }
+        bands
+    }
+
+    fn full(self) -> Vec<Band> {
+        let (wants, mut bands) = (self.wants, self.named());
+        let has_consumers = wants.lanes == 0 && wants.consumers > 0;
+        let shared: &[Pane] = &[Cluster, Warnings, Events, Expectations];
+        if wants.playbook > 0 {
+            bands.extend(has_consumers.then(|| alone(Markers)));
+            bands.push(pair(Expectations, &[Cluster, Warnings, Events], 50));
+        } else if has_consumers {
+            bands.push(pair(Markers, shared, 50));
+        } else {
+            bands.push((vec![shared], 100));
+        }
+        bands.push(if wants.has_no_markers() {
+            pair(Markers, &[Ledger], 28)
+        } else {
+            alone(Ledger)
+        });
+        bands
+    }
+
+    /// Idle panes go into the shared slot too.
+    fn compact(self) -> Vec<Band> {
+        let (is_idle, has_markers) = (self.usage.are_buffers_idle, !self.wants.has_no_markers());
+        let shared: &[Pane] = match (is_idle, has_markers) {
+            (false, false) => &Pane::ALL[3..],
+            (false, true) => &Pane::ALL[4..],
+            (true, false) => &[
+                Wait,
+                Markers,
+                Cluster,
+                Warnings,
+                Events,
+                Expectations,
+                Ledger,
+            ],
+            (true, true) => &[Wait, Cluster, Warnings, Events, Expectations, Ledger],
+        };
+        let [middle, last] = match (is_idle, has_markers) {
+            (false, false) => [pair(Partitions, &[Wait], 52), (vec![shared], 100)],
+            (false, true) => [pair(Partitions, &[Wait], 52), pair(Markers, shared, 52)],
+            (true, false) => [alone(Partitions), (vec![shared], 100)],
+            (true, true) if self.wants.lanes > 0 => [alone(Markers), pair(Partitions, shared, 52)],
+            (true, true) => [alone(Partitions), pair(Markers, shared, 52)],
+        };
+        vec![alone(Fill), middle, last]
+    }
+}

@@ -1,0 +1,213 @@
+//! Where everything of one frame stands: the dashboard, or, where the run was split, its branches
+//! and what they differ in.
+//!
+//! Two branches stand side by side where each has room for a dashboard, or where one pane each is
+//! shown; else the one in focus has the place, and the differences say what the other one is like.
+
+use ratatui::layout::Rect;
+
+use crate::command::screen::Branch;
+use crate::tui::panel::{caption, difference, lesson, markers, producers};
+use crate::tui::render::layout::overview::{self, Usage};
+use crate::tui::render::layout::{self, Dashboard, Slot, Wants};
+use crate::tui::render::scene::Scene;
+use crate::tui::state::model::{Detail, Model};
+use crate::tui::state::pane::Pane;
+use crate::tui::state::view::View;
+
+/// From this size of the body on, there are two dashboards side by side.
+const WIDTH_BOTH: u16 = 200;
+const HEIGHT_BOTH: u16 = 36;
+/// From this width on, there are two panes side by side.
+const WIDTH_PANES: u16 = 100;
+
+/// Where everything stands.
+#[derive(Debug)]
+pub struct Plan {
+    /// Header, body and footer; its slots are those of the branch in focus.
+    pub dashboard: Dashboard,
+    /// The slots of the other branch, where both are shown.
+    pub beside: Vec<Slot>,
+    /// A line above each branch, A's first, where both are shown.
+    pub captions: Option<[Rect; 2]>,
+    /// What the branches, or a what-if and the previous run, differ in; otherwise empty.
+    pub difference: Rect,
+    /// Captions and the big clock; empty where there are none.
+    pub band: Rect,
+    /// The task and keys of a lesson; otherwise empty.
+    pub lesson: Rect,
+    /// The outline of the console, whose top line is the panes' bottom line; empty if it is hidden.
+    pub console: Rect,
+}
+
+impl Plan {
+    /// The plan for a terminal of this size.
+    pub fn of(area: Rect, scene: &Scene<'_>) -> Self {
+        let model = scene.model;
+        let other = scene.other();
+        let (own, others) = (scene.usage(), other.as_ref().unwrap_or(scene).usage());
+        let usage = Usage {
+            are_buffers_idle: own.are_buffers_idle && others.are_buffers_idle,
+            activity: own.activity.max(others.activity),
+            ..own
+        };
+        let wants = (scene.wants(), usage);
+        let what_if = u16::from(model.view().what_if.is_some());
+        let differences = model
+            .fork
+            .map_or(what_if, |_| difference::lines(area.height));
+        let captions = if model.view().hides_captions {
+            caption::lines(model, area.width)
+        } else {
+            caption::height(model, scene.session, area.width)
+        };
+        let task = lesson::band(scene, area.width.saturating_sub(1)).len() as u16;
+        let upper = Rect {
+            height: area.height.saturating_sub(differences + captions + task),
+            ..area
+        };
+        let mut console = Rect::ZERO;
+        let mut dashboard = layout::dashboard(upper, |body| {
+            let panes;
+            [panes, console] = layout::with_console(body, console_lines(model, body.height));
+            shown(model, panes, wants)
+        });
+        let mut above_footer = |height: u16| {
+            let taken = Rect {
+                height,
+                ..dashboard.footer
+            };
+            dashboard.footer.y = taken.bottom();
+            taken
+        };
+        let (difference, band) = (above_footer(differences), above_footer(captions));
+        let lesson = above_footer(task);
+        let plan = Self {
+            dashboard,
+            beside: Vec::new(),
+            captions: None,
+            difference,
+            band,
+            lesson,
+            console,
+        };
+        match (model.fork, other) {
+            (Some(focus), Some(other)) => {
+                plan.with_branches(model, focus, [wants, (other.wants(), usage)])
+            }
+            _ => plan,
+        }
+    }
+
+    /// The place of the focused pane.
+    pub fn focused(&self, model: &Model) -> Option<&Slot> {
+        self.dashboard
+            .slots
+            .iter()
+            .find(|slot| slot.panes.contains(&model.focus))
+    }
+
+    fn with_branches(mut self, model: &Model, focus: Branch, wants: [(Wants, Usage); 2]) -> Self {
+        let [body, _] = layout::with_console(self.dashboard.body, self.console.height);
+        let has_room = match model.detail {
+            Detail::Dashboard => body.width >= WIDTH_BOTH && body.height >= HEIGHT_BOTH,
+            Detail::Expanded => body.width >= WIDTH_PANES,
+        };
+        if !has_room {
+            return self;
+        }
+        let left = Rect {
+            width: body.width / 2,
+            ..body
+        };
+        let halves = [left, layout::right_of(body, left.width)];
+        let place = match focus {
+            Branch::A => 0,
+            Branch::B => 1,
+        };
+        let slots = |half: Rect, wants| {
+            let half = Rect {
+                y: half.y + 1,
+                height: half.height.saturating_sub(1),
+                ..half
+            };
+            shown(model, half, wants)
+        };
+        self.dashboard.slots = slots(halves[place], wants[0]);
+        self.beside = slots(halves[1 - place], wants[1]);
+        self.captions = Some(halves.map(|half| Rect { height: 1, ..half }));
+        self
+    }
+}
+
+/// The height of the console's outline in a body of this height; 0 hides it.
+fn console_lines(model: &Model, body: u16) -> u16 {
+    match model.console() {
+        Some(console) if console.is_enlarged && model.is_at_console() => body,
+        _ if model.shows_console() => body / 3,
+        _ => 0,
+    }
+}
+
+/// The places that are shown: all, those of a preset, or the whole body for the focused pane.
+fn shown(model: &Model, body: Rect, (wants, usage): (Wants, Usage)) -> Vec<Slot> {
+    match (
+        model.detail,
+        model.settings.layouts.rows(model.settings.preset),
+    ) {
+        _ if body.is_empty() => Vec::new(),
+        (Detail::Dashboard, _) if model.is_on_call() => {
+            layout::on_call::slots(body, model.settings.preset, model.focus)
+        }
+        (Detail::Dashboard, None) => overview::slots(body, wants, usage),
+        (Detail::Dashboard, Some(rows)) => layout::preset_slots(body, rows, wants, usage),
+        (Detail::Expanded, _) => vec![Slot {
+            outline: body,
+            panes: model.focus.alone(),
+        }],
+    }
+}
+
+impl Scene<'_> {
+    /// What the run would like to show.
+    pub fn wants(&self) -> Wants {
+        let cells = |count: usize| u16::try_from(count).unwrap_or(u16::MAX);
+        let config = self.config();
+        let simulation = self.session.simulation();
+        let partitions = match (self.pane_view(Pane::Partitions), self.topic()) {
+            (View::Topics, _) => config.topics.len(),
+            (_, Some(topic)) => simulation.partitions_of(topic) as usize,
+            (_, None) => simulation.partitions().count(),
+        };
+        // The producers table gets as much space as a playbook.
+        let playbook = match self.pane_view(Pane::Expectations) {
+            View::Producers => producers::ranges(self).len() + 1,
+            _ => self.playbook_lines(),
+        };
+        Wants {
+            partitions: cells(partitions),
+            machines: cells(config.brokers.len().saturating_add(config.producers.len())),
+            consumers: cells(config.groups.len().saturating_add(config.consumers.len())),
+            lanes: cells(self.lane_lines()),
+            expectations: cells(self.session.insight().judgements().len()),
+            playbook: cells(playbook),
+        }
+    }
+
+    /// Lines that a playbook may come to need, about; 0 where there is none.
+    fn playbook_lines(&self) -> usize {
+        let plan = self.session.scenario().plan.as_ref();
+        plan.map_or(0, |plan| {
+            2 + 2 * plan.alerts.len() + plan.victory.len() + 2 * plan.steps.len()
+        })
+    }
+
+    /// Lines that the transaction markers may come to need; 0 without transactions.
+    fn lane_lines(&self) -> usize {
+        if self.config().is_transactional() {
+            markers::timeline::rows(self).max(1)
+        } else {
+            0
+        }
+    }
+}

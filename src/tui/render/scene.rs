@@ -1,0 +1,516 @@
+//! What a frame is drawn from: the screen's state and the run, both only read.
+
+mod on_call;
+mod views;
+
+use std::borrow::Cow;
+use std::cmp::Reverse;
+use std::fmt;
+
+use crate::command::screen::Branch;
+use crate::compact::Sort;
+use crate::insight::events::row::{Event, Row};
+use crate::insight::expect::expectation::Bound;
+use crate::insight::metrics::metric::{Metric, PartitionFigure, ProducerFigure, TopicFigure};
+use crate::insight::metrics::series::{Bucket, Series};
+use crate::insight::names;
+use crate::kafka::settings::JavaProducerSettings;
+use crate::session::Session;
+use crate::sim::config::Config;
+use crate::sim::extension::Occurrence;
+use crate::sim::fact::Fact;
+use crate::sim::ids::{PartitionIndex, ProducerIndex, TopicIndex};
+use crate::sim::time::{SimSpan, SimTime};
+use crate::sim::view::{PartitionView, ProducerView, QueueView};
+use crate::tui::keys::line_edit::LineEdit;
+use crate::tui::render::layout::Slot;
+use crate::tui::render::layout::overview::{self, Activity, Usage};
+use crate::tui::state::listing::{Order, SortKey};
+use crate::tui::state::model::{Detail, Model, Rehearsing};
+use crate::tui::state::pane::Pane;
+use crate::tui::state::seek::{self, Told};
+use crate::tui::state::view::View;
+use crate::tui::state::zoom::TimeWindow;
+use crate::tui::style::theme::Theme;
+use crate::tui::widget::chart::{Sample, nice_top};
+use crate::tui::widget::raster::DOTS_X;
+use crate::tui::widget::timeline::Mark;
+
+pub(crate) use on_call::follow_producer;
+
+/// Partitions whose rates panes ask for at most.
+const PARTITIONS_ASKED_MAX: usize = 128;
+/// Beyond this many producers, tables read the last sample.
+const PRODUCERS_LIVE_MAX: usize = 32;
+/// Topics that have charts at most.
+const TOPICS_ASKED_MAX: usize = 4;
+
+/// What a frame is drawn from.
+pub struct Scene<'a> {
+    /// The state of the screen.
+    pub model: &'a Model,
+    /// The run.
+    pub session: &'a Session,
+    /// Marks on time axes.
+    pub marks: Vec<Mark>,
+    /// Which branch this is, where the run was split.
+    pub branch: Option<Branch>,
+    /// The other branch, where the run was split: axes are shared with it.
+    beside: Option<&'a Session>,
+    /// Index of the producer that both branches show; on call, its row of the board.
+    producer: usize,
+}
+
+/// Omits the run, or the vtables of `dyn Panel` would compile `Debug` for the whole engine.
+impl fmt::Debug for Scene<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Scene")
+            .field("branch", &self.branch)
+            .field("producer", &self.producer)
+            .finish_non_exhaustive()
+    }
+}
+
+/// Asks the session to sample what panes show beyond what it samples anyway. The run does not
+/// notice; where there is no room for more, panes show a dash.
+pub fn ask_for_series(session: &mut Session) {
+    for topic in 0..session
+        .simulation()
+        .config()
+        .topics
+        .len()
+        .min(TOPICS_ASKED_MAX)
+    {
+        for figure in [TopicFigure::RecordsInRate, TopicFigure::QueuedBytes] {
+            let _asked = session.ask(Metric::Topic(TopicIndex(topic as u16), figure));
+        }
+    }
+    let partitions = session.simulation().partitions();
+    let names: Vec<_> = partitions
+        .take(PARTITIONS_ASKED_MAX)
+        .map(PartitionIndex::name)
+        .collect();
+    for name in names {
+        let metric = Metric::Partition(name, PartitionFigure::BytesInRate);
+        if session.ask(metric).is_err() {
+            return;
+        }
+    }
+}
+
+/// Whether what would tell the cause is hidden now.
+pub(crate) fn is_secret(model: &Model, session: &Session) -> bool {
+    (session.scenario().is_blind() || session.is_on_call())
+        && matches!(
+            model.rehearsing,
+            Rehearsing::Briefing | Rehearsing::UnderWay
+        )
+}
+
+/// What stands in a pane's place.
+#[derive(Clone, Debug)]
+pub enum Content {
+    /// What the pane shows of Java producers and of everything else.
+    Usual(Pane),
+    /// librdkafka's queue, where the accumulator of a Java producer stands.
+    Queue(QueueView),
+    /// What a full queue of librdkafka does, where `bufferpool-wait-ratio` stands.
+    Room(QueueView),
+    /// Consumer groups, where transaction markers stand while no producer is transactional.
+    Consumers,
+    /// Alerts, steps and goals, where expectations stand in a scenario that is no rehearsal.
+    Playbook,
+}
+
+impl Content {
+    /// The title of the pane.
+    pub const fn name(&self) -> &'static str {
+        match self {
+            Self::Usual(pane) => pane.name(),
+            Self::Queue(_) => "Queue: messages, bytes",
+            Self::Room(_) => "QUEUE_FULL, time blocked",
+            Self::Consumers => "Consumers",
+            Self::Playbook => "Playbook",
+        }
+    }
+}
+
+impl<'a> Scene<'a> {
+    /// The scene now.
+    pub fn new(model: &'a Model, session: &'a Session) -> Self {
+        // What is to be found out has no mark.
+        let told = if is_secret(model, session) {
+            Told::Typed
+        } else {
+            Told::All
+        };
+        Self {
+            model,
+            session,
+            marks: seek::marks(session, told),
+            branch: model.fork,
+            beside: None,
+            producer: if model.is_pinned() {
+                model.producer
+            } else {
+                on_call::followed(session)
+            },
+        }
+    }
+
+    /// The scene of one of two branches.
+    #[must_use]
+    pub fn beside(self, beside: Option<&'a Session>) -> Self {
+        Self { beside, ..self }
+    }
+
+    /// The scene of the other branch.
+    pub fn other(&self) -> Option<Self> {
+        let beside = self.beside?;
+        Some(Self {
+            branch: self.branch.map(Branch::other),
+            beside: Some(self.session),
+            producer: self.producer,
+            ..Self::new(self.model, beside)
+        })
+    }
+
+    /// The run before a what-if.
+    pub(crate) fn previous(&self) -> Option<&'a Session> {
+        self.beside.filter(|_| self.model.view().what_if.is_some())
+    }
+
+    /// The pane that shows in a slot.
+    pub(crate) fn shown(&self, slot: &Slot) -> Pane {
+        if self.model.is_on_call() {
+            return slot.panes[0];
+        }
+        overview::shown(slot.panes, self.model.focus, self.model.shared)
+    }
+
+    /// Whether the shown producer stands for real clients.
+    pub(crate) fn is_real_producer(&self) -> bool {
+        self.session.is_live() && self.producer() == self.session.simulation().external_producer()
+    }
+
+    /// A pane is idle while it has had nothing to show, and the scenario does not point at it.
+    pub(crate) fn usage(&self) -> Usage {
+        let insight = self.session.insight();
+        let captions = self.session.narration().iter().map(|it| &it.focus);
+        let mut focused = captions.chain([&self.session.view().focus]).flatten();
+        // On call, the buffer charts show the alert thresholds before any pressure.
+        let is_watched = self.session.rehearsal().is_some() && !self.config().is_transactional();
+        let has_events = !insight.log().markers().is_empty()
+            || self.session.rehearsal().is_some()
+            || self.is_scripted();
+        Usage {
+            focus: self.model.focus,
+            shared: self.model.shared,
+            warnings: u16::try_from(insight.warnings().all().len()).unwrap_or(u16::MAX),
+            are_buffers_idle: !is_watched
+                && !self.session.is_live()
+                && !insight.sampler().pressure().was_seen
+                && self.model.view().charted.is_empty()
+                && !focused.any(|pane| pane == "fill" || pane == "wait"),
+            activity: if !self.is_secret() && !insight.warnings().all().is_empty() {
+                Activity::Warnings
+            } else if has_events {
+                Activity::Events
+            } else {
+                Activity::None
+            },
+        }
+    }
+
+    /// Whether the producers only run scripts, so that every call is part of the story.
+    pub(crate) fn is_scripted(&self) -> bool {
+        let mut producers = self.config().first_producers().iter();
+        producers.all(|it| it.loads.is_empty())
+    }
+
+    /// Whether the run is so large that tables read the last sample instead of the engine.
+    pub(crate) fn is_fleet(&self) -> bool {
+        let insight = self.session.insight();
+        insight.partitions().len() > PARTITIONS_ASKED_MAX
+            || insight.producers().len() > PRODUCERS_LIVE_MAX
+    }
+
+    /// All partitions, ordered by topic.
+    pub(crate) fn partitions(&self) -> Cow<'a, [PartitionView]> {
+        if self.is_fleet() {
+            self.session.insight().partitions().into()
+        } else {
+            self.session.simulation().partition_views().into()
+        }
+    }
+
+    /// Orders rows by falling severity if they exceed `height` and the user has not sorted them.
+    pub(crate) fn worst_first<S: Ord>(
+        &self,
+        pane: Pane,
+        order: &mut [usize],
+        height: u16,
+        severity: impl Fn(usize) -> S,
+    ) {
+        if order.len() > usize::from(height) && self.model.orders[pane.index()] == Order::default()
+        {
+            order.stable_sort_by_cached_key(|&index| Reverse(severity(index)));
+        }
+    }
+
+    /// What stands in a pane's place in this run.
+    pub fn content(&self, pane: Pane) -> Content {
+        let queue = pane.is_of_one_producer().then(|| self.queue()).flatten();
+        match (pane, queue) {
+            (Pane::Fill, Some(queue)) => Content::Queue(queue),
+            (Pane::Wait, Some(queue)) => Content::Room(queue),
+            (Pane::Markers, _) if self.shows_consumers() => Content::Consumers,
+            (Pane::Expectations, _) if self.session.rehearsal().is_some() => Content::Playbook,
+            _ => Content::Usual(pane),
+        }
+    }
+
+    /// The name of what stands in a pane's place where there is little room.
+    pub fn short_name(&self, pane: Pane) -> &'static str {
+        match self.content(pane) {
+            _ if self.pane_view(pane) == View::Producers => "Producers",
+            _ if self.pane_view(pane) == View::Logs => "Logs",
+            _ if self.pane_view(pane) == View::Activity => "Activity",
+            _ if self.pane_view(pane) == View::Runbook => "Runbook",
+            _ if self.pane_view(pane) == View::Metrics => "Metrics",
+            Content::Playbook if self.model.is_on_call() => "Playbook",
+            Content::Playbook => "Play",
+            _ => pane.short_name(),
+        }
+    }
+
+    /// Whether consumer groups stand where markers would.
+    fn shows_consumers(&self) -> bool {
+        let config = self.config();
+        !config.groups.is_empty() && !config.is_transactional()
+    }
+
+    /// Whether what would tell the cause is hidden: in a blind rehearsal, until it is decided.
+    pub fn is_secret(&self) -> bool {
+        is_secret(self.model, self.session)
+    }
+
+    /// Whether a blind rehearsal hides this event. An occurrence shows if it would be logged, or
+    /// if the operator caused it.
+    pub(crate) fn hides_row(&self, row: &Row<'_>) -> bool {
+        match row.event {
+            Event::Fact(fact) => self.hides(row.at, fact),
+            Event::Occurrence(it) if self.model.is_on_call() => {
+                !matches!(it, Occurrence::RuleProblem(..))
+            }
+            Event::Occurrence(Occurrence::Symptom(symptom)) if symptom.kind.is_logged() => false,
+            Event::Occurrence(
+                Occurrence::AlertFiring(..)
+                | Occurrence::AlertResolved(_)
+                | Occurrence::RuleProblem(..),
+            ) => false,
+            Event::Occurrence(_) => self.is_secret() && !self.session.has_typed_at(row.at),
+        }
+    }
+
+    /// Whether a fact is hidden so: a fault of the timeline itself, which nobody sees outside of a
+    /// simulation.
+    pub fn hides(&self, at: SimTime, fact: &Fact) -> bool {
+        self.is_secret()
+            && match fact {
+                _ if self.model.is_on_call() => true,
+                Fact::LinkChanged { .. } => true,
+                Fact::CommandApplied(command) | Fact::CommandRefused { command, .. } => {
+                    let mut typed = self.session.command_log().schedule().iter();
+                    !typed.any(|it| it.at == at && it.operation.command() == Some(command))
+                }
+                _ => false,
+            }
+    }
+
+    /// The filter of a pane, where it has one.
+    pub fn filter(&self, pane: Pane) -> Option<&'a LineEdit> {
+        let filter = &self.model.filter;
+        (self.model.filtered == pane && !filter.is_empty()).then_some(filter)
+    }
+
+    /// Whether a pane shows a row with these words, which are made only where it has a filter.
+    pub fn shows(&self, pane: Pane, words: impl FnOnce() -> String) -> bool {
+        self.filter(pane)
+            .is_none_or(|filter| filter.is_found_in(&words()))
+    }
+
+    /// The places of the rows that a pane shows, in the order in which it does.
+    pub fn arranged<Row>(
+        &self,
+        pane: Pane,
+        rows: &[Row],
+        keys: &[SortKey<Row>],
+        words: impl Fn(&Row) -> String,
+    ) -> Vec<usize> {
+        let mut places = self.model.orders[pane.index()].places(rows, keys);
+        places.retain(|&place| self.shows(pane, || words(&rows[place])));
+        places
+    }
+
+    /// The values of a figure at which an alert fires.
+    pub fn thresholds(&self, of: Metric) -> Vec<f64> {
+        let alerts = self.session.playbook().alerts.iter();
+        let limits = alerts.flat_map(|alert| match alert.check.metric() {
+            Some((metric, bound, None)) if metric == of.into() => match bound {
+                Bound::Below(limit) | Bound::Above(limit) | Bound::Equals(limit) => vec![limit],
+                Bound::Between(low, high) => vec![low, high],
+            },
+            _ => Vec::new(),
+        });
+        limits.collect()
+    }
+
+    /// Looks.
+    pub fn theme(&self) -> &'a Theme {
+        &self.model.theme
+    }
+
+    /// What is run.
+    pub fn config(&self) -> &'a Config {
+        self.session.simulation().config()
+    }
+
+    /// The present.
+    pub fn now(&self) -> SimTime {
+        self.session.now()
+    }
+
+    /// Simulated time on the charts; the same for all panes.
+    pub fn window(&self) -> TimeWindow {
+        self.model.zoom.window(self.latest(), self.axis_end())
+    }
+
+    /// The present; while a what-if is replayed, the time that it leads to.
+    fn latest(&self) -> SimTime {
+        self.previous()
+            .map_or(self.now(), |it| it.now().max(self.now()))
+    }
+
+    /// The end of the whole time axis. It grows with the run, in round steps.
+    pub(crate) fn axis_end(&self) -> SimTime {
+        let end = self.session.end();
+        let least = (end.as_seconds() / 10.0).clamp(2.0, 10.0);
+        let seconds = nice_top((self.latest().as_seconds() * 1.1).max(least));
+        end.min(SimTime::ZERO + SimSpan::from_millis((seconds * 1e3).round() as u64))
+    }
+
+    /// Whether a pane has the whole screen.
+    pub fn is_expanded(&self) -> bool {
+        self.model.detail == Detail::Expanded
+    }
+
+    /// The producer that panes of one producer show, if there is any.
+    pub fn producer(&self) -> Option<ProducerIndex> {
+        let last = self.config().producers.len().checked_sub(1)?;
+        Some(ProducerIndex(self.producer_index().min(last) as u16))
+    }
+
+    /// A producer's state now.
+    pub fn view(&self, producer: ProducerIndex) -> ProducerView {
+        self.session.simulation().producer(producer)
+    }
+
+    /// A producer's name, and its place among several.
+    pub fn producer_words(&self, producer: ProducerIndex) -> String {
+        let name = names::producer(self.config(), producer);
+        match self.config().producers.len() {
+            1 => name.to_owned(),
+            count if self.model.is_pinned() => {
+                format!("{name} ({} of {count}) pinned", producer.index() + 1)
+            }
+            count => format!("{name} ({} of {count})", producer.index() + 1),
+        }
+    }
+
+    /// The client settings of a producer with a Java client.
+    pub fn settings(&self, producer: ProducerIndex) -> Option<&'a JavaProducerSettings> {
+        self.config()
+            .producers
+            .get(producer.index())
+            .and_then(|producer| producer.client.java())
+    }
+
+    /// The queue of the producer that the scene shows, if librdkafka is its client.
+    pub fn queue(&self) -> Option<QueueView> {
+        // A view walks through all batches: too much only to learn that the client is Java.
+        let producer = self
+            .producer()
+            .filter(|one| self.settings(*one).is_none())?;
+        self.view(producer).queue
+    }
+
+    /// A figure over the window of the charts, two samples for each of `cells`.
+    pub fn samples(&self, metric: Metric, cells: u16) -> Vec<Option<Sample>> {
+        self.samples_in(self.session, metric, cells)
+    }
+
+    /// [`Self::samples`] of the run before a what-if; empty without one.
+    pub(crate) fn previous_samples(&self, metric: Metric, cells: u16) -> Vec<Option<Sample>> {
+        let previous = self.previous();
+        previous.map_or_else(Vec::new, |it| self.samples_in(it, metric, cells))
+    }
+
+    fn samples_in(&self, session: &Session, metric: Metric, cells: u16) -> Vec<Option<Sample>> {
+        match session.insight().series(metric) {
+            Some(series) => self.samples_of(series, cells),
+            None => vec![None; usize::from(cells) * DOTS_X],
+        }
+    }
+
+    /// [`Self::samples`] of any series.
+    pub(crate) fn samples_of(&self, series: &Series, cells: u16) -> Vec<Option<Sample>> {
+        let window = self.window();
+        series
+            .columns(window.from, window.to, usize::from(cells) * DOTS_X)
+            .iter()
+            .map(|bucket| {
+                bucket.mean().map(|mean| Sample {
+                    min: bucket.min,
+                    mean,
+                    max: bucket.max,
+                })
+            })
+            .collect()
+    }
+
+    /// [`Self::samples`] of the producer that the scene shows; empty if there is none.
+    pub(crate) fn of_producer(&self, figure: ProducerFigure, cells: u16) -> Vec<Option<Sample>> {
+        let metric = self.producer().map(|it| Metric::Producer(it, figure));
+        metric.map_or_else(Vec::new, |it| self.samples(it, cells))
+    }
+
+    /// A figure's mean for each of `cells`; nothing where it is not sampled.
+    pub fn means(&self, metric: Metric, cells: u16) -> Vec<Option<f64>> {
+        let Some(series) = self.session.insight().series(metric).filter(|_| cells > 0) else {
+            return Vec::new();
+        };
+        let window = self.window();
+        series
+            .columns(window.from, window.to, usize::from(cells))
+            .iter()
+            .map(Bucket::mean)
+            .collect()
+    }
+
+    /// The mean of a figure over the last while, if it is sampled and had a value.
+    pub fn recent(&self, metric: Metric, span: SimSpan) -> Option<f64> {
+        let series = self.session.insight().series(metric)?;
+        let span = span.max(series.bucket_span());
+        let to = self.now() + SimSpan::from_nanos(1);
+        series.columns(to - span, to, 1).first()?.mean()
+    }
+
+    /// A figure at the last sample, if it is sampled and had a value.
+    pub fn last(&self, metric: Metric) -> Option<f64> {
+        let series = self.session.insight().series(metric)?;
+        // Not `Series::last`, which walks through all buckets.
+        let bucket = series.buckets().next_back()?;
+        (!bucket.is_empty()).then_some(bucket.last)
+    }
+}

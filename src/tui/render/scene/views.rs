@@ -1,0 +1,99 @@
+//! The views that each pane has in a run, and the one that it shows.
+
+use super::Scene;
+use crate::sim::ids::TopicIndex;
+use crate::tui::state::pane::Pane;
+use crate::tui::state::view::View;
+
+/// Several topics with more partitions than this are rolled up.
+const PARTITIONS_LISTED_MAX: usize = 24;
+/// From this many producers on, their table comes before the expectations.
+const FLEET_MIN: usize = 8;
+
+impl Scene<'_> {
+    /// The views of a pane in this run, the default first.
+    pub(crate) fn views(&self, pane: Pane) -> &'static [View] {
+        use View::{Chart, Consumers, HeatMap, Offsets, Producers, Standard, Topics};
+        let config = self.config();
+        let is_on_call = self.model.is_on_call();
+        match pane {
+            Pane::Events if is_on_call => &[View::Logs],
+            Pane::Wait if is_on_call && !self.model.view().charted.is_empty() => {
+                &[View::Metrics, Chart]
+            }
+            Pane::Expectations if is_on_call && self.model.checklist().is_some() => {
+                &[View::Runbook, Standard]
+            }
+            Pane::Expectations if is_on_call => &[Standard],
+            _ if is_on_call => &[View::Metrics],
+            Pane::Wait if !self.model.view().charted.is_empty() => &[Standard, Chart],
+            Pane::Fill => &[View::Flow, Standard],
+            Pane::Warnings if self.is_overview() => &[View::Activity, Standard],
+            Pane::Partitions if self.rolls_up() => &[Topics, HeatMap, Standard],
+            Pane::Partitions => &[Standard, HeatMap, Topics],
+            Pane::Markers if !config.is_transactional() => &[Standard],
+            Pane::Markers if config.groups.is_empty() => &[Standard, Offsets],
+            Pane::Markers => &[Standard, Offsets, Consumers],
+            Pane::Events => &[Standard, View::UnfoldedEvents, View::Logs],
+            Pane::Expectations if self.model.checklist().is_some() => {
+                &[View::Runbook, Standard, Producers]
+            }
+            Pane::Expectations if self.lists_producers() => &[Producers, Standard],
+            Pane::Expectations => &[Standard, Producers],
+            _ => &[Standard],
+        }
+    }
+
+    /// The current view of a pane.
+    pub(crate) fn pane_view(&self, pane: Pane) -> View {
+        let views = self.views(pane);
+        let chosen = self.model.view().chosen[pane.index()];
+        chosen.filter(|it| views.contains(it)).unwrap_or(views[0])
+    }
+
+    /// The title of a pane in its current view.
+    pub(crate) fn pane_name(&self, pane: Pane) -> &'static str {
+        match self.pane_view(pane) {
+            View::Standard | View::Flow | View::Offsets | View::Topics => self.content(pane).name(),
+            View::Activity => "Activity",
+            View::Chart => "Chart",
+            View::HeatMap => "Partition heat map",
+            View::Consumers => "Consumers",
+            View::UnfoldedEvents => "Events, unfolded",
+            View::Logs => "Logs",
+            View::Runbook => "Runbook",
+            View::Metrics => match pane {
+                Pane::Fill => "Buffer fill",
+                Pane::Wait => pane.name(),
+                Pane::Partitions => "Partitions",
+                Pane::Markers => "Transactions",
+                _ => "Metrics",
+            },
+            View::Producers => "Producers",
+        }
+    }
+
+    /// The topic that the load pane is limited to, if it exists at this time.
+    pub(crate) fn topic(&self) -> Option<TopicIndex> {
+        let topic = self.model.view().topic;
+        topic.filter(|it| it.index() < self.config().topics.len())
+    }
+
+    /// Other presets list the events in a pane of their own.
+    fn is_overview(&self) -> bool {
+        let settings = &self.model.settings;
+        settings.layouts.rows(settings.preset).is_none()
+    }
+
+    fn rolls_up(&self) -> bool {
+        self.topic().is_none()
+            && self.config().topics.len() > 1
+            && self.session.simulation().partitions().count() > PARTITIONS_LISTED_MAX
+    }
+
+    fn lists_producers(&self) -> bool {
+        let has_expectations = !self.session.insight().judgements().is_empty();
+        let least = if has_expectations { FLEET_MIN } else { 2 };
+        self.session.rehearsal().is_none() && self.config().producers.len() >= least
+    }
+}

@@ -1,0 +1,20 @@
+//! The state of the dashboard, the messages that change it, and their `update` functions.
+
+pub(super) mod checklist;
+pub(super) mod console;
+pub(super) mod dialog;
+pub(crate) mod lesson;
+pub mod listing;
+pub mod model;
+pub mod msg;
+pub mod pace;
+pub mod pane;
+pub mod preset;
+pub mod prompt;
+pub mod seek;
+pub(super) mod setting;
+pub mod settings;
+pub(super) mod tour;
+pub mod update;
+pub(crate) mod view;
+pub mod zoom;

@@ -1,0 +1,303 @@
+//! The settings that the controls list, and their current values.
+
+use super::steps::Scale;
+use crate::command::units::show_millionths;
+use crate::command::{self, ClientVersion};
+use crate::compact::{Sort, SortedSet};
+use crate::kafka::config::{DefaultValue, shown};
+use crate::scenario::challenge::Challenge;
+use crate::session::Session;
+use crate::sim::command::deploy::generates_values;
+use crate::sim::config::{Call, LoadConfig, RATE_MAX, Rate, ValueConfig};
+use crate::sim::ids::{ProducerIndex, TopicIndex};
+use crate::sim::view::ProcessState;
+use crate::tui::keys::line_edit::LineEdit;
+
+/// A key, and its meaning in at most 34 cells.
+type Main = (&'static str, &'static str);
+
+const JAVA: [Main; 10] = [
+    ("buffer.memory", "memory for all unacked batches"),
+    ("batch.size", "bytes per batch and partition"),
+    ("linger.ms", "wait for a batch to fill"),
+    ("compression.type", "codec for whole batches"),
+    ("acks", "replicas that must have a write"),
+    ("enable.idempotence", "retries keep order, no duplicates"),
+    (IN_FLIGHT, "unanswered requests per broker"),
+    ("max.block.ms", "longest that send() may block"),
+    ("delivery.timeout.ms", "longest until a record fails"),
+    ("request.timeout.ms", "longest wait for a response"),
+];
+const LIBRDKAFKA: [Main; 12] = [
+    ("queue.buffering.max.messages", "messages until QUEUE_FULL"),
+    ("queue.buffering.max.kbytes", "value bytes until QUEUE_FULL"),
+    ("batch.size", "bytes per batch and partition"),
+    ("batch.num.messages", "messages per batch"),
+    ("linger.ms", "wait for a batch to fill"),
+    ("compression.type", "codec for whole batches"),
+    ("acks", "replicas that must have a write"),
+    ("enable.idempotence", "retries keep order, no duplicates"),
+    (IN_FLIGHT, "unanswered requests per broker"),
+    ("message.timeout.ms", "longest until a message fails"),
+    ("request.timeout.ms", "broker's wait for its replicas"),
+    ("socket.timeout.ms", "longest wait for a response"),
+];
+const TRANSACTION_TIMEOUT: Main = ("transaction.timeout.ms", "longest that one may stay open");
+const IN_FLIGHT: &str = "max.in.flight.requests.per.connection";
+
+/// One row of the controls.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Control {
+    /// As `what-if` takes it.
+    pub(crate) key: String,
+    pub(crate) name: String,
+    pub(crate) meaning: String,
+    pub(crate) scale: Scale,
+    /// The values of a challenge's control, which has no scale.
+    pub(crate) variants: Vec<String>,
+    source: Source,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum Source {
+    Rate,
+    RecordSize,
+    CompressesTo,
+    Client,
+    Partitions(TopicIndex),
+    ReplicationFactor(TopicIndex),
+    MinIsr(TopicIndex),
+    /// The index of a control of the challenge.
+    Challenge(usize),
+}
+
+/// The main settings of a producer; with a search, every setting that matches it.
+pub(crate) fn list(session: &Session, producer: ProducerIndex, search: &LineEdit) -> Vec<Control> {
+    // A rewind removes a producer that a command has started.
+    let Some((client, _)) = session.names().client(producer) else {
+        return Vec::new();
+    };
+    let component = client.component();
+    let of_client = |(name, meaning): Main| {
+        let scale = Scale::of(name, component.find(name)?);
+        Some(Control::new((name, meaning), scale, Source::Client))
+    };
+    let main: &[Main] = match client {
+        ClientVersion::Java(_) => &JAVA,
+        ClientVersion::Rdkafka(_) => &LIBRDKAFKA,
+    };
+    let mut all = of_application(&session.simulation().config().producers[producer.index()].loads);
+    all.extend(main.iter().copied().filter_map(of_client));
+    let settings = session.simulation().client_settings(producer);
+    all.extend(
+        settings
+            .transactional_id()
+            .and_then(|_| of_client(TRANSACTION_TIMEOUT)),
+    );
+    all.extend(of_topic(session, producer).into_iter().flatten());
+    if let Some(challenge) = session.challenge() {
+        all = of_challenge(challenge, all, session.names().producer_name(producer));
+    }
+    if !search.is_empty() {
+        let canonical = |name: &str| component.find(name).map(|key| key.name);
+        let is_found = |name: &str, help: &str| search.is_found_in(&format!("{name} {help}"));
+        all.retain(|it| is_found(&it.name, &it.meaning));
+        let mut listed: SortedSet<_> = all.iter().map(|it| canonical(&it.name)).collect();
+        let others = command::producer_keys(producer, session.names()).into_iter();
+        let others = others.filter(|it| is_found(it.0, it.1) && listed.insert(canonical(it.0)));
+        all.extend(others.filter_map(of_client));
+        // Matches by name come before matches by meaning.
+        all.stable_sort_by_key(|it| !search.is_found_in(&it.name));
+    }
+    all
+}
+
+/// The controls of a challenge, and then those of `usual` that it lets the learner change.
+fn of_challenge(challenge: &Challenge, usual: Vec<Control>, producer: &str) -> Vec<Control> {
+    let own = challenge
+        .controls
+        .iter()
+        .enumerate()
+        .map(|(index, it)| Control {
+            variants: it.variants.iter().map(|it| it.name.clone()).collect(),
+            ..Control::new(
+                (&it.name, &it.meaning),
+                Scale::Words(&[]),
+                Source::Challenge(index),
+            )
+        });
+    let allows_load = |key| challenge.allows_path(&format!("producer.{producer}.load.1.{key}"));
+    let is_allowed = |it: &Control| match it.source {
+        _ if challenge.controls.iter().any(|own| own.name == it.key) => false,
+        Source::Client => true,
+        Source::Rate => allows_load("rate"),
+        Source::RecordSize | Source::CompressesTo => allows_load("value"),
+        _ => challenge.allows_path(&it.key),
+    };
+    own.chain(usual.into_iter().filter(is_allowed)).collect()
+}
+
+fn of_application(loads: &[LoadConfig]) -> Vec<Control> {
+    let rate = ("rate", "records/s that the app sends");
+    let size = ("record-size", "bytes in each value");
+    let ratio = ("compresses-to", "what a codec leaves of a value");
+    let mut all = Vec::new();
+    if !loads.is_empty() {
+        all.push(Control::new(rate, Scale::RATE, Source::Rate));
+    }
+    if !loads.is_empty() && loads.iter().all(generates_values) {
+        all.push(Control::new(size, Scale::RECORD_SIZE, Source::RecordSize));
+        all.push(Control::new(ratio, Scale::RATIO, Source::CompressesTo));
+    }
+    all
+}
+
+/// The settings of the first topic that a producer sends to, if the scenario creates it.
+fn of_topic(session: &Session, producer: ProducerIndex) -> Option<[Control; 3]> {
+    let config = session.simulation().config();
+    let own = &config.producers[producer.index()];
+    let scripted = own.script.iter().filter_map(|step| match &step.call {
+        Call::Produce(record) => Some(record.topic),
+        _ => None,
+    });
+    let index = own.loads.iter().map(|it| it.topic).chain(scripted).next()?;
+    let topic = Some(&config.topics[index.index()]).filter(|it| it.existing.is_some())?;
+    let control = |table: &str, main: Main, scale, source| Control {
+        key: format!("topic.{}.{table}{}", topic.name, main.0),
+        ..Control::new(main, scale, source)
+    };
+    let partitions = ("partitions", "partitions of the topic");
+    let replicas = ("replication-factor", "copies of each partition");
+    let min_isr = ("min.insync.replicas", "copies that acks=all needs");
+    let brokers = Scale::Each(config.brokers.len() as u64);
+    Some([
+        control("", partitions, Scale::PARTITIONS, Source::Partitions(index)),
+        control("", replicas, brokers, Source::ReplicationFactor(index)),
+        control("config.", min_isr, brokers, Source::MinIsr(index)),
+    ])
+}
+
+impl Control {
+    fn new((name, meaning): (&str, &str), scale: Scale, source: Source) -> Self {
+        Self {
+            key: name.to_owned(),
+            name: name.to_owned(),
+            meaning: meaning.to_owned(),
+            scale,
+            variants: Vec::new(),
+            source,
+        }
+    }
+
+    /// The neighbour of `value`, where the stepping began at `original`; `None` at either end.
+    pub(crate) fn step(&self, original: &str, value: &str, by: isize) -> Option<String> {
+        match self.variants.iter().position(|it| it == value) {
+            Some(index) => self.variants.get(index.checked_add_signed(by)?).cloned(),
+            None => self.scale.step(original, value, by),
+        }
+    }
+
+    /// Whether a running simulation can take it from a deploy.
+    pub(crate) const fn is_deployable(&self) -> bool {
+        matches!(
+            self.source,
+            Source::Rate | Source::RecordSize | Source::CompressesTo | Source::Client
+        )
+    }
+
+    /// The value now, as it would be typed; empty if there is none.
+    pub(crate) fn value(&self, session: &Session, producer: ProducerIndex) -> String {
+        let (simulation, config) = (session.simulation(), session.simulation().config());
+        let loads = &config.producers[producer.index()].loads;
+        let replicas = |topic: TopicIndex| {
+            config.topics[topic.index()]
+                .existing
+                .as_ref()?
+                .replicas
+                .first()
+        };
+        let number = match self.source {
+            Source::Client => return client_value(session, producer, &self.name),
+            Source::Challenge(index) => {
+                let sets = &session.scenario().origin.overrides.set;
+                let chosen = session
+                    .challenge()
+                    .and_then(|it| it.controls.get(index)?.chosen(sets));
+                return chosen.map(|it| it.name.clone()).unwrap_or_default();
+            }
+            Source::Rate => return rate(session, producer, loads),
+            Source::CompressesTo => {
+                return show_millionths(loads[0].compresses_to_ppm.map_or(1_000_000, u64::from));
+            }
+            Source::RecordSize => match loads[0].values {
+                ValueConfig::Uniform(min, max) => Some(min.midpoint(max)),
+                ref values => values.fixed(),
+            },
+            Source::Partitions(topic) => Some(simulation.partitions_of(topic)),
+            Source::ReplicationFactor(topic) => replicas(topic).map(|it| it.len() as u32),
+            Source::MinIsr(topic) => simulation
+                .topic_settings(topic)
+                .map(|it| it.min_insync_replicas),
+        };
+        number.map(|it| it.to_string()).unwrap_or_default()
+    }
+
+    /// What the catalog says about a client's setting.
+    pub(crate) fn help(&self, session: &Session, producer: ProducerIndex) -> String {
+        let component = session.simulation().client_settings(producer).component();
+        let loads = &session.simulation().config().producers[producer.index()].loads;
+        match (self.source, component.find(&self.name)) {
+            (Source::Client, Some(key)) if component.simulates(&self.name) => key.help.to_owned(),
+            (Source::Client, _) => "Not simulated: it has no effect on the run.".to_owned(),
+            (Source::Rate, _) if loads.iter().any(|it| it.records_max.is_some()) => {
+                "The application sends a fixed number of records at this rate.".to_owned()
+            }
+            (Source::CompressesTo, _) => {
+                "At 1, values are random bytes and no codec helps.".to_owned()
+            }
+            (Source::Challenge(_), _) => format!("One of: {}.", self.variants.join(", ")),
+            _ if self.is_deployable() => {
+                "A property of the application, not of the client.".to_owned()
+            }
+            _ => "A property of the topic; only a what-if changes it here.".to_owned(),
+        }
+    }
+}
+
+/// The rate that the application tries, or before and after it runs the first of its schedule.
+fn rate(session: &Session, producer: ProducerIndex, loads: &[LoadConfig]) -> String {
+    let view = session.simulation().producer(producer);
+    let first = |load: &LoadConfig| match &load.rate {
+        Rate::Max => None,
+        Rate::Steps(steps) => Some(steps.first().map_or(0, |it| it.micro_records_per_second)),
+    };
+    let planned: Option<u64> = loads.iter().map(first).sum();
+    match planned {
+        None if view.rate_asked >= RATE_MAX as f64 => "max".to_owned(),
+        Some(planned) if view.state != ProcessState::Running => show_millionths(planned),
+        _ => show_millionths((view.rate_asked * 1e3).round() as u64 * 1_000),
+    }
+}
+
+/// The value that the client runs with, without secrets.
+pub(crate) fn client_value(session: &Session, producer: ProducerIndex, name: &str) -> String {
+    let Some((client, given)) = session.names().client(producer) else {
+        return String::new();
+    };
+    let (component, settings) = (
+        client.component(),
+        session.simulation().client_settings(producer),
+    );
+    let default = component.find(name).map(|key| match client {
+        ClientVersion::Java(version) => key.default(version),
+        ClientVersion::Rdkafka(_) => key.default_of_newest(),
+    });
+    match (name, component.given(given, name), default) {
+        // The clients change these two by themselves.
+        ("enable.idempotence", ..) => settings.is_idempotent().to_string(),
+        (IN_FLIGHT, ..) => settings.max_in_flight().to_string(),
+        (_, Some((_, value)), _) => shown(name, value).to_owned(),
+        (_, None, Some(DefaultValue::Text(value))) => value.to_owned(),
+        _ => String::new(),
+    }
+}

@@ -1,0 +1,84 @@
+//! Presets: a few panes with much room each, for one question.
+
+use clap::ValueEnum;
+
+use crate::compact::{Sort, SortedMap};
+use crate::tui::state::pane::Pane;
+
+/// Pane layout.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
+pub enum Preset {
+    /// The four main panes, the activity and the ledger.
+    Overview,
+    /// Buffer usage, blocking and record outcomes.
+    Producer,
+    /// Load, skew and lag.
+    Partitions,
+    /// Transaction markers, producers and consumers.
+    Transactions,
+    /// Brokers, links and leaders.
+    Cluster,
+    /// Playbook, alerts and diagnostic panes.
+    Rehearsal,
+}
+
+/// The panes of each preset, as rows from the top. One without rows shows all panes.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Layouts(SortedMap<Preset, Vec<Vec<Pane>>>);
+
+impl Default for Layouts {
+    fn default() -> Self {
+        use Pane::{
+            Cluster, Events, Expectations, Fill, Ledger, Markers, Partitions, Wait, Warnings,
+        };
+        Self(SortedMap::from_iter([
+            (
+                Preset::Producer,
+                vec![vec![Fill, Wait], vec![Ledger], vec![Warnings, Events]],
+            ),
+            (
+                Preset::Partitions,
+                vec![vec![Partitions], vec![Markers, Warnings, Cluster]],
+            ),
+            (
+                Preset::Transactions,
+                vec![vec![Markers], vec![Events], vec![Partitions, Warnings]],
+            ),
+            (
+                Preset::Cluster,
+                vec![vec![Cluster], vec![Partitions, Events]],
+            ),
+            (
+                Preset::Rehearsal,
+                vec![vec![Expectations, Cluster], vec![Partitions, Events]],
+            ),
+        ]))
+    }
+}
+
+impl Layouts {
+    /// The rows of a preset: at least one, and none of them empty.
+    pub fn rows(&self, preset: Preset) -> Option<&[Vec<Pane>]> {
+        self.0.get(&preset).map(Vec::as_slice)
+    }
+
+    /// Its panes, in the order in which Tab goes through them.
+    pub fn panes(&self, preset: Preset) -> Vec<Pane> {
+        self.rows(preset)
+            .map_or_else(|| Pane::ALL.to_vec(), <[_]>::concat)
+    }
+
+    /// Gives a preset other rows, or says why they are none.
+    pub fn set(&mut self, preset: Preset, rows: Vec<Vec<Pane>>) -> Result<(), &'static str> {
+        if rows.is_empty() || rows.iter().any(Vec::is_empty) {
+            return Err("a preset needs a pane in every row");
+        }
+        let mut panes = rows.concat();
+        panes.stable_sort();
+        if panes.windows(2).any(|pair| pair[0] == pair[1]) {
+            return Err("a pane can appear only once in a preset");
+        }
+        self.0.insert(preset, rows);
+        Ok(())
+    }
+}

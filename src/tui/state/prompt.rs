@@ -1,0 +1,320 @@
+//! The command prompt: a line, what was typed before, and what its last word could become.
+
+use crate::os::home::HISTORY_LINES_MAX;
+use crate::secrets::Secrets;
+use crate::shell::input;
+use crate::tui::keys::line_edit::{Edit, LINE_CHARS_MAX, LineEdit};
+use crate::tui::state::msg::{Completion, Trouble};
+
+/// The prompt's state; it outlives the prompt's being open.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Prompt {
+    /// What is being typed.
+    pub line: LineEdit,
+    /// What is wrong with the line that was tried last.
+    pub trouble: Option<Trouble>,
+    /// What the word before the cursor could become, while that is on offer.
+    pub offer: Option<Offer>,
+    /// The finished lines of an input that has several.
+    earlier: Vec<String>,
+    history: Vec<String>,
+    /// How far back in the history the line is, 0 for a new line.
+    back: usize,
+    /// The new line, kept while older ones are looked at.
+    draft: String,
+    /// What the prompt does not show, and the history file does not get.
+    pub(crate) secrets: Secrets,
+}
+
+/// Words on offer, in place of the one before the cursor.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Offer {
+    /// The words.
+    pub words: Vec<String>,
+    /// The one that stands in the line now.
+    pub chosen: Option<usize>,
+    /// The text before the word.
+    before: String,
+}
+
+impl Prompt {
+    /// A prompt at which these lines were typed before, oldest first.
+    pub fn after(history: Vec<String>) -> Self {
+        Self {
+            history,
+            ..Self::default()
+        }
+    }
+
+    /// Applies one change to the line.
+    pub fn edit(&mut self, edit: Edit) {
+        self.line.apply(edit);
+        self.offer = None;
+        self.trouble = None;
+    }
+
+    /// Inserts `text`, joining continued lines. Nothing runs until it is accepted.
+    pub fn paste(&mut self, text: &str) {
+        let text = text.replace("\r\n", "\n").replace('\r', "\n");
+        let lines = text.trim_matches('\n').split('\n');
+        let lines = lines.map(|it| {
+            if it.trim_end().ends_with('\\') {
+                it.trim_end()
+            } else {
+                it
+            }
+        });
+        let text = lines.collect::<Vec<_>>().join("\n").replace("\\\n", "");
+        let (before, after) = (self.line.before_cursor(), self.line.after_cursor());
+        let mut lines = self.earlier.clone();
+        lines.extend(format!("{before}{text}").split('\n').map(str::to_owned));
+        let is_long = |it: &String| it.chars().count() + after.chars().count() > LINE_CHARS_MAX;
+        let bytes: usize = lines.iter().map(String::len).sum();
+        let problem = if lines.iter().any(is_long) {
+            Some(format!("a line has at most {LINE_CHARS_MAX} characters"))
+        } else if lines.len() > input::LINES_MAX || bytes > input::BYTES_MAX {
+            Some("the text is too long".to_owned())
+        } else {
+            let last = lines.pop().unwrap_or_default();
+            let tab = if last.contains(['"', '\'']) {
+                "\t"
+            } else {
+                " "
+            };
+            let last = last.trim_start_matches('\t').replace('\t', tab);
+            self.line.set_before_cursor(&last);
+            self.earlier = lines;
+            None
+        };
+        self.offer = None;
+        self.trouble = problem.map(|why| Trouble::new(format!("nothing was pasted: {why}")));
+    }
+
+    /// The lines of this input before the one that is being typed.
+    pub(crate) fn earlier(&self) -> &[String] {
+        &self.earlier
+    }
+
+    fn whole(&self) -> String {
+        [&self.earlier[..], &[self.line.text()]].concat().join("\n")
+    }
+
+    /// The lines of this input, with a `*` for each secret character.
+    pub(crate) fn starred_lines(&self) -> Vec<String> {
+        let text = self.secrets.starred(&self.whole());
+        text.split('\n').map(str::to_owned).collect()
+    }
+
+    /// Starts another line if the input is incomplete, and returns whether it did.
+    pub(crate) fn open_line(&mut self) -> bool {
+        let is_open = input::is_incomplete(&self.whole());
+        if is_open {
+            self.earlier.push(self.line.take());
+            (self.offer, self.trouble) = (None, None);
+        }
+        is_open
+    }
+
+    /// Goes back to the line before, and returns whether there is one.
+    pub(crate) fn reopen_line(&mut self) -> bool {
+        self.trouble = None;
+        self.earlier.pop().map(|it| self.line.set(&it)).is_some()
+    }
+
+    /// Takes the input for execution and remembers it; `None` when it says nothing.
+    pub fn accept(&mut self) -> Option<String> {
+        let text = self.whole().trim().to_owned();
+        self.offer = None;
+        self.back = 0;
+        if text.is_empty() {
+            return None;
+        }
+        if self.history.last() != Some(&text) {
+            self.history.push(text.clone());
+        }
+        if self.history.len() > HISTORY_LINES_MAX {
+            self.history.remove(0);
+        }
+        Some(text)
+    }
+
+    /// Empties the line for the next time.
+    pub fn clear(&mut self) {
+        self.line.take();
+        self.earlier.clear();
+        self.trouble = None;
+        self.offer = None;
+        self.back = 0;
+    }
+
+    /// Shows the line before the one that is shown.
+    pub fn older(&mut self) {
+        if self.back < self.history.len() {
+            if self.back == 0 {
+                self.draft = self.whole();
+            }
+            self.back += 1;
+            self.show_history();
+        }
+    }
+
+    /// Shows the line after the one that is shown.
+    pub fn newer(&mut self) {
+        if self.back > 0 {
+            self.back -= 1;
+            self.show_history();
+        }
+    }
+
+    fn show_history(&mut self) {
+        let text = match self.back {
+            0 => self.draft.clone(),
+            back => self.history[self.history.len() - back].clone(),
+        };
+        self.earlier = text.split('\n').map(str::to_owned).collect();
+        self.reopen_line();
+        self.offer = None;
+        self.trouble = None;
+    }
+
+    /// Another Tab: the next word on offer. `false` when nothing is on offer yet.
+    pub fn next_offer(&mut self) -> bool {
+        let Some(offer) = &mut self.offer else {
+            return false;
+        };
+        let next = offer
+            .chosen
+            .map_or(0, |chosen| (chosen + 1) % offer.words.len().max(1));
+        offer.chosen = Some(next);
+        if let Some(word) = offer.words.get(next) {
+            self.line
+                .set_before_cursor(&format!("{}{word}", offer.before));
+        }
+        true
+    }
+
+    /// Takes what the word before the cursor could become: the only one at once, else as much as
+    /// all of them share, and the rest on offer.
+    pub fn complete(&mut self, completion: &Completion) {
+        let typed = self.line.before_cursor();
+        let start = (0..=completion.start.min(typed.len()))
+            .rev()
+            .find(|&place| typed.is_char_boundary(place))
+            .unwrap_or(0);
+        let before = typed[..start].to_owned();
+        match completion.words.as_slice() {
+            [] => self.offer = None,
+            [only] => {
+                let gap = if self.line.after_cursor().is_empty() {
+                    " "
+                } else {
+                    ""
+                };
+                self.line.set_before_cursor(&format!("{before}{only}{gap}"));
+                self.offer = None;
+            }
+            words => {
+                let shared = shared_beginning(words);
+                if shared.len() > typed.len() - start {
+                    self.line.set_before_cursor(&format!("{before}{shared}"));
+                }
+                self.offer = Some(Offer {
+                    words: words.to_vec(),
+                    chosen: None,
+                    before,
+                });
+            }
+        }
+    }
+}
+
+/// The longest text that all words begin with.
+fn shared_beginning(words: &[String]) -> &str {
+    let Some(first) = words.first() else {
+        return "";
+    };
+    let mut length = first.len();
+    for word in words {
+        let same = first
+            .char_indices()
+            .zip(word.chars())
+            .take_while(|((_, a), b)| a == b);
+        length = length.min(
+            same.last()
+                .map_or(0, |((place, c), _)| place + c.len_utf8()),
+        );
+    }
+    &first[..length]
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn completion(start: usize, words: &[&str]) -> Completion {
+        Completion {
+            start,
+            words: words.iter().map(|&word| word.to_owned()).collect(),
+        }
+    }
+
+    fn typed(text: &str) -> Prompt {
+        let mut prompt = Prompt::default();
+        prompt.paste(text);
+        prompt
+    }
+
+    #[test]
+    fn the_only_word_is_taken_with_a_space_after_it() {
+        let mut prompt = typed("broker ki");
+        prompt.complete(&completion(7, &["kill"]));
+        assert_eq!(prompt.line.text(), "broker kill ");
+        assert_eq!(prompt.offer, None);
+    }
+
+    #[test]
+    fn several_words_share_their_beginning_and_then_take_turns() {
+        let mut prompt = typed("broker st");
+        prompt.complete(&completion(7, &["start", "stop"]));
+        assert_eq!(prompt.line.text(), "broker st");
+        assert!(prompt.next_offer());
+        assert_eq!(prompt.line.text(), "broker start");
+        assert!(prompt.next_offer());
+        assert_eq!(prompt.line.text(), "broker stop");
+        assert!(prompt.next_offer());
+        assert_eq!(prompt.line.text(), "broker start");
+    }
+
+    #[test]
+    fn a_longer_shared_beginning_is_taken() {
+        let mut prompt = typed("p");
+        prompt.complete(&completion(0, &["producer pause", "producer resume"]));
+        assert_eq!(prompt.line.text(), "producer ");
+    }
+
+    #[test]
+    fn history_comes_back_and_so_does_the_draft() {
+        let mut prompt = typed("rate trips 100");
+        assert_eq!(prompt.accept().as_deref(), Some("rate trips 100"));
+        prompt.clear();
+        prompt.paste("lin");
+        prompt.older();
+        assert_eq!(prompt.line.text(), "rate trips 100");
+        prompt.older();
+        assert_eq!(prompt.line.text(), "rate trips 100");
+        prompt.newer();
+        assert_eq!(prompt.line.text(), "lin");
+    }
+
+    #[test]
+    fn an_empty_line_is_no_command() {
+        assert_eq!(typed("   ").accept(), None);
+    }
+
+    #[test]
+    fn a_completion_from_elsewhere_never_splits_a_character() {
+        let mut prompt = typed("é");
+        prompt.complete(&completion(1, &["x"]));
+        assert_eq!(prompt.line.text(), "x ");
+    }
+}

@@ -1,0 +1,124 @@
+//! Moving through the run: where keys and `:goto` lead, and how the way there is gone.
+//!
+//! Kept states lead most of the way at once. What is left is gone at full speed: at once where that
+//! takes no longer than [`AT_ONCE`], else frame by frame, so that the screen lives and the seek can
+//! be stopped.
+
+use std::time::Duration;
+
+use tokio::time::Instant;
+
+use crate::insight::events::kind::{Severity, severity};
+use crate::session::Session;
+use crate::sim::Progress;
+use crate::sim::time::SimTime;
+use crate::tui::state::msg::Trouble;
+use crate::tui::widget::timeline::{Mark, MarkKind};
+
+pub use crate::tui::state::msg::target::Target;
+
+/// Real time that a seek may take before anything is drawn.
+const AT_ONCE: Duration = Duration::from_millis(100);
+
+/// How long somebody waits for a seek.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Wait {
+    /// As long as nobody notices.
+    Short,
+    /// Until it is there: nobody waits.
+    Long,
+}
+
+/// Which faults have a mark.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Told {
+    /// All, those to come too.
+    All,
+    /// Only what was typed: the others are to be found out.
+    Typed,
+}
+
+/// Faults and other commands, past and to come; and harm, pages and steps as far as the run has
+/// been. Of two marks in one cell the later one is seen.
+pub fn marks(session: &Session, told: Told) -> Vec<Mark> {
+    let mut marks = Vec::new();
+    let mut add = |kind, moments: &mut dyn Iterator<Item = SimTime>| {
+        marks.extend(moments.map(|at| Mark { at, kind }));
+    };
+    let harms = session
+        .marks()
+        .iter()
+        .filter(|mark| severity(&mark.fact) == Severity::Error && !session.is_on_call());
+    add(MarkKind::Harm, &mut harms.map(|mark| mark.at));
+    if let Some(rehearsal) = session.rehearsal() {
+        let steps = (0..rehearsal.playbook().steps.len()).filter(|it| session.shows_step(*it));
+        add(
+            MarkKind::Step,
+            &mut steps.filter_map(|place| rehearsal.step(place).opened),
+        );
+        add(
+            MarkKind::Page,
+            &mut rehearsal.pages().iter().map(|page| page.fired),
+        );
+    }
+    if told == Told::All {
+        let simulation = session.simulation();
+        let waiting = session.is_live().then(|| session.now());
+        let start = (simulation.timeline_start().or(waiting)).unwrap_or(SimTime::ZERO);
+        let times = simulation.config().timeline.iter();
+        add(
+            MarkKind::Fault,
+            &mut times.map(|(at, _)| start + at.since(SimTime::ZERO)),
+        );
+    }
+    add(MarkKind::Fault, &mut session.change_times().into_iter());
+    marks
+}
+
+/// The moment that is meant now.
+pub fn moment(session: &Session, target: Target, marks: &[Mark]) -> Result<SimTime, Trouble> {
+    let now = session.now();
+    let marks = || marks.iter().map(|mark| mark.at);
+    let none = |side: &str| Trouble::new(format!("no known mark {side} the current time"));
+    match target {
+        Target::Moment(moment) => Ok(moment.from(now, session.end())),
+        Target::MarkBefore => marks()
+            .filter(|mark| *mark < now)
+            .max()
+            .ok_or_else(|| none("before")),
+        Target::MarkAfter => marks()
+            .filter(|mark| now < *mark && *mark <= session.end())
+            .min()
+            .ok_or_else(|| none("after")),
+    }
+}
+
+/// Goes towards `to`; it may not get there at once.
+pub fn go(session: &mut Session, to: SimTime, wait: Wait) -> Result<(), Trouble> {
+    session.prepare_for_steps_back(to);
+    if !session.approach(to) {
+        return Err(Trouble::new(
+            "cannot rewind: this run has no earlier checkpoint",
+        ));
+    }
+    let began = Instant::now();
+    while session.advance_slice(to) == Progress::BudgetSpent {
+        if wait == Wait::Short && AT_ONCE <= began.elapsed() {
+            break;
+        }
+    }
+    Ok(())
+}
+
+/// What is said on arrival.
+pub fn words(session: &Session, at: SimTime) -> String {
+    let ahead = session.change_times().into_iter().filter(|it| at < *it);
+    let (ahead, at) = (ahead.count(), session.clock().time(at));
+    match ahead {
+        0 => format!("at {at}"),
+        1 => format!("at {at}; 1 later command will be replayed unless you enter a new one"),
+        count => {
+            format!("at {at}; {count} later commands will be replayed unless you enter a new one")
+        }
+    }
+}

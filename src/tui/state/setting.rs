@@ -1,0 +1,86 @@
+//! The settings that have a fixed list of values. Their public paths are under `settings`.
+
+use clap::ValueEnum;
+
+use crate::tui::state::preset::Preset;
+use crate::tui::style::theme::{Charset, Colors, Marker, ThemeName};
+
+/// The value that leaves a setting to the terminal.
+pub(crate) const AUTO: &str = "auto";
+
+/// On or off.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub enum Switch {
+    /// Off.
+    Off,
+    /// On.
+    On,
+}
+
+/// A setting that is one of a few words. What is said of each here is its help.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub enum Setting {
+    /// Colour theme.
+    Theme,
+    /// Colour depth; auto detects it from the terminal.
+    Colors,
+    /// Character set; auto detects it from the locale.
+    Charset,
+    /// Chart drawing style.
+    Marker,
+    /// Pane layout.
+    Preset,
+    /// Click panes, scroll, drag the timeline; Shift selects text.
+    Mouse,
+    /// Show captions and a large clock, and pause at each timeline mark.
+    Presenter,
+    /// Keep the last frame in the terminal on exit.
+    LeaveLastFrame,
+}
+
+impl Setting {
+    /// What it can be.
+    pub fn values(self) -> Vec<String> {
+        let or_auto = |words: Vec<String>| [vec![AUTO.to_owned()], words].concat();
+        match self {
+            Self::Theme => words::<ThemeName>(),
+            Self::Colors => or_auto(words::<Colors>()),
+            Self::Charset => or_auto(words::<Charset>()),
+            Self::Marker => words::<Marker>(),
+            Self::Preset => words::<Preset>(),
+            Self::Mouse | Self::Presenter | Self::LeaveLastFrame => words::<Switch>(),
+        }
+    }
+
+    /// What it is for, in a line.
+    pub fn help(self) -> String {
+        let help = self
+            .to_possible_value()
+            .and_then(|value| value.get_help().map(ToString::to_string));
+        help.unwrap_or_default()
+    }
+}
+
+/// A value as it is written on the command line and in the file.
+pub fn word<T: ValueEnum>(value: &T) -> String {
+    value
+        .to_possible_value()
+        .map_or_else(String::new, |value| value.get_name().to_owned())
+}
+
+/// All values of a type, written so.
+pub fn words<T: ValueEnum>() -> Vec<String> {
+    T::value_variants().iter().map(word).collect()
+}
+
+/// The value that a word stands for.
+pub fn meant<T: ValueEnum>(word: &str) -> Option<T> {
+    T::from_str(word, false).ok()
+}
+
+/// What stands so many places after `from` in a ring; the first where `from` is not in it.
+pub(crate) fn round<'a, T: PartialEq>(ring: &'a [T], from: &T, places: isize) -> Option<&'a T> {
+    let place = ring.iter().position(|one| one == from);
+    let next = |place| (place as isize + places).rem_euclid(ring.len() as isize) as usize;
+    ring.get(place.map_or(0, next))
+}

@@ -1,0 +1,169 @@
+//! How somebody likes the screen. One list of [`Setting`]s serves the dialog in the app, the
+//! configuration file, its template and its schema.
+
+pub mod describe;
+pub mod file;
+
+use ratatui::style::Style;
+
+use crate::tui::keys::bindings::Keymap;
+use crate::tui::state::checklist::Checklist;
+use crate::tui::state::lesson::Lesson;
+use crate::tui::state::preset::{Layouts, Preset};
+use crate::tui::state::setting::AUTO;
+use crate::tui::state::view::ViewState;
+use crate::tui::style::theme::{Charset, Colors, Marker, Theme, ThemeName};
+
+pub(crate) use crate::tui::state::setting::round;
+pub use crate::tui::state::setting::{Setting, Switch, meant, word, words};
+
+/// How somebody likes the screen.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Settings {
+    /// Colour theme.
+    pub theme: ThemeName,
+    /// How many colours are used; `None` is as many as the terminal has.
+    pub colors: Option<Colors>,
+    /// Which characters are used; `None` is those of the locale.
+    pub charset: Option<Charset>,
+    /// Chart drawing style.
+    pub marker: Marker,
+    /// Pane layout.
+    pub preset: Preset,
+    /// Whether the mouse is listened to.
+    pub mouse: Switch,
+    /// Captions, a big clock, a pause at each mark.
+    pub presenter: Switch,
+    /// Whether the last frame stays in the terminal.
+    pub leave_last_frame: Switch,
+    /// Keys.
+    pub keymap: Keymap,
+    /// The panes of each preset.
+    pub layouts: Layouts,
+    /// Styles in place of the theme's, by name.
+    pub styles: Vec<(&'static str, Style)>,
+    terminal: (Colors, Charset),
+    /// Scenarios may not change the preset.
+    is_preset_forced: bool,
+    pub(crate) view: ViewState,
+    /// The runbook of every run that is shown with these settings.
+    pub(crate) checklist: Option<Checklist>,
+    /// Set in `kdrill learn`.
+    pub(crate) lesson: Option<Lesson>,
+}
+
+impl Settings {
+    /// The defaults, on a terminal that can do so much.
+    pub fn new(colors: Colors, charset: Charset) -> Self {
+        Self {
+            theme: ThemeName::Terminal,
+            colors: None,
+            charset: None,
+            marker: Marker::Braille,
+            preset: Preset::Overview,
+            mouse: Switch::Off,
+            presenter: Switch::Off,
+            leave_last_frame: Switch::Off,
+            keymap: Keymap::default(),
+            layouts: Layouts::default(),
+            styles: Vec::new(),
+            terminal: (colors, charset),
+            is_preset_forced: false,
+            view: ViewState::default(),
+            checklist: None,
+            lesson: None,
+        }
+    }
+
+    /// Sets a preset that overrides the scenario's, even if it is the overview.
+    pub fn force_preset(&mut self, preset: Preset) {
+        self.preset = preset;
+        self.is_preset_forced = true;
+    }
+
+    /// Whether a preset other than the default applies.
+    pub(crate) fn has_chosen_preset(&self) -> bool {
+        self.preset != Preset::Overview || self.is_preset_forced
+    }
+
+    /// Takes a scenario's preset, unless the user has chosen one.
+    pub(crate) fn suggest_preset(&mut self, preset: Preset) {
+        if !self.has_chosen_preset() {
+            self.preset = preset;
+            self.view.scenario_preset = Some(preset);
+        }
+    }
+
+    /// Forgets what belonged to the previous run.
+    pub(crate) fn reset_view(&mut self) {
+        if self.view.scenario_preset == Some(self.preset) {
+            self.preset = Preset::Overview;
+        }
+        self.view = ViewState {
+            followed: Some(0),
+            hides_captions: self.view.hides_captions,
+            ..ViewState::default()
+        };
+    }
+
+    /// The looks that they come to.
+    pub fn looks(&self) -> Theme {
+        let (colors, charset) = self.terminal;
+        let styles = self
+            .theme
+            .styles(self.colors.unwrap_or(colors), &self.styles);
+        Theme::new(&styles, self.charset.unwrap_or(charset), self.marker)
+    }
+
+    /// The value of a setting: one of its [`Setting::values`].
+    pub fn get(&self, setting: Setting) -> String {
+        match setting {
+            Setting::Theme => word(&self.theme),
+            Setting::Colors => self.colors.as_ref().map_or(AUTO.to_owned(), word),
+            Setting::Charset => self.charset.as_ref().map_or(AUTO.to_owned(), word),
+            Setting::Marker => word(&self.marker),
+            Setting::Preset => word(&self.preset),
+            Setting::Mouse => word(&self.mouse),
+            Setting::Presenter => word(&self.presenter),
+            Setting::LeaveLastFrame => word(&self.leave_last_frame),
+        }
+    }
+
+    /// Changes a setting; `None` where it has no such value.
+    pub fn set(&mut self, setting: Setting, value: &str) -> Option<()> {
+        match setting {
+            Setting::Theme => self.theme = meant(value)?,
+            Setting::Colors if value == AUTO => self.colors = None,
+            Setting::Colors => self.colors = Some(meant(value)?),
+            Setting::Charset if value == AUTO => self.charset = None,
+            Setting::Charset => self.charset = Some(meant(value)?),
+            Setting::Marker => self.marker = meant(value)?,
+            Setting::Preset => self.preset = meant(value)?,
+            Setting::Mouse => self.mouse = meant(value)?,
+            Setting::Presenter => self.presenter = meant(value)?,
+            Setting::LeaveLastFrame => self.leave_last_frame = meant(value)?,
+        }
+        Some(())
+    }
+
+    /// Gives a setting the value so many places on, or back.
+    pub fn turn(&mut self, setting: Setting, places: isize) {
+        if let Some(value) = round(&setting.values(), &self.get(setting), places) {
+            self.set(setting, value);
+        }
+    }
+}
+
+impl Default for Settings {
+    /// Where no terminal is asked: files look the same on every machine.
+    fn default() -> Self {
+        Self::new(Colors::True, Charset::Unicode)
+    }
+}
+
+impl Checklist {
+    /// Makes it part of the runs that are shown with these settings.
+    pub fn attach(self, settings: &mut Settings) {
+        settings.checklist = Some(self);
+    }
+}

@@ -1,0 +1,271 @@
+//! The configuration file: read with all its problems at once, and changed a setting at a time.
+//!
+//! Invariant: a change leaves everything else of the file as it was, comments too.
+
+use std::fs::{self};
+use std::io::{self, ErrorKind};
+use std::ops::Range;
+use std::path::Path;
+
+use annotate_snippets::{AnnotationKind, Level, Renderer, Snippet};
+use toml_edit::{Document, DocumentMut, Item, TableLike, Value};
+
+use super::{Setting, Settings, describe, meant, word, words};
+use crate::compact::Sort;
+use crate::os::input::{self, FileKind};
+use crate::os::output::Destination;
+use crate::text::strings::{escaped, is_harmless, listed, nearest};
+use crate::tui::keys::bindings::ACTIONS;
+use crate::tui::keys::key::Key;
+use crate::tui::state::pane::Pane;
+use crate::tui::state::preset::Preset;
+use crate::tui::style::theme::parse_style;
+
+/// Problems that are shown at most.
+const PROBLEMS_MAX: usize = 20;
+/// Known words that a hint lists at most.
+const LISTED_MAX: usize = 12;
+
+/// Reads a file over `settings`; the error is what to print.
+pub fn load(path: &Path, settings: Settings) -> Result<Settings, String> {
+    let name = escaped(&path.display().to_string());
+    let text =
+        input::read(path, FileKind::Script).map_err(|cause| input::unreadable(path, &cause))?;
+    parse(&name, &text, settings)
+}
+
+/// Reads the text of the file `name` over `settings`; the error is every problem, with carets.
+pub fn parse(name: &str, text: &str, settings: Settings) -> Result<Settings, String> {
+    let mut reader = Reader {
+        settings,
+        problems: Vec::new(),
+    };
+    match Document::parse(text) {
+        Ok(document) => reader.root(document.as_table()),
+        Err(error) => {
+            reader.problems.push(Problem::new(
+                error.message(),
+                error.span(),
+                "expected valid TOML",
+            ));
+        }
+    }
+    if reader.problems.is_empty() {
+        return Ok(reader.settings);
+    }
+    reader
+        .problems
+        .stable_sort_by_key(|problem| problem.place.start);
+    let problems = reader.problems.iter().take(PROBLEMS_MAX);
+    let drawn: Vec<String> = problems.map(|problem| problem.render(name, text)).collect();
+    Err(drawn.join("\n\n"))
+}
+
+/// Writes one setting into the file, which is made where there is none.
+pub fn keep(path: &Path, setting: Setting, settings: &Settings) -> io::Result<()> {
+    let _lock = crate::os::home::lock(path)?;
+    let text = match input::read(path, FileKind::Script) {
+        Err(error) if error.kind() == ErrorKind::NotFound => describe::template(),
+        read => read?,
+    };
+    let mut document: DocumentMut = text
+        .parse()
+        .map_err(|_broken| io::Error::other("the file is not valid TOML"))?;
+    let item = &mut document[&word(&setting)];
+    let mut value = Value::from(settings.get(setting));
+    if let Some(before) = item.as_value() {
+        *value.decor_mut() = before.decor().clone();
+    }
+    *item = Item::Value(value);
+    write(path, &document.to_string())
+}
+
+/// Writes the file whole, and the folders above it.
+pub fn write(path: &Path, text: &str) -> io::Result<()> {
+    path.parent().map_or(Ok(()), fs::create_dir_all)?;
+    Destination::file(path)
+        .and_then(|file| file.write(text))
+        .map_err(|error| error.cause)
+}
+
+type Place = Option<Range<usize>>;
+
+struct Problem {
+    title: String,
+    place: Range<usize>,
+    hint: String,
+}
+
+impl Problem {
+    fn new(title: &str, place: Place, hint: &str) -> Self {
+        Self {
+            title: escaped(title),
+            place: place.unwrap_or_default(),
+            hint: hint.to_owned(),
+        }
+    }
+
+    fn unknown(what: &str, written: &str, place: Place, known: &[impl AsRef<str>]) -> Self {
+        let known: Vec<&str> = known.iter().map(AsRef::as_ref).collect();
+        let hint = match nearest(written, known.iter().copied()) {
+            Some(near) => format!("did you mean `{near}`?"),
+            None if known.len() <= LISTED_MAX => format!("expected {}", listed(&known, "or")),
+            None => "`kdrill config defaults` lists them".to_owned(),
+        };
+        Self::new(&format!("unknown {what} `{written}`"), place, &hint)
+    }
+
+    fn render(&self, name: &str, text: &str) -> String {
+        let caret = AnnotationKind::Primary.span(self.place.clone());
+        let group = Level::ERROR
+            .primary_title(&self.title)
+            .element(Snippet::source(text).path(name).annotation(caret))
+            .element(Level::HELP.message(&self.hint));
+        Renderer::plain()
+            .render(&[group])
+            .replace(|c| c != '\n' && !is_harmless(c), "?")
+    }
+}
+
+/// A value under its whole name, with the place of that name.
+struct Entry<'a> {
+    name: String,
+    place: Place,
+    item: &'a Item,
+}
+
+impl Entry<'_> {
+    /// Its text, or the texts of its list.
+    fn texts(&self, example: &str) -> Result<Vec<&str>, Problem> {
+        let texts = match self.item.as_array() {
+            Some(list) => list.iter().map(Value::as_str).collect(),
+            None => self.item.as_str().map(|text| vec![text]),
+        };
+        texts.ok_or_else(|| self.wrong("expected a quoted string", example))
+    }
+
+    /// A part of its name is not among the `known` ones.
+    fn unknown(&self, what: &str, written: &str, known: &[impl AsRef<str>]) -> Problem {
+        Problem::unknown(what, written, self.place.clone(), known)
+    }
+
+    fn wrong(&self, title: &str, hint: &str) -> Problem {
+        Problem::new(title, self.item.span(), hint)
+    }
+}
+
+/// All values of a table and of the tables in it, by dotted names.
+fn entries<'a>(table: &'a dyn TableLike, prefix: &str) -> Vec<Entry<'a>> {
+    let below = |(key, item): (&str, &'a Item)| {
+        let name = format!("{prefix}{key}");
+        let place = table.key(key).and_then(toml_edit::Key::span);
+        match item.as_table_like() {
+            Some(inner) => entries(inner, &format!("{name}.")),
+            None => vec![Entry { name, place, item }],
+        }
+    };
+    table.iter().flat_map(below).collect()
+}
+
+struct Reader {
+    settings: Settings,
+    problems: Vec<Problem>,
+}
+
+impl Reader {
+    fn root(&mut self, table: &dyn TableLike) {
+        let entries = entries(table, "");
+        for entry in &entries {
+            let read = match entry.name.split_once('.') {
+                None => self.setting(entry),
+                Some(("keys", name)) => self.keys(name, entry),
+                Some(("presets", name)) => self.preset(name, entry),
+                Some(("styles", name)) => self.style(name, entry),
+                Some((table, _)) => {
+                    Err(entry.unknown("table", table, &["keys", "presets", "styles"]))
+                }
+            };
+            self.problems.extend(read.err());
+        }
+        // Only now: two actions may swap their keys.
+        for entry in &entries {
+            self.problems.extend(self.taken_key(entry));
+        }
+    }
+
+    fn setting(&mut self, entry: &Entry<'_>) -> Result<(), Problem> {
+        let name = &entry.name;
+        let setting: Setting =
+            meant(name).ok_or_else(|| entry.unknown("setting", name, &words::<Setting>()))?;
+        let value = match (entry.item.as_bool(), entry.item.as_integer()) {
+            (Some(true), _) => "on".to_owned(),
+            (Some(false), _) => "off".to_owned(),
+            (_, Some(number)) => number.to_string(),
+            _ => entry.texts(&setting.values().join(", "))?.join(" "),
+        };
+        self.settings
+            .set(setting, &value)
+            .ok_or_else(|| Problem::unknown(name, &value, entry.item.span(), &setting.values()))
+    }
+
+    fn keys(&mut self, name: &str, entry: &Entry<'_>) -> Result<(), Problem> {
+        let Some((_, action)) = ACTIONS.iter().find(|(known, _)| *known == name) else {
+            let known: Vec<_> = ACTIONS.iter().map(|(name, _)| name).collect();
+            return Err(entry.unknown("action", name, &known));
+        };
+        self.settings.keymap.bind(action, keys_of(entry)?);
+        Ok(())
+    }
+
+    fn taken_key(&self, entry: &Entry<'_>) -> Option<Problem> {
+        let name = entry.name.strip_prefix("keys.")?;
+        let (_, action) = ACTIONS.iter().find(|(known, _)| *known == name)?;
+        let keymap = &self.settings.keymap;
+        let mut keys = keys_of(entry).ok()?.into_iter();
+        let (key, rival) = keys.find_map(|key| Some((key, keymap.rival(action, key)?)))?;
+        let hint = match ACTIONS.iter().find(|(_, msg)| *msg == rival.msg) {
+            Some((other, _)) => format!("bound to `{other}`: rebind one of the two actions"),
+            None => "this key is reserved: choose another".to_owned(),
+        };
+        Some(entry.wrong(&format!("key `{key}` is already bound"), &hint))
+    }
+
+    fn preset(&mut self, name: &str, entry: &Entry<'_>) -> Result<(), Problem> {
+        const EXAMPLE: &str = r#"expected one string per row, such as ["fill wait", "events"]"#;
+        let preset: Preset =
+            meant(name).ok_or_else(|| entry.unknown("preset", name, &words::<Preset>()))?;
+        let pane = |name| {
+            meant::<Pane>(name)
+                .ok_or_else(|| Problem::unknown("pane", name, entry.item.span(), &words::<Pane>()))
+        };
+        let rows = entry.texts(EXAMPLE)?.into_iter();
+        let rows: Vec<Vec<Pane>> = rows
+            .map(|row| row.split_whitespace().map(pane).collect())
+            .collect::<Result<_, _>>()?;
+        self.settings
+            .layouts
+            .set(preset, rows)
+            .map_err(|why| entry.wrong(why, EXAMPLE))
+    }
+
+    fn style(&mut self, name: &str, entry: &Entry<'_>) -> Result<(), Problem> {
+        let known = describe::style_names();
+        let name = known
+            .iter()
+            .find(|known| **known == name)
+            .ok_or_else(|| entry.unknown("style", name, &known))?;
+        let text = entry.texts(describe::STYLE)?.join(" ");
+        let style = parse_style(&text)
+            .map_err(|word| entry.wrong(&format!("unknown colour `{word}`"), describe::STYLE))?;
+        self.settings.styles.push((name, style));
+        Ok(())
+    }
+}
+
+fn keys_of(entry: &Entry<'_>) -> Result<Vec<Key>, Problem> {
+    let key = |name: &str| {
+        name.parse()
+            .map_err(|why: String| entry.wrong(&why, describe::KEY))
+    };
+    entry.texts(describe::KEY)?.into_iter().map(key).collect()
+}

@@ -1,0 +1,82 @@
+//! The tour: five captions over a first run, each beside the pane that it speaks of.
+
+use crate::tui::keys::keymap::ACTIONS;
+use crate::tui::state::model::{Model, Notice};
+use crate::tui::state::msg::Msg;
+use crate::tui::state::pane::Pane;
+
+/// A name of [`ACTIONS`] in braces stands for its key.
+const CAPTIONS: [(Pane, &str); 5] = [
+    (
+        Pane::Fill,
+        "This is a Kafka producer in simulated time. Pane 1 follows its records from send() to the \
+         brokers, and marks the bottleneck. {pause} pauses, {slower} and {faster} change the speed.",
+    ),
+    (
+        Pane::Wait,
+        "Pane 2 shows the time that send() is blocked: the client's metric, and the actual share. \
+         {why} explains the state of any pane.",
+    ),
+    (
+        Pane::Partitions,
+        "Digits and {focus-next} focus a pane, {expand} expands it, {sort} sorts and \
+         {filter} filters its rows. {preset-producer} to {preset-rehearsal} are presets with \
+         fewer, larger panes.",
+    ),
+    (
+        Pane::Fill,
+        "{actions} offers faults, such as killing a broker. {controls} opens the producer's \
+         settings, and replays the run with each change. {command} takes commands and Kafka's tools.",
+    ),
+    (
+        Pane::Warnings,
+        "{mark-before} and {mark-after} seek through time, {fork} forks the run to compare \
+         two actions, {save} saves it. {help} lists the main keys, {settings} opens \
+         the settings.",
+    ),
+];
+
+/// Shows the first caption.
+pub(crate) fn begin(model: &mut Model) {
+    show(model, 0);
+}
+
+/// Shows the next one, if there is a tour.
+pub(crate) fn go_on(model: &mut Model) {
+    if let Some(place) = model.tour {
+        show(model, place + 1);
+    }
+}
+
+/// Ends the tour.
+pub(crate) fn end(model: &mut Model) {
+    model.tour = None;
+    let key = model.settings.keymap.key_of(&Msg::Tour);
+    model.notice = Some(Notice::Done(format!("{key} shows the tour again")));
+}
+
+/// How far the tour is, and what it says now.
+pub(crate) fn caption(model: &Model) -> Option<(String, String)> {
+    let place = model.tour?;
+    let (_, words) = CAPTIONS.get(place)?;
+    let keymap = &model.settings.keymap;
+    let words = ACTIONS
+        .iter()
+        .fold((*words).to_owned(), |words, (name, action)| {
+            words.replace(
+                &format!("{{{name}}}"),
+                &format!("`{}`", keymap.key_of(action)),
+            )
+        });
+    Some((format!("Tour {}/{}", place + 1, CAPTIONS.len()), words))
+}
+
+fn show(model: &mut Model, place: usize) {
+    match CAPTIONS.get(place) {
+        Some((pane, _)) => {
+            model.tour = Some(place);
+            model.focus_on(*pane);
+        }
+        None => end(model),
+    }
+}

@@ -1,0 +1,72 @@
+//! What is typed, and Enter: they go to whatever lies on top.
+
+use crate::tui::keys::line_edit::{Edit, LineEdit};
+use crate::tui::state::model::{Layer, Model};
+use crate::tui::state::msg::{Effect, Msg};
+use crate::tui::state::tour;
+
+pub(super) fn type_in(model: &mut Model, msg: Msg) -> Vec<Effect> {
+    match &model.layer {
+        Layer::Prompt => return type_command(model, msg),
+        Layer::Filter => {
+            model.scroll[model.filtered.index()] = 0;
+            if ends_line(&mut model.filter, msg) {
+                model.layer = Layer::None;
+            }
+        }
+        Layer::Search(sheet) => {
+            model.sheet_scroll = 0;
+            if ends_line(&mut model.search, msg) {
+                model.layer = Layer::Sheet(sheet.clone());
+            }
+        }
+        _ if msg != Msg::Accept => {}
+        Layer::Leave => return vec![Effect::ToPicker],
+        Layer::Settings(setting) => return vec![Effect::Keep(*setting)],
+        Layer::None => tour::go_on(model),
+        Layer::Sheet(_) => {}
+    }
+    Vec::new()
+}
+
+fn type_command(model: &mut Model, msg: Msg) -> Vec<Effect> {
+    let prompt = &mut model.prompt;
+    match msg {
+        Msg::Edit(Edit::Backspace) if prompt.line.is_empty() && prompt.reopen_line() => {}
+        // Backspace on an empty line leaves the prompt, as in editors.
+        Msg::Edit(Edit::Backspace) if prompt.line.is_empty() => model.layer = Layer::None,
+        Msg::Edit(edit) => prompt.edit(edit),
+        Msg::Paste(text) => prompt.paste(&text),
+        Msg::HistoryOlder => prompt.older(),
+        Msg::HistoryNewer => prompt.newer(),
+        Msg::Complete if !prompt.next_offer() => {
+            return vec![Effect::Complete(prompt.line.before_cursor())];
+        }
+        // A trailing backslash continues the command, as in a shell.
+        Msg::Accept if prompt.line.text().ends_with('\\') => {
+            prompt.edit(Edit::End);
+            prompt.edit(Edit::Backspace);
+        }
+        Msg::Accept if prompt.open_line() => {}
+        Msg::Accept => match prompt.accept() {
+            Some(line) => return vec![Effect::Command(line)],
+            None => model.layer = Layer::None,
+        },
+        _ => {}
+    }
+    Vec::new()
+}
+
+/// Takes a message into a line of words to look for; whether the line is done.
+fn ends_line(line: &mut LineEdit, msg: Msg) -> bool {
+    match msg {
+        Msg::Edit(Edit::Backspace) if line.is_empty() => return true,
+        Msg::Accept => return true,
+        Msg::Edit(edit) => {
+            line.apply(edit);
+        }
+        Msg::Paste(text) => line.paste(&text),
+        _ => {}
+    }
+    false
+}

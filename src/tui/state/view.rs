@@ -1,0 +1,142 @@
+//! What each pane shows: its view, the followed producer, the drill-down and the selected row.
+
+pub(crate) mod action;
+pub(crate) mod selection;
+
+use crate::command::pipe::Grep;
+use crate::insight::metrics::MetricId;
+use crate::rehearsal::Review;
+use crate::session::replay::offers::Offer;
+use crate::sim::config::Peer;
+use crate::sim::ids::TopicIndex;
+use crate::sim::time::{SimSpan, SimTime};
+use crate::tui::state::console::Console;
+use crate::tui::state::dialog::Dialog;
+use crate::tui::state::pane::PANES;
+use crate::tui::state::preset::Preset;
+use selection::RowKey;
+
+/// One of the things that a pane can show.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum View {
+    /// What `Scene::content` names.
+    Standard,
+    Flow,
+    Activity,
+    Chart,
+    Topics,
+    HeatMap,
+    Offsets,
+    Consumers,
+    UnfoldedEvents,
+    Logs,
+    /// The overview of operator mode.
+    Metrics,
+    Producers,
+    Runbook,
+}
+
+/// Dashboard state of one run. `Model` cannot gain fields, so its settings carry this.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct ViewState {
+    /// The view that the user chose, by `Pane::index`.
+    pub(crate) chosen: [Option<View>; PANES],
+    /// The value of `Model::producer` that following set last. Any other value is a pin.
+    pub(crate) followed: Option<usize>,
+    /// The topic that the load pane is limited to.
+    pub(crate) topic: Option<TopicIndex>,
+    /// The range of producer indices that the producers table is limited to.
+    pub(crate) service: Option<(u16, u16)>,
+    pub(crate) charted: Vec<MetricId>,
+    pub(crate) logs: LogsView,
+    pub(crate) shift: Shift,
+    /// Set in a rehearsal that a person plays.
+    pub(crate) console: Option<Console>,
+    /// The selected row of the focused pane.
+    pub(crate) selected: Option<RowKey>,
+    /// The row on each line of the focused pane, as last measured.
+    pub(crate) rows: Vec<RowKey>,
+    /// The number of views of the focused pane, as last measured.
+    pub(crate) views: usize,
+    /// Replaces the default title of the open sheet.
+    pub(crate) sheet_title: Option<String>,
+    /// Cells by which the open sheet is scrolled sideways, and can be at most.
+    pub(crate) sheet_left: u16,
+    pub(crate) sheet_left_max: u16,
+    /// Whether the open sheet shows a command that is repeated.
+    pub(crate) is_watching: bool,
+    pub(crate) hides_captions: bool,
+    pub(crate) help: Help,
+    /// The controls or the action menu; hidden while a layer is open.
+    pub(crate) dialog: Option<Dialog>,
+    pub(crate) what_if: Option<WhatIf>,
+    /// The what-ifs that the open explanation offers.
+    pub(crate) offers: Vec<Offer>,
+    /// What is shown beside the words that the prompt offers.
+    pub(crate) completion_notes: Vec<(String, String)>,
+    /// The length of the whole time axis, as last measured.
+    pub(crate) axis_span: Option<SimSpan>,
+    /// The number of fired captions when a caption's focus was last applied.
+    pub(crate) captions_seen: usize,
+    /// The preset that the scenario chose; the next run does not inherit it.
+    pub(crate) scenario_preset: Option<Preset>,
+    pub(crate) time: TimeSource,
+}
+
+/// What moves the run.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum TimeSource {
+    #[default]
+    Pace,
+    /// Real clients take part.
+    WallClock,
+}
+
+/// How much the help lists without a search.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Help {
+    #[default]
+    MainKeys,
+    All,
+}
+
+/// The run has other values than the previous one, which is kept for comparison.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct WhatIf {
+    /// Set until the run has caught up with the previous one.
+    pub(crate) replay: Option<Replay>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Replay {
+    pub(crate) to: SimTime,
+    /// Whether time was passing when the replay began.
+    pub(crate) resumes: bool,
+}
+
+/// What the logs pane is set to show.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct LogsView {
+    /// `None` is all processes.
+    pub(crate) source: Option<Peer>,
+    pub(crate) greps: Vec<Grep>,
+    /// While the pane is scrolled up, it shows nothing later than this.
+    pub(crate) held_at: Option<SimTime>,
+}
+
+impl LogsView {
+    pub(crate) fn source(&self) -> Peer {
+        self.source.unwrap_or(Peer::Any)
+    }
+}
+
+/// The part of a rehearsal that `Model` has no fields for.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct Shift {
+    /// A copy of `Session::is_on_call`, because `update` and the keymap see only the model.
+    pub(crate) is_on_call: bool,
+    pub(crate) has_asked_for_diagnosis: bool,
+    /// The number of completed actions and replies that were announced.
+    pub(crate) announced: usize,
+    pub(crate) review: Option<Review>,
+}

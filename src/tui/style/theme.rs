@@ -1,0 +1,224 @@
+//! Looks, by meaning: one tree of semantic styles, a palette for each theme, the glyph table.
+//!
+//! Foreground and background stay the terminal's own, except in high contrast. Colour never carries
+//! a meaning alone: what red or yellow says is also said by a word, a glyph or a modifier.
+
+mod environment;
+mod palette;
+mod styles;
+
+use anstyle::{Ansi256Color, RgbColor};
+use clap::ValueEnum;
+use ratatui::buffer::Buffer;
+use ratatui::style::{Color, Style};
+use ratatui::text::Span;
+
+use crate::tui::style::glyph::{self, Glyphs};
+
+pub use environment::Environment;
+pub use styles::{Styles, parse_style};
+
+/// What a pane needs to know about looks.
+#[derive(Clone, Debug)]
+pub struct Theme {
+    /// Styles by meaning.
+    pub styles: Styles,
+    /// Glyphs by meaning.
+    pub glyphs: &'static Glyphs,
+    /// Chart drawing style.
+    pub marker: Marker,
+    /// Which characters may reach the terminal.
+    pub charset: Charset,
+}
+
+/// A choice of colours.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub enum ThemeName {
+    /// For any background.
+    Terminal,
+    /// For a dark background.
+    Dark,
+    /// For a light background.
+    Light,
+    /// Bright on black, nothing dimmed.
+    HighContrast,
+    /// Avoids red-green contrasts.
+    #[value(alias = "colour-blind")]
+    ColorBlind,
+    /// Bold, dim and reversed only.
+    Mono,
+}
+
+/// How many colours the terminal shows.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub enum Colors {
+    /// Text attributes only.
+    None,
+    /// The terminal's 16-colour palette.
+    #[value(name = "16")]
+    Sixteen,
+    /// The xterm 256-colour palette.
+    #[value(name = "256")]
+    Indexed,
+    /// 24-bit colour.
+    #[value(name = "truecolor")]
+    True,
+}
+
+/// Which character set the terminal shows.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub enum Charset {
+    /// UTF-8.
+    Unicode,
+    /// ASCII only.
+    Ascii,
+}
+
+/// Chart drawing style.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub enum Marker {
+    /// Eight dots per cell.
+    Braille,
+    /// Half blocks and shades, for fonts without braille.
+    Block,
+    /// One dot per cell.
+    Dot,
+    /// ASCII punctuation.
+    Ascii,
+}
+
+impl ThemeName {
+    /// Its styles with somebody's own over them, by [`Styles::named`], in so many colours.
+    pub fn styles(self, colors: Colors, own: &[(&str, Style)]) -> Styles {
+        let colors = if self == Self::Mono {
+            Colors::None
+        } else {
+            colors
+        };
+        let mut styles = palette::styles(self, colors);
+        for (name, style) in styles.named() {
+            // Without colours the theme's modifiers are all that tells things apart.
+            if let Some((_, own)) = own.iter().find(|(of, _)| *of == name) {
+                *style = if colors == Colors::None {
+                    style.patch(*own)
+                } else {
+                    *own
+                };
+            }
+            style.fg = style.fg.and_then(|color| colors.nearest(color));
+            style.bg = style.bg.and_then(|color| colors.nearest(color));
+        }
+        styles
+    }
+}
+
+impl Colors {
+    /// The nearest colour that there is.
+    fn nearest(self, color: Color) -> Option<Color> {
+        let wanted: anstyle::Color = match (self, color) {
+            (Self::None, _) => return None,
+            (Self::Sixteen | Self::Indexed, Color::Rgb(r, g, b)) => RgbColor(r, g, b).into(),
+            (Self::Sixteen, Color::Indexed(index)) => Ansi256Color(index).into(),
+            _ => return Some(color),
+        };
+        let index = if self == Self::Sixteen {
+            anstyle_lossy::color_to_ansi(wanted, anstyle_lossy::palette::VGA).into()
+        } else {
+            anstyle_lossy::color_to_xterm(wanted)
+        };
+        Some(Color::Indexed(index.0))
+    }
+}
+
+impl Theme {
+    /// These styles in a character set, which has the last word on the marker.
+    pub const fn new(styles: &Styles, charset: Charset, marker: Marker) -> Self {
+        let (glyphs, marker) = match charset {
+            Charset::Unicode => (&glyph::UNICODE, marker),
+            Charset::Ascii => (&glyph::ASCII, Marker::Ascii),
+        };
+        Self {
+            styles: *styles,
+            glyphs,
+            marker,
+            charset,
+        }
+    }
+
+    /// Secondary text.
+    pub(crate) fn dim(&self, text: impl Into<String>) -> Span<'static> {
+        Span::styled(text.into(), self.styles.text.dim)
+    }
+
+    /// Running text.
+    pub(crate) fn plain(&self, text: impl Into<String>) -> Span<'static> {
+        Span::styled(text.into(), self.styles.text.plain)
+    }
+
+    /// The last thing done to every frame: its ground, and no character that cannot be shown.
+    pub fn finish(&self, buffer: &mut Buffer) {
+        if self.charset == Charset::Ascii {
+            glyph::asciify(buffer);
+        }
+        let Style { fg, bg, .. } = self.styles.screen;
+        if fg.or(bg).is_none() {
+            return;
+        }
+        for cell in &mut buffer.content {
+            cell.fg = fg.filter(|_| cell.fg == Color::Reset).unwrap_or(cell.fg);
+            cell.bg = bg.filter(|_| cell.bg == Color::Reset).unwrap_or(cell.bg);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn colors_of(name: ThemeName, colors: Colors) -> Vec<Color> {
+        let own = [("tone.bad", parse_style("#ff0000 on 200").unwrap())];
+        let mut styles = name.styles(colors, &own);
+        let both = styles.named().map(|(_, style)| [style.fg, style.bg]);
+        both.into_iter().flatten().flatten().collect()
+    }
+
+    #[test]
+    fn no_theme_uses_a_colour_that_the_terminal_lacks() {
+        for &name in ThemeName::value_variants() {
+            assert_eq!(colors_of(name, Colors::None), []);
+            for color in colors_of(name, Colors::Sixteen) {
+                assert!(!matches!(color, Color::Rgb(..) | Color::Indexed(16..)));
+            }
+            for color in colors_of(name, Colors::Indexed) {
+                assert!(!matches!(color, Color::Rgb(..)));
+            }
+        }
+    }
+
+    /// Relative luminance, as WCAG 2 defines it.
+    fn luminance(rgb: [u8; 3]) -> f64 {
+        let [r, g, b] = rgb.map(|part| match f64::from(part) / 255.0 {
+            dark if dark <= 0.04045 => dark / 12.92,
+            part => libm::pow((part + 0.055) / 1.055, 2.4),
+        });
+        0.2126 * r + 0.7152 * g + 0.0722 * b
+    }
+
+    #[test]
+    fn text_stands_out_from_the_ground_that_its_theme_is_for() {
+        for (theme, ground, least) in [
+            (ThemeName::Light, 255, 4.5),
+            (ThemeName::Dark, 30, 4.5),
+            (ThemeName::HighContrast, 0, 7.0),
+        ] {
+            for (name, style) in theme.styles(Colors::True, &[]).named() {
+                if let Some(Color::Rgb(r, g, b)) = style.fg
+                    && name != "frame.line"
+                {
+                    let ratio = (luminance([r, g, b]) + 0.05) / (luminance([ground; 3]) + 0.05);
+                    assert!(ratio.max(1.0 / ratio) >= least, "{theme:?} {name}");
+                }
+            }
+        }
+    }
+}
