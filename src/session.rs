@@ -1,15 +1,16 @@
-//! A run: the engine, insight, the command journal and snapshots.
+//! One run of a scenario: the simulation engine, its analysis (insight), the command journal and
+//! the snapshots for rewinding.
 //!
-//! Screen, headless runs, recordings and tests drive the same [`Session`]. Its methods are of
-//! three kinds: getters, [`Session::advance_to`] and its kin that let simulated time pass, and
-//! [`Session::command`], which is what the outside does.
+//! The dashboard, headless runs, recordings and tests drive the same [`Session`]. It has getters,
+//! methods that advance simulated time, such as [`Session::advance_to`], and [`Session::command`],
+//! which runs user input.
 //!
 //! Invariants:
-//! - However time is sliced, the run is the same: samples are taken at every multiple of the
-//!   sample time exactly once, after everything of that moment has happened.
-//! - A run is (scenario, journal): replaying the journal's lines at their moments gives the same
-//!   digest. Going back in time is exactly such a replay, from a snapshot.
-//! - Nobody can look into the future: a command after going back drops the journal behind it.
+//! - The run does not depend on how time is sliced: a sample is taken exactly once at every
+//!   multiple of the sample interval, after all events of that instant.
+//! - A run is defined by its scenario and journal: replaying the journal's lines at their times
+//!   gives the same digest. A rewind is such a replay, from a snapshot.
+//! - A command given after a rewind discards the later journal entries.
 
 pub(crate) mod challenge;
 mod compat;
@@ -70,55 +71,55 @@ pub use save::SaveError;
 pub(crate) use script::Trials;
 pub use snapshot::BYTES_MAX as SNAPSHOT_BYTES_MAX;
 
-/// With so many producers, the engine's output is observed at this interval.
+/// From this many producers, the engine's output is drained every `FLEET_DRAIN`.
 const FLEET_PRODUCERS_MIN: usize = 100;
 const FLEET_DRAIN: SimSpan = SimSpan::from_millis(10);
 
 /// One command, as it was typed.
 #[derive(Clone, Debug, PartialEq)]
 pub struct JournalEntry {
-    /// When it was given.
+    /// The simulated time at which the command was given.
     pub at: SimTime,
-    /// The line.
+    /// The command line.
     pub line: String,
-    /// What it means.
+    /// The parsed command.
     pub command: Command,
 }
 
-/// Whether a session can go back in time.
+/// Whether a session keeps snapshots, which it needs to rewind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Memory {
     /// Snapshots are kept.
     Snapshots,
-    /// Nothing is kept: the run goes forwards only, and takes less memory.
+    /// No snapshots are kept: the run cannot rewind, and uses less memory.
     ForwardsOnly,
 }
 
-/// One run of a scenario. A clone goes its own way, and shares the kept states of the past.
+/// One run of a scenario. A clone continues independently, and shares the existing snapshots.
 #[derive(Clone, Debug)]
 pub struct Session {
     scenario: Arc<Loaded>,
     names: Names,
-    /// The version of the metadata that the names follow.
+    /// The metadata version at which `names` was last updated.
     names_version: u64,
-    /// The changes of client settings that the names follow.
+    /// The number of client reconfigurations at which `names` was last updated.
     reconfigurations: u64,
     simulation: Simulation,
     insight: Insight,
     logs: Logs,
     shell: crate::shell::State,
-    /// Where the scenario is one.
+    /// `None` unless the scenario is a rehearsal.
     rehearsal: Option<Rehearsal>,
     narrator: Narrator,
-    /// Holds the command log, also in a run that is no rehearsal.
+    /// Holds the command log, even if the run is not a rehearsal.
     attempt: Attempt,
     views: Views,
-    /// How many of the log's scheduled operations the engine has.
+    /// How many of the log's scheduled operations have been submitted to the engine.
     given: usize,
-    /// The moment of the next sample.
+    /// The time of the next sample.
     next_sample: SimTime,
     snapshots: Snapshots,
-    /// What is known of the run beyond the present.
+    /// The furthest time reached and its markers, which survive a rewind.
     known: Known,
 
     /// Requested metrics, which are sampled again after a rewind.
@@ -128,16 +129,16 @@ pub struct Session {
     what_ifs: Vec<String>,
     /// Commands of the timeline or the log that a what-if or a replay leaves out.
     omitted: Vec<Scheduled>,
-    /// The runs of a rehearsal's comparison, if they were played before in this mode.
+    /// The debrief's comparison runs, if they have already been played in this mode.
     trials: Option<Trials>,
-    /// Set once a server listens for them.
+    /// Set once `kdrill serve` listens for real clients.
     real_clients: Option<Box<RealClients>>,
-    /// Reused for what the engine says.
+    /// Reusable buffer for the engine's output.
     output: EventBatch,
 }
 
 impl Session {
-    /// A run at time zero of what [`crate::scenario::open`] returned.
+    /// Starts a run, at time zero, of a scenario loaded by [`crate::scenario::open`].
     pub fn open(scenario: Loaded, memory: Memory) -> Self {
         let scenario = Arc::new(scenario);
         let config = Arc::clone(&scenario.config);
@@ -178,12 +179,12 @@ impl Session {
 
     // === Getters ===
 
-    /// What is run.
+    /// The scenario being run.
     pub fn scenario(&self) -> &Scenario {
         &self.scenario
     }
 
-    /// How its metrics are named for Prometheus.
+    /// The Prometheus naming of the run's metrics.
     pub(crate) fn naming(&self) -> &Naming {
         &self.scenario.naming
     }
@@ -193,12 +194,12 @@ impl Session {
         &self.simulation
     }
 
-    /// What is concluded from the run so far.
+    /// The analysis of the run so far: metrics, ledger, warnings and diagnoses.
     pub fn insight(&self) -> &Insight {
         &self.insight
     }
 
-    /// Everything up to and including this moment has happened.
+    /// The current simulated time. All events up to and including it have been handled.
     pub fn now(&self) -> SimTime {
         self.simulation.now()
     }
@@ -208,23 +209,23 @@ impl Session {
         self.simulation.end()
     }
 
-    /// Whether the run has come to its end.
+    /// Whether the run has reached its end and is finished.
     pub fn is_over(&self) -> bool {
         self.is_finished && self.end() <= self.now()
     }
 
-    /// The furthest moment that this run came to; behind the present after going back.
+    /// The furthest time that the run has reached. After a rewind, it is later than `now`.
     pub fn furthest(&self) -> SimTime {
         self.known.furthest
     }
 
-    /// Whether the run has been further than this: until another command is given, what comes is
-    /// known.
+    /// Whether the run has been rewound to before its furthest time. It repeats itself up to that
+    /// time, unless a new command is given.
     pub fn is_past(&self) -> bool {
         self.now() < self.known.furthest
     }
 
-    /// The moments worth a mark, as far as the run has been.
+    /// The markers of notable events, up to the furthest time reached.
     pub fn marks(&self) -> &[Marker] {
         let marks = self.insight.log().markers();
         if self.is_past() && marks.len() < self.known.marks.len() {
@@ -234,7 +235,7 @@ impl Session {
         }
     }
 
-    /// The next moment at which anything happens: an event, a command of the journal, the end.
+    /// The time of the next event or journal command, or else the end of the run.
     pub fn next_at(&self) -> SimTime {
         let end = self.end();
         let event = self.simulation.next_at().unwrap_or(end);
@@ -242,25 +243,25 @@ impl Session {
         event.min(command).min(end).max(self.now())
     }
 
-    /// The names that commands can use.
+    /// The names of brokers, topics and clients that commands can refer to.
     pub fn names(&self) -> &Names {
         &self.names
     }
 
-    /// The digest over everything that happened.
+    /// The digest of all events so far.
     pub fn digest(&self) -> u64 {
         self.simulation.digest()
     }
 
-    // === Time passes ===
+    // === Advancing time ===
 
-    /// Lets time pass until `target` (at most to the end), or until about `events_max` things have
-    /// happened.
+    /// Advances to `target` or the end of the run, whichever is earlier. Stops early after about
+    /// `events_max` events.
     pub fn advance_to(&mut self, target: SimTime, events_max: u64) -> Advance {
         self.advance_observing(target, events_max, &mut |_, _| {})
     }
 
-    /// As [`Session::advance_to`], and `listener` gets every batch on the way.
+    /// Like [`Session::advance_to`], but passes every event batch to `listener`.
     pub(crate) fn advance_observing(
         &mut self,
         target: SimTime,
@@ -274,13 +275,13 @@ impl Session {
             let said = self.observe();
             listener(self, &self.output);
             self.known.reach(self.now());
-            // A moment is never left half done, so it can be sampled even if the budget is spent.
+            // The engine always completes an instant, so sampling is safe with a spent budget.
             self.sample_if_due();
             if advance.progress == Progress::BudgetSpent {
                 return advance;
             }
             if self.give_due() {
-                // What the command does at this moment comes next.
+                // Handle the command's effects at this instant first.
                 continue;
             }
             if self.end() <= self.now() {
@@ -299,7 +300,7 @@ impl Session {
                     progress: Progress::Reached,
                 };
             }
-            // The engine does not say how many events it took; what it said is a fair measure.
+            // The engine does not return an event count, so its output size stands in for one.
             budget = budget.saturating_sub(said + 1);
             if budget == 0 {
                 return Advance {
@@ -310,12 +311,12 @@ impl Session {
         }
     }
 
-    /// On to the next moment at which anything happens: an event, or a command of the journal.
+    /// Advances to the next event or journal command.
     pub fn step(&mut self) -> Advance {
         self.advance_to(self.next_at(), u64::MAX)
     }
 
-    /// The run goes no further: decides the expectations that are still open.
+    /// Finishes the run, and judges the expectations that are still open.
     pub fn finish(&mut self) {
         if !self.is_finished {
             self.is_finished = true;
@@ -331,11 +332,11 @@ impl Session {
         }
     }
 
-    // === The outside acts ===
+    // === Commands ===
 
     /// Runs one plain line of the command grammar.
     pub(crate) fn execute(&mut self, line: &str) -> Result<Reply, Problem> {
-        // Everything of this moment comes first, so that a replay finds the command's place.
+        // Finish this instant first, so that a replay applies the command in the same order.
         let _reached = self.advance_to(self.now(), u64::MAX);
         if let Some(expanded) = command::expand_set(line, &self.names)? {
             return self.execute(&expanded).map_err(|mut problem| {
@@ -400,7 +401,7 @@ impl Session {
         let operation = Arc::new(operation);
         let entry = Entry {
             operation: (!matches!(kind, Kind::Refused(_))).then(|| Arc::clone(&operation)),
-            // The error of a read is a finding too.
+            // A read that fails still tells the operator something.
             meanings: if reply.is_ok() || is_read {
                 meanings
             } else {
@@ -424,7 +425,7 @@ impl Session {
         self.command_log().schedule().iter().any(|it| it.at == at)
     }
 
-    /// Samples `metric` from now on, if it is not yet. The run does not notice.
+    /// Starts sampling `metric`, unless it is sampled already. This does not affect the simulation.
     pub fn ask(&mut self, metric: Metric) -> Result<sampler::SeriesId, TooManySeries> {
         self.track(metric.into())
     }
@@ -438,9 +439,9 @@ impl Session {
         Ok(id)
     }
 
-    // === Inside ===
+    // === Internals ===
 
-    /// The reply to a command that is not a tool invocation that can fail.
+    /// The reply to a command that has no tool output of its own.
     fn reply(&self, command: &Command, line: &str) -> Result<String, CommandProblem> {
         let simulation = &self.simulation;
         if matches!(command, Command::SetRate { .. } | Command::SetClient { .. }) {
@@ -458,7 +459,7 @@ impl Session {
                 let told = self.insight.follow(simulation, key, *record);
                 told.map_err(|text| CommandProblem::new(text, 0..line.trim_end().len()))
             }
-            // These print nothing where they succeed.
+            // These print nothing on success.
             &Command::AddPartitions { topic, partitions } => simulation
                 .check_growth(topic, partitions)
                 .map(|()| String::new())
@@ -472,7 +473,7 @@ impl Session {
         }
     }
 
-    /// Everybody knows the producers and topics that the engine knows, and no others.
+    /// Updates the names, insight and the rehearsal to the engine's current producers and topics.
     fn follow_config(&mut self) {
         self.names = Names::of(self.simulation.config());
         self.names.follow_clients(&self.simulation);
@@ -489,7 +490,7 @@ impl Session {
         }
     }
 
-    /// The names follow what the cluster has.
+    /// Updates the partition counts in `names` from the cluster's metadata.
     fn follow_topics(&mut self) {
         self.names_version = self.simulation.metadata_version();
         let topics = 0..self.simulation.config().topics.len();
@@ -502,7 +503,7 @@ impl Session {
     /// Where the engine must stop next: a sample, a command, a routine log line, or the target.
     fn next_stop(&self, target: SimTime) -> SimTime {
         let command = self.pending().map_or(SimTime::NEVER, |entry| entry.at);
-        // A fleet's output of a whole sample interval would not stay in the cache.
+        // A fleet's output for a whole sample interval would not fit in the CPU cache.
         let drain = if self
             .simulation
             .exact_producers()
@@ -526,7 +527,7 @@ impl Session {
             .max(self.now())
     }
 
-    /// Takes what the engine said; how much that was.
+    /// Passes the engine's output to the observers, and returns the number of facts and flows.
     fn observe(&mut self) -> u64 {
         self.simulation.drain_batch(&mut self.output);
         self.insight.observe_batch(&self.output);

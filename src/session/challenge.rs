@@ -1,4 +1,5 @@
-//! Judges a prediction about a challenge, and an attempt at it.
+//! Grades challenges: checks the user's prediction against the unchanged scenario, and an attempted
+//! fix against the challenge's goals and constraints.
 
 use std::cell::RefCell;
 use std::sync::Arc;
@@ -12,7 +13,7 @@ use crate::scenario::challenge::{Challenge, TimedLine};
 use crate::scenario::secrets::redact_override;
 use crate::scenario::{self, Loaded, Overrides};
 
-/// One goal, constraint or answer, and what the run showed.
+/// One goal, constraint or prediction choice, with its outcome in the run.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Check {
     pub(crate) name: String,
@@ -126,7 +127,7 @@ impl Session {
         self.insight.judgements().iter().map(Check::of).collect()
     }
 
-    /// The constraint that nothing has changed but what the challenge allows.
+    /// Checks the constraint that only the changes allowed by the challenge were made.
     fn fairness(&self, challenge: &Challenge) -> Check {
         let origin = &self.scenario.origin;
         let all = &origin.overrides.set;

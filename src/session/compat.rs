@@ -1,4 +1,4 @@
-//! Released methods of [`Session`] that the product does not use.
+//! Public [`Session`] methods that kdrill itself does not use, kept for API compatibility.
 
 use std::sync::Arc;
 
@@ -14,7 +14,7 @@ use crate::sim::time::SimTime;
 use super::{JournalEntry, Memory, Session};
 
 impl Session {
-    /// A run of `scenario` at time zero, which can go back in time later.
+    /// Starts a run of `scenario` at time zero, with snapshots for rewinding.
     pub fn new(scenario: Arc<Scenario>) -> Self {
         Self::with_memory(scenario, Memory::Snapshots)
     }
@@ -24,7 +24,7 @@ impl Session {
         Self::open(scenario.into(), memory)
     }
 
-    /// As [`Session::advance_to`], and `listener` hears every fact on the way, once and in order.
+    /// Like [`Session::advance_to`], but passes every fact to `listener`, once and in order.
     pub fn advance_telling(
         &mut self,
         target: SimTime,
@@ -36,7 +36,7 @@ impl Session {
         })
     }
 
-    /// The commands given so far; after going back, also those still to come again.
+    /// The commands given so far. After a rewind, this includes those that will be replayed.
     pub fn journal(&self) -> &[JournalEntry] {
         let entry = |it: &Scheduled| {
             Some(JournalEntry {
@@ -49,7 +49,7 @@ impl Session {
         (self.views.journal).get_or_init(|| schedule.filter_map(entry).collect())
     }
 
-    /// What the operator did in a rehearsal, in order; after going back, also what lies ahead.
+    /// The operator's actions in a rehearsal, in order. After a rewind, this includes later ones.
     pub fn deeds(&self) -> &[Deed] {
         let entries = self.command_log().entries().iter();
         let entries = entries.filter(|_| self.rehearsal.is_some());
@@ -57,7 +57,7 @@ impl Session {
     }
 }
 
-/// One for each [`Command`] of an entry. A command that has none appears as `Viewed`.
+/// One [`Deed`] for each [`Command`] of an entry. An entry without any appears as `Viewed`.
 fn deeds(entry: &Entry) -> impl Iterator<Item = Deed> {
     let steps = entry.operation.iter().flat_map(|it| &it.steps);
     let commands = steps.flat_map(|step| match *step {

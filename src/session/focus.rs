@@ -1,8 +1,9 @@
-//! Makes a background client exact when a command names it.
+//! Widens a run's focus: when a command names a background client, which only loads the brokers,
+//! that client becomes fully simulated (exact).
 //!
-//! The run is replayed from the start with the wider focus, which becomes one of its overrides.
-//! It is then the run that this focus gives with the same commands, so it rewinds and saves as
-//! any other does.
+//! The run is replayed from the start with the wider focus as one of its overrides. It then equals
+//! a run that began with this focus and got the same commands, so it rewinds and saves like any
+//! other.
 
 use super::{Memory, Session};
 use crate::os::interrupt::Interrupted;
@@ -12,7 +13,7 @@ use crate::sim::config::Peer;
 use crate::text::strings::{escaped, listed};
 
 impl Session {
-    /// What to tell the user of a run that falls behind real time, if a focus could help.
+    /// Suggests `--focus` for a run that falls behind real time, if a focus could help.
     pub(crate) fn focus_advice(&self) -> Option<String> {
         let focus = self.simulation.focus();
         let [first, _, ..] = focus.services() else {
@@ -22,7 +23,7 @@ impl Session {
         (!focus.is_partial()).then(|| format!("try --focus {name}"))
     }
 
-    /// The exact services, or else groups; `None` if all clients are exact.
+    /// The fully simulated services, or else groups; `None` if all clients are fully simulated.
     pub(crate) fn focus_names(&self) -> Option<Vec<&str>> {
         let focus = Some(self.simulation.focus()).filter(|it| it.is_partial())?;
         let [services, groups] = focus.names(true, self.simulation.config());
@@ -33,7 +34,7 @@ impl Session {
         })
     }
 
-    /// What a debrief says about the focus.
+    /// The debrief's note on the focus; `None` if all clients are fully simulated.
     pub(super) fn focus_note(&self) -> Option<String> {
         let (exact, focus) = (self.focus_names()?, self.simulation.focus());
         let counted = focus
@@ -57,7 +58,7 @@ impl Session {
         self.focus_on(&hosts)
     }
 
-    /// An interruption leaves the run as it was.
+    /// Replays the run with `hosts` added to the focus. An interruption leaves the run unchanged.
     pub(super) fn focus_on(&mut self, hosts: &[Peer]) -> Result<(), Interrupted> {
         let Some(scenario) = self.scenario.focused_on(hosts) else {
             return Ok(());
@@ -71,7 +72,7 @@ impl Session {
         wider.attempt = self.attempt.clone();
         wider.insight.watch_like(&self.insight);
         for &metric in &self.tracked {
-            // This run samples them within the same limit.
+            // Cannot fail: the original run tracked these within the same series limit.
             let _tracked = wider.track(metric);
         }
         wider.restart_snapshots();

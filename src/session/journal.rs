@@ -1,4 +1,5 @@
-//! Records commands in the log, and gives the engine what they schedule.
+//! A session's command journal: records the user's commands, and submits their scheduled operations
+//! to the engine when they are due.
 
 use std::sync::{Arc, OnceLock};
 
@@ -11,7 +12,7 @@ use crate::sim::time::SimSpan;
 
 use super::{JournalEntry, Session};
 
-/// The released forms of the log, each built when a program asks for it.
+/// The public API's views of the command log, each built on first use.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Views {
     pub(super) journal: OnceLock<Vec<JournalEntry>>,
@@ -19,7 +20,7 @@ pub(super) struct Views {
 }
 
 impl Session {
-    /// What the operator did; after a rewind, also what lies ahead.
+    /// The operator's commands. After a rewind, this includes those that will be replayed.
     pub(crate) const fn command_log(&self) -> &CommandLog {
         &self.attempt.log
     }
@@ -29,7 +30,7 @@ impl Session {
         &mut self.attempt.log
     }
 
-    /// Logs something that does not change the run. Only a rehearsal needs that.
+    /// Logs an entry that does not change the run. Does nothing outside a rehearsal.
     pub(super) fn record(&mut self, entry: Entry) {
         if self.rehearsal.is_some() {
             self.log_mut().record(entry);
@@ -47,7 +48,7 @@ impl Session {
         });
     }
 
-    /// Logs a change and gives the engine what is due. Whatever was typed later is discarded.
+    /// Logs a change and submits it to the engine if it is due. Later entries are discarded.
     pub(super) fn submit(&mut self, entry: Entry) -> Result<(), CommandProblem> {
         if self.is_over() {
             let problem = CommandProblem::new("the run is over", 0..entry.line.len());
@@ -61,7 +62,7 @@ impl Session {
         Ok(())
     }
 
-    /// An operation after a delay, with its canonical line.
+    /// Schedules an operation `delay` from now, with its canonical command line.
     pub(super) fn after(&self, delay: SimSpan, mut operation: Operation) -> Scheduled {
         self.simulation.pin_rollback(&mut operation);
         Scheduled {
@@ -76,8 +77,8 @@ impl Session {
         self.attempt.log.schedule().get(self.given)
     }
 
-    /// Gives the engine the next operation if it is due, and says whether it did. One at a time:
-    /// each comes after everything else of its instant.
+    /// Submits the next operation to the engine if it is due, and returns whether it was.
+    /// Operations go one at a time, so that each follows all other events of its instant.
     pub(super) fn give_due(&mut self) -> bool {
         let Some(next) = self.pending().filter(|it| it.at <= self.now()) else {
             return false;

@@ -1,34 +1,34 @@
-//! What is known of the run beyond the present, after going back.
+//! Remembers the furthest time that a session reached and its event markers, so that the dashboard
+//! can still show them after a rewind.
 //!
-//! The run is what it is until another command is given: what had happened by the furthest moment
-//! will happen again, so the screen may show it. A command makes all of that unknown.
+//! The run is deterministic, so it repeats itself up to that time. A new command invalidates both.
 
 use crate::insight::events::log::Marker;
 use crate::sim::time::SimTime;
 
-/// What had happened by the furthest moment.
+/// The progress of a run that survives a rewind.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Known {
-    /// The furthest moment that the run, with its journal, came to.
+    /// The furthest time that the run has reached with its current journal.
     pub(super) furthest: SimTime,
-    /// Marks up to the moment from which somebody went back.
+    /// The markers up to the time from which the user rewound.
     pub(super) marks: Vec<Marker>,
 }
 
 impl Known {
-    /// The run has come to `now`.
+    /// Records that the run has reached `now`.
     pub(super) fn reach(&mut self, now: SimTime) {
         self.furthest = self.furthest.max(now);
     }
 
-    /// These are the marks so far; those of the furthest moment stay.
+    /// Keeps `marks` if they extend further than the saved ones.
     pub(super) fn note(&mut self, marks: &[Marker]) {
         if self.marks.len() < marks.len() {
             self.marks = marks.to_vec();
         }
     }
 
-    /// From `now` on it is another run.
+    /// Discards the known future, because the run diverges at `now`.
     pub(super) fn forget_after(&mut self, now: SimTime) {
         self.furthest = now;
         self.marks.clear();

@@ -1,4 +1,5 @@
-//! A run with real clients, which follows the wall clock and never goes back.
+//! Session methods for `kdrill serve`: a live run with real Kafka clients, which follows the wall
+//! clock and cannot rewind.
 
 pub(crate) mod faults;
 
@@ -21,10 +22,10 @@ const LEAD: SimSpan = SimSpan::from_seconds(5);
 const SETTLE_MARGIN: SimSpan = SimSpan::from_seconds(15);
 /// Longer timeouts are not waited for. Records that depend on one remain at risk.
 const SETTLE_MAX: SimSpan = SimSpan::from_seconds(600);
-/// The span of kdrill's own rates.
+/// The window over which kdrill computes rates.
 const RATE_WINDOW: SimSpan = SimSpan::from_seconds(1);
 
-/// Why time cannot be paused, scaled or turned back.
+/// The message that refuses to pause, speed up or rewind a live run.
 pub(crate) const TIME_IS_REAL: &str = "real clients are connected, so time is real";
 
 impl Session {
@@ -37,7 +38,7 @@ impl Session {
         &mut self.simulation
     }
 
-    /// Notes where the brokers listen.
+    /// Records the bootstrap address, and starts tracking real clients.
     pub(crate) fn listen_at(&mut self, bootstrap: String) {
         let sample = self.scenario.config.sample;
         self.real_clients = Some(Box::new(RealClients::new(
@@ -59,7 +60,7 @@ impl Session {
         self.scenario.served.as_deref()
     }
 
-    /// Whether no more time is left. A live run is not finished by that alone.
+    /// Whether the end time has been reached. That alone does not finish a live run.
     pub(crate) fn is_at_end(&self) -> bool {
         self.end() <= self.now()
     }
@@ -78,7 +79,7 @@ impl Session {
         }
     }
 
-    /// The run's time for one that counts from the first real record.
+    /// Converts a timeline time, which counts from the first real record, to run time.
     fn after_start(&self, at: SimTime) -> SimTime {
         let start = self.simulation.timeline_start().unwrap_or_default();
         start + at.since(SimTime::ZERO)
@@ -88,7 +89,7 @@ impl Session {
         self.after_start(self.simulation.timeline_times().max().unwrap_or_default())
     }
 
-    /// Notes a value that came on a connection.
+    /// Records a gauge value for a client connection.
     pub(crate) fn record_gauge(&mut self, gauge: Gauge, connection: u64, value: f64) {
         if let Some(real) = &mut self.real_clients {
             real.record(gauge, connection, self.simulation.now(), value);
@@ -127,7 +128,7 @@ impl Session {
         }
     }
 
-    /// Notes a batch that a broker has answered with this error code.
+    /// Counts a batch that a broker rejected with this error code.
     pub(crate) fn count_rejected(&mut self, error: i16) {
         if let Some(real) = &mut self.real_clients {
             *real.batches_rejected.entry(error).or_default() += 1;

@@ -1,4 +1,4 @@
-//! The `logs` command.
+//! The `logs` prompt command: lists the simulated brokers and clients, or prints their log lines.
 
 use super::Session;
 use crate::command::CommandProblem;

@@ -1,4 +1,4 @@
-//! The scenario's opening view and captions.
+//! Session accessors for a scenario's narration: the initial dashboard view and the captions.
 
 use crate::rehearsal::narration::Caption;
 use crate::scenario::view::View;
@@ -7,7 +7,7 @@ use crate::sim::time::SimTime;
 use super::Session;
 
 impl Session {
-    /// How the scenario asks to be shown.
+    /// The initial dashboard view that the scenario requests.
     pub fn view(&self) -> &View {
         &self.scenario.view
     }

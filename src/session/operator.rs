@@ -1,4 +1,5 @@
-//! Operator mode in a session: real actions and their delays, `wait` and `diagnose`.
+//! Operator mode of a rehearsal: allows only what a real on-call engineer can do, with realistic
+//! delays, and implements the `wait` and `diagnose` commands.
 
 mod escalate;
 mod left_behind;
@@ -27,7 +28,7 @@ use crate::text::strings::{append, escaped, listed, nearest};
 use super::Session;
 use super::until::Stride;
 
-/// How often a tool in the foreground is checked.
+/// How often to check whether a foreground tool has exited.
 const TOOL_STRIDE: SimSpan = SimSpan::from_millis(10);
 
 impl Session {
@@ -41,8 +42,8 @@ impl Session {
         self.attempt.mode
     }
 
-    /// Starts operator mode for a person: records the overview, and runs until the first page.
-    /// `false` if the run ends without one.
+    /// Starts interactive operator mode: begins recording the overview, and runs until the first
+    /// page. Returns `false` if the run ends without one.
     pub fn go_on_call(&mut self) -> bool {
         self.set_mode(Mode::Operator);
         self.insight.start_overview();
@@ -55,7 +56,7 @@ impl Session {
         self.mode() == Mode::Operator && !self.attempt.is_revealed
     }
 
-    /// How times are shown: in operator mode, as in logs and tools.
+    /// The clock for displaying times. Operator mode shows the time of day, as logs and tools do.
     pub(crate) fn clock(&self) -> Clock {
         Clock((self.mode() == Mode::Operator).then(|| self.simulation.epoch_ms(SimTime::ZERO)))
     }
@@ -64,12 +65,12 @@ impl Session {
         &self.attempt
     }
 
-    /// The front end shows [`Session::completions`] itself from now on.
+    /// Leaves [`Session::completions`] out of replies, because the console displays them.
     pub(crate) const fn attach_console(&mut self) {
         self.attempt.replies = Replies::InConsole;
     }
 
-    /// The cause has been shown: a diagnosis no longer counts.
+    /// Records that the cause has been shown, so that a diagnosis is no longer accepted.
     pub(crate) const fn reveal(&mut self) {
         self.attempt.is_revealed = true;
     }
@@ -92,10 +93,10 @@ impl Session {
         is_called(self)
     }
 
-    /// Lets time pass until a tool's producer exits or goes to the background, as in a terminal.
+    /// Advances time until a tool's producer exits or goes to the background, as in a terminal.
     pub(super) fn await_tool(&mut self, producer: ProducerIndex) {
         let from = self.now();
-        // An earlier run of the tool has left its state behind.
+        // The state may still be `Exited` from an earlier run of the tool.
         let has_exited = |it: &Self| {
             from < it.now() && it.simulation.producer(producer).state == ProcessState::Exited
         };
@@ -128,7 +129,7 @@ impl Session {
         })
     }
 
-    /// Lets time pass, at most until the rehearsal is decided.
+    /// Advances time by `span`, or until the rehearsal is won or lost.
     fn wait(&mut self, span: SimSpan) -> String {
         let (from, verdict) = (self.now(), self.verdict());
         let line = format!("wait {}", show_duration(span));
@@ -152,7 +153,7 @@ impl Session {
         text
     }
 
-    /// What the operator has been told about delayed actions so far, with the times.
+    /// The completion messages of delayed actions so far, with their times.
     pub(crate) fn completions(&self) -> impl Iterator<Item = (SimTime, &str)> {
         let all = self
             .command_log()
@@ -164,7 +165,7 @@ impl Session {
         due.into_iter().map(|(at, message)| (*at, message.as_str()))
     }
 
-    /// The lines whose effect is still to come.
+    /// The commands that have not yet taken effect.
     pub(crate) fn in_progress(&self) -> impl Iterator<Item = &Entry> {
         let entries = self.command_log().entries().iter();
         entries.filter(|it| it.is_in_progress(self.now()))
@@ -201,7 +202,7 @@ impl Session {
             .map(|it| it.0)
             .chain(["unknown"])
             .collect();
-        // Words after the cause are a remark.
+        // Any text after the cause is a free-form remark.
         let fits = |name: &&&str| {
             let rest = typed.strip_prefix(&name.to_lowercase());
             rest.is_some_and(|it| it.is_empty() || it.starts_with(['-', ':', ',']))
@@ -277,7 +278,7 @@ impl Session {
         let canonical = command::render_action(operation, &self.names);
         let delay = operation.delay(self.simulation.config());
         let delay = delay.filter(|_| self.mode() == Mode::Operator);
-        // What the operator may expect; a broker that hangs takes longer.
+        // The nominal delay; a hung broker takes longer.
         let expected = delay.unwrap_or_default();
         let at_once = || Scheduled {
             at: entry.at,
@@ -319,8 +320,8 @@ impl Session {
         })
     }
 
-    /// What a service manager does for `broker stop`, `start` and `restart`; `None` for any other
-    /// operation.
+    /// The operations that a service manager performs for `broker stop`, `start` and `restart`;
+    /// `None` for any other operation.
     fn broker_control(&self, operation: &Operation) -> Option<Vec<Scheduled>> {
         let mut scheduled = Vec::new();
         for step in &operation.steps {

@@ -1,7 +1,7 @@
-//! Two runs side by side, in lock-step: where they part, and how each goes on.
+//! Advances two runs in lock-step for comparison, and finds the time at which they diverge.
 //!
-//! Runs are compared by their digests, over everything that was said. Up to the moment at which
-//! they part they are one run; after it nothing that one does says anything about the other.
+//! The runs are compared by their event digests. They are identical up to the divergence, and
+//! independent after it.
 
 use crate::insight::events::message::sentence;
 use crate::sim::Progress;
@@ -9,34 +9,34 @@ use crate::sim::time::{SimSpan, SimTime};
 
 use super::Session;
 
-/// Simulated time between two comparisons, until they part.
+/// Simulated time between digest comparisons, until the runs diverge.
 const STEP: SimSpan = SimSpan::from_millis(100);
-/// Sentences about the moment of parting at most, for each.
+/// The most event messages reported for each run at the divergence.
 const SENTENCES_MAX: usize = 3;
 
-/// The moment at which two runs part.
+/// The point at which two runs diverge.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Parting {
-    /// When.
+    /// The first time at which the digests differ.
     pub at: SimTime,
-    /// What is notable of that moment in A; nothing where only batches go another way.
+    /// Run A's notable events at that time; empty if only the flow of batches differs.
     pub a: Vec<String>,
-    /// The same, in B.
+    /// Run B's notable events at that time.
     pub b: Vec<String>,
 }
 
 /// Two runs, A and B.
 #[derive(Debug)]
 pub struct Pair {
-    /// One.
+    /// Run A.
     pub a: Session,
-    /// The other.
+    /// Run B.
     pub b: Session,
     parting: Option<Parting>,
 }
 
 impl Pair {
-    /// Two runs at time zero.
+    /// Pairs two runs that are at time zero.
     pub fn new(a: Session, b: Session) -> Self {
         let mut pair = Self {
             a,
@@ -44,7 +44,7 @@ impl Pair {
             parting: None,
         };
         if pair.differs() {
-            // Not the same brokers, topics, producers or consumers.
+            // The brokers, topics, producers or consumers differ.
             pair.parting = Some(Parting {
                 at: SimTime::ZERO,
                 a: Vec::new(),
@@ -54,23 +54,23 @@ impl Pair {
         pair
     }
 
-    /// When and how they part, as far as they have come.
+    /// The divergence, if the runs have reached one.
     pub fn parting(&self) -> Option<&Parting> {
         self.parting.as_ref()
     }
 
-    /// Both have come this far.
+    /// The later of the two runs' current times.
     pub fn now(&self) -> SimTime {
         self.a.now().max(self.b.now())
     }
 
-    /// Whether both are over.
+    /// Whether both runs are over.
     pub fn is_over(&self) -> bool {
         self.a.is_over() && self.b.is_over()
     }
 
-    /// Lets time pass in both until `target`, in steps; a step ends early once about `events_max`
-    /// things have happened in one of them.
+    /// Advances both runs towards `target`: by one comparison step before they diverge, and
+    /// afterwards by up to about `events_max` events each.
     pub fn advance_to(&mut self, target: SimTime, events_max: u64) -> Progress {
         let target = target.min(self.a.end().max(self.b.end()));
         let before = self.now();
@@ -94,7 +94,7 @@ impl Pair {
         self.progress(target)
     }
 
-    /// Decides what is still open in both.
+    /// Finishes both runs, and judges their open expectations.
     pub fn finish(&mut self) {
         self.a.finish();
         self.b.finish();
@@ -114,7 +114,7 @@ impl Pair {
         self.a.digest() != self.b.digest()
     }
 
-    /// Lets both get to a moment, as far as each of them lasts.
+    /// Moves both runs to `at`, or to their end if that is earlier.
     fn go(&mut self, at: SimTime) {
         for side in [&mut self.a, &mut self.b] {
             side.approach(at);
@@ -122,7 +122,7 @@ impl Pair {
         }
     }
 
-    /// The first moment behind `before` after which they are not the same; both end at `after`.
+    /// Finds the first time after `before` at which the digests differ. Leaves both at `after`.
     fn find(&mut self, before: SimTime, after: SimTime) -> Parting {
         self.go(before);
         while !self.differs() && self.now() < after {
@@ -140,7 +140,7 @@ impl Pair {
     }
 }
 
-/// What is worth a line of the event log at a moment that is now.
+/// The messages of the event log's entries at `at`, which must be the current time.
 fn notable(session: &Session, at: SimTime) -> Vec<String> {
     let config = session.simulation().config();
     let entries = session.insight().log().entries().rev();

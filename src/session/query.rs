@@ -1,4 +1,4 @@
-//! `query EXPR`: evaluates `PromQL` over the scrapes of the run so far.
+//! The `query EXPR` prompt command: evaluates `PromQL` over the run's simulated Prometheus scrapes.
 
 mod advice;
 mod render;
@@ -23,9 +23,9 @@ const REPLAY_TIME_MAX: Duration = Duration::from_secs(2);
 /// Evaluations for a chart, and for a table's trend column.
 const CHART_STEPS: i64 = 60;
 const TREND_STEPS: i64 = 12;
-/// Those evaluations may use about one part in so many of what is left of the input's allowance.
+/// Those evaluations may use about 1/N of the input's remaining work allowance.
 const HISTORY_SHARE: usize = 4;
-/// The cost of a series in a table.
+/// The cost of one table row, charged to the work allowance.
 const ROW_COST: usize = 1_000;
 
 impl Session {
@@ -38,7 +38,7 @@ impl Session {
         let answer = match Query::parse(expr) {
             _ if expr.is_empty() => Err("`query` requires an expression".to_owned()),
             Ok(query) => match self.unknown_series(expr, &query) {
-                // Prometheus refuses no name, and a team's exporters may have this one.
+                // Not a failure: Prometheus accepts any name, and real exporters may have it.
                 Some(text) => return Some(Err(Problem::unsupported(text, start..line.len()))),
                 None => self.answer(expr, &query, is_chart, &work),
             },
@@ -223,7 +223,7 @@ fn arguments(line: &str) -> Option<(&str, bool, usize)> {
     }
     let chart = rest.trim_start().strip_prefix("--chart");
     let rest = chart.unwrap_or(rest).trim_start();
-    // A shell would need the quotes.
+    // Strip the single quotes that a shell would require.
     let expr = rest.trim_end();
     let inner = expr.strip_prefix('\'').and_then(|it| it.strip_suffix('\''));
     let expr = inner.filter(|it| !it.contains('\'')).unwrap_or(expr);

@@ -1,4 +1,5 @@
-//! The rehearsal's side of a session: what was typed, hints, pages, the debrief.
+//! Session methods for incident rehearsals: the input transcript, hints, pages, verdict and
+//! debrief.
 
 use std::sync::Arc;
 
@@ -17,12 +18,12 @@ use super::Session;
 use super::operator::wait_time;
 
 impl Session {
-    /// The rehearsal, where the scenario is one.
+    /// The rehearsal; `None` if the scenario is not one.
     pub fn rehearsal(&self) -> Option<&Rehearsal> {
         self.rehearsal.as_ref()
     }
 
-    /// What the rehearsal specifies; empty in any other run.
+    /// The rehearsal's playbook; empty in any other run.
     pub(crate) fn playbook(&self) -> &Playbook {
         &self.scenario.playbook
     }
@@ -77,7 +78,7 @@ impl Session {
         alias.unwrap_or(&self.scenario.name)
     }
 
-    /// What the page of an alert says at a time. A Prometheus rule has its expanded annotation.
+    /// The text of an alert's page at `at`. For a Prometheus rule, it is the expanded annotation.
     pub(crate) fn page_text(&self, alert: usize, at: SimTime) -> String {
         let Some(rule) = self.playbook().alerts.get(alert) else {
             return String::new();
@@ -96,7 +97,7 @@ impl Session {
         !self.is_on_call() || terms.is_none_or(|it| it.forbidden.is_empty())
     }
 
-    /// When commands changed the run. On call, what another team did is not among them.
+    /// The times at which commands changed the run. On call, other teams' actions are omitted.
     pub(crate) fn change_times(&self) -> Vec<SimTime> {
         let log = self.command_log();
         if !self.is_on_call() {
@@ -109,7 +110,7 @@ impl Session {
         changes.map(|it| it.at).collect()
     }
 
-    /// How the rehearsal stands.
+    /// Whether the rehearsal is won, lost or still in progress.
     pub fn verdict(&self) -> Verdict {
         self.rehearsal
             .as_ref()
@@ -118,7 +119,7 @@ impl Session {
             })
     }
 
-    /// What the rehearsal came to so far.
+    /// The debrief of the rehearsal so far; `None` if the scenario is not a rehearsal.
     pub fn debrief(&self) -> Option<Debrief> {
         let rehearsal = self.rehearsal.as_ref()?;
         let mut debrief = Debrief::new(
@@ -175,7 +176,7 @@ impl Session {
         Some(then)
     }
 
-    /// The next hint, which costs score.
+    /// Takes the next hint, which lowers the score.
     pub fn take_hint(&mut self) -> Option<String> {
         let rehearsal = self.rehearsal.as_ref()?;
         let (id, text) = *rehearsal
@@ -186,7 +187,7 @@ impl Session {
         Some(text)
     }
 
-    /// Somebody has seen all alerts that fire; their names.
+    /// Acknowledges all firing alerts, and returns their names.
     pub fn acknowledge_all(&mut self) -> Vec<String> {
         let Some(rehearsal) = &self.rehearsal else {
             return Vec::new();
@@ -202,8 +203,8 @@ impl Session {
         firing
     }
 
-    /// Somebody looks at something on the screen. Only the first look after a page is remembered:
-    /// it is the one that tells when the page was noticed.
+    /// Records that the operator opened a view. Only the first activity after a page is logged,
+    /// because it marks when the page was noticed.
     pub fn viewed(&mut self, what: &str) {
         let Some(page) = self.rehearsal.as_ref().and_then(|all| all.pages().last()) else {
             return;
@@ -214,7 +215,7 @@ impl Session {
         }
     }
 
-    /// The rehearsal is lost, and its cause may be told.
+    /// Gives up: the rehearsal is lost, and its cause may be revealed.
     pub fn give_up(&mut self) {
         if self.verdict() == Verdict::UnderWay {
             self.remember("give-up", Kind::GaveUp);

@@ -25,12 +25,12 @@ use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
 use faults::Fault;
 
-/// Copies of the run just before its faults that are kept at most.
+/// The most snapshots kept of the run, each from just before a fault.
 const SNAPSHOTS_MAX: usize = 16;
 
-/// A record that has waited this long beyond `linger.ms` is not merely on its way.
+/// A record that has waited this long beyond `linger.ms` counts as stuck.
 const STUCK: SimSpan = SimSpan::from_seconds(5);
-/// A replay is expected to take up to one part in so many more than the run.
+/// A replay is budgeted at the run's cost plus 1/N of it.
 const MARGIN_PARTS: u64 = 8;
 
 /// The engine events that all replays of one run may take together.
@@ -67,7 +67,7 @@ impl FromStr for Budget {
     }
 }
 
-/// Something that went wrong in a run, and has an amount.
+/// A measurable problem in a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Symptom {
     /// The number of records with one kind of harm.
@@ -85,7 +85,7 @@ pub(crate) enum Symptom {
 /// How a replay differs from the run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct Variation {
-    /// Indexes of faults, ascending.
+    /// Indexes of the omitted faults, ascending.
     omitted: Vec<usize>,
     /// Added to the seed.
     seed: u64,
@@ -93,11 +93,11 @@ struct Variation {
     overrides: Vec<String>,
 }
 
-/// What is kept of a run.
+/// The results of a run or replay.
 struct Outcome {
     summary: Summary,
     diagnoses: Vec<Diagnosis>,
-    /// For each warning.
+    /// The kind of each warning, and the seconds for which it held.
     warnings: Vec<(Option<WarningKind>, u64)>,
     failed_expectations: u64,
     stuck: u64,
@@ -157,11 +157,11 @@ enum Skipped {
 struct Replayer<'a> {
     run: &'a Session,
     faults: Vec<Fault>,
-    /// The first is the run itself.
+    /// Cached outcomes. The first is that of the original run.
     outcomes: Vec<(Variation, Rc<Outcome>)>,
-    /// The unchanged run at time zero and just before its faults, as far as they were needed.
+    /// The unchanged run at time zero and just before each fault, taken on demand.
     snapshots: Vec<Session>,
-    /// Events of the whole run, of all replays so far, and of all that are allowed for now.
+    /// In events: the original run's cost, the replays' total so far, and the current limit.
     cost: u64,
     spent: u64,
     limit: u64,
@@ -184,7 +184,7 @@ impl<'a> Replayer<'a> {
         Rc::clone(&self.outcomes[0].1)
     }
 
-    /// Whether so many replays from the start are expected to fit.
+    /// Whether this many full replays are expected to fit in the budget.
     fn affords(&self, replays: u64) -> bool {
         let needed = (self.cost + self.cost / MARGIN_PARTS).saturating_mul(replays);
         self.spent.saturating_add(needed) <= self.limit
@@ -210,7 +210,7 @@ impl<'a> Replayer<'a> {
             Some(&first) if variation.seed == 0 => self.before(self.faults[first].at)?,
             _ => self.start(self.scenario(&variation)?),
         };
-        // Only replays of the same seed and settings lend their chains to the run.
+        // Only replays with the same seed and settings contribute causal chains.
         if variation.seed > 0 || !variation.overrides.is_empty() {
             session.insight.stop_diagnosing();
         }
@@ -261,7 +261,7 @@ impl<'a> Replayer<'a> {
         session
     }
 
-    /// A copy of the run before anything of time `at` has happened.
+    /// A copy of the run from before any event at time `at`.
     fn before(&mut self, at: SimTime) -> Result<Session, Skipped> {
         if self.snapshots.is_empty() {
             self.snapshots
@@ -284,7 +284,8 @@ impl<'a> Replayer<'a> {
         Ok(earlier.unwrap_or(&self.snapshots[0]).clone())
     }
 
-    /// Charges the events. A replay can be far busier than the run, so it may stop at the limit.
+    /// Advances a replay and charges its events. It stops at the limit, because a replay can be far
+    /// busier than the run.
     fn advance(&mut self, session: &mut Session, to: SimTime) -> Result<(), Skipped> {
         let start = events(session);
         let most = start.saturating_add(self.limit.saturating_sub(self.spent));

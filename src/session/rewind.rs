@@ -1,4 +1,5 @@
-//! Moving through the run: a snapshot, and a replay of the journal from there.
+//! Rewinds, seeks and steps back in a session, by restoring a snapshot and replaying the command
+//! journal from there.
 
 use crate::rehearsal::Mode;
 use crate::sim::time::{SimSpan, SimTime};
@@ -6,25 +7,26 @@ use crate::sim::time::{SimSpan, SimTime};
 use super::Session;
 use super::snapshot::NOTICEABLE;
 
-/// Moments at whose multiples a search for the last event begins.
+/// A search for the previous event starts at a multiple of this interval.
 const GRID: SimSpan = SimSpan::from_millis(100);
 
 impl Session {
-    /// Goes back to `at`: the run is then as it was when everything up to `at` had happened. The
-    /// commands behind it stay in the journal and come again, unless another one is given first.
-    /// Does nothing where `at` is not in the past, or nothing was kept.
+    /// Rewinds to the state after all events up to `at`. Later commands stay in the journal and are
+    /// replayed, unless a new command is given first. Does nothing if `at` is not in the past, or
+    /// no snapshots are kept.
     pub fn rewind_to(&mut self, at: SimTime) {
         if at < self.now() && self.approach(at) {
             let _reached = self.advance_to(at, u64::MAX);
         }
     }
 
-    /// Gets as near to `at` as kept states lead, from either side but not past it; the rest is for
-    /// [`Session::advance_to`]. `false` where `at` cannot be reached: nothing was kept.
+    /// Restores the latest snapshot at or before `at`, in either direction, if that is nearer than
+    /// the current time. [`Session::advance_to`] covers the rest. Returns `false` if `at` is in the
+    /// past and no snapshots are kept.
     pub fn approach(&mut self, at: SimTime) -> bool {
         let is_ahead = self.now() <= at;
         let found = self.snapshots.before(at);
-        // What is nearer is never taken up again.
+        // When seeking forwards, restore only a snapshot that is later than the current time.
         let Some(snapshot) = found.filter(|snapshot| {
             let kept_at = snapshot.simulation.now();
             !is_ahead || self.simulation.now() < kept_at
@@ -54,8 +56,8 @@ impl Session {
         is_reachable.then_some(copy)
     }
 
-    /// Goes back to the last moment before this one at which anything was said: a fact, or a batch
-    /// on its way. To the start where there is none.
+    /// Rewinds to the last earlier time at which the engine emitted a fact or a batch's progress,
+    /// or to the start if there is none.
     pub fn step_back(&mut self) {
         let now = self.now();
         if now == SimTime::ZERO || !self.snapshots.are_kept() {
@@ -71,7 +73,7 @@ impl Session {
                 self.rewind_to(last);
                 return;
             }
-            // Nothing was said behind `from`: on, in longer steps.
+            // Nothing was emitted after `from`: search further back, in longer steps.
             latest = from;
             cells *= 4;
         }
@@ -84,7 +86,7 @@ impl Session {
         self.is_far_back(grid_before(before, 1)) || self.replay_time(GRID.times(2)) > NOTICEABLE
     }
 
-    /// Goes on to `to`; the last moment at which anything was said on the way.
+    /// Advances to `to`, and returns the last time at which the engine emitted anything.
     fn last_said(&mut self, to: SimTime) -> Option<SimTime> {
         let mut digest = self.digest();
         let mut last = None;
@@ -99,18 +101,18 @@ impl Session {
         last
     }
 
-    /// Earlier states that are kept.
+    /// The number of snapshots kept.
     pub fn snapshots_kept(&self) -> usize {
         self.snapshots.len()
     }
 
-    /// Memory that they take, roughly, in bytes.
+    /// The approximate memory used by the snapshots, in bytes.
     pub fn snapshots_bytes(&self) -> usize {
         self.snapshots.bytes()
     }
 }
 
-/// A multiple of [`GRID`] before `at`, so many cells back; the start where there is none.
+/// The multiple of [`GRID`] that is `cells` intervals before `at`, or else time zero.
 fn grid_before(at: SimTime, cells: u64) -> SimTime {
     let grid = GRID.as_nanos();
     let last = at.as_nanos().saturating_sub(1) / grid;

@@ -1,7 +1,7 @@
-//! Keeping a run as a scenario: what was typed, and when, in a file that gives the same run again.
+//! Saves a run, with its typed commands and their times, as a scenario file that reproduces it.
 //!
-//! Invariants: the file is read back before it appears, and means the same run; it appears whole or
-//! not at all; no file that is already there is touched.
+//! Invariants: the file is read back and checked to give the same run before it is published; it
+//! appears atomically; no existing file is overwritten.
 
 use std::fmt;
 use std::io::{self, ErrorKind, Write};
@@ -15,17 +15,17 @@ use crate::sim::command::operation::Operation;
 
 use super::Session;
 
-/// What is added to a scenario's name where none was given.
+/// The suffix added to the scenario's name if no path is given.
 const ADDED: &str = "-saved";
-/// Names that are tried at most: `NAME.toml`, `NAME-2.toml`, …
+/// The most file names that are tried: `NAME.toml`, `NAME-2.toml`, …
 const NAMES_MAX: u32 = 1_000;
 
 /// Why a run could not be saved.
 #[derive(Debug)]
 pub enum SaveError {
-    /// No text in that folder gives the same run.
+    /// No scenario file in that folder would reproduce the run.
     NotTheSame,
-    /// Nothing could be written there.
+    /// The file at this path could not be written.
     Unwritten(PathBuf, io::Error),
 }
 
@@ -46,8 +46,8 @@ impl fmt::Display for SaveError {
 impl std::error::Error for SaveError {}
 
 impl Session {
-    /// Saves the run as a scenario, as `wanted` or under a name of its own in the working folder;
-    /// where that is taken, with a number behind it. The path that it got.
+    /// Saves the run as a scenario at `wanted`, or as `NAME-saved.toml` in the working directory. A
+    /// number is appended if the name is taken. Returns the path used.
     pub fn save(&self, wanted: Option<&Path>) -> Result<PathBuf, SaveError> {
         let wanted = match wanted {
             Some(path) => with_extension(path),
@@ -66,7 +66,7 @@ impl Session {
             let unwritten = |cause| SaveError::Unwritten(path.clone(), cause);
             match self.proven(&path)?.persist_noclobber(&path) {
                 Ok(_) => return Ok(path),
-                // Somebody was faster.
+                // Another process created the file first.
                 Err(PersistError { error, .. }) if error.kind() == ErrorKind::AlreadyExists => {}
                 Err(failed) => return Err(unwritten(failed.error)),
             }
@@ -75,7 +75,7 @@ impl Session {
         Err(SaveError::Unwritten(wanted, taken))
     }
 
-    /// A file that gives the same run once it is `path`: it was read back from beside it.
+    /// A temporary file beside `path` that was read back and reproduces the run.
     fn proven(&self, path: &Path) -> Result<NamedTempFile, SaveError> {
         let is_omitted = |at, operation: &Operation| {
             self.omitted
@@ -102,7 +102,7 @@ impl Session {
     }
 }
 
-/// The scenario's name without what an earlier save added to it.
+/// The scenario's name without the suffix of an earlier save.
 fn stem(name: &str) -> &str {
     let (before, number) = name.rsplit_once('-').unwrap_or((name, ""));
     let is_number = !number.is_empty() && number.bytes().all(|byte| byte.is_ascii_digit());
@@ -121,7 +121,7 @@ fn with_extension(path: &Path) -> PathBuf {
     }
 }
 
-/// A file beside `path` with this text.
+/// Writes `text` to a temporary file beside `path`.
 fn written(path: &Path, text: &str) -> io::Result<NamedTempFile> {
     let folder = continued::folder_of(path);
     if !folder.is_dir() {
@@ -130,7 +130,7 @@ fn written(path: &Path, text: &str) -> io::Result<NamedTempFile> {
     let mut builder = tempfile::Builder::new();
     builder.prefix(".kdrill-").suffix(".toml");
     usual_permissions(&mut builder);
-    // The temporary name means nothing to anybody.
+    // Keep the temporary file's name out of the error.
     let file = builder.tempfile_in(folder);
     let mut file = file.map_err(|cause| io::Error::from(cause.kind()))?;
     file.write_all(text.as_bytes())?;
@@ -148,7 +148,7 @@ fn numbered(path: &Path, number: u32) -> PathBuf {
     path.with_file_name(format!("{stem}-{number}.{extension}"))
 }
 
-/// What a new file usually gets, less the umask: a temporary one would be its owner's alone.
+/// Uses mode 0666 less the umask; by default, only its owner can read a temporary file.
 #[cfg(unix)]
 fn usual_permissions(builder: &mut tempfile::Builder<'_, '_>) {
     use std::os::unix::fs::PermissionsExt;

@@ -1,4 +1,5 @@
-//! Plays timed commands in a rehearsal, and reviews an attempt against such plays.
+//! Plays a script of timed commands in a rehearsal, and builds the review that compares an attempt
+//! with doing nothing and with the reference solution.
 
 use crate::insight::comparison::Summary;
 use crate::rehearsal::result_note::ResultNote;
@@ -96,7 +97,7 @@ impl Session {
     }
 
     /// The debrief, with the mode, the diagnosis and a comparison with doing nothing and with the
-    /// reference solution. That takes two more runs, unless trials have played them.
+    /// reference solution. The comparison takes two more runs, unless their results are cached.
     pub fn review(&self) -> Option<Review> {
         let mut review = self.quick_review()?;
         let own = self.summary();
@@ -128,8 +129,8 @@ impl Session {
         Some((Outcome::of(name, &self.debrief()?), self.summary()))
     }
 
-    /// The comparison of a debrief, from a run in which nobody responded and this run of the
-    /// reference solution. The error budget leaves out so many `unavoidable` records.
+    /// The debrief's comparison, from the `idle` run without a response and this run of the
+    /// reference solution. The error budget excludes the `unavoidable` records.
     pub(crate) fn into_trials(mut self, idle: &Self, unavoidable: u64) -> Trials {
         if let Some(rehearsal) = &mut self.rehearsal {
             rehearsal.set_unavoidable(unavoidable);

@@ -1,4 +1,5 @@
-//! The entry for typed commands: the shell adapter in front of the command grammar.
+//! Connects a session to the simulated shell, which expands typed input (pipes, variables, loops)
+//! and passes each command to the command parser.
 
 use std::mem;
 use std::path::Path;
@@ -20,7 +21,7 @@ use crate::sim::ids::BrokerIndex;
 use crate::sim::time::SimSpan;
 
 impl Session {
-    /// Runs a command now, and returns its output or what it does in a sentence.
+    /// Runs a command now, and returns its output or a one-sentence description of its effect.
     ///
     /// `text` may be written as in a runbook: with paths, variables, pipes, wrappers and several
     /// lines. It never starts a process, opens a socket or writes a file. If any of its commands
@@ -64,7 +65,7 @@ impl Session {
         let (mut shell, log) = (mem::take(&mut self.shell), self.command_log().clone());
         let output = shell.renew(self);
         self.shell = shell;
-        // The operator typed it only once.
+        // Keep repeated reads out of the log: the operator typed the command only once.
         if self.changes() == log.schedule().len() {
             *self.log_mut() = log;
         }
@@ -94,7 +95,7 @@ impl Session {
         self.shell.checks_brokers = true;
     }
 
-    /// What the last command has assumed.
+    /// The assumptions that the last command made.
     pub(crate) const fn caveats(&self) -> &Caveats {
         &self.shell.caveats
     }
@@ -126,7 +127,7 @@ impl Backend for Session {
     }
 
     fn free_disk(&mut self, broker: BrokerIndex, line: &str) -> Result<(), Problem> {
-        // Like a resize it makes room, so it meets a playbook's `disk resize`.
+        // Like a resize, this frees space, so it satisfies a playbook's `disk resize`.
         let meaning = Meaning::change(Verb::ResizeDisk).on([Peer::Broker(broker)]);
         let on_disk = |fault| Operation::from(Command::Broker(broker, fault));
         let no_steps = Operation {

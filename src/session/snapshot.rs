@@ -1,12 +1,11 @@
-//! Copies of a run at earlier moments.
+//! Takes and thins out the snapshots from which a session rewinds, within a memory limit.
 //!
-//! How far they are apart is measured in effort: what a replay from one to the next takes,
-//! estimated from what happened in between. So a seek costs about the same anywhere in a run,
-//! whether an hour of it was busy or quiet.
+//! Snapshots are spaced by effort: the estimated wall-clock time to replay from one to the next. A
+//! seek therefore costs about the same in busy and quiet parts of a run.
 //!
-//! Invariants: the state at time zero is always among them; together they take about
-//! [`BYTES_MAX`] at most, or [`LARGE_BYTES_MAX`] where only a few fit. When there is no room, every
-//! second one goes, and from then on they are taken twice as far apart.
+//! Invariants: the state at time zero is always kept; all snapshots together take at most about
+//! [`BYTES_MAX`], or [`LARGE_BYTES_MAX`] if only a few fit. At the limit, every second snapshot is
+//! dropped and the spacing doubles.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -20,32 +19,32 @@ use crate::sim::time::{SimSpan, SimTime};
 
 use super::{Memory, Session};
 
-/// Memory that all snapshots may take together, in bytes. What they share comes on top: series,
-/// 16 MiB, each time that their resolution halves; records that are remembered one by one.
+/// The memory limit for all snapshots, in bytes. Shared data is extra: 16 MiB of series each time
+/// that their resolution halves, and individually tracked records.
 pub const BYTES_MAX: usize = 192 << 20;
-/// The same for a large cluster, as far as it takes to hold [`LARGE_COUNT`] snapshots.
+/// For a large cluster, the limit grows up to this in order to hold [`LARGE_COUNT`] snapshots.
 const LARGE_BYTES_MAX: usize = 400 << 20;
 const LARGE_COUNT: usize = 8;
-/// Replay between two snapshots for each byte of them, so that copying takes a tenth of a run.
+/// Least replay effort between snapshots per byte copied, so that copying takes a tenth of a run.
 const PER_BYTE: u64 = 3;
 /// A replay that takes more than this is noticeable.
 pub(super) const NOTICEABLE: Duration = Duration::from_millis(300);
-/// Each so many clients add [`PER_EVENT`] to an event, in cache misses.
+/// Cache misses add [`PER_EVENT`] to an event's cost for every this many clients.
 const CLIENTS_PER_SLOWDOWN: usize = 100;
 /// A long seek keeps a snapshot this far before its target, for the next step back.
 const NEAR: SimSpan = SimSpan::from_millis(300);
-/// Replay between two snapshots, at first: a seek stays within 100 ms on a much slower machine.
+/// The initial effort between snapshots: a seek stays within 100 ms on a much slower machine.
 const SPACING: Effort = Effort(20_000_000);
-/// What handling an event takes, insight's share included.
+/// Nanoseconds to handle an event, including insight's share.
 const PER_EVENT: u64 = 250;
-/// What an application's loop takes for a record.
+/// Nanoseconds that an application's send loop takes per record.
 const PER_RECORD: u64 = 16;
-/// What taking a sample of everything takes.
+/// Nanoseconds to sample all metrics once.
 const PER_SAMPLE: u64 = 20_000;
-/// The least that a snapshot is counted with, in bytes.
+/// The minimum size charged for a snapshot, in bytes.
 const SNAPSHOT_BYTES_MIN: usize = 64 << 10;
 
-/// Time that a replay takes, in nanoseconds of the machine on which the parts were measured.
+/// Estimated replay time, in nanoseconds on the machine where the constants were measured.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Effort(u64);
 
@@ -55,7 +54,7 @@ impl Effort {
         self.0 / PER_EVENT
     }
 
-    /// What it took to get to this state.
+    /// The effort from time zero to the current state.
     pub(super) fn of(simulation: &Simulation) -> Self {
         let config = simulation.config();
         let records: u64 = (simulation.exact_producers())
@@ -71,7 +70,7 @@ impl Effort {
     }
 }
 
-/// A run at an earlier moment.
+/// The state of a run at an earlier time.
 #[derive(Clone, Debug)]
 pub(super) struct Snapshot {
     pub(super) simulation: Simulation,
@@ -79,7 +78,7 @@ pub(super) struct Snapshot {
     pub(super) logs: Logs,
     pub(super) rehearsal: Option<Rehearsal>,
     pub(super) narrator: Narrator,
-    /// Commands that the engine had by then.
+    /// The number of operations submitted to the engine by then.
     pub(super) given: usize,
     pub(super) next_sample: SimTime,
 }
@@ -90,13 +89,13 @@ impl Snapshot {
     }
 }
 
-/// A snapshot with what it takes.
+/// A snapshot with its position and size.
 #[derive(Debug)]
 struct Kept {
     snapshot: Snapshot,
-    /// What it took to get there.
+    /// The effort from time zero to the snapshot.
     effort: Effort,
-    /// Bytes that it does not share with the others.
+    /// Bytes not shared with other snapshots.
     bytes: usize,
 }
 
@@ -107,9 +106,9 @@ pub(super) struct Snapshots {
     kept: Vec<Arc<Kept>>,
     spacing: Effort,
     bytes: usize,
-    /// Where somebody goes back step by step: right before the last step.
+    /// An extra snapshot from just before the last step back, which makes the next step fast.
     near: Option<Arc<Snapshot>>,
-    /// From when on another one of those is wanted.
+    /// The time at which to take the next `near` snapshot.
     near_at: SimTime,
 }
 
@@ -133,7 +132,7 @@ impl Snapshots {
             .max_by_key(|snapshot| snapshot.now())
     }
 
-    /// Whether one is due.
+    /// Whether a new snapshot is due.
     fn is_due(&self, now: SimTime, effort: Effort) -> bool {
         self.kept.last().is_none_or(|last| {
             let spacing = self.spacing.0.max(last.bytes as u64 * PER_BYTE);
@@ -141,7 +140,7 @@ impl Snapshots {
         })
     }
 
-    /// Thins out until a snapshot of this size fits.
+    /// Drops snapshots until one of this size fits.
     fn make_room(&mut self, bytes: usize) {
         let limit = (bytes * LARGE_COUNT).clamp(BYTES_MAX, LARGE_BYTES_MAX);
         // Below two there is nothing to thin out.
@@ -168,24 +167,23 @@ impl Snapshots {
         self.spacing = Effort(self.spacing.0.saturating_mul(2));
     }
 
-    /// Forgets what lies behind `at`: it will happen differently.
+    /// Drops the snapshots after `at`, where the run diverges.
     pub(super) fn forget_after(&mut self, at: SimTime) {
         self.kept.retain(|kept| kept.snapshot.now() <= at);
         self.bytes = self.kept.iter().map(|kept| kept.bytes).sum();
         self.near = self.near.take().filter(|near| near.now() <= at);
     }
 
-    /// Whether anything is kept at all.
+    /// Whether snapshots are enabled.
     pub(super) fn are_kept(&self) -> bool {
         self.memory == Memory::Snapshots
     }
 
-    /// How many there are.
     pub(super) fn len(&self) -> usize {
         self.kept.len()
     }
 
-    /// Bytes that they take, roughly.
+    /// The approximate size of all snapshots, in bytes.
     pub(super) fn bytes(&self) -> usize {
         self.bytes
     }
@@ -198,7 +196,7 @@ impl Session {
         self.keep_snapshot();
     }
 
-    /// Keeps a copy of the run as it stands, if one is due.
+    /// Takes a snapshot if one is due.
     pub(super) fn keep_snapshot(&mut self) {
         if !self.snapshots.are_kept() {
             return;
@@ -220,17 +218,17 @@ impl Session {
         }
     }
 
-    /// Keeps a copy of the run as it stands for going back from here, until the next such copy.
+    /// Replaces the `near` snapshot, used for stepping back, with the current state.
     pub(super) fn keep_near(&mut self) {
         let is_there = |near: &Arc<Snapshot>| near.now() == self.simulation.now();
         if !self.snapshots.near.as_ref().is_some_and(is_there) {
-            // The old one goes first, so that both are never in memory.
+            // Drop the old one first, so that the two are never in memory together.
             self.snapshots.near = None;
             self.snapshots.near = Some(Arc::new(self.copied()));
         }
     }
 
-    /// Roughly how long it takes to replay so much of this run.
+    /// The estimated wall-clock time to replay `span` of this run.
     pub(crate) fn replay_time(&self, span: SimSpan) -> Duration {
         let config = self.simulation.config();
         let consumers = config
@@ -251,7 +249,7 @@ impl Session {
         replayed.is_some_and(|it| self.replay_time(it) > NOTICEABLE)
     }
 
-    /// A seek to `at` begins. If it is a long one, it keeps a snapshot shortly before arriving.
+    /// Before a slow seek back to `at`, arranges for a snapshot shortly before that time.
     pub(crate) fn prepare_for_steps_back(&mut self, at: SimTime) {
         let near_at = SimTime::ZERO + at.since(SimTime::ZERO + NEAR);
         let is_wanted = at < self.now() && self.is_far_back(near_at);

@@ -1,4 +1,5 @@
-//! A what-if: the same scenario and commands from the start, with other values.
+//! The `what-if` command: restarts a run with changed settings or without a fault, and replays the
+//! same typed commands.
 
 use std::sync::Arc;
 
@@ -21,7 +22,7 @@ pub(crate) type Change = (String, String);
 /// The producer that a `what-if` names, if any, and its changes.
 type Parsed = (Option<ProducerIndex>, Vec<Change>);
 
-/// Reads a `what-if` command; `None` if the line is something else.
+/// Parses a `what-if` command; `None` for any other line.
 pub(crate) fn parse(line: &str, names: &Names) -> Option<Result<Parsed, String>> {
     let words = words::split(line).ok()?;
     let words: Vec<_> = words.iter().map(|word| word.text.as_str()).collect();
@@ -46,10 +47,9 @@ pub(crate) fn parse(line: &str, names: &Names) -> Option<Result<Parsed, String>>
 }
 
 impl Session {
-    /// The scenario with these changes, at time zero, with the commands of this run ahead of it.
-    /// Keys that are neither paths nor controls of a challenge belong to `producer` and all other
-    /// instances of its table.
-    /// `label` describes the changes to the user.
+    /// A new run at time zero with these changes, which will replay this run's commands. Keys that
+    /// are neither scenario paths nor challenge controls apply to `producer` and all other
+    /// instances of its table. `label` describes the changes to the user.
     pub(crate) fn what_if(
         &self,
         producer: Option<ProducerIndex>,
@@ -110,13 +110,13 @@ impl Session {
         session.attempt = self.attempt.clone();
         session.shell = self.shell.clone();
         for &metric in &self.tracked {
-            // This run samples them within the same limit.
+            // Cannot fail: the original run tracked these within the same series limit.
             let _tracked = session.track(metric);
         }
         session
     }
 
-    /// What the what-ifs have changed, beyond those of `base`; `None` if nothing.
+    /// A label for the what-ifs applied after those of `base`; `None` if there are none.
     pub(crate) fn what_if_label(&self, base: Option<&Self>) -> Option<String> {
         let own = self
             .what_ifs
@@ -141,7 +141,7 @@ impl Session {
         self.rewind_to(from);
     }
 
-    /// Since when the run is not the one that the scenario's captions and expectations describe.
+    /// The time from which the run differs from what its captions and expectations describe.
     pub(crate) fn altered_since(&self) -> Option<SimTime> {
         let first = self.command_log().schedule().first().map(|it| it.at);
         let since = self.what_ifs.first().map(|_| SimTime::ZERO).or(first);
@@ -189,7 +189,7 @@ impl Session {
         scenario::open(origin.source.clone(), &overrides)
     }
 
-    /// An edit of the files would show up as an effect of the what-if.
+    /// Reloads the scenario. Fails if its files changed, which would look like a what-if's effect.
     fn reopen_unchanged(&self) -> Result<Loaded, CommandProblem> {
         if let Ok(reopened) = self.reopen(&[])
             && scenario::continued::is_same_run(&reopened, &self.scenario)
@@ -250,7 +250,7 @@ fn overrides(
     for (key, value) in &deploy.settings {
         let value = value.as_deref();
         let value = value.ok_or_else(|| problem(format!("`{key}` needs a value")))?;
-        // Under another alias, the old value would stay beside the new one.
+        // Reuse the alias that the scenario has, or the old value would stay beside the new one.
         let given = producer.client.component().given(&producer.given, key);
         let key = given.map_or(key, |it| &it.0);
         sets.push((format!("config.{key}"), scenario::set_value(value)));
@@ -262,7 +262,7 @@ fn overrides(
         };
         let rate = changes.rate.map(|it| it / producer.loads.len() as u64);
         set("rate", rate.map(millionths));
-        // The whole table, so that no `min` or `max` stays.
+        // Replace the whole table, so that no `min` or `max` remains.
         set(
             "value",
             changes.record_size.map(|it| format!("{{ bytes = {it} }}")),
@@ -285,7 +285,7 @@ fn overrides(
     Ok(sets)
 }
 
-/// Commands and panes refer to these by index.
+/// Whether brokers, topics and clients match. Commands and panes refer to them by index.
 fn has_same_hosts(one: &Config, other: &Config) -> bool {
     let (one, other) = (Names::of(one), Names::of(other));
     one.all() == other.all()

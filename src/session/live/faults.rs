@@ -1,4 +1,5 @@
-//! Whether the timeline's faults were applied, and whether any of them reached the real clients.
+//! Checks, for `kdrill serve`, that the scenario's faults were applied and affected the real
+//! clients, so that a test does not pass without testing anything.
 
 use crate::insight::events::row::Event;
 use crate::insight::real_clients::Usage;
@@ -15,17 +16,17 @@ use crate::sim::fact::event_batch::Emitted;
 use crate::sim::ids::{BrokerIndex, PartitionIndex};
 use crate::sim::time::{SimSpan, SimTime};
 
-/// Why the timeline's faults prove less than they should.
+/// How the timeline's faults failed to test the real clients.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Miss {
-    /// None hit something that real clients were using.
+    /// No fault affected anything that the real clients used.
     All,
-    /// The fault at this time of the timeline came after their last record.
+    /// The fault at this timeline time came after the clients' last record.
     Late(SimSpan),
 }
 
 impl Session {
-    /// The timeline's commands that change something, with the run's time for each.
+    /// The timeline's commands that change something, each with its time in the run.
     fn faults(&self) -> impl Iterator<Item = (SimTime, &Operation)> {
         let timeline = self.scenario.setup.timeline.iter();
         let changes = timeline.filter(|(_, operation)| {
@@ -122,7 +123,7 @@ impl Reach<'_> {
             },
             Step::Command(Command::SwallowResponses { broker, .. }) => self.talks_to(broker),
             Step::DelayRequest(delay) if self.simulation.is_delay_waiting(delay) => false,
-            // A client that stays connected never looks an address up.
+            // A client that stays connected never resolves an address again.
             Step::Address(..) if !self.usage.was_refused => false,
             _ => (step.meanings(self.simulation.config()).iter()).any(|it| self.of_meaning(it)),
         }
@@ -140,7 +141,7 @@ impl Reach<'_> {
                 .any(|it| simulation.partition_state(it).leader == Some(broker))
     }
 
-    /// A change misses if it names only hosts, topics or a quota that the clients do not use.
+    /// Whether a change affects the clients: not if it names only unused hosts, topics or quotas.
     fn of_meaning(&self, meaning: &Meaning) -> bool {
         // Another service's traffic loads the same brokers.
         let changes_load = matches!(meaning.verb, Verb::Deploy | Verb::CloneProducer);

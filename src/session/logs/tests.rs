@@ -1,4 +1,4 @@
-//! Exported files, and the memory that logs keep.
+//! Tests of simulated broker and client logs: export to files, and retention in memory.
 
 use std::fs;
 use std::path::Path;

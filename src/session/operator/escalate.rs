@@ -1,4 +1,5 @@
-//! `escalate`: asks another team to act. In a variant, the request must name its subject.
+//! The `escalate` command of a rehearsal: asks another team to fix something, which takes time. In
+//! an incident variant, the request must name the affected host, client or principal.
 
 use crate::command::CommandProblem;
 use crate::rehearsal::log::{Entry, Kind, Request};
@@ -40,7 +41,7 @@ impl Session {
         past.rfind(|it| it.team() == Some(team))
     }
 
-    /// `words` are those after the team's name.
+    /// Escalates to `team`. `words` are the arguments after the team's name.
     pub(super) fn escalate(
         &mut self,
         team: &str,
@@ -84,7 +85,7 @@ impl Session {
         ))
     }
 
-    /// The subject of a request, or why the team does not take it. `None` outside a variant.
+    /// The subject of a request, or the team's reason for refusing it. `None` outside a variant.
     fn subject(
         &self,
         team: &str,

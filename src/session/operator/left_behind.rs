@@ -1,4 +1,5 @@
-//! What an attempt leaves for the next shift, from the state of the run.
+//! The handover list of a rehearsal's debrief: unfinished reassignments, stopped processes, changed
+//! settings and firing alerts that the operator leaves for the next shift.
 
 use crate::compact::SortedMap;
 use crate::kafka::acl::Acl;
@@ -14,7 +15,7 @@ use crate::sim::config::environment::ClientIndex;
 use crate::sim::ids::GroupIndex;
 use crate::sim::view::ProcessState;
 
-/// A setting with its owner, and its value if it is set.
+/// A setting's name, prefixed with its resource, and its value if it is set.
 type Setting = (String, Option<String>);
 
 impl Session {
@@ -76,7 +77,7 @@ impl Session {
         states.filter(|it| *it != ProcessState::Exited).count()
     }
 
-    /// The settings that differ from what they were before the operator first changed them.
+    /// The settings that differ from their values before the operator's first change.
     fn changed_settings(&self) -> Vec<String> {
         let (mut seen, mut changed) = (Vec::new(), Vec::new());
         for entry in self.command_log().until(self.now()) {

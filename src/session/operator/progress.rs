@@ -1,4 +1,5 @@
-//! Tells the operator what keeps an incident open, without revealing its cause.
+//! Tells the on-call operator of a rehearsal why the incident is still open after the alerts have
+//! resolved, without revealing its cause.
 
 use crate::insight::expect::expectation::Bound;
 use crate::insight::metrics::subject::Subject;
@@ -37,7 +38,7 @@ impl Session {
     }
 }
 
-/// What it means that a goal does not hold.
+/// A generic description of an unmet goal, which does not reveal the cause.
 fn kind_of(goal: &Predicate) -> &'static str {
     const OTHER: &str = "a goal of the briefing is not met";
     let Predicate::Metric {

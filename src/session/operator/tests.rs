@@ -1,4 +1,5 @@
-//! What commands mean to a playbook and to operator mode.
+//! Tests of how commands are classified in a rehearsal: which playbook steps they satisfy, which
+//! are disruptive, and which an operator may use.
 
 use crate::command::{self, Parsed};
 use crate::scenario::{self, Overrides, Source};

@@ -1,4 +1,5 @@
-//! Help with the names of series: suggestions, and notes on results that are easy to misread.
+//! Hints for the `query` command: suggestions for unknown Prometheus series names, and notes on
+//! results that are easy to misread.
 
 use crate::compact::Sort;
 use crate::insight::exposition::{Family, Profile};
@@ -9,7 +10,7 @@ use crate::text::strings::{listed, nearest};
 const EXPORTERS: &str = "container jvm kafka kube kubelet node process zookeeper";
 const SUGGESTIONS_MAX: usize = 3;
 
-/// What to say about a series that is not among the `known` ones.
+/// The error message for a series that is not in `known`, with similar names.
 pub(super) fn unknown(name: &str, known: &[&str]) -> String {
     let lower = name.to_lowercase();
     let words: Vec<_> = lower.split('_').filter(|it| !it.is_empty()).collect();

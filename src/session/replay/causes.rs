@@ -1,7 +1,8 @@
-//! Decides by replays which faults cause a symptom.
+//! Root-cause analysis of a finished run: replays it with faults left out, to find which of them
+//! cause a symptom such as lost records.
 //!
-//! A fault is a cause of some records if a replay without it saves at least half of them, or if
-//! it harms that many on its own.
+//! A fault is a cause of some records if a replay without it saves at least half of them, or if it
+//! harms that many on its own.
 
 use std::cmp::Reverse;
 
@@ -10,16 +11,16 @@ use crate::compact::{Sort, SortedSet};
 use crate::insight::comparison::Measure;
 use crate::sim::time::SimTime;
 
-/// Other seeds that are replayed at most.
+/// The most alternative seeds that are replayed.
 const SEEDS_MAX: u64 = 3;
-/// Fewer harmed records can be a batch or two.
+/// Below this, the harmed records may be only a batch or two, so more seeds are tried.
 const RECORDS_FEW: u64 = 100;
-/// From this many, faults that no chain names are tested as a group.
+/// The fewest faults outside any causal chain that are tested as a group.
 const GROUP_MIN: usize = 3;
-/// A change of less than one part in so many is not worth a mention.
+/// A change of less than 1/N is negligible.
 const PARTS: u64 = 10;
 
-/// A part of a symptom, and the fault at which its chain ends.
+/// A share of a symptom, and the fault at which its causal chain ends.
 pub(super) struct Claim {
     pub(super) amount: u64,
     pub(super) until: SimTime,
@@ -58,15 +59,15 @@ pub(crate) enum Conclusion {
     Untested,
     /// No fault precedes the symptom.
     NoFault,
-    /// The effects say it all.
+    /// The effects of the individual faults explain the symptom.
     Effects,
     /// At most a quarter is left without any one of these.
     Together(Vec<usize>),
-    /// No single fault can be left out, but each of these causes half of it alone.
+    /// Omitting one fault does not help, but each of these alone causes half of the symptom.
     Enough(Vec<Tested>),
-    /// Only leaving out several faults helps. This much is left without all.
+    /// Only omitting several faults helps. Holds the amount left without any fault.
     Combined(u64),
-    /// This much, at least half, is left without any fault.
+    /// At least half remains without any fault. Holds that amount.
     Unrelated(u64),
     /// Another seed makes as large a difference as any fault.
     Chance(Noise),
@@ -107,10 +108,11 @@ impl Variation {
 }
 
 impl Replayer<'_> {
-    /// For a large amount, one other seed is enough if it gives about the same, and otherwise two.
+    /// Measures the variation between seeds. For a large amount, one other seed is enough if it
+    /// gives about the same result; otherwise two are used.
     pub(super) fn noise(&mut self, symptom: Symptom) -> Option<Noise> {
         let total = self.original().amount(symptom);
-        // A record fails after a long wait, but other harm can hit whatever is in flight.
+        // Failures follow a long wait; other harm depends on what happens to be in flight.
         let is_timed = matches!(
             symptom,
             Symptom::Records(Measure::Failed | Measure::Refused)
@@ -119,7 +121,7 @@ impl Replayer<'_> {
         let mut others = Vec::new();
         for offset in 1..=SEEDS_MAX {
             let variation = Variation::seed(offset);
-            // A seed alone shows nothing, so it must leave room for another replay.
+            // Another seed proves nothing alone, so the budget must also cover a second replay.
             if !self.affords(2) && self.known(&variation).is_none() {
                 break;
             }
@@ -202,7 +204,7 @@ struct Inquiry<'a, 'run> {
 }
 
 impl Inquiry<'_, '_> {
-    /// Several faults that no chain names are first left out together, which often clears them.
+    /// Replays without each suspect. Faults in no chain are first omitted together, to clear them.
     fn leave_out_each(&mut self, suspects: &[usize]) {
         let total = self.noise.total;
         let is_major = |&fault: &usize| claimed(self.claims, fault) * PARTS >= total;
@@ -221,7 +223,7 @@ impl Inquiry<'_, '_> {
             self.causes.cleared = minor.to_vec();
             return;
         }
-        // A few of many would spend the budget and show nothing.
+        // Testing only a few of many faults would waste the budget.
         let is_affordable = minor.len() < GROUP_MIN || self.replayer.affords(minor.len() as u64);
         for &fault in minor {
             self.leave_out(fault, is_affordable);
@@ -251,7 +253,7 @@ impl Inquiry<'_, '_> {
         if claimed > 0 || self.replayer.faults.len() == 1 {
             return Some(true);
         }
-        // Any command shifts the timing. Without a mechanism, half of the effect must repeat.
+        // Any command shifts timing. With no chain, half the effect must recur on another seed.
         let with = self.replayer.amount(Variation::seed(1), self.symptom)?;
         let without = self
             .replayer
@@ -286,7 +288,7 @@ impl Inquiry<'_, '_> {
         self.replayer.amount(variation, self.symptom)
     }
 
-    /// What a fault causes on its own.
+    /// The amount that a fault causes on its own.
     fn alone(&mut self, fault: usize) -> Option<u64> {
         let amount = self.only(&[fault])?;
         Some(amount.saturating_sub(if amount == 0 { 0 } else { self.only(&[])? }))

@@ -1,4 +1,5 @@
-//! The commands of a run that a replay can leave out.
+//! Identifies a run's faults, the timeline and typed commands that can cause harm, so that a
+//! root-cause replay can leave them out.
 
 use std::sync::Arc;
 
@@ -18,7 +19,7 @@ pub(crate) struct Fault {
     pub(crate) at: SimTime,
     /// The command line, without secrets.
     pub(crate) line: String,
-    /// The command first.
+    /// The harmful command, followed by those that undo it.
     pub(crate) commands: Vec<Scheduled>,
 }
 
@@ -114,7 +115,7 @@ impl Session {
             if !is_change || steps.iter().all(is_recovery) {
                 continue;
             }
-            // A restart after a crash would be a fault of its own without the crash.
+            // Group a restart with its crash: without the crash, it would be a fault itself.
             let is_undone = |fault: &&mut Fault| {
                 let reverse = fault.steps().iter().flat_map(Step::reverse);
                 fault.commands.len() == 1

@@ -1,4 +1,5 @@
-//! What went wrong in a run, why, and what helps: the diagnoses after their replays.
+//! Builds the findings of a finished run: its problems, their causes as confirmed or corrected by
+//! replays, and the fixes that were tried.
 
 use std::cmp::Reverse;
 
@@ -19,16 +20,16 @@ use crate::sim::command::operation::Step;
 use crate::sim::ids::ProducerIndex;
 use crate::text::strings::escaped;
 
-/// Replays that do not decide between faults may take one part in so many of the budget if
-/// records were harmed or expectations failed, and otherwise.
+/// Replays that do not decide between faults may use 1/N of the budget. The first divisor applies
+/// if records were harmed or expectations failed, and the second otherwise.
 const PARTS_FOR_HARM: u64 = 2;
 const PARTS_FOR_DELAYS: u64 = 4;
-/// Without such harm, a run is replayed only if the budget has room for so many like it.
+/// Without such harm, a run is replayed only if the budget covers this many replays.
 const RUNS_FOR_DELAYS: u64 = 16;
-/// Failures and refusals are a side effect if the main problem has so many times their number.
+/// Failures and refusals are a side effect if the main problem is this many times larger.
 const SIDE_EFFECT: u64 = 50;
 
-/// Unsent or stuck records are a problem from one for so many that were acknowledged.
+/// Unsent or stuck records are a problem above one per this many acknowledged records.
 const ACKED_PER_STALLED: u64 = 100;
 
 #[derive(Clone, Debug, Default)]
@@ -38,7 +39,7 @@ pub(crate) struct Findings {
     pub(crate) problems: Vec<Problem>,
     /// In the order in which their harm began.
     pub(crate) diagnoses: Vec<Revised>,
-    /// For each warning, in their order.
+    /// The explanation of each warning, in the order of the warnings.
     pub(crate) warnings: Vec<Explained>,
     /// The number of replays, and their events.
     pub(crate) replays: usize,
@@ -55,7 +56,7 @@ pub(crate) struct Problem {
     pub(crate) explained: Option<Explained>,
 }
 
-/// A diagnosis with the causes that the replays left it.
+/// A diagnosis, with its causes as revised by the replays.
 #[derive(Clone, Debug)]
 pub(crate) struct Revised {
     pub(crate) harm: Diagnosis,
@@ -154,13 +155,13 @@ impl Findings {
     }
 }
 
-/// Whether it is worse than a delay.
+/// Whether a symptom is worse than a delay.
 const fn is_harm(symptom: Symptom) -> bool {
     matches!(symptom, Symptom::Records(_) | Symptom::Expectations)
 }
 
 impl<'a> Replayer<'a> {
-    /// Gives harm with several suspects the first claim on the budget. Its replays stay cached.
+    /// Spends the budget first on harm with several suspect faults. The replays are cached.
     fn decide_between_faults(&mut self, symptoms: &[Symptom], claims: &[Vec<Claim>]) {
         // A decision takes another seed and at least two faults.
         if !self.affords(3) {
@@ -227,7 +228,7 @@ impl<'a> Replayer<'a> {
             .exact_producers()
             .filter(|it| amount(it) > 0)
             .max_by_key(amount)?;
-        // What kept records from being sent may be over.
+        // The condition that kept records from being sent may have ended.
         let warnings = insight.warnings().with_history().enumerate();
         let own = warnings.filter(|(_, (it, _))| {
             symptom == Symptom::Unsent && it.subject == Subject::Producer(producer)
@@ -275,7 +276,7 @@ impl<'a> Replayer<'a> {
         }
     }
 
-    /// Each fix with the amount that it aims at. Nothing is known of the settings of real clients.
+    /// Each fix with the amount that it targets. Empty for real clients: their config is unknown.
     fn proposals(&self, symptom: Symptom) -> Vec<(Fix, u64)> {
         let (setup, warnings) = (self.run.scenario.setup(), self.run.insight().warnings());
         match symptom {
@@ -332,8 +333,8 @@ impl<'a> Replayer<'a> {
         result
     }
 
-    /// The links of the same harm in a replay, if they end at this fault there. Their times are
-    /// those of the replay, and are left out.
+    /// The causal chain of the same harm in a replay, if it ends at this fault there. The links'
+    /// times belong to the replay, and are removed.
     fn mechanism(&self, harm: &Diagnosis, fault: Option<usize>) -> Chain {
         let unfixed = self
             .outcomes
@@ -391,7 +392,7 @@ impl<'a> Replayer<'a> {
     }
 }
 
-/// Whether it is the same harm, to at least one of the same producers.
+/// Whether two diagnoses have the same harm and at least one producer in common.
 fn is_alike(one: &Diagnosis, other: &Diagnosis) -> bool {
     one.harm == other.harm && one.producers.iter().any(|it| other.producers.contains(it))
 }

@@ -1,4 +1,5 @@
-//! Tries proposed fixes by replay.
+//! Tests the configuration fixes proposed for a run's problems: replays the run with each fix, and
+//! ranks the fixes by benefit and side effects.
 
 use super::causes::Noise;
 use super::{Outcome, Replayer, Skipped, Symptom, Variation};
@@ -8,9 +9,9 @@ use crate::insight::fix::Fix;
 use crate::insight::warning::WarningKind;
 use crate::scenario::Source;
 
-/// Fixes that are tried for one symptom at most.
+/// The most fixes that are tried for one symptom.
 const FIXES_MAX: usize = 5;
-/// A fix that leaves one part in so many is a cure.
+/// A fix that leaves at most 1/N of the symptom is a cure.
 const CURED: u64 = 100;
 /// The ways in which a record is not delivered by the end of a run.
 pub(crate) const UNDELIVERED: [Measure; 5] = [
@@ -30,11 +31,11 @@ pub(crate) struct Trial {
     pub(crate) changes: Vec<Change>,
     /// Records that have long been pending when the replay ends.
     pub(crate) stuck: u64,
-    /// Without and with the fix.
+    /// The number of failed expectations without and with the fix.
     pub(crate) failed_expectations: [u64; 2],
 }
 
-/// In the order in which trials are listed.
+/// The result of trying a fix. Trials are listed in this order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
 pub(crate) enum Verdict {
@@ -48,7 +49,7 @@ pub(crate) enum Verdict {
 }
 
 impl Trial {
-    /// Lower is better: by verdict, by what is left, and by the kinds of harm that it adds.
+    /// Lower is better: by verdict, remaining amount, and number of kinds of harm added.
     fn rank(&self) -> (Verdict, Option<u64>, usize) {
         let harms = self
             .price()
@@ -56,14 +57,14 @@ impl Trial {
         (self.verdict, self.amount, harms.count())
     }
 
-    /// What gets worse.
+    /// The measures that the fix makes worse.
     pub(crate) fn price(&self) -> impl Iterator<Item = &Change> {
         self.changes.iter().filter(|change| change.is_worse())
     }
 }
 
 impl Replayer<'_> {
-    /// `proposals` has each fix with the amount that it is meant to prevent. The best is first.
+    /// Tries `proposals`, each a fix and the amount that it targets. Returns the best trial first.
     pub(super) fn trials(&mut self, symptom: Symptom, proposals: Vec<(Fix, u64)>) -> Vec<Trial> {
         let (mut trials, total) = (Vec::<Trial>::new(), self.original().amount(symptom));
         for (fix, amount) in proposals {
@@ -120,7 +121,7 @@ impl Replayer<'_> {
     }
 }
 
-/// A fix must prevent a quarter of what it aims at.
+/// A fix must prevent at least a quarter of the amount that it targets.
 fn judge(symptom: Symptom, [before, after]: [&Outcome; 2], aim: u64, noise: Noise) -> Verdict {
     let saved = before.amount(symptom).saturating_sub(after.amount(symptom));
     let increase = |measure| {

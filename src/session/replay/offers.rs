@@ -1,4 +1,5 @@
-//! The replays that the dashboard offers beside an explanation. Finding them runs none.
+//! Lists the what-if replays, without a fault or with a fix, that the dashboard offers beside an
+//! explanation. Listing them runs no replay.
 
 use super::faults::Fault;
 use crate::compact::Sort;
@@ -8,9 +9,9 @@ use crate::insight::why::Chain;
 use crate::session::Session;
 use crate::sim::ids::ProducerIndex;
 
-/// One for each key.
+/// One offer for each selection key.
 const OFFERS_MAX: usize = 5;
-/// Faults that are offered at most, unless fixes leave more keys free.
+/// The most faults that are offered, unless the fixes leave more keys free.
 const FAULTS_MAX: usize = 3;
 
 #[derive(Clone, Debug, PartialEq)]
