@@ -1,10 +1,10 @@
-//! The engine: a deterministic discrete-event simulation of producers, brokers, the controller and
-//! consumers.
+//! The simulation engine: a deterministic discrete-event simulation of producers, brokers, the
+//! controller and consumers.
 //!
-//! Invariants: nothing here knows a file, a thread, an environment, a wall clock, tokio, ratatui
-//! or serde; `now` is an argument; all randomness comes from named streams of one seed; no order
-//! comes from a hash. Outside may only enqueue commands; the engine says what happened as facts
-//! and flows.
+//! Invariants: the engine uses no file, thread, environment variable, wall clock, tokio, ratatui or
+//! serde; `now` is an argument; all randomness comes from named streams of one seed; no order
+//! depends on a hash. Callers may only enqueue commands; the engine reports events as facts and
+//! record movements as flows.
 
 #![deny(
     clippy::disallowed_methods,

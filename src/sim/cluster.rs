@@ -1,4 +1,4 @@
-//! The cluster: brokers, their partitions, the controller and the group coordinators.
+//! The simulated Kafka cluster: brokers, their partitions, the controller and the coordinators.
 //!
 //! [`Cluster`] routes messages and timers to four roles: `broker`, `controller`, the `group`
 //! coordinator and the `transaction` coordinator. The state of the last three is private to their
@@ -49,7 +49,7 @@ pub struct Cluster {
     brokers: Vec<Broker>,
     /// By [`PartitionIndex`].
     partitions: Partitions,
-    /// By topic: its partitions by number, of topics that may still be created, too.
+    /// Each topic's partitions by number, including topics that may be created later.
     topics: Vec<Arc<[PartitionIndex]>>,
     fetchers: Vec<FetcherState>,
     fetch_sessions: FetchSessions,
@@ -60,29 +60,28 @@ pub struct Cluster {
     recompression: Recompression,
     transactions: Transactions,
     quorum: Quorum,
-    /// The places of partitions that went with their topics; a recreated topic takes its place
-    /// again.
+    /// The indices of deleted topics' partitions, which a recreated topic reuses.
     deleted: SortedMap<TopicPartition, PartitionIndex>,
-    /// The counts of the deleted partitions that had real records.
+    /// Record counts of deleted partitions that held real clients' records.
     deleted_real: Vec<RealRecords>,
     topic_configs: Arc<TopicConfigs>,
     dynamic: Dynamic,
-    /// When brokers next look for idle connections.
+    /// The time of the next check for idle connections.
     idle_check_at: SimTime,
     /// Whether any broker has ever had a reason to exit without a command.
     has_exit_causes: bool,
     background: Background,
-    /// One bit for each leader that has appended a bulk in this tick of the background.
+    /// One bit for each leader that has appended a bulk in the current background tick.
     has_new_bulks: u128,
 }
 
 impl Cluster {
-    /// A broker.
+    /// The broker with this index.
     pub fn broker(&self, broker: BrokerIndex) -> &Broker {
         &self.brokers[broker.index()]
     }
 
-    /// A partition.
+    /// The partition with this index.
     pub fn partition(&self, partition: PartitionIndex) -> &Partition {
         &self.partitions[partition.index()]
     }
@@ -92,7 +91,7 @@ impl Cluster {
         &self.partitions
     }
 
-    /// The partitions of each topic by number, by topic.
+    /// Each topic's partitions, in order of partition number.
     pub fn topics(&self) -> &[Arc<[PartitionIndex]>] {
         &self.topics
     }
@@ -112,9 +111,9 @@ impl Cluster {
         }
     }
 
-    /// A message reached a broker.
+    /// Handles a message that has reached a broker.
     pub fn on_message(&mut self, ctx: &mut Context<'_>, broker: BrokerIndex, message: Message) {
-        // Connections are taken by the kernel, whatever the process does.
+        // The kernel accepts connections even while the process is paused.
         let is_wish_to_connect = matches!(message, Message::Call(id)
             if ctx.calls.get(id).is_some_and(|call| matches!(call.ask, ConsumerRequest::Connect)));
         if !is_wish_to_connect && self.brokers[broker.index()].stalls(message) {

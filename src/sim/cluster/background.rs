@@ -1,8 +1,9 @@
-//! The services and groups outside the focus, as flows of records.
+//! Background load on the cluster: services and consumer groups outside the focus (the clients
+//! simulated in full), approximated as flows of records.
 //!
 //! A flow visits each of its partitions at least once a second, and moves all records since the
 //! last visit as one bulk. Bulks use the brokers' real queues, logs and replication, so their cost
-//! depends on the partitions, and not on records or clients.
+//! depends on the number of partitions, not of records or clients.
 
 mod group;
 mod queue;
@@ -38,11 +39,11 @@ const VISITS_PER_SECOND: f64 = 2_000.0;
 pub(super) struct Background {
     services: Vec<ServiceFlow>,
     groups: Vec<GroupFlow>,
-    /// Visits between the regular ones: time, position in `services` and partition number.
+    /// Extra visits between the regular ones: time, index in `services` and partition number.
     wakeups: BinaryHeap<Reverse<(SimTime, usize, usize)>>,
 }
 
-/// When a flow visits the partitions of a topic.
+/// The schedule on which a flow visits a topic's partitions.
 #[derive(Clone, Copy, Debug)]
 struct Cadence {
     stride: usize,
@@ -157,7 +158,7 @@ impl Cluster {
         self.background.group(group).map_or(0, |it| it.consumed)
     }
 
-    /// The records that brokers have appended for each instance of a service, given its first.
+    /// Records appended per instance of the service whose first producer is `first`.
     pub(crate) fn appended_in_background(&self, first: ProducerIndex) -> f64 {
         let flows = &self.background.services;
         let own = flows[flows.partition_point(|it| it.producer() < first)..].iter();

@@ -1,4 +1,4 @@
-//! One broker's process: connections, request handlers, disk and heap.
+//! The state of one simulated broker process: connections, request handlers, disk and heap.
 
 mod authorize;
 pub(super) mod bulk;
@@ -61,7 +61,7 @@ pub(super) const FIRST_INCARNATION: u32 = 1;
 pub struct Broker {
     pub(super) settings: BrokerSettings,
     pub(super) process: Process,
-    /// Grows with every start, so that what belongs to an earlier process is recognised.
+    /// Incremented on every start, so that events of an earlier process can be ignored.
     pub(super) incarnation: u32,
     pub(super) producers: Sockets<Channel, RequestId>,
     pub(super) consumers: Sockets<ConnectionId, CallId>,
@@ -71,7 +71,7 @@ pub struct Broker {
     pub(super) is_halting: bool,
     /// Whether a new process starts as soon as this one has ended.
     pub(super) restarts: bool,
-    /// Messages, and requests in hand, that a paused process will see when it goes on.
+    /// Messages and in-progress requests that a paused process handles when it resumes.
     pub(super) stalled: VecDeque<Message>,
     pub(super) stalled_handled: VecDeque<RequestId>,
     pub(super) stalled_calls: Vec<CallId>,
@@ -79,60 +79,60 @@ pub struct Broker {
     pub(super) image: Arc<Image>,
     /// Partitions of which it holds a replica.
     pub(super) replica_of: Vec<PartitionIndex>,
-    /// One bit for each follower that may have something to fetch from it.
+    /// One bit for each follower that may have records to fetch from this broker.
     pub(super) lagging: u128,
-    /// Responses that vanish next.
+    /// The number of upcoming Produce responses to drop.
     pub(super) swallow: u32,
     pub(super) disk: Disk,
-    /// Time of a handler per request.
+    /// Handler time per request.
     pub(super) request_time: SimSpan,
-    /// What a command added to it.
+    /// Extra handler time per request, injected by a command.
     pub(super) slowed_by: SimSpan,
     pub(super) requests: u32,
     pub(super) produce_requests: u64,
     /// Produce requests with `acks=0` that were handled; they get no response.
     pub(crate) unanswered_requests: u64,
-    /// What it asks the controller for.
+    /// Its `AlterPartition` requests to the controller.
     pub(super) isr_requests: IsrRequests,
     throttle: Throttle,
     pub(super) heartbeats: Heartbeats,
     pub(super) last_end: LastEnd,
-    /// What each share of a quota has sent lately, and how long clients were throttled so far.
+    /// Recent byte rates by quota entity, and the total throttle time so far.
     pub(super) quota_sensors: SortedMap<ShareKey, QuotaSensor>,
     pub(super) throttled: SimSpan,
     pub(super) meters: Meters,
 }
 
-/// Whether heartbeats go out.
+/// Whether the broker sends heartbeats to the controller.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Heartbeats {
     /// Every `broker.heartbeat.interval.ms`.
     Regular,
-    /// The process hung when one was due.
+    /// The process was paused when a heartbeat was due.
     Stopped,
 }
 
-/// How a broker's process ended last (the clean-shutdown file).
+/// How the broker's process last ended (the clean-shutdown file).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LastEnd {
-    /// In order, or not yet: nothing is lost.
+    /// A clean shutdown, or none yet: no data is lost.
     Clean,
-    /// It crashed: what was not flushed may be lost.
+    /// A crash: unflushed data may be lost.
     Crash,
 }
 
-/// Whether a broker's process lives.
+/// The state of a broker's process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Process {
-    /// Serves.
+    /// Serving requests.
     Up,
-    /// Hangs: the kernel still takes connections and bytes.
+    /// Hung: the kernel still accepts connections and bytes.
     Paused,
-    /// Serves while its leaders move away.
+    /// In controlled shutdown: serving while its leaderships move away.
     ShuttingDown,
-    /// Registers and recovers its logs; takes no client yet.
+    /// Registering and recovering its logs; accepts no clients yet.
     Starting,
-    /// Does not exist.
+    /// Not running.
     Down,
 }
 
@@ -172,7 +172,7 @@ impl Broker {
         }
     }
 
-    /// Its process begins to serve: the first heartbeat, and the first look for followers that lag.
+    /// Schedules the first heartbeat and the first `isr-expiration` run of a started process.
     pub(super) fn schedule_tasks(
         &self,
         queue: &mut EventQueue<Event>,
@@ -193,17 +193,17 @@ impl Broker {
         queue.push(now + period, Rank::broker(broker), expiration);
     }
 
-    /// Whether its log directory takes nothing more.
+    /// Whether the log directory is full.
     pub fn is_full(&self) -> bool {
         self.disk.space == Space::Full
     }
 
-    /// Whether its process answers.
+    /// Whether the process responds to requests.
     pub fn is_serving(&self) -> bool {
         matches!(self.process, Process::Up | Process::ShuttingDown)
     }
 
-    /// Process and registration in one word.
+    /// The state that results from the process state and the controller's fencing.
     pub fn state(&self, is_unfenced: Fencing) -> BrokerState {
         match (self.process, is_unfenced) {
             (Process::Down, Fencing::Unfenced) => BrokerState::Dead,
@@ -215,8 +215,8 @@ impl Broker {
         }
     }
 
-    /// Keeps a message for later when the process hangs; says whether it did. Connections are
-    /// taken by the kernel.
+    /// Queues a message if the process is paused, and returns whether it did. Connection attempts
+    /// are not queued, since the kernel accepts them.
     pub(super) fn stalls(&mut self, message: Message) -> bool {
         let waits = self.process == Process::Paused && !matches!(message, Message::Connect(_));
         if waits {
@@ -265,12 +265,12 @@ impl Broker {
         self.handlers.busy(now)
     }
 
-    /// Time that a handler spends on one Produce request now, the disk's not included.
+    /// The current handler time per Produce request, excluding disk time.
     pub fn time_of_a_request(&self) -> SimSpan {
         self.slowed_by + self.request_time
     }
 
-    /// How far the disk is behind.
+    /// The time until all queued writes are done.
     pub fn disk_backlog(&self, now: SimTime) -> SimSpan {
         self.disk.free_at.since(now)
     }
@@ -280,17 +280,17 @@ impl Broker {
         self.disk.bytes
     }
 
-    /// Requests that arrived and are not answered.
+    /// Requests received and not yet responded to.
     pub fn requests_in_hand(&self) -> u32 {
         self.requests
     }
 
-    /// How long clients over their quotas were throttled so far, all together.
+    /// The total quota throttle time of all clients so far.
     pub fn throttled(&self) -> SimSpan {
         self.throttled
     }
 
-    /// Produce requests answered so far.
+    /// Produce responses sent so far.
     pub fn produce_requests_answered(&self) -> u64 {
         self.produce_requests
     }

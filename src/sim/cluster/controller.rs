@@ -1,4 +1,4 @@
-//! The controller: broker sessions, elections, metadata versions.
+//! The KRaft controller: tracks broker sessions, fences brokers and publishes metadata versions.
 //!
 //! Source: `BrokerHeartbeatManager`, `ReplicationControlManager`, `PartitionChangeBuilder`.
 //!
@@ -43,20 +43,20 @@ const NEXT_FENCING: SimSpan = SimSpan::from_millis(10);
 const HANDOVER_RECORDS: u64 = 1000;
 const HANDOVER_TIME: SimSpan = SimSpan::from_seconds(5);
 
-/// What the controller knows.
+/// The controller's state: the latest metadata, broker sessions and producer id blocks.
 #[derive(Clone, Debug)]
 pub struct Controller {
     image: Arc<Image>,
     last_heartbeat: Vec<SimTime>,
     leaving: Vec<bool>,
-    /// When sessions are looked at next.
+    /// The time of the next check for expired sessions.
     next_check: SimTime,
     producer_ids: Vec<Range<i64>>,
     blocks_given: i64,
-    /// The first producer id that is given away.
+    /// The first producer id to allocate.
     first_producer_id: i64,
     eligible: Eligible,
-    /// By broker, once somebody has asked: how many partitions of the image it leads.
+    /// The number of partitions that each broker leads in `image`, computed lazily.
     leader_counts: OnceLock<Vec<u32>>,
     unclean_elections: u64,
     /// The last time that a running leader gave up a partition to which a producer was writing.
@@ -141,7 +141,7 @@ impl Controller {
         &self.image
     }
 
-    /// How the controller sees a broker.
+    /// Whether the controller has fenced a broker.
     pub fn fencing(&self, broker: BrokerIndex) -> Fencing {
         if self.image.unfenced[broker.index()] {
             Fencing::Unfenced
@@ -161,14 +161,13 @@ impl Controller {
         block.next().unwrap_or_default()
     }
 
-    /// A broker's process ends: what is left of its block is lost with its memory
-    /// (`RPCProducerIdManager`).
+    /// Discards the rest of a broker's id block when its process ends (`RPCProducerIdManager`).
     pub(super) fn lose_producer_ids(&mut self, broker: BrokerIndex) {
         self.producer_ids[broker.index()] = 0..0;
     }
 }
 
-/// Sessions are looked at every eighth of one (`maybeFenceStaleBroker`).
+/// Sessions are checked every eighth of the session timeout (`maybeFenceStaleBroker`).
 fn check_period(session: SimSpan) -> SimSpan {
     SimSpan::from_nanos((session.as_nanos() / 8).max(1_000_000))
 }
@@ -206,7 +205,7 @@ impl Cluster {
             .broker_heartbeat_interval_ms
             .max(1);
         if broker.process == Process::Paused {
-            // The next one is sent when the process goes on.
+            // Heartbeats restart when the process resumes.
             self.brokers[at.index()].heartbeats = Heartbeats::Stopped;
             return;
         }
@@ -235,7 +234,7 @@ impl Cluster {
         }
     }
 
-    /// The controller fences one broker whose session is over, and looks again soon.
+    /// Fences at most one broker whose session has expired, and schedules the next check.
     pub(super) fn on_session_check(&mut self, ctx: &mut Context<'_>) {
         let session = self.session();
         if ctx.now != self.controller.next_check {
@@ -264,8 +263,7 @@ impl Cluster {
         ctx.queue.push(at, Rank::CONTROLLER, Event::SessionCheck);
     }
 
-    /// A controller becomes leader: it has heard of no heartbeat yet, and gives each broker a whole
-    /// session.
+    /// Restarts all broker sessions, since a newly elected controller has seen no heartbeats.
     pub(super) fn begin_sessions(&mut self, ctx: &mut Context<'_>) {
         for broker in 0..self.brokers.len() as u16 {
             if self.controller.fencing(BrokerIndex(broker)) == Fencing::Unfenced {
@@ -296,8 +294,8 @@ impl Cluster {
         self.publish(ctx, image);
     }
 
-    /// A broker is registered and alive: it may lead again, and leaderless partitions are looked
-    /// at anew.
+    /// Unfences a broker, so that it may lead again, and retries the elections of all leaderless
+    /// partitions.
     pub(super) fn unfence(&mut self, ctx: &mut Context<'_>, broker: BrokerIndex) {
         let mut image = (*self.controller.image).clone();
         image.unfenced[broker.index()] = true;
@@ -346,7 +344,7 @@ impl Cluster {
         }
     }
 
-    /// A new metadata version: facts, and word to every broker that can be reached.
+    /// Publishes a new metadata version: emits its facts, and sends it to all reachable brokers.
     pub(super) fn publish(&mut self, ctx: &mut Context<'_>, mut image: Image) {
         image.version += 1;
         self.controller.leader_counts.take();
@@ -431,7 +429,7 @@ impl Cluster {
         }
     }
 
-    /// The metadata log reaches a broker: the controller's append linger and two trips on the way.
+    /// Schedules a broker's metadata update, after the append linger and one round trip.
     pub(super) fn send_metadata(&mut self, ctx: &mut Context<'_>, to: BrokerIndex) {
         let broker = &self.brokers[to.index()];
         let link = ctx.network.controller(to);

@@ -1,7 +1,7 @@
-//! One consumer group, as its coordinator keeps it.
+//! The group coordinator's state of one consumer group: members, generation and committed offsets.
 //!
-//! Source: `ClassicGroup`. What is here is in `__consumer_offsets` in Kafka, so it outlives its
-//! coordinator; what waits for a response does not.
+//! Source: `ClassicGroup`. Kafka stores this state in `__consumer_offsets`, so it survives a change
+//! of coordinator; waiting requests do not.
 
 mod background;
 mod committed;
@@ -32,12 +32,12 @@ use crate::sim::view::{GroupMemberView, GroupPartitionView, GroupState, GroupVie
 use committed::Committed;
 pub(super) use offsets_topic::OffsetsTopic;
 
-/// One group.
+/// One consumer group at its coordinator.
 #[derive(Clone, Debug)]
 pub struct Group {
     state: GroupState,
     generation: i32,
-    /// In the order in which they came.
+    /// In the order in which they joined.
     members: Vec<Member>,
     /// Member ids that were given out and not used yet, and when each expires (KIP-394).
     pending: Vec<(MemberId, SimTime)>,
@@ -52,7 +52,7 @@ pub struct Group {
     committed: Committed,
     /// Offsets of open transactions, by producer id.
     pending_offsets: SortedMap<i64, PendingOffsets>,
-    /// Which rebalance timer counts.
+    /// Identifies the current rebalance timer; earlier ones are ignored.
     turn: u32,
     first_join: FirstJoin,
     /// The broker that has the group loaded.
@@ -76,26 +76,26 @@ struct PendingOffsets {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum FirstJoin {
     No,
-    /// How much longer it may wait, and whether somebody came since it last looked.
+    /// The remaining wait, and whether a member has joined since the last check.
     Waiting {
         left: SimSpan,
         came: Came,
     },
 }
 
-/// Whether somebody came.
+/// Whether a member has joined during the initial rebalance delay.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Came {
     Nobody,
     Somebody,
 }
 
-/// One member.
+/// One member of a group.
 #[derive(Clone, Debug)]
 struct Member {
     id: MemberId,
     consumer: ConsumerIndex,
-    /// What it said when it last joined.
+    /// Its last `JoinGroup` request.
     join: Join,
     last_seen: SimTime,
     /// Its `JoinGroup` that waits for the others.
@@ -174,7 +174,7 @@ impl Group {
         self.validate(*self.sources.get(&producer)?)
     }
 
-    /// What the leader learns of the members.
+    /// The member list in the leader's `JoinGroup` response.
     fn member_infos(&self) -> Vec<MemberInfo> {
         let info = |member: &Member| MemberInfo {
             member: member.id,
@@ -186,7 +186,7 @@ impl Group {
         self.members.iter().map(info).collect()
     }
 
-    /// What a member learns of the present generation.
+    /// A member's `JoinGroup` response for the current generation.
     fn generation_for(&self, member: MemberId) -> Joined {
         let is_leader = self.leader == Some(member);
         let is_new = self.state == GroupState::CompletingRebalance;
@@ -236,7 +236,7 @@ impl Group {
         }
     }
 
-    /// Whether everybody has joined.
+    /// Whether every member has rejoined.
     fn is_complete(&self) -> bool {
         self.members.iter().all(|member| member.joining.is_some())
     }
@@ -258,8 +258,8 @@ impl Group {
         timeouts.max().unwrap_or(SimSpan::ZERO)
     }
 
-    /// The assignor that everybody supports and most prefer; the first of the table when they
-    /// agree on none, which Kafka refuses with `INCONSISTENT_GROUP_PROTOCOL`.
+    /// The assignor that all members support and most prefer. With none in common it is `Range`,
+    /// where Kafka fails with `INCONSISTENT_GROUP_PROTOCOL`.
     fn choose_assignor(&self) -> Assignor {
         let supported = |assignor: &Assignor| {
             let mut members = self.members.iter();
@@ -273,14 +273,14 @@ impl Group {
             self.members.iter().filter(favours).count()
         };
         let candidates = Assignor::ALL.into_iter().filter(supported);
-        // Of equal votes the first wins.
+        // On a tie, the first wins.
         candidates
             .rev()
             .max_by_key(votes)
             .unwrap_or(Assignor::Range)
     }
 
-    /// Members that are in the group and read nothing.
+    /// The number of members without assigned partitions.
     fn idle(&self) -> u32 {
         let is_idle = |member: &&Member| member.assignment.is_empty();
         self.members.iter().filter(is_idle).count() as u32
@@ -298,7 +298,7 @@ impl Cluster {
         group.sources.insert(producer, identity);
     }
 
-    /// The members of a group, in the order in which they came.
+    /// The members of a group, in the order in which they joined.
     pub fn group_members(
         &self,
         index: GroupIndex,
@@ -315,7 +315,7 @@ impl Cluster {
             .collect()
     }
 
-    /// A group as seen from outside, given each assigned partition's consumer and position.
+    /// A group's public view, given each assigned partition's consumer and position.
     pub fn group_view(
         &self,
         config: &Config,

@@ -1,4 +1,5 @@
-//! The flow of one consumer group: it reads at its members' rate, and commits its positions.
+//! A background consumer group, approximated as a flow that reads at its members' processing rate
+//! and commits its offsets.
 
 use super::Cadence;
 use crate::kafka::acl::{AclOperation, ResourceType};
@@ -11,16 +12,16 @@ use crate::sim::log::batches::FetchMinimum;
 use crate::sim::runtime::context::Context;
 use crate::sim::time::{SimSpan, SimTime};
 
-/// How often an application without auto commit is taken to commit.
+/// The assumed commit interval of an application without auto commit.
 const MANUAL_COMMIT_MS: u64 = 1_000;
 
 #[derive(Clone, Debug)]
 pub(super) struct GroupFlow {
     pub(super) index: GroupIndex,
     pub(super) consumed: u64,
-    /// The links, identity and settings of the first stand for those of all.
+    /// The first member's links, identity and settings represent all members.
     members: Vec<ConsumerIndex>,
-    /// By position in `members`: when it has processed all that it has read.
+    /// The time at which each member finishes processing its fetched records.
     busy_until: Vec<SimTime>,
     subscriptions: Vec<Subscription>,
     /// The end of the first rebalance.
@@ -40,10 +41,10 @@ struct Subscription {
 #[derive(Clone, Copy, Debug)]
 struct Position {
     partition: PartitionIndex,
-    /// The position of its consumer in `members`.
+    /// The index in `members` of the assigned consumer.
     owner: usize,
     offset: u64,
-    /// When the last response has left the broker.
+    /// The time at which the last fetch response left the broker.
     fetched_at: SimTime,
 }
 
@@ -116,7 +117,7 @@ impl GroupFlow {
         SimSpan::from_millis(settings.auto_commit_interval_ms.unwrap_or(MANUAL_COMMIT_MS))
     }
 
-    /// Follows the ACLs, and assigns the partitions in ranges if they have changed.
+    /// Rechecks the ACLs, and redoes the range assignment if the partition count has changed.
     fn follow_metadata(&mut self, cluster: &mut Cluster, ctx: &Context<'_>) {
         let first = self.members[0];
         let reset = ctx.config.consumers[first.index()].settings.offset_reset;
@@ -167,7 +168,7 @@ impl GroupFlow {
         }
     }
 
-    /// Reads what the owner of a partition can process before the next visit.
+    /// Fetches as many records as the assigned consumer can process before the next visit.
     fn read(
         &mut self,
         cluster: &mut Cluster,

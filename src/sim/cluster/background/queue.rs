@@ -1,4 +1,5 @@
-//! What a flow holds for one partition, and its one bulk at the leader.
+//! A background service's send queue for one partition: its buffered records, and the one bulk
+//! (aggregated Produce requests) in flight to the leader.
 
 use super::workload::{Route, Workload};
 use crate::sim::cluster::Cluster;
@@ -14,17 +15,17 @@ pub(super) struct Queue {
     /// `accepted + diverted` at the last visit.
     pub(super) seen: f64,
     pub(super) waiting: f64,
-    /// The part of `waiting` that gathered while there was no leader to send it to. The rest has
-    /// left in small requests, as far as the connection takes them.
+    /// The part of `waiting` that accumulated while no leader was reachable. The rest counts as
+    /// sent in small requests, up to the connection's capacity.
     unsent: f64,
     /// The waiting records arrived evenly since this time.
     oldest: SimTime,
     /// The leader that the clients know.
     pub(super) leader: Option<BrokerIndex>,
     pub(super) last_sent: SimTime,
-    /// How many bulks in a row this leader has refused.
+    /// Consecutive bulks that this leader has rejected.
     refusals: u32,
-    /// The records of each retry.
+    /// The number of records in each retry.
     retried: f64,
     pub(super) stage: Stage,
 }
@@ -32,11 +33,11 @@ pub(super) struct Queue {
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Stage {
     Idle,
-    /// It waits for the network, a handler or the disk.
+    /// The bulk waits for the network, a request handler or the disk.
     Queued(Bulk),
-    /// It waits until the high watermark reaches this offset.
+    /// The bulk waits for the high watermark to reach this offset.
     Appended(Bulk, u64),
-    /// The last bulk is waiting again, and is retried at this time.
+    /// The last bulk was rejected and requeued, and is retried at this time.
     Refused(SimTime),
 }
 
@@ -79,12 +80,12 @@ impl Queue {
         Some((records as u64, workload.batching(records, route)))
     }
 
-    /// The clients have no connection to the leader, or turn to another one.
+    /// Marks all waiting records as unsent, after a lost connection or a leader change.
     pub(super) const fn disconnect(&mut self) {
         (self.unsent, self.refusals) = (self.waiting, 0);
     }
 
-    /// Takes back the records of a refused bulk, and returns the time of their retry.
+    /// Requeues the records of a rejected bulk, and returns the time of their retry.
     pub(super) fn refuse(&mut self, bulk: &Bulk, workload: &Workload, now: SimTime) -> SimTime {
         let retry = now + workload.retry_backoff(self.refusals);
         self.waiting += bulk.records as f64;
@@ -92,7 +93,7 @@ impl Queue {
         retry
     }
 
-    /// A bulk is appended. Returns whether it was a retry, behind which records have gathered.
+    /// Records an append. Returns whether it was a retry, behind which a backlog has built up.
     pub(super) const fn accept(&mut self, stage: Stage) -> bool {
         let is_retry = self.refusals > 0;
         if is_retry {
@@ -123,7 +124,7 @@ impl Queue {
         self.unsent = (self.unsent - records).max(0.0);
     }
 
-    /// The broker at which its bulk waits for followers. A change of leader ends that wait.
+    /// The leader at which the bulk awaits replication. A leader change ends that wait.
     pub(super) fn unacknowledged(&self, cluster: &Cluster) -> Option<BrokerIndex> {
         let Stage::Appended(bulk, end) = self.stage else {
             return None;

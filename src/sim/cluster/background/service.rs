@@ -1,4 +1,5 @@
-//! The flow of one load: its buffer, and one bulk at a time for each partition.
+//! One load of a background producer service, approximated as a flow: a shared buffer, and one bulk
+//! (aggregated Produce requests) in flight per partition.
 //!
 //! A broker handles one request of a connection at a time. A partition therefore gets at most one
 //! request's worth per round trip, and nothing while its connection waits for a response.
@@ -31,7 +32,7 @@ pub(super) struct ServiceFlow {
     /// Records that the buffers have accepted so far.
     accepted: f64,
     appended: u64,
-    /// Records without a key that were offered to the partitions again, because theirs was offline.
+    /// Unkeyed records that were repartitioned because their partition was offline.
     diverted: f64,
     /// Whole records that the queues held back at their last visits.
     backlog: u64,
@@ -42,14 +43,14 @@ pub(super) struct ServiceFlow {
 /// The connections of all instances to one broker.
 #[derive(Clone, Copy, Debug, Default)]
 struct Connection {
-    /// The broker process that they were established with.
+    /// The broker incarnation that accepted the connections.
     incarnation: u32,
     /// How many of the flow's partitions the broker leads, counted once a second.
     partitions: u32,
     /// The number of a partition whose bulk was still unacknowledged at its last visit.
     blocked_by: Option<u32>,
     throttled_until: SimTime,
-    /// The next retransmission after their link was last seen cut. Nothing passes before it.
+    /// The next TCP retransmission after the link was last seen cut. Nothing passes before then.
     stalled_until: SimTime,
 }
 
@@ -69,7 +70,7 @@ impl ServiceFlow {
         }
     }
 
-    /// Follows the ACLs, and a topic that was created, deleted or given more partitions.
+    /// Rechecks the ACLs, and tracks topic creation, deletion and added partitions.
     pub(super) fn follow_metadata(&mut self, cluster: &mut Cluster, ctx: &mut Context<'_>) {
         let (topic, client) = (self.workload.topic, self.client());
         let resource = (ResourceType::Topic, &*ctx.config.topics[topic.index()].name);
@@ -112,7 +113,7 @@ impl ServiceFlow {
         }
     }
 
-    /// Accepts a tick's records while the buffers have room, and lists the partitions to visit.
+    /// Buffers one tick's records unless the buffers are full, and lists the partitions to visit.
     pub(super) fn advance(
         &mut self,
         now: SimTime,
@@ -126,7 +127,7 @@ impl ServiceFlow {
         self.cadence.due(tick, self.queues.len())
     }
 
-    /// Moves a partition's records on. Returns the time of an extra visit, if one is needed.
+    /// Sends or appends a partition's records. Returns the time of an extra visit, if needed.
     pub(super) fn visit(
         &mut self,
         cluster: &mut Cluster,
@@ -141,7 +142,7 @@ impl ServiceFlow {
         queue.expire(ctx.now, self.workload.client.delivery_timeout());
         let next = match queue.stage {
             Stage::Queued(bulk) if bulk.done <= ctx.now => {
-                // If it has missed a regular visit, the next bulk follows at once.
+                // If the bulk outlasted a regular visit, the next one follows at once.
                 let is_late = bulk.sent + self.cadence.period() <= ctx.now;
                 (self.append(cluster, ctx, number, bulk)).or(is_late.then_some(ctx.now + TICK))
             }
@@ -213,7 +214,7 @@ impl ServiceFlow {
         let (client, workload) = (self.client(), &self.workload);
         let queue = &mut self.queues[number];
         let link = |broker| ctx.network.client(workload.producer, broker);
-        // Clients look for a new leader after an error, and a silent broker gives none.
+        // Clients refresh the leader only after an error, and an unresponsive broker sends none.
         if let Some(known) = queue.leader
             && ctx.now < queue.last_sent + workload.request_timeout
         {

@@ -1,4 +1,5 @@
-//! One load of a background service: how much its clients send, where to, and in what batches.
+//! The traffic model of a background producer service: estimates one load's record rate, partition
+//! shares and batch sizes from its client configuration.
 
 use std::sync::Arc;
 
@@ -26,17 +27,17 @@ const RETRY_BACKOFF_MIN_MS: u64 = 100;
 
 #[derive(Debug)]
 pub(super) struct Workload {
-    /// Its links, identity and quota stand for those of all instances.
+    /// The producer whose links, identity and quota represent all instances.
     pub(super) producer: ProducerIndex,
     pub(super) topic: TopicIndex,
     pub(super) instances: f64,
     pub(super) client: ClientConfig,
     pub(super) acks: Acks,
-    /// What the log stores, which is also taken as the size on the network.
+    /// The codec stored in the log, which also determines the size on the network.
     pub(super) codec: CompressionType,
-    /// The mean size in a batch, before compression.
+    /// The mean size of a record in a batch, before compression.
     pub(super) record_bytes: f64,
-    /// Records that the buffers of all instances hold.
+    /// The buffer capacity of all instances together, in records.
     pub(super) capacity: f64,
     pub(super) records_max: f64,
     pub(super) request_timeout: SimSpan,
@@ -45,12 +46,12 @@ pub(super) struct Workload {
     start: SimTime,
     pace: Pace,
     batch_records_max: f64,
-    /// Bytes that the send buffer of a socket holds.
+    /// The socket's send buffer size, in bytes.
     send_window: u32,
     curve: Option<Arc<Curve>>,
 }
 
-/// How a partition's share of the load travels.
+/// The rates and network path of one partition's share of the load.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Route {
     /// Records per second of all instances.
@@ -60,11 +61,11 @@ pub(super) struct Route {
     /// The partition's share of a connection to its leader.
     pub(super) connection_share: f64,
     pub(super) link: LinkConfig,
-    /// Bytes that the leader's receive buffer holds.
+    /// The leader's receive buffer size, in bytes.
     pub(super) receive_window: u32,
-    /// How long the leader takes for a request.
+    /// The time a request spends at the leader.
     pub(super) at_broker: SimSpan,
-    /// The time that a bulk stands for.
+    /// The interval that one bulk covers.
     pub(super) period: SimSpan,
 }
 
@@ -170,7 +171,7 @@ impl Workload {
     /// How many of a partition's `waiting` records reach the broker in the route's period. Those
     /// that are `unsent` leave in full batches.
     pub(super) fn allowance(&self, (waiting, unsent): (f64, f64), route: Route) -> f64 {
-        // A request of librdkafka has one partition, so the partitions take turns.
+        // A librdkafka request carries one partition, so the partitions take turns.
         let share = self.client.java().map_or(route.connection_share, |_| 1.0);
         let full = self.instances * self.batch_records_max * share;
         // Requests grow only once all others wait in the socket, each with one turn's records.
@@ -193,7 +194,7 @@ impl Workload {
         1.0 + rate * self.client.linger().as_seconds()
     }
 
-    /// The same for a request. The Java client's has the batches of all partitions of a broker.
+    /// The records of a request. A Java request carries batches for all partitions on a broker.
     fn per_request(&self, route: Route) -> f64 {
         let share = self.client.java().map_or(1.0, |_| route.connection_share);
         self.per_linger(route.batch_rate / share)
@@ -218,7 +219,8 @@ impl Workload {
         SimSpan::from_millis(millis.max(RETRY_BACKOFF_MIN_MS))
     }
 
-    /// The records of the period are batched as they arrive, and older ones fill their batches.
+    /// Estimates a bulk's batches: new records are batched by linger, and a backlog in full
+    /// batches.
     pub(super) fn batching(&self, records: f64, route: Route) -> Batching {
         let fresh = records.min((route.rate * route.period.as_seconds()).ceil());
         let (backlog, round_trips) = (records - fresh, self.round_trips(route));

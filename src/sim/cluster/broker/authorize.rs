@@ -1,4 +1,4 @@
-//! Which ACLs each request needs.
+//! Broker-side authorization: checks each request against the ACLs that it needs.
 //!
 //! Source: `KafkaApis`, `AuthHelper`.
 
@@ -181,7 +181,7 @@ pub(super) fn request(ctx: &mut Context<'_>, id: RequestId) -> Result<(), ErrorC
     Ok(())
 }
 
-/// What `poll()` throws if a consumer's request is denied.
+/// The exception that `poll()` throws if a consumer's request is denied.
 #[cold]
 pub(super) fn call(ctx: &mut Context<'_>, id: CallId) -> Option<Arc<Exception>> {
     let call = ctx.calls.get(id)?;

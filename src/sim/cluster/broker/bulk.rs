@@ -1,5 +1,5 @@
-//! Bulks of background records at a broker: they wait in the same queues as requests do, and take
-//! the time of all the requests that they stand for.
+//! Broker handling of bulks, the aggregated requests of background clients. A bulk waits in the
+//! same queues as a request, and takes the time of all the requests that it represents.
 
 use super::Space;
 use crate::kafka::settings::{Acks, CompressionType};
@@ -14,7 +14,7 @@ use crate::sim::time::{SimSpan, SimTime};
 /// A larger bulk is stored as several batches, so that fetch limits and segments still apply.
 const STORED_BYTES_MAX: u64 = 1 << 20;
 
-/// What the records of a bulk amount to on their way to the leader.
+/// The batches, requests and bytes in which a bulk's records travel to the leader.
 #[derive(Clone, Copy, Debug)]
 pub(in crate::sim::cluster) struct Batching {
     pub(in crate::sim::cluster) batches: f64,
@@ -32,7 +32,7 @@ pub(in crate::sim::cluster) struct Bulk {
     batches: u32,
     requests: u32,
     pub(in crate::sim::cluster) sent: SimTime,
-    /// When the disk has written it.
+    /// The time at which its disk write completes.
     pub(in crate::sim::cluster) done: SimTime,
     /// How long each of its requests waits for a handler, and then for the disk.
     waits: (SimSpan, SimSpan),
@@ -130,7 +130,7 @@ impl Cluster {
         }
     }
 
-    /// Returns the offset after the bulk, or `None` if its broker refuses it.
+    /// Appends a bulk. Returns the offset after it, or `None` if the broker rejects it.
     pub(in crate::sim::cluster) fn append_bulk(
         &mut self,
         ctx: &mut Context<'_>,
@@ -174,7 +174,7 @@ impl Cluster {
         Some(end)
     }
 
-    /// Counts the responses to a bulk that has waited this long for its followers.
+    /// Updates the request metrics for a bulk that waited `replication` for its followers.
     pub(in crate::sim::cluster) fn complete_bulk(&mut self, bulk: &Bulk, replication: SimSpan) {
         let broker = &mut self.brokers[bulk.broker.index()];
         let total = bulk.waits.0 + bulk.waits.1 + replication;
@@ -186,8 +186,8 @@ impl Cluster {
         broker.meters.total_time.record_many(total, bulk.requests);
     }
 
-    /// Sends a bulk to consumers, and returns when it has left. During `period`, so many
-    /// `connections` fetch once per round trip, and at most once per record.
+    /// Sends a bulk to consumers, and returns the time it leaves the broker. During `period`, each
+    /// of the `connections` fetches once per round trip, with at most one fetch per record.
     pub(in crate::sim::cluster) fn send_bulk(
         &mut self,
         ctx: &mut Context<'_>,

@@ -1,7 +1,7 @@
-//! Brokers clean the compacted logs that they lead.
+//! The broker's log cleaner: periodically compacts the compacted partitions that it leads.
 //!
-//! Source: `LogCleaner.CleanerThread`. Simplification: all brokers look at the same moments, every
-//! `log.cleaner.backoff.ms` at its default; a log whose leader does not serve waits.
+//! Source: `LogCleaner.CleanerThread`. Simplification: all brokers run at the same times, at the
+//! default `log.cleaner.backoff.ms`; a log is skipped while its leader is not serving.
 
 use crate::sim::cluster::Cluster;
 use crate::sim::fact::Fact;
@@ -15,7 +15,7 @@ use crate::sim::time::SimSpan;
 pub(crate) const CLEANER_BACKOFF: SimSpan = SimSpan::from_seconds(15);
 
 impl Cluster {
-    /// The cleaners look for logs that are dirty enough.
+    /// Compacts every log that is dirty enough.
     pub(crate) fn on_log_cleaner(&mut self, ctx: &mut Context<'_>) {
         let next = ctx.now + CLEANER_BACKOFF;
         ctx.queue.push(next, Rank::CONTROLLER, Event::LogCleaner);

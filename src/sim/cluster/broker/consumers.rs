@@ -1,7 +1,7 @@
-//! Requests of consumers at a broker: connections, metadata and offsets.
+//! Broker handling of simulated consumers' connections and requests, such as Metadata and
+//! `ListOffsets`.
 //!
-//! Like all others, a connection has one request in progress at a time: a fetch that waits for
-//! records holds up what comes behind it.
+//! A connection has one request in progress at a time, so a waiting fetch blocks those behind it.
 
 use crate::kafka::error::ErrorCode;
 use crate::kafka::settings::{IsolationLevel, OffsetReset, TopicCreation};
@@ -18,13 +18,13 @@ use crate::sim::runtime::queue::Rank;
 
 /// Bytes of a TCP segment without payload.
 const SEGMENT_BYTES: u32 = 40;
-/// Bytes of a small answer.
+/// Bytes of a small response.
 const SMALL_RESPONSE_BYTES: u32 = 50;
-/// Bytes of a partition in a response about offsets.
+/// Bytes per partition in a `ListOffsets` response.
 const OFFSET_BYTES: u32 = 26;
 
 impl Cluster {
-    /// A consumer's request, or its connection attempt, is there.
+    /// Handles the arrival of a consumer's request or connection attempt.
     pub(crate) fn on_call(&mut self, ctx: &mut Context<'_>, id: CallId) {
         let Some(call) = ctx.calls.get(id) else {
             return;
@@ -59,8 +59,8 @@ impl Cluster {
         }
     }
 
-    /// Closes a broker's ends of the connections of some consumers, and returns which they were;
-    /// nobody is told.
+    /// Closes the broker's end of the selected consumers' connections without notifying them, and
+    /// returns those connections.
     pub fn close_consumers(
         &mut self,
         ctx: &mut Context<'_>,
@@ -76,7 +76,7 @@ impl Cluster {
         closed.iter().map(|socket| socket.key).collect()
     }
 
-    /// A broker's process is gone: what it owed to consumers is lost.
+    /// Drops the pending consumer requests of a broker whose process has ended.
     pub(crate) fn drop_calls(&mut self, ctx: &mut Context<'_>, at: BrokerIndex) {
         self.drop_group_calls(ctx, at);
         for index in self.brokers[at.index()].replica_of.clone() {
@@ -107,7 +107,7 @@ impl Cluster {
         ctx.queue.push(done, Rank::broker(at), event);
     }
 
-    /// A handler is done with a request that it could not serve at once.
+    /// Completes a consumer request that had to wait for a handler.
     pub(crate) fn on_call_handled(
         &mut self,
         ctx: &mut Context<'_>,
@@ -124,7 +124,7 @@ impl Cluster {
         }
     }
 
-    /// A request takes effect.
+    /// Authorizes and executes a consumer request.
     pub(crate) fn handle_call(&mut self, ctx: &mut Context<'_>, id: CallId) {
         if ctx.access.authorizer.is_some()
             && let Some(exception) = authorize::call(ctx, id)
@@ -181,7 +181,7 @@ impl Cluster {
         self.respond_to_consumer(ctx, id, ConsumerResponse::Metadata(image), bytes);
     }
 
-    /// `ListOffsets`: the first offset kept, or the one after the last that is committed.
+    /// Handles `ListOffsets`: the log start offset, or the end of the readable records.
     fn tell_offsets(
         &mut self,
         ctx: &mut Context<'_>,
@@ -210,7 +210,7 @@ impl Cluster {
         self.respond_to_consumer(ctx, id, ConsumerResponse::Offsets(offsets), bytes);
     }
 
-    /// Answers a consumer and reads its connection's next request.
+    /// Responds to a consumer and reads its connection's next request.
     pub(crate) fn respond_to_consumer(
         &mut self,
         ctx: &mut Context<'_>,

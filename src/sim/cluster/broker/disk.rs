@@ -25,7 +25,7 @@ const RECOVERY_WORTH_REPORTING: SimSpan = SimSpan::from_millis(100);
 
 #[derive(Clone, Debug)]
 pub struct Disk {
-    /// Bytes per second; `None` never holds anything up.
+    /// Write throughput in bytes per second; `None` is unlimited.
     pub rate: Option<u64>,
     /// When all queued writes are done.
     pub free_at: SimTime,
@@ -33,12 +33,12 @@ pub struct Disk {
     pub bytes: u64,
     pub space: Space,
     pub(crate) capacity: Capacity,
-    /// Bytes that can be written before usage has to be summed up again.
+    /// Bytes that can be written before disk usage must be recomputed.
     headroom: u64,
     recovery_rate: u64,
     /// The size of the file that `disk full` has left. It is only reported, and refuses no write.
     filler: Option<u64>,
-    /// The time that all writes take, including those that are queued.
+    /// The total time of all writes, including queued ones.
     busy: SimSpan,
     /// When the last uninterrupted run of writes begins.
     busy_from: SimTime,
@@ -67,7 +67,7 @@ impl Disk {
         }
     }
 
-    /// Takes `bytes`, not before `ready`; gives the moment when they are written.
+    /// Queues a write that starts no earlier than `ready`, and returns its completion time.
     pub(super) fn write(&mut self, ready: SimTime, bytes: u64) -> SimTime {
         self.bytes += bytes;
         let Some(rate) = self.rate else {
@@ -105,7 +105,7 @@ fn transfer_time(bytes: u64, rate: u64) -> SimSpan {
 }
 
 impl Cluster {
-    /// The broker's replicas, and what was on its disk before the run.
+    /// Bytes used by the broker's replicas and by data from before the run.
     pub(crate) fn disk_used(&self, at: BrokerIndex) -> u64 {
         let broker = &self.brokers[at.index()];
         let replicas = broker.replica_of.iter();
@@ -135,7 +135,7 @@ impl Cluster {
         self.fill_disk(ctx, at);
     }
 
-    /// Says whether `bytes` more fit. If not, the log directory fails.
+    /// Returns whether `bytes` more fit. If not, the log directory fails.
     #[inline]
     pub(super) fn reserve_space(
         &mut self,
@@ -191,7 +191,7 @@ impl Cluster {
         }
     }
 
-    /// Ends a starting broker whose disk is still full, and says whether it did.
+    /// Kills a starting broker whose disk is still full, and returns whether it did.
     pub(super) fn fails_to_start(&mut self, ctx: &mut Context<'_>, at: BrokerIndex) -> bool {
         let is_full = self.brokers[at.index()].is_full();
         if is_full {
@@ -204,7 +204,7 @@ impl Cluster {
     pub(crate) fn resize_disk(&mut self, ctx: &mut Context<'_>, at: BrokerIndex, size: u64) {
         let (used, filler) = (self.disk_used(at), self.disk_filler(at));
         let disk = &mut self.brokers[at.index()].disk;
-        // A size that the file would fill stands for a new volume, with only Kafka's data.
+        // If the filler file would fill the new size, assume a new volume with only Kafka's data.
         disk.filler = filler.filter(|&it| disk.capacity.size.is_some() && used + it < size);
         (disk.capacity.size, disk.headroom, disk.space) = (Some(size), 0, Space::Free);
         self.has_exit_causes = true;

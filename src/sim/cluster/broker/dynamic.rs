@@ -1,11 +1,11 @@
-//! Dynamic broker configuration.
+//! Dynamic broker configuration: validating changes and applying them to brokers and topics.
 //!
-//! A topic's own word comes first, then the broker's dynamic one, the dynamic default of the
-//! cluster, and the broker's file. A change takes effect with the metadata that brings it.
-//! Source: `DynamicBrokerConfig`, `ConfigurationControlManager`.
+//! Precedence: topic override, per-broker dynamic value, cluster-wide dynamic default, then the
+//! broker's properties file. A change takes effect when the broker applies the metadata. Source:
+//! `DynamicBrokerConfig`, `ConfigurationControlManager`.
 //!
 //! Simplifications: all replicas of a partition have the settings of its leader; replication
-//! throttles apply at once; of the thread counts only `num.io.threads` acts.
+//! throttles apply at once; `num.io.threads` is the only thread count with an effect.
 
 use std::sync::Arc;
 
@@ -22,14 +22,14 @@ use crate::sim::runtime::context::Context;
 /// The dynamic configurations of brokers, as the controller has them.
 #[derive(Clone, Debug)]
 pub(crate) struct Dynamic {
-    /// The default of the cluster, then those of each broker.
+    /// The cluster-wide default, then the overrides of each broker.
     levels: Arc<Vec<Level>>,
-    /// Whether anybody changed one: until then brokers have nothing to apply.
+    /// Whether any has been changed; until then brokers have nothing to apply.
     is_changed: bool,
 }
 
 impl Dynamic {
-    /// Nothing but `min.insync.replicas`, which eligible leader replicas need for the cluster.
+    /// Empty, except for the cluster-wide `min.insync.replicas` that ELR requires.
     pub(crate) fn new(config: &Config) -> Self {
         let mut levels = vec![Level::new(); 1 + config.brokers.len()];
         if let (Eligible::Tracked, Some(first)) = (Eligible::of(config), config.brokers.first()) {
@@ -47,7 +47,7 @@ impl Dynamic {
         self.is_changed = true;
     }
 
-    /// What a file says, with what counts before it.
+    /// The properties in `file`, overridden by the dynamic configuration.
     fn over(
         &self,
         file: &[(String, String)],
@@ -64,7 +64,7 @@ fn place(broker: Option<BrokerIndex>) -> usize {
     broker.map_or(0, |broker| 1 + broker.index())
 }
 
-/// What checked keys come to.
+/// Parses properties that have already been validated.
 fn settings(config: &Config, mut pairs: Vec<(String, String)>) -> BrokerSettings {
     pairs.retain(|(name, _)| broker::find(name).is_some());
     let checked = broker::validate(config.kafka, &pairs);
@@ -77,7 +77,7 @@ impl Cluster {
         &self.dynamic.levels[place(broker)]
     }
 
-    /// Why a tool gets no response from a broker; a real one tries for a while first.
+    /// Fails with an admin tool's timeout if the broker is not serving. A real tool retries first.
     pub fn check_answers(&self, broker: BrokerIndex) -> Result<(), String> {
         if self.brokers[broker.index()].is_serving() {
             return Ok(());
@@ -85,7 +85,7 @@ impl Cluster {
         Err("TimeoutException: Timed out waiting for a node assignment.".to_owned())
     }
 
-    /// Whether changes that are sound in themselves can be made now; if not, the exception.
+    /// Checks well-formed changes against the cluster's state. The error is the exception text.
     pub fn check_broker(
         &self,
         config: &Config,
@@ -116,7 +116,7 @@ impl Cluster {
             .map_err(|text| format!("InvalidRequestException: {text}"))
     }
 
-    /// Makes changes that [`Cluster::check_broker`] has let pass.
+    /// Applies changes that [`Cluster::check_broker`] has accepted.
     pub fn set_broker(
         &mut self,
         ctx: &mut Context<'_>,
@@ -147,7 +147,7 @@ impl Cluster {
         self.publish(ctx, image);
     }
 
-    /// Sets or removes both replication throttles of some brokers. One that is down keeps its own.
+    /// Sets or removes both replication throttles of these brokers, skipping any not serving.
     pub(crate) fn set_throttle_rates(&mut self, brokers: &[BrokerIndex], rate: Option<u64>) {
         let change = |key: &ConfigKey| (key.name.to_owned(), rate.map(|it| it.to_string()));
         let changes: Vec<_> = THROTTLES.iter().map(change).collect();
@@ -170,8 +170,7 @@ impl Cluster {
         }
     }
 
-    /// A broker has the latest metadata: so it has the latest configuration, and so have the
-    /// partitions that it leads.
+    /// Applies the latest dynamic configuration to a broker and the partitions that it leads.
     pub(crate) fn apply_configs(&mut self, config: &Config, at: BrokerIndex) {
         if !self.dynamic.is_changed {
             return;
@@ -194,7 +193,7 @@ impl Cluster {
         }
     }
 
-    /// What topics get that do not say otherwise, under this leader.
+    /// The defaults for settings that a topic does not override, under this leader.
     pub(crate) fn log_defaults(
         &self,
         config: &Config,
@@ -211,7 +210,7 @@ impl Cluster {
         }
     }
 
-    /// What was set on a topic, and these defaults for the rest.
+    /// A topic's overrides, applied on top of `defaults`.
     pub(crate) fn settings_over(
         &self,
         config: &Config,

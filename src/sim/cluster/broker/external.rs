@@ -1,4 +1,5 @@
-//! Consumer requests of real clients, which arrive on a producer connection.
+//! Broker handling of fetch and group requests from real (external) clients, which arrive on a
+//! simulated producer's connection.
 
 use crate::kafka::error::ErrorCode;
 use crate::sim::cluster::Cluster;
@@ -10,7 +11,7 @@ use crate::sim::runtime::context::Context;
 use crate::sim::runtime::network::Lane;
 
 impl Cluster {
-    /// Turns the request into a call, and handles that.
+    /// Converts the request into a consumer call, and handles it.
     pub(super) fn on_external_call(
         &mut self,
         ctx: &mut Context<'_>,
@@ -51,7 +52,7 @@ impl Cluster {
         }
     }
 
-    /// Ends a call, and responds to the request that it came in.
+    /// Completes a call, and responds to the request that carried it.
     pub(super) fn respond_to_external(
         &mut self,
         ctx: &mut Context<'_>,
@@ -74,8 +75,8 @@ impl Cluster {
         self.answer(ctx, at, id, bytes);
     }
 
-    /// From now on the partition holds real records. They can be fetched only while their batches
-    /// are remembered, and the cleaner does not know their keys.
+    /// Marks the partition as holding real records. It retains their batches so that they can be
+    /// fetched, and is no longer compacted, since the cleaner does not know their keys.
     pub(crate) fn keep_batches(&mut self, index: PartitionIndex, producer: ProducerIndex) {
         if !self.partitions()[index.index()].log.has_real_records() {
             let partition = &mut self.partitions[index.index()];

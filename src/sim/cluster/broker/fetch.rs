@@ -1,8 +1,8 @@
-//! Consumers' Fetch requests: reading, waiting for records and responding.
+//! Broker handling of consumers' Fetch requests: reading, waiting for records and responding.
 //!
 //! Source: `KafkaApis.handleFetchRequest`, `DelayedFetch`, `ReplicaManager.fetchMessages`.
 //!
-//! Simplification: reading takes no time at the disk, however old the records are.
+//! Simplification: reads take no disk time, however old the records are.
 
 use crate::kafka::error::ErrorCode;
 use crate::kafka::settings::{FetchSettings, IsolationLevel};
@@ -25,7 +25,7 @@ const FETCH_RESPONSE_BYTES: u32 = 60;
 const FETCH_RESPONSE_PARTITION_BYTES: u32 = 45;
 
 impl Cluster {
-    /// A fetch gets its response at once if it finds enough or must not wait.
+    /// Handles a fetch. It completes at once if `fetch.min.bytes` is met or the maximum wait is 0.
     pub(super) fn on_consumer_fetch(&mut self, ctx: &mut Context<'_>, id: CallId) {
         self.sweep_fetch_sessions(ctx.calls);
         let Some((wire, _)) = fetch_of(ctx.calls, id) else {
@@ -55,8 +55,8 @@ impl Cluster {
         expire_after(ctx, (wire.broker(), id), wait_ms);
     }
 
-    /// Fills a fetch with what there is within its limits. Returns whether that is enough for a
-    /// response.
+    /// Fills a fetch with the available records, within its limits. Returns whether the response
+    /// can be sent.
     fn read(&mut self, session: u32, fetch: &mut Fetch) -> bool {
         self.fetch_sessions.note_changes(&mut self.partitions);
         fetch.parts.clear();
@@ -85,7 +85,7 @@ impl Cluster {
         is_refused || available >= u64::from(limits.min_bytes)
     }
 
-    /// The high watermark of a partition moved, or its leader is gone: waiting fetches may be done.
+    /// Retries the waiting fetches after the high watermark has moved or the leader has resigned.
     pub(crate) fn wake_fetches(&mut self, ctx: &mut Context<'_>, index: PartitionIndex) {
         self.fetch_sessions.note_changes(&mut self.partitions);
         if !self.fetch_sessions.has_wakeable() {
@@ -101,7 +101,7 @@ impl Cluster {
         }
     }
 
-    /// `fetch.max.wait.ms` is over: the fetch gets what there is.
+    /// Responds with the available records when `fetch.max.wait.ms` expires.
     pub(crate) fn on_fetch_expired(&mut self, ctx: &mut Context<'_>, id: CallId) {
         let Some((wire, fetch)) = fetch_of(ctx.calls, id) else {
             return;
@@ -137,7 +137,7 @@ impl Cluster {
         self.respond_to_consumer(ctx, id, ConsumerResponse::Nothing, bytes);
     }
 
-    /// Now and then, frees the sessions of closed connections.
+    /// Occasionally frees the sessions of closed connections.
     pub(super) fn sweep_fetch_sessions(&mut self, calls: &Calls) {
         self.fetch_sessions.sweep(|wire, parked| {
             let sockets = &mut self.brokers[wire.broker().index()].consumers;

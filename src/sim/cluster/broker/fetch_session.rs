@@ -19,11 +19,11 @@ pub(crate) struct FetchSessions {
     sessions: Pool<Session>,
     /// By partition.
     watches: Vec<Watch>,
-    /// Sessions with a parked fetch and unread partitions. Without any, there is nobody to wake.
+    /// The number of sessions with a parked fetch and unread partitions. At 0, waking is skipped.
     wakeable: usize,
     /// Fetches that have been parked so far.
     parks: u64,
-    /// How many sessions make the next sweep due.
+    /// The session count above which the next sweep runs.
     sweep_at: usize,
 }
 
@@ -32,11 +32,11 @@ pub(crate) struct FetchSessions {
 struct Session {
     wire: ConnectionId,
     limits: FetchSettings,
-    /// The fetch that waits, and the number of its parking.
+    /// The waiting fetch, with the value of `parks` when it was parked.
     parked: Option<(u64, CallId)>,
     /// Whether it counts in `wakeable`.
     is_wakeable: bool,
-    /// The turns of the previous and of the current fetch.
+    /// The consumer's turn numbers of the previous and the current fetch.
     turns: (u64, u64),
     /// The slots of members in [`State::Unread`].
     unread: SmallVec<[u32; 4]>,
@@ -50,14 +50,14 @@ struct Member {
     state: State,
     from: u64,
     epoch: i32,
-    /// The turn of the fetch with which it joined, and its order in that one.
+    /// The turn of the fetch that added the partition, and its order in that fetch.
     joined: u64,
     order: (u64, u32),
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum State {
-    /// The consumer has a response for it, and has not asked again.
+    /// Returned in a response, and not requested again yet.
     Left,
     /// A read would find nothing.
     CaughtUp,
@@ -68,17 +68,17 @@ enum State {
 #[derive(Clone, Debug, Default)]
 #[repr(align(64))]
 struct Watch {
-    /// What they have been told about it.
+    /// The partition state that the sessions last saw.
     seen: Option<Readable>,
     /// Session and slot.
     readers: SmallVec<[(u32, u32); 2]>,
 }
 
-/// All that decides whether a consumer at the end of a partition has anything to read: the leader,
-/// its epoch, the log start offset, the last stable offset and the high watermark.
+/// The state that decides whether a caught-up consumer has anything to read: the leader, its epoch,
+/// the log start offset, the last stable offset and the high watermark.
 type Readable = ((BrokerIndex, u32), u64, u64, u64);
 
-/// `None` without a single leader.
+/// `None` unless the partition has exactly one leader.
 fn readable(partition: &Partition) -> Option<Readable> {
     let leader = partition.serving.filter(|_| partition.stale.is_empty())?;
     let (start, stable) = (partition.log.start_offset(), partition.last_stable_offset());
@@ -86,7 +86,7 @@ fn readable(partition: &Partition) -> Option<Readable> {
 }
 
 impl Session {
-    /// Keeps the count of wakeable sessions right after a change.
+    /// Updates the count of wakeable sessions after a change.
     fn recount(&mut self, wakeable: &mut usize) {
         *wakeable -= usize::from(self.is_wakeable);
         self.is_wakeable = self.parked.is_some() && !self.unread.is_empty();
@@ -192,7 +192,7 @@ impl FetchSessions {
         }
     }
 
-    /// Marks what has changed since the last call as unread.
+    /// Marks the partitions that have changed since the last call as unread.
     pub(super) fn note_changes(&mut self, partitions: &mut Partitions) {
         for (index, partition) in partitions.drain_changed() {
             let Some(watch) = self.watches.get_mut(index) else {
@@ -214,8 +214,8 @@ impl FetchSessions {
         }
     }
 
-    /// Passes the unread partitions to `read` in the order of the fetch. It returns whether the
-    /// consumer is at the end of the partition.
+    /// Passes the unread partitions to `read` in fetch order. `read` returns whether the consumer
+    /// is at the end of the partition.
     pub(super) fn visit(
         &mut self,
         index: u32,
@@ -266,7 +266,7 @@ impl FetchSessions {
         parked
     }
 
-    /// The fetch is over, and the partitions of its response leave.
+    /// Ends the fetch, and marks the partitions in its response as [`State::Left`].
     pub(super) fn complete(&mut self, index: u32, parts: &[FetchPart]) {
         let session = &mut self.sessions[index];
         session.parked = None;

@@ -1,4 +1,4 @@
-//! Producer connections, request handling and the produce purgatory.
+//! The broker's request path for producers: connections, request handlers and produce purgatory.
 //!
 //! Source: `SocketServer.Processor`, `KafkaApis.handleProduceRequest`, `ReplicaManager`,
 //! `DelayedProduce`.
@@ -31,7 +31,7 @@ use crate::sim::time::SimSpan;
 const SEGMENT_BYTES: u32 = 40;
 
 impl Cluster {
-    /// A client wants a connection.
+    /// Accepts or refuses a producer's connection attempt.
     pub(crate) fn on_connect(&mut self, ctx: &mut Context<'_>, at: BrokerIndex, channel: Channel) {
         let broker = &mut self.brokers[at.index()];
         if matches!(broker.process, Process::Down | Process::Starting) {
@@ -42,7 +42,7 @@ impl Cluster {
         send(ctx, at, Message::Accepted(channel), SEGMENT_BYTES);
     }
 
-    /// Closes the broker's end: what nobody has read is gone, and the request in progress goes on.
+    /// Closes the broker's end. Unread requests are dropped; the one in progress continues.
     fn close(&mut self, ctx: &mut Context<'_>, at: BrokerIndex, channel: Channel) {
         let broker = &mut self.brokers[at.index()];
         for request in broker.producers.close(channel) {
@@ -51,7 +51,7 @@ impl Cluster {
         }
     }
 
-    /// A request is in the socket buffer.
+    /// Handles the arrival of a request in the socket buffer.
     pub(crate) fn on_request(&mut self, ctx: &mut Context<'_>, at: BrokerIndex, id: RequestId) {
         let request = ctx.requests.get_mut(id);
         request.arrived = ctx.now;
@@ -102,7 +102,7 @@ impl Cluster {
         ctx.queue.push(done, Rank::broker(at), event);
     }
 
-    /// Handler and disk are done: the request takes effect.
+    /// Executes a request once its handler time and disk write have elapsed.
     pub(crate) fn on_request_handled(
         &mut self,
         ctx: &mut Context<'_>,
@@ -155,7 +155,7 @@ impl Cluster {
         self.answer(ctx, at, id, bytes);
     }
 
-    /// Bytes of a response about these topics.
+    /// Bytes of a Metadata response for these topics.
     pub(crate) fn metadata_bytes(
         &self,
         config: &Config,
@@ -185,7 +185,7 @@ impl Cluster {
         metadata_response_bytes(brokers, &topics).saturating_add(rack_bytes)
     }
 
-    /// The high watermark of a partition moved, or its leader is gone: requests may be done.
+    /// Completes waiting requests after the high watermark has moved or the leader has resigned.
     pub(crate) fn check_purgatory(&mut self, ctx: &mut Context<'_>, index: PartitionIndex) {
         self.wake_fetches(ctx, index);
         if self.transactions.waits_for_replicas() {
@@ -212,7 +212,7 @@ impl Cluster {
         }
     }
 
-    /// The same at a leader that does not know that it was deposed.
+    /// Like `check_purgatory`, for a stale leader that does not know it was replaced.
     pub(crate) fn check_stale_purgatory(
         &mut self,
         ctx: &mut Context<'_>,
@@ -232,7 +232,7 @@ impl Cluster {
         }
     }
 
-    /// A deposed leader hears of it: all who wait at it do, too.
+    /// Makes a stale leader step down, and fails the requests that wait at it.
     pub(crate) fn end_stale_leadership(
         &mut self,
         ctx: &mut Context<'_>,
@@ -249,8 +249,8 @@ impl Cluster {
         self.wake_fetches(ctx, index);
     }
 
-    /// `timeoutMs` of an acks=all request is over: what is not replicated is reported as such and
-    /// stays in the log.
+    /// Expires an `acks=all` request after its `timeoutMs`. Unreplicated batches fail with
+    /// `REQUEST_TIMED_OUT` but stay in the log.
     pub(crate) fn on_purgatory_expired(&mut self, ctx: &mut Context<'_>, id: RequestId) {
         if !ctx.requests.is_live(id) || ctx.requests.get(id).waiting == 0 {
             return;
@@ -300,7 +300,7 @@ impl Cluster {
         self.answer(ctx, at, id, bytes);
     }
 
-    /// acks=0: no response; a refusal closes the connection, which is all that the client notices.
+    /// Completes an `acks=0` request. There is no response; an error closes the connection.
     pub(crate) fn finish_unanswered(
         &mut self,
         ctx: &mut Context<'_>,
@@ -377,8 +377,8 @@ impl Cluster {
         self.unmute(ctx, (at, throttle_ms), channel);
     }
 
-    /// A request is done: the next one of its connection is read, at once or, from a client over
-    /// its quota, when it was throttled for long enough (KIP-219).
+    /// Reads the connection's next request: at once, or after the throttle time if the client
+    /// exceeded its quota (KIP-219).
     fn unmute(
         &mut self,
         ctx: &mut Context<'_>,
@@ -398,7 +398,7 @@ impl Cluster {
         }
     }
 
-    /// Reads a connection again.
+    /// Starts the connection's next request, if there is one.
     pub(crate) fn read_next(&mut self, ctx: &mut Context<'_>, at: BrokerIndex, channel: Channel) {
         if let Some(next) = self.brokers[at.index()]
             .producers
@@ -409,7 +409,7 @@ impl Cluster {
     }
 }
 
-/// Whom a broker knows to lead a partition in its place.
+/// The partition's leader and epoch in this broker's metadata, if that is another broker.
 fn current_leader(
     image: &Image,
     at: BrokerIndex,
@@ -420,17 +420,17 @@ fn current_leader(
     Some((leader, state.epoch))
 }
 
-/// How a batch in purgatory ends.
+/// The outcome of a batch in purgatory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum End {
     /// Its records are committed.
     Committed,
-    /// With an error.
+    /// It failed with this error.
     Failed(ErrorCode),
 }
 
-/// Whether a waiting batch is done: its records are committed, and as many replicas are in sync as
-/// that takes (`DelayedProduce`).
+/// The outcome of a waiting batch once the high watermark has passed it: an error if the ISR is
+/// below its minimum (`DelayedProduce`).
 fn committed(waiting: &Waiting, high_watermark: u64, has_enough: bool) -> Option<End> {
     let is_committed = high_watermark >= waiting.required_offset;
     is_committed.then_some(if has_enough {
@@ -440,7 +440,7 @@ fn committed(waiting: &Waiting, high_watermark: u64, has_enough: bool) -> Option
     })
 }
 
-/// Takes what is done out of a purgatory; gives the requests that wait for nothing else.
+/// Removes completed batches from a purgatory, and returns the requests that are now complete.
 fn leave(
     ctx: &mut Context<'_>,
     purgatory: &mut Purgatory,

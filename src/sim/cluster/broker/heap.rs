@@ -1,4 +1,4 @@
-//! Heap pressure from producer state.
+//! Broker heap pressure from producer state: GC pauses and out-of-memory crashes.
 //!
 //! An approximation, not a model of a garbage collector: live data is a fixed base plus a fixed
 //! size per producer id and replica. Above [`PRESSURE_FROM`] of the heap, handlers pause for a

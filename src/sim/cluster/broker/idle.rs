@@ -1,4 +1,4 @@
-//! The broker's `connections.max.idle.ms`.
+//! The broker's closing of client connections that are idle for `connections.max.idle.ms`.
 //!
 //! Source: `Selector.maybeCloseOldestConnection`.
 

@@ -1,14 +1,13 @@
-//! ISR shrinks and expansions, and `AlterPartition`.
+//! ISR shrinks and expansions: the leader's `AlterPartition` requests and the controller's checks.
 //!
-//! A leader proposes a whole new ISR. One request of each broker is in flight, with all partitions
-//! that waited for it; until the response is there a partition's ISR cannot change again, and a
-//! replica that is on its way in or out counts as a member.
-//! Source: `Partition.maybeShrinkIsr`, `maybeExpandIsr`, `AlterPartitionManager`,
-//! `ReplicationControlManager.alterPartition`.
+//! A leader proposes a whole new ISR. Each broker has one request in flight, with all queued
+//! partitions. Until the response arrives, a partition's ISR cannot change again, and a replica
+//! that is joining or leaving counts as a member. Source: `Partition.maybeShrinkIsr`,
+//! `maybeExpandIsr`, `AlterPartitionManager`, `ReplicationControlManager.alterPartition`.
 //!
-//! Simplifications: who has caught up joins when the leader hears that it is alive, where a real
-//! leader looks at the next fetch; a leader that cannot reach the controller looks again after
-//! [`REACH_AGAIN`], where a real one repeats its request until it is answered.
+//! Simplifications: a caught-up follower is added when the leader learns that it is unfenced, where
+//! a real leader checks on the next fetch; a leader that cannot reach the controller checks again
+//! after [`REACH_AGAIN`], where a real one retries its request until it gets a response.
 
 use crate::sim::cluster::Cluster;
 use crate::sim::cluster::controller::change::Change;
@@ -19,33 +18,32 @@ use crate::sim::runtime::event::Event;
 use crate::sim::runtime::queue::Rank;
 use crate::sim::time::SimSpan;
 
-/// How long a leader waits that could not reach the controller.
+/// The backoff of a leader that could not reach the controller.
 const REACH_AGAIN: SimSpan = SimSpan::from_millis(100);
 
-/// A request that no controller answered is repeated (`AlterPartitionManager`).
+/// The retry backoff while there is no active controller (`AlterPartitionManager`).
 const REQUEST_AGAIN: SimSpan = SimSpan::from_millis(50);
 
-/// What a leader wants of an ISR.
+/// The kind of ISR change that a leader proposes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum IsrChange {
-    /// Who fell behind leaves.
+    /// Remove the lagging followers.
     Shrink,
-    /// Who has caught up joins.
+    /// Add the followers that have caught up.
     Expand,
 }
 
 /// A broker's requests to change ISRs.
 #[derive(Clone, Debug, Default)]
 pub struct IsrRequests {
-    /// Partitions in the request in flight; none if there is no request.
+    /// The proposals in the request in flight; empty if there is none.
     sent: Vec<Proposal>,
-    /// Partitions that go with the next one.
+    /// The proposals queued for the next request.
     waiting: Vec<Proposal>,
-    /// Whether the broker will look again because it could not reach the controller.
+    /// Whether a new check is scheduled because the controller was unreachable.
     again: Again,
 }
 
-/// Whether something is planned.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 enum Again {
     #[default]
@@ -53,7 +51,7 @@ enum Again {
     Planned,
 }
 
-/// What a leader proposes for one partition.
+/// A leader's proposed ISR for one partition.
 #[derive(Clone, Debug)]
 struct Proposal {
     partition: PartitionIndex,
@@ -92,8 +90,7 @@ impl Cluster {
         }
     }
 
-    /// The leader looks who is in sync, and asks the controller for another ISR if that is
-    /// somebody else than before.
+    /// Computes the new ISR at the leader, and proposes it to the controller if it differs.
     pub(crate) fn propose_isr(
         &mut self,
         ctx: &mut Context<'_>,
@@ -142,7 +139,7 @@ impl Cluster {
         }
     }
 
-    /// A broker that could not reach the controller looks whom it would have asked for.
+    /// Retries the ISR expansions of a broker that could not reach the controller.
     pub(crate) fn on_isr_look(&mut self, ctx: &mut Context<'_>, at: BrokerIndex, incarnation: u32) {
         let broker = &mut self.brokers[at.index()];
         if broker.incarnation != incarnation {
@@ -160,7 +157,7 @@ impl Cluster {
         }
     }
 
-    /// The ISR without those that fell behind.
+    /// The ISR without the lagging followers.
     fn without_laggards(
         &self,
         ctx: &Context<'_>,
@@ -178,8 +175,8 @@ impl Cluster {
             .collect()
     }
 
-    /// The ISR with those that have caught up with the high watermark and with the beginning of
-    /// the leader's epoch, and are alive.
+    /// The ISR plus the live followers that have reached both the high watermark and the start
+    /// offset of the leader epoch.
     fn with_caught_up(&self, at: BrokerIndex, index: PartitionIndex) -> Vec<BrokerIndex> {
         let partition = &self.partitions[index.index()];
         let broker = &self.brokers[at.index()];
@@ -212,7 +209,7 @@ impl Cluster {
         ctx.queue.push(arrives, Rank::broker(at), event);
     }
 
-    /// A broker's proposals reach the controller.
+    /// Handles a broker's `AlterPartition` request at the controller.
     pub(crate) fn on_alter_partition(
         &mut self,
         ctx: &mut Context<'_>,
@@ -258,7 +255,7 @@ impl Cluster {
     }
 
     /// The controller's checks (`validateAlterPartitionData`): the broker leads in that epoch, and
-    /// whoever shall join is a live replica.
+    /// every added broker is an active, assigned replica.
     fn may_be_isr(&self, image: &Image, at: BrokerIndex, proposal: &Proposal) -> bool {
         let state = image.partition(proposal.partition);
         let partition = &self.partitions[proposal.partition.index()];
@@ -272,8 +269,8 @@ impl Cluster {
             })
     }
 
-    /// The controller's answer reaches the leader: what it confirmed holds, and partitions that
-    /// waited meanwhile are asked for.
+    /// Handles the `AlterPartition` response at the leader: applies the confirmed ISRs, and sends
+    /// the proposals queued meanwhile.
     pub(crate) fn on_isr_altered(
         &mut self,
         ctx: &mut Context<'_>,

@@ -1,4 +1,5 @@
-//! Tracks appended keys in topics with `history = "records"`.
+//! Record keys at the leader: tracks the partitions to which each key is appended (in topics with
+//! `history = "records"`), and detects null keys for compacted topics.
 
 use std::sync::Arc;
 
@@ -9,7 +10,7 @@ use crate::sim::runtime::context::Context;
 use crate::sim::runtime::queue::Rank;
 use crate::sim::tracking::key_places::KeyPosition;
 
-/// Notes where the keys of a batch are now, and says which ones are on several partitions.
+/// Records the position of each key in a batch, and reports keys found on several partitions.
 pub(crate) fn remember_keys(
     ctx: &mut Context<'_>,
     (at, base_offset): (BrokerIndex, u64),
@@ -48,8 +49,8 @@ pub(crate) fn remember_keys(
     }
 }
 
-/// Whether a batch has a record without a key, which a compacted topic does not take
-/// (`LogValidator`: the whole batch is refused).
+/// Whether a batch has a record without a key, for which a compacted topic rejects the whole batch
+/// (`LogValidator`).
 pub(crate) fn lacks_key(ctx: &Context<'_>, producer: ProducerIndex, part: &Part) -> bool {
     let mut ordinals = part.first_ordinal..part.first_ordinal + u64::from(part.records);
     ordinals.any(|ordinal| {

@@ -2,8 +2,8 @@
 //!
 //! Source: `ReplicaManager.applyDelta`, `Partition.makeLeader` and `makeFollower`.
 //!
-//! A new leader keeps its whole log, records above its high watermark too; its high watermark is
-//! the one that it knew as a follower. How far its followers are it learns from their fetches.
+//! A new leader keeps its whole log, including records above the high watermark, and starts from
+//! the high watermark it knew as a follower. It learns its followers' offsets from their fetches.
 
 use crate::sim::cluster::Cluster;
 use crate::sim::cluster::broker::isr::IsrChange;
@@ -103,7 +103,7 @@ impl Cluster {
         });
     }
 
-    /// A broker that led learns that it does not: all who wait hear it.
+    /// Ends a broker's leadership, if any, and fails the requests that wait at it.
     fn step_down(&mut self, ctx: &mut Context<'_>, at: BrokerIndex, index: PartitionIndex) {
         let partition = &mut self.partitions[index.index()];
         if partition.is_led_by(at) {
@@ -114,7 +114,7 @@ impl Cluster {
         }
     }
 
-    /// Takes leadership: the partition's log is this replica's, and followers fetch from here.
+    /// Makes a broker the leader: its replica becomes the partition's log.
     fn make_leader(
         &mut self,
         ctx: &mut Context<'_>,
@@ -122,7 +122,7 @@ impl Cluster {
         (index, isr): (PartitionIndex, &[BrokerIndex]),
     ) {
         let partition = &mut self.partitions[index.index()];
-        // Who never heard of its fall goes on with what waits at it.
+        // A stale leader that is re-elected keeps the requests in its purgatory.
         let waiting = partition.step_down(at).map(|leader| leader.purgatory);
         if partition.serving.is_some_and(|(leader, _)| leader != at) {
             partition.depose();
@@ -142,7 +142,7 @@ impl Cluster {
         for replica in &mut partition.replicas {
             let is_self = replica.broker == at;
             if is_self {
-                // What it fetched before and is still on its way does not count.
+                // Ignore any fetch response still in flight from its time as a follower.
                 replica.source = Source::Nobody;
             }
             replica.known_end_offset = is_self.then_some(end_offset);
@@ -156,13 +156,13 @@ impl Cluster {
         self.load_transactions(ctx, at, index);
     }
 
-    /// Cuts a log where no replica reaches further, and says which records are gone.
+    /// Truncates a log at an offset that no replica exceeds, and reports the lost records.
     pub(crate) fn cut_log(&mut self, ctx: &mut Context<'_>, index: PartitionIndex, offset: u64) {
         let gone = self.partitions[index.index()].truncate(offset);
         say_truncated(ctx, index, gone);
     }
 
-    /// A broker's process is gone, and its leaderships with it.
+    /// Drops all leaderships of a broker whose process has ended.
     pub(crate) fn resign_leadership(&mut self, at: BrokerIndex) {
         for index in self.brokers[at.index()].replica_of.clone() {
             let partition = &mut self.partitions[index.index()];
@@ -174,7 +174,7 @@ impl Cluster {
     }
 }
 
-/// Says which records are gone.
+/// Emits the fact, traces and flows for truncated records.
 fn say_truncated(ctx: &mut Context<'_>, partition: PartitionIndex, gone: Vec<LogBatch>) {
     let Some(first) = gone.first() else { return };
     let records = gone.iter().map(|batch| u64::from(batch.records)).sum();
@@ -207,7 +207,7 @@ fn say_truncated(ctx: &mut Context<'_>, partition: PartitionIndex, gone: Vec<Log
     }
 }
 
-/// Records that a deposed leader took are in the partition after all: it leads again.
+/// Emits a stale leader's records as appended, because that broker has been re-elected.
 fn say_restored(
     ctx: &mut Context<'_>,
     (at, partition): (BrokerIndex, PartitionIndex),

@@ -20,16 +20,16 @@ use crate::sim::runtime::event::{Channel, Event, Message};
 use crate::sim::runtime::queue::Rank;
 use crate::sim::time::{SimSpan, SimTime};
 
-/// The broker asks again this long after it wanted to shut down (`BrokerLifecycleManager`).
+/// The heartbeat delay of a broker that has requested shutdown (`BrokerLifecycleManager`).
 const SHUTDOWN_POLL: SimSpan = SimSpan::from_millis(50);
 /// From the start of a process to its registration: JVM, log loading after a clean shutdown. An
 /// estimate; real brokers take seconds.
 const STARTING: SimSpan = SimSpan::from_seconds(3);
-/// Injected errors that wait for one partition at most.
+/// The most errors that one command can inject for a partition.
 const INJECTED_MAX: u32 = 100_000;
 
 impl Cluster {
-    /// A command befalls a broker. What it finds nothing to act on is said in words.
+    /// Applies a fault command to a broker. The error explains why it had no effect.
     pub fn on_fault(
         &mut self,
         ctx: &mut Context<'_>,
@@ -73,8 +73,8 @@ impl Cluster {
         ctx.fact(Rank::broker(broker), Fact::BrokerChanged { broker, state });
     }
 
-    /// The process dies: connections are reset, what it had in hand is forgotten. The controller
-    /// will notice when its session ends.
+    /// Crashes the process: connections are reset and requests in progress are dropped. The
+    /// controller notices only when the broker's session expires.
     pub(super) fn kill(&mut self, ctx: &mut Context<'_>, at: BrokerIndex, lose_tail_records: u64) {
         self.end_process(ctx, at);
         self.lose_controller(ctx, at);
@@ -154,8 +154,8 @@ impl Cluster {
         }
     }
 
-    /// Closes a broker's ends of the connections of some producers: what it had read of them and
-    /// nobody took in hand is gone. Returns which they were; nobody is told.
+    /// Closes the broker's end of the selected producers' connections without notifying them, and
+    /// returns those connections. Their unread requests are dropped.
     pub fn close_connections(
         &mut self,
         ctx: &mut Context<'_>,
@@ -171,7 +171,7 @@ impl Cluster {
         closed.iter().map(|socket| socket.key).collect()
     }
 
-    /// Requests in purgatory die with their broker.
+    /// Drops the requests in a dead broker's purgatories.
     fn leave_all_purgatories(&mut self, ctx: &mut Context<'_>, at: BrokerIndex) {
         for index in self.brokers[at.index()].replica_of.clone() {
             let partition = &self.partitions[index.index()];
@@ -192,7 +192,7 @@ impl Cluster {
         }
     }
 
-    /// Unflushed records at the end of a dead broker's log are gone with the machine.
+    /// Drops the last `records` of a crashed broker's replica, as unflushed data.
     fn lose_tail(
         &mut self,
         ctx: &mut Context<'_>,
@@ -228,7 +228,7 @@ impl Cluster {
         } // Else its heartbeats ask for it once somebody answers.
     }
 
-    /// The controller lets a broker shut down: others lead what it led.
+    /// Begins a controlled shutdown at the controller, which moves the broker's leaderships.
     pub(crate) fn transfer_leadership(&mut self, ctx: &mut Context<'_>, at: BrokerIndex) {
         self.controller.begin_controlled_shutdown(at);
         let mut image = self.controller.image().clone();
@@ -249,7 +249,7 @@ impl Cluster {
         );
     }
 
-    /// Everybody else has applied the new leaders: the process may exit.
+    /// Ends the process after a controlled shutdown, once the new leaders are in place.
     pub(crate) fn on_shutdown_done(
         &mut self,
         ctx: &mut Context<'_>,
@@ -272,7 +272,7 @@ impl Cluster {
         self.restart_if_wanted(ctx, at);
     }
 
-    /// The process goes on where it was: with everything that its kernel took meanwhile.
+    /// Resumes a paused process, which handles everything that arrived meanwhile.
     fn resume(&mut self, ctx: &mut Context<'_>, at: BrokerIndex) {
         let broker = &mut self.brokers[at.index()];
         broker.process = Process::Up;
@@ -281,7 +281,7 @@ impl Cluster {
         let calls = std::mem::take(&mut broker.stalled_calls);
         let incarnation = broker.incarnation;
         if broker.heartbeats == Heartbeats::Stopped {
-            // The one that was in flight is answered; the next follows after the usual interval.
+            // The heartbeat in flight completes; the next follows after the usual interval.
             broker.heartbeats = Heartbeats::Regular;
             let interval = broker.settings.controller.broker_heartbeat_interval_ms;
             let next = ctx.now + SimSpan::from_millis(interval.max(1));
@@ -305,8 +305,8 @@ impl Cluster {
         self.wake_fetchers(ctx, at);
     }
 
-    /// A new process starts. It cannot register while the controller thinks that the previous one
-    /// lives (`DUPLICATE_BROKER_REGISTRATION`).
+    /// Starts a new process. It cannot register until the previous one's session has expired
+    /// (`DUPLICATE_BROKER_REGISTRATION`).
     fn start(&mut self, ctx: &mut Context<'_>, at: BrokerIndex) {
         let broker = &mut self.brokers[at.index()];
         broker.process = Process::Starting;
@@ -325,7 +325,7 @@ impl Cluster {
         if broker.last_end == LastEnd::Crash && !broker.is_full() {
             registered += self.recover_logs(ctx, at);
         }
-        // It asks again every heartbeat interval.
+        // Registration is retried every heartbeat interval.
         while is_known && registered < last + session {
             registered += heartbeat;
         }
@@ -337,7 +337,7 @@ impl Cluster {
         self.say(ctx, at);
     }
 
-    /// Registration is through: the broker catches up with metadata and is unfenced.
+    /// Attempts registration. On success the broker catches up with metadata and is unfenced.
     pub(crate) fn on_registration(
         &mut self,
         ctx: &mut Context<'_>,
@@ -352,7 +352,7 @@ impl Cluster {
         let last = self.controller.last_heartbeat(at);
         let is_known = self.controller.fencing(at) == Fencing::Unfenced;
         if !self.is_controlled(ctx) || is_known && ctx.now < last + session {
-            // Nobody takes it, or another controller that believes in its earlier process.
+            // No controller is active, or a new one still holds a session for the earlier process.
             let interval = SimSpan::from_millis(settings.broker_heartbeat_interval_ms.max(1));
             let event = Event::Registration {
                 broker: at,
@@ -383,9 +383,8 @@ impl Cluster {
         ctx.log_broker(at, BrokerEvent::Started);
     }
 
-    /// The controller takes a new process for a broker: it is fenced at first. One that did not
-    /// shut down in order may have lost what it had not flushed: it is in sync nowhere, and not
-    /// eligible (`handleUncleanBrokerShutdown`).
+    /// Registers a new process, initially fenced. After an unclean shutdown it may have lost
+    /// unflushed data, so it leaves every ISR and ELR (`handleUncleanBrokerShutdown`).
     fn register(&mut self, ctx: &mut Context<'_>, at: BrokerIndex) {
         let crashed = self.brokers[at.index()].last_end == LastEnd::Crash;
         if !crashed && self.controller.fencing(at) == Fencing::Fenced {
@@ -404,7 +403,7 @@ impl Cluster {
         self.publish(ctx, image);
     }
 
-    /// Whether a broker would be alive to the eye of an operator, for screens.
+    /// A broker's state as shown to an operator.
     pub fn state_of(&self, broker: BrokerIndex) -> BrokerState {
         self.brokers[broker.index()].state(self.controller.fencing(broker))
     }
@@ -415,18 +414,18 @@ impl Cluster {
 }
 
 impl Cluster {
-    /// The next answers of a broker to produce requests vanish, one on each connection.
+    /// Drops a broker's responses on the next `count` connections that get a Produce response.
     pub fn swallow(&mut self, broker: BrokerIndex, count: u32) {
         self.brokers[broker.index()].swallow += count;
     }
 
-    /// Whether the responses on a producer's newest connection to a broker vanish.
+    /// Whether responses are dropped on a producer's newest connection to a broker.
     pub(crate) fn swallows(&self, broker: BrokerIndex, producer: ProducerIndex) -> bool {
         let sockets = self.brokers[broker.index()].producers.of(producer.index());
         sockets.last().is_some_and(|socket| socket.swallows)
     }
 
-    /// The next batches for a partition are answered with this error.
+    /// Makes the next `count` batches for a partition fail with this error.
     pub fn inject(&mut self, partition: PartitionIndex, error: ErrorCode, count: u32) {
         let injected = &mut self.partitions[partition.index()].injected;
         injected.extend(std::iter::repeat_n(error, count.min(INJECTED_MAX) as usize));

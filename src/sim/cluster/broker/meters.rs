@@ -1,4 +1,5 @@
-//! The counters and timers of one broker process. Nothing in the engine reads them.
+//! The JMX-style metrics (counters and timers) of one broker process. They are only reported, and
+//! never affect the simulation.
 //!
 //! Source: `BrokerTopicMetrics`, `RequestMetrics`, `ReplicaManager`, `FetcherLagStats`.
 
@@ -67,7 +68,7 @@ impl Meters {
         }
     }
 
-    /// A batch was appended, recognized as a duplicate, or refused.
+    /// Counts a batch that was appended, deduplicated or rejected.
     #[inline]
     pub(super) fn produced(&mut self, part: &Part) {
         let traffic = self.traffic_mut(part.partition.name().topic);
@@ -90,7 +91,7 @@ impl Meters {
         self.topics[topic.index()].bytes_out += bytes;
     }
 
-    /// A Produce request is complete. Its connection has been read since `unmuted`.
+    /// Records the times of a completed Produce request, whose connection was unmuted at `unmuted`.
     #[inline]
     pub(super) fn completed(&mut self, request: &Request, unmuted: SimTime, now: SimTime) {
         self.remote_time.record(now.since(request.appended));

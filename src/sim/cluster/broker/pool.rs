@@ -1,4 +1,4 @@
-//! The request queue and the `num.io.threads` handlers that serve it in order.
+//! A broker's request queue and the `num.io.threads` handlers that serve it in order.
 //!
 //! A request's service time is known when it is queued, so the pool needs no events of its own.
 //! Source: `RequestChannel`, `KafkaRequestHandlerPool`.
@@ -84,7 +84,7 @@ impl HandlerPool {
         self.paused_until = until;
     }
 
-    /// The process ends, and its queue with it.
+    /// Drops the queue when the process ends.
     pub(super) fn clear(&mut self, now: SimTime) {
         *self = Self {
             assigned: self.busy(now),

@@ -1,4 +1,5 @@
-//! What brokers read for each kind of request; see `simulation::prefetch`.
+//! CPU cache prefetching of the broker state that each kind of request will read. It affects only
+//! the simulator's speed; see `simulation::prefetch`.
 
 use crate::sim::cache::prefetch_at;
 use crate::sim::cluster::Cluster;
@@ -7,7 +8,7 @@ use crate::sim::protocol::request::{Request, Requests};
 use crate::sim::runtime::event::Fetcher;
 use crate::sim::runtime::network::{Network, Way};
 
-/// Longer requests keep the processor busy enough by themselves.
+/// Only the first batches are prefetched: longer requests keep the CPU busy anyway.
 const PARTS_MAX: usize = 4;
 
 impl Cluster {
@@ -41,7 +42,7 @@ impl Cluster {
         }
     }
 
-    /// The Produce and Fetch requests that a follower's fetch may complete.
+    /// Prefetches the Produce and Fetch requests that a follower's fetch may complete.
     pub(crate) fn prefetch_waiting<const STEP: u8>(
         &self,
         fetcher: Fetcher,

@@ -1,4 +1,4 @@
-//! Validates and appends the batches of a Produce request.
+//! The partition leader's handling of a Produce request: validates and appends its batches.
 //!
 //! Source: `KafkaApis.handleProduceRequest`, `ReplicaManager.appendRecords`, `UnifiedLog.append`.
 
@@ -29,7 +29,7 @@ enum Membership {
 }
 
 impl Cluster {
-    /// A Produce request is read, and waits for a coordinator's word if it has to.
+    /// Handles a Produce request, after verification by the transaction coordinator if required.
     pub(crate) fn handle_produce(&mut self, ctx: &mut Context<'_>, at: BrokerIndex, id: RequestId) {
         let is_transactional = ctx.requests.get(id).transaction.is_some();
         if !is_transactional || !self.must_verify(ctx, at, id) {
@@ -37,7 +37,7 @@ impl Cluster {
         }
     }
 
-    /// Appends what a produce request brings, and answers when it is replicated.
+    /// Appends a request's batches, and responds now or, with `acks=all`, after replication.
     pub(crate) fn append_parts(&mut self, ctx: &mut Context<'_>, at: BrokerIndex, id: RequestId) {
         let mut parts = std::mem::take(&mut ctx.requests.get_mut(id).parts);
         let (acks, producer, membership) = {
@@ -95,7 +95,7 @@ impl Cluster {
         }
     }
 
-    /// What was appended may be readable at once.
+    /// Wakes consumer fetches, since appended records may be readable at once.
     fn wake_fetches_of(&mut self, ctx: &mut Context<'_>, id: RequestId) {
         if !ctx.requests.is_live(id) {
             return;
@@ -106,7 +106,7 @@ impl Cluster {
         }
     }
 
-    /// One batch at its leader, by the checks of a produce request in their order.
+    /// Validates and appends one batch, with the checks in Kafka's order.
     fn append(
         &mut self,
         ctx: &mut Context<'_>,
@@ -128,7 +128,7 @@ impl Cluster {
         } else {
             None
         };
-        // What a leader says only after it appended is said then here, too.
+        // Injected errors that Kafka returns only after an append also follow the append here.
         let after_append = injected.filter(|error| is_said_after_append(*error));
         let refused = if is_full {
             Some(ErrorCode::KafkaStorageError)
@@ -193,8 +193,7 @@ impl Cluster {
     }
 }
 
-/// What a leader says to a batch that it could take. One that does not know that it was deposed
-/// takes nothing of transactions.
+/// Checks a batch against the producer state. A stale leader rejects transactional batches.
 fn judge(
     partition: &mut Partition,
     (at, membership): (BrokerIndex, Membership),
@@ -211,7 +210,7 @@ fn judge(
     }
 }
 
-/// Appends a batch; gives the offset of its first record.
+/// Appends a batch, and returns its base offset.
 fn append_batch(
     partition: &mut Partition,
     membership: Membership,
@@ -242,7 +241,7 @@ fn say_appended(
     ctx.flow(Rank::broker(broker), Flow::Appended(appended));
 }
 
-/// A leader knows a batch that came again.
+/// Traces a retried batch that the leader recognised as a duplicate.
 #[cold]
 fn say_recognised(
     ctx: &mut Context<'_>,
@@ -263,7 +262,7 @@ fn say_recognised(
     });
 }
 
-/// Whether a leader answers with this error only when the batch is in its log already.
+/// Whether a leader returns this error only after it has appended the batch.
 const fn is_said_after_append(error: ErrorCode) -> bool {
     matches!(
         error,

@@ -1,10 +1,10 @@
-//! Byte-rate quotas and throttling.
+//! Broker enforcement of producer byte-rate quotas.
 //!
-//! Every broker counts by itself, the whole request, when it is handled; a client that is over is
-//! answered at once, with the time for which its connection stays unread (KIP-219).
+//! Each broker measures separately, and counts a whole request when it completes. A client over its
+//! quota gets an immediate response with the time for which its connection is muted (KIP-219).
 //!
-//! Source: `KafkaApis.handleProduceRequest`, `ClientQuotaManager`. Simplification: a quota reaches
-//! all brokers at once.
+//! Source: `KafkaApis.handleProduceRequest`, `ClientQuotaManager`. Simplification: a quota change
+//! reaches all brokers at once.
 
 use std::sync::Arc;
 
@@ -18,10 +18,10 @@ use crate::sim::runtime::access::Access;
 use crate::sim::runtime::context::Context;
 use crate::sim::time::SimSpan;
 
-/// Bytes of a request in front of what a broker counts: its length.
+/// The request's length prefix, which does not count towards the quota.
 const LENGTH_BYTES: u32 = 4;
 
-/// The cluster's quotas, and what clients call themselves.
+/// The cluster's quotas, and the producers' client ids.
 #[derive(Clone, Debug)]
 pub struct Quotas {
     given: Vec<Quota>,
@@ -29,7 +29,7 @@ pub struct Quotas {
     client_ids: Vec<Arc<str>>,
 }
 
-/// Whose bytes are counted together at one broker.
+/// The user and client id whose bytes a broker counts together.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ShareKey {
     principal: Option<Arc<str>>,
@@ -37,7 +37,7 @@ pub struct ShareKey {
 }
 
 impl Quotas {
-    /// Those of the scenario.
+    /// The scenario's initial quotas.
     pub fn new(config: &Config) -> Self {
         let producers = config.producers.iter();
         Self {
@@ -48,12 +48,12 @@ impl Quotas {
         }
     }
 
-    /// There are so many producers; a clone says its name when it starts.
+    /// Resizes for this many producers. A cloned producer sets its client id when it starts.
     pub(crate) fn make_room(&mut self, producers: usize) {
         self.client_ids.resize(producers, Arc::default());
     }
 
-    /// The quota that applies to a producer, and who shares it.
+    /// The quota that applies to a producer, and the key under which it is shared.
     fn of(&self, producer: ProducerIndex, access: &Access) -> Option<(&Quota, ShareKey)> {
         if self.given.is_empty() {
             return None;
@@ -70,7 +70,7 @@ impl Quotas {
         Some((quota, key))
     }
 
-    /// Another limit for an entity, or none any more.
+    /// Sets or removes an entity's quota.
     fn set(&mut self, entity: &QuotaEntity, producer_byte_rate: Option<u64>) {
         self.given.retain(|quota| quota.entity != *entity);
         self.given
@@ -82,7 +82,7 @@ impl Quotas {
 }
 
 impl Cluster {
-    /// The quotas that were given, in the order in which they were.
+    /// The configured quotas, in the order in which they were set.
     pub fn quotas(&self) -> &[Quota] {
         &self.quotas.given
     }
@@ -92,12 +92,12 @@ impl Cluster {
         self.quotas.set(entity, producer_byte_rate);
     }
 
-    /// A producer's clients call themselves differently from now on.
+    /// Changes a producer's client id.
     pub fn name_client(&mut self, producer: ProducerIndex, client_id: &str) {
         self.quotas.client_ids[producer.index()] = client_id.into();
     }
 
-    /// What a broker measures for a producer's quota, and who shares that.
+    /// The broker's sensor for a producer's quota, with its key.
     pub(crate) fn quota_sensor(
         &self,
         (at, producer): (BrokerIndex, ProducerIndex),
@@ -107,7 +107,7 @@ impl Cluster {
         self.brokers[at.index()].quota_sensors.get_key_value(&key)
     }
 
-    /// Counts a produce request that is done, and says how long its client is throttled for it.
+    /// Charges a completed Produce request to its quota, and returns the throttle time.
     pub(crate) fn throttle_ms(&mut self, ctx: &Context<'_>, at: BrokerIndex, id: RequestId) -> u32 {
         let request = ctx.requests.get(id);
         if request.api != ApiKey::Produce {

@@ -1,10 +1,11 @@
-//! Batches of a topic that names a codec of its own: the leader compresses them anew.
+//! The size and CPU cost of recompression at the leader, for topics whose `compression.type`
+//! differs from the producer's codec.
 //!
-//! Source: `LogValidator.validateMessagesAndAssignOffsets`: a batch with the topic's codec stays as
-//! it came, whatever its level; any other is decompressed and, unless the topic is `uncompressed`,
-//! compressed again, by the request handler, before it is written.
+//! Source: `LogValidator.validateMessagesAndAssignOffsets`. A batch with the topic's codec is
+//! stored unchanged, whatever its level. The request handler decompresses any other and, unless the
+//! topic is `uncompressed`, recompresses it before the write.
 //!
-//! Simplification: checking the records of a batch that stays as it is takes no time.
+//! Simplification: validating the records of an unchanged batch takes no time.
 
 use std::sync::Arc;
 
@@ -19,24 +20,24 @@ use crate::sim::runtime::context::Context;
 use crate::sim::time::SimSpan;
 use crate::sim::workload::payload;
 
-/// What brokers make of batches, as far as they met them.
+/// A cache of compression curves, filled on first use.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Recompression {
     met: Vec<Met>,
 }
 
-/// Batches of one producer for one topic, with the topic's codec.
+/// The curve for one producer's batches in one topic's codec.
 #[derive(Clone, Debug)]
 struct Met {
     from: (ProducerIndex, TopicIndex),
     compression: Compression,
-    /// None where it is not known what they are made of: they stay as large as they are.
+    /// `None` if the payload is unknown; batches then keep their uncompressed size.
     curve: Option<Arc<Curve>>,
 }
 
 impl Cluster {
-    /// Works out how the batches of a produce request that this broker leads will be stored: their
-    /// bytes, and how long that takes before they can be written.
+    /// Computes the stored size of the request's batches for partitions that this broker leads.
+    /// Returns their total bytes and the recompression time.
     pub(crate) fn recompress(
         &mut self,
         ctx: &mut Context<'_>,
@@ -73,7 +74,7 @@ fn recompression_time(to: CompressionType, part: &Part) -> SimSpan {
 }
 
 impl Recompression {
-    /// Bytes of a batch once it is compressed as its topic wants, header included.
+    /// Bytes of a batch in the topic's codec, including the header.
     fn stored(
         &mut self,
         config: &Config,

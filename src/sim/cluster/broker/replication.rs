@@ -1,15 +1,14 @@
-//! Followers fetch.
+//! Replication between brokers: replica fetchers copy records from leaders to followers.
 //!
-//! One fetcher for each ordered pair of brokers (`num.replica.fetchers` = 1) carries all partitions
-//! between them in one request at a time. A fetch that finds nothing waits at the leader and is
-//! answered by the next append. A partition that begins to be fetched comes in with the next
-//! request, so it waits while the one before does, up to `replica.fetch.wait.max.ms`. The leader
-//! then looks whether its log and the follower's are one, by leader epochs; if not, the follower
-//! cuts its tail first.
-//! Source: `AbstractFetcherThread`, `DelayedFetch`, `Partition.readFromLocalLog`.
+//! One fetcher per ordered pair of brokers (`num.replica.fetchers` = 1) carries all their
+//! partitions, one request at a time. A fetch that finds nothing waits at the leader until the next
+//! append. A newly followed partition joins the next request, so it can wait up to
+//! `replica.fetch.wait.max.ms`. The leader then compares leader epochs, and a follower whose log
+//! diverges truncates first. Source: `AbstractFetcherThread`, `DelayedFetch`,
+//! `Partition.readFromLocalLog`.
 //!
-//! Simplification: a waiting fetch is not renewed as long as no partition joins; nothing that can
-//! be observed depends on it.
+//! Simplification: a waiting fetch is renewed only when a partition joins; nothing observable
+//! depends on it.
 
 mod connections;
 
@@ -41,18 +40,18 @@ const FETCH_RESPONSE_BYTES: u32 = 60;
 pub struct FetcherState {
     turn: u32,
     state: Fetching,
-    /// When the last request came to the leader, or, once it is answered, when its response left.
+    /// When the last request reached the leader or, after that, when its response left.
     changed: SimTime,
     bytes: u64,
-    /// What is on its way.
+    /// The contents of the response in flight.
     taking: SmallVec<[Taken; 2]>,
     /// Partitions with records that the follower lacks.
     dirty: SmallVec<[PartitionIndex; 2]>,
-    /// Partitions that the next request brings in.
+    /// Partitions to add in the next request.
     joining: Vec<PartitionIndex>,
-    /// Partitions that the request in flight brings in.
+    /// Partitions added by the request in flight.
     brought: Vec<PartitionIndex>,
-    /// Where the follower has to cut logs before it can go on.
+    /// Offsets to which the follower must truncate before it continues.
     diverging: Vec<(PartitionIndex, u64)>,
 }
 
@@ -66,15 +65,15 @@ struct Taken {
     high_watermark: u64,
 }
 
-/// Where a fetcher's one request is.
+/// The state of a fetcher's single request.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 enum Fetching {
-    /// There is none.
+    /// No request is outstanding.
     #[default]
     Idle,
     /// At the leader, waiting for records.
     Parked,
-    /// On its way, there or back, or on the follower's disk.
+    /// In flight in either direction, or being written to the follower's disk.
     UnderWay,
 }
 
@@ -93,7 +92,7 @@ impl FetcherState {
         (self.state == Fetching::UnderWay && self.bytes > 0).then(|| now.since(self.changed))
     }
 
-    /// A fetcher whose request waits at the leader since the beginning.
+    /// A fetcher whose request is already waiting at the leader at time zero.
     pub(crate) fn parked() -> Self {
         Self {
             state: Fetching::Parked,
@@ -103,7 +102,7 @@ impl FetcherState {
 }
 
 impl Cluster {
-    /// A produce request appended to partitions: their followers have something to fetch.
+    /// Serves the followers of the partitions to which a Produce request has appended.
     pub(crate) fn kick_followers(&mut self, ctx: &mut Context<'_>, at: BrokerIndex, id: RequestId) {
         for part in &ctx.requests.get(id).parts {
             if part.base_offset.is_some() {
@@ -113,7 +112,7 @@ impl Cluster {
         self.serve_fetchers_of(ctx, at);
     }
 
-    /// All waiting fetches at a leader that have something to take are answered.
+    /// Responds to all follower fetches that wait at a leader and have records to take.
     pub(crate) fn serve_fetchers_of(&mut self, ctx: &mut Context<'_>, leader: BrokerIndex) {
         for follower in ones(self.brokers[leader.index()].lagging).map(|it| BrokerIndex(it as u16))
         {
@@ -124,7 +123,7 @@ impl Cluster {
         }
     }
 
-    /// Every follower of this partition has something to fetch from its leader.
+    /// Marks a partition as having new records for the followers that are behind.
     pub(crate) fn mark_dirty(&mut self, index: PartitionIndex, leader: BrokerIndex) {
         let brokers = self.brokers.len();
         let partition = self.partitions.untracked(index.index());
@@ -145,10 +144,10 @@ impl Cluster {
         }
     }
 
-    // === A follower turns to a leader
+    // === A follower switches to a leader
 
-    /// A follower is to fetch these partitions from their leaders, by the metadata that it knows;
-    /// it begins with the next request of each fetcher.
+    /// Makes a broker follow these partitions' leaders according to its metadata, starting with
+    /// each fetcher's next request.
     pub(crate) fn follow(
         &mut self,
         ctx: &mut Context<'_>,
@@ -186,8 +185,8 @@ impl Cluster {
         }
     }
 
-    /// The partitions that join go with the next request: now, if there is none in flight; when
-    /// the one that waits has waited long enough; or else when it is back.
+    /// Arranges the request that adds the joining partitions: now if the fetcher is idle, when a
+    /// parked fetch times out, or after the response in flight.
     fn bring_in(&mut self, ctx: &mut Context<'_>, follower: BrokerIndex, leader: BrokerIndex) {
         let place = self.fetcher_place(follower, leader);
         match self.fetchers[place].state {
@@ -195,7 +194,7 @@ impl Cluster {
             Fetching::Parked => {
                 let limits = self.brokers[follower.index()].settings.replication;
                 let wait = SimSpan::from_millis(limits.fetch_wait_max_ms.max(1));
-                // A fetch that nothing answers is renewed again and again.
+                // A real idle fetch is renewed after every wait, so find the next renewal.
                 let waited = ctx.now.since(self.fetchers[place].changed).as_nanos();
                 let left = wait.as_nanos() - waited % wait.as_nanos();
                 let event = Event::FetchWaited(self.fetcher(follower, leader));
@@ -231,7 +230,7 @@ impl Cluster {
 
     // === A fetch at the leader
 
-    /// A follower's fetch arrives: it has what it took last; what is new goes out, or it waits.
+    /// Handles a follower's fetch: records its progress, then sends new records or parks it.
     pub(crate) fn on_fetch(&mut self, ctx: &mut Context<'_>, fetcher: Fetcher) {
         let Fetcher {
             follower, leader, ..
@@ -241,7 +240,7 @@ impl Cluster {
             return;
         }
         if !self.brokers[leader.index()].is_serving() {
-            // Nobody is there: it tries again when somebody is.
+            // The leader is not serving: the fetcher restarts when it is back.
             let state = &mut self.fetchers[place];
             let mut brought = std::mem::take(&mut state.brought);
             state.joining.append(&mut brought);
@@ -263,8 +262,8 @@ impl Cluster {
         }
     }
 
-    /// A partition's first fetch by this follower: whether this broker leads it in that epoch, and
-    /// whether the follower's log is a beginning of its own.
+    /// Validates a follower's first fetch of a partition: this broker must lead in that epoch, and
+    /// the follower's log must be a prefix of the leader's.
     fn admit(&mut self, ctx: &mut Context<'_>, fetcher: Fetcher, index: PartitionIndex) {
         let Fetcher {
             follower, leader, ..
@@ -305,7 +304,7 @@ impl Cluster {
         self.mark_dirty(index, leader);
     }
 
-    /// The leader notes how far a follower is (`Replica.updateFetchStateOrThrow`).
+    /// Records a follower's progress at the leader (`Replica.updateFetchStateOrThrow`).
     fn note_fetch(&mut self, ctx: &mut Context<'_>, fetcher: Fetcher, index: PartitionIndex) {
         let partition = self.partitions.untracked(index.index());
         let end_offset = partition.log.end_offset();
@@ -313,7 +312,7 @@ impl Cluster {
         let Some(replica) = partition.replica_mut(fetcher.follower) else {
             return;
         };
-        // Who has turned to another leader may hold other records by now.
+        // A follower that has switched to another leader may hold other records by now.
         if !matches!(replica.source, Source::Fetching(from, _) if from == fetcher.leader) {
             return;
         }
@@ -343,7 +342,7 @@ impl Cluster {
         }
     }
 
-    /// A leader that does not know of its fall notes how far a follower is that does not either.
+    /// Records a follower's progress at a stale leader, when neither knows of the new leader.
     fn note_stale_fetch(&mut self, ctx: &mut Context<'_>, fetcher: Fetcher, index: PartitionIndex) {
         let partition = &mut self.partitions[index.index()];
         if partition.stale_leader(fetcher.leader).is_none() {
@@ -356,8 +355,8 @@ impl Cluster {
         }
     }
 
-    /// Sends a follower what it lacks, within the fetch limits, and where it has to cut; or lets
-    /// its fetch wait.
+    /// Sends a follower its missing records, within the fetch limits, and any diverging offsets.
+    /// With nothing to send, the fetch stays parked.
     fn serve(&mut self, ctx: &mut Context<'_>, follower: BrokerIndex, leader: BrokerIndex) {
         let place = self.fetcher_place(follower, leader);
         let limits = self.brokers[follower.index()].settings.replication;
@@ -436,8 +435,8 @@ impl Cluster {
         state.bytes.min(u64::from(u32::MAX / 2)) as u32 + FETCH_RESPONSE_BYTES
     }
 
-    /// A fetch has waited as long as it may: it goes back empty, and the next one brings in what
-    /// joins.
+    /// Returns a parked fetch empty after its maximum wait, so that the next one can add the
+    /// joining partitions.
     pub(crate) fn on_fetch_waited(&mut self, ctx: &mut Context<'_>, fetcher: Fetcher) {
         let place = self.fetcher_place(fetcher.follower, fetcher.leader);
         let state = &mut self.fetchers[place];
@@ -452,7 +451,7 @@ impl Cluster {
 
     // === The response at the follower
 
-    /// Records reach a follower: its disk takes them. Tails that its leader does not have go first.
+    /// Handles a fetch response at the follower: truncates divergent tails, then writes to disk.
     pub(crate) fn on_fetched(&mut self, ctx: &mut Context<'_>, fetcher: Fetcher) {
         let place = self.fetcher_place(fetcher.follower, fetcher.leader);
         let broker = &mut self.brokers[fetcher.follower.index()];
@@ -477,7 +476,7 @@ impl Cluster {
         ctx.queue.push(done, rank, Event::FollowerAppended(fetcher));
     }
 
-    /// A follower cuts what its leader does not have, and joins again.
+    /// Truncates a follower's divergent tail, and requeues the partition to join the fetcher.
     fn cut_tail(
         &mut self,
         ctx: &mut Context<'_>,
@@ -503,7 +502,7 @@ impl Cluster {
         }
     }
 
-    /// A follower has written what it fetched, and asks for more.
+    /// Advances a follower's log after its disk write, and sends the next fetch.
     pub(crate) fn on_follower_appended(&mut self, ctx: &mut Context<'_>, fetcher: Fetcher) {
         let Fetcher {
             follower, leader, ..
@@ -530,7 +529,7 @@ impl Cluster {
         self.send_fetch(ctx, follower, leader);
     }
 
-    /// A follower asks again after its leader refused it.
+    /// Retries a partition after the leader has rejected the follower's fetch.
     pub(crate) fn on_fetch_retried(
         &mut self,
         ctx: &mut Context<'_>,

@@ -1,9 +1,10 @@
-//! Log retention and producer id expiration.
+//! The brokers' periodic log retention and producer id expiration.
 //!
 //! Source: `LogManager.cleanupLogs`, `UnifiedLog.deleteOldSegments`, `removeExpiredProducers`.
-//! Simplifications: all brokers look at the same moments, by the settings of the first one; a log
-//! is cut on all replicas together; a log whose leader does not serve waits; a deleted file leaves
-//! the disk at once; of a `compact,delete` topic whose records are remembered nothing is deleted.
+//! Simplifications: all brokers check at the same times, with the first broker's intervals;
+//! segments are deleted on all replicas together, and leave the disk at once; a log is skipped
+//! while its leader is not serving; retention skips a `compact,delete` topic whose records are
+//! tracked.
 
 use crate::sim::cluster::Cluster;
 use crate::sim::fact::Fact;
@@ -14,11 +15,11 @@ use crate::sim::runtime::event::Event;
 use crate::sim::runtime::queue::Rank;
 use crate::sim::time::SimSpan;
 
-/// How long a broker runs before it first looks for old segments (`log.initial.task.delay.ms`).
+/// The delay before a broker's first retention check (`log.initial.task.delay.ms`).
 pub(crate) const RETENTION_DELAY: SimSpan = SimSpan::from_seconds(30);
 
 impl Cluster {
-    /// Brokers look for old segments: too many of them first, then those too old.
+    /// Deletes old segments, first by size and then by age.
     pub(crate) fn on_log_retention(&mut self, ctx: &mut Context<'_>) {
         let Some(first) = self.brokers.first() else {
             return;
@@ -40,13 +41,13 @@ impl Cluster {
                     limit,
                 };
                 ctx.fact(Rank::broker(leader), fact);
-                // Whoever waits for records that are gone learns it at once.
+                // A fetch that waits at a deleted offset fails at once.
                 self.wake_fetches(ctx, index);
             }
         }
     }
 
-    /// Leaders look for producers that they need not remember.
+    /// Removes producer state that is older than `producer.id.expiration.ms`.
     pub(crate) fn on_producer_id_expiration(&mut self, ctx: &mut Context<'_>) {
         let Some(first) = self.brokers.first() else {
             return;
@@ -71,7 +72,7 @@ impl Cluster {
         }
     }
 
-    /// Partitions with leaders that serve.
+    /// The partitions whose leader is serving, with that leader.
     fn served(&self) -> Vec<(PartitionIndex, BrokerIndex)> {
         let indices = self.topics.iter().flat_map(|ids| ids.iter().copied());
         let led = indices.filter_map(|index| {

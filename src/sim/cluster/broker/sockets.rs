@@ -13,7 +13,7 @@ use crate::sim::protocol::consumer::ConnectionId;
 use crate::sim::runtime::event::Channel;
 use crate::sim::time::{SimSpan, SimTime};
 
-/// Names one connection.
+/// Identifies one connection.
 pub trait Key: Copy + PartialEq {
     /// The index of the producer or consumer.
     fn client(self) -> usize;
@@ -32,7 +32,7 @@ pub struct Socket<K, R> {
     pub key: K,
     pub pending: VecDeque<R>,
     is_muted: bool,
-    /// Whether its responses vanish (`responses swallow`).
+    /// Whether its responses are dropped (`responses swallow`).
     pub swallows: bool,
     peer: PeerState,
     pub last_used: SimTime,
@@ -45,17 +45,17 @@ pub struct Socket<K, R> {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum PeerState {
     Open,
-    /// What it sent before closing can still be read.
+    /// The client has closed its end. Earlier requests can still be read.
     Closed,
     /// A response to the closed socket provoked a reset, which arrives at this time.
     Resets(SimTime),
 }
 
-/// What became of a response.
+/// The outcome of writing a response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Write {
     Sent,
-    /// Nobody receives it, but the broker goes on reading.
+    /// The client never receives it, but the broker keeps reading.
     Lost,
     /// The write failed, so the broker closes the connection.
     Failed,
@@ -154,7 +154,7 @@ impl<K: Key, R> Sockets<K, R> {
         closed
     }
 
-    /// The client's close has arrived. The broker notices once it has read everything before it.
+    /// Handles the client's close, which the broker notices after reading all earlier requests.
     pub fn on_closed(&mut self, key: K) {
         match self.get_mut(key) {
             Some(socket) if socket.is_muted => socket.peer = PeerState::Closed,
@@ -162,7 +162,7 @@ impl<K: Key, R> Sockets<K, R> {
         }
     }
 
-    /// The request in progress is done. Returns the next one to handle.
+    /// Ends the request in progress, and returns the next one to handle.
     pub fn read_next(&mut self, key: K, now: SimTime) -> Option<R> {
         let socket = self.get_mut(key)?;
         let next = socket.pending.pop_front();
@@ -184,7 +184,7 @@ impl<K: Key, R> Sockets<K, R> {
 }
 
 impl<K, R> Socket<K, R> {
-    /// A request has arrived. Returns it if it can be handled now.
+    /// Queues an arriving request, or returns it if it can be handled now.
     pub fn receive(&mut self, request: R) -> Option<R> {
         if std::mem::replace(&mut self.is_muted, true) {
             self.pending.push_back(request);

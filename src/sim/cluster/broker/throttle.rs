@@ -50,7 +50,7 @@ struct Sample {
 }
 
 impl Throttle {
-    /// The process has ended. Its rates are in the metadata log, so they stay.
+    /// Clears the samples when the process ends. The rates stay, as they are in the metadata log.
     pub(super) fn reset(&mut self) {
         self.wakes = SimTime::ZERO;
         self.quotas.iter_mut().for_each(|it| it.samples.clear());

@@ -1,5 +1,5 @@
-//! One change of a partition's metadata: it completes a reassignment, updates the eligible leader
-//! replicas (ELR, KIP-966) and elects a leader, in that order.
+//! The controller's computation of one change to a partition's metadata: it completes a
+//! reassignment, updates the eligible leader replicas (ELR, KIP-966) and elects a leader, in order.
 //!
 //! A replica that left the ISR while fewer than `min.insync.replicas` remained has every committed
 //! record, so it may lead once the ISR is empty. Without ELR, the last member stays in the ISR.
@@ -18,13 +18,13 @@ pub(crate) enum Election {
     /// The leader stays if it can. Otherwise the first replica of the ISR or the ELR leads.
     #[default]
     Online,
-    /// The same, but the first replica of the assignment goes before the leader.
+    /// Like `Online`, but the preferred replica takes precedence over the current leader.
     Preferred,
     /// As a last resort, any live replica leads.
     Unclean,
 }
 
-/// What the controller is asked to change. `None` keeps the current value.
+/// A requested partition change. `None` keeps the current value.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Change {
     pub(crate) election: Election,

@@ -1,4 +1,4 @@
-//! The configuration overrides of topics.
+//! The controller's store of per-topic configuration overrides, and changes to them.
 //!
 //! Simplification: a change reaches all brokers at once.
 
@@ -57,7 +57,7 @@ impl TopicConfigs {
 }
 
 impl Cluster {
-    /// What was set on a topic itself.
+    /// A topic's configuration overrides.
     pub fn topic_configs(&self, topic: TopicIndex) -> &Level {
         match topic {
             TopicIndex::CONSUMER_OFFSETS => &self.topic_configs.consumer_offsets,
@@ -75,7 +75,7 @@ impl Cluster {
         }
     }
 
-    /// `kafka-configs.sh --alter` of a topic: what has no value is the brokers' default again.
+    /// `kafka-configs.sh --alter` of a topic. A key without a value reverts to the broker default.
     ///
     /// The high watermark stays. After a lower `min.insync.replicas`, waiting requests complete
     /// only with the next append, fetch or ISR change (`TopicConfigHandler.updateLogConfig`).

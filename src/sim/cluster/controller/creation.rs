@@ -1,10 +1,10 @@
-//! Topic creation.
+//! Topic creation at the controller, by an admin tool or by auto-creation.
 //!
 //! Source: `ReplicationControlManager.createTopics`. Leaders serve when the metadata reaches them.
 //!
-//! Simplification: how much of a topic's logs is remembered is the scenario's word, sums where it
-//! has none; so a topic that is made with `cleanup.policy=compact` is cleaned only if the scenario
-//! began with a compacted one of that name.
+//! Simplification: a topic's history detail comes from the scenario, and defaults to sums. A topic
+//! created with `cleanup.policy=compact` is therefore compacted only if the scenario began with a
+//! compacted topic of that name.
 
 use crate::sim::cluster::Cluster;
 use crate::sim::command::{IfNeedless, Layout, NewTopic};
@@ -15,7 +15,7 @@ use crate::sim::runtime::context::Context;
 use crate::sim::runtime::queue::Rank;
 
 impl Cluster {
-    /// The names of the topics that the controller has.
+    /// The topics that exist in the controller's metadata, with their names.
     pub(crate) fn existing<'a>(
         &'a self,
         config: &'a Config,
@@ -31,7 +31,7 @@ impl Cluster {
         known.is_some_and(|known| !known.partitions.is_empty())
     }
 
-    /// Whether a topic can be made; if not, why, in the controller's words.
+    /// Checks that a topic can be created. The error is the controller's message.
     pub fn check_creation(&self, config: &Config, new: &NewTopic) -> Result<(), String> {
         let name = &new.name;
         if self.has(new.topic) {
@@ -88,7 +88,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// Partitions, and replicas of each.
+    /// The partition count and replication factor of a layout, with the broker defaults applied.
     pub(crate) fn counts(&self, layout: &Layout) -> (u32, usize) {
         let defaults = &self.brokers[0].settings;
         let factor = match layout {
@@ -103,14 +103,14 @@ impl Cluster {
         )
     }
 
-    /// Makes a topic that [`Cluster::check_creation`] has let pass, unless it is there.
+    /// Creates a topic that [`Cluster::check_creation`] has accepted, unless it exists.
     pub fn create_topic(&mut self, ctx: &mut Context<'_>, new: &NewTopic) {
         let topic = new.topic;
         if self.has(topic) {
             return;
         }
         if !self.topics[topic.index()].is_empty() {
-            // What lay ready for the first client to ask is not what is wanted.
+            // Discard the partitions that were preallocated for auto-creation.
             let image = self.remove_partitions(ctx, topic);
             self.publish(ctx, image);
         }
@@ -124,8 +124,8 @@ impl Cluster {
         self.grow_with(ctx, topic, placed, &settings);
     }
 
-    /// A client asks for a topic: one that was deleted, or that only a tool names, is created with
-    /// the brokers' defaults (`auto.create.topics.enable`).
+    /// Auto-creates, with the broker defaults, a requested topic that was deleted or is not
+    /// declared in the scenario (`auto.create.topics.enable`).
     pub(crate) fn create_again(&mut self, ctx: &mut Context<'_>, topic: TopicIndex) {
         let was_deleted = self.controller.image.topic(topic).deletions > 0;
         let is_added = topic.index() >= ctx.config.first_topics().len();

@@ -1,11 +1,10 @@
-//! Topics that are deleted: their logs, their configuration, and what groups committed in them.
+//! Topic deletion at the controller: removes the logs, configuration and committed offsets.
 //!
 //! Source: `ReplicationControlManager.deleteTopic`, `ReplicaManager.stopPartitions`.
 //!
-//! Simplifications: all replicas go at once, also on brokers that hear of it later, and only what
-//! brokers tell clients follows the metadata; leader epochs of a recreated topic count on, where
-//! Kafka's begin at 0 under another topic id; as after retention, the ledger counts no record as
-//! lost.
+//! Simplifications: all replicas are deleted at once, and only the brokers' responses to clients
+//! follow metadata propagation; a recreated topic continues its leader epochs, where Kafka starts
+//! at 0 under a new topic id; as with retention, the ledger counts no record as lost.
 
 use std::sync::Arc;
 
@@ -18,7 +17,7 @@ use crate::sim::protocol::metadata::{Image, PartitionImage};
 use crate::sim::runtime::context::Context;
 
 impl Cluster {
-    /// Whether a topic can be deleted; if not, why, in the tool's words.
+    /// Checks that a topic can be deleted. The error is the tool's message.
     pub fn check_deletion(
         &self,
         config: &Config,
@@ -46,7 +45,7 @@ impl Cluster {
         self.publish(ctx, image);
     }
 
-    /// Takes all partitions of a topic from the brokers; gives the metadata that says so.
+    /// Removes a topic's partitions from the brokers, and returns the metadata to publish.
     pub(crate) fn remove_partitions(&mut self, ctx: &mut Context<'_>, topic: TopicIndex) -> Image {
         let removed = Arc::clone(&self.topics[topic.index()]);
         for &index in removed.iter() {
@@ -69,7 +68,7 @@ impl Cluster {
         image
     }
 
-    /// Whoever waits at a partition hears that nobody leads it; then its log is gone.
+    /// Fails the requests that wait at a partition, then deletes its log.
     fn remove_partition(&mut self, ctx: &mut Context<'_>, index: PartitionIndex) {
         while let Some(stale) = self.partitions[index.index()].stale.first() {
             self.end_stale_leadership(ctx, (stale.broker, index));

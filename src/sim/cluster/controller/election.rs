@@ -1,4 +1,5 @@
-//! What causes elections: a broker that leaves, the controller's timers, and an operator.
+//! The triggers of partition leader elections: a broker's departure, the controller's periodic
+//! preferred and unclean elections, and an operator's command.
 //!
 //! Source: `ReplicationControlManager`.
 
@@ -18,21 +19,21 @@ use crate::sim::runtime::queue::Rank;
 use crate::sim::time::SimSpan;
 use crate::sim::view::ElectionOutcome;
 
-/// The first line whose new clusters track eligible leader replicas
+/// The first Kafka version whose new clusters track eligible leader replicas
 /// (`eligible.leader.replicas.version`).
 const ELIGIBLE_SINCE: KafkaVersion = KafkaVersion::new(4, 1, 0);
 
 /// Whether the controller tracks eligible leader replicas.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Eligible {
-    /// It does.
+    /// ELR is enabled (KIP-966).
     Tracked,
     /// The last member of an ISR stays there instead.
     Untracked,
 }
 
 impl Eligible {
-    /// As new clusters of this version do.
+    /// The default of a new cluster of the configured Kafka version.
     pub(crate) fn of(config: &Config) -> Self {
         if config.kafka >= ELIGIBLE_SINCE {
             Self::Tracked
@@ -54,9 +55,9 @@ impl From<ElectionType> for Election {
 /// Why a broker leaves ISRs and leaderships.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Retirement {
-    /// It is fenced, or shuts down in order.
+    /// It is fenced, or shuts down cleanly.
     Clean,
-    /// It comes back after a crash: what it had not flushed may be lost.
+    /// It registers after a crash, and may have lost unflushed data.
     AfterCrash,
 }
 
@@ -102,7 +103,7 @@ impl Cluster {
         self.elect_all(ctx, &away, Election::Preferred);
     }
 
-    /// Partitions without a leader whose topics allow it get one that may lack records
+    /// Holds unclean elections for leaderless partitions whose topics allow them
     /// (`unclean.leader.election.interval.ms`).
     pub(crate) fn on_unclean_election(&mut self, ctx: &mut Context<'_>) {
         let is_periodic = ctx.config.kafka.elects_uncleanly_on_a_timer();
@@ -145,7 +146,7 @@ impl Cluster {
         }
     }
 
-    /// What an operator's election would do to one partition, or to all that need one.
+    /// The outcomes of an operator's election for one partition, or for all that need one.
     pub fn plan_election(
         &self,
         election: ElectionType,
@@ -192,7 +193,7 @@ impl Cluster {
         })
     }
 
-    /// An operator's election.
+    /// Runs an operator's election (`kafka-leader-election.sh`).
     pub fn run_election(
         &mut self,
         ctx: &mut Context<'_>,

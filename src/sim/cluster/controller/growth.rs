@@ -1,10 +1,10 @@
-//! Topics that get more partitions.
+//! Adding partitions to a topic at the controller (`kafka-topics.sh --alter`).
 //!
-//! Source: `ReplicationControlManager.createPartitions`. What exists stays as it is, records
-//! included; new partitions are empty and begin at offset 0. Brokers create their logs with the
-//! metadata that tells them, and clients learn of them at their own next metadata update.
+//! Source: `ReplicationControlManager.createPartitions`. Existing partitions and records are
+//! unchanged; new partitions start empty at offset 0. Brokers create their logs when they apply the
+//! metadata, and clients learn of them at their next metadata refresh.
 //!
-//! Simplification: the tool reaches the controller at once and through no link.
+//! Simplification: the tool reaches the controller at once, over no simulated link.
 
 use std::borrow::Cow;
 use std::ops::Range;
@@ -30,7 +30,7 @@ impl Cluster {
         partitions.get(name.number as usize).copied()
     }
 
-    /// By number; also those of `__transaction_state`.
+    /// A topic's partitions by number. This also covers `__transaction_state`.
     pub(crate) fn partitions_of(&self, topic: TopicIndex) -> &[PartitionIndex] {
         match self.topics.get(topic.index()) {
             Some(partitions) => partitions,
@@ -39,7 +39,7 @@ impl Cluster {
         }
     }
 
-    /// Whether a topic can get so many partitions; if not, why, in the controller's words.
+    /// Checks that a topic can grow to `partitions`. The error is the controller's message.
     pub fn check_growth(
         &self,
         config: &Config,
@@ -72,7 +72,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// Whether a topic can get partitions on these brokers; if not, why.
+    /// Checks a manual replica assignment that adds partitions to a topic.
     pub fn check_placement(
         &self,
         config: &Config,
@@ -116,7 +116,7 @@ impl Cluster {
         ))
     }
 
-    /// A topic gets so many partitions; the new ones have as many replicas as its first.
+    /// Grows a topic to `partitions`, with the replication factor of its first partition.
     pub fn add_partitions(
         &mut self,
         ctx: &mut Context<'_>,
@@ -136,7 +136,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// A topic gets partitions on brokers that somebody names, behind those that it has.
+    /// Adds partitions by manual assignment. `replicas` also lists the existing ones.
     pub fn place_partitions(
         &mut self,
         ctx: &mut Context<'_>,
@@ -153,7 +153,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// Where the controller puts the partitions with these numbers.
+    /// Chooses the replicas of the partitions with these numbers.
     pub(crate) fn place(
         &self,
         config: &Config,
@@ -167,14 +167,14 @@ impl Cluster {
         numbers.map(|_| racks.place(factor)).collect()
     }
 
-    /// New partitions with these replicas, configured as the first one is.
+    /// Adds partitions with these replicas and the settings of the topic's first partition.
     fn grow(&mut self, ctx: &mut Context<'_>, topic: TopicIndex, placed: Vec<Vec<BrokerIndex>>) {
         let first = self.topics[topic.index()][0];
         let settings = self.partitions[first.index()].settings.clone();
         self.grow_with(ctx, topic, placed, &settings);
     }
 
-    /// New partitions with these replicas and settings.
+    /// Adds partitions with these replicas and settings, and publishes them.
     pub(crate) fn grow_with(
         &mut self,
         ctx: &mut Context<'_>,
@@ -190,7 +190,7 @@ impl Cluster {
             let name = TopicPartition { topic, number };
             let mut partition = Partition::new((topic, number), settings, &replicas, 0, detail);
             partition.has_strict_min_isr = ctx.config.kafka.has_strict_min_isr();
-            // Nobody serves it before its leader has heard of it.
+            // It is not served until its leader applies the metadata.
             partition.serving = None;
             for replica in &mut partition.replicas {
                 *replica = Replica::new(replica.broker, 0);
@@ -205,7 +205,7 @@ impl Cluster {
         self.publish(ctx, image);
     }
 
-    /// One more partition; its ISR is who is alive, and the first of them leads.
+    /// Adds one partition. Its unfenced replicas form the ISR, and the first of them leads.
     fn add(
         &mut self,
         image: &mut Image,
@@ -235,7 +235,7 @@ impl Cluster {
     }
 }
 
-/// How much of a topic's logs is kept.
+/// The detail in which a topic's log history is tracked.
 fn detail_of(config: &Config, topic: TopicIndex) -> HistoryDetail {
     let existing = config.topics[topic.index()].existing.as_ref();
     existing.map_or(HistoryDetail::Sums, |existing| existing.history)

@@ -1,9 +1,9 @@
-//! On which brokers the replicas of new partitions are placed.
+//! The controller's rack-aware placement of the replicas of new partitions on brokers.
 //!
-//! Source: `StripedReplicaPlacer`. Racks and the brokers within them are shuffled once, and then
-//! taken in turn, so that leaders spread evenly over racks and brokers; partitions that exist
-//! already are not looked at. Fenced brokers are placed behind all others of their rack and never
-//! first. Simplification: the shuffles draw from a stream of our own, where Kafka's are not seeded.
+//! Source: `StripedReplicaPlacer`. Racks and the brokers within them are shuffled once, then used
+//! round-robin, so that leaders spread evenly; existing partitions are ignored. Fenced brokers come
+//! last in their rack, and are never the first replica. Simplification: the shuffles use a seeded
+//! stream, where Kafka's are unseeded.
 
 use crate::sim::config::BrokerConfig;
 use crate::sim::ids::BrokerIndex;
@@ -35,7 +35,7 @@ struct BrokerList {
 }
 
 impl RackList {
-    /// The brokers of a cluster, shuffled; `unfenced` says who may lead.
+    /// Shuffles the cluster's brokers. Only `unfenced` ones may lead.
     pub fn new(brokers: &[BrokerConfig], unfenced: &[bool], draws: &mut Stream) -> Self {
         let mut racks: Vec<Rack> = Vec::new();
         for ((place, broker), &is_unfenced) in (0..).zip(brokers).zip(unfenced) {
@@ -66,8 +66,8 @@ impl RackList {
         }
     }
 
-    /// The replicas of the next partition, the leader first; fewer than asked for where there are
-    /// not so many brokers, and none while all are fenced.
+    /// The replicas of the next partition, leader first. There are fewer if brokers run out, and
+    /// none if all are fenced.
     pub fn place(&mut self, replication_factor: usize) -> Vec<BrokerIndex> {
         self.epoch += 1;
         let (epoch, count) = (self.epoch, self.racks.len());
@@ -118,7 +118,7 @@ impl Rack {
 }
 
 impl BrokerList {
-    /// The next broker for the partition `epoch`; none when all had their turn.
+    /// The next broker for the partition numbered `epoch`, or `None` if all have been used.
     fn next(&mut self, epoch: u32) -> Option<BrokerIndex> {
         let count = self.brokers.len();
         if self.epoch != epoch && count > 0 {
@@ -134,7 +134,7 @@ impl BrokerList {
     }
 }
 
-/// Fisher and Yates.
+/// A Fisher-Yates shuffle.
 fn shuffle<T>(items: &mut [T], draws: &mut Stream) {
     for last in (1..items.len()).rev() {
         let other = draws.below(last as u64 + 1) as usize;

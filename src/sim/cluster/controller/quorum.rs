@@ -1,15 +1,15 @@
-//! The controller quorum, where brokers are controllers too (`process.roles=broker,controller`).
+//! Failover of the KRaft controller quorum in combined mode (`process.roles=broker,controller`).
 //!
-//! The active controller decides nothing without a majority. The others fetch from it; who has had
-//! no response for `controller.quorum.fetch.timeout.ms` asks for votes. A new controller knows of
-//! no heartbeats: every session begins anew when it becomes leader. Source: `KafkaRaftClient`,
-//! `FollowerState`, `LeaderState`, `ClusterControlManager.activate`.
+//! The active controller decides nothing without a majority. The other voters fetch from it, and
+//! start an election after `controller.quorum.fetch.timeout.ms` without a response. A new
+//! controller restarts every broker session. Source: `KafkaRaftClient`, `FollowerState`,
+//! `LeaderState`, `ClusterControlManager.activate`.
 //!
-//! Without such brokers the controllers are machines of their own that never fail.
+//! Without combined brokers, the controllers are dedicated machines that never fail.
 //!
-//! Simplifications: the others' fetches are answered at the same moments, [`IDLE`] apart, however
-//! much there is to say; no vote is split, and of those that may be elected it is the lowest id;
-//! what the last controller began and no majority has is decided nevertheless.
+//! Simplifications: all voters' fetches complete together, every [`IDLE`], whatever the metadata
+//! traffic; votes never split, and the lowest eligible id wins; changes that the last controller
+//! had not yet replicated to a majority still take effect.
 
 use crate::sim::cluster::Cluster;
 use crate::sim::cluster::broker::{FIRST_INCARNATION, Process};
@@ -24,30 +24,30 @@ use crate::sim::runtime::rng::{Purpose, Stream};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::quorum::{QuorumNode, QuorumView};
 
-/// An idle controller writes a record that says nothing (`metadata.max.idle.interval.ms`): so
-/// often the others hear from it.
+/// The interval of an idle controller's no-op records (`metadata.max.idle.interval.ms`), and so of
+/// its fetch responses.
 const IDLE: SimSpan = SimSpan::from_millis(500);
-/// From counting sessions anew to the first task of a new controller: that much later than every
-/// eighth of a session its checks are.
+/// The delay from restarting the sessions to a new controller's first task, which offsets all its
+/// session checks.
 pub(crate) const TASKS_BEGIN: SimSpan = SimSpan::from_millis(1);
-/// A vote and the one that tries it first (KIP-996): trips from one controller to another.
+/// One-way trips between controllers for a pre-vote (KIP-996) and a vote.
 const VOTE_TRIPS: u64 = 4;
-/// Why a command does nothing.
+/// The error of a command that needs an active controller.
 pub const NO_CONTROLLER: &str = "no controller is active";
 
-/// The moment, and the links as they are then.
+/// The current time and network state.
 type Here<'a> = (SimTime, &'a Network);
 
-/// Who controls.
+/// The state of the controller quorum.
 #[derive(Clone, Debug)]
 pub struct Quorum {
-    /// Brokers that are controllers too; none where controllers are machines of their own.
+    /// The brokers that are also controllers; empty with dedicated controllers.
     voters: Vec<BrokerIndex>,
     office: Leadership,
     epoch: u32,
-    /// When the others, a majority with the active one, last heard from it.
+    /// When a majority was last in contact with the active controller.
     heard: SimTime,
-    /// The tick that counts; others were planned before things changed.
+    /// The time of the valid tick. Ticks scheduled for other times are stale.
     tick: SimTime,
     /// When the controller role of each broker's process is up.
     ready: Vec<SimTime>,
@@ -57,12 +57,12 @@ pub struct Quorum {
 /// The leadership of the active controller.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Leadership {
-    /// This process has it.
+    /// This broker process is the active controller.
     Held {
         broker: BrokerIndex,
         incarnation: u32,
     },
-    /// Nobody has it before an election at this moment.
+    /// No controller is active before the election at `until`.
     Vacant { until: SimTime },
 }
 
@@ -84,7 +84,7 @@ impl Quorum {
         }
     }
 
-    /// Its first tick, where it is one that can fail.
+    /// Schedules the first tick, unless the controllers are dedicated.
     pub(crate) fn schedule(&self, queue: &mut EventQueue<Event>) {
         if !self.voters.is_empty() {
             queue.push(self.tick, Rank::CONTROLLER, Event::QuorumTick);
@@ -98,7 +98,7 @@ impl Quorum {
         }
     }
 
-    /// A process will have its controller role up at `ready`.
+    /// Records that a starting broker's controller role will be up at `ready`.
     pub(crate) fn starts(&mut self, broker: BrokerIndex, ready: SimTime) {
         self.ready[broker.index()] = ready;
     }
@@ -110,8 +110,8 @@ impl Cluster {
         self.quorum.active()
     }
 
-    /// The quorum as its leader describes it. No metadata log is kept: its end counts changes of
-    /// metadata and idle records, and who is away stands where its last heartbeat was.
+    /// The quorum as its leader describes it. No metadata log is kept: the end offset counts
+    /// metadata versions and no-op records, and an absent node stays at its last heartbeat.
     pub fn quorum_view(&self, here: Here<'_>) -> QuorumView {
         let end = |version: u64, at: SimTime| version + at.as_nanos() / IDLE.as_nanos();
         let high_watermark = end(self.controller.image.version, here.0);
@@ -139,23 +139,23 @@ impl Cluster {
         }
     }
 
-    /// Whether there is a controller that can change anything.
+    /// Whether a controller is active and has a majority.
     pub(crate) fn is_controlled(&self, ctx: &Context<'_>) -> bool {
         self.is_controlled_at((ctx.now, ctx.network))
     }
 
-    /// The same, for those who only look.
+    /// Whether a controller is active and has a majority, at this time and network state.
     pub fn is_controlled_at(&self, here: Here<'_>) -> bool {
         self.quorum.voters.is_empty() || self.holder_takes_part(here) && self.has_majority(here)
     }
 
-    /// Whether a broker's requests get to a controller that can change anything.
+    /// Whether a broker can reach an active controller that has a majority.
     pub(crate) fn reaches_controller(&self, ctx: &Context<'_>, broker: BrokerIndex) -> bool {
         ctx.network.is_open(ctx.network.controller(broker)) && self.is_controlled(ctx)
     }
 
-    /// The leadership falls vacant with the process that had it: the others wait until they should
-    /// have heard.
+    /// Vacates the leadership if the active controller has crashed. The election follows the fetch
+    /// timeout.
     pub(crate) fn lose_controller(&mut self, ctx: &mut Context<'_>, at: BrokerIndex) {
         if self.quorum.active() == Some(at) {
             let until = self.quorum.heard + self.fetch_timeout() + self.votes(ctx);
@@ -163,7 +163,7 @@ impl Cluster {
         }
     }
 
-    /// A controller that shuts down in order asks the others to elect (`EndQuorumEpoch`).
+    /// Starts an election at once if the active controller shuts down cleanly (`EndQuorumEpoch`).
     pub(crate) fn hand_over_controller(&mut self, ctx: &mut Context<'_>, at: BrokerIndex) {
         if self.quorum.active() == Some(at) {
             let until = ctx.now + self.votes(ctx);
@@ -182,7 +182,7 @@ impl Cluster {
         self.plan_tick(ctx, until);
     }
 
-    /// The others hear from the controller, or notice that they do not.
+    /// Checks the voters' contact with the active controller, and holds an election if due.
     pub(crate) fn on_quorum_tick(&mut self, ctx: &mut Context<'_>) {
         if self.quorum.tick != ctx.now {
             return;
@@ -211,7 +211,7 @@ impl Cluster {
                 return self.plan_tick(ctx, ctx.now + IDLE);
             }
             (false, _) => self.quorum.heard + timeout + self.votes(ctx),
-            // A leader whom no majority asks resigns after one and a half times as long.
+            // A leader without fetches from a majority resigns after 1.5 fetch timeouts.
             (true, false) => self.quorum.heard + SimSpan::from_nanos(timeout.as_nanos() / 2 * 3),
         };
         if ctx.now < due {
@@ -287,8 +287,8 @@ impl Cluster {
         SimSpan::from_millis(settings.map_or(0, |settings| settings.fetch_timeout_ms))
     }
 
-    /// Of those that wait for a leader the first asks for votes after
-    /// `controller.quorum.election.timeout.ms`, and up to as much more by chance.
+    /// The wait before the next election attempt: `controller.quorum.election.timeout.ms`, plus a
+    /// random jitter of up to as much again.
     fn election_timeout(&mut self) -> SimSpan {
         let Some(first) = self.quorum.voters.first() else {
             return IDLE;

@@ -1,4 +1,5 @@
-//! What `kafka-reassign-partitions.sh` changes: assignments, and the throttles around them.
+//! Partition reassignment: the changes that `kafka-reassign-partitions.sh` makes to replica
+//! assignments and replication throttles.
 //!
 //! Source: `ReplicationControlManager.alterPartitionReassignments`, `ReassignPartitionsCommand`.
 //!
@@ -189,7 +190,7 @@ impl Cluster {
         self.publish(ctx, image);
     }
 
-    /// The moves in progress, with those of the plan in their place or beside them.
+    /// The moves in progress, replaced or extended by those of the plan.
     fn planned_moves(&self, plan: &[Placement]) -> SortedMap<TopicPartition, Move> {
         let of = |name: TopicPartition, target: Option<&[BrokerIndex]>| {
             let current = self.assignment_of(name)?;

@@ -1,5 +1,5 @@
-//! What a coordinator knows of a group in the background. Its members have no sessions, so they
-//! never leave.
+//! The group coordinator's assignments and commits for background consumer groups, which are
+//! approximated as flows. Their members have no sessions, so they never leave.
 
 use super::Member;
 use crate::sim::cluster::Cluster;

@@ -1,4 +1,5 @@
-//! Fetchers whose connection ends, and how they start again.
+//! Replica fetchers that lose their connection to a broker crash, pause or link failure, and how
+//! they reconnect.
 
 use super::{FetcherState, Fetching};
 use crate::sim::cluster::Cluster;
@@ -10,8 +11,8 @@ use crate::sim::runtime::queue::Rank;
 use crate::sim::time::SimSpan;
 
 impl Cluster {
-    /// A broker's process is gone: what is on its way to and from it does not count any more. Who
-    /// fetched from it tries again until it is told otherwise.
+    /// Discards the fetches in flight to and from a dead broker. Its followers keep waiting for it
+    /// until their metadata names another leader.
     pub(crate) fn drop_fetchers(&mut self, broker: BrokerIndex) {
         for other in (0..self.brokers.len() as u16).map(BrokerIndex) {
             self.drop_fetcher(broker, other);
@@ -41,7 +42,7 @@ impl Cluster {
             };
             if from == leader {
                 if was_parked {
-                    // A follower that waits has heard of the high watermark.
+                    // A follower with a parked fetch already knows the high watermark.
                     let known = high_watermark.min(replica.end_offset);
                     replica.high_watermark = replica.high_watermark.max(known);
                 }
@@ -57,7 +58,7 @@ impl Cluster {
         };
     }
 
-    /// A broker is there (again): those that wait for it come.
+    /// Restarts the fetchers that were waiting for this broker to start.
     pub(crate) fn welcome_fetchers(&mut self, ctx: &mut Context<'_>, leader: BrokerIndex) {
         for follower in (0..self.brokers.len() as u16).map(BrokerIndex) {
             self.start_fetcher(ctx, follower, leader);
@@ -72,8 +73,8 @@ impl Cluster {
         }
     }
 
-    /// The link between two brokers lost what was on it, or held it for longer than a fetcher
-    /// waits (`replica.socket.timeout.ms`): both fetchers connect anew after a pause.
+    /// Reconnects both fetchers of a link after a backoff, when the link has lost data or stalled
+    /// for longer than `replica.socket.timeout.ms`.
     pub fn on_replica_link_restored(
         &mut self,
         ctx: &mut Context<'_>,
@@ -88,8 +89,8 @@ impl Cluster {
         }
     }
 
-    /// A broker goes on after a pause, in which its timers ran out unheard: the fetches that wait
-    /// at it are renewed, and its own go out.
+    /// Renews the fetches parked at a resumed broker, and restarts its own. Their timers were
+    /// ignored during the pause.
     pub(crate) fn wake_fetchers(&mut self, ctx: &mut Context<'_>, broker: BrokerIndex) {
         for follower in (0..self.brokers.len() as u16).map(BrokerIndex) {
             let state = &self.fetchers[self.fetcher_place(follower, broker)];
@@ -106,7 +107,7 @@ impl Cluster {
         self.serve_fetchers_of(ctx, broker);
     }
 
-    /// A fetcher connects anew.
+    /// Reconnects a fetcher after its backoff.
     pub(crate) fn on_fetcher_started(&mut self, ctx: &mut Context<'_>, fetcher: Fetcher) {
         let place = self.fetcher_place(fetcher.follower, fetcher.leader);
         if self.fetchers[place].turn == fetcher.turn {
