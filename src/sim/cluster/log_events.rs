@@ -1,4 +1,5 @@
-//! What brokers and the controller write to their logs.
+//! The events that brokers and the controller write to their simulated server logs: process states,
+//! leader changes and ISR changes.
 
 use std::sync::Arc;
 
@@ -18,7 +19,7 @@ impl Cluster {
         ctx.log(Process::Controller, None, event);
     }
 
-    /// Before `image` is published.
+    /// Logs a registration change. Call it before `image` is published.
     pub(super) fn log_registration(
         &self,
         ctx: &mut Context<'_>,
@@ -31,7 +32,7 @@ impl Cluster {
         self.log_controller(ctx, event);
     }
 
-    /// If a published change elected a leader that may lack records.
+    /// Logs an unclean election, if the published change is one.
     pub(super) fn log_if_unclean(
         &self,
         ctx: &mut Context<'_>,
@@ -47,7 +48,7 @@ impl Cluster {
         }
     }
 
-    /// After the state of the process has changed.
+    /// Logs the new state of a broker's process.
     pub(super) fn log_process(&self, ctx: &mut Context<'_>, at: BrokerIndex) {
         let broker = &self.brokers[at.index()];
         let event = match broker.process {
@@ -62,7 +63,7 @@ impl Cluster {
         ctx.log_broker(at, event);
     }
 
-    /// Before a leader's process ends: the followers that its reset reaches.
+    /// Logs the disconnect at each reachable follower. Call it before the leader's process ends.
     pub(super) fn log_lost_leader(&self, ctx: &mut Context<'_>, leader: BrokerIndex) {
         let mut followers = vec![false; self.brokers.len()];
         for index in &self.brokers[leader.index()].replica_of {
@@ -77,7 +78,7 @@ impl Cluster {
         }
     }
 
-    /// After a broker has applied metadata. A new process had none `before`.
+    /// Logs the leader epochs that a broker has just applied. `before` is `None` for a new process.
     pub(super) fn log_epochs(
         &self,
         ctx: &mut Context<'_>,
@@ -112,7 +113,7 @@ impl Cluster {
         }
     }
 
-    /// If the ISR that a leader proposes lacks a member.
+    /// Logs an ISR shrink, if the proposed ISR is smaller.
     pub(super) fn log_shrink(
         &self,
         ctx: &mut Context<'_>,
@@ -136,7 +137,7 @@ impl Cluster {
         }
     }
 
-    /// If the controller has accepted the ISR that a leader proposed.
+    /// Logs the new ISR, if the controller has accepted the proposal.
     pub(super) fn log_isr(
         &self,
         ctx: &mut Context<'_>,
@@ -151,7 +152,7 @@ impl Cluster {
     }
 }
 
-/// A leader refuses a batch with `NOT_ENOUGH_REPLICAS`.
+/// Logs that a leader rejected a batch with `NOT_ENOUGH_REPLICAS`.
 #[cold]
 pub(super) fn log_small_isr(
     ctx: &mut Context<'_>,

@@ -1,4 +1,5 @@
-//! What brokers and controllers report about themselves, from what each of them knows.
+//! The values behind the JMX gauges of brokers and controllers, each computed from that process's
+//! own, possibly stale, view of the cluster.
 //!
 //! Source: the gauges of `Partition`, `ReplicaManager` and `ControllerMetadataMetrics`.
 

@@ -13,7 +13,7 @@ pub(crate) struct Partitions {
     /// By partition: the version at its last change.
     versions: Vec<u64>,
     version: u64,
-    /// Those that have changed since `drained`, which is a version too.
+    /// The indices of the partitions changed since version `drained`.
     changed: Vec<u32>,
     drained: u64,
 }
@@ -38,7 +38,7 @@ impl Partitions {
         self.version
     }
 
-    /// The indexes of those that have changed after this version.
+    /// The indices of the partitions changed after this version.
     pub(crate) fn changed_since(&self, version: u64) -> impl Iterator<Item = usize> {
         const CHUNK: usize = 64;
         let chunks = (0..).step_by(CHUNK).zip(self.versions.chunks(CHUNK));
@@ -55,7 +55,7 @@ impl Partitions {
             .filter_map(move |(index, &it)| (it > version).then_some(index))
     }
 
-    /// Those that have changed since the last call.
+    /// The partitions changed since the last call.
     pub(super) fn drain_changed(&mut self) -> impl Iterator<Item = (usize, &Partition)> {
         self.drained = self.version;
         let indexes = self.changed.drain(..).map(|it| it as usize);

@@ -1,4 +1,5 @@
-//! The cluster at time zero: everybody up, every replica in sync, metadata applied.
+//! Builds the cluster's state at time zero: all brokers up, all replicas in sync, metadata applied
+//! and the first timers scheduled.
 
 use std::sync::Arc;
 
@@ -116,7 +117,7 @@ impl Cluster {
         cluster
     }
 
-    /// Makes room for producers and topics that commands have named since.
+    /// Resizes for the producers and topics that commands have added to `config`.
     pub fn make_room(&mut self, config: &Config) {
         let (producers, topics) = (config.producers.len(), config.topics.len());
         self.quotas.make_room(producers);
@@ -132,7 +133,7 @@ fn new_brokers(setup: &Setup, image: &Arc<Image>) -> Vec<Broker> {
     brokers.map(new).collect()
 }
 
-/// What looks after logs, where there is anything to look after.
+/// Schedules the transaction scans, heap check and log cleaner, each only if it is needed.
 fn schedule_upkeep(
     partitions: &[Partition],
     (brokers, state_log): (&[Broker], usize),
@@ -155,7 +156,7 @@ fn schedule_upkeep(
     }
 }
 
-/// What brokers would create for a topic that producers use and the cluster lacks.
+/// The layout with which brokers would auto-create a topic that does not exist.
 fn auto_created(config: &Config, topic: &TopicConfig) -> Option<ExistingTopic> {
     let settings = &config.brokers.first()?.settings;
     if topic.existing.is_some() || !settings.auto_create_topics {
@@ -185,7 +186,7 @@ fn lay_out(
     layout: &ExistingTopic,
 ) -> impl Iterator<Item = Partition> {
     let leaders = setup.initial_leaders.get(&topic);
-    // A bulk has no records to remember.
+    // Background topics get bulks, which have no individual records to track.
     let history = if setup.focus.has_topic(topic) {
         layout.history
     } else {
@@ -212,7 +213,7 @@ fn lay_out(
         })
 }
 
-/// Every follower's fetch waits at its leader.
+/// The initial fetchers, each with a fetch parked at its leader.
 fn fetchers(partitions: &[Partition], brokers: usize) -> Vec<FetcherState> {
     let mut fetchers = vec![FetcherState::default(); brokers * brokers];
     for replica in partitions.iter().flat_map(|p| &p.replicas) {
@@ -224,7 +225,7 @@ fn fetchers(partitions: &[Partition], brokers: usize) -> Vec<FetcherState> {
     fetchers
 }
 
-/// From the start to the first look for brokers whose session is over.
+/// The delay before the first check for expired broker sessions.
 fn session_check_period(brokers: &[Broker]) -> SimSpan {
     let settings = brokers.first().map(|broker| &broker.settings.controller);
     let session_ms = settings.map_or(0, |settings| settings.broker_session_timeout_ms);
@@ -252,7 +253,7 @@ fn schedule(brokers: &[Broker], queue: &mut EventQueue<Event>) {
     }
 }
 
-/// The partitions of a topic that occupy these places.
+/// The indices of a topic's partitions, which occupy this range of the partition list.
 fn indexes(topic: TopicIndex, places: std::ops::Range<u32>) -> Arc<[PartitionIndex]> {
     let index = |(place, number)| PartitionIndex::new(place, TopicPartition { topic, number });
     places.zip(0..).map(index).collect()

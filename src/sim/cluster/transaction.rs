@@ -1,19 +1,18 @@
-//! Transaction coordinators: who owns a transactional id, which transaction is open, and how it
-//! ends in every partition.
+//! The brokers' transaction coordinators: the owner and state of each transactional id, and the
+//! completion of its transactions.
 //!
-//! An id belongs to a partition of `__transaction_state`, and its coordinator is that partition's
-//! leader. `metadata` has the state machine as pure functions, `state_log` writes its steps,
-//! `requests` answers producers, `verification` is what leaders of partitions ask the coordinator,
-//! `markers` carries decisions out, `timeouts` gives up transactions that take too long, `offsets`
-//! is the group coordinator's part, `peers` what brokers say to each other, `tool` what
-//! `kafka-transactions.sh` finds and does, and `terminate` how it takes an id from its owner.
+//! An id maps to a partition of `__transaction_state`, whose leader is its coordinator. `metadata`
+//! is the state machine, `state_log` persists its transitions, `requests` serves producers,
+//! `verification` serves partition leaders, `markers` writes commit and abort markers, `timeouts`
+//! aborts overdue transactions, `offsets` is the group coordinator's part, `peers` carries
+//! inter-broker requests, and `tool` and `terminate` implement `kafka-transactions.sh`.
 //!
 //! Source: `TransactionCoordinator`, `TransactionStateManager`, `TransactionMarkerChannelManager`,
 //! `AddPartitionsToTxnManager`.
 //!
 //! Simplifications: `__transaction_state` exists from the start of a run that has a transactional
-//! producer, its replicas are spread in a ring, and a new coordinator has it loaded at once;
-//! writes of coordinators cost no time at the disk.
+//! producer, its replicas are assigned round-robin, and a new coordinator loads it at once;
+//! coordinators' writes take no disk time.
 
 mod client_errors;
 mod markers;
@@ -53,7 +52,7 @@ use metadata::TransactionMetadata;
 use peers::Peers;
 pub(super) use timeouts::{schedule_scan, schedule_scans};
 
-/// All coordinators of a cluster, with what they have in flight.
+/// The state of all transaction coordinators, including their work in flight.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Transactions {
     /// The partitions of `__transaction_state` by number; none where there is no such topic.
@@ -70,15 +69,15 @@ pub(super) struct Transactions {
     marker_waits: Vec<MarkerWait>,
     /// Skipped markers that left a transaction open, by the offset of its last batch.
     unmarked: SortedMap<(PartitionIndex, u64), SkippedMarker>,
-    /// Produce requests that wait for a coordinator's word.
+    /// Requests that wait for verification by a coordinator.
     verifications: Vec<Verification>,
     peers: Peers,
 }
 
-/// Records of an id that are remembered for those who look.
+/// The number of state transitions kept per id, for views.
 const STEPS_KEPT: usize = 8;
 
-/// A transactional id by its place among all that coordinators know.
+/// An index into `Transactions::ids`.
 pub(super) type IdPlace = u32;
 
 /// One transactional id.
@@ -87,12 +86,12 @@ struct TransactionalId {
     name: Arc<str>,
     /// Its partition of `__transaction_state`.
     partition: PartitionIndex,
-    /// As its coordinator has it in memory.
+    /// The state in the coordinator's memory.
     loaded: Option<Loaded>,
-    /// As it stands in the log, each record with its offset: the last ones that are replicated, and
-    /// those after them.
+    /// Its records in the log, with their offsets: the last few replicated ones, and all later
+    /// ones.
     written: Vec<(u64, TransactionMetadata)>,
-    /// The last of them that were replicated, for those who look.
+    /// Its last replicated transitions, for views.
     steps: VecDeque<TransactionStep>,
     last_abort: Option<Abort>,
     /// When it last expired, and the `transactional.id.expiration.ms` at that time.
@@ -109,7 +108,7 @@ struct Loaded {
     pending: Option<TransactionState>,
 }
 
-/// The partitions of `__transaction_state`, behind all others.
+/// Creates the partitions of `__transaction_state`, which follow all others in the list.
 pub(super) fn lay_out_state_log(config: &Config) -> Vec<Partition> {
     let Some(first) = config.brokers.first() else {
         return Vec::new();
@@ -120,7 +119,7 @@ pub(super) fn lay_out_state_log(config: &Config) -> Vec<Partition> {
     let of_topic = TopicSettings {
         min_insync_replicas: settings.state_log_min_isr,
         unclean_leader_election: false,
-        // It is compacted: what counts is kept.
+        // The topic is compacted, so retention does not apply.
         retention_ms: None,
         retention_bytes: None,
         ..TopicSettings::clone(&first.settings.topic_defaults)
@@ -138,7 +137,7 @@ pub(super) fn lay_out_state_log(config: &Config) -> Vec<Partition> {
 }
 
 impl Transactions {
-    /// Coordinators of a cluster whose first so many partitions are those of topics.
+    /// The state for `count` partitions of `__transaction_state`, starting at index `first`.
     pub(super) fn new(first: usize, count: usize) -> Self {
         let topic = TopicIndex::TRANSACTION_STATE;
         let index = |number: u32| {
@@ -155,7 +154,7 @@ impl Transactions {
         &self.log
     }
 
-    /// Whether a partition is one of `__transaction_state` that no id lives in.
+    /// Whether this is a partition of `__transaction_state` to which no known id maps.
     pub(super) fn is_unused(&self, index: PartitionIndex) -> bool {
         self.log.contains(&index) && !self.ids.iter().any(|id| id.partition == index)
     }
@@ -178,7 +177,7 @@ impl Transactions {
         &mut self.ids[place as usize]
     }
 
-    /// The place of an id, which is made if it is new.
+    /// The index of an id, which is added if it is new.
     fn enter(&mut self, name: &Arc<str>, partition: PartitionIndex) -> IdPlace {
         if let Some(place) = self.place_of(name) {
             return place;
@@ -198,7 +197,7 @@ impl Transactions {
         place
     }
 
-    /// An id's record is replicated.
+    /// Records an id's state transition once it is replicated.
     fn note_step(&mut self, place: IdPlace, at: SimTime, ended_by: Option<EndedBy>) {
         let id = self.id_mut(place);
         let Some(loaded) = &id.loaded else { return };
@@ -222,7 +221,7 @@ impl Transactions {
         });
     }
 
-    /// Whether anything waits for replicas.
+    /// Whether any state record or marker awaits replication.
     pub(super) fn waits_for_replicas(&self) -> bool {
         !self.appends.is_empty() || !self.marker_waits.is_empty()
     }
@@ -261,20 +260,20 @@ impl Cluster {
         )
     }
 
-    /// Between which two brokers a call is.
+    /// The sender and receiver of an inter-broker call.
     pub fn peer_ends(&self, id: PeerCallId) -> Option<(BrokerIndex, BrokerIndex)> {
         let call = self.transactions.peers.get(id)?;
         Some((call.from, call.to))
     }
 
-    /// The high watermark of a partition moved, or its leader is gone: what brokers wrote there by
-    /// themselves may be done.
+    /// Completes waiting state records and markers after the high watermark has moved or the leader
+    /// has resigned.
     pub(super) fn look_at_own_appends(&mut self, ctx: &mut Context<'_>, index: PartitionIndex) {
         self.look_at_state_appends(ctx, index);
         self.look_at_marker_waits(ctx, index);
     }
 
-    /// Who leads the partition of `__transaction_state` that an id belongs to, if anybody does.
+    /// An id's coordinator: the leader of its `__transaction_state` partition, if it has one.
     pub fn transaction_leader(&self, transactional_id: &str) -> Option<BrokerIndex> {
         let partition = self.transactions.partition_of(transactional_id)?;
         let (leader, _) = self.partitions[partition.index()].serving?;

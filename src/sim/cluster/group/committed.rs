@@ -1,4 +1,5 @@
-//! A group's committed offsets, with a version so that views of idle groups need no update.
+//! A consumer group's committed offsets at its coordinator, versioned so that views of idle groups
+//! need no update.
 
 use crate::compact::{SortedMap, SortedSet};
 use crate::sim::ids::{PartitionIndex, TopicIndex};
@@ -6,7 +7,7 @@ use crate::sim::protocol::consumer::Commit;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Committed {
-    /// Each with the number of the write that brought it.
+    /// Each offset, with the sequence number of the write that stored it.
     offsets: SortedMap<PartitionIndex, (Commit, u64)>,
     topics: SortedSet<TopicIndex>,
     version: u64,
@@ -20,7 +21,7 @@ impl Committed {
         self.writes
     }
 
-    /// Of two offsets for a partition, the one that was written last counts.
+    /// Stores an offset, unless the partition has one from a later write.
     pub(super) fn insert(&mut self, partition: PartitionIndex, commit: Commit, write: u64) {
         let known = self.offsets.get_mut(&partition);
         match known {

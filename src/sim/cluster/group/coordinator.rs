@@ -18,7 +18,7 @@ use crate::sim::runtime::queue::Rank;
 use crate::sim::time::SimSpan;
 use crate::sim::view::GroupState;
 
-/// While nobody coordinates a group, its timers look again so often.
+/// The retry interval of a group's timers while it has no live coordinator.
 const UNCOORDINATED: SimSpan = SimSpan::from_seconds(1);
 /// Bytes of a response about a group without its lists: an estimate.
 pub(super) const GROUP_RESPONSE_BYTES: u32 = 60;
@@ -27,7 +27,7 @@ const MEMBER_BYTES: u32 = 80;
 pub(super) const PARTITION_BYTES: u32 = 12;
 
 impl Cluster {
-    /// A request about a group.
+    /// Dispatches a group request, or rejects it if this broker is not the coordinator.
     pub(crate) fn on_group_request(
         &mut self,
         ctx: &mut Context<'_>,
@@ -171,7 +171,7 @@ impl Cluster {
         self.prepare_rebalance(ctx, at, index);
     }
 
-    /// Everybody has to join again; members notice by their heartbeats.
+    /// Starts a rebalance. Members learn from their heartbeats that they must rejoin.
     pub(super) fn prepare_rebalance(
         &mut self,
         ctx: &mut Context<'_>,
@@ -256,9 +256,8 @@ impl Cluster {
         }
     }
 
-    /// A rebalance has waited long enough: for more members of a new group, or for members that
-    /// have not come back, which are removed unless they are static. After the join, the same
-    /// timeout applies to `SyncGroup`.
+    /// Handles the rebalance timer: ends a new group's initial delay, or removes the dynamic
+    /// members that have not rejoined. After the join, the same timeout applies to `SyncGroup`.
     pub(crate) fn on_group_rebalance(
         &mut self,
         ctx: &mut Context<'_>,
@@ -325,7 +324,7 @@ impl Cluster {
         self.complete_join(ctx, index);
     }
 
-    /// A new generation begins with those who have joined.
+    /// Starts a new generation with the members that have joined.
     fn complete_join(&mut self, ctx: &mut Context<'_>, index: GroupIndex) {
         self.log_generation(ctx, index);
         let group = &mut self.groups[index.index()];
@@ -401,7 +400,7 @@ impl Cluster {
         }
     }
 
-    /// The leader has decided: everybody gets its part.
+    /// Stores the leader's assignment, and responds to the waiting `SyncGroup` requests.
     fn spread(
         &mut self,
         ctx: &mut Context<'_>,
@@ -463,7 +462,7 @@ impl Cluster {
         self.respond_to_consumer(ctx, id, ConsumerResponse::Nothing, GROUP_RESPONSE_BYTES);
     }
 
-    /// A member has been silent for as long as its session lasts, or will be.
+    /// Handles a session timer: removes the member if its session has expired, or else reschedules.
     pub(crate) fn on_group_session(
         &mut self,
         ctx: &mut Context<'_>,
@@ -499,7 +498,7 @@ impl Cluster {
         self.remove_member(ctx, at, identity, MemberLoss::SessionTimeout);
     }
 
-    /// The broker that coordinates a group, if its process can do so.
+    /// A group's coordinator, if it is serving and has loaded the group.
     fn live_host(&self, config: &Config, index: GroupIndex) -> Option<BrokerIndex> {
         let host = self.coordinator_of(config, index)?;
         let is_loaded = self.groups[index.index()].host == Some(host);
@@ -532,7 +531,7 @@ impl Cluster {
         self.prepare_rebalance(ctx, at, index);
     }
 
-    /// A broker is gone, and with it all answers that it owed to members.
+    /// Drops the `JoinGroup` and `SyncGroup` requests that wait at a dead broker.
     pub(crate) fn drop_group_calls(&mut self, ctx: &mut Context<'_>, at: BrokerIndex) {
         for group in &mut self.groups {
             let is_here = |id: &mut _| ctx.calls.get(*id).is_none_or(|it| it.wire.broker() == at);

@@ -1,4 +1,5 @@
-//! What a group coordinator does only for real members: their protocols and assignments are opaque.
+//! The group coordinator's support for real (external) clients as members, whose protocol metadata
+//! and assignments are opaque bytes.
 
 use std::sync::Arc;
 
@@ -50,7 +51,7 @@ impl Group {
 }
 
 impl Identity {
-    /// A real consumer that is no member. No simulated one has this generation.
+    /// The identity of a real consumer outside any group. No simulated one has this generation.
     pub(crate) const fn standalone(group: GroupIndex) -> Self {
         Self {
             group,
@@ -77,7 +78,7 @@ pub(super) fn requires_stable_offsets(ctx: &Context<'_>, id: CallId) -> bool {
 }
 
 impl Cluster {
-    /// Ends a call that will get no regular response. A real client's connection has to go on.
+    /// Drops a call. A real client gets `error` instead, so that its connection is not blocked.
     pub(super) fn drop_call(&mut self, ctx: &mut Context<'_>, id: CallId, error: ErrorCode) {
         if ctx.calls.get(id).is_some_and(|it| it.origin.is_some()) {
             self.refuse(ctx, id, error);
@@ -86,7 +87,7 @@ impl Cluster {
         }
     }
 
-    /// Takes what a real member's request has beyond a simulated one.
+    /// Applies the parts of a real member's request that simulated members do not send.
     pub(in crate::sim::cluster) fn prepare_group_request(
         &mut self,
         config: &Config,

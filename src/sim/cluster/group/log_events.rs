@@ -1,4 +1,5 @@
-//! What a group coordinator writes to its log.
+//! The events that a group coordinator writes to its simulated server log: rebalances, departed
+//! members and new generations.
 
 use crate::sim::cluster::Cluster;
 use crate::sim::fact::log_event::{GroupEvent, LogEvent, Member, Process, Reason, listed};
@@ -13,7 +14,7 @@ impl Cluster {
         }
     }
 
-    /// A member gives a reason for a rebalance, which starts one unless one is being prepared.
+    /// Logs a member's departure, and the reason for a rebalance unless one is being prepared.
     pub(super) fn log_reason(
         &self,
         ctx: &mut Context<'_>,
@@ -34,7 +35,7 @@ impl Cluster {
         }
     }
 
-    /// Before dynamic members that have not rejoined are removed.
+    /// Logs the dynamic members that have not rejoined. Call it before they are removed.
     pub(super) fn log_late(&self, ctx: &mut Context<'_>, index: GroupIndex) {
         let members = self.groups[index.index()].members.iter();
         let late = members.filter(|it| it.joining.is_none() && it.join.instance.is_none());
@@ -44,7 +45,7 @@ impl Cluster {
         }
     }
 
-    /// Before the next generation begins.
+    /// Logs the next generation. Call it before the generation is incremented.
     pub(super) fn log_generation(&self, ctx: &mut Context<'_>, index: GroupIndex) {
         let group = &self.groups[index.index()];
         let (number, members) = (group.generation + 1, group.members.len() as u32);

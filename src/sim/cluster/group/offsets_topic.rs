@@ -28,7 +28,7 @@ struct OffsetsPartition {
 }
 
 impl OffsetsTopic {
-    /// The replicas lie in a ring.
+    /// Assigns the replicas round-robin.
     pub(in crate::sim::cluster) fn new(config: &Config) -> Self {
         let count = config.brokers.len() as u32;
         let partitions = config.brokers.iter().take(1).flat_map(|first| {
@@ -47,14 +47,14 @@ impl OffsetsTopic {
 }
 
 impl Cluster {
-    /// The leader of a group's partition.
+    /// A group's coordinator: the leader of its `__consumer_offsets` partition.
     pub(crate) fn coordinator_of(&self, config: &Config, group: GroupIndex) -> Option<BrokerIndex> {
         let (name, all) = (&config.groups[group.index()].name, &self.offsets_topic.0);
         let number = coordinator_partition(name, all.len().max(1) as u32);
         all.get(number as usize)?.leader
     }
 
-    /// None until a group has used the topic.
+    /// The partitions of `__consumer_offsets`; none until a group has used the topic.
     pub(crate) fn offsets_partitions(&self) -> impl Iterator<Item = TopicPartition> + use<> {
         let mut groups = (0..self.groups.len() as u16).map(GroupIndex);
         let exists = groups.any(|it| self.is_group_known(it));
@@ -63,7 +63,7 @@ impl Cluster {
         numbers.map(move |number| TopicPartition { topic, number })
     }
 
-    /// Its replicas and its leader; `None` for a partition of another topic.
+    /// The replicas and leader of a `__consumer_offsets` partition; `None` for other topics.
     pub(crate) fn offsets_partition(
         &self,
         name: TopicPartition,
@@ -103,8 +103,8 @@ impl Cluster {
         }
     }
 
-    /// A broker applies metadata: it loads the groups that it has gained, and answers the requests
-    /// that wait for those that it has lost.
+    /// Loads the groups that a broker has gained with new metadata, and fails the waiting requests
+    /// of those that it has lost.
     pub(crate) fn apply_coordinators(&mut self, ctx: &mut Context<'_>, at: BrokerIndex) {
         for index in (0..self.groups.len() as u16).map(GroupIndex) {
             let Some(host) = self.groups[index.index()].host else {
@@ -123,7 +123,7 @@ impl Cluster {
         }
     }
 
-    /// A broker becomes a group's coordinator, unless it is: sessions and a rebalance begin anew.
+    /// Loads a group at a new coordinator, which restarts its sessions and any rebalance timer.
     pub(super) fn load_group(&mut self, ctx: &mut Context<'_>, at: BrokerIndex, index: GroupIndex) {
         let initial = self.initial_rebalance_delay(at);
         let group = &mut self.groups[index.index()];

@@ -1,4 +1,5 @@
-//! Static membership (KIP-345): a `group.instance.id` keeps its place in the group across restarts.
+//! Static membership (KIP-345) at the group coordinator: a member with a `group.instance.id` keeps
+//! its assignment across restarts.
 //!
 //! Source: `GroupMetadataManager.classicGroupJoinNewStaticMember`,
 //! `updateStaticMemberThenRebalanceOrCompleteJoin` and `ClassicGroup.replaceStaticMember`.
@@ -53,8 +54,8 @@ impl Cluster {
         }
     }
 
-    /// The rebalance timeout has passed. Absent static members get partitions, and one more
-    /// timeout to claim them. Returns true if all members are absent, so that nobody can lead.
+    /// Restarts an expired rebalance timeout if no member has rejoined to lead, and returns whether
+    /// it did. Otherwise absent static members get partitions, and one more timeout to claim them.
     pub(super) fn wait_for_static_members(
         &mut self,
         ctx: &mut Context<'_>,

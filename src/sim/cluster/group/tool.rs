@@ -1,4 +1,5 @@
-//! What `kafka-consumer-groups.sh` does to groups (`ConsumerGroupCommand`).
+//! The cluster side of `kafka-consumer-groups.sh` (`ConsumerGroupCommand`): resetting offsets, and
+//! deleting offsets and groups.
 //!
 //! Simplification: the tool's requests take no time.
 
@@ -12,10 +13,10 @@ use crate::sim::config::Config;
 use crate::sim::ids::{GroupIndex, PartitionIndex, TopicIndex};
 use crate::sim::view::GroupState;
 
-/// Why the tool does not do what it is asked for.
+/// The tool's error message.
 type Refusal = Cow<'static, str>;
 
-/// What `GROUP_SUBSCRIBED_TO_TOPIC` says.
+/// The message of `GROUP_SUBSCRIBED_TO_TOPIC`.
 const SUBSCRIBED: &str = "Deleting offsets of a topic is forbidden while the consumer group is \
                           actively subscribed to it.";
 
@@ -29,7 +30,7 @@ impl Cluster {
         group.generation > 0 || !group.members.is_empty() || !group.committed.is_empty()
     }
 
-    /// Why the tool cannot describe or change a group.
+    /// Fails if the group has no coordinator, which the tool needs to describe or change it.
     pub(crate) fn check_coordinator(
         &self,
         config: &Config,
@@ -83,7 +84,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// Why a group's offsets of a topic cannot be deleted now: a member reads that topic.
+    /// Fails if a member subscribes to the topic, which forbids deleting its offsets.
     pub fn check_delete_offsets(
         &self,
         index: GroupIndex,
@@ -96,7 +97,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// `--delete-offsets`, partition by partition; refused only where all of them are.
+    /// `--delete-offsets`. Skips subscribed topics, and fails only if that leaves no partition.
     pub(in crate::sim) fn delete_offsets(
         &mut self,
         config: &Config,
@@ -115,7 +116,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// Why a group cannot be deleted now.
+    /// Fails unless the group exists and is empty.
     pub fn check_delete_group(&self, index: GroupIndex) -> Result<(), Refusal> {
         if !self.is_group_known(index) {
             return Err("The group id does not exist.".into());
@@ -135,8 +136,7 @@ impl Cluster {
         self.check_coordinator(config, index)?;
         self.check_delete_group(index)?;
         let group = &mut self.groups[index.index()];
-        // A member that comes later must not get the name of one that is gone, and a timer that
-        // still runs must not be taken for one of a later rebalance.
+        // Keep the counters, so that member ids are not reused and old timers stay stale.
         *group = Group {
             last_member: group.last_member,
             turn: group.turn + 1,

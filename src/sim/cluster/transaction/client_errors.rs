@@ -1,4 +1,4 @@
-//! The error codes that a client gets, given the versions of its requests.
+//! Maps the transaction coordinator's errors to the codes that a client's request versions support.
 //!
 //! Source: `KafkaApis`, `AddPartitionsToTxnManager`, `ReplicaManager.handleProduceAppend`,
 //! `CoordinatorOperationExceptionHelper`.

@@ -1,10 +1,11 @@
-//! Writes a transaction's markers to its partitions, then its Complete record.
+//! The transaction coordinator's completion of a transaction: writes COMMIT or ABORT markers to its
+//! partitions, then its Complete record.
 //!
 //! Source: `TransactionMarkerChannelManager`, `TransactionMarkerRequestCompletionHandler`,
-//! `KafkaApis.handleWriteTxnMarkersRequest`. One request a pair of brokers is in flight, with the
-//! markers of many transactions.
+//! `KafkaApis.handleWriteTxnMarkersRequest`. Each pair of brokers has one request in flight, with
+//! the markers of many transactions.
 //!
-//! Simplification: what failed is sent again after [`MARKER_RETRY`], where Kafka does so at once.
+//! Simplification: a failed marker is retried after [`MARKER_RETRY`], where Kafka retries at once.
 
 use crate::compact::SortedMap;
 use crate::kafka::error::ErrorCode;
@@ -26,27 +27,27 @@ use crate::sim::time::SimSpan;
 /// A marker that could not be written is sent again after this long.
 const MARKER_RETRY: SimSpan = SimSpan::from_millis(10);
 
-/// A decision that is being carried out.
+/// A prepared commit or abort whose markers are being written.
 #[derive(Clone, Debug)]
 pub struct Completion {
     place: IdPlace,
     /// The coordinator.
     pub at: BrokerIndex,
-    /// Who still lacks its marker.
+    /// The participants that still lack their marker.
     left: SortedMap<Participant, MarkerStage>,
 }
 
-/// How far one marker is.
+/// The progress of one marker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum MarkerStage {
-    /// It waits for its leader, or for another try.
+    /// Waiting for a leader, or for a retry.
     Waiting,
-    /// It is on its way.
+    /// Queued for its leader, or in flight.
     Sent,
 }
 
 impl Transactions {
-    /// Who still lacks the marker of a transaction that is being ended; nothing if none is.
+    /// The participants that still lack a marker; `None` unless the transaction is completing.
     pub(super) fn participants_left(&self, place: IdPlace) -> Option<Vec<Participant>> {
         let mut completions = self.completions.iter();
         let found = completions.find(|completion| completion.place == place)?;
@@ -69,16 +70,16 @@ pub struct MarkerOrder {
     control: ControlRecord,
 }
 
-/// What a control record says.
+/// The contents of a control record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ControlRecord {
-    /// Whose, with the epoch that it carries.
+    /// The transaction's producer id, and the epoch that the marker carries.
     pub producer: ProducerIdAndEpoch,
     /// How the transaction ends.
     pub result: TransactionResult,
-    /// The epoch of the coordinator that wants it.
+    /// The epoch of the coordinator that sends it.
     pub coordinator_epoch: u32,
-    /// Under which version the transaction ran.
+    /// The transaction version under which the transaction ran.
     pub version: TransactionVersion,
 }
 
@@ -93,7 +94,7 @@ pub struct MarkerWait {
 }
 
 impl Cluster {
-    /// A decision is written: markers go out to all who take part.
+    /// Starts sending markers to all participants, once the Prepare record is replicated.
     pub(super) fn begin_completion(
         &mut self,
         ctx: &mut Context<'_>,
@@ -112,7 +113,7 @@ impl Cluster {
         self.go_on_completing(ctx, place);
     }
 
-    /// Sends what waits, or writes that everything is done.
+    /// Sends the waiting markers, or writes the Complete record if none is left.
     pub(in crate::sim::cluster) fn go_on_completing(
         &mut self,
         ctx: &mut Context<'_>,
@@ -122,7 +123,7 @@ impl Cluster {
         let Some(completion) = completions.iter_mut().find(|known| known.place == place) else {
             return;
         };
-        // A partition that went with its topic needs no marker.
+        // A deleted partition needs no marker.
         completion
             .left
             .retain(|participant, stage| match participant {
@@ -137,7 +138,7 @@ impl Cluster {
         let at = completion.at;
         let index = self.transactions.id(place).partition;
         if !self.partitions[index.index()].is_led_by(at) {
-            // Somebody else goes on.
+            // The new coordinator resumes the completion.
             self.forget_completion(place);
             return;
         }
@@ -167,7 +168,7 @@ impl Cluster {
         }
     }
 
-    /// A decision is carried out, or somebody else carries it out.
+    /// Drops a completion that has finished or moved to another coordinator.
     pub(super) fn forget_completion(&mut self, place: IdPlace) {
         let completions = &mut self.transactions.completions;
         completions.retain(|completion| completion.place != place);
@@ -179,7 +180,7 @@ impl Cluster {
         ctx.queue.push(later, Rank::broker(at), event);
     }
 
-    /// Everybody has its marker.
+    /// Writes the Complete record, once every participant has its marker.
     fn complete(&mut self, ctx: &mut Context<'_>, at: BrokerIndex, place: IdPlace) {
         let appends = &self.transactions.appends;
         let is_writing = appends.iter().any(|append| append.completes(place));
@@ -239,7 +240,7 @@ impl Cluster {
         self.send_markers(ctx, (at, leader));
     }
 
-    /// Sends what waits for a broker, unless a request is in flight.
+    /// Sends the markers queued for a broker, unless a request is in flight.
     fn send_markers(&mut self, ctx: &mut Context<'_>, ends: (BrokerIndex, BrokerIndex)) {
         let queue = self.transactions.queues.entry(ends).or_default();
         if queue.in_flight > 0 || queue.waiting.is_empty() {
@@ -250,7 +251,7 @@ impl Cluster {
         self.send_to_peer(ctx, ends, PeerRequest::Markers(orders));
     }
 
-    /// `WriteTxnMarkers` reaches a leader.
+    /// Handles `WriteTxnMarkers` at a partition leader.
     pub(super) fn write_markers(
         &mut self,
         ctx: &mut Context<'_>,
@@ -295,7 +296,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// A leader writes a control record; gives its offset.
+    /// Appends a control record at the leader, and returns its offset.
     pub(super) fn write_control_record(
         &mut self,
         ctx: &mut Context<'_>,
@@ -327,7 +328,7 @@ impl Cluster {
         offset
     }
 
-    /// The high watermark of a partition moved, or its leader is gone: markers may be done.
+    /// Completes waiting markers after the high watermark has moved or the leader has resigned.
     pub(super) fn look_at_marker_waits(&mut self, ctx: &mut Context<'_>, index: PartitionIndex) {
         let partition = &self.partitions[index.index()];
         let (high_watermark, serving) = (partition.high_watermark, partition.serving);
@@ -355,7 +356,7 @@ impl Cluster {
         }
     }
 
-    /// A marker stands in a log whose leader is gone: nobody knows whether it stays there.
+    /// Fails a marker whose leader resigned before replicating it, since it may be truncated.
     fn refuse_marker(&mut self, wait: MarkerWait) {
         let Some(call) = self.transactions.peers.get_mut(wait.call) else {
             return;
@@ -371,7 +372,7 @@ impl Cluster {
         }
     }
 
-    /// Answers a call once none of its markers waits for replicas.
+    /// Responds to a call once none of its markers awaits replication.
     fn answer_written_markers(&mut self, ctx: &mut Context<'_>, call: PeerCallId) {
         let mut waits = self.transactions.marker_waits.iter();
         if waits.any(|wait| wait.call == call) {
@@ -383,7 +384,7 @@ impl Cluster {
         }
     }
 
-    /// The response to `WriteTxnMarkers` is back at the coordinator.
+    /// Handles the `WriteTxnMarkers` response at the coordinator.
     pub(super) fn on_markers_answered(
         &mut self,
         ctx: &mut Context<'_>,
@@ -406,7 +407,7 @@ impl Cluster {
                     completion.left.remove(&order.participant);
                     places.push(order.place);
                 }
-                // Another coordinator, or owner, is further: this one stops.
+                // A newer coordinator or producer epoch exists, so this coordinator stops.
                 Some(ErrorCode::InvalidProducerEpoch | ErrorCode::TransactionCoordinatorFenced) => {
                 }
                 Some(_) => {

@@ -1,8 +1,8 @@
-//! What a coordinator knows of one transactional id, and how it changes: pure functions.
+//! The transaction coordinator's state machine for one transactional id, as pure functions.
 //!
 //! Source: `TransactionMetadata`, `TransactionCoordinator` (`handleInitProducerId`,
-//! `handleAddPartitionsToTransaction`, `handleEndTransaction`). A function looks at what is known
-//! and says what to write; nothing changes before that is written.
+//! `handleAddPartitionsToTransaction`, `handleEndTransaction`). Each function returns the next
+//! state to write; nothing changes until that state is replicated.
 
 use crate::compact::SortedSet;
 use crate::kafka::error::ErrorCode;
@@ -16,7 +16,7 @@ use crate::sim::time::SimTime;
 /// Epochs from here on are not given to clients any more (`TransactionMetadata.isEpochExhausted`).
 const EPOCH_EXHAUSTED: i16 = i16::MAX - 1;
 
-/// What takes part in a transaction.
+/// A participant in a transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Participant {
     /// A partition of a topic.
@@ -38,38 +38,38 @@ impl Participant {
 /// `TransactionMetadata`, as it is written into `__transaction_state`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TransactionMetadata {
-    /// Its producer id.
+    /// The current producer id.
     pub producer_id: i64,
-    /// The one before, while a retry may still name it.
+    /// The previous producer id, which a retry may still use.
     pub previous_producer_id: i64,
-    /// The one that follows when this transaction is complete.
+    /// The producer id that takes over when this transaction completes, if the epoch is exhausted.
     pub next_producer_id: i64,
-    /// Its epoch.
+    /// The current producer epoch.
     pub epoch: i16,
-    /// The epoch before, in memory only.
+    /// The previous epoch, which is kept only in memory.
     pub last_epoch: i16,
     /// `transaction.timeout.ms` of the owner.
     pub timeout_ms: u64,
-    /// Its state.
+    /// The transaction's state.
     pub state: TransactionState,
-    /// Who takes part in the transaction.
+    /// The partitions and groups in the transaction.
     pub participants: SortedSet<Participant>,
     /// When the transaction began.
     pub started: Option<SimTime>,
-    /// When it last changed.
+    /// When the state last changed.
     pub updated: SimTime,
     /// The version that the transaction runs under.
     pub version: TransactionVersion,
 }
 
-/// What a coordinator does about a request.
+/// A coordinator's decision on a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Decision {
-    /// It refuses.
+    /// Reject it with this error.
     Refuse(ErrorCode),
-    /// There is nothing to change: it answers.
+    /// Respond with success; no state changes.
     ConsumerResponse,
-    /// It writes this first.
+    /// Write this state before responding.
     Write(Box<TransactionMetadata>),
 }
 
@@ -80,7 +80,7 @@ impl Decision {
 }
 
 impl TransactionMetadata {
-    /// An id that was never seen.
+    /// The state of a new transactional id.
     pub fn new(producer_id: i64, timeout_ms: u64, now: SimTime) -> Self {
         Self {
             producer_id,
@@ -102,7 +102,7 @@ impl TransactionMetadata {
         (self.producer_id, self.epoch)
     }
 
-    /// The partitions of topics that take part.
+    /// The topic partitions in the transaction.
     pub(super) fn partitions(&self) -> impl Iterator<Item = PartitionIndex> {
         self.participants.iter().filter_map(|it| it.partition())
     }
@@ -111,7 +111,7 @@ impl TransactionMetadata {
         self.epoch >= EPOCH_EXHAUSTED
     }
 
-    /// `InitProducerId` without an open transaction; one that is open is fenced first.
+    /// Handles `InitProducerId`. With a transaction open it fails, and the caller must fence it.
     pub fn init_producer_id(
         &self,
         current: Option<ProducerIdAndEpoch>,
@@ -161,8 +161,7 @@ impl TransactionMetadata {
         Decision::write(next)
     }
 
-    /// An open transaction is taken from its owner: aborted under an epoch that the owner does not
-    /// have.
+    /// The state that aborts an open transaction under a bumped epoch, which fences its owner.
     pub fn fence(&self, version: TransactionVersion, now: SimTime) -> Option<Self> {
         (self.state == TransactionState::Ongoing).then(|| Self {
             epoch: self.epoch.saturating_add(1),
@@ -186,7 +185,7 @@ impl TransactionMetadata {
         }
     }
 
-    /// More takes part in the transaction, which begins with the first.
+    /// Adds participants to the transaction, which begins with the first.
     pub fn add(
         &self,
         producer: ProducerIdAndEpoch,
@@ -213,7 +212,7 @@ impl TransactionMetadata {
         Decision::write(next)
     }
 
-    /// Whether somebody takes part; why not, if not.
+    /// The error, if the producer is not the owner or the participant is not in the transaction.
     pub fn verify(
         &self,
         producer: ProducerIdAndEpoch,
@@ -268,7 +267,7 @@ impl TransactionMetadata {
         }
     }
 
-    /// The request names the epoch before the one that the end of the transaction brings.
+    /// `EndTxn` in version 2, which bumps the epoch. A retry therefore carries the previous epoch.
     fn end_v2(
         &self,
         (producer_id, epoch): ProducerIdAndEpoch,
@@ -312,7 +311,7 @@ impl TransactionMetadata {
         }
     }
 
-    /// The end of a transaction of version 2, under the next epoch.
+    /// The Prepare state of a version 2 transaction, under the next epoch.
     fn prepare(
         &self,
         result: TransactionResult,
@@ -336,7 +335,7 @@ impl TransactionMetadata {
         }
     }
 
-    /// What the owner uses from now on, once the end of its transaction is decided.
+    /// The producer id and epoch that the owner uses after `EndTxn`.
     pub fn after_end(&self) -> ProducerIdAndEpoch {
         if self.next_producer_id == NO_PRODUCER_ID {
             self.producer()
@@ -345,7 +344,7 @@ impl TransactionMetadata {
         }
     }
 
-    /// All markers are written.
+    /// The Complete state, for when all markers are written.
     pub fn complete(&self, now: SimTime) -> Self {
         let state = match self.state.prepared() {
             Some(TransactionResult::Commit) => TransactionState::CompleteCommit,

@@ -1,4 +1,5 @@
-//! Offsets that a group commits within a transaction: they count when its COMMIT is written.
+//! `TxnOffsetCommit` at the group coordinator: offsets committed within a transaction, which take
+//! effect when its COMMIT marker is written.
 //!
 //! Source: `GroupCoordinatorService.commitTransactionalOffsets`, `OffsetMetadataManager`
 //! (`pendingTransactionalOffsets`).
@@ -18,8 +19,8 @@ use crate::sim::protocol::transaction::{TxnAnswer, TxnAsk};
 use crate::sim::runtime::context::Context;
 
 impl Cluster {
-    /// `TxnOffsetCommit` at a group's coordinator: the first of a transaction needs the word of
-    /// the transaction's coordinator.
+    /// Handles `TxnOffsetCommit`. The first of a transaction is verified with the transaction
+    /// coordinator.
     pub(super) fn commit_offsets(&mut self, ctx: &mut Context<'_>, at: BrokerIndex, id: RequestId) {
         let transaction = ctx.requests.get(id).transaction.as_ref();
         let Some(TxnAsk::CommitOffsets {
@@ -55,7 +56,7 @@ impl Cluster {
         self.send_to_coordinator(ctx, at, ask, Vec::new());
     }
 
-    /// The transaction's coordinator has answered.
+    /// Continues a `TxnOffsetCommit` after verification by the transaction coordinator.
     pub(super) fn offsets_verified(
         &mut self,
         ctx: &mut Context<'_>,
@@ -97,7 +98,7 @@ impl Cluster {
         self.reply(ctx, (at, id), TxnAnswer::Done);
     }
 
-    /// The transaction has ended: its offsets count, or never did.
+    /// Applies a marker to a group: commits or discards the transaction's offsets.
     pub(super) fn end_offsets(
         &mut self,
         ctx: &Context<'_>,

@@ -1,10 +1,10 @@
-//! Inter-broker requests: `AddPartitionsToTxn` and `WriteTxnMarkers`.
+//! Inter-broker requests for transactions: `AddPartitionsToTxn` and `WriteTxnMarkers`.
 //!
-//! Source: `InterBrokerSendThread`. A call goes over the link between its two brokers, one way and
-//! back; what a broker says to itself goes over its loopback interface. A call whose connection is
-//! gone, or that is not answered within `request.timeout.ms`, is lost, and who made it is told so.
+//! Source: `InterBrokerSendThread`. A call crosses the link between its two brokers, or the
+//! loopback interface if they are the same. If its connection is lost, or no response arrives
+//! within `request.timeout.ms`, the sender gets a network error.
 //!
-//! Simplification: connections between brokers stand; calls take no time to be handled.
+//! Simplification: connections between brokers need no setup; handling a call takes no time.
 
 use std::sync::Arc;
 
@@ -36,30 +36,30 @@ pub struct Peers {
     slots: Pool<(u32, Option<PeerCall>)>,
 }
 
-/// One call.
+/// One inter-broker request and its response.
 #[derive(Clone, Debug)]
 pub struct PeerCall {
-    /// Who asks.
+    /// The sender.
     pub from: BrokerIndex,
-    /// Who is asked.
+    /// The receiver.
     pub to: BrokerIndex,
     stage: Stage,
-    /// What is asked.
+    /// The request.
     pub ask: PeerRequest,
-    /// By part: what went wrong.
+    /// The error for each participant or marker, if any.
     pub answers: Vec<Option<ErrorCode>>,
 }
 
-/// Where a call is.
+/// The progress of a call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Stage {
-    /// On its way, or in hand.
+    /// The request is in flight or being handled.
     Asked,
-    /// Its response, or the news that there will be none, is on its way back.
+    /// The response, or a network error, is on its way back.
     Answered,
 }
 
-/// What a broker asks another.
+/// An inter-broker request.
 #[derive(Clone, Debug)]
 pub enum PeerRequest {
     /// `AddPartitionsToTxn`.
@@ -68,18 +68,18 @@ pub enum PeerRequest {
     Markers(Vec<MarkerOrder>),
 }
 
-/// A leader's question to a coordinator.
+/// A partition leader's `AddPartitionsToTxn` request to a coordinator.
 #[derive(Clone, Debug)]
 pub struct AddPartitionsRequest {
-    /// The request that waits for the response.
+    /// The client request that waits for the response.
     pub request: RequestId,
-    /// Whose transaction.
+    /// The transaction's id.
     pub transactional_id: Arc<str>,
     /// The producer id and epoch that the request names.
     pub producer: ProducerIdAndEpoch,
-    /// Who takes part.
+    /// The participants to add or verify.
     pub participants: Vec<Participant>,
-    /// Whether they are added (version 2) or only looked for.
+    /// Whether they are added (version 2) or only verified.
     pub version: TransactionVersion,
 }
 
@@ -98,7 +98,7 @@ impl Peers {
         call.as_ref().filter(|_| *uses == id.uses)
     }
 
-    /// The same, to write its responses.
+    /// A call that is still in flight, mutably.
     pub fn get_mut(&mut self, id: PeerCallId) -> Option<&mut PeerCall> {
         let (uses, call) = &mut self.slots[id.slot];
         call.as_mut().filter(|_| *uses == id.uses)
@@ -119,7 +119,7 @@ impl Peers {
 }
 
 impl Cluster {
-    /// A broker asks another.
+    /// Sends an inter-broker request, and starts its timeout.
     pub(super) fn send_to_peer(
         &mut self,
         ctx: &mut Context<'_>,
@@ -146,7 +146,7 @@ impl Cluster {
         id
     }
 
-    /// What a broker says to itself, or what tells it that nobody answers.
+    /// Delivers a broker's message to itself, or the local failure of a call.
     pub(in crate::sim::cluster) fn on_loopback(&mut self, ctx: &mut Context<'_>, message: Message) {
         let broker = match message {
             Message::PeerRequest(id) => self.peer_ends(id).map(|(_, to)| to),
@@ -158,7 +158,7 @@ impl Cluster {
         }
     }
 
-    /// A call reaches the broker that is asked.
+    /// Handles a call at its receiver.
     pub(in crate::sim::cluster) fn on_peer_request(
         &mut self,
         ctx: &mut Context<'_>,
@@ -183,7 +183,7 @@ impl Cluster {
         }
     }
 
-    /// Answers a call.
+    /// Sends the response to a call.
     pub(super) fn respond_to_peer(
         &mut self,
         ctx: &mut Context<'_>,
@@ -202,7 +202,7 @@ impl Cluster {
         carry(ctx, ends, Message::PeerResponse(id), bytes);
     }
 
-    /// There will be no response, or `request.timeout.ms` is over: who asked is told, a trip later.
+    /// Fails a lost or timed-out call with a network error, after one link latency.
     pub(in crate::sim) fn lose_peer_call(&mut self, ctx: &mut Context<'_>, id: PeerCallId) {
         let Some(call) = self.transactions.peers.get_mut(id) else {
             return;
@@ -216,7 +216,7 @@ impl Cluster {
         ctx.queue.push(ctx.now + trip, Rank::broker(to), event);
     }
 
-    /// A response is back.
+    /// Handles a response at the sender.
     pub(in crate::sim::cluster) fn on_peer_response(
         &mut self,
         ctx: &mut Context<'_>,
@@ -233,8 +233,7 @@ impl Cluster {
         }
     }
 
-    /// A broker's process is gone: nobody waits for answers to what it asked, and who asked it
-    /// anything notices.
+    /// Drops the calls that a dead broker sent, and fails those that were sent to it.
     pub(super) fn drop_peer_calls(&mut self, ctx: &mut Context<'_>, at: BrokerIndex) {
         let calls = self.transactions.peers.iter();
         let ends: Vec<_> = calls.map(|(id, call)| (id, call.from, call.to)).collect();

@@ -1,4 +1,5 @@
-//! Requests of transactional producers at a broker.
+//! Broker handling of transactional producers' requests: `FindCoordinator`, `InitProducerId`,
+//! `AddPartitionsToTxn`, `AddOffsetsToTxn` and `EndTxn`.
 //!
 //! Source: `KafkaApis`, `TransactionCoordinator`.
 
@@ -21,20 +22,20 @@ use crate::sim::runtime::context::Context;
 /// Bytes of a response to a transactional request: an estimate.
 const RESPONSE_BYTES: u32 = 50;
 
-/// What an id is when somebody asks about it.
+/// The result of looking up a transactional id at a broker.
 enum Known {
-    /// Nobody can say now.
+    /// The broker is not its coordinator, or there is none.
     Refused(ErrorCode),
-    /// It is here, and a transition is in flight.
+    /// The id is loaded, and a transition is in flight.
     Busy(Box<TransactionMetadata>),
-    /// It is here.
+    /// The id is loaded and idle.
     Ready(IdPlace, Box<TransactionMetadata>),
-    /// It was never seen.
+    /// The coordinator has no state for the id.
     Unknown,
 }
 
 impl Cluster {
-    /// A transactional request, of which a Produce is none here.
+    /// Dispatches a transactional request other than Produce.
     pub(in crate::sim::cluster) fn on_transactional(
         &mut self,
         ctx: &mut Context<'_>,
@@ -70,7 +71,7 @@ impl Cluster {
         }
     }
 
-    /// Answers a transactional request.
+    /// Responds to a transactional request.
     pub(in crate::sim::cluster) fn reply(
         &mut self,
         ctx: &mut Context<'_>,
@@ -116,7 +117,7 @@ impl Cluster {
         self.reply(ctx, (at, id), answer);
     }
 
-    /// Who coordinates an id, as a broker's metadata says.
+    /// An id's coordinator according to a broker's metadata.
     pub(super) fn transaction_coordinator(
         &self,
         at: BrokerIndex,
@@ -196,7 +197,7 @@ impl Cluster {
         }
     }
 
-    /// A coordinator hears of an id for the first time.
+    /// Creates the coordinator's state for a new id, with a new producer id.
     pub(super) fn enter_id(
         &mut self,
         ctx: &Context<'_>,
@@ -214,7 +215,7 @@ impl Cluster {
         (place, Box::new(metadata))
     }
 
-    /// An open transaction is aborted, because somebody else wants its id, or it took too long.
+    /// Aborts an open transaction and fences its owner, for a new producer or after a timeout.
     pub(super) fn fence_transaction(
         &mut self,
         ctx: &mut Context<'_>,
@@ -249,7 +250,7 @@ impl Cluster {
         }
     }
 
-    /// More takes part in a transaction; nothing is said while that is being written.
+    /// Adds participants to a transaction. Returns `None` if the result awaits a state write.
     pub(super) fn add_participants(
         &mut self,
         ctx: &mut Context<'_>,
@@ -271,7 +272,7 @@ impl Cluster {
         }
     }
 
-    /// Whether somebody takes part in a transaction.
+    /// Checks that a participant is in the owner's transaction.
     pub(super) fn verify_participant(
         &self,
         at: BrokerIndex,
@@ -279,7 +280,7 @@ impl Cluster {
         participant: Participant,
     ) -> Result<(), ErrorCode> {
         let metadata = match self.known(at, &owner.transactional_id) {
-            // More partitions may be on their way into the log: these are there.
+            // A pending transition may add partitions, but those already added still count.
             Known::Ready(_, metadata) | Known::Busy(metadata) => metadata,
             Known::Refused(error) => return Err(error),
             Known::Unknown => return Err(ErrorCode::InvalidProducerIdMapping),

@@ -1,5 +1,5 @@
-//! Markers that a coordinator skips because their partition has no leader, and what becomes of the
-//! records that they should have ended.
+//! Transaction markers that a coordinator skips because their partition has no leader, and the
+//! state of the records that they leave open.
 //!
 //! Source: `TransactionMarkerChannelManager.addTxnMarkersToBrokerQueue`, which runs for the first
 //! attempt, for each retry and after a coordinator has loaded its log.

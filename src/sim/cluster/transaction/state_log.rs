@@ -1,5 +1,5 @@
-//! `__transaction_state`: a step counts when its record is replicated, and a new coordinator goes
-//! on from what stands there.
+//! The transaction coordinator's log, `__transaction_state`: a state transition takes effect when
+//! its record is replicated, and a new coordinator resumes from the log.
 //!
 //! Source: `TransactionStateManager.appendTransactionToLog` and
 //! `loadTransactionsForTxnTopicPartition`.
@@ -30,9 +30,8 @@ use crate::sim::view::EndedBy;
 /// short id and topic names. An estimate.
 const RECORD_BYTES: u32 = 130;
 const PARTICIPANT_BYTES: u32 = 20;
-/// Replicated records of an id that are remembered. The last one counts; one before it counts again
-/// when a broker that has the log alone loses its tail. An id that loses all of them is unknown, as
-/// it is to a broker whose disk is new.
+/// The number of replicated records kept per id. An earlier one becomes current again if the log
+/// loses its tail. An id that loses all of them is unknown, as it is to a broker with a new disk.
 const RECORDS_KEPT: usize = 8;
 /// A Complete record that could not be written is tried again after this long.
 pub(super) const COMPLETION_RETRY: SimSpan = SimSpan::from_millis(20);
@@ -40,9 +39,9 @@ pub(super) const COMPLETION_RETRY: SimSpan = SimSpan::from_millis(20);
 /// A record that waits for its replicas.
 #[derive(Clone, Debug)]
 pub struct StateAppend {
-    /// Its number, to recognise its timeout.
+    /// A sequence number that identifies its timeout.
     number: u32,
-    /// Who wrote it.
+    /// The coordinator that wrote it.
     at: BrokerIndex,
     partition: PartitionIndex,
     /// The high watermark that it needs.
@@ -52,29 +51,28 @@ pub struct StateAppend {
     then: Then,
 }
 
-/// What happens when a record is replicated, or cannot be.
+/// The continuation to run when a record is replicated, or fails.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Then {
-    /// The owner has its epoch.
+    /// Respond to `InitProducerId` with the new epoch.
     Initialised(RequestId),
-    /// An open transaction is taken from its owner: markers go out, and who asked comes back
-    /// later.
+    /// Abort the fenced owner's transaction. A requesting new producer must retry; `None` is a
+    /// timeout.
     Fenced(Option<RequestId>),
-    /// Partitions take part now.
+    /// Respond that the participants were added.
     Added(Adder),
-    /// The end is decided: the owner is answered, and markers go out.
+    /// Respond to `EndTxn`, and send the markers.
     Ended(RequestId),
-    /// All markers are written.
+    /// Finish the completion; all markers are written.
     Completed,
-    /// An open transaction is taken from its owner for the tool: markers go out, and the tool
-    /// comes back later.
+    /// Abort the transaction that `forceTerminateTransaction` has fenced. The tool retries later.
     Taken,
-    /// The tool, which has asked so often, has its epoch.
+    /// Finish `forceTerminateTransaction`, which has retried this many times.
     Terminated(u16),
 }
 
 impl Then {
-    /// Who wanted the end of the transaction that the record decides.
+    /// The cause of the transaction's end, if the record ends one.
     const fn ended_by(self) -> Option<EndedBy> {
         match self {
             Self::Ended(_) => Some(EndedBy::Owner),
@@ -85,24 +83,24 @@ impl Then {
     }
 }
 
-/// Who adds partitions.
+/// The sender of a request to add partitions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Adder {
-    /// The owner itself.
+    /// The producer.
     Client(RequestId),
-    /// The leader of one of them.
+    /// A partition leader or group coordinator, on the producer's behalf.
     Peer(PeerCallId),
 }
 
 impl StateAppend {
-    /// Whether it says that an id's transaction is complete.
+    /// Whether it is the Complete record of this id.
     pub fn completes(&self, place: IdPlace) -> bool {
         self.place == place && self.then == Then::Completed
     }
 }
 
 impl Cluster {
-    /// Writes a step of an id into its log; what follows comes when it is replicated.
+    /// Appends an id's next state to its log. `then` runs when the record is replicated.
     pub(super) fn write_state(
         &mut self,
         ctx: &mut Context<'_>,
@@ -151,7 +149,7 @@ impl Cluster {
         self.look_at_state_appends(ctx, index);
     }
 
-    /// The high watermark of a partition of `__transaction_state` moved, or its leader is gone.
+    /// Completes waiting state records after the high watermark has moved or the leader resigned.
     pub(super) fn look_at_state_appends(&mut self, ctx: &mut Context<'_>, index: PartitionIndex) {
         let partition = &self.partitions[index.index()];
         let (high_watermark, serving) = (partition.high_watermark, partition.serving);
@@ -178,7 +176,7 @@ impl Cluster {
         }
     }
 
-    /// A record was not replicated in time: it may be later, but nobody waits for it.
+    /// Fails the write of a record that was not replicated in time. The record stays in the log.
     pub(in crate::sim::cluster) fn on_state_append_expired(
         &mut self,
         ctx: &mut Context<'_>,
@@ -305,8 +303,8 @@ impl Cluster {
         ctx.fact(Rank::broker(at), fact);
     }
 
-    /// A broker becomes the coordinator of the ids in a partition of `__transaction_state`: it goes
-    /// on from what its log says, and sends the markers of decided transactions again to all.
+    /// Loads a partition of `__transaction_state` at its new leader, and resends all markers of
+    /// prepared transactions.
     pub(in crate::sim::cluster) fn load_transactions(
         &mut self,
         ctx: &mut Context<'_>,
@@ -340,7 +338,7 @@ impl Cluster {
                 news.push(place);
             }
         }
-        // What its predecessor wrote and did not live to tell.
+        // Report the transitions that the previous coordinator wrote but never reported.
         for place in news {
             self.transactions.note_step(place, ctx.now, None);
             self.say_transaction(ctx, at, place);
@@ -350,7 +348,7 @@ impl Cluster {
         }
     }
 
-    /// A broker is gone, and with it all that it had in flight as a coordinator.
+    /// Drops the coordinator work that a dead broker had in flight.
     pub(in crate::sim::cluster) fn drop_transaction_work(
         &mut self,
         ctx: &mut Context<'_>,

@@ -1,11 +1,11 @@
-//! `kafka-transactions.sh forceTerminateTransaction`: an id is taken from its owner.
+//! `kafka-transactions.sh forceTerminateTransaction`: fences the owner of a transactional id.
 //!
 //! Source: `TransactionsCommand`, `KafkaAdminClient.forceTerminateTransaction`,
-//! `FenceProducersHandler`: the tool asks for an epoch as a new owner would, which aborts what is
-//! open, and asks again until it has one.
+//! `FenceProducersHandler`. The tool sends `InitProducerId` as a new producer would, which aborts
+//! any open transaction, and retries until it gets an epoch.
 //!
-//! Simplifications: the tool reaches the coordinator at once and through no link, and asks again at
-//! even distances, where the client's backoff grows.
+//! Simplifications: the tool reaches the coordinator at once, over no simulated link, and retries
+//! at a fixed interval, where the real backoff grows.
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -26,12 +26,12 @@ use crate::sim::time::SimSpan;
 const TIMEOUT_MS: u64 = 30_000;
 /// `retry.backoff.ms` of the admin client.
 const BACKOFF: SimSpan = SimSpan::from_millis(100);
-/// After so many tries, the client's `default.api.timeout.ms`, the tool gives up.
+/// The retries that fit into the admin client's `default.api.timeout.ms`.
 const TRIES_MAX: u16 = 600;
 const NO_COORDINATOR: &str = "the transaction coordinator is not responding";
 
 impl Cluster {
-    /// Why the tool would fail now, in words that are not its own.
+    /// Fails if the id's coordinator is not responding. The reason's wording is kdrill's.
     pub fn check_termination(&self, transactional_id: &str) -> Result<(), Cow<'static, str>> {
         let home = self.transactions.partition_of(transactional_id);
         match home.and_then(|home| self.answering_leader(home)) {
@@ -57,14 +57,14 @@ impl Cluster {
         let loaded = place.filter(|&place| self.transactions.id(place).loaded.is_some());
         let place = match loaded {
             Some(place) => place,
-            // An id that nobody knows comes to be, as it does for a new owner.
+            // An unknown id is created, as it is for a new producer.
             None => self.enter_id(ctx, (at, home), &name, TIMEOUT_MS).0,
         };
         self.on_termination(ctx, place, 0);
         Ok(())
     }
 
-    /// The tool asks for an epoch, the first time or again.
+    /// Runs one attempt of the tool's `InitProducerId`.
     pub(crate) fn on_termination(&mut self, ctx: &mut Context<'_>, place: IdPlace, tries: u16) {
         let home = self.transactions.id(place).partition;
         let Some(at) = self.answering_leader(home) else {
@@ -91,7 +91,7 @@ impl Cluster {
     }
 }
 
-/// The tool waits a little.
+/// Schedules the tool's next attempt, unless it has run out of retries.
 pub(super) fn ask_again(ctx: &mut Context<'_>, place: IdPlace, tries: u16) {
     if tries < TRIES_MAX {
         let tries = tries + 1;

@@ -15,8 +15,7 @@ use crate::sim::runtime::queue::{EventQueue, Rank};
 use crate::sim::time::{SimSpan, SimTime};
 
 impl Cluster {
-    /// A broker looks for transactions that are open for longer than their owner allows, and for
-    /// ids that were not used for a long time.
+    /// Aborts a coordinator's transactions that exceed their timeout, and expires its unused ids.
     pub(in crate::sim::cluster) fn on_transaction_scan(
         &mut self,
         ctx: &mut Context<'_>,
@@ -60,22 +59,22 @@ impl Cluster {
         }
     }
 
-    /// Simplification: the tombstone is not waited for, and looked for with every scan instead of
-    /// every hour.
+    /// Expires an id. Simplification: no tombstone is awaited, and expiry is checked on every scan
+    /// instead of hourly.
     fn forget_id(&mut self, place: IdPlace) {
         let id = self.transactions.id_mut(place);
         (id.loaded, id.written) = (None, Vec::new());
     }
 }
 
-/// When all brokers look first.
+/// Schedules every broker's first transaction scan.
 pub(in crate::sim::cluster) fn schedule_scans(queue: &mut EventQueue<Event>, brokers: &[Broker]) {
     for (at, broker) in (0..).map(BrokerIndex).zip(brokers) {
         schedule_scan(queue, (at, broker), SimTime::ZERO);
     }
 }
 
-/// When a broker looks next.
+/// Schedules a broker's next transaction scan.
 pub(in crate::sim::cluster) fn schedule_scan(
     queue: &mut EventQueue<Event>,
     (at, broker): (BrokerIndex, &Broker),

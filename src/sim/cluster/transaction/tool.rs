@@ -1,11 +1,12 @@
-//! `kafka-transactions.sh`: what it finds, and the marker that its `abort` writes.
+//! The cluster side of `kafka-transactions.sh`: listing and describing transactions and producers,
+//! finding hanging transactions, and writing the marker of `abort`.
 //!
 //! Source: `TransactionsCommand`, `UnifiedLog.activeProducers`,
 //! `TransactionStateManager.listTransactionStates`.
 //!
-//! Simplifications: the tool reaches coordinators and leaders at once and through no link, and does
-//! not wait for replicas; what a real one tries for a minute is refused at once. A replica that
-//! does not lead knows what its leader knows. Moments are milliseconds since the run began.
+//! Simplifications: the tool reaches coordinators and leaders at once, over no simulated link, and
+//! does not wait for replication; it fails at once where a real one retries for a minute. Followers
+//! have their leader's producer state. Times here are milliseconds since the run began.
 
 use std::borrow::Cow;
 
@@ -37,7 +38,7 @@ const NO_COORDINATOR: &str = "the transaction coordinator is not responding";
 const MILLIS_PER_MINUTE: u64 = 60_000;
 
 impl Cluster {
-    /// What the tool shows now, or why it fails.
+    /// The result of one of the tool's queries, or its error message.
     pub fn transactions_answer(
         &self,
         inquiry: &TransactionsInquiry,
@@ -65,13 +66,13 @@ impl Cluster {
         }
     }
 
-    /// Ids that their coordinators have loaded and tell of, broker by broker.
+    /// The ids that serving coordinators have loaded, ordered by coordinator.
     fn list_transactions(
         &self,
         longer_than_ms: Option<u64>,
         (config, now): (&Config, SimTime),
     ) -> Vec<ListedTransaction> {
-        // What never began counts as begun 1 ms before the epoch, and is longer than any filter.
+        // Kafka's start time without a transaction is -1, so it passes any duration filter.
         let is_long = |metadata: &TransactionMetadata| {
             longer_than_ms.is_none_or(|filter| {
                 let began = metadata.started;
@@ -94,7 +95,7 @@ impl Cluster {
         listed
     }
 
-    /// An id with its coordinator, if that answers and has it loaded.
+    /// An id with its coordinator and state, if the coordinator is serving and has loaded it.
     fn loaded_at_coordinator<'a>(
         &self,
         id: &'a TransactionalId,
@@ -104,7 +105,7 @@ impl Cluster {
         Some((id, coordinator, &loaded.metadata))
     }
 
-    /// The leader of a partition, if its process answers.
+    /// The leader of a partition, if it is serving.
     pub(super) fn answering_leader(&self, index: PartitionIndex) -> Option<BrokerIndex> {
         let (leader, _) = self.partitions[index.index()].serving?;
         self.brokers[leader.index()].is_serving().then_some(leader)
@@ -188,8 +189,8 @@ impl Cluster {
         replicas.iter().any(|replica| replica.broker == broker)
     }
 
-    /// Open transactions whose last record is older than that, and whose coordinator does not list
-    /// the partition.
+    /// Open transactions whose last record is older than `age_ms`, and whose coordinator does not
+    /// list the partition.
     fn find_hanging(
         &self,
         scope: HangingScope,
@@ -226,8 +227,8 @@ impl Cluster {
         hanging
     }
 
-    /// Transactions that are open in a partition, and that no coordinator knows of. While a
-    /// coordinator is away nobody can say, and there are none.
+    /// The number of transactions open in a partition that no coordinator lists. It is 0 while any
+    /// coordinator is unavailable, since that cannot be determined then.
     pub fn hanging_transactions(&self) -> usize {
         let ids = &self.transactions.ids;
         let is_away = |id: &TransactionalId| self.answering_leader(id.partition).is_none();
@@ -243,7 +244,7 @@ impl Cluster {
         self.indices().map(open_here).sum()
     }
 
-    /// Whether a coordinator knows that the partition takes part in a transaction of the producer.
+    /// Whether a coordinator lists the partition in a transaction of this producer.
     fn is_listed(&self, producer_id: i64, index: PartitionIndex) -> bool {
         let mut ids = self.transactions.ids.iter();
         ids.any(|id| {
@@ -256,7 +257,7 @@ impl Cluster {
         })
     }
 
-    /// Whether `abort` would write its marker, and which one.
+    /// Checks that `abort` would succeed in writing its marker.
     pub fn check_abort(
         &self,
         abort: &AbortTransaction,
@@ -339,7 +340,7 @@ impl Cluster {
 }
 
 impl crate::sim::log::partition::Partition {
-    /// What its leader knows of producers, by their ids (`UnifiedLog.activeProducers`).
+    /// The leader's producer states, ordered by producer id (`UnifiedLog.activeProducers`).
     pub fn active_producers(&self) -> Vec<ActiveProducer> {
         let plain = self.plain_producers().map(ProducerState::active);
         let states = self.transactions().into_iter();
