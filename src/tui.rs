@@ -1,15 +1,15 @@
-//! The screen: a live dashboard over one session, and the list of scenarios.
+//! The terminal UI: a live dashboard of one simulation session, and the scenario picker.
 //!
-//! The shape is the one that ratatui's own guides recommend: [`update::update`] changes the
-//! [`model::Model`] and returns effects, [`draw::draw`] only reads. [`app`] is the loop between
-//! them: one line waits for input, everything after it is synchronous, on one thread.
+//! It follows ratatui's model-update-draw pattern: [`update::update`] changes the [`model::Model`]
+//! and returns effects, and [`draw::draw`] only reads. [`app`] is the event loop between them. It
+//! awaits input at one point, and handles it synchronously on one thread.
 //!
 //! Invariants:
-//! - Nothing here decides what happens in a run: keys become commands or another pace, and pace
-//!   only slices time, which the engine does not notice.
-//! - Drawing changes no state and never fails, at any size of terminal.
-//! - Colour never carries a meaning alone, and nothing foreign reaches the terminal unescaped.
-//! - However the program ends, the terminal is given back ([`terminal`]).
+//! - The UI does not decide what happens in a run. Keys become commands or change the pace, and the
+//!   pace only slices simulated time, which does not affect the engine.
+//! - Drawing changes no state and never fails, at any terminal size.
+//! - Colour alone never carries meaning, and untrusted text never reaches the terminal unescaped.
+//! - The terminal is restored however the program ends ([`terminal`]).
 
 mod compat;
 pub(crate) mod frontend;

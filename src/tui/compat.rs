@@ -12,19 +12,19 @@ use crate::tui::{Launch, Outcome, Start, dashboard};
 
 pub use crate::tui::run::Load;
 
-/// How the screen looks and runs.
+/// Start-up options of the dashboard and plain mode.
 pub struct Options {
-    /// How the person likes it.
+    /// The user's display and key preferences.
     pub settings: Settings,
-    /// The speed at the start.
+    /// The initial playback speed.
     pub speed: Speed,
-    /// Where scenarios come from: for starting over, and for the list.
+    /// Loads a scenario by name, for a restart or for the picker.
     pub load: Load,
-    /// History, log, and whether the tour was seen.
+    /// Persistent state: the prompt history, the log, and whether the tour was shown.
     pub state: State,
-    /// Where settings are kept, if anywhere.
+    /// The file that changed settings are saved to, if any.
     pub config_file: Option<PathBuf>,
-    /// Who answers scrapes, if anybody.
+    /// The exporter that serves Prometheus scrapes, if any.
     pub exporter: Option<Exporter>,
 }
 

@@ -1,4 +1,4 @@
-//! Translates keys and mouse events into messages.
+//! Input handling of the dashboard: translates keys and mouse events into messages.
 
 pub(super) mod bindings;
 pub mod key;

@@ -1,4 +1,5 @@
-//! One file per pane. A pane first reads what it shows into plain values, then draws them.
+//! The dashboard's panes: the `Panel` trait, and the choice of a panel for each pane and view. A
+//! panel first reads its data from the session into plain values, then draws them.
 
 mod activity;
 mod background;
@@ -53,20 +54,20 @@ use crate::tui::state::view::View;
 use crate::tui::state::view::selection::RowKey;
 use crate::tui::style::theme::Theme;
 
-/// A pane with everything it shows.
+/// A pane's content, read from the session and ready to draw.
 pub trait Panel: Debug {
-    /// The current value, for the pane's title, where this many cells are free.
+    /// The summary value for the pane's title, given `room` free cells.
     fn value(&self, room: u16) -> Line<'static>;
 
-    /// How much there is, and how much of it fits.
+    /// The total and the visible number of lines in `area`.
     fn extent(&self, area: Rect) -> Extent;
 
-    /// What of it can be filtered and sorted.
+    /// Whether the content can be filtered and sorted.
     fn listing(&self) -> Listing {
         Listing::Lines
     }
 
-    /// Lines that it needs of `area`; charts may have the others.
+    /// The lines of `area` that the content needs. Charts may use the rest.
     fn height(&self, area: Rect) -> u16 {
         self.extent(area).lines
     }
@@ -75,15 +76,15 @@ pub trait Panel: Debug {
     fn draw(&self, area: Rect, buffer: &mut Buffer);
 }
 
-/// A pane as it is now, for this inside.
+/// Reads a pane's current content, laid out for the inner `area`.
 pub fn read<'a>(scene: &'a Scene<'a>, pane: Pane, area: Rect) -> Box<dyn Panel + 'a> {
     read_rows(scene, pane, area).0
 }
 
-/// A panel, and the row on each of its lines if it has rows to select.
+/// A panel, and the key of each selectable row.
 type Selectable<'a> = (Box<dyn Panel + 'a>, Vec<RowKey>);
 
-/// [`read`], with the rows.
+/// Like [`read`], but also returns the keys of the selectable rows.
 pub(crate) fn read_rows<'a>(scene: &'a Scene<'a>, pane: Pane, area: Rect) -> Selectable<'a> {
     if let Some(panel) = board::read(scene, pane, area) {
         return without_rows(panel);
@@ -167,7 +168,7 @@ pub(super) fn highlight(buffer: &mut Buffer, theme: &Theme, line: Rect) {
     buffer.set_string(x, line.y, theme.glyphs.selected, style);
 }
 
-/// The extent of a pane that is as large as its place.
+/// The extent of content that fills `area` exactly, and so never scrolls.
 pub(crate) const fn whole(area: Rect) -> Extent {
     Extent {
         lines: area.height,
@@ -175,7 +176,7 @@ pub(crate) const fn whole(area: Rect) -> Extent {
     }
 }
 
-/// The extent of a list of so many lines.
+/// The extent of a list of `lines` lines, of which `visible` fit.
 pub(crate) fn list(lines: usize, visible: u16) -> Extent {
     Extent {
         lines: u16::try_from(lines).unwrap_or(u16::MAX),
@@ -184,7 +185,7 @@ pub(crate) fn list(lines: usize, visible: u16) -> Extent {
 }
 
 impl Scene<'_> {
-    /// The rows that are scrolled into `height` lines.
+    /// The rows visible in `height` lines at the pane's scroll position.
     pub(crate) fn visible<'r, T>(&self, pane: Pane, rows: &'r [T], height: u16) -> &'r [T] {
         let first = usize::from(self.model.scroll_of(pane, list(rows.len(), height)));
         &rows[first..rows.len().min(first + usize::from(height))]

@@ -1,4 +1,4 @@
-//! Turns the state and the session into one frame. Nothing here changes either.
+//! Renders one dashboard frame from the UI model and the session, without changing either.
 
 pub mod cue;
 pub mod draw;

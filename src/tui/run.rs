@@ -1,5 +1,6 @@
-//! A run with its screen's state: everything between input and terminal. The loop and the tests
-//! drive exactly this.
+//! `Run`: a simulation session paired with its dashboard state. It routes input messages, performs
+//! their effects on the session and draws frames, without a terminal, so the event loop and the
+//! tests drive the same code.
 
 mod compat;
 mod complete;
@@ -54,7 +55,7 @@ use crate::tui::state::view::action::Action;
 
 pub use compat::Load;
 
-/// Simulated time between two looks at what there is to be sampled, where nobody sees it pass.
+/// The simulated time between checks for new series to sample, when advancing without drawing.
 const UNSEEN_STEP: SimSpan = SimSpan::from_millis(100);
 /// Real time that the engine may take of one frame; the rest is for keys and drawing.
 const SLICE_TIME: Duration = Duration::from_millis(40);
@@ -65,33 +66,33 @@ const BUSY_STEP: SimSpan = SimSpan::from_millis(1);
 /// Opens a scenario by name, for a restart or the picker. The error is the text to show.
 pub(crate) type Loader<'a> = dyn Fn(&str) -> Result<Loaded, String> + 'a;
 
-/// How much of a frame's simulated time has to pass before it is drawn.
+/// Whether a frame may be drawn before the engine has reached the frame's target time.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Patience {
-    /// As much as the engine manages while a person waits.
+    /// Advance as far as the frame's real-time budget allows, to stay interactive.
     #[default]
     Frame,
-    /// All of it, however long that takes: nobody waits.
+    /// Always reach the target, however long that takes, for non-interactive use.
     Whole,
 }
 
-/// A run with its screen's state.
+/// A simulation session and its dashboard state.
 #[derive(Debug)]
 pub struct Run {
     /// The state of the screen.
     pub model: Model,
-    /// The run itself; the branch in focus where it was split.
+    /// The session; in a forked run, the focused branch.
     pub session: Session,
-    /// The other branch.
+    /// The other branch of a fork, or the run before a what-if.
     pub other: Option<Session>,
-    /// How much of a frame's simulated time has to pass before it is drawn.
+    /// Whether frames have a real-time budget.
     pub patience: Patience,
-    /// Frames stop at this moment, for a script that acts exactly there.
+    /// Frames do not advance past this time, so that a script can act exactly there.
     pub horizon: SimTime,
 }
 
 impl Run {
-    /// A session on a screen, as it is at the start.
+    /// Creates the initial dashboard state for a session.
     pub fn new(mut session: Session, settings: Settings, speed: Speed, origin: Origin) -> Self {
         let facts = RunFacts {
             length: session.end().since(SimTime::ZERO),
@@ -114,12 +115,12 @@ impl Run {
         run
     }
 
-    /// Lets the prompt hide what the session has learned.
+    /// Copies the session's known secrets to the prompt, which masks them.
     pub(super) fn share_secrets(&mut self) {
         self.model.prompt.secrets = self.session.secrets().clone();
     }
 
-    /// The same before a person, who is briefed first where it is a rehearsal.
+    /// Opens the briefing of a rehearsal or the question of a lesson, for interactive use.
     #[must_use]
     pub fn briefed(mut self) -> Self {
         rehearsing::brief(&mut self.model);
@@ -139,7 +140,7 @@ impl Run {
         self.model.debrief.is_some() || self.session.verdict() != Verdict::UnderWay
     }
 
-    /// The review of the rehearsal, once the screen is left. An undecided one is given up.
+    /// The rehearsal's review, for use on exit. An undecided rehearsal is given up first.
     pub fn review(&mut self) -> Option<Review> {
         self.model.view_mut().shift.review.take().or_else(|| {
             self.session.give_up();
@@ -149,12 +150,12 @@ impl Run {
         })
     }
 
-    /// Whether simulated time passes by itself.
+    /// Whether the run is playing or seeking.
     pub fn is_moving(&self) -> bool {
         self.model.life == Life::Going && self.model.pace.motion != Motion::Paused
     }
 
-    /// What a key means now.
+    /// Maps a key to a message in the current state.
     pub fn meaning(&self, key: &KeyEvent) -> Option<Msg> {
         // Without bracketed paste, a pasted line feed arrives as Ctrl+J.
         let is_line_feed = self.model.layer == Layer::Prompt
@@ -171,8 +172,8 @@ impl Run {
             .or(is_line_feed.then_some(Msg::Accept))
     }
 
-    /// Takes a message, lets the session do what it asks for, and returns what is left for the
-    /// terminal and the person's folders.
+    /// Applies a message and performs its effects on the session. Returns the effects that need the
+    /// terminal or the user's files.
     pub(crate) fn handle(&mut self, msg: Msg, load: &Loader<'_>) -> Vec<Effect> {
         self.follow();
         let was_going = self.model.life == Life::Going;
@@ -202,12 +203,12 @@ impl Run {
         effects
     }
 
-    /// What a frame is drawn from now.
+    /// The scene for drawing the current state.
     pub fn scene(&self) -> Scene<'_> {
         Scene::new(&self.model, &self.session).beside(self.other.as_ref())
     }
 
-    /// Lets simulated time pass as it would before somebody's eyes, without drawing.
+    /// Advances to `at` without drawing, sampling the same series as playback would.
     pub fn go_to(&mut self, at: SimTime) {
         self.go_while(at, |_| true);
     }
@@ -229,19 +230,19 @@ impl Run {
         }
     }
 
-    /// Finds out how far things can be scrolled on a screen of this size.
+    /// Records the scroll extents for a screen of this size.
     pub fn measure(&mut self, area: Rect) {
         self.follow();
         draw::measure(&mut self.model, (&self.session, self.other.as_ref()), area);
     }
 
-    /// Draws a frame; returns where the cursor belongs, if anywhere.
+    /// Draws a frame, and returns the cursor position if it is visible.
     pub fn draw(&self, buffer: &mut Buffer) -> Option<Position> {
         draw::draw(buffer, &self.model, (&self.session, self.other.as_ref()))
     }
 }
 
-/// Hands an effect to the session, and its outcome to the model; returns what is left of it.
+/// Performs an effect on the session and updates the model. Returns any effect for the front end.
 fn perform(run: &mut Run, load: &Loader<'_>, effect: Effect) -> Option<Effect> {
     let mut left = None;
     let outcome = match effect {
@@ -291,7 +292,7 @@ fn perform(run: &mut Run, load: &Loader<'_>, effect: Effect) -> Option<Effect> {
         | Effect::Remember(_)
         | Effect::Keep(_) => return Some(effect),
     };
-    // What comes back asks for nothing more.
+    // An outcome message produces no further effects.
     let _none = update(&mut run.model, outcome);
     if left.is_some() {
         run.begin_watch();
@@ -345,7 +346,7 @@ fn split(run: &mut Run) -> Msg {
 
 fn copy(run: &mut Run) -> Effect {
     let text = draw::copied(&run.scene());
-    // No terminal says whether it obeys.
+    // Terminals do not confirm an OSC 52 copy.
     let words = format!(
         "copied {} lines to the clipboard (requires OSC 52)",
         text.lines().count()
@@ -355,7 +356,7 @@ fn copy(run: &mut Run) -> Effect {
     Effect::Clipboard(text)
 }
 
-/// Does what was typed: the screen's own commands here, all others in the session.
+/// Executes a typed line: dashboard commands here, all others in the session.
 fn command(run: &mut Run, line: &str) -> Msg {
     let trouble = |problem: CommandProblem| Trouble {
         text: problem.message,
@@ -374,7 +375,7 @@ fn command(run: &mut Run, line: &str) -> Msg {
     {
         return Msg::Answered(Ok(run.logs_command(logs)));
     }
-    // A long wait shows its progress, as a seek does. That would leave the console paused.
+    // Run a long wait as a seek, to show progress. Not in the console, which it would pause.
     if let Some(Ok(span)) = wait_time(line)
         && run.patience == Patience::Frame
         && !run.model.is_at_console()
@@ -404,7 +405,7 @@ fn command(run: &mut Run, line: &str) -> Msg {
 /// Hands an input to the session, and returns what to show.
 fn give(run: &mut Run, text: &str) -> Result<String, CommandProblem> {
     let result = run.session.command(text);
-    // What it does at once is seen at once, in a paused run too.
+    // Process the command's immediate events, so that they show in a paused run too.
     moved(run, |session| {
         let _reached = session.advance_to(session.now(), u64::MAX);
     });
@@ -453,7 +454,7 @@ fn sought(run: &mut Run, target: Target) -> Msg {
     }
 }
 
-/// Goes to another moment, or as far as that can be done at once.
+/// Seeks to `to`. A slow seek continues over the following frames.
 fn seek_to(run: &mut Run, to: SimTime) -> Msg {
     if let Some(refusal) = run.refuse_if_live("rewind or skip") {
         return refusal;
@@ -475,8 +476,8 @@ fn seek_to(run: &mut Run, to: SimTime) -> Msg {
     }
 }
 
-/// Lets the session go where this frame's pace leads, as far as the frame has time. A presenter
-/// goes there in steps, and stays at the first mark.
+/// Advances the session by one frame at the current pace, within the frame's real-time budget.
+/// Presenter mode advances in steps, and pauses at the first cue.
 fn advance(run: &mut Run, elapsed: Duration) -> Msg {
     let from = run.session.now();
     let target = run
@@ -515,12 +516,12 @@ fn advance(run: &mut Run, elapsed: Duration) -> Msg {
     }
 }
 
-/// The next multiple of [`UNSEEN_STEP`], so that a pause at a round moment is exactly there.
+/// The next multiple of [`UNSEEN_STEP`], so that a pause at a round time is exact.
 pub(super) fn next_step(now: SimTime) -> SimTime {
     SimTime::ZERO + UNSEEN_STEP.times(now.as_nanos() / UNSEEN_STEP.as_nanos() + 1)
 }
 
-/// Moves the session and says where from and to.
+/// Moves the session, brings the other branch and the view along, and returns the time range.
 fn moved(run: &mut Run, movement: impl FnOnce(&mut Session)) -> Advanced {
     let from = run.session.now();
     let partitions = run.session.simulation().partition_count();

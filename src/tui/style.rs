@@ -1,4 +1,4 @@
-//! Colours, glyphs and text fitting, shared by everything that draws.
+//! Colours, glyphs and text fitting, shared by all parts of the terminal UI.
 
 pub(super) mod clock;
 pub mod glyph;

@@ -1,4 +1,5 @@
-//! Reusable pieces of screens. Each draws plain values and reads nothing else.
+//! Reusable drawing widgets of the terminal UI, such as charts, bars and tables. Each draws plain
+//! values, and reads no session state.
 
 pub mod bar;
 pub mod chart;

@@ -22,7 +22,7 @@ const PLAIN_DELAY: Duration = Duration::from_secs(1);
 const PLAIN_INTERVAL: Duration = Duration::from_secs(5);
 const BAR_CELLS: usize = 12;
 
-/// What happened during the work.
+/// Terminal activity while a long command ran.
 #[derive(Default)]
 pub(crate) struct Meanwhile {
     /// The progress line is on the screen.
@@ -56,7 +56,7 @@ pub(crate) fn supervised<T>(work: impl FnOnce() -> T) -> (T, Meanwhile) {
     (work(), meanwhile.take())
 }
 
-/// For plain mode: prints a line of progress now and then. Ctrl+C ends the process there.
+/// Prints periodic progress lines in plain mode, where Ctrl+C ends the process.
 pub(crate) fn announce_on_stderr() -> Supervision {
     let mut due = Instant::now() + PLAIN_DELAY;
     interrupt::supervise(move |status| {
@@ -76,7 +76,7 @@ fn read_keys(inputs: &mut Vec<Input>) -> Result<(), Interrupted> {
             && (key.code == KeyCode::Esc
                 || (key.code, key.modifiers) == (KeyCode::Char('c'), KeyModifiers::CONTROL))
         {
-            // What was typed ahead assumed that the command would finish.
+            // Drop type-ahead, which assumed that the command would finish.
             inputs.retain(|it| *it == Input::Resized);
             return Err(Interrupted);
         }

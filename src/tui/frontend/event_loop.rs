@@ -1,5 +1,5 @@
-//! The loop behind the screen. One line waits; everything after it is synchronous: input becomes a
-//! message, the message changes the model, effects go to the session, a frame is drawn.
+//! The dashboard's event loop. It awaits input, translates it into a message, updates the model,
+//! performs the effects and draws a frame. Everything but the wait is synchronous.
 
 use std::collections::VecDeque;
 use std::io;
@@ -41,7 +41,7 @@ pub(crate) fn dashboard(
         .enable_all()
         .build()?;
     runtime.block_on(async {
-        // Signals must find their handlers before there is a terminal to give back.
+        // Install the signal handlers first, so that a signal cannot leave the terminal raw.
         let inputs = Inputs::open()?;
         let screen = Screen::enter()?;
         App {
@@ -60,7 +60,7 @@ pub(crate) fn dashboard(
     })
 }
 
-/// A run, with the tour where it is the first; not for who is on call, or has an audience.
+/// Opens a run, with the tour on first use, except in rehearsals, lessons, live or presenter mode.
 fn welcome(session: Session, origin: Origin, launch: &Launch<'_>) -> Box<Run> {
     let mut run = launch.open(session, origin);
     run.open_console();
@@ -74,11 +74,9 @@ fn welcome(session: Session, origin: Origin, launch: &Launch<'_>) -> Box<Run> {
     run
 }
 
-/// What is on the screen.
+/// The screen that is shown.
 enum Stage {
-    /// The list of scenarios.
     Pick(Box<Picker>),
-    /// A run.
     Run(Box<Run>),
 }
 
@@ -93,13 +91,13 @@ struct App<'a> {
     screen: Screen,
     stage: Stage,
     launch: Launch<'a>,
-    /// Set if real clients take part. It moves the run, in place of the pace.
+    /// Set when real clients are connected. The server then advances the run instead of the pace.
     server: Option<Server>,
     /// When the last frame began, while simulated time passes.
     clock: Option<Instant>,
     drawn: Option<Drawn>,
     grip: Grip,
-    /// Where the pointer was dragged last. Only that is followed, once a frame: a seek takes time.
+    /// The latest drag event. Only one is handled per frame, because seeking is slow.
     drag: Option<MouseEvent>,
     /// Input that arrived during a long command.
     typed_ahead: VecDeque<Input>,
@@ -107,7 +105,7 @@ struct App<'a> {
 
 impl App<'_> {
     async fn go(mut self, mut inputs: Inputs) -> io::Result<Outcome> {
-        // People see something before anything else takes time.
+        // Draw a first frame before any slow work.
         self.draw()?;
         loop {
             let input = match self.typed_ahead.pop_front() {
@@ -130,7 +128,7 @@ impl App<'_> {
                     let mut area = self.screen.area();
                     let mut frame = Buffer::empty(area);
                     run.draw(&mut frame);
-                    // The footer's keys work no more, and the shell needs a line.
+                    // Drop the footer: its keys no longer work, and the shell prompt needs a line.
                     area.height = area.height.saturating_sub(1);
                     frame.resize(area);
                     frame
@@ -152,7 +150,7 @@ impl App<'_> {
         }
     }
 
-    /// When the next frame is due; never when nothing moves and nothing changed.
+    /// When the next frame is due; `None` if the run is paused and nothing changed.
     fn next_frame(&self) -> Option<Instant> {
         let drawn = self.drawn?;
         if self.server.is_some() {
@@ -210,7 +208,7 @@ impl App<'_> {
             .try_for_each(|msg| self.apply(msg).map(|_never_leaves| ()))
     }
 
-    /// A frame's time has come: simulated time follows.
+    /// Advances simulated time by one frame.
     fn frame(&mut self) -> io::Result<Option<Exit>> {
         if let (Some(server), Stage::Run(run)) = (&mut self.server, &mut self.stage) {
             run.serve(server, FRAME);
@@ -291,7 +289,7 @@ impl App<'_> {
         Ok(None)
     }
 
-    /// Performs in order what a run leaves to the terminal.
+    /// Performs, in order, the effects that need the terminal or the user's files.
     fn perform(&mut self, effects: Vec<Effect>) -> io::Result<Option<Exit>> {
         for effect in effects {
             match (effect, &mut self.stage) {

@@ -1,4 +1,5 @@
-//! The heat map of a sweep: a grid of tiles that fills while runs finish, and a selected cell.
+//! The interactive heat map of `kdrill sweep`: a grid with one tile per combination of settings,
+//! which fills in as runs finish, and a cursor to inspect or open a cell.
 //!
 //! All text that a [`Source`] provides is already escaped.
 
@@ -23,19 +24,19 @@ const REFRESH: Duration = Duration::from_millis(200);
 /// The rows that a page key moves.
 const PAGE: usize = 10;
 
-/// A varied setting.
+/// A setting that the sweep varies, with a label for each value.
 #[derive(Debug)]
 pub(crate) struct Axis {
     pub(crate) name: String,
     pub(crate) labels: Vec<String>,
 }
 
-/// What never changes. Cells are numbered row by row.
+/// The fixed shape of the grid. Cells are numbered row by row.
 #[derive(Debug)]
 pub(crate) struct Layout {
     pub(crate) name: String,
     pub(crate) title: String,
-    /// Each combination of their values is a row.
+    /// The vertical axes. Each combination of their values is a row.
     pub(crate) down: Vec<Axis>,
     pub(crate) across: Option<Axis>,
     pub(crate) layers: usize,
@@ -83,7 +84,7 @@ pub(crate) enum Status {
     Done(String),
 }
 
-/// The selected cell in words.
+/// The text that describes the selected cell.
 #[derive(Debug)]
 pub(crate) struct Detail {
     pub(crate) name: String,
@@ -106,7 +107,7 @@ pub(crate) trait Source {
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Cursor {
     pub(crate) cell: usize,
-    /// How many seeds past the one that the source proposes.
+    /// The offset from the source's default seed for this cell.
     pub(crate) seed: u32,
     layer: usize,
     /// The first visible row and column.
@@ -138,21 +139,21 @@ impl Cursor {
     }
 }
 
-/// Why the heat map gave the terminal back.
+/// The reason that the heat map closed.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Choice {
-    /// To show the selected cell on the dashboard.
+    /// Open the selected cell's run in the dashboard.
     Open,
     Leave(Exit),
 }
 
-/// Takes the terminal until the user opens a cell or quits.
+/// Shows the heat map until the user opens a cell or quits.
 pub(crate) fn show(source: &dyn Source, cursor: &mut Cursor, theme: &Theme) -> io::Result<Choice> {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()?;
     runtime.block_on(async {
-        // Signals must find their handlers before there is a terminal to give back.
+        // Install the signal handlers first, so that a signal cannot leave the terminal raw.
         let mut inputs = Inputs::open()?;
         let mut screen = Screen::enter()?;
         loop {

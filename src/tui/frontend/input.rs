@@ -1,4 +1,4 @@
-//! The one place that waits: keys, the terminal's size, signals, and the next frame's time.
+//! The terminal UI's input source: awaits the next key, mouse event, resize, signal or frame tick.
 
 pub(crate) mod signals;
 
@@ -11,37 +11,37 @@ use tokio::time::{Instant, sleep_until};
 
 use signals::Signals;
 
-/// Time between two frames: at most 20 of them in a second.
+/// The minimum interval between frames: at most 20 per second.
 pub const FRAME: Duration = Duration::from_millis(50);
-/// Unreadable input in a row after which the terminal counts as gone.
+/// Consecutive read errors after which the terminal counts as lost.
 const ERRORS_MAX: u32 = 16;
 
-/// Something that happened outside.
+/// An event from the terminal, the operating system or the frame timer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Input {
     /// A key was pressed.
     Key(KeyEvent),
     /// A button or the wheel of the mouse.
     Mouse(MouseEvent),
-    /// Text came from the clipboard.
+    /// Text was pasted.
     Paste(String),
-    /// The terminal has another size.
+    /// The terminal was resized.
     Resized,
-    /// The next frame's time has come.
+    /// The next frame is due.
     Frame,
-    /// The process shall end, as this signal says.
+    /// A terminating signal with this number arrived.
     Ended(i32),
-    /// The process shall stop until it is continued.
+    /// `SIGTSTP` arrived: the process must suspend itself.
     #[cfg_attr(windows, expect(dead_code, reason = "Windows has no job control"))]
     Suspended,
-    /// The process was continued after somebody stopped it.
+    /// `SIGCONT` arrived: the process resumed after being stopped.
     #[cfg_attr(windows, expect(dead_code, reason = "Windows has no job control"))]
     Continued,
-    /// The terminal is gone.
+    /// The terminal was closed or cannot be read.
     Lost,
 }
 
-/// Everything that is waited for.
+/// The terminal's event stream and the signal handlers.
 #[derive(Debug)]
 pub struct Inputs {
     events: EventStream,
@@ -50,7 +50,7 @@ pub struct Inputs {
 }
 
 impl Inputs {
-    /// Starts to listen.
+    /// Opens the event stream and installs the signal handlers.
     pub fn open() -> io::Result<Self> {
         Ok(Self {
             events: EventStream::new(),
@@ -59,8 +59,7 @@ impl Inputs {
         })
     }
 
-    /// The next thing that happens; a frame at `frame` when nothing does, and never when there is
-    /// no frame to come.
+    /// Awaits the next input. Returns `Input::Frame` at the deadline `frame`, if there is one.
     pub async fn next(&mut self, frame: Option<Instant>) -> Input {
         loop {
             let frame_due = async {

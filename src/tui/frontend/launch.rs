@@ -1,4 +1,5 @@
-//! What both faces, the dashboard and plain lines, take from their surroundings and give back.
+//! Start-up and exit code shared by the dashboard and plain mode: launch options, opening a run,
+//! saving prompt history and settings, and the exit status.
 
 use std::path::Path;
 
@@ -19,32 +20,33 @@ use crate::tui::state::pace::Speed;
 use crate::tui::state::prompt::Prompt;
 use crate::tui::state::settings::{Setting, Settings, file, word};
 
-/// What a front end is started with.
+/// The options that a front end starts with.
 pub(crate) struct Launch<'a> {
     pub(crate) settings: Settings,
-    /// The speed at the start.
+    /// The initial playback speed.
     pub(crate) speed: Speed,
     pub(crate) load: &'a Loader<'a>,
-    /// History, log, and whether the tour was seen.
+    /// Persistent state: the prompt history, the log, and whether the tour was shown.
     pub(crate) state: &'a State,
     /// Where changed settings are saved.
     pub(crate) config_file: Option<&'a Path>,
     pub(crate) exporter: Option<&'a Exporter>,
 }
 
-/// What is shown first.
+/// The first screen to show.
 #[derive(Debug)]
 pub enum Start {
-    /// The list of scenarios.
+    /// The scenario picker.
     Picker,
     /// A run.
     Run(Box<Session>),
-    /// Two runs beside each other.
+    /// Two runs side by side.
     Pair(Box<[Session; 2]>),
 }
 
 impl Start {
-    /// Opens these scenarios again with their overrides, and any other name from the library.
+    /// Returns a loader that reopens these scenarios with their overrides, and others from the
+    /// library.
     pub(crate) fn loader(&self) -> impl Fn(&str) -> Result<Loaded, String> + use<> {
         let sessions = match self {
             Self::Picker => &[],
@@ -65,28 +67,28 @@ impl Start {
     }
 }
 
-/// What is left when the screen is.
+/// The result of a front end that has exited.
 #[derive(Debug)]
 pub struct Outcome {
-    /// Why it was left.
+    /// The reason for the exit.
     pub exit: Exit,
-    /// The run that was shown then.
+    /// The run that was open at the exit, if any.
     pub run: Option<Box<Run>>,
-    /// Its last frame, where that is to stay in the terminal.
+    /// The run's last frame, if the settings ask to leave it in the terminal.
     pub last_frame: Option<Buffer>,
 }
 
-/// Why the screen was left.
+/// The reason that a front end exited.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Exit {
-    /// A person left.
+    /// The user quit.
     Quit,
-    /// A signal asked for it.
+    /// The signal with this number ended it.
     Signal(i32),
 }
 
 impl Exit {
-    /// The exit code of the process: 0, or 128 and the signal.
+    /// The process exit code: 0, or 128 plus the signal number.
     pub fn code(self) -> u8 {
         match self {
             Self::Quit => 0,
@@ -96,7 +98,7 @@ impl Exit {
 }
 
 impl Launch<'_> {
-    /// Puts a session before the person.
+    /// Wraps a session in a `Run`, with the prompt history and any start-up notice.
     pub(crate) fn open(&self, session: Session, origin: Origin) -> Box<Run> {
         let scenario = session.scenario();
         self.state.log(&format!(
@@ -131,14 +133,14 @@ impl Launch<'_> {
         Box::new(run)
     }
 
-    /// A frame of the run is shown.
+    /// Publishes the run's current metrics to the exporter, if there is one.
     pub(crate) fn publish(&self, run: &Run) {
         if let Some(exporter) = self.exporter {
             exporter.publish(&run.session);
         }
     }
 
-    /// A line was typed at the prompt.
+    /// Adds a prompt line to the history and the log, unless it holds a secret or a line break.
     pub(crate) fn remember(&self, run: &Run, line: &str) {
         let secrets = &run.model.prompt.secrets;
         // `password=$P` shows that an earlier `P=…` had a secret.
@@ -152,7 +154,7 @@ impl Launch<'_> {
         self.state.log_command(run.session.now(), line);
     }
 
-    /// Writes a setting into the configuration file, and says so.
+    /// Saves a setting to the configuration file, and shows the result as a notice.
     pub(crate) fn keep(&self, run: &mut Run, setting: Setting) {
         let failed = |text| Notice::Failed(Trouble::new(text));
         run.model.notice = Some(match self.config_file {
@@ -166,7 +168,7 @@ impl Launch<'_> {
         });
     }
 
-    /// The person leaves a run.
+    /// Logs the time and digest at which the user left a run.
     pub(crate) fn close(&self, run: &Run) {
         let (now, digest) = (run.session.now(), run.session.digest());
         self.state.log(&format!("{now} quit, digest {digest:016x}"));

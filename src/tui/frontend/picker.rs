@@ -1,4 +1,5 @@
-//! The list of scenarios: what `kdrill` alone shows. Typing narrows it, Enter runs.
+//! The scenario picker that `kdrill` shows without arguments. Typing filters the scenario library,
+//! and Enter runs the selected scenario.
 
 mod list;
 mod preview;
@@ -16,9 +17,9 @@ use crate::tui::style::theme::Theme;
 
 pub use list::draw;
 
-/// Scenarios that a page key goes over.
+/// The rows that a page key moves.
 const PAGE: usize = 10;
-/// The parts of the list, in order.
+/// The sections of the list, in display order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Section {
     /// With an index into [`PATH`].
@@ -37,44 +38,44 @@ impl Section {
     }
 }
 
-/// The state of the list.
+/// The state of the scenario picker.
 #[derive(Clone, Debug)]
 pub struct Picker {
-    /// Looks.
+    /// The colours and glyphs to draw with.
     pub theme: Theme,
     /// All scenarios, by category and name.
     pub entries: Vec<Entry>,
-    /// What narrows the list.
+    /// The search text that filters the list.
     pub filter: LineEdit,
-    /// Why the last choice could not be run.
+    /// The error from loading the last chosen scenario.
     pub trouble: Option<String>,
     selected: usize,
     /// The selected scenario in full, for the preview.
     shown: Option<Loaded>,
 }
 
-/// What a message to the list comes to.
+/// The action that a message asks of the event loop.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Choice {
-    /// Nothing yet.
+    /// Stay in the picker.
     None,
-    /// This scenario.
+    /// Run the scenario with this name.
     Run(String),
     /// Leave the program.
     Quit,
     /// Stop the process as Ctrl+Z does.
     Suspend,
-    /// Draw everything anew.
+    /// Clear and redraw the screen.
     Clear,
 }
 
 impl Picker {
-    /// The list over the whole library.
+    /// A picker of the whole built-in library.
     pub fn new(theme: Theme) -> Self {
         Self::over(library::list(), theme)
     }
 
-    /// The list over these scenarios.
+    /// A picker of these scenarios.
     pub fn over(entries: Vec<Entry>, theme: Theme) -> Self {
         let mut picker = Self {
             theme,
@@ -96,7 +97,7 @@ impl Picker {
         }
     }
 
-    /// Loads the selected scenario for the preview, unless it is there.
+    /// Loads the selected scenario for the preview, unless it is already loaded.
     fn look(&mut self) {
         let selected = self.selected().map(|entry| &entry.name);
         let mut matches = self.matches().into_iter();
@@ -115,7 +116,7 @@ impl Picker {
         }
     }
 
-    /// What a key means here. `q` is typed like any letter: `quota` and `queue` are looked for.
+    /// Maps a key to a message. `q` does not quit, so that `quota` and `queue` can be searched for.
     pub fn meaning(key: &KeyEvent) -> Option<Msg> {
         keymap::lookup(Context::Picker, None, key)
     }
@@ -125,7 +126,7 @@ impl Picker {
         self.matches().iter().map(|it| it.entry).collect()
     }
 
-    /// Those for a typed error come first, in the order of their likelihood.
+    /// The matches. Scenarios that produce a typed error come first, the likeliest at the top.
     fn matches(&self) -> Vec<Match<'_>> {
         let mut matches = library::search(&self.entries, &self.filter.text());
         matches.stable_sort_by_key(|it| it.run.is_none().then(|| Section::of(it.entry)));
@@ -164,7 +165,7 @@ impl Picker {
     }
 }
 
-/// Takes one message into the list.
+/// Applies one message to the picker.
 pub fn update(picker: &mut Picker, msg: Msg) -> Choice {
     let choice = take(picker, msg);
     picker.look();

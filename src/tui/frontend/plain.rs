@@ -1,7 +1,7 @@
-//! The plain face: one line for each change of state, and no box, colour or moving cursor. It is
-//! for screen readers, dumb terminals and logs.
+//! Plain mode: a line-oriented alternative to the dashboard for screen readers, dumb terminals and
+//! logs. It prints one line per state change, without boxes, colour or cursor movement.
 //!
-//! It drives the same [`Run`] as the dashboard; a typed line goes through the same prompt.
+//! It drives the same [`Run`] as the dashboard, and typed lines go through the same prompt.
 
 mod changes;
 mod compat;
@@ -36,17 +36,17 @@ use changes::Changes;
 
 pub use compat::tell;
 
-/// Simulated time that passes at most before the keyboard is looked at again.
+/// The maximum simulated time between two polls of the keyboard.
 const STRIDE: SimSpan = SimSpan::from_seconds(10);
-/// What sheets and panes are laid out for.
+/// The virtual screen on which sheets and panes are laid out.
 const PAGE: Rect = Rect::new(0, 0, 160, 200);
-/// Lines of a pane that leave no room for its chart.
+/// A pane height too small for a chart, so that only the text is drawn.
 const ABOVE_CHART: u16 = 5;
-/// Room for the operator's metrics, without their history.
+/// An area that fits the operator's metrics, but not their history.
 const METRICS: Rect = Rect::new(0, 0, 28, 16);
-/// Cells that leave no room for a second table beside the first: it would be read into its rows.
+/// A width too narrow for two tables side by side, whose rows would be read as one.
 const ONE_TABLE: u16 = 100;
-/// What stands for the dashboard's keys.
+/// The typed commands that replace the dashboard's keys.
 const USAGE: &str = "Enter pauses or resumes. Type status, show PANE, why [PANE], next-producer, faster, slower, \
  flip, help [WORD], quit, or any command.";
 
@@ -67,7 +67,7 @@ pub(crate) fn print(
         watched: None,
     };
     teller.begin(keyboard.is_some())?;
-    // Where nobody types, time is waited for on a channel that stays silent.
+    // Without a keyboard, sleep by waiting on a channel that never receives.
     let (_never_sends, silent) = std::sync::mpsc::channel();
     while keyboard.is_some() || teller.run.is_moving() {
         let hurries = teller.run.is_moving() && teller.run.model.pace.speed == Speed::Max;
@@ -127,7 +127,7 @@ impl Teller<'_> {
             session.clock().time(session.end()),
         );
         writeln!(self.out, "{name}, {origin}, runs until {end}")?;
-        // Not the dashboard's sheet: that names keys.
+        // The dashboard's briefing sheet is not used, because it names keys.
         if let Some(rehearsal) = self
             .run
             .session
@@ -147,7 +147,7 @@ impl Teller<'_> {
         }
         if is_listened_to {
             writeln!(self.out, "{USAGE}")?;
-            // A briefing is read before time begins.
+            // Pause, so that the user can read the briefing first.
             if self.run.model.rehearsing == Rehearsing::UnderWay {
                 writeln!(
                     self.out,
@@ -162,14 +162,15 @@ impl Teller<'_> {
         Ok(())
     }
 
-    /// The flow and the activity are pictures; these views say the same in words.
+    /// Replaces the graphical flow and activity views with their text equivalents.
     fn use_tables(&mut self) {
         for pane in [Pane::Fill, Pane::Warnings] {
             self.run.model.view_mut().chosen[pane.index()] = Some(View::Standard);
         }
     }
 
-    /// Lets so much real time pass, looking at the same moments at every speed.
+    /// Advances by `elapsed` real time. Changes are reported at the same simulated times at any
+    /// speed.
     fn pass(&mut self, elapsed: Duration) -> io::Result<()> {
         let now = self.run.session.now();
         let target = self.run.model.pace.target(now, elapsed).min(now + STRIDE);
@@ -259,7 +260,7 @@ impl Teller<'_> {
         Ok(())
     }
 
-    /// Obeys a line, and names the runbook's next command if that changes.
+    /// Executes a line, and prints the runbook's next command if that changed.
     fn follow_runbook(&mut self, line: &str) -> io::Result<()> {
         let state = |checklist: &Checklist| (checklist.progress(), checklist.next());
         let before = self.run.model.checklist().map(state);
@@ -368,7 +369,7 @@ impl Teller<'_> {
         writeln!(self.out, "{now} {state}, speed {speed}")
     }
 
-    /// Says what the dashboard would show in its footer or lay on top, and closes it.
+    /// Prints and closes the notice, overlay or dialog that the dashboard would show.
     fn answer(&mut self) -> io::Result<()> {
         let model = &mut self.run.model;
         match model
@@ -402,7 +403,7 @@ impl Teller<'_> {
         Ok(())
     }
 
-    /// The title of every pane.
+    /// Prints every pane's title, or in operator mode the contents of the visible panes.
     fn status(&mut self) -> io::Result<()> {
         if self.run.model.is_on_call() {
             let mut panes = self.run.model.on_call_panes().unwrap_or_default();
@@ -429,7 +430,7 @@ impl Teller<'_> {
         )
     }
 
-    /// The words and figures of a pane.
+    /// Prints a pane's text and values, without bars and charts.
     fn show(&mut self, pane: Pane) -> io::Result<()> {
         if self.run.model.hides(pane) {
             return writeln!(self.out, "error: hidden until the debrief");

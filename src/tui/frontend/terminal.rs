@@ -1,5 +1,5 @@
-//! The terminal, taken and given back. Whatever ends the program (return, error, panic, a signal)
-//! ends with the terminal as it was: cooked mode, main screen, visible cursor.
+//! Puts the terminal into full-screen raw mode for the UI, and restores it. On return, error, panic
+//! or signal, the terminal ends in cooked mode, on the main screen, with a visible cursor.
 
 use std::io::{self, Stdout, Write};
 use std::mem::ManuallyDrop;
@@ -21,26 +21,26 @@ use ratatui::layout::{Position, Rect};
 
 use crate::tui::state::settings::Switch;
 
-/// Buttons, drags, and places beyond column 223. Not crossterm's capture: that reports every move.
+/// Reports buttons and drags, also past column 223. crossterm's capture would report every move.
 const MOUSE_ON: &str = "\x1b[?1000h\x1b[?1002h\x1b[?1006h";
 const MOUSE_OFF: &str = "\x1b[?1006l\x1b[?1002l\x1b[?1000l";
 
-/// The screen in use; dropping it gives the terminal back.
+/// The terminal in full-screen mode. Dropping it restores the terminal.
 #[derive(Debug)]
 pub struct Screen {
-    /// Never dropped: it would complain to a terminal that hung up, and panic over that.
+    /// Never dropped: its `Drop` would print an error to a terminal that hung up, and panic.
     terminal: ManuallyDrop<Terminal<CrosstermBackend<Stdout>>>,
     mouse: Switch,
 }
 
 impl Screen {
-    /// Takes the terminal: raw mode, alternate screen, hidden cursor.
+    /// Enters raw mode and the alternate screen, and hides the cursor.
     pub fn enter() -> io::Result<Self> {
         // The theme has already weighed NO_COLOR against --colors.
         crossterm::style::force_color_output(true);
         restore_on_panic();
         take()?;
-        // From here on, failing must give it back.
+        // From here on, a failure must restore the terminal.
         match Terminal::new(CrosstermBackend::new(io::stdout())) {
             Ok(terminal) => Ok(Self {
                 terminal: ManuallyDrop::new(terminal),
@@ -53,7 +53,7 @@ impl Screen {
         }
     }
 
-    /// Draws one frame with `draw`, which returns where the cursor belongs, if anywhere.
+    /// Draws one frame with `draw`, which returns the cursor position, or `None` to hide it.
     pub fn draw(&mut self, draw: impl FnOnce(&mut Buffer) -> Option<Position>) -> io::Result<()> {
         self.terminal.draw(|frame| {
             if let Some(cursor) = draw(frame.buffer_mut()) {
@@ -63,7 +63,7 @@ impl Screen {
         Ok(())
     }
 
-    /// Has the terminal report the mouse, or keep it for itself.
+    /// Turns mouse reporting on or off.
     pub fn listen_to_mouse(&mut self, mouse: Switch) -> io::Result<()> {
         if std::mem::replace(&mut self.mouse, mouse) == mouse {
             return Ok(());
@@ -75,7 +75,7 @@ impl Screen {
         execute!(self.terminal.backend_mut(), Print(sequence))
     }
 
-    /// Hands text to the terminal's clipboard (OSC 52), which works through ssh, too.
+    /// Copies text to the clipboard with OSC 52, which also works over ssh.
     pub fn copy(&mut self, text: &str) -> io::Result<()> {
         execute!(
             self.terminal.backend_mut(),
@@ -83,14 +83,14 @@ impl Screen {
         )
     }
 
-    /// The size of the screen; nothing where it cannot be asked.
+    /// The screen's area; empty if its size cannot be queried.
     pub fn area(&self) -> Rect {
         self.terminal
             .size()
             .map_or(Rect::ZERO, |size| Rect::new(0, 0, size.width, size.height))
     }
 
-    /// Forgets what is on the screen, so that the next frame draws all of it.
+    /// Clears the screen, so that the next frame redraws every cell.
     pub fn clear(&mut self) -> io::Result<()> {
         // Not `Terminal::clear`: that asks the terminal where its cursor is, and some never answer.
         let size = self.terminal.size()?;
@@ -98,8 +98,8 @@ impl Screen {
             .resize(Rect::new(0, 0, size.width, size.height))
     }
 
-    /// Gives the terminal back, stops the process as Ctrl+Z does, and takes the terminal again
-    /// when the process is continued.
+    /// Restores the terminal, stops the process as Ctrl+Z does, and re-enters full-screen mode when
+    /// the process is continued.
     pub fn suspend(&mut self) -> io::Result<()> {
         give_back();
         #[cfg(unix)]
@@ -107,7 +107,7 @@ impl Screen {
         self.retake()
     }
 
-    /// Takes the terminal again after somebody else had it.
+    /// Re-enters full-screen mode after the process was stopped.
     pub fn retake(&mut self) -> io::Result<()> {
         // crossterm skips enabling raw mode while it believes that raw mode is on.
         disable_raw_mode()?;
@@ -137,9 +137,9 @@ fn take() -> io::Result<()> {
     entered
 }
 
-/// Undoes everything, as far as the terminal still listens; harmless when repeated.
+/// Restores the terminal as far as possible. Idempotent.
 fn give_back() {
-    // Nothing helps when the terminal is gone, so errors are of no use here.
+    // Errors are ignored, because nothing can be done if the terminal is gone.
     let mut out = io::stdout();
     let _left = execute!(
         out,
@@ -152,8 +152,8 @@ fn give_back() {
     let _cooked = disable_raw_mode();
 }
 
-/// Lets a panic give the terminal back before it prints its message. That of another thread
-/// does not end the screen.
+/// Installs a hook that restores the terminal before a panic prints its message. Panics on other
+/// threads leave the screen as it is.
 fn restore_on_panic() {
     static HOOK: Once = Once::new();
     HOOK.call_once(|| {

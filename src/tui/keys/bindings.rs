@@ -1,5 +1,5 @@
-//! One table of keys. What a key does, what the footer offers and what the help lists all come
-//! from here, so they cannot disagree. The public paths are under `keymap`.
+//! The dashboard's key binding types, and the user's rebindings. Key dispatch, the footer and the
+//! help all read one table, so they cannot disagree. The public paths are under `keymap`.
 
 mod table;
 
@@ -9,12 +9,12 @@ use crate::tui::state::view::action::Action;
 
 pub use table::{ACTIONS, KEYMAP};
 
-/// Where a key is pressed.
+/// The part of the UI that receives a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Context {
-    /// Everywhere.
+    /// Every context.
     Everywhere,
-    /// The dashboard, with nothing over it.
+    /// The dashboard, with no overlay open.
     Dashboard,
     /// The command prompt.
     Prompt,
@@ -22,16 +22,16 @@ pub enum Context {
     Filter,
     /// Help, cards and other texts.
     Text,
-    /// The settings.
+    /// The settings overlay.
     Settings,
-    /// The question whether to leave a run.
+    /// The confirmation before leaving a run.
     Leave,
-    /// The list of scenarios.
+    /// The scenario picker.
     Picker,
 }
 
 impl Context {
-    /// The heading of its keys in the help.
+    /// The heading of this context's keys in the help.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Everywhere => "Global",
@@ -45,22 +45,22 @@ impl Context {
         }
     }
 
-    /// Whether characters that no binding takes are typed.
+    /// Whether unbound characters are inserted as text.
     pub const fn types(self) -> bool {
         matches!(self, Self::Prompt | Self::Filter | Self::Picker)
     }
 }
 
-/// When a key does something.
+/// The condition under which a binding is active.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum When {
     /// Always.
     Always,
-    /// While simulated time passes.
+    /// While the run is playing.
     Running,
-    /// While the run goes to another moment.
+    /// While the run seeks to another time.
     Seeking,
-    /// While it waits.
+    /// While the run is paused.
     Paused,
     /// Before the run is over.
     Going,
@@ -68,24 +68,24 @@ pub enum When {
     NotRealTime,
     /// In panes that show one of several producers.
     SeveralProducers,
-    /// While the focused pane stands among the others.
+    /// While the focused pane is not expanded.
     Small,
     /// While the focused pane takes the whole screen.
     Expanded,
-    /// In the expanded or plain dashboard where `Esc` closes something.
+    /// While `Esc` has something to close: an expanded pane, a filter, a selection or a drill-down.
     Closable,
-    /// In a run that was started from the list.
+    /// In a run that was started from the picker.
     FromPicker,
 
-    /// While the run is one.
+    /// While the run is not forked.
     Whole,
     /// While the run is split into two branches.
     Forked,
     /// While the focused pane has more lines than fit.
     Scrollable,
-    /// While an answer to why lies on top.
+    /// While a why explanation is open.
     Explained,
-    /// While what a tool printed lies on top, or the console's prompt is open.
+    /// While a tool's output or the console's prompt is open.
     Printed,
     /// While the focused pane shows a table.
     Sortable,
@@ -93,51 +93,51 @@ pub enum When {
     InPreset,
     /// During the tour.
     Touring,
-    /// While a rehearsal is under way.
+    /// While a rehearsal is in progress.
     Rehearsing,
-    /// In a rehearsal, decided or not.
+    /// In a rehearsal, including its briefing and after its end.
     Rehearsal,
 }
 
-/// One line of the table.
+/// One row of the key table.
 #[derive(Clone, Debug)]
 pub struct Binding {
-    /// Where it works.
+    /// The context in which the binding applies.
     pub context: Context,
-    /// When it does something.
+    /// The condition under which the binding is active.
     pub when: When,
-    /// The keys, any of them.
+    /// The default keys, any of which triggers the binding.
     pub keys: &'static [Key],
-    /// The keys as people read them.
+    /// The keys' display label.
     pub shown: &'static str,
-    /// What they mean.
+    /// The message that the keys send.
     pub msg: Msg,
-    /// What the help says; empty where the line before says it too.
+    /// The help text; empty if another row covers this one.
     pub help: &'static str,
-    /// What the footer says; empty when it says nothing.
+    /// The footer label; empty if the footer omits the binding.
     pub footer: &'static str,
-    /// The keys as the footer shows them, which may speak for a neighbouring line too.
+    /// The keys shown in the footer, which may include those of a related row.
     pub footer_keys: &'static str,
 }
 
-/// The table, with the keys that somebody gave to its [`ACTIONS`].
+/// The key table, with the user's rebindings of [`ACTIONS`].
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Keymap {
     rebound: Vec<(&'static Msg, Vec<Key>)>,
 }
 
 impl Keymap {
-    /// Gives an action these keys in place of its own; none switches it off.
+    /// Replaces an action's default keys. An empty list unbinds it.
     pub fn bind(&mut self, action: &'static Msg, keys: Vec<Key>) {
         self.rebound.push((action, keys));
     }
 
-    /// The keys of a line of the table.
+    /// The effective keys of a binding.
     pub fn keys(&self, binding: &Binding) -> &[Key] {
         self.own(binding).unwrap_or(binding.keys)
     }
 
-    /// The first of them, as people read it.
+    /// The display label of a binding's first effective key.
     pub fn shown(&self, binding: &Binding) -> String {
         match self.own(binding) {
             Some(keys) => keys.first().map(Key::to_string).unwrap_or_default(),
@@ -145,12 +145,12 @@ impl Keymap {
         }
     }
 
-    /// The key of an action, for sentences that name it.
+    /// The label of an action's key, for use in messages.
     pub fn key_of(&self, action: &Msg) -> String {
         binding_of(action).map_or_else(String::new, |binding| self.shown(binding))
     }
 
-    /// The keys that the footer shows for a line, those of the neighbours that it speaks for too.
+    /// The effective keys that the footer shows for a binding, including those of related rows.
     pub fn footer_keys(&self, binding: &Binding) -> String {
         let now = |word: &str| {
             let mut lines = KEYMAP.iter().filter(|line| line.context == binding.context);
@@ -162,11 +162,11 @@ impl Keymap {
         words.join(" ")
     }
 
-    /// Another line that has `key` on the dashboard, where `action` is to have it.
+    /// Another dashboard binding that would conflict if `action` were bound to `key`.
     pub fn rival(&self, action: &Msg, key: Key) -> Option<&'static Binding> {
         KEYMAP.iter().find(|line| {
             matches!(line.context, Context::Dashboard | Context::Everywhere)
-                // These take a key for a moment only, or only where a line is typed.
+                // These hold a key only briefly, or only while text is being edited.
                 && !matches!(line.when, When::Seeking | When::Touring)
                 && !matches!(line.msg, Msg::Edit(_))
                 && line.msg != *action
@@ -174,8 +174,8 @@ impl Keymap {
         })
     }
 
-    /// Keys are bound anew for the dashboard. Leaving follows wherever nothing is typed: who took
-    /// `q` away must not leave by it from the help.
+    /// The user's keys for a binding, if rebound. Rebinding affects the dashboard context. Quit
+    /// also follows in overlays, so that a user who unbound `q` cannot quit with it from the help.
     fn own(&self, binding: &Binding) -> Option<&[Key]> {
         let follows = binding.msg == Msg::Quit
             && !matches!(binding.context, Context::Everywhere | Context::Prompt);
@@ -190,7 +190,7 @@ impl Keymap {
     }
 }
 
-/// The line that says what an action does on the dashboard.
+/// The dashboard binding of an action.
 pub fn binding_of(action: &Msg) -> Option<&'static Binding> {
     KEYMAP
         .iter()

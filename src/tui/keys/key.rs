@@ -1,11 +1,12 @@
-//! A key, and its name in configuration files, key scripts, the footer and the help.
+//! Parses and formats key names, such as `Ctrl+R`, for configuration files, key scripts, the footer
+//! and the help.
 
 use std::fmt;
 use std::str::FromStr;
 
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
-/// Keys that are no character; of two names the first is shown.
+/// Named keys. If a key has two names, the first is displayed.
 const NAMES: [(&str, KeyCode); 20] = [
     ("Space", KeyCode::Char(' ')),
     ("Enter", KeyCode::Enter),
@@ -43,7 +44,7 @@ pub struct Key {
 }
 
 impl From<&KeyEvent> for Key {
-    /// Shift is part of a character, and terminals disagree about it elsewhere.
+    /// Drops Shift: it is part of a character, and terminals report it inconsistently otherwise.
     fn from(event: &KeyEvent) -> Self {
         let wanted = KeyModifiers::CONTROL | KeyModifiers::ALT;
         let modifiers = event.modifiers & wanted;
@@ -67,7 +68,7 @@ impl From<Key> for KeyEvent {
 impl FromStr for Key {
     type Err = String;
 
-    /// A character, `Space`, `Enter`, `F5`, `Ctrl+R`, `Alt+x`.
+    /// Parses a character or a name such as `Space`, `Enter`, `F5`, `Ctrl+R` or `Alt+x`.
     fn from_str(name: &str) -> Result<Self, String> {
         let (mut modifiers, mut rest) = (KeyModifiers::NONE, name);
         for (prefix, modifier) in MODIFIERS {

@@ -1,4 +1,5 @@
-//! What a key means, and which keys the footer offers, in the current state of the screen.
+//! Key dispatch of the dashboard: maps a key press to a message in the current UI state, and
+//! selects the key hints for the footer.
 
 use crossterm::event::{KeyCode, KeyEvent};
 
@@ -15,7 +16,7 @@ use crate::tui::state::view::action::Action;
 pub use crate::tui::keys::bindings::{ACTIONS, Binding, Context, KEYMAP, Keymap, When, binding_of};
 
 impl Context {
-    /// The context of what lies on top.
+    /// The key context of the topmost layer.
     pub const fn of(layer: &Layer) -> Self {
         match layer {
             Layer::None => Self::Dashboard,
@@ -29,7 +30,7 @@ impl Context {
 }
 
 impl When {
-    /// Whether that is so now.
+    /// Whether the condition holds for `model`.
     pub fn holds(self, model: &Model) -> bool {
         match self {
             Self::Always => true,
@@ -64,7 +65,7 @@ impl When {
 }
 
 impl Action {
-    /// Whether the footer offers it now.
+    /// Whether the footer lists this action now.
     fn is_offered(self, model: &Model) -> bool {
         let view = model.view();
         match self {
@@ -90,8 +91,8 @@ impl Action {
     }
 }
 
-/// The message of a key in a context, if it means anything there. A key that is bound for another
-/// state (`When`) still means what its table line says, except that lines that hold come first.
+/// Maps a key to the message of the first active binding in `context`, or to a refusal if the mode
+/// disables it. In a text field, an unbound character becomes an insertion.
 pub fn lookup(context: Context, model: Option<&Model>, event: &KeyEvent) -> Option<Msg> {
     let pressed = Key::from(event);
     let is_of_lesson = |binding: &Binding| {
@@ -123,10 +124,10 @@ pub fn lookup(context: Context, model: Option<&Model>, event: &KeyEvent) -> Opti
     }
 }
 
-/// The bindings that do something in a context now, for the footer.
+/// The active bindings of a context that the footer lists.
 pub fn offered(context: Context, model: Option<&Model>) -> impl Iterator<Item = &'static Binding> {
     KEYMAP.iter().filter(move |binding| {
-        // These keys say themselves why they have to wait for the debrief.
+        // Fork and save stay bound in operator mode, so that they can explain their refusal.
         let waits =
             model.is_some_and(Model::is_on_call) && matches!(binding.msg, Msg::Fork | Msg::Save);
         binding.context == context
@@ -142,7 +143,7 @@ pub fn offered(context: Context, model: Option<&Model>) -> impl Iterator<Item = 
     })
 }
 
-/// What a key does that real clients rule out, if any take part.
+/// The name of the action, if connected real clients rule it out because time must be real.
 fn needs_own_time(msg: &Msg, model: &Model) -> Option<&'static str> {
     Some(match msg {
         _ if model.view().time == TimeSource::Pace => return None,
@@ -167,7 +168,7 @@ fn is_disabled_on_call(msg: &Msg, model: &Model) -> bool {
         }
 }
 
-/// Whether a binding does something now. Where no run is shown, no run goes anywhere.
+/// Whether a condition holds. Without a run, every condition but `Seeking` does.
 fn is_so(when: When, model: Option<&Model>) -> bool {
     model.map_or(when != When::Seeking, |model| when.holds(model))
 }

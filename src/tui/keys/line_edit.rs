@@ -1,11 +1,11 @@
-//! A single-line editor with shell-style editing keys.
+//! A single-line text editor with shell-style editing keys, for the prompt, filters and searches.
 
 use tui_input::{Input, InputRequest};
 
 /// One change to a line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Edit {
-    /// A character at the cursor.
+    /// Insert a character at the cursor.
     Insert(char),
     /// Remove the character before the cursor.
     Backspace,
@@ -17,17 +17,17 @@ pub enum Edit {
     DeleteToStart,
     /// Remove everything from the cursor on.
     DeleteToEnd,
-    /// Cursor one character back.
+    /// Move the cursor one character left.
     Left,
-    /// Cursor one character on.
+    /// Move the cursor one character right.
     Right,
-    /// Cursor before the first character.
+    /// Move the cursor to the start.
     Home,
-    /// Cursor behind the last character.
+    /// Move the cursor to the end.
     End,
 }
 
-/// Characters that a line can hold.
+/// The maximum length of a line, in characters.
 pub const LINE_CHARS_MAX: usize = 2_000;
 
 /// A line with a cursor.
@@ -54,7 +54,7 @@ impl LineEdit {
         lines.join(" ").chars().for_each(|c| self.insert(c));
     }
 
-    /// Whether a text contains every word of this line, in any case.
+    /// Whether `text` contains every word of this line, ignoring case.
     pub fn is_found_in(&self, text: &str) -> bool {
         let (words, text) = (self.text().to_lowercase(), text.to_lowercase());
         words.split_whitespace().all(|word| text.contains(word))
@@ -88,7 +88,7 @@ impl LineEdit {
         self.input.value().is_empty()
     }
 
-    /// Replaces the whole line; the cursor goes behind it.
+    /// Replaces the whole line, and moves the cursor to its end.
     pub fn set(&mut self, text: &str) {
         self.input = Input::new(text.chars().take(LINE_CHARS_MAX).collect());
     }

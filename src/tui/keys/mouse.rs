@@ -1,4 +1,5 @@
-//! What the mouse means, where it is listened to. It does nothing that keys cannot do.
+//! Mouse handling of the dashboard: click to focus a pane, wheel to scroll, drag the timeline to
+//! seek. Every mouse action has a keyboard equivalent.
 
 use crossterm::event::{KeyModifiers, MouseButton, MouseEvent, MouseEventKind};
 use ratatui::layout::{Position, Rect};
@@ -13,18 +14,18 @@ use crate::tui::state::msg::{Msg, Scroll};
 use crate::tui::state::seek::Target;
 use crate::tui::state::zoom::TimeWindow;
 
-/// What the left button holds.
+/// The element being dragged with the left button.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Grip {
     /// Nothing.
     #[default]
     Free,
-    /// The present, on the timeline: it follows the pointer even where that leaves the line.
+    /// The timeline's playhead, which follows the pointer even off the timeline.
     Timeline,
 }
 
 impl Grip {
-    /// The messages that an event comes to.
+    /// Translates a mouse event into messages.
     pub fn meaning(&mut self, event: MouseEvent, scene: &Scene<'_>) -> Vec<Msg> {
         // Shift belongs to the terminal: it selects text.
         if event.modifiers.contains(KeyModifiers::SHIFT) {
@@ -57,7 +58,7 @@ impl Grip {
     }
 }
 
-/// What a turn of the wheel means.
+/// The scroll message for a wheel event.
 pub fn wheel(event: MouseEvent) -> Option<Msg> {
     match event.kind {
         MouseEventKind::ScrollUp => Some(Msg::Scroll(Scroll::Up)),
@@ -86,7 +87,7 @@ fn focus(plan: &Plan, at: Position, scene: &Scene<'_>) -> Vec<Msg> {
         (&plan.dashboard.slots, None),
         (&plan.beside, Some(Msg::Flip)),
     ] {
-        // Of two panes that share a line, it is the lower one's: its title stands there.
+        // A border shared by two panes belongs to the lower one, whose title is on it.
         let under = slots.iter().filter(|slot| slot.outline.contains(at));
         if let Some(slot) = under.max_by_key(|slot| slot.outline.y) {
             return flip

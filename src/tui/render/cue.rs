@@ -1,5 +1,5 @@
-//! Cues: the moments of a run that somebody would point at. They are a presenter's pauses and
-//! captions, a recording's markers, and lines of the plain screen.
+//! Cues: the notable events of a run, such as faults, alerts and playbook steps. They give
+//! presenter mode its pauses and captions, recordings their markers, and plain mode its lines.
 
 use crate::compact::{Sort, SortedSet};
 use crate::insight::events::message::sentence;
@@ -10,27 +10,27 @@ use crate::sim::fact::Fact;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::render::scene::Scene;
 
-/// Cues that follow each other within this time are one pause: a dead broker moves many leaders.
+/// Cues this close together share one pause, since a dead broker causes many leader changes.
 const BURST: SimSpan = SimSpan::from_seconds(1);
 
-/// A moment worth pointing at.
+/// A notable event of a run.
 #[derive(Clone, Copy, Debug)]
 pub struct Cue<'a> {
-    /// When.
+    /// The simulated time of the event.
     pub at: SimTime,
-    /// What happened.
+    /// The event.
     pub what: What<'a>,
     id: Id,
 }
 
-/// What happened at a cue.
+/// The kind of a cue, with its subject.
 #[derive(Clone, Copy, Debug)]
 pub enum What<'a> {
-    /// A fault, or what came of it.
+    /// A fault, or a consequence of one.
     Fact(&'a Fact),
     /// An alert began to fire.
     Fired(&'a AlertRule),
-    /// It stopped.
+    /// An alert resolved.
     Resolved(&'a AlertRule),
     /// A step of the playbook opened.
     Step(&'a StepRule),
@@ -38,7 +38,7 @@ pub enum What<'a> {
     Judged(&'a str, Outcome),
 }
 
-/// Which cue it is: its kind, and its place among those.
+/// A cue's identity: its kind, and its index among cues of that kind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Id {
     Fact(usize),
@@ -49,7 +49,7 @@ enum Id {
 }
 
 impl Cue<'_> {
-    /// It in a sentence.
+    /// Describes the cue in one sentence.
     pub fn words(&self, scene: &Scene<'_>) -> String {
         match self.what {
             What::Fact(fact) => sentence(fact, scene.config()),
@@ -79,7 +79,7 @@ impl Cue<'_> {
     }
 }
 
-/// Faults, alerts and steps so far that may be told, in order.
+/// The faults, alerts and steps so far, in time order, without those hidden from the user.
 pub fn so_far<'a>(scene: &Scene<'a>) -> Vec<Cue<'a>> {
     let mut cues = all(scene);
     cues.retain(|cue| !cue.is_hidden(scene));
@@ -132,7 +132,7 @@ fn all<'a>(scene: &Scene<'a>) -> Vec<Cue<'a>> {
     cues
 }
 
-/// Tells every cue once, decided expectations among them; and again after going back.
+/// Reports each cue once, including decided expectations. A rewind makes later cues new again.
 #[derive(Debug, Default)]
 pub struct News {
     told: SortedSet<Id>,

@@ -1,4 +1,5 @@
-//! One frame: the dashboard, or one pane over all of it, and whatever lies on top. Reads only.
+//! Draws one dashboard frame: the header, the panes or one expanded pane, the console, overlays and
+//! the footer. Drawing changes no state.
 
 mod console;
 pub(crate) mod dialog;
@@ -25,10 +26,10 @@ use crate::tui::widget::frame::{Grid, inside};
 
 use overlay::Overlay;
 
-/// A run, and its other branch where it was split.
+/// A session, and its other branch if the run is forked.
 pub type Branches<'a> = (&'a Session, Option<&'a Session>);
 
-/// Draws one frame into the whole of `buffer`; returns where the cursor belongs, if anywhere.
+/// Draws one frame into the whole of `buffer`, and returns the cursor position if it is visible.
 pub fn draw(buffer: &mut Buffer, model: &Model, branches: Branches<'_>) -> Option<Position> {
     let area = buffer.area;
     let cursor = if layout::is_large_enough(area) {
@@ -84,7 +85,7 @@ fn draw_scene(buffer: &mut Buffer, area: Rect, scene: &Scene<'_>) -> Option<Posi
     footer.cursor(dashboard.footer)
 }
 
-/// The panes of one branch, or of the run, and the frame of the console below them.
+/// Draws the panes of one branch, and the border of the console below them.
 fn draw_slots(
     buffer: &mut Buffer,
     slots: &[Slot],
@@ -103,7 +104,7 @@ fn draw_slots(
     }
 }
 
-/// Which branch is which, and what was typed last in it alone.
+/// Labels each branch of a fork with its name and what distinguishes it from the other.
 fn draw_captions(buffer: &mut Buffer, plan: &Plan, scene: &Scene<'_>, other: &Scene<'_>) {
     let (Some(places), Some(focus)) = (plan.captions, scene.model.fork) else {
         return;
@@ -132,7 +133,7 @@ fn draw_captions(buffer: &mut Buffer, plan: &Plan, scene: &Scene<'_>, other: &Sc
     }
 }
 
-/// Finds out what can be scrolled, filtered and sorted on a screen of this size.
+/// Records in `model` what can be scrolled, filtered and sorted on a screen of this size.
 pub fn measure(model: &mut Model, branches: Branches<'_>, area: Rect) {
     model.area = area;
     if !layout::is_large_enough(area) {
@@ -167,13 +168,13 @@ pub fn measure(model: &mut Model, branches: Branches<'_>, area: Rect) {
     }
 }
 
-/// The whole text that lies on top, in a body of this size, if one does.
+/// The full text of the open overlay, if any, laid out for `body`.
 pub fn overlay_text(scene: &Scene<'_>, body: Rect) -> Option<String> {
     Overlay::read(scene, body).map(|overlay| overlay.text())
 }
 
-/// What goes to the clipboard: the text on top, the console's last output, or the focused pane as
-/// it stands on the screen.
+/// The text for the clipboard: the open overlay, the console's last output, the open dialog, or
+/// else the focused pane as drawn.
 pub fn copied(scene: &Scene<'_>) -> String {
     let plan = Plan::of(scene.model.area, scene);
     let pane = || {
@@ -200,7 +201,7 @@ pub fn copied(scene: &Scene<'_>) -> String {
         .unwrap_or_default()
 }
 
-/// A terminal that is too small gets a sentence.
+/// Shows the minimum size in a terminal that is too small.
 fn draw_too_small(buffer: &mut Buffer, area: Rect, model: &Model) {
     let words = format!(
         "kdrill needs {} columns and {} rows; this terminal has {} and {}. The run \
@@ -216,7 +217,7 @@ fn draw_too_small(buffer: &mut Buffer, area: Rect, model: &Model) {
     }
 }
 
-/// What makes a branch another one: its scenario's name, or the last command of its own.
+/// Describes a branch by its last unique command, its scenario's name or its what-if.
 fn branch_caption(session: &Session, other: &Session) -> String {
     let (name, beside) = (session.shown_name(), other.shown_name());
     let mut typed = session.command_log().schedule().iter();

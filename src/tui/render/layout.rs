@@ -1,5 +1,5 @@
-//! Where things stand, for every size of terminal. Saturating arithmetic throughout: a rectangle
-//! may come out empty, never wrong.
+//! Dashboard layout: divides a terminal of any size into header, pane slots and footer. All
+//! arithmetic saturates, so a rectangle may be empty but never out of bounds.
 //!
 //! ```text
 //! 80×24                     120×36                       200×60
@@ -21,12 +21,12 @@ use ratatui::layout::Rect;
 use crate::tui::state::pane::Pane;
 use overview::{Activity, Usage};
 
-/// The smallest width that the dashboard is made for.
+/// The minimum terminal width of the dashboard.
 pub const WIDTH_MIN: u16 = 80;
-/// The smallest height that the dashboard is made for.
+/// The minimum terminal height of the dashboard.
 pub const HEIGHT_MIN: u16 = 24;
 
-/// What a pane of a preset needs at least.
+/// The minimum size of a pane in a preset.
 const PANE_WIDTH_MIN: u16 = 38;
 const PANE_HEIGHT_MIN: u16 = 8;
 /// From this width on, the flow view gets more than half of a preset's row.
@@ -34,7 +34,7 @@ const WIDTH_FLOW: u16 = 100;
 /// Lines above the panes.
 const HEADER_LINES: u16 = 2;
 
-/// What a run would like to show; it decides who gets the lines that are left.
+/// The number of rows that a run has for each pane, which decides how lines are allotted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Wants {
     /// Partitions.
@@ -43,11 +43,11 @@ pub struct Wants {
     pub machines: u16,
     /// Consumer groups and their members together.
     pub consumers: u16,
-    /// Lines for transactional ids and lanes; 0 where nobody is transactional.
+    /// Lines for transactional ids and their lanes; 0 without transactional producers.
     pub lanes: u16,
     /// Expectations.
     pub expectations: u16,
-    /// Lines of a rehearsal's playbook, which then stands in the place of expectations; else 0.
+    /// Lines of a rehearsal's playbook, which replaces the expectations; otherwise 0.
     pub playbook: u16,
 }
 
@@ -58,17 +58,17 @@ impl Wants {
     }
 }
 
-/// One place on the dashboard: a pane, or several that share it.
+/// A rectangle of the dashboard that holds one pane, or several as tabs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Slot {
-    /// Its outline; neighbours share their lines.
+    /// The slot's area including its borders, which it shares with its neighbours.
     pub outline: Rect,
-    /// The panes that can show in it.
+    /// The panes that the slot can show.
     pub panes: &'static [Pane],
 }
 
 impl Slot {
-    /// The pane that shows in it, where `shared` is the one that was chosen among several.
+    /// The pane to show: `shared` if the slot has it, or else the slot's first.
     pub fn shown(&self, shared: Pane) -> Pane {
         if self.panes.contains(&shared) {
             shared
@@ -78,22 +78,22 @@ impl Slot {
     }
 }
 
-/// The dashboard for one size of terminal.
+/// The dashboard's layout at one terminal size.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Dashboard {
     /// Scenario, time, speed, timeline.
     pub header: Rect,
-    /// All between header and footer.
+    /// The area between header and footer.
     pub body: Rect,
-    /// Places for panes.
+    /// The slots that divide the body.
     pub slots: Vec<Slot>,
     /// Keys, notices, the prompt.
     pub footer: Rect,
 }
 
-/// Lines of the table of latencies, the blank before it included.
+/// The height of the latency table, including the blank line above it.
 pub const LATENCY_LINES: u16 = 8;
-/// Lines of the ledger with one item on each.
+/// The height of the ledger with one item per line.
 pub const LEDGER_LINES: u16 = 12;
 
 /// Whether the terminal is large enough for the dashboard.
@@ -101,7 +101,7 @@ pub const fn is_large_enough(area: Rect) -> bool {
     area.width >= WIDTH_MIN && area.height >= HEIGHT_MIN
 }
 
-/// The dashboard for a terminal of this size with the places that `divide` makes of its body.
+/// Lays out header, body and footer in `area`. `divide` splits the body into slots.
 pub fn dashboard(area: Rect, divide: impl FnOnce(Rect) -> Vec<Slot>) -> Dashboard {
     let header = Rect {
         height: HEADER_LINES.min(area.height),
@@ -126,14 +126,14 @@ pub fn dashboard(area: Rect, divide: impl FnOnce(Rect) -> Vec<Slot>) -> Dashboar
     }
 }
 
-/// Places for panes in a body of this size.
+/// The slots of the overview layout in `body`.
 pub fn slots(body: Rect, wants: Wants) -> Vec<Slot> {
     overview::slots(body, wants, Usage::default())
 }
 
-/// The rows of a preset, as many rows and panes as there is room for; the first row is twice as
-/// high as the others, unless it cannot use that. A focused pane that is not among them borrows the
-/// last place; an empty one leaves its own to its neighbours.
+/// The slots of a preset, with as many rows and panes as fit. The first row is twice as high as the
+/// others, if it can use the space. A focused pane that the preset lacks takes the last slot, and
+/// an empty pane gives its space to its neighbours.
 pub fn preset(body: Rect, wanted: &[Vec<Pane>], focus: Pane, wants: Wants) -> Vec<Slot> {
     preset_slots(
         body,
@@ -197,8 +197,8 @@ pub(crate) fn preset_slots(
     slots
 }
 
-/// The height of each row with its upper line. Rows give the lines that they would leave blank to
-/// those that can use any number.
+/// The height of each row, including its top border. Lines that a row would leave blank go to rows
+/// that can stretch.
 fn row_heights(height: u16, wanted: &[Vec<Pane>], wants: Wants, usage: Usage) -> Vec<u16> {
     /// The lines that a chart or a second table below a pane's rows needs.
     const CHART: u16 = 6;
@@ -250,8 +250,8 @@ fn row_heights(height: u16, wanted: &[Vec<Pane>], wants: Wants, usage: Usage) ->
     heights
 }
 
-/// The panes' part of a body, and below it a console outline of `lines` lines. The two share a
-/// line. A console that would leave the panes no content takes the whole body.
+/// Splits a body into the panes' area and a console of `lines` lines below it, sharing a border. A
+/// console that would leave the panes no content takes the whole body.
 pub(crate) fn with_console(body: Rect, lines: u16) -> [Rect; 2] {
     match body.height.saturating_sub(lines) {
         _ if lines == 0 => [body, below(body, body.height)],
@@ -269,7 +269,7 @@ fn share(length: u16, percent: u16) -> u16 {
     (u32::from(length) * u32::from(percent) / 100) as u16
 }
 
-/// Two outlines side by side that share a vertical line, by percent of the width.
+/// Splits `area` into two columns that share a border. The left one gets `percent` of the width.
 pub(crate) fn columns(area: Rect, percent: u16) -> [Rect; 2] {
     let left = share(area.width, percent).max(1).min(area.width);
     [
@@ -281,8 +281,8 @@ pub(crate) fn columns(area: Rect, percent: u16) -> [Rect; 2] {
     ]
 }
 
-/// Two outlines one above the other that share a horizontal line; the upper one has this many
-/// lines, both outlines included.
+/// Splits `area` into two rows that share a border. The upper one has `upper` lines, including both
+/// of its borders.
 pub(crate) fn rows(area: Rect, upper: u16) -> [Rect; 2] {
     let upper = upper.max(1).min(area.height);
     [

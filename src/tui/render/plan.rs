@@ -1,8 +1,8 @@
-//! Where everything of one frame stands: the dashboard, or, where the run was split, its branches
-//! and what they differ in.
+//! Computes the areas of one dashboard frame: pane slots, console, captions and, in a forked run,
+//! both branches and the summary of their differences.
 //!
-//! Two branches stand side by side where each has room for a dashboard, or where one pane each is
-//! shown; else the one in focus has the place, and the differences say what the other one is like.
+//! Two branches are side by side if each has room for a dashboard, or for the expanded pane.
+//! Otherwise only the focused branch is drawn, and the summary describes the other.
 
 use ratatui::layout::Rect;
 
@@ -21,7 +21,7 @@ const HEIGHT_BOTH: u16 = 36;
 /// From this width on, there are two panes side by side.
 const WIDTH_PANES: u16 = 100;
 
-/// Where everything stands.
+/// The areas of all parts of one frame.
 #[derive(Debug)]
 pub struct Plan {
     /// Header, body and footer; its slots are those of the branch in focus.
@@ -30,7 +30,7 @@ pub struct Plan {
     pub beside: Vec<Slot>,
     /// A line above each branch, A's first, where both are shown.
     pub captions: Option<[Rect; 2]>,
-    /// What the branches, or a what-if and the previous run, differ in; otherwise empty.
+    /// The comparison of two branches, or of a what-if with the previous run; otherwise empty.
     pub difference: Rect,
     /// Captions and the big clock; empty where there are none.
     pub band: Rect,
@@ -99,7 +99,7 @@ impl Plan {
         }
     }
 
-    /// The place of the focused pane.
+    /// The slot of the focused pane.
     pub fn focused(&self, model: &Model) -> Option<&Slot> {
         self.dashboard
             .slots
@@ -149,7 +149,7 @@ fn console_lines(model: &Model, body: u16) -> u16 {
     }
 }
 
-/// The places that are shown: all, those of a preset, or the whole body for the focused pane.
+/// The slots to draw: the overview's, a preset's, or the whole body for an expanded pane.
 fn shown(model: &Model, body: Rect, (wants, usage): (Wants, Usage)) -> Vec<Slot> {
     match (
         model.detail,
@@ -169,7 +169,7 @@ fn shown(model: &Model, body: Rect, (wants, usage): (Wants, Usage)) -> Vec<Slot>
 }
 
 impl Scene<'_> {
-    /// What the run would like to show.
+    /// The number of rows that the run has for each pane.
     pub fn wants(&self) -> Wants {
         let cells = |count: usize| u16::try_from(count).unwrap_or(u16::MAX);
         let config = self.config();
@@ -194,7 +194,7 @@ impl Scene<'_> {
         }
     }
 
-    /// Lines that a playbook may come to need, about; 0 where there is none.
+    /// An estimate of the lines that the playbook may need; 0 without one.
     fn playbook_lines(&self) -> usize {
         let plan = self.session.scenario().plan.as_ref();
         plan.map_or(0, |plan| {

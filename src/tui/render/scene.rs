@@ -1,4 +1,5 @@
-//! What a frame is drawn from: the screen's state and the run, both only read.
+//! `Scene`: read-only access to the UI model and the session for drawing one dashboard frame, with
+//! the queries that panes share, such as metric samples and what a blind rehearsal hides.
 
 mod on_call;
 mod views;
@@ -38,14 +39,14 @@ use crate::tui::widget::timeline::Mark;
 
 pub(crate) use on_call::follow_producer;
 
-/// Partitions whose rates panes ask for at most.
+/// The maximum number of partitions whose rates are sampled for panes.
 const PARTITIONS_ASKED_MAX: usize = 128;
 /// Beyond this many producers, tables read the last sample.
 const PRODUCERS_LIVE_MAX: usize = 32;
-/// Topics that have charts at most.
+/// The maximum number of topics with charts.
 const TOPICS_ASKED_MAX: usize = 4;
 
-/// What a frame is drawn from.
+/// The UI model and the session, borrowed for drawing one frame.
 pub struct Scene<'a> {
     /// The state of the screen.
     pub model: &'a Model,
@@ -53,9 +54,9 @@ pub struct Scene<'a> {
     pub session: &'a Session,
     /// Marks on time axes.
     pub marks: Vec<Mark>,
-    /// Which branch this is, where the run was split.
+    /// The branch that this scene shows, if the run is forked.
     pub branch: Option<Branch>,
-    /// The other branch, where the run was split: axes are shared with it.
+    /// The other branch of a fork, or the run before a what-if. Chart axes are shared with it.
     beside: Option<&'a Session>,
     /// Index of the producer that both branches show; on call, its row of the board.
     producer: usize,
@@ -71,8 +72,8 @@ impl fmt::Debug for Scene<'_> {
     }
 }
 
-/// Asks the session to sample what panes show beyond what it samples anyway. The run does not
-/// notice; where there is no room for more, panes show a dash.
+/// Requests the extra time series that panes show. Sampling does not affect the run. Beyond the
+/// session's series limit, panes show a dash.
 pub fn ask_for_series(session: &mut Session) {
     for topic in 0..session
         .simulation()
@@ -98,7 +99,7 @@ pub fn ask_for_series(session: &mut Session) {
     }
 }
 
-/// Whether what would tell the cause is hidden now.
+/// Whether information that would reveal the incident's cause is hidden now.
 pub(crate) fn is_secret(model: &Model, session: &Session) -> bool {
     (session.scenario().is_blind() || session.is_on_call())
         && matches!(
@@ -107,18 +108,18 @@ pub(crate) fn is_secret(model: &Model, session: &Session) -> bool {
         )
 }
 
-/// What stands in a pane's place.
+/// The content of a pane, which depends on the client and the scenario.
 #[derive(Clone, Debug)]
 pub enum Content {
-    /// What the pane shows of Java producers and of everything else.
+    /// The pane's default content.
     Usual(Pane),
-    /// librdkafka's queue, where the accumulator of a Java producer stands.
+    /// librdkafka's queue, in place of the Java producer's accumulator.
     Queue(QueueView),
-    /// What a full queue of librdkafka does, where `bufferpool-wait-ratio` stands.
+    /// librdkafka's `QUEUE_FULL` errors and time blocked, in place of `bufferpool-wait-ratio`.
     Room(QueueView),
-    /// Consumer groups, where transaction markers stand while no producer is transactional.
+    /// Consumer groups, in place of transaction markers if no producer is transactional.
     Consumers,
-    /// Alerts, steps and goals, where expectations stand in a scenario that is no rehearsal.
+    /// A rehearsal's alerts, steps and goals, in place of the expectations.
     Playbook,
 }
 
@@ -136,9 +137,9 @@ impl Content {
 }
 
 impl<'a> Scene<'a> {
-    /// The scene now.
+    /// The scene at the session's current time.
     pub fn new(model: &'a Model, session: &'a Session) -> Self {
-        // What is to be found out has no mark.
+        // Marks would reveal the faults that the user has to find.
         let told = if is_secret(model, session) {
             Told::Typed
         } else {
@@ -158,7 +159,7 @@ impl<'a> Scene<'a> {
         }
     }
 
-    /// The scene of one of two branches.
+    /// Adds the other branch, or the run before a what-if.
     #[must_use]
     pub fn beside(self, beside: Option<&'a Session>) -> Self {
         Self { beside, ..self }
@@ -188,12 +189,12 @@ impl<'a> Scene<'a> {
         overview::shown(slot.panes, self.model.focus, self.model.shared)
     }
 
-    /// Whether the shown producer stands for real clients.
+    /// Whether the shown producer represents real, connected clients.
     pub(crate) fn is_real_producer(&self) -> bool {
         self.session.is_live() && self.producer() == self.session.simulation().external_producer()
     }
 
-    /// A pane is idle while it has had nothing to show, and the scenario does not point at it.
+    /// Which panes are idle: they have had no content, and the scenario does not focus them.
     pub(crate) fn usage(&self) -> Usage {
         let insight = self.session.insight();
         let captions = self.session.narration().iter().map(|it| &it.focus);
@@ -222,7 +223,7 @@ impl<'a> Scene<'a> {
         }
     }
 
-    /// Whether the producers only run scripts, so that every call is part of the story.
+    /// Whether the producers only run scripts and no load, so that every call is worth showing.
     pub(crate) fn is_scripted(&self) -> bool {
         let mut producers = self.config().first_producers().iter();
         producers.all(|it| it.loads.is_empty())
@@ -258,7 +259,7 @@ impl<'a> Scene<'a> {
         }
     }
 
-    /// What stands in a pane's place in this run.
+    /// The content of a pane in this run.
     pub fn content(&self, pane: Pane) -> Content {
         let queue = pane.is_of_one_producer().then(|| self.queue()).flatten();
         match (pane, queue) {
@@ -270,7 +271,7 @@ impl<'a> Scene<'a> {
         }
     }
 
-    /// The name of what stands in a pane's place where there is little room.
+    /// The short name of a pane's content, for tabs.
     pub fn short_name(&self, pane: Pane) -> &'static str {
         match self.content(pane) {
             _ if self.pane_view(pane) == View::Producers => "Producers",
@@ -284,13 +285,13 @@ impl<'a> Scene<'a> {
         }
     }
 
-    /// Whether consumer groups stand where markers would.
+    /// Whether consumer groups replace the transaction markers.
     fn shows_consumers(&self) -> bool {
         let config = self.config();
         !config.groups.is_empty() && !config.is_transactional()
     }
 
-    /// Whether what would tell the cause is hidden: in a blind rehearsal, until it is decided.
+    /// Whether the incident's cause is hidden: in a blind or on-call rehearsal, until its verdict.
     pub fn is_secret(&self) -> bool {
         is_secret(self.model, self.session)
     }
@@ -313,8 +314,8 @@ impl<'a> Scene<'a> {
         }
     }
 
-    /// Whether a fact is hidden so: a fault of the timeline itself, which nobody sees outside of a
-    /// simulation.
+    /// Whether a blind rehearsal hides this fact: a link change or a timeline command, which no
+    /// real operator could observe. Operator mode hides all facts.
     pub fn hides(&self, at: SimTime, fact: &Fact) -> bool {
         self.is_secret()
             && match fact {
@@ -334,13 +335,14 @@ impl<'a> Scene<'a> {
         (self.model.filtered == pane && !filter.is_empty()).then_some(filter)
     }
 
-    /// Whether a pane shows a row with these words, which are made only where it has a filter.
+    /// Whether a row passes the pane's filter. `words` gives its text, and is called only if
+    /// needed.
     pub fn shows(&self, pane: Pane, words: impl FnOnce() -> String) -> bool {
         self.filter(pane)
             .is_none_or(|filter| filter.is_found_in(&words()))
     }
 
-    /// The places of the rows that a pane shows, in the order in which it does.
+    /// The indexes of the rows that pass the pane's filter, in its sort order.
     pub fn arranged<Row>(
         &self,
         pane: Pane,
@@ -353,7 +355,7 @@ impl<'a> Scene<'a> {
         places
     }
 
-    /// The values of a figure at which an alert fires.
+    /// The thresholds at which alerts on this metric fire.
     pub fn thresholds(&self, of: Metric) -> Vec<f64> {
         let alerts = self.session.playbook().alerts.iter();
         let limits = alerts.flat_map(|alert| match alert.check.metric() {
@@ -366,27 +368,27 @@ impl<'a> Scene<'a> {
         limits.collect()
     }
 
-    /// Looks.
+    /// The colours and glyphs to draw with.
     pub fn theme(&self) -> &'a Theme {
         &self.model.theme
     }
 
-    /// What is run.
+    /// The simulation's configuration.
     pub fn config(&self) -> &'a Config {
         self.session.simulation().config()
     }
 
-    /// The present.
+    /// The current simulated time.
     pub fn now(&self) -> SimTime {
         self.session.now()
     }
 
-    /// Simulated time on the charts; the same for all panes.
+    /// The time range that all charts show.
     pub fn window(&self) -> TimeWindow {
         self.model.zoom.window(self.latest(), self.axis_end())
     }
 
-    /// The present; while a what-if is replayed, the time that it leads to.
+    /// The current time, or during a what-if's replay the time that it is catching up to.
     fn latest(&self) -> SimTime {
         self.previous()
             .map_or(self.now(), |it| it.now().max(self.now()))
@@ -405,7 +407,7 @@ impl<'a> Scene<'a> {
         self.model.detail == Detail::Expanded
     }
 
-    /// The producer that panes of one producer show, if there is any.
+    /// The producer that the per-producer panes show; `None` if the run has none.
     pub fn producer(&self) -> Option<ProducerIndex> {
         let last = self.config().producers.len().checked_sub(1)?;
         Some(ProducerIndex(self.producer_index().min(last) as u16))
@@ -416,7 +418,7 @@ impl<'a> Scene<'a> {
         self.session.simulation().producer(producer)
     }
 
-    /// A producer's name, and its place among several.
+    /// A producer's name, with its position if there are several: `orders (2 of 5)`.
     pub fn producer_words(&self, producer: ProducerIndex) -> String {
         let name = names::producer(self.config(), producer);
         match self.config().producers.len() {
@@ -438,14 +440,14 @@ impl<'a> Scene<'a> {
 
     /// The queue of the producer that the scene shows, if librdkafka is its client.
     pub fn queue(&self) -> Option<QueueView> {
-        // A view walks through all batches: too much only to learn that the client is Java.
+        // Check the client first: building a view walks all batches.
         let producer = self
             .producer()
             .filter(|one| self.settings(*one).is_none())?;
         self.view(producer).queue
     }
 
-    /// A figure over the window of the charts, two samples for each of `cells`.
+    /// A metric's samples over the chart window, two for each of `cells`.
     pub fn samples(&self, metric: Metric, cells: u16) -> Vec<Option<Sample>> {
         self.samples_in(self.session, metric, cells)
     }
@@ -485,7 +487,7 @@ impl<'a> Scene<'a> {
         metric.map_or_else(Vec::new, |it| self.samples(it, cells))
     }
 
-    /// A figure's mean for each of `cells`; nothing where it is not sampled.
+    /// A metric's mean for each of `cells`; empty if it is not sampled.
     pub fn means(&self, metric: Metric, cells: u16) -> Vec<Option<f64>> {
         let Some(series) = self.session.insight().series(metric).filter(|_| cells > 0) else {
             return Vec::new();
@@ -498,7 +500,7 @@ impl<'a> Scene<'a> {
             .collect()
     }
 
-    /// The mean of a figure over the last while, if it is sampled and had a value.
+    /// A metric's mean over the last `span`, if it is sampled and had a value.
     pub fn recent(&self, metric: Metric, span: SimSpan) -> Option<f64> {
         let series = self.session.insight().series(metric)?;
         let span = span.max(series.bucket_span());
@@ -506,7 +508,7 @@ impl<'a> Scene<'a> {
         series.columns(to - span, to, 1).first()?.mean()
     }
 
-    /// A figure at the last sample, if it is sampled and had a value.
+    /// A metric's latest sample, if it is sampled and had a value.
     pub fn last(&self, metric: Metric) -> Option<f64> {
         let series = self.session.insight().series(metric)?;
         // Not `Series::last`, which walks through all buckets.

@@ -1,4 +1,5 @@
-//! Completion at the prompt. Settings are offered with their values and meanings.
+//! Tab completion at the dashboard's prompt: commands, names, metric paths and producer settings.
+//! Settings are listed with their values and descriptions.
 
 use super::{Run, rehearsing, view_command};
 use crate::command::{self, screen};
@@ -9,7 +10,7 @@ use crate::tui::keys::line_edit::LineEdit;
 use crate::tui::state::dialog::controls;
 use crate::tui::state::msg::Completion;
 
-/// What the word at the end of `line` could become.
+/// The completions of the last word of `line`.
 pub(super) fn complete(run: &mut Run, line: &str) -> Completion {
     let (session, followed) = (&run.session, run.scene().producer());
     let mut completion = words(session, line);

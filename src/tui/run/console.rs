@@ -1,4 +1,5 @@
-//! What the console's keys do, and what commands, replies and alerts add to it.
+//! Drives the command console of a rehearsal: handles its keys, runs its commands, and appends
+//! their output, replies and alerts to the scrollback.
 
 use super::{Run, typed};
 use crate::compact::Sort;

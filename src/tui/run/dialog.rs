@@ -1,4 +1,5 @@
-//! What keys do in the controls and in the action menu.
+//! Key handling for the dashboard's two dialogs: the producer controls, which try or deploy
+//! settings, and the action menu of faults and repairs.
 
 use super::Run;
 use super::what_if::{self, Base};
@@ -18,7 +19,7 @@ use crate::tui::state::view::action::Action;
 use crate::tui::state::view::selection::RowKey;
 
 impl Run {
-    /// Opens the controls of a producer, by default the followed one, or says why not.
+    /// Opens the controls of a producer, by default the followed one. Fails in operator mode.
     pub(super) fn open_controls(
         &mut self,
         producer: Option<ProducerIndex>,
@@ -302,7 +303,7 @@ impl Run {
     }
 }
 
-/// What the menu is about while this row is selected.
+/// The action menu's target for the selected row.
 pub(super) fn target_of(row: Option<RowKey>, simulation: &Simulation) -> Target {
     match row {
         Some(RowKey::Broker(it)) => Target::Broker(it),

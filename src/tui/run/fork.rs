@@ -1,8 +1,7 @@
-//! Two branches of one run, side by side in time.
+//! Forks a run on the dashboard into two branches, A and B, that advance in lockstep.
 //!
-//! The session of a run is the branch in focus: keys and commands go there, and everything else
-//! that looks at a run looks at it. The other branch is kept beside it and brought to the same
-//! moment after every move; what was the same run up to the fork shares its past.
+//! `Run::session` is the focused branch, which gets all keys and commands. The other branch is
+//! brought to the same simulated time after every move. Both share the history before the fork.
 
 use std::mem;
 
@@ -14,7 +13,7 @@ use crate::tui::run::{Run, life};
 use crate::tui::state::model::Rehearsing;
 use crate::tui::state::msg::{Branched, Msg, Trouble};
 
-/// Splits the run here: A goes on as it is, B is for trying something else.
+/// Forks the run at the current time. A continues unchanged, and B gets the focus.
 pub fn split(run: &mut Run) -> Msg {
     if end_what_if(run) {
         let words = "B is the what-if and A the previous run; commands go to B";
@@ -51,7 +50,7 @@ pub fn flip(run: &mut Run) -> Msg {
     branched(run, Some(focus), format!("commands go to {}", focus.name()))
 }
 
-/// Gives one branch up; the other one is the run from now on.
+/// Discards one branch, and continues with the other.
 pub fn drop_branch(run: &mut Run, branch: Branch) -> Msg {
     end_what_if(run);
     let (Some(other), Some(focus)) = (run.other.take(), run.model.fork) else {
@@ -74,14 +73,14 @@ fn end_what_if(run: &mut Run) -> bool {
     was_one
 }
 
-/// Brings the other branch to where the one in focus is.
+/// Moves the other branch to the focused branch's time.
 pub fn follow(run: &mut Run) {
     let at = run.session.now();
     let Some(other) = &mut run.other else {
         return;
     };
     match &run.model.view().what_if {
-        // The previous run waits where the replay leads.
+        // The previous run waits for the what-if's replay to catch up.
         Some(what_if) if what_if.replay.is_some() && at < other.now() => return,
         Some(_) => other.adopt_commands(&run.session),
         None => {}
@@ -94,7 +93,7 @@ pub fn follow(run: &mut Run) {
     }
 }
 
-/// The next moment at which anything happens in either branch.
+/// The time of the next event in either branch.
 pub fn next_at(run: &Run) -> SimTime {
     let next = run.session.next_at();
     let others = run.other.as_ref().map(Session::next_at);

@@ -1,4 +1,5 @@
-//! A challenge on the screen: predict, watch, solve, read the explanation, go on.
+//! Runs a `kdrill learn` challenge on the dashboard: the learner predicts an outcome, watches the
+//! run, tunes settings to meet the goals, and reads the explanation.
 
 use crossterm::event::{KeyCode, KeyEvent};
 
@@ -87,7 +88,7 @@ pub(super) fn handle(run: &mut Run, msg: &Msg) -> Option<Vec<Effect>> {
     Some(answer.map_or_else(Vec::new, |it| update(&mut run.model, it)))
 }
 
-/// Runs a word of the prompt that only a lesson has; `None` if the line is something else.
+/// Runs a lesson's prompt command; `None` if the line is something else.
 pub(super) fn command(run: &mut Run, line: &str) -> Option<Msg> {
     let answer = match (line.trim(), run.model.lesson()?.phase) {
         ("next", _) => next(run),
@@ -108,7 +109,7 @@ pub(super) fn command(run: &mut Run, line: &str) -> Option<Msg> {
     Some(answer.unwrap_or(Msg::StopSeek))
 }
 
-/// The run has just ended: the prediction is judged, unless the learner is busy.
+/// Judges the prediction when the run ends, unless an overlay is open.
 pub(super) fn ended(run: &mut Run) {
     let is_watching = (run.model.lesson()).is_some_and(|it| it.phase == Phase::Watching);
     if is_watching && run.model.layer == Layer::None {
@@ -182,7 +183,7 @@ fn reveal(run: &mut Run) -> Option<Msg> {
     };
     let lesson = run.model.settings.lesson.as_mut()?;
     (lesson.choices, lesson.phase) = (choices, Phase::Solving);
-    // They describe the unchanged run.
+    // The captions describe the unchanged run.
     run.model.view_mut().hides_captions = true;
     show(run, Page::Goals)
 }

@@ -1,4 +1,5 @@
-//! The dashboard of a run with real clients.
+//! Drives the dashboard under `kdrill serve`, where real Kafka clients are connected and simulated
+//! time follows the wall clock.
 
 use std::time::Duration;
 

@@ -1,4 +1,5 @@
-//! The `logs` command at the prompt, and the state of the logs pane.
+//! Controls the dashboard's logs pane: the `logs` command that follows a log, switching between
+//! processes, and freezing the pane while it is scrolled up.
 
 use super::Run;
 use crate::command::logs::LogsCommand;
@@ -33,7 +34,7 @@ impl Run {
         self.model.detail = Detail::Expanded;
     }
 
-    /// Opens the pane or, if it has the focus, moves so many sources on. The filter stays.
+    /// Opens the pane or, if it has the focus, advances its source by `places`. The filter stays.
     pub(super) fn turn_logs(&mut self, places: isize) {
         if !self.model.is_reading_logs() {
             return self.open_logs();
@@ -52,7 +53,7 @@ impl Run {
         self.model.scroll[Pane::Events.index()] = 0;
     }
 
-    /// Holds the pane while it is scrolled up. Rewinding past that moment releases it.
+    /// Freezes the pane while it is scrolled up. Rewinding to before the freeze releases it.
     pub(super) fn hold_logs(&mut self) {
         let (now, index) = (self.session.now(), Pane::Events.index());
         let view = self.model.view();

@@ -1,4 +1,5 @@
-//! View changes that need the session: following, opening and explaining rows, switching views.
+//! Dashboard navigation that needs the session: following the busiest producer and the captions,
+//! opening and explaining selected rows, and switching a pane's view.
 
 use super::{Run, dialog, rehearsing, view_command, what_if};
 use crate::insight::events::row::Event;
@@ -101,7 +102,7 @@ impl Run {
         }
     }
 
-    /// Performs an action, or returns the message that does.
+    /// Performs a key action, or returns the message that will.
     pub(super) fn act(&mut self, action: Action) -> Option<Msg> {
         self.model.notice = None;
         let (producer, is_pinned) = (self.model.producer, self.model.is_pinned());

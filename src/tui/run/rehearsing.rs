@@ -1,4 +1,5 @@
-//! A rehearsal on the screen: what its own keys and words do to the session.
+//! Runs an incident rehearsal on the dashboard: the briefing, acknowledging alerts, hints, the
+//! diagnosis and the debrief.
 
 use std::time::Duration;
 
@@ -31,7 +32,7 @@ pub(super) fn follow(run: &mut Run) {
     }
 }
 
-/// A model for a run that is a rehearsal, if it is one.
+/// Sets up the model for a rehearsal, if the scenario has victory conditions.
 pub(super) fn prepare(model: &mut Model, session: &Session) {
     let plan = session.scenario().plan.as_ref();
     if plan.is_some_and(|plan| !plan.victory.is_empty()) {
@@ -41,7 +42,7 @@ pub(super) fn prepare(model: &mut Model, session: &Session) {
     }
 }
 
-/// The briefing comes first, and time waits for it.
+/// Opens the briefing, and pauses until it is closed.
 pub(super) fn brief(model: &mut Model) {
     if model.rehearsing == Rehearsing::UnderWay {
         model.rehearsing = Rehearsing::Briefing;
@@ -50,7 +51,7 @@ pub(super) fn brief(model: &mut Model) {
     }
 }
 
-/// Whether somebody looks at a pane by it: the first look after a page is its detection.
+/// Whether the message inspects a pane. The first inspection after a page counts as detection.
 pub(super) fn is_look(msg: &Msg) -> bool {
     matches!(
         Action::of(msg),
@@ -67,7 +68,7 @@ pub(super) fn is_look(msg: &Msg) -> bool {
     )
 }
 
-/// A word of the prompt that is the screen's own.
+/// Runs a rehearsal command that the dashboard handles itself; `None` for any other line.
 pub(super) fn command(run: &mut Run, line: &str) -> Option<Msg> {
     if run.model.rehearsing == Rehearsing::Not {
         return None;
@@ -87,7 +88,7 @@ pub(super) fn command(run: &mut Run, line: &str) -> Option<Msg> {
     }
 }
 
-/// Completes the screen's own words, where one of them is begun.
+/// Completes the names of the dashboard's rehearsal commands.
 pub(super) fn complete(session: &Session, line: &str) -> Vec<String> {
     let words = REHEARSAL_WORDS
         .iter()
@@ -124,7 +125,7 @@ pub(super) fn complete_argument(session: &Session, line: &str) -> Option<Complet
     })
 }
 
-/// Says that the firing alerts are seen.
+/// Acknowledges all firing alerts.
 pub(super) fn acknowledge(session: &mut Session) -> Msg {
     let firing = session.acknowledge_all();
     if firing.is_empty() {
@@ -208,7 +209,7 @@ fn ask_for_diagnosis(run: &mut Run, verdict: Verdict) {
     run.model.layer = Layer::Prompt;
 }
 
-/// What cannot be done, in words.
+/// A refusal with this error text.
 pub(super) fn failed(text: &str) -> Msg {
     Msg::Refused(Trouble::new(text))
 }

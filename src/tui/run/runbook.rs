@@ -1,4 +1,5 @@
-//! The keys and the `runbook` command that work on the checklist.
+//! The dashboard's keys and `runbook` command for working through a runbook checklist: showing it,
+//! copying a step to the prompt, running it and ticking it off.
 
 use std::sync::Arc;
 
@@ -72,7 +73,7 @@ impl Model {
         }
     }
 
-    /// A line from the prompt has run.
+    /// Ticks the step that matches a prompt line, unless the line failed.
     pub(super) fn tick_command(&mut self, line: &str, outcome: &Msg) {
         let has_failed = matches!(outcome, Msg::Answered(Err(_)) | Msg::Refused(_));
         let checklist = self.settings.checklist.as_mut().filter(|_| !has_failed);
@@ -85,7 +86,7 @@ impl Model {
 const NONE: &str = "there is no runbook; start with `kdrill rehearse NAME --runbook FILE.md`";
 const NO_MORE: &str = "the runbook has no further command";
 
-/// What to know before running a command.
+/// A warning if the command is to be skipped or has unfilled placeholders.
 fn warning(command: &crate::runbook::Command) -> Option<Trouble> {
     let missing = (!command.missing.is_empty())
         .then(|| format!("replace the placeholder: {}", command.missing.join(", ")));
@@ -94,7 +95,7 @@ fn warning(command: &crate::runbook::Command) -> Option<Trouble> {
 }
 
 impl Run {
-    /// A run begins, or begins again.
+    /// Resets the checklist at the start or restart of a run.
     pub(super) fn open_checklist(&mut self) {
         if let Some(checklist) = &mut self.model.settings.checklist {
             checklist.ticked.clear();

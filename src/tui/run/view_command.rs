@@ -1,4 +1,5 @@
-//! Prompt commands that open a view: `chart`, `config`, `producers`, `topics` and `heatmap`.
+//! Dashboard prompt commands that open a view: `chart`, `config`, `producers`, `topics` and
+//! `heatmap`.
 
 use std::time::Duration;
 
@@ -121,8 +122,8 @@ fn resolve(
     }
 }
 
-/// The metrics that have this name, or else this text in their name. What comes before its last
-/// dot is matched in the path. Of too many, those of the followed producer are meant.
+/// The metrics with this name, or else with this text in their name. Text before the last dot is
+/// matched against the path. If too many match, only the followed producer's are kept.
 fn search(
     text: &str,
     session: &Session,

@@ -1,4 +1,5 @@
-//! Keeps the output of `watch` and `tail -f` up to date.
+//! Refreshes the output of the `watch` and `tail -f` shell commands on the dashboard as simulated
+//! time advances.
 
 use super::Run;
 use crate::command::units::show_duration;

@@ -1,5 +1,6 @@
-//! What-ifs on the dashboard. As in a fork, the previous run is `Run::other` and follows the time;
-//! unlike in a fork, it gets every command too, so that only the changed values differ.
+//! What-ifs on the dashboard: replays the run with changed settings, and compares it with the
+//! original. As in a fork, the previous run is `Run::other` and advances in lockstep. Unlike in a
+//! fork, it gets every command too, so that only the changed values differ.
 
 use super::{Run, fork, seek_to};
 use crate::command::CommandProblem;
@@ -24,11 +25,11 @@ const USAGE: &str = "usage: what-if [PRODUCER] KEY=VALUE..., such as what-if lin
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Base {
     Shown,
-    /// The what-if that is shown is replaced.
+    /// The run before the current what-if, which the new one replaces.
     Previous,
 }
 
-/// Why this run cannot have a what-if now, if it cannot.
+/// The reason that a what-if is not allowed now, if any.
 pub(super) fn obstacle(run: &Run) -> Option<Trouble> {
     if run.session.is_live() {
         return Some(Trouble::new(format!(
@@ -69,7 +70,7 @@ pub(super) fn command(run: &mut Run, line: &str) -> Option<Msg> {
     Some(outcome.unwrap_or_else(|trouble| Msg::Answered(Err(trouble))))
 }
 
-/// Sets the what-ifs that stand beside an explanation.
+/// Sets the what-ifs that a why explanation offers.
 pub(super) fn offer(run: &mut Run, chains: &[Chain], only: Option<ProducerIndex>) {
     run.model.view_mut().offers = match obstacle(run) {
         Some(_) => Vec::new(),
@@ -124,7 +125,7 @@ fn show(run: &mut Run, mut session: Session, base: Base) -> Msg {
         resumes: unfinished.map_or(run.is_moving(), |it| it.resumes),
     };
     let shown = std::mem::replace(&mut run.session, session);
-    // A run that has not reached the present is nothing to compare with.
+    // A run that is still replaying cannot serve as the baseline.
     if earlier.is_none() || (base == Base::Shown && unfinished.is_none()) {
         run.other = Some(shown);
     }
@@ -136,7 +137,7 @@ fn show(run: &mut Run, mut session: Session, base: Base) -> Msg {
     seek_to(run, replay.to)
 }
 
-/// Once a replay has arrived or was stopped, the run moves as it did before.
+/// After a what-if's replay has finished or was stopped, restores the earlier play state.
 pub(super) fn settle(run: &mut Run) {
     let motion = run.model.pace.motion;
     let what_if = run.model.view_mut().what_if.as_mut();

@@ -1,4 +1,5 @@
-//! A runbook as a checklist: which steps are ticked, and which one is next.
+//! The dashboard's checklist of a Markdown runbook: tracks which steps are ticked and which command
+//! is next.
 
 use std::sync::Arc;
 
@@ -126,7 +127,7 @@ impl Checklist {
         }
     }
 
-    /// Ticks the command that a line was; whether there is one.
+    /// Ticks the command that matches a typed line, and returns whether there was one.
     pub(crate) fn note(&mut self, typed: &str) -> bool {
         let command = |index: &usize| self.entries()[*index].command();
         let program = |it: &str| it.split_whitespace().next().map(str::to_owned);

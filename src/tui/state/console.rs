@@ -1,4 +1,5 @@
-//! The console of a rehearsal: a scrollback of commands, their output, replies and pages.
+//! The state of the dashboard's rehearsal console: a scrollback of commands, their output, replies
+//! and alert pages.
 
 use std::collections::VecDeque;
 
@@ -11,7 +12,7 @@ use crate::tui::style::text;
 /// Bytes of text in the scrollback. The oldest blocks go first, and the newest always stays.
 const SCROLLBACK_BYTES_MAX: usize = 1 << 20;
 
-/// What a block of text is.
+/// The kind of a scrollback block, which selects its style.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Kind {
     Command,

@@ -1,4 +1,5 @@
-//! The producer's controls and the action menu: lists over the lower panes, while the run goes on.
+//! The state of the dashboard's two dialogs, the producer controls and the action menu. Each is a
+//! searchable list over the lower panes, while the run continues.
 //!
 //! A dialog takes the keys that it knows; all others keep their meaning on the dashboard.
 
@@ -34,7 +35,7 @@ pub(crate) enum Kind {
     Menu(Menu),
 }
 
-/// What has been changed since the controls were opened.
+/// The edits made since the controls were opened.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Controls {
     pub(crate) producer: ProducerIndex,
@@ -87,7 +88,7 @@ impl Dialog {
         })
     }
 
-    /// The keys for the footer, and what they do.
+    /// The key hints for the footer.
     pub(crate) fn keys(&self) -> &'static [(&'static str, &'static str)] {
         match &self.kind {
             Kind::Menu(_) => &[
@@ -118,7 +119,7 @@ impl Dialog {
         }
     }
 
-    /// Moves the selection among so many rows; single steps wrap around.
+    /// Moves the selection among `rows` rows; single steps wrap around.
     pub(crate) fn select(&mut self, by: Scroll, rows: usize) {
         const PAGE: usize = 8;
         let last = rows.saturating_sub(1);

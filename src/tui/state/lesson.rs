@@ -1,4 +1,5 @@
-//! A learner's place in a course, and in its current challenge.
+//! The state of a `kdrill learn` lesson: the course's challenges, and the learner's phase in the
+//! current one.
 
 mod progress;
 
@@ -20,7 +21,7 @@ pub(crate) struct Entry {
     pub(crate) is_solved: bool,
 }
 
-/// The course, and how far its current challenge is.
+/// A course, and the learner's progress in its current challenge.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Lesson {
     pub(crate) entries: Vec<Entry>,
@@ -34,7 +35,7 @@ pub(crate) struct Lesson {
     pub(crate) page: Page,
     /// The index of the learner's choice.
     pub(crate) prediction: usize,
-    /// Each choice in the unchanged run, once it has been watched.
+    /// Whether each prediction choice held in the unchanged run, once it has been watched.
     pub(crate) choices: Vec<Check>,
     /// The last check.
     pub(crate) assessment: Assessment,

@@ -1,16 +1,17 @@
-//! Rows of a pane: whether it has any to filter, and the order that they are shown in.
+//! Sorting of the dashboard's tables: which columns a pane can be sorted by, and the current sort
+//! order.
 
 use crate::compact::Sort;
 
-/// A column that rows can be sorted by: its heading, and a row's figure there.
+/// A sortable column: its heading, and a function that gives a row's value.
 pub type SortKey<Row> = (&'static str, fn(&Row) -> f64);
 
-/// What a pane has to filter and sort.
+/// Whether a pane's content can be filtered and sorted.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Listing {
-    /// Nothing.
+    /// Neither filtered nor sorted.
     None,
-    /// Lines in an order of their own.
+    /// Lines in a fixed order, which can be filtered.
     Lines,
     /// Rows that can be sorted by these columns.
     Table(Vec<&'static str>),
@@ -22,7 +23,7 @@ impl Listing {
         Self::Table(keys.iter().map(|(heading, _)| *heading).collect())
     }
 
-    /// The columns that it can be sorted by.
+    /// The headings of the sortable columns.
     pub fn columns(&self) -> &[&'static str] {
         match self {
             Self::Table(columns) => columns,
@@ -31,27 +32,27 @@ impl Listing {
     }
 }
 
-/// The order of rows.
+/// A table's sort order.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Order {
-    /// The column that decides; `None` is the order of the scenario.
+    /// The index of the sort column; `None` keeps the scenario's order.
     pub column: Option<usize>,
-    /// Which end comes first.
+    /// The sort direction.
     pub direction: Direction,
 }
 
-/// Which end comes first.
+/// A sort direction.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Direction {
-    /// The largest figure: it is what one looks for in an incident.
+    /// Largest first: the default, since large values matter most in an incident.
     #[default]
     Falling,
-    /// The smallest.
+    /// Smallest first.
     Rising,
 }
 
 impl Order {
-    /// By the next of so many columns; after the last one, by none.
+    /// The order by the next of `columns` columns; unsorted after the last.
     #[must_use]
     pub fn next(self, columns: usize) -> Self {
         let next = self.column.map_or(0, |column| column + 1);
@@ -61,7 +62,7 @@ impl Order {
         }
     }
 
-    /// The other way round.
+    /// The same column in the opposite direction.
     #[must_use]
     pub const fn reversed(self) -> Self {
         let direction = match self.direction {
@@ -71,7 +72,7 @@ impl Order {
         Self { direction, ..self }
     }
 
-    /// The places of rows in this order; equal ones keep theirs, so that nothing flickers.
+    /// The row indexes in this order. The sort is stable, so that equal rows do not flicker.
     pub fn places<Row>(self, rows: &[Row], keys: &[SortKey<Row>]) -> Vec<usize> {
         let mut places: Vec<usize> = (0..rows.len()).collect();
         if let Some((_, figure)) = self.column.and_then(|column| keys.get(column)) {

@@ -1,5 +1,5 @@
-//! The state of the screen, and nothing else: what is focused, open, typed, scrolled. The run
-//! itself lives in the session.
+//! `Model`: the dashboard's UI state, such as focus, open overlays, typed text and scroll
+//! positions. The simulation's state is in the session.
 
 mod view;
 
@@ -25,47 +25,47 @@ use crate::tui::style::theme::Theme;
 /// The state of the screen while a scenario runs.
 #[derive(Clone, Debug)]
 pub struct Model {
-    /// How the person likes it.
+    /// The user's display and key preferences.
     pub settings: Settings,
-    /// The looks that the settings come to.
+    /// The theme derived from the settings.
     pub theme: Theme,
     /// The screen, as it was last laid out.
     pub area: Rect,
     /// How simulated time follows real time.
     pub pace: Pace,
-    /// The seek under way, if there is one.
+    /// The seek in progress, if any.
     pub seek: Option<Seek>,
-    /// The branch in focus, where the run was split.
+    /// The focused branch, if the run is forked.
     pub fork: Option<Branch>,
-    /// Whether the run can still go on.
+    /// Whether the run has reached its end.
     pub life: Life,
     /// Length of the run.
     pub run: SimSpan,
     /// The focused pane.
     pub focus: Pane,
-    /// The pane that shows in the place that several share, where the screen is small.
+    /// The pane last chosen for the slot that several panes share.
     pub shared: Pane,
     /// How much of the screen the focused pane takes.
     pub detail: Detail,
-    /// What lies over the dashboard.
+    /// The overlay or input that has the keyboard.
     pub layer: Layer,
     /// The command prompt.
     pub prompt: Prompt,
-    /// Which rows are shown.
+    /// The row filter's text.
     pub filter: LineEdit,
-    /// The pane whose rows they are.
+    /// The pane that `filter` applies to.
     pub filtered: Pane,
     /// The order of each pane's rows, by [`Pane::index`].
     pub orders: [Order; PANES],
-    /// What the focused pane has to filter and sort, as it was last laid out.
+    /// Whether the focused pane can be filtered and sorted, as last measured.
     pub listing: Listing,
-    /// What is looked for in the sheet on top.
+    /// The search text for the open sheet.
     pub search: LineEdit,
-    /// The first line shown of that sheet.
+    /// The first visible line of the open sheet.
     pub sheet_scroll: u16,
     /// The caption of the tour that is shown, from 0.
     pub tour: Option<usize>,
-    /// Where captions are shown without a presenter: what a key script said last, or nothing.
+    /// A key script's latest caption. `Some` shows the caption band without presenter mode.
     pub caption: Option<String>,
     /// How much of the run charts show.
     pub zoom: Zoom,
@@ -73,46 +73,46 @@ pub struct Model {
     pub scroll: [u16; PANES],
     /// How far each pane can scroll, as measured when it was last laid out.
     pub extents: [Extent; PANES],
-    /// Extent of the layer on top.
+    /// The extent of the open overlay.
     pub layer_extent: Extent,
-    /// The producer that panes of one producer show.
+    /// The index of the producer that the per-producer panes show.
     pub producer: usize,
     /// How many producers there are.
     pub producers: usize,
-    /// What was said last, until the next key.
+    /// The footer's status message, cleared by the next key.
     pub notice: Option<Notice>,
-    /// Where `Esc` leads when nothing is open.
+    /// Where the run was started. From the picker, `Esc` can return there.
     pub origin: Origin,
-    /// How far a rehearsal is, where the run is one.
+    /// The rehearsal's phase.
     pub rehearsing: Rehearsing,
-    /// What the rehearsal came to when it was decided; going back afterwards does not change it.
+    /// The debrief at the rehearsal's verdict. A later rewind does not change it.
     pub debrief: Option<Debrief>,
 }
 
-/// How far a rehearsal is.
+/// The phase of a rehearsal.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Rehearsing {
-    /// The run is none.
+    /// The run is not a rehearsal.
     #[default]
     Not,
-    /// The briefing is read for the first time; time waits.
+    /// The initial briefing is open, and the run is paused.
     Briefing,
-    /// It can be won or lost; what is to be hidden is.
+    /// In progress. A blind rehearsal hides the cause.
     UnderWay,
-    /// It is won or lost, and nothing is hidden.
+    /// Won or lost. Nothing is hidden any more.
     Decided,
 }
 
 /// How much of the screen the focused pane takes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Detail {
-    /// Its place among the others.
+    /// Its normal slot.
     Dashboard,
-    /// All of it.
+    /// The whole body.
     Expanded,
 }
 
-/// What lies over the dashboard.
+/// The overlay or input that is open over the dashboard.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Layer {
     /// Nothing.
@@ -121,75 +121,75 @@ pub enum Layer {
     Prompt,
     /// A pane's filter, being typed.
     Filter,
-    /// A text to read.
+    /// A scrollable text overlay.
     Sheet(Sheet),
-    /// The same, while what is looked for in it is typed.
+    /// A sheet whose search text is being typed.
     Search(Sheet),
     /// The settings, one of them selected.
     Settings(Setting),
-    /// The question whether to leave this run for the list of scenarios.
+    /// The confirmation before leaving the run for the scenario picker.
     Leave,
 }
 
-/// A text that lies over the dashboard.
+/// A scrollable text overlay.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Sheet {
     /// Keys and commands.
     Help,
-    /// What of the focused pane is exact, approximated or absent.
+    /// The fidelity card: what is exact, approximated or absent in the focused pane.
     Card,
-    /// What the focused pane shows comes from.
+    /// The causal chains that explain the focused pane or the selected row.
     Why(Vec<Chain>),
-    /// Why the scenario could not be read again.
+    /// The errors from reloading the scenario.
     Problems(String),
-    /// What one of Kafka's tools printed.
+    /// The output of a command.
     Output(String),
-    /// What the person on call knows at the start.
+    /// A rehearsal's briefing, or a page of a lesson.
     Briefing,
-    /// What the rehearsal came to.
+    /// A rehearsal's debrief.
     Debrief,
     /// A hint.
     Hint(String),
 }
 
-/// How much a pane holds and shows.
+/// The size of scrollable content.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Extent {
-    /// Lines that there are.
+    /// The total number of lines.
     pub lines: u16,
-    /// Lines that fit.
+    /// The number of lines that fit.
     pub visible: u16,
 }
 
 impl Extent {
-    /// The furthest that it makes sense to scroll.
+    /// The maximum scroll offset.
     pub const fn scroll_max(self) -> u16 {
         self.lines.saturating_sub(self.visible)
     }
 }
 
-/// Something said to the person, until the next key.
+/// A status message in the footer, shown until the next key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Notice {
-    /// It worked; what it did.
+    /// A confirmation.
     Done(String),
-    /// It did not.
+    /// An error.
     Failed(Trouble),
 }
 
-/// A seek that takes longer than anybody waits without seeing something.
+/// The progress of a seek that continues over several frames.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Seek {
-    /// Where its frames began.
+    /// The simulated time at which the frame-by-frame part began.
     pub from: SimTime,
-    /// Real time that they took so far.
+    /// The real time spent so far.
     pub spent: Duration,
-    /// What is said on arrival.
+    /// The notice to show on arrival.
     pub words: String,
 }
 
 impl Seek {
-    /// Real time that the rest of the way takes, if it is like the way so far.
+    /// The estimated real time remaining, extrapolated from the progress so far.
     pub fn left(&self, now: SimTime, to: SimTime) -> Option<Duration> {
         let gone = now.since(self.from).as_seconds();
         let rest = to.since(now).as_seconds();
@@ -203,21 +203,21 @@ impl Seek {
 pub enum Origin {
     /// The command line.
     CommandLine,
-    /// The list of scenarios.
+    /// The scenario picker.
     Picker,
 }
 
 /// What a model needs to know about the run that it shows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RunFacts {
-    /// Its length.
+    /// The run's simulated duration.
     pub length: SimSpan,
-    /// How many producers it has.
+    /// The number of producers.
     pub producers: usize,
 }
 
 impl Model {
-    /// The screen as it is when a run begins.
+    /// The initial state for a run.
     pub fn new(mut settings: Settings, facts: RunFacts, origin: Origin) -> Self {
         settings.reset_view();
         Self {
@@ -256,7 +256,7 @@ impl Model {
         }
     }
 
-    /// The first line to show of a pane whose content has `lines` lines, `visible` of them at once.
+    /// A pane's scroll offset, clamped to `extent`.
     pub fn scroll_of(&self, pane: Pane, extent: Extent) -> u16 {
         self.scroll[pane.index()].min(extent.scroll_max())
     }
@@ -266,7 +266,7 @@ impl Model {
         self.focus == pane
     }
 
-    /// Lays a sheet on top, to be read from its start.
+    /// Opens a sheet, scrolled to its top.
     pub(crate) fn open(&mut self, sheet: Sheet) {
         self.prompt.clear();
         self.search.take();
@@ -278,7 +278,7 @@ impl Model {
         self.layer = Layer::Sheet(sheet);
     }
 
-    /// Changes the settings, and what follows from them.
+    /// Changes the settings, and updates the theme and the focus to match.
     pub(crate) fn change(&mut self, change: impl FnOnce(&mut Settings)) {
         let preset = self.settings.preset;
         change(&mut self.settings);

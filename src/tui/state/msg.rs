@@ -1,4 +1,5 @@
-//! Everything that can reach the screen's state, and everything that it can ask for.
+//! The dashboard's message and effect types: `Msg` is every input to `update`, and `Effect` is
+//! every action that `update` can request.
 
 pub(crate) mod target;
 
@@ -13,7 +14,7 @@ use crate::tui::state::preset::Preset;
 use crate::tui::state::setting::Setting;
 use target::Target;
 
-/// What can reach the screen's state: keys by their meaning, real time, answers of the session.
+/// An input to `update`: a key's action, a frame tick, or a result from the session.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Msg {
     /// Leave the program.
@@ -22,41 +23,41 @@ pub enum Msg {
     Close,
     /// Open the help.
     Help,
-    /// Open the help at what has these words.
+    /// Open the help, searching for this text.
     HelpOn(String),
-    /// Pause, or go on.
+    /// Pause or resume.
     TogglePause,
-    /// One event on, then stay.
+    /// Step one event forward, and pause.
     Step,
-    /// One event back, then stay.
+    /// Step one event back, and pause.
     StepBack,
     /// The next slower speed.
     Slower,
     /// The next faster speed.
     Faster,
-    /// Real time.
+    /// Set the speed to real time.
     RealTime,
-    /// To a moment of the run, then stay.
+    /// Seek to a time, and pause.
     Seek(Target),
-    /// Stay where a seek got to.
+    /// Stop seeking, and pause at the time reached.
     StopSeek,
-    /// The next pane.
+    /// Focus the next pane.
     FocusNext,
-    /// The previous pane.
+    /// Focus the previous pane.
     FocusPrevious,
-    /// This pane.
+    /// Focus this pane.
     Focus(Pane),
-    /// The focused pane over the whole screen, or back among the others.
+    /// Expand or restore the focused pane.
     Expand,
     /// A shorter time axis.
     ZoomIn,
     /// A longer time axis.
     ZoomOut,
-    /// Scroll what is on top: a layer, or the focused pane.
+    /// Scroll the open overlay, or else the focused pane.
     Scroll(Scroll),
-    /// The next producer, in panes that show one.
+    /// Pin the next producer in the per-producer panes.
     ProducerNext,
-    /// The previous producer.
+    /// Pin the previous producer.
     ProducerPrevious,
     /// Open the command prompt.
     OpenPrompt,
@@ -64,29 +65,29 @@ pub enum Msg {
     OpenFilter,
     /// Sort the focused table by its next column.
     Sort,
-    /// Sort it the other way round.
+    /// Reverse the sort order.
     Reverse,
-    /// Show the panes of a preset; all panes where it is shown already.
+    /// Switch to a preset, or back to the overview if it is already shown.
     Preset(Preset),
     /// Open the settings.
     OpenSettings,
     /// The next value of the selected setting.
     ValueNext,
-    /// Its value before.
+    /// The previous value of the selected setting.
     ValuePrevious,
     /// The next value of this setting.
     Turn(Setting),
     /// Begin the tour.
     Tour,
-    /// Copy what lies on top, or the focused pane.
+    /// Copy the open overlay, or else the focused pane.
     Copy,
-    /// What of the focused pane is exact, approximated or absent.
+    /// Open the fidelity card of the focused pane.
     OpenCard,
-    /// What the focused pane shows comes from.
+    /// Explain the causes behind the selected row or the focused pane.
     AskWhy,
-    /// To the moment with this number in what lies on top, from 1. 128 and above are reserved.
+    /// Seek to this numbered event of the open explanation, from 1. 128 and above are reserved.
     Jump(u8),
-    /// Say that the page is seen.
+    /// Acknowledge the firing alerts.
     Acknowledge,
     /// Ask for the next hint.
     Hint,
@@ -98,9 +99,9 @@ pub enum Msg {
     Save,
     /// Split the run into two branches.
     Fork,
-    /// The other branch.
+    /// Focus the other branch.
     Flip,
-    /// Draw everything anew.
+    /// Clear and redraw the screen.
     Redraw,
     /// Stop the process as Ctrl+Z does.
     Suspend,
@@ -108,112 +109,112 @@ pub enum Msg {
     Edit(Edit),
     /// Text from the clipboard.
     Paste(String),
-    /// The line is done.
+    /// Submit the line, or confirm (Enter).
     Accept,
-    /// An older line.
+    /// Recall the previous line of the history.
     HistoryOlder,
-    /// A newer line.
+    /// Recall the next line of the history.
     HistoryNewer,
     /// Complete the word before the cursor.
     Complete,
 
-    /// A frame's time has come; real time since the last one.
+    /// A frame tick, with the real time since the last one.
     Frame(Duration),
-    /// The engine moved on.
+    /// The simulation advanced.
     Advanced(Advanced),
-    /// A presenter has come to a mark; what happens there.
+    /// Presenter mode reached a cue with this description.
     Cued(String),
-    /// A seek began, and got as far as this.
+    /// A seek began.
     Sought(Sought),
-    /// There is another number of branches, or another one in focus.
+    /// The run was forked, or a branch was dropped or focused.
     Branched(Branched),
-    /// The terminal has another size.
+    /// The terminal was resized.
     Resized,
-    /// What a command came to.
+    /// The output or error of a command.
     Answered(Result<String, Trouble>),
-    /// What the word before the cursor could become.
+    /// The completions of the word before the cursor.
     Completed(Completion),
-    /// What it comes from.
+    /// The causal chains that answer a why question.
     Explained(Vec<Chain>),
-    /// The run starts over from here.
+    /// The run restarted, with this notice.
     Restarted(String),
-    /// It could not be started over.
+    /// The restart failed with this error.
     NotRestarted(String),
     /// The rehearsal is won or lost.
     Decided,
-    /// A hint, as it was asked for.
+    /// The text of a requested hint.
     Hinted(String),
-    /// What a key asked for could not be done.
+    /// A key's action was refused.
     Refused(Trouble),
 }
 
 /// How far a key scrolls.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Scroll {
-    /// One line back.
+    /// One line up.
     Up,
-    /// One line on.
+    /// One line down.
     Down,
-    /// One screen back.
+    /// One page up.
     PageUp,
-    /// One screen on.
+    /// One page down.
     PageDown,
 }
 
-/// Where a frame got to.
+/// The result of advancing the simulation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Advanced {
-    /// Simulated time before it.
+    /// The simulated time before.
     pub from: SimTime,
-    /// Simulated time after it.
+    /// The simulated time after.
     pub to: SimTime,
-    /// Real time that it stood for.
+    /// The real time that the frame covered; zero for a step or a seek.
     pub elapsed: Duration,
     /// Whether the run is over.
     pub life: Life,
 }
 
-/// How far a seek got at once.
+/// The start of a seek.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Sought {
-    /// The way.
+    /// The progress made before the first frame.
     pub way: Advanced,
-    /// Where it leads.
+    /// The destination.
     pub to: SimTime,
-    /// What is said on arrival.
+    /// The notice to show on arrival.
     pub words: String,
 }
 
-/// What the branches of a run came to.
+/// The state of the run after its branches changed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Branched {
-    /// The one in focus; `None` where there is one only.
+    /// The focused branch; `None` if the run is not forked.
     pub focus: Option<Branch>,
-    /// Whether that one is over.
+    /// Whether the focused branch is over.
     pub life: Life,
-    /// Its length.
+    /// The focused branch's simulated duration.
     pub length: SimSpan,
-    /// How many producers it has.
+    /// The focused branch's number of producers.
     pub producers: usize,
-    /// What is said about it.
+    /// The notice to show.
     pub words: String,
 }
 
-/// Whether a run can still go on.
+/// Whether a run has reached its end.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Life {
-    /// Something can still happen.
+    /// The end of the scenario is still ahead.
     Going,
     /// The end of the scenario is reached.
     Over,
 }
 
-/// Why something that was typed could not be done.
+/// An error to show for a command or a key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Trouble {
-    /// What is wrong, in one line.
+    /// The one-line error message.
     pub text: String,
-    /// What would help.
+    /// A suggested fix.
     pub hint: Option<String>,
 }
 
@@ -229,7 +230,7 @@ impl Trouble {
     }
 }
 
-/// What the word before the cursor could become.
+/// The completions of the word before the cursor.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Completion {
     /// Where the word starts, in bytes of the text before the cursor.
@@ -238,30 +239,30 @@ pub struct Completion {
     pub words: Vec<String>,
 }
 
-/// What the screen's state asks the shell to do.
+/// An action that `update` requests of the session or the front end.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Effect {
     /// Leave the program.
     Quit,
-    /// Leave the run for the list of scenarios.
+    /// Leave the run for the scenario picker.
     ToPicker,
-    /// Move the engine on by what this much real time stands for, as far as one frame allows.
+    /// Advance by this much real time at the current pace, within one frame's budget.
     Advance(Duration),
-    /// Move the engine on by one event.
+    /// Step one event forward.
     Step,
-    /// Move the engine back by one event.
+    /// Step one event back.
     StepBack,
     /// Hand a command line to the session.
     Command(String),
-    /// Ask what the word at the end of this text could become.
+    /// Compute the completions of the last word of this text.
     Complete(String),
-    /// Ask where something comes from.
+    /// Compute the causal chains that answer this question.
     Why(Question),
-    /// Go to a moment of the run.
+    /// Seek to a time.
     Seek(Target),
     /// Save the run as a scenario.
     Save,
-    /// Tell the session that the page is seen.
+    /// Acknowledge the firing alerts.
     Acknowledge,
     /// Ask the session for the next hint.
     Hint,
@@ -273,7 +274,7 @@ pub enum Effect {
     Restart,
     /// Stop the process as Ctrl+Z does.
     Suspend,
-    /// Take the text of what lies on top, or of the focused pane.
+    /// Copy the text of the open overlay, or else of the focused pane.
     Copy,
     /// Hand this text to the terminal's clipboard.
     Clipboard(String),
@@ -281,6 +282,6 @@ pub enum Effect {
     Remember(String),
     /// Write this setting into the configuration file.
     Keep(Setting),
-    /// Clear the terminal and draw everything anew.
+    /// Clear the terminal and redraw.
     Clear,
 }

@@ -1,8 +1,8 @@
-//! How simulated time follows real time. Pure arithmetic: elapsed time comes in, a target comes
-//! out.
+//! Playback speed of the dashboard: converts elapsed real time into the simulated time to reach. It
+//! reads no clock.
 //!
-//! There is no debt: when the engine cannot keep up with the speed that was asked for, the next
-//! frame starts from where it got to, and the header shows the speed that was reached.
+//! Lag does not accumulate: if the engine cannot keep up with the requested speed, the next frame
+//! starts from the time reached, and the header shows the achieved speed.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -11,7 +11,7 @@ use crate::sim::time::{SimSpan, SimTime};
 
 /// Frames over which the reached speed is measured: one second at the usual rate.
 const METER_FRAMES: usize = 20;
-/// Real time that one frame may stand for at most; the rest was a hiccup, or a suspended process.
+/// The most real time that one frame may cover. Any more is a stall or a suspended process.
 const FRAME_MAX: Duration = Duration::from_millis(250);
 /// The slowest speed, as a power of two.
 const SLOWEST: i8 = -4;
@@ -49,8 +49,7 @@ impl Speed {
         }
     }
 
-    /// The nearest speed to a factor that a person asked for; beyond the fastest it is
-    /// [`Self::Max`].
+    /// The speed nearest to `factor`; [`Self::Max`] if that is well above the fastest.
     pub fn nearest(factor: f64) -> Self {
         let mut best = Self::Power(SLOWEST);
         for power in SLOWEST..=FASTEST {
@@ -85,7 +84,7 @@ impl Speed {
         }
     }
 
-    /// In words: `1/4`, `1`, `64`, `max`.
+    /// The display name: `1/4`, `1`, `64`, `max`.
     pub fn name(self) -> String {
         match self {
             Self::Power(power) if power < 0 => format!("1/{}", 1_u32 << -power),
@@ -95,21 +94,21 @@ impl Speed {
     }
 }
 
-/// Whether simulated time passes by itself.
+/// The play state of a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Motion {
-    /// It follows real time.
+    /// Simulated time follows real time.
     Running,
-    /// It waits for a key.
+    /// Simulated time stands still.
     Paused,
-    /// It goes to this moment, as fast as the engine can, and waits there.
+    /// Advancing to this time as fast as possible, to pause there.
     Seeking(SimTime),
 }
 
-/// The pace of a run on a screen.
+/// A run's play state, requested speed and measured speed.
 #[derive(Clone, Debug)]
 pub struct Pace {
-    /// Whether simulated time passes by itself.
+    /// The play state.
     pub motion: Motion,
     /// The speed that was asked for.
     pub speed: Speed,
@@ -126,8 +125,7 @@ impl Pace {
         }
     }
 
-    /// Where simulated time should get to in a frame that began at `now` and stands for `elapsed`
-    /// real time.
+    /// The simulated time to reach in a frame that begins at `now` and covers `elapsed` real time.
     pub fn target(&self, now: SimTime, elapsed: Duration) -> SimTime {
         match self.motion {
             Motion::Paused => now,
@@ -144,7 +142,7 @@ impl Pace {
         self.frames.push_back((elapsed, gained));
     }
 
-    /// Forgets the measured speed: after a pause, another speed, a restart.
+    /// Resets the measured speed, after a pause, a speed change or a restart.
     pub fn forget(&mut self) {
         self.frames.clear();
     }

@@ -1,4 +1,5 @@
-//! The panes of the dashboard and their order: the digit that focuses a pane is its place here.
+//! The dashboard's nine panes, with their names and order. A pane's position is the digit key that
+//! focuses it.
 
 use clap::ValueEnum;
 use strum::VariantArray;
@@ -38,7 +39,7 @@ impl Pane {
         .first_chunk()
         .expect("PANES is the variant count");
 
-    /// Its place in [`Self::ALL`].
+    /// The pane's index in [`Self::ALL`].
     pub const fn index(self) -> usize {
         self as usize
     }
@@ -48,12 +49,12 @@ impl Pane {
         (b'1' + self as u8) as char
     }
 
-    /// It alone, as the panes of a place.
+    /// A slice of only this pane, for a slot that is not shared.
     pub fn alone(self) -> &'static [Self] {
         &Self::ALL[self.index()..=self.index()]
     }
 
-    /// Its name.
+    /// The pane's title.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Fill => "Accumulator fill",
@@ -68,7 +69,7 @@ impl Pane {
         }
     }
 
-    /// Its name where there is little room.
+    /// The pane's short title, for tabs.
     pub const fn short_name(self) -> &'static str {
         match self {
             Self::Fill => "Fill",
@@ -83,7 +84,7 @@ impl Pane {
         }
     }
 
-    /// Whether it shows one producer, so that another one can be chosen.
+    /// Whether the pane shows a single, selectable producer.
     pub const fn is_of_one_producer(self) -> bool {
         matches!(self, Self::Fill | Self::Wait)
     }

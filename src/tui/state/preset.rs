@@ -1,4 +1,5 @@
-//! Presets: a few panes with much room each, for one question.
+//! Dashboard presets: named layouts of a few large panes for one concern, such as producers or
+//! transactions.
 
 use clap::ValueEnum;
 
@@ -62,13 +63,13 @@ impl Layouts {
         self.0.get(&preset).map(Vec::as_slice)
     }
 
-    /// Its panes, in the order in which Tab goes through them.
+    /// A preset's panes, in Tab order.
     pub fn panes(&self, preset: Preset) -> Vec<Pane> {
         self.rows(preset)
             .map_or_else(|| Pane::ALL.to_vec(), <[_]>::concat)
     }
 
-    /// Gives a preset other rows, or says why they are none.
+    /// Replaces a preset's rows. Fails if there are none, one is empty or a pane is repeated.
     pub fn set(&mut self, preset: Preset, rows: Vec<Vec<Pane>>) -> Result<(), &'static str> {
         if rows.is_empty() || rows.iter().any(Vec::is_empty) {
             return Err("a preset needs a pane in every row");

@@ -1,4 +1,5 @@
-//! The command prompt: a line, what was typed before, and what its last word could become.
+//! The state of the dashboard's command prompt: the input being typed, the command history and Tab
+//! completion.
 
 use crate::os::home::HISTORY_LINES_MAX;
 use crate::secrets::Secrets;
@@ -6,39 +7,39 @@ use crate::shell::input;
 use crate::tui::keys::line_edit::{Edit, LINE_CHARS_MAX, LineEdit};
 use crate::tui::state::msg::{Completion, Trouble};
 
-/// The prompt's state; it outlives the prompt's being open.
+/// The prompt's state, which is kept while the prompt is closed.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Prompt {
-    /// What is being typed.
+    /// The line being typed.
     pub line: LineEdit,
-    /// What is wrong with the line that was tried last.
+    /// The error of the last submitted line.
     pub trouble: Option<Trouble>,
-    /// What the word before the cursor could become, while that is on offer.
+    /// The completions currently listed, if any.
     pub offer: Option<Offer>,
     /// The finished lines of an input that has several.
     earlier: Vec<String>,
     history: Vec<String>,
-    /// How far back in the history the line is, 0 for a new line.
+    /// The number of entries back in the history; 0 for a new line.
     back: usize,
-    /// The new line, kept while older ones are looked at.
+    /// The new line, saved while the history is browsed.
     draft: String,
-    /// What the prompt does not show, and the history file does not get.
+    /// The secrets to mask on screen and to keep out of the history file.
     pub(crate) secrets: Secrets,
 }
 
-/// Words on offer, in place of the one before the cursor.
+/// The listed completions of the word before the cursor.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Offer {
-    /// The words.
+    /// The candidates.
     pub words: Vec<String>,
-    /// The one that stands in the line now.
+    /// The index of the candidate that is now in the line.
     pub chosen: Option<usize>,
     /// The text before the word.
     before: String,
 }
 
 impl Prompt {
-    /// A prompt at which these lines were typed before, oldest first.
+    /// A prompt with this history, oldest first.
     pub fn after(history: Vec<String>) -> Self {
         Self {
             history,
@@ -121,7 +122,7 @@ impl Prompt {
         self.earlier.pop().map(|it| self.line.set(&it)).is_some()
     }
 
-    /// Takes the input for execution and remembers it; `None` when it says nothing.
+    /// Returns the input for execution and adds it to the history; `None` if it is blank.
     pub fn accept(&mut self) -> Option<String> {
         let text = self.whole().trim().to_owned();
         self.offer = None;
@@ -147,7 +148,7 @@ impl Prompt {
         self.back = 0;
     }
 
-    /// Shows the line before the one that is shown.
+    /// Recalls the previous history entry.
     pub fn older(&mut self) {
         if self.back < self.history.len() {
             if self.back == 0 {
@@ -158,7 +159,7 @@ impl Prompt {
         }
     }
 
-    /// Shows the line after the one that is shown.
+    /// Recalls the next history entry.
     pub fn newer(&mut self) {
         if self.back > 0 {
             self.back -= 1;
@@ -177,7 +178,7 @@ impl Prompt {
         self.trouble = None;
     }
 
-    /// Another Tab: the next word on offer. `false` when nothing is on offer yet.
+    /// Inserts the next listed completion. Returns `false` if none are listed.
     pub fn next_offer(&mut self) -> bool {
         let Some(offer) = &mut self.offer else {
             return false;
@@ -193,8 +194,8 @@ impl Prompt {
         true
     }
 
-    /// Takes what the word before the cursor could become: the only one at once, else as much as
-    /// all of them share, and the rest on offer.
+    /// Applies a completion. A single candidate is inserted; of several, the common prefix is
+    /// inserted and all are listed.
     pub fn complete(&mut self, completion: &Completion) {
         let typed = self.line.before_cursor();
         let start = (0..=completion.start.min(typed.len()))

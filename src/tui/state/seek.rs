@@ -1,8 +1,9 @@
-//! Moving through the run: where keys and `:goto` lead, and how the way there is gone.
+//! Seeking on the dashboard's timeline: the marks, the destination of a key or `:goto`, and moving
+//! the session there.
 //!
-//! Kept states lead most of the way at once. What is left is gone at full speed: at once where that
-//! takes no longer than [`AT_ONCE`], else frame by frame, so that the screen lives and the seek can
-//! be stopped.
+//! A checkpoint covers most of the distance, and the rest is simulated at full speed. After
+//! [`AT_ONCE`] the seek continues frame by frame, so that the screen updates and the seek can be
+//! stopped.
 
 use std::time::Duration;
 
@@ -20,26 +21,26 @@ pub use crate::tui::state::msg::target::Target;
 /// Real time that a seek may take before anything is drawn.
 const AT_ONCE: Duration = Duration::from_millis(100);
 
-/// How long somebody waits for a seek.
+/// How long a seek may block.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Wait {
-    /// As long as nobody notices.
+    /// Briefly, so that the screen stays responsive.
     Short,
-    /// Until it is there: nobody waits.
+    /// Until it arrives, for non-interactive use.
     Long,
 }
 
 /// Which faults have a mark.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Told {
-    /// All, those to come too.
+    /// All, including future ones.
     All,
-    /// Only what was typed: the others are to be found out.
+    /// Only the user's own commands, since a blind rehearsal hides the others.
     Typed,
 }
 
-/// Faults and other commands, past and to come; and harm, pages and steps as far as the run has
-/// been. Of two marks in one cell the later one is seen.
+/// The timeline's marks: past and future faults and commands, and the errors, pages and steps
+/// simulated so far. If two share a cell, the later in this list is drawn.
 pub fn marks(session: &Session, told: Told) -> Vec<Mark> {
     let mut marks = Vec::new();
     let mut add = |kind, moments: &mut dyn Iterator<Item = SimTime>| {
@@ -75,7 +76,7 @@ pub fn marks(session: &Session, told: Told) -> Vec<Mark> {
     marks
 }
 
-/// The moment that is meant now.
+/// Resolves a target to a simulated time.
 pub fn moment(session: &Session, target: Target, marks: &[Mark]) -> Result<SimTime, Trouble> {
     let now = session.now();
     let marks = || marks.iter().map(|mark| mark.at);
@@ -93,7 +94,7 @@ pub fn moment(session: &Session, target: Target, marks: &[Mark]) -> Result<SimTi
     }
 }
 
-/// Goes towards `to`; it may not get there at once.
+/// Moves the session towards `to`. With a short wait it may stop early.
 pub fn go(session: &mut Session, to: SimTime, wait: Wait) -> Result<(), Trouble> {
     session.prepare_for_steps_back(to);
     if !session.approach(to) {
@@ -110,7 +111,7 @@ pub fn go(session: &mut Session, to: SimTime, wait: Wait) -> Result<(), Trouble>
     Ok(())
 }
 
-/// What is said on arrival.
+/// The notice to show on arrival at `at`.
 pub fn words(session: &Session, at: SimTime) -> String {
     let ahead = session.change_times().into_iter().filter(|it| at < *it);
     let (ahead, at) = (ahead.count(), session.clock().time(at));

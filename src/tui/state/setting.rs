@@ -1,11 +1,12 @@
-//! The settings that have a fixed list of values. Their public paths are under `settings`.
+//! The dashboard settings that have a fixed list of values, such as the theme, and the conversion
+//! of values to and from their names. Their public paths are under `settings`.
 
 use clap::ValueEnum;
 
 use crate::tui::state::preset::Preset;
 use crate::tui::style::theme::{Charset, Colors, Marker, ThemeName};
 
-/// The value that leaves a setting to the terminal.
+/// The value that selects detection from the terminal.
 pub(crate) const AUTO: &str = "auto";
 
 /// On or off.
@@ -39,7 +40,7 @@ pub enum Setting {
 }
 
 impl Setting {
-    /// What it can be.
+    /// The setting's allowed values.
     pub fn values(self) -> Vec<String> {
         let or_auto = |words: Vec<String>| [vec![AUTO.to_owned()], words].concat();
         match self {
@@ -52,7 +53,7 @@ impl Setting {
         }
     }
 
-    /// What it is for, in a line.
+    /// The setting's one-line description.
     pub fn help(self) -> String {
         let help = self
             .to_possible_value()
@@ -68,17 +69,17 @@ pub fn word<T: ValueEnum>(value: &T) -> String {
         .map_or_else(String::new, |value| value.get_name().to_owned())
 }
 
-/// All values of a type, written so.
+/// The names of all values of a type.
 pub fn words<T: ValueEnum>() -> Vec<String> {
     T::value_variants().iter().map(word).collect()
 }
 
-/// The value that a word stands for.
+/// Parses the name of a value.
 pub fn meant<T: ValueEnum>(word: &str) -> Option<T> {
     T::from_str(word, false).ok()
 }
 
-/// What stands so many places after `from` in a ring; the first where `from` is not in it.
+/// The element `places` after `from`, wrapping around; the first if `from` is absent.
 pub(crate) fn round<'a, T: PartialEq>(ring: &'a [T], from: &T, places: isize) -> Option<&'a T> {
     let place = ring.iter().position(|one| one == from);
     let next = |place| (place as isize + places).rem_euclid(ring.len() as isize) as usize;

@@ -1,5 +1,5 @@
-//! How somebody likes the screen. One list of [`Setting`]s serves the dialog in the app, the
-//! configuration file, its template and its schema.
+//! The user's dashboard preferences: theme, colours, layout, mouse and keys. One list of
+//! [`Setting`]s serves the settings overlay, the configuration file, its template and its schema.
 
 pub mod describe;
 pub mod file;
@@ -17,30 +17,30 @@ use crate::tui::style::theme::{Charset, Colors, Marker, Theme, ThemeName};
 pub(crate) use crate::tui::state::setting::round;
 pub use crate::tui::state::setting::{Setting, Switch, meant, word, words};
 
-/// How somebody likes the screen.
+/// The user's dashboard preferences.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Settings {
     /// Colour theme.
     pub theme: ThemeName,
-    /// How many colours are used; `None` is as many as the terminal has.
+    /// The colour depth; `None` uses the terminal's.
     pub colors: Option<Colors>,
-    /// Which characters are used; `None` is those of the locale.
+    /// The character set; `None` follows the locale.
     pub charset: Option<Charset>,
     /// Chart drawing style.
     pub marker: Marker,
     /// Pane layout.
     pub preset: Preset,
-    /// Whether the mouse is listened to.
+    /// Whether mouse input is enabled.
     pub mouse: Switch,
     /// Captions, a big clock, a pause at each mark.
     pub presenter: Switch,
     /// Whether the last frame stays in the terminal.
     pub leave_last_frame: Switch,
-    /// Keys.
+    /// The key bindings.
     pub keymap: Keymap,
     /// The panes of each preset.
     pub layouts: Layouts,
-    /// Styles in place of the theme's, by name.
+    /// Overrides of the theme's styles, by name.
     pub styles: Vec<(&'static str, Style)>,
     terminal: (Colors, Charset),
     /// Scenarios may not change the preset.
@@ -53,7 +53,7 @@ pub struct Settings {
 }
 
 impl Settings {
-    /// The defaults, on a terminal that can do so much.
+    /// The defaults for a terminal with these capabilities.
     pub fn new(colors: Colors, charset: Charset) -> Self {
         Self {
             theme: ThemeName::Terminal,
@@ -106,7 +106,7 @@ impl Settings {
         };
     }
 
-    /// The looks that they come to.
+    /// The theme that these settings produce.
     pub fn looks(&self) -> Theme {
         let (colors, charset) = self.terminal;
         let styles = self
@@ -129,7 +129,7 @@ impl Settings {
         }
     }
 
-    /// Changes a setting; `None` where it has no such value.
+    /// Changes a setting; `None` if `value` is not allowed.
     pub fn set(&mut self, setting: Setting, value: &str) -> Option<()> {
         match setting {
             Setting::Theme => self.theme = meant(value)?,
@@ -146,7 +146,7 @@ impl Settings {
         Some(())
     }
 
-    /// Gives a setting the value so many places on, or back.
+    /// Moves a setting through its values by `places`, wrapping around.
     pub fn turn(&mut self, setting: Setting, places: isize) {
         if let Some(value) = round(&setting.values(), &self.get(setting), places) {
             self.set(setting, value);
@@ -155,14 +155,14 @@ impl Settings {
 }
 
 impl Default for Settings {
-    /// Where no terminal is asked: files look the same on every machine.
+    /// Ignores the terminal, so that generated files are the same on every machine.
     fn default() -> Self {
         Self::new(Colors::True, Charset::Unicode)
     }
 }
 
 impl Checklist {
-    /// Makes it part of the runs that are shown with these settings.
+    /// Attaches the checklist to every run that is shown with these settings.
     pub fn attach(self, settings: &mut Settings) {
         settings.checklist = Some(self);
     }

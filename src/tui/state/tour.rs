@@ -1,4 +1,5 @@
-//! The tour: five captions over a first run, each beside the pane that it speaks of.
+//! The dashboard's first-run tour: five captions, each of which focuses the pane that it
+//! introduces.
 
 use crate::tui::keys::keymap::ACTIONS;
 use crate::tui::state::model::{Model, Notice};
@@ -55,7 +56,7 @@ pub(crate) fn end(model: &mut Model) {
     model.notice = Some(Notice::Done(format!("{key} shows the tour again")));
 }
 
-/// How far the tour is, and what it says now.
+/// The tour's progress label and current caption.
 pub(crate) fn caption(model: &Model) -> Option<(String, String)> {
     let place = model.tour?;
     let (_, words) = CAPTIONS.get(place)?;

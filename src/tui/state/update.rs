@@ -1,4 +1,5 @@
-//! The one place where the screen's state changes: a message in, effects out.
+//! The dashboard's `update` function: applies a message to the UI model, and returns the effects to
+//! perform.
 
 mod look;
 mod typing;
@@ -18,7 +19,7 @@ use crate::tui::state::tour;
 use look::look_at;
 use typing::type_in;
 
-/// Takes one message into the state; what it returns is for the shell to do, in order.
+/// Applies one message to the model, and returns the effects for the caller to perform in order.
 pub fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
     if is_key(&msg) {
         model.notice = None;
@@ -69,7 +70,7 @@ pub fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
     }
 }
 
-/// Whether a person did something, so that what was said before is read.
+/// Whether the message is user input, which dismisses the current notice.
 fn is_key(msg: &Msg) -> bool {
     !matches!(
         msg,
@@ -103,7 +104,7 @@ fn cancel_or_quit(model: &mut Model) -> Vec<Effect> {
     }
 }
 
-/// `Esc`: the top layer closes; with none left, a run from the list of scenarios may be left.
+/// Handles `Esc`: closes the top layer or, with nothing open, offers to return to the picker.
 fn close(model: &mut Model) -> Vec<Effect> {
     match std::mem::replace(&mut model.layer, Layer::None) {
         Layer::Prompt => model.prompt.clear(),
@@ -164,7 +165,7 @@ fn set_speed(model: &mut Model, speed: Speed) {
     model.pace.forget();
 }
 
-/// To a moment that an answer names; nowhere from any other text.
+/// Seeks to a numbered event of the open why explanation. Does nothing in other sheets.
 fn jump(model: &mut Model, number: u8) -> Vec<Effect> {
     let Layer::Sheet(Sheet::Why(chains)) = &model.layer else {
         return Vec::new();
@@ -178,7 +179,7 @@ fn jump(model: &mut Model, number: u8) -> Vec<Effect> {
     })
 }
 
-/// What somebody asks who looks at the focused pane and asks why.
+/// The why question for the focused pane.
 fn question(model: &Model) -> Question {
     match model.focus {
         Pane::Fill | Pane::Wait => {
@@ -219,7 +220,7 @@ fn advance(model: &mut Model, advanced: Advanced) {
     }
 }
 
-/// Simulated time waits for a key.
+/// Pauses the run, and cancels any seek.
 fn stay(model: &mut Model) {
     model.pace.motion = Motion::Paused;
     model.pace.forget();
@@ -233,7 +234,7 @@ fn close_prompt(model: &mut Model) {
     }
 }
 
-/// There is another number of branches, or another one in focus.
+/// Updates the model after a fork, or after a branch was dropped or focused.
 fn branch(model: &mut Model, branched: Branched) {
     close_prompt(model);
     model.fork = branched.focus;
@@ -246,7 +247,7 @@ fn branch(model: &mut Model, branched: Branched) {
     }
 }
 
-/// A seek began; where it did not get there at once, frames go on.
+/// Records the start of a seek. If it has not arrived, later frames continue it.
 fn seek(model: &mut Model, sought: Sought) {
     close_prompt(model);
     model.pace.motion = Motion::Seeking(sought.to);
@@ -263,11 +264,11 @@ fn answer(model: &mut Model, msg: Msg) {
         Msg::Advanced(advanced) => advance(model, advanced),
         Msg::Branched(branched) => branch(model, branched),
         Msg::Sought(sought) => seek(model, sought),
-        // What a tool shows has lines, and a layer to be read in.
+        // Multi-line output opens a sheet.
         Msg::Answered(Ok(output)) if output.contains('\n') => model.open(Sheet::Output(output)),
         Msg::Answered(Ok(mut sentence)) => {
             model.prompt.clear();
-            // A tool that prints nothing has done what it was asked for.
+            // A tool that prints nothing has succeeded.
             if sentence.is_empty() {
                 sentence.push_str("done");
             }
@@ -306,7 +307,7 @@ fn answer(model: &mut Model, msg: Msg) {
     }
 }
 
-/// The run starts over; the way of looking at it stays.
+/// Resets the model for a restarted run, keeping the focus, zoom and speed.
 fn restart(model: &mut Model, sentence: String) {
     // A run that was over starts moving again; one that was paused stays so.
     let motion = match model.life {

@@ -1,4 +1,5 @@
-//! What each pane shows: its view, the followed producer, the drill-down and the selected row.
+//! `ViewState`: the dashboard's per-run view state, such as each pane's chosen view, the followed
+//! producer, the drill-down and the selected row.
 
 pub(crate) mod action;
 pub(crate) mod selection;
@@ -19,7 +20,7 @@ use selection::RowKey;
 /// One of the things that a pane can show.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum View {
-    /// What `Scene::content` names.
+    /// The content that `Scene::content` selects.
     Standard,
     Flow,
     Activity,
@@ -83,7 +84,7 @@ pub(crate) struct ViewState {
     pub(crate) time: TimeSource,
 }
 
-/// What moves the run.
+/// The clock that advances the run.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum TimeSource {
     #[default]
@@ -100,7 +101,7 @@ pub(crate) enum Help {
     All,
 }
 
-/// The run has other values than the previous one, which is kept for comparison.
+/// Present while the run is a what-if, and the previous run is kept for comparison.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct WhatIf {
     /// Set until the run has caught up with the previous one.

@@ -1,8 +1,9 @@
-//! The time axis that all charts share: how much of the run they show, and where its labels go.
+//! The time axis that all dashboard charts share: its zoom level, its visible window and the
+//! positions of its labels.
 
 use crate::sim::time::{NANOS_PER_SECOND, SimSpan, SimTime};
 
-/// Lengths of a time axis, in seconds; the whole run comes before the first.
+/// The zoom levels in seconds. Zooming out beyond them shows the whole run.
 const SPANS_SECONDS: [u64; 15] = [
     86_400, 43_200, 21_600, 7_200, 3_600, 1_800, 900, 600, 300, 120, 60, 30, 10, 5, 2,
 ];
@@ -12,9 +13,9 @@ const WHOLE_SECONDS_MAX: u64 = 600;
 /// How much of the run charts show.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Zoom {
-    /// All of it.
+    /// The whole run.
     Whole,
-    /// This much up to now.
+    /// This span up to the current time.
     Last(SimSpan),
 }
 
@@ -71,7 +72,7 @@ impl Zoom {
         }
     }
 
-    /// In words, for titles.
+    /// The display name, such as `whole run`.
     pub fn name(self) -> String {
         match self {
             Self::Whole => "whole run".to_owned(),
@@ -82,7 +83,7 @@ impl Zoom {
     }
 }
 
-/// A piece of simulated time on an axis.
+/// The range of simulated time that an axis shows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TimeWindow {
     /// Its left end.
@@ -97,7 +98,7 @@ impl TimeWindow {
         self.to.since(self.from)
     }
 
-    /// The column, of `columns`, in which a moment lies.
+    /// The column, of `columns`, that contains `at`; `None` outside the window.
     pub fn column(self, at: SimTime, columns: u16) -> Option<u16> {
         let inside = at >= self.from && at <= self.to && columns > 0 && self.span().as_nanos() > 0;
         inside.then(|| {
@@ -107,13 +108,13 @@ impl TimeWindow {
         })
     }
 
-    /// The moment at which a column begins.
+    /// The time at which a column begins.
     pub fn start_of(self, column: u16, columns: u16) -> SimTime {
         let offset = u128::from(self.span().as_nanos()) * u128::from(column);
         self.from + SimSpan::from_nanos((offset / u128::from(columns.max(1))) as u64)
     }
 
-    /// Round moments for labels, at most `most` of them, the ends included where they are round.
+    /// Round times for axis labels, dividing the window into at most `most` intervals.
     pub fn ticks(self, most: u16) -> Vec<SimTime> {
         let span = self.span().as_nanos();
         if most == 0 || span == 0 {

@@ -1,5 +1,5 @@
-//! The time of day for parts of the screen that show it in every mode, as the logs do.
-//! The others use [`Session::clock`].
+//! Formats a simulated time as a time of day, for parts of the dashboard that show it in every
+//! mode, as the logs do. The others use [`Session::clock`].
 
 use crate::session::Session;
 use crate::sim::time::SimTime;

@@ -1,4 +1,5 @@
-//! Every glyph with its ASCII twin. A pane asks for a glyph by its meaning, never by its shape.
+//! The dashboard's glyphs, in a Unicode and an ASCII set. Panes select a glyph by its meaning, such
+//! as a fault or a cut link, never by its shape.
 
 use ratatui::buffer::Buffer;
 
@@ -11,7 +12,7 @@ pub struct Glyphs {
     pub in_flight: &'static str,
     /// Bytes waiting to be drained.
     pub ready: &'static str,
-    /// Bytes of batches that still take records.
+    /// Bytes of batches that still accept records.
     pub open: &'static str,
     /// Bytes waiting to be sent again.
     pub retrying: &'static str,
@@ -19,13 +20,13 @@ pub struct Glyphs {
     pub free: &'static str,
     /// A cell of a horizontal bar.
     pub bar: &'static str,
-    /// Half a cell at its end.
+    /// The half cell at the end of a horizontal bar.
     pub bar_half: &'static str,
     /// Six levels of a vertical bar.
     pub levels: [&'static str; 6],
     /// The part of a timeline that has passed.
     pub passed: &'static str,
-    /// The part ahead that the run has been through, before somebody went back.
+    /// The part ahead that was already simulated before a rewind.
     pub known: &'static str,
     /// The part that is still to come.
     pub ahead: &'static str,
@@ -47,17 +48,17 @@ pub struct Glyphs {
     pub axis_x: &'static str,
     /// A step of the playbook on a time axis.
     pub step: &'static str,
-    /// Something holds.
+    /// A check that passed.
     pub held: &'static str,
-    /// Something failed.
+    /// A check that failed.
     pub failed: &'static str,
-    /// Something is still open.
+    /// A check that is undecided.
     pub pending: &'static str,
-    /// Something needs attention.
+    /// A warning or an alert.
     pub alert: &'static str,
     /// The selected line of a list.
     pub selected: &'static str,
-    /// Between two facts on one line.
+    /// The separator between items on a line.
     pub dot: &'static str,
     /// At the end of a cut text.
     pub ellipsis: &'static str,
@@ -71,19 +72,19 @@ pub struct Glyphs {
     pub more_below: &'static str,
     /// Before a factor: `×4`.
     pub times: &'static str,
-    /// A link that passes everything.
+    /// A healthy link.
     pub link_up: &'static str,
-    /// A link that swallows everything.
+    /// A link that drops all packets.
     pub link_cut: &'static str,
     /// A link that refuses connections.
     pub link_refusing: &'static str,
     /// A link that is slower than configured.
     pub link_degraded: &'static str,
-    /// Where the last stable offset is.
+    /// The last stable offset.
     pub stable: &'static str,
-    /// Where the high watermark is.
+    /// The high watermark.
     pub watermark: &'static str,
-    /// Nothing to show.
+    /// A missing value.
     pub none: &'static str,
 }
 
@@ -133,7 +134,7 @@ pub const UNICODE: Glyphs = Glyphs {
     none: "–",
 };
 
-/// The twins for terminals that do not.
+/// For terminals that show only ASCII.
 pub const ASCII: Glyphs = Glyphs {
     joints: [
         " ", "|", "-", "+", "|", "|", "+", "+", "-", "+", "-", "+", "+", "+", "+", "+",
@@ -179,8 +180,8 @@ pub const ASCII: Glyphs = Glyphs {
     none: "-",
 };
 
-/// Replaces whatever is left beyond ASCII (titles, keys, sentences of a scenario) by a twin, so
-/// that a terminal without UTF-8 never gets a byte that it cannot show.
+/// Replaces any remaining non-ASCII character (in titles, keys or scenario text) by an ASCII
+/// equivalent, so that a terminal without UTF-8 never gets a byte that it cannot show.
 pub fn asciify(buffer: &mut Buffer) {
     for cell in &mut buffer.content {
         if !cell.symbol().is_ascii() {
@@ -190,7 +191,7 @@ pub fn asciify(buffer: &mut Buffer) {
     }
 }
 
-/// The nearest ASCII character to one beyond it.
+/// The closest ASCII equivalent of a character.
 fn twin_of(c: char) -> char {
     match c {
         '·' | '–' | '—' | '‑' | '−' => '-',

@@ -1,5 +1,5 @@
-//! Lays out a command's output: prose wraps; a table loses its padding, then wraps a last column
-//! of prose, and otherwise scrolls sideways.
+//! Fits a command's output to the width of the dashboard's console or sheet. Prose wraps. A table
+//! loses its padding, then wraps a last column of prose, and otherwise scrolls sideways.
 
 use crate::tui::style::text;
 

@@ -1,7 +1,7 @@
-//! Names that are too long for their column, cut so that they can still be told apart.
+//! Truncates names that are too long for a dashboard column, so that they stay distinguishable.
 //!
-//! `acks-all-min-isr-1` and `acks-all-min-isr-2` begin alike: cut at their ends they are the same.
-//! So of a column's names the end may stay, too, and no more of it than tells them apart.
+//! `acks-all-min-isr-1` and `acks-all-min-isr-2` would be identical if cut at the end. The ellipsis
+//! therefore moves inwards, keeping the shortest suffix that tells a column's names apart.
 
 use std::borrow::Cow;
 
@@ -11,19 +11,18 @@ use crate::tui::style::text;
 /// How the names of one column are cut.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Shortener {
-    /// Cells at the end of a name that stay.
+    /// The width of the suffix to keep.
     tail: u16,
     ellipsis: &'static str,
 }
 
 impl Shortener {
-    /// Ends are cut.
+    /// A shortener that keeps no suffix.
     pub const fn at_ends(ellipsis: &'static str) -> Self {
         Self { tail: 0, ellipsis }
     }
 
-    /// Of all ways to cut these names to so many cells the one that leaves most of them distinct,
-    /// and of those the one that keeps the longest beginnings.
+    /// The shortener that leaves the most names distinct in `cells`, with the longest prefixes.
     pub fn of<'a>(
         names: impl IntoIterator<Item = &'a str>,
         cells: u16,
@@ -49,7 +48,7 @@ impl Shortener {
         best.1
     }
 
-    /// A name in at most so many cells.
+    /// Truncates a name to at most `cells`.
     pub fn fit<'a>(&self, name: &'a str, cells: u16) -> Cow<'a, str> {
         if self.tail == 0 || text::width(name) <= cells {
             return text::fit(name, cells, self.ellipsis);
@@ -60,7 +59,7 @@ impl Shortener {
     }
 }
 
-/// The longest end of a text that fits into so many cells and splits no number.
+/// The longest suffix of `text` that fits into `cells` and splits no number.
 fn end_of(text: &str, cells: u16) -> &str {
     let width = text::width(text);
     let number = text::cut::number_at(text, width.saturating_sub(cells));

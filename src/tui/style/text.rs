@@ -1,7 +1,8 @@
-//! Words on the screen: foreign text made harmless, text fitted to cells, drawing helpers.
+//! Text helpers of the terminal UI: escaping untrusted text, measuring, truncating, wrapping and
+//! drawing it.
 //!
-//! Nothing that comes from a file, a key or a value reaches the terminal unescaped: control
-//! characters, terminal escapes and bidirectional overrides are shown as what they are.
+//! Text from a file, a record key or a value never reaches the terminal unescaped: control
+//! characters, terminal escapes and bidirectional overrides are shown as escape sequences.
 
 pub(crate) mod cut;
 
@@ -14,14 +15,14 @@ use ratatui::text::{Line, Span};
 
 use crate::text::strings::append;
 
-/// Whether a character would do something to a terminal instead of standing on it.
+/// Whether a character is a control, invisible or bidirectional one that must be escaped.
 fn is_active(c: char) -> bool {
     c.is_control()
         || matches!(c, '\u{200b}'..='\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2060}'..='\u{206f}')
         || matches!(c, '\u{feff}' | '\u{fff9}'..='\u{fffb}')
 }
 
-/// `text` with everything active shown escaped: `\n`, `\x1b`, `\u{202e}`.
+/// `text` with control and invisible characters escaped: `\n`, `\x1b`, `\u{202e}`.
 pub fn visible(text: &str) -> Cow<'_, str> {
     if !text.chars().any(is_active) {
         return Cow::Borrowed(text);
@@ -105,7 +106,7 @@ pub fn wrap(text: &str, cells: u16) -> Vec<String> {
     crate::text::wrap::lines(&spaced, cells.into())
 }
 
-/// One line as it is where it fits, with its columns; else as [`wrap`] breaks it.
+/// Returns a line unchanged if it fits, keeping its alignment; otherwise applies [`wrap`].
 pub fn fold(line: &str, cells: u16) -> Vec<String> {
     if width(line) <= cells {
         vec![line.to_owned()]
@@ -120,7 +121,7 @@ pub(crate) fn styled(lines: Vec<String>, style: Style) -> Vec<Line<'static>> {
     lines.into_iter().map(line).collect()
 }
 
-/// A mark and words, made [`visible`] and wrapped behind the mark.
+/// A marker glyph followed by text, which is made [`visible`] and wrapped with a hanging indent.
 pub(crate) fn marked(
     (mut mark, tone): (&str, Style),
     words: &str,
@@ -135,7 +136,7 @@ pub(crate) fn marked(
     parts.into_iter().map(line).collect()
 }
 
-/// Draws `text` at a place inside `area`, cut at its right edge; returns the column after it.
+/// Draws `text` at an offset inside `area`, cut at its right edge; returns the column after it.
 pub fn put(buffer: &mut Buffer, area: Rect, at: (u16, u16), text: &str, style: Style) -> u16 {
     let (dx, dy) = at;
     let x = area.x.saturating_add(dx);
@@ -145,7 +146,7 @@ pub fn put(buffer: &mut Buffer, area: Rect, at: (u16, u16), text: &str, style: S
     let room = cut::shown(text, area.width - dx);
     let (end, _) = buffer.set_stringn(x, area.y + dy, text, room.into(), style);
     if room < area.width - dx {
-        // Nothing may follow in the place of a dropped number.
+        // Report the line as full, so that nothing is drawn where a number was dropped.
         return area.width;
     }
     end.saturating_sub(area.x)
@@ -189,8 +190,7 @@ pub fn put_line_cut(buffer: &mut Buffer, area: Rect, dy: u16, line: &Line<'_>, e
     put(buffer, area, (shown, dy), ellipsis, Style::new());
 }
 
-/// Cells of one line, without those that a wide character to their left covers: the column and
-/// the cell.
+/// The columns and cells of one line, skipping those covered by a wide character.
 pub fn cells(buffer: &Buffer, y: u16) -> impl Iterator<Item = (u16, &Cell)> {
     let mut next = buffer.area.left();
     (buffer.area.left()..buffer.area.right()).filter_map(move |x| {

@@ -1,7 +1,8 @@
-//! Looks, by meaning: one tree of semantic styles, a palette for each theme, the glyph table.
+//! Colour themes of the dashboard: maps each semantic style, such as warning or selection, to
+//! terminal colours, and selects the glyph set.
 //!
-//! Foreground and background stay the terminal's own, except in high contrast. Colour never carries
-//! a meaning alone: what red or yellow says is also said by a word, a glyph or a modifier.
+//! The terminal's foreground and background are kept, except in high contrast. Colour alone never
+//! carries meaning: a word, a glyph or a modifier always accompanies red or yellow.
 
 mod environment;
 mod palette;
@@ -18,12 +19,12 @@ use crate::tui::style::glyph::{self, Glyphs};
 pub use environment::Environment;
 pub use styles::{Styles, parse_style};
 
-/// What a pane needs to know about looks.
+/// The styles and glyphs that panes draw with.
 #[derive(Clone, Debug)]
 pub struct Theme {
-    /// Styles by meaning.
+    /// The semantic styles.
     pub styles: Styles,
-    /// Glyphs by meaning.
+    /// The glyphs of the character set.
     pub glyphs: &'static Glyphs,
     /// Chart drawing style.
     pub marker: Marker,
@@ -88,7 +89,7 @@ pub enum Marker {
 }
 
 impl ThemeName {
-    /// Its styles with somebody's own over them, by [`Styles::named`], in so many colours.
+    /// The theme's styles with the user's overrides (see [`Styles::named`]), at this colour depth.
     pub fn styles(self, colors: Colors, own: &[(&str, Style)]) -> Styles {
         let colors = if self == Self::Mono {
             Colors::None
@@ -113,7 +114,7 @@ impl ThemeName {
 }
 
 impl Colors {
-    /// The nearest colour that there is.
+    /// The nearest colour available at this depth.
     fn nearest(self, color: Color) -> Option<Color> {
         let wanted: anstyle::Color = match (self, color) {
             (Self::None, _) => return None,
@@ -131,7 +132,7 @@ impl Colors {
 }
 
 impl Theme {
-    /// These styles in a character set, which has the last word on the marker.
+    /// A theme of these styles. The ASCII character set overrides `marker`.
     pub const fn new(styles: &Styles, charset: Charset, marker: Marker) -> Self {
         let (glyphs, marker) = match charset {
             Charset::Unicode => (&glyph::UNICODE, marker),
@@ -150,12 +151,12 @@ impl Theme {
         Span::styled(text.into(), self.styles.text.dim)
     }
 
-    /// Running text.
+    /// Body text.
     pub(crate) fn plain(&self, text: impl Into<String>) -> Span<'static> {
         Span::styled(text.into(), self.styles.text.plain)
     }
 
-    /// The last thing done to every frame: its ground, and no character that cannot be shown.
+    /// Finishes a frame: applies the screen's default colours, and replaces unsupported characters.
     pub fn finish(&self, buffer: &mut Buffer) {
         if self.charset == Charset::Ascii {
             glyph::asciify(buffer);

@@ -1,4 +1,5 @@
-//! Arranges the heat map: on a terminal with its header, details and keys, or as a poster.
+//! Lays out the sweep heat map, either as an interactive screen with a header, cell details and key
+//! hints, or as a static poster of all layers.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -146,7 +147,7 @@ fn keys(layout: &Layout, detail: &Detail, theme: &Theme) -> Line<'static> {
     spans.collect()
 }
 
-/// Every layer with all its tiles, one below the other. The caller limits their number.
+/// Draws all layers in full, stacked vertically. The caller limits the number of tiles.
 pub(crate) fn poster(
     layout: &Layout,
     subtitle: &str,

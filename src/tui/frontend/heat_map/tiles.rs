@@ -1,4 +1,4 @@
-//! Draws the pane of one layer: axis labels, tiles and a legend.
+//! Draws one layer (metric) of the sweep heat map: axis labels, coloured tiles and a legend.
 
 use std::ops::Range;
 
@@ -51,7 +51,7 @@ fn axis_width(axis: &Axis) -> u16 {
         + 2
 }
 
-/// The `room` indexes from about `first` that include `selected`.
+/// Returns `room` indexes that include `selected`, moving `first` as little as possible.
 fn visible(first: &mut usize, selected: usize, room: usize, all: usize) -> Range<usize> {
     let room = room.clamp(1, all);
     *first = (*first)
@@ -246,7 +246,7 @@ impl Map<'_> {
     }
 }
 
-/// The end of a path says more than its start.
+/// Truncates from the left, because the end of a setting's path is the informative part.
 fn fit_end(name: &str, cells: u16, ellipsis: &str) -> String {
     let mut ends = name.char_indices().map(|(at, _)| &name[at..]);
     match ends.find(|it| text::width(it) < cells) {

@@ -1,4 +1,4 @@
-//! Drawing the list of scenarios.
+//! Draws the scenario picker: the search line, the scenario list by category, and load errors.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
@@ -17,12 +17,12 @@ use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
 use crate::tui::widget::frame::{Grid, Title, inside};
 
-/// The list's share of the width, in percent, where a preview stands beside it.
+/// The list's share of the width, in percent, when the preview is beside it.
 const LIST_PERCENT: u16 = 58;
-/// Cells for a level and a length of time at the end of a line.
+/// Cells reserved for the level and the duration at the end of a row.
 const LENGTH_CELLS: u16 = 10;
 
-/// Draws the list; returns where the cursor belongs.
+/// Draws the picker and returns the cursor position.
 pub fn draw(buffer: &mut Buffer, picker: &Picker) -> Option<Position> {
     let area = buffer.area;
     let cursor = if layout::is_large_enough(area) {
@@ -86,7 +86,7 @@ fn draw_whole(buffer: &mut Buffer, area: Rect, picker: &Picker) -> Position {
     Position { x, y: area.y + 1 }
 }
 
-/// The list, and the preview beside or below it.
+/// The areas of the list and the preview, side by side or stacked.
 fn places(body: Rect) -> [Rect; 2] {
     if body.width >= 100 {
         layout::columns(body, LIST_PERCENT)

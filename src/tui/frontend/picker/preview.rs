@@ -1,4 +1,5 @@
-//! What the selected scenario is about: its question, what there is to see, what it is made of.
+//! The preview pane of the scenario picker: the selected scenario's question, description, cluster
+//! size, timeline and source text.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -15,7 +16,7 @@ use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
 use crate::tui::widget::frame::{Title, inside};
 
-/// Commands of the timeline that are listed at most.
+/// The maximum number of timeline commands listed.
 const COMMANDS_MAX: usize = 6;
 
 /// Draws the preview into its outline.
@@ -62,7 +63,7 @@ fn lines(theme: &Theme, scenario: &Scenario, width: u16) -> Vec<Line<'static>> {
         lines.push(Line::default());
     };
     paragraph(scenario.asks(), styles.text.strong);
-    // Answer, timeline and text would give away what is to be found out.
+    // The answer, the timeline and the source would reveal a blind rehearsal's cause.
     if let Some(plan) = scenario.plan.as_ref().filter(|_| scenario.is_blind()) {
         paragraph(&plan.briefing.replace('\n', " "), styles.text.plain);
         paragraph(
@@ -96,7 +97,8 @@ fn lines(theme: &Theme, scenario: &Scenario, width: u16) -> Vec<Line<'static>> {
     lines
 }
 
-/// Sizes, level, and what happens at which moment.
+/// The counts of brokers, partitions, producers and expectations, and the timeline's first
+/// commands.
 fn made_of(theme: &Theme, scenario: &Scenario, width: u16) -> Vec<Line<'static>> {
     let styles = theme.styles;
     let config = &scenario.config;

@@ -1,5 +1,5 @@
-//! What changed since the last look, in lines: events, warnings, alerts, steps, expectations
-//! and captions.
+//! Change detection for plain mode: formats the events, warnings, alerts, playbook steps,
+//! expectations and captions that are new since the last poll, one line each.
 
 use crate::insight::events::kind::{Severity, severity};
 use crate::insight::events::message::sentence;
@@ -10,21 +10,21 @@ use crate::tui::render::cue::{News, What};
 use crate::tui::render::scene::Scene;
 use crate::tui::style::text;
 
-/// Events of one look at most: nobody listens to a storm of retries.
+/// The maximum events printed per poll, so that a retry storm does not flood the output.
 const EVENTS_MAX: usize = 20;
 
-/// What was told so far.
+/// Tracks what has already been printed.
 #[derive(Debug, Default)]
 pub(super) struct Changes {
     news: News,
     facts: u64,
     occurrences: usize,
-    /// By warning: how often it was raised, and its standing.
+    /// For each warning, how often it was raised and whether it is still active.
     warnings: Vec<(usize, Standing)>,
 }
 
 impl Changes {
-    /// The lines since the last call, each with its moment.
+    /// Returns the lines since the last call, each prefixed with its time.
     pub(super) fn take(&mut self, scene: &Scene<'_>) -> Vec<String> {
         let mut changes = self.events(scene);
         changes.extend(self.warnings(scene));
@@ -55,7 +55,7 @@ impl Changes {
             .collect()
     }
 
-    /// New lines of the event log above the everyday; what only repeats a line is no change.
+    /// New event log entries above info severity. Repeats of an existing entry are skipped.
     fn events(&mut self, scene: &Scene<'_>) -> Vec<(SimTime, String)> {
         let log = scene.session.insight().log();
         let told = std::mem::replace(&mut self.facts, log.seen());

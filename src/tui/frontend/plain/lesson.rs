@@ -1,4 +1,5 @@
-//! A lesson in plain mode. Time passes only on request, so piped input gives the same output.
+//! Runs a `kdrill learn` lesson in plain mode. Time passes only on request, so piped input always
+//! gives the same output.
 
 use std::io;
 
@@ -17,7 +18,7 @@ pub(super) const USAGE: &str = "Type config to list the controls, what-if [PRODU
     Also: hint, briefing, restart, next, show PANE, why, goto TIME, quit.";
 
 impl Teller<'_> {
-    /// Obeys a line. After a prediction, it prints the whole run.
+    /// Executes a line. After a prediction, plays and prints the whole run.
     pub(super) fn learn(&mut self, line: &str) -> io::Result<()> {
         match line.trim_start_matches(':') {
             "" | "pause" => return Ok(()),

@@ -1,4 +1,5 @@
-//! The keys as kdrill comes with them, and the names under which they are bound anew.
+//! The dashboard's default key bindings, and the action names by which the configuration file
+//! rebinds them.
 
 use crossterm::event::{KeyCode, KeyModifiers};
 
@@ -37,7 +38,7 @@ const fn alt(code: KeyCode) -> Key {
     }
 }
 
-/// A line with all its parts; `rows!` makes the table readable.
+/// Builds the `Binding` rows from a compact syntax.
 macro_rules! rows {
     ($($context:ident $when:ident [$($key:expr),+] $shown:literal $msg:expr,
         $help:literal, $footer:literal $(as $keys:literal)?;)+) => {
@@ -54,7 +55,7 @@ macro_rules! rows {
     };
 }
 
-/// The table. In the footer, lines come in this order until there is no more room.
+/// The default bindings. The footer lists them in this order until it is full.
 pub static KEYMAP: &[Binding] = rows! {
     Dashboard Touring  [key(KeyCode::Enter)] "Enter" Msg::Accept, "", "next";
     Dashboard Touring  [key(KeyCode::Esc)] "Esc" Msg::Close, "", "end the tour";
@@ -267,7 +268,7 @@ pub static KEYMAP: &[Binding] = rows! {
     Everywhere Always [ctrl('z')] "Ctrl+Z" Msg::Suspend, "suspend to the shell", "";
 };
 
-/// What `[keys]` of the configuration file can give other keys.
+/// The actions that `[keys]` in the configuration file can rebind.
 pub static ACTIONS: &[(&str, Msg)] = &[
     ("pause", Msg::TogglePause),
     ("step", Msg::Step),

@@ -1,4 +1,4 @@
-//! Draws the console's title and scrollback. Its prompt is the footer.
+//! Draws the title and scrollback of the dashboard's command console. Its prompt is the footer.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;

@@ -1,4 +1,5 @@
-//! Draws the controls and the action menu in the lower left of the body, clear of the flow view.
+//! Draws the dashboard's two dialogs, the producer controls and the action menu, in the lower left
+//! of the body, clear of the flow view.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -21,10 +22,9 @@ const WIDTH_FILLED_MAX: u16 = 99;
 const NAME_CELLS: u16 = 21;
 const NAME_CELLS_MAX: u16 = 40;
 const VALUE_CELLS: u16 = 10;
-/// Lines of the body that stay visible, as a share in percent.
+/// The minimum share of the body's height that stays uncovered, in percent.
 const UNCOVERED_PERCENT: u16 = 38;
 
-/// What a dialog shows.
 struct Content {
     name: String,
     value: Line<'static>,
@@ -143,7 +143,7 @@ impl Content {
         let (theme, session) = (scene.theme(), scene.session);
         let all = controls::list(session, controls.producer, &dialog.search);
         let name = session.names().producer_name(controls.producer);
-        // Meanings keep their space, unless names could not be told apart.
+        // Cap the name column to leave room for descriptions, but keep names distinguishable.
         let widest = text::widest(all.iter().map(|it| it.name.as_str()));
         let variants = all.iter().flat_map(|it| &it.variants).map(String::as_str);
         let value_cells = text::widest(variants).clamp(VALUE_CELLS, 2 * VALUE_CELLS);

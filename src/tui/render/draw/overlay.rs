@@ -1,4 +1,5 @@
-//! What lies over the dashboard in a box: a sheet, or the settings.
+//! Draws the dashboard's overlay box: a scrollable text sheet (help, briefing, why, tool output) or
+//! the settings.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -15,12 +16,11 @@ use crate::tui::style::theme::Theme;
 use crate::tui::widget::frame::{Grid, Title, inside};
 use crate::tui::widget::wide_lines;
 
-/// Cells of a line of sentences at most. What a tool prints may be as wide as the screen.
+/// The maximum width of prose. Tool output may be as wide as the screen.
 const LINE_CELLS: u16 = 80;
-/// Cells of the box beside its text.
+/// The width of the box's borders and padding.
 const AROUND_CELLS: u16 = 4;
 
-/// A box with lines in it.
 pub(super) struct Overlay {
     title: String,
     lines: Vec<Line<'static>>,
@@ -31,7 +31,7 @@ pub(super) struct Overlay {
 }
 
 impl Overlay {
-    /// What lies on top of this body, if anything does.
+    /// The open overlay, if any, laid out for `body`.
     pub(super) fn read(scene: &Scene<'_>, body: Rect) -> Option<Self> {
         let model = scene.model;
         let room = body.width.saturating_sub(AROUND_CELLS);
@@ -55,12 +55,12 @@ impl Overlay {
         })
     }
 
-    /// How much there is, and how much of it fits.
+    /// The total and the visible number of lines.
     pub(super) fn extent(&self) -> Extent {
         panel::list(self.lines.len(), inside(self.outline).height)
     }
 
-    /// How far it can scroll sideways.
+    /// The maximum horizontal scroll offset.
     pub(super) fn left_max(&self) -> u16 {
         let widest = self.lines.iter().map(Line::width).max().unwrap_or(0);
         u16::try_from(widest)
@@ -68,7 +68,7 @@ impl Overlay {
             .saturating_sub(inside(self.outline).width)
     }
 
-    /// All of its lines.
+    /// The full text, including lines scrolled out of view.
     pub(super) fn text(&self) -> String {
         self.lines
             .iter()
@@ -99,7 +99,7 @@ impl Overlay {
     }
 }
 
-/// Title and lines of a sheet, as far as they have what is looked for.
+/// A sheet's title, and its lines that match the search.
 fn searched(scene: &Scene<'_>, sheet: &Sheet, room: u16) -> (String, Vec<Line<'static>>) {
     let (title, mut lines) = whole(scene, sheet, room);
     let own_title = scene.model.view().sheet_title.as_deref();

@@ -1,5 +1,5 @@
-//! One place of the dashboard: its title, its pane, charts in the room that the pane leaves, and
-//! below them what the other branch differs in.
+//! Draws one slot of the dashboard: its title, its pane, trend charts in any spare lines and, in a
+//! forked run, a row comparing it with the other branch.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -19,7 +19,7 @@ use crate::tui::state::view::selection::RowKey;
 use crate::tui::style::text;
 use crate::tui::widget::frame::{Title, inside};
 
-/// Draws a place whose lines are drawn.
+/// Draws a slot's title and content. The caller has drawn its borders.
 pub(super) fn draw(buffer: &mut Buffer, slot: &Slot, scene: &Scene<'_>) {
     let pane = scene.shown(slot);
     let area = content_area(scene, slot);
@@ -66,7 +66,7 @@ fn draw_selection(
     }
 }
 
-/// The inside of a place, without the row for the other branch where it can spare one.
+/// The inside of a slot, less a row for the fork comparison if there is room for one.
 pub(super) fn content_area(scene: &Scene<'_>, slot: &Slot) -> Rect {
     let mut area = inside(slot.outline);
     area.height -= u16::from(scene.model.fork.is_some() && area.height > 1);
@@ -91,7 +91,7 @@ fn title<'a>(scene: &Scene<'a>, slot: &Slot, panel: &dyn Panel) -> Title<'a> {
         let left = room.saturating_sub(text::width(words) + 1);
         panel.value(left).width() <= usize::from(left)
     };
-    // Among several producers, which one it is matters more than the value.
+    // With several producers, the producer's name takes priority over the value.
     let is_one_of_several = scene.config().producers.len() > 1;
     let last_resort = words.last().filter(|_| is_one_of_several);
     if let Some(words) = words.iter().find(fits).or(last_resort) {
@@ -130,7 +130,7 @@ fn arrangement(scene: &Scene<'_>, pane: Pane, panel: &dyn Panel) -> String {
     topic.into_iter().chain(filter).chain(sorted).collect()
 }
 
-/// `1 Accumulator fill trips`
+/// A pane's digit and name, such as `1 Accumulator fill`, with scroll arrows.
 fn name(scene: &Scene<'_>, pane: Pane, extent: Extent) -> Line<'static> {
     let styles = scene.theme().styles;
     let style = title_style(scene, pane);
@@ -160,7 +160,7 @@ fn value_room(outline: Rect, name: &Line<'_>) -> u16 {
     outline.width.saturating_sub(used.saturating_add(AROUND))
 }
 
-/// The producer that a pane is about, in full and then short: what fits beside the value is taken.
+/// Labels for the pane's producer, longest first. The caller uses the first that fits.
 fn producer_words(scene: &Scene<'_>, pane: Pane) -> Vec<String> {
     let is_of_one =
         pane.is_of_one_producer() && matches!(scene.pane_view(pane), View::Standard | View::Flow);
@@ -183,7 +183,7 @@ fn producer_words(scene: &Scene<'_>, pane: Pane) -> Vec<String> {
     .collect()
 }
 
-/// Which way there is more, for the focused pane.
+/// Arrows for the directions in which the focused pane can scroll.
 fn scrolled(scene: &Scene<'_>, pane: Pane, extent: Extent) -> String {
     let glyphs = scene.theme().glyphs;
     let place = scene.model.scroll_of(pane, extent);
@@ -198,7 +198,7 @@ fn scrolled(scene: &Scene<'_>, pane: Pane, extent: Extent) -> String {
     format!(" {above}{below}")
 }
 
-/// `5 Cluster 6 Warn 7 Events …`, the one that shows in full.
+/// Tabs such as `5 Cluster 6 Warn 7 Events`. If they do not fit, only the shown pane is named.
 fn tabs(scene: &Scene<'_>, slot: &Slot, shown: Pane) -> Line<'static> {
     let styles = scene.theme().styles;
     let room = slot.outline.width.saturating_sub(6);

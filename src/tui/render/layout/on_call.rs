@@ -1,4 +1,5 @@
-//! The layout of operator mode. The alerts are in the first row at every size and in every preset.
+//! The dashboard's pane layout in operator (on-call) mode. The alerts are in the first row at every
+//! size and in every preset.
 
 use ratatui::layout::Rect;
 
@@ -35,7 +36,7 @@ const LARGE: &[Row] = &[
     ),
     (9, &[(1, &[Events])]),
 ];
-/// The least width and height of a body for those two.
+/// The minimum body width and height for the medium and the large layout.
 const MEDIUM_MIN: (u16, u16) = (110, 18);
 const LARGE_MIN: (u16, u16) = (170, 30);
 

@@ -1,5 +1,6 @@
-//! The overview: the four named panes, the activity and the record count. The other panes share
-//! the activity's slot, unless the terminal is wide. Space goes to panes with something to show.
+//! The dashboard's default (overview) layout: the four main panes, the activity and the ledger. The
+//! other panes share the activity's slot, unless the terminal is wide. Space goes to panes that
+//! have something to show.
 
 use ratatui::layout::Rect;
 
@@ -10,13 +11,13 @@ use Pane::{Cluster, Events, Expectations, Fill, Ledger, Markers, Partitions, Wai
 
 /// From this width on, a column on the right has the other panes.
 const WIDTH_WIDE: u16 = 160;
-/// From this size on, each of the four named panes has its own slot.
+/// From this size on, each of the four main panes has its own slot.
 const WIDTH_FULL: u16 = 100;
 const BODY_HEIGHT_FULL: u16 = 27;
 /// Percent of the width for the left pane. It lines the wait ratio up with the buffer's history.
 pub(super) const LEFT: u16 = 63;
 
-/// What a run has had to show so far. A pane wakes up once, so the layout does not flicker.
+/// Which panes have had content so far. A pane never turns idle again, so the layout is stable.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Usage {
     pub(crate) are_buffers_idle: bool,
@@ -24,7 +25,7 @@ pub(crate) struct Usage {
     pub(crate) focus: Pane,
     /// The pane that was last chosen for the shared slot.
     pub(crate) shared: Pane,
-    /// Active and past ones.
+    /// The number of warnings, active and past.
     pub(crate) warnings: u16,
 }
 
@@ -99,13 +100,13 @@ struct Demand {
     usage: Usage,
 }
 
-/// What a pane asks for.
+/// A pane's request for lines.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Claim {
-    /// Its weight while there are too few lines.
+    /// The pane's weight while it has fewer than `lines`.
     weight: u16,
     lines: u16,
-    /// Its weight for the lines that no pane asks for.
+    /// The pane's weight in sharing out surplus lines.
     stretch: u16,
 }
 
@@ -187,7 +188,7 @@ impl Demand {
         slots
     }
 
-    /// The bands of the named panes, without markers that have no lanes.
+    /// The bands of the main panes. The markers are left out if they have no lanes.
     fn named(self) -> Vec<Band> {
         let mut bands = if self.usage.are_buffers_idle {
             vec![pair(Fill, &[Wait], LEFT), alone(Partitions)]
@@ -220,7 +221,7 @@ impl Demand {
         bands
     }
 
-    /// Idle panes go into the shared slot too.
+    /// The bands for a small terminal, where idle panes move into the shared slot too.
     fn compact(self) -> Vec<Band> {
         let (is_idle, has_markers) = (self.usage.are_buffers_idle, !self.wants.has_no_markers());
         let shared: &[Pane] = match (is_idle, has_markers) {

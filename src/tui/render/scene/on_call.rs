@@ -1,4 +1,5 @@
-//! What a scene has in operator mode: the board, the producer that is selected in it, the clock.
+//! `Scene` queries for the dashboard's operator (on-call) mode: the board of exported metrics, the
+//! producer selected on it, and the time-of-day clock.
 
 use super::Scene;
 use crate::insight::overview::board::{Board, Table};

@@ -1,4 +1,5 @@
-//! The views that each pane has in a run, and the one that it shows.
+//! Decides which alternative views (table, heat map, logs and so on) each dashboard pane offers in
+//! a run, and which one it shows.
 
 use super::Scene;
 use crate::sim::ids::TopicIndex;

@@ -1,4 +1,5 @@
-//! The console as a player uses it, and the rule that no cut splits a number.
+//! Tests of the rehearsal console (prompt, scrollback, output layout), and of the rule that
+//! truncated text never splits a number.
 
 use crossterm::event::{KeyCode, KeyEvent};
 use ratatui::buffer::Buffer;

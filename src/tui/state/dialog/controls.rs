@@ -1,4 +1,5 @@
-//! The settings that the controls list, and their current values.
+//! The rows of the dashboard's producer controls dialog: the client, application and topic settings
+//! that can be tuned, and their current values.
 
 use super::steps::Scale;
 use crate::command::units::show_millionths;
@@ -48,7 +49,7 @@ const IN_FLIGHT: &str = "max.in.flight.requests.per.connection";
 /// One row of the controls.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Control {
-    /// As `what-if` takes it.
+    /// The key as `what-if` accepts it.
     pub(crate) key: String,
     pub(crate) name: String,
     pub(crate) meaning: String,
@@ -197,7 +198,7 @@ impl Control {
         }
     }
 
-    /// Whether a running simulation can take it from a deploy.
+    /// Whether `deploy` can change the setting in a running simulation.
     pub(crate) const fn is_deployable(&self) -> bool {
         matches!(
             self.source,
@@ -242,7 +243,7 @@ impl Control {
         number.map(|it| it.to_string()).unwrap_or_default()
     }
 
-    /// What the catalog says about a client's setting.
+    /// The help line for the setting, from the configuration catalog if it is a client's.
     pub(crate) fn help(&self, session: &Session, producer: ProducerIndex) -> String {
         let component = session.simulation().client_settings(producer).component();
         let loads = &session.simulation().config().producers[producer.index()].loads;
@@ -264,7 +265,7 @@ impl Control {
     }
 }
 
-/// The rate that the application tries, or before and after it runs the first of its schedule.
+/// The application's target send rate; its first scheduled rate while it is not running.
 fn rate(session: &Session, producer: ProducerIndex, loads: &[LoadConfig]) -> String {
     let view = session.simulation().producer(producer);
     let first = |load: &LoadConfig| match &load.rate {
@@ -293,7 +294,7 @@ pub(crate) fn client_value(session: &Session, producer: ProducerIndex, name: &st
         ClientVersion::Rdkafka(_) => key.default_of_newest(),
     });
     match (name, component.given(given, name), default) {
-        // The clients change these two by themselves.
+        // The clients may override these two, so show the effective values.
         ("enable.idempotence", ..) => settings.is_idempotent().to_string(),
         (IN_FLIGHT, ..) => settings.max_in_flight().to_string(),
         (_, Some((_, value)), _) => shown(name, value).to_owned(),

@@ -1,4 +1,5 @@
-//! The faults and repairs of a broker, link, partition, topic, producer or group.
+//! Builds the dashboard's action menu: the fault and repair commands available for a broker, link,
+//! partition, topic, producer or consumer group.
 
 use crate::insight::names;
 use crate::sim::Simulation;
@@ -30,17 +31,17 @@ pub(crate) enum Choice {
     Controls(ProducerIndex),
 }
 
-/// What a menu is about.
+/// The subject of a menu.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Target {
     /// Lists the other targets.
     All,
     Broker(BrokerIndex),
-    /// To one broker, or to all.
+    /// A producer's link to one broker, or its links to all.
     Link(ProducerIndex, Option<BrokerIndex>),
     Topic(TopicIndex),
     Partition(PartitionIndex),
-    /// A range of indices.
+    /// A half-open range of producer indexes.
     Producers(u16, u16),
     Group(GroupIndex),
     Member(GroupIndex, u16),

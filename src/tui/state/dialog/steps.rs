@@ -1,4 +1,5 @@
-//! The values that the arrow keys step through, and how they are shown.
+//! Value scales for the dashboard's producer controls: the values that the arrow keys step through
+//! for each setting, and their display format.
 
 use crate::compact::Sort;
 use crate::kafka::config::{ConfigKey, Valid, ValueKind};
@@ -14,7 +15,7 @@ const COUNT_MAX: u64 = 10_000_000;
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) enum Scale {
     Words(&'static [&'static str]),
-    /// Powers of two, in units of so many bytes.
+    /// Powers of two, in units of `unit` bytes.
     Size {
         unit: u64,
         min: u64,
@@ -46,7 +47,7 @@ impl Scale {
     pub(super) const RATIO: Self = Self::Words(&["0.1", "0.2", "0.3", "0.5", "0.8", "1"]);
     pub(super) const PARTITIONS: Self = Self::Words(&["1", "2", "3", "6", "12", "24", "48", "96"]);
 
-    /// The scale of a client's key, under this one of its names.
+    /// The scale of a client configuration key. `name` is the key's name or one of its aliases.
     pub(crate) fn of(name: &str, key: &ConfigKey) -> Self {
         let (min, max) = match key.valid {
             Valid::AtLeast(min) => (min.max(0) as u64, u64::MAX),

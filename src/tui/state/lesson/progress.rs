@@ -1,4 +1,5 @@
-//! The solved challenges of each course, in the user's state directory.
+//! Persists which `kdrill learn` challenges are solved, in `learn.json` in the user's state
+//! directory.
 
 use std::io::{self, ErrorKind};
 use std::path::PathBuf;

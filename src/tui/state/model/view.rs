@@ -1,4 +1,5 @@
-//! Reading and changing the [`ViewState`] of a model.
+//! `Model` methods that read and change its [`ViewState`]: the dashboard's dialogs, console, pinned
+//! producer, row selection and drill-downs.
 
 use super::{Layer, Model, Sheet};
 use crate::tui::state::checklist::{Checklist, PANE};
@@ -161,7 +162,7 @@ impl Model {
             && chosen.is_none_or(|it| it == View::Runbook)
     }
 
-    /// The prompt opens empty, so nothing in it is a copy.
+    /// Forgets which runbook step was copied to the prompt, when the prompt opens empty.
     pub(crate) const fn forget_copied_step(&mut self) {
         if let Some(checklist) = &mut self.settings.checklist {
             checklist.copied = None;

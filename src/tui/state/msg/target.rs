@@ -1,11 +1,11 @@
-//! The destination of a seek. Its public path is `seek::Target`.
+//! The destination of a seek on the dashboard's timeline. Its public path is `seek::Target`.
 
 use crate::command::screen::Moment;
 
-/// Where to go.
+/// The destination of a seek.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Target {
-    /// A moment as people say it.
+    /// An absolute or relative time, as `goto` accepts it.
     Moment(Moment),
     /// The last mark before now.
     MarkBefore,

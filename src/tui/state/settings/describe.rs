@@ -1,4 +1,4 @@
-//! What a configuration file can say: as a commented file for people, as a schema for editors.
+//! Generates a commented template and a JSON schema of the dashboard's configuration file.
 
 use clap::ValueEnum;
 use serde_json::{Map, Value, json};
@@ -8,14 +8,14 @@ use crate::tui::keys::bindings::{ACTIONS, binding_of};
 use crate::tui::state::pane::Pane;
 use crate::tui::state::preset::Preset;
 
-/// How a key is written.
+/// The help text on key syntax.
 pub(super) const KEY: &str =
     "a key is a character, or a name such as Space, Enter, PgUp, F6, Ctrl+P, Alt+x";
-/// How a style is written.
+/// The help text on style syntax.
 pub(super) const STYLE: &str = "a style combines bold, dim, italic, underlined, reversed, a colour (red, 208, #ff8700) and \
  `on` a background colour";
 
-/// A file that says the defaults, and what else there is.
+/// A configuration file with the defaults, and all other options in comments.
 pub fn template() -> String {
     let defaults = Settings::default();
     let mut lines =

@@ -1,6 +1,7 @@
-//! The configuration file: read with all its problems at once, and changed a setting at a time.
+//! Reads the dashboard's TOML configuration file, reporting all errors at once, and saves single
+//! settings to it.
 //!
-//! Invariant: a change leaves everything else of the file as it was, comments too.
+//! Invariant: saving a setting preserves the rest of the file, including comments.
 
 use std::fs::{self};
 use std::io::{self, ErrorKind};
@@ -21,9 +22,9 @@ use crate::tui::state::pane::Pane;
 use crate::tui::state::preset::Preset;
 use crate::tui::style::theme::parse_style;
 
-/// Problems that are shown at most.
+/// The maximum number of errors shown.
 const PROBLEMS_MAX: usize = 20;
-/// Known words that a hint lists at most.
+/// The maximum number of valid names listed in a hint.
 const LISTED_MAX: usize = 12;
 
 /// Reads a file over `settings`; the error is what to print.
@@ -61,7 +62,7 @@ pub fn parse(name: &str, text: &str, settings: Settings) -> Result<Settings, Str
     Err(drawn.join("\n\n"))
 }
 
-/// Writes one setting into the file, which is made where there is none.
+/// Writes one setting to the file, which is created from the template if it is missing.
 pub fn keep(path: &Path, setting: Setting, settings: &Settings) -> io::Result<()> {
     let _lock = crate::os::home::lock(path)?;
     let text = match input::read(path, FileKind::Script) {
@@ -80,7 +81,7 @@ pub fn keep(path: &Path, setting: Setting, settings: &Settings) -> io::Result<()
     write(path, &document.to_string())
 }
 
-/// Writes the file whole, and the folders above it.
+/// Writes the whole file, creating its parent directories.
 pub fn write(path: &Path, text: &str) -> io::Result<()> {
     path.parent().map_or(Ok(()), fs::create_dir_all)?;
     Destination::file(path)
@@ -127,7 +128,7 @@ impl Problem {
     }
 }
 
-/// A value under its whole name, with the place of that name.
+/// A TOML value, with its dotted name and the source span of its key.
 struct Entry<'a> {
     name: String,
     place: Place,
@@ -135,7 +136,7 @@ struct Entry<'a> {
 }
 
 impl Entry<'_> {
-    /// Its text, or the texts of its list.
+    /// The value's string, or the strings of its array.
     fn texts(&self, example: &str) -> Result<Vec<&str>, Problem> {
         let texts = match self.item.as_array() {
             Some(list) => list.iter().map(Value::as_str).collect(),
@@ -187,7 +188,7 @@ impl Reader {
             };
             self.problems.extend(read.err());
         }
-        // Only now: two actions may swap their keys.
+        // Check conflicts after all rebindings, since two actions may swap their keys.
         for entry in &entries {
             self.problems.extend(self.taken_key(entry));
         }

@@ -1,4 +1,5 @@
-//! Messages that change only how the run is looked at.
+//! Handles the dashboard messages that change only the view, not the run: focus, scrolling, zoom,
+//! sorting, presets and overlays.
 
 use clap::ValueEnum;
 
@@ -12,7 +13,6 @@ use crate::tui::state::tour;
 use crate::tui::state::view::Help;
 use crate::tui::state::zoom::Zoom;
 
-/// What changes only the way things are looked at.
 pub(super) fn look_at(model: &mut Model, msg: &Msg) {
     let whole = model.view().axis_span.unwrap_or(model.run);
     match *msg {
@@ -88,8 +88,8 @@ fn move_focus(model: &mut Model, places: isize) {
     }
 }
 
-/// A search in the sheet on top; else the filter of the focused pane, or of the events where that
-/// has no rows.
+/// Opens the search of the open sheet, or else the filter of the focused pane, or of the events if
+/// that pane has no rows.
 fn open_filter(model: &mut Model) {
     if let Layer::Sheet(sheet) = &model.layer {
         model.layer = Layer::Search(sheet.clone());

@@ -1,4 +1,4 @@
-//! Messages in, state and effects out.
+//! Tests of the dashboard's `update` function: the model changes and effects of each message.
 
 use std::time::Duration;
 

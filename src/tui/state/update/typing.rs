@@ -1,4 +1,5 @@
-//! What is typed, and Enter: they go to whatever lies on top.
+//! Routes text editing, history, completion and Enter to the dashboard's open layer: the prompt, a
+//! filter, a search or a confirmation.
 
 use crate::tui::keys::line_edit::{Edit, LineEdit};
 use crate::tui::state::model::{Layer, Model};
@@ -57,7 +58,7 @@ fn type_command(model: &mut Model, msg: Msg) -> Vec<Effect> {
     Vec::new()
 }
 
-/// Takes a message into a line of words to look for; whether the line is done.
+/// Applies a message to a filter or search line, and returns whether editing is finished.
 fn ends_line(line: &mut LineEdit, msg: Msg) -> bool {
     match msg {
         Msg::Edit(Edit::Backspace) if line.is_empty() => return true,

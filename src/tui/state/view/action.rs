@@ -1,4 +1,4 @@
-//! Key actions that [`Msg`] has no variant for.
+//! Dashboard key actions that the released [`Msg`] enum has no variant for.
 
 use strum::VariantArray;
 

@@ -1,4 +1,5 @@
-//! The selected row. It is held by identity, so it stays selected while a table reorders.
+//! The selected row of a dashboard pane. It is held by identity, so it stays selected while a table
+//! reorders.
 
 use super::ViewState;
 use crate::sim::ids::{BrokerIndex, ConsumerIndex, GroupIndex, PartitionIndex, TopicIndex};

@@ -1,4 +1,5 @@
-//! Where text may be cut. Part of a number reads as another number, so a cut drops all of it.
+//! Finds safe points at which to truncate dashboard text. Part of a number would read as another
+//! number, so a cut drops all of it.
 
 use std::ops::Range;
 

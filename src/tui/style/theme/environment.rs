@@ -1,8 +1,8 @@
-//! What a terminal can do, by what its variables say.
+//! Detects the terminal's colour depth and character set from environment variables.
 
 use super::{Charset, Colors};
 
-/// The variables that say what a terminal can do.
+/// The environment variables that describe the terminal's capabilities.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Environment {
     /// `NO_COLOR`: any non-empty value means no colour.
@@ -16,7 +16,7 @@ pub struct Environment {
 }
 
 impl Environment {
-    /// What this process was given.
+    /// Reads this process's environment.
     pub fn of_process() -> Self {
         let get = |name: &str| std::env::var(name).ok();
         let set = |name: &&&str| std::env::var(name).is_ok_and(|value| !value.is_empty());
@@ -31,7 +31,7 @@ impl Environment {
         }
     }
 
-    /// Whether the terminal can only print one line after the other.
+    /// Whether `TERM` is `dumb`: the terminal cannot move its cursor.
     pub fn is_dumb(&self) -> bool {
         self.term.as_deref() == Some("dumb")
     }
@@ -56,7 +56,7 @@ impl Environment {
         }
     }
 
-    /// Which characters may be used: Unicode unless the locale is known to be something else.
+    /// The character set: Unicode if the locale names UTF-8, and otherwise ASCII.
     pub fn charset(&self) -> Charset {
         let locale = self.locale.as_deref().unwrap_or("").to_ascii_lowercase();
         if locale.contains("utf-8") || locale.contains("utf8") {

@@ -1,11 +1,11 @@
-//! The colours of each theme.
+//! The colour palettes of the dashboard's themes, and their mapping to semantic styles.
 
 use ratatui::style::{Color, Modifier, Style};
 
 use super::styles::{BufferStyles, ChartStyles, FrameStyles, Styles, TextStyles, ToneStyles};
 use super::{Colors, ThemeName};
 
-/// The styles of a theme. Sixteen colours are chosen by meaning: the nearest ones would be greys.
+/// A theme's styles. The 16-colour palettes are explicit, since the nearest colours would be greys.
 pub(super) const fn styles(name: ThemeName, colors: Colors) -> Styles {
     match (name, colors) {
         (ThemeName::Mono, _) | (_, Colors::None) => MONO,
@@ -48,7 +48,7 @@ struct Palette {
     line: Style,
 }
 
-/// The terminal's own.
+/// The terminal's own 16-colour palette.
 const SIXTEEN: Palette = Palette {
     accent: Color::Cyan,
     good: Color::Green,
@@ -60,7 +60,7 @@ const SIXTEEN: Palette = Palette {
     line: DIM,
 };
 
-/// Middle tones, which can be read on a dark ground and on a light one.
+/// Middle tones, readable on both dark and light backgrounds.
 const TERMINAL: Palette = Palette {
     accent: Color::from_u32(0x0026_a6c4),
     good: Color::from_u32(0x0052_a85c),
@@ -72,7 +72,7 @@ const TERMINAL: Palette = Palette {
     line: DIM,
 };
 
-/// Bright tones, and lines that step back.
+/// Bright tones with muted borders, for a dark background.
 const DARK: Palette = Palette {
     accent: Color::from_u32(0x005c_cfe6),
     good: Color::from_u32(0x0087_d68d),
@@ -108,7 +108,7 @@ const HIGH_CONTRAST: Palette = Palette {
     line: PLAIN,
 };
 
-/// Of Okabe and Ito's set: good and bad are blue and vermilion, never green and red.
+/// From the Okabe-Ito palette: good and bad are blue and vermilion, never green and red.
 const COLOR_BLIND: Palette = Palette {
     accent: Color::from_u32(0x0056_b4e9),
     good: Color::from_u32(0x0056_b4e9),

@@ -1,49 +1,50 @@
-//! Styles by meaning: what panes ask for, and what `[styles]` of the configuration file changes.
+//! The dashboard's semantic styles, such as `text.dim` or `tone.bad`. Panes draw with them, and
+//! `[styles]` in the configuration file overrides them.
 
 use ratatui::style::{Color, Modifier, Style};
 
-/// Styles by meaning.
+/// All semantic styles of a theme.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Styles {
-    /// Ink and ground of every cell that has none of its own.
+    /// The default foreground and background of every cell.
     pub screen: Style,
-    /// Running text.
+    /// Text.
     pub text: TextStyles,
-    /// Lines and titles around panes.
+    /// Pane borders and titles.
     pub frame: FrameStyles,
-    /// Judgements.
+    /// Severity levels.
     pub tone: ToneStyles,
-    /// What `buffer.memory` holds.
+    /// The batch states within `buffer.memory`.
     pub buffer: BufferStyles,
     /// Charts.
     pub chart: ChartStyles,
 }
 
-/// Running text.
+/// Text styles.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TextStyles {
-    /// As the terminal writes.
+    /// Body text.
     pub plain: Style,
-    /// Secondary: units, labels, what is not now.
+    /// Secondary text: units, labels and past items.
     pub dim: Style,
-    /// A figure or name that matters.
+    /// An important value or name.
     pub strong: Style,
     /// Column headings.
     pub heading: Style,
     /// The product's one accent: keys, current values.
     pub accent: Style,
-    /// What the screen is about: a scenario's name, the present on its timeline.
+    /// The screen's subject: the scenario's name, and the playhead on its timeline.
     pub subject: Style,
     /// The selected line.
     pub selected: Style,
 }
 
-/// Lines and titles around panes.
+/// Styles of pane borders and titles.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct FrameStyles {
-    /// Lines.
+    /// Borders.
     pub line: Style,
-    /// Lines around the focused pane.
+    /// The focused pane's border.
     pub line_focused: Style,
     /// A pane's name.
     pub title: Style,
@@ -53,25 +54,25 @@ pub struct FrameStyles {
     pub value: Style,
 }
 
-/// Judgements.
+/// Styles of severity levels.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ToneStyles {
-    /// As it should be.
+    /// Healthy.
     pub good: Style,
-    /// Trouble ahead.
+    /// A warning.
     pub warn: Style,
-    /// Trouble.
+    /// An error.
     pub bad: Style,
 }
 
-/// What `buffer.memory` holds.
+/// Styles of the batch states within `buffer.memory`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct BufferStyles {
     /// Batches on the wire or at the broker.
     pub in_flight: Style,
     /// Batches waiting to be drained.
     pub ready: Style,
-    /// Batches that still take records.
+    /// Batches that still accept records.
     pub open: Style,
     /// Batches waiting to be sent again.
     pub retrying: Style,
@@ -79,14 +80,14 @@ pub struct BufferStyles {
     pub free: Style,
 }
 
-/// Charts.
+/// Chart styles.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ChartStyles {
     /// Axes and their labels.
     pub axis: Style,
-    /// The reading that a real dashboard would show.
+    /// A metric as the real client would report it.
     pub reading: Style,
-    /// The truth behind it.
+    /// The true value, which only the simulator knows.
     pub truth: Style,
     /// Faults.
     pub fault: Style,
@@ -128,7 +129,7 @@ impl Styles {
     }
 }
 
-/// Reads a style such as `bold red` or `black on #ffd75f`; the error is the word at fault.
+/// Parses a style such as `bold red` or `black on #ffd75f`; the error is the invalid word.
 pub fn parse_style(text: &str) -> Result<Style, &str> {
     let color = |word| str::parse::<Color>(word).map_err(|_no_color| word);
     let mut style = Style::new();
