@@ -1,4 +1,4 @@
-//! The work of each subcommand, and the options that it reads.
+//! The subcommands of the `kdrill` program: one module for each, with its options and its work.
 //!
 //! A function that returns `Err(Exit)` has already printed the error.
 
@@ -32,10 +32,10 @@ use std::{fmt, io};
 use crate::os::{Exit, paint_for, print_error};
 use crate::scenario::Problems;
 
-/// Events of a run between two checks for Ctrl+C, about.
+/// The approximate number of engine events between two checks for Ctrl+C.
 const EVENTS_PER_SLICE: u64 = 100_000;
 
-/// The problems of a scenario, painted for standard error.
+/// Renders a scenario's problems for standard error, in colour on a terminal.
 fn rendered(problems: &Problems) -> String {
     problems.render(paint_for(&io::stderr()))
 }

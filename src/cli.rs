@@ -1,4 +1,4 @@
-//! The command line: its definition, and the call of each subcommand.
+//! The `kdrill` command line: its clap definition, and the dispatch to each subcommand.
 //!
 //! The public `…Args` structs are exhaustive and never gain a field. Each subcommand's private
 //! struct flattens them with its newer options.
@@ -63,7 +63,7 @@ fn duration(text: &str) -> Result<SimSpan, units::QuantityError> {
     units::duration(text)
 }
 
-/// A factor above 0; `max` is infinite.
+/// Parses `--speed`: a factor above 0, a fraction, or `max` for infinity.
 fn speed(text: &str) -> Result<f64, &'static str> {
     const EXPECTED: &str = "expected a number above 0, a fraction such as 1/2, or max";
     if text == "max" {

@@ -97,7 +97,7 @@ fn report(options: &AlertsOptions) -> Result<Exit, Exit> {
     Ok(coverage.exit())
 }
 
-/// Each scenario, extended by the longest time that it may need, with its own duration.
+/// Loads each scenario, extended by `--max-time`, together with its original duration.
 fn load(options: &AlertsOptions) -> Result<Vec<(Loaded, SimSpan)>, String> {
     let mut monitor = options.monitor.clone();
     monitor.rules.insert(0, options.file.clone());

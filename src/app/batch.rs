@@ -1,5 +1,5 @@
-//! Many independent runs: the worker pool, shards, results files and progress. `sweep`, `swarm`
-//! and `merge` share them.
+//! Shared machinery of `kdrill sweep`, `swarm` and `merge` for batches of independent runs: the
+//! worker pool, shards, results files and progress.
 
 pub(crate) mod journal;
 pub(crate) mod pool;

@@ -27,36 +27,36 @@ use crate::sim::time::{SimSpan, SimTime};
 pub use compat::{load_both, run};
 pub use differences::Comparison;
 
-/// What the differences are written as.
+/// The format of the diff report.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Format {
-    /// For people, 80 columns wide.
+    /// Human-readable text, 80 columns wide.
     #[default]
     Text,
-    /// For programs.
+    /// Machine-readable JSON.
     Json,
 }
 
-/// Which two runs, and where the differences go.
+/// The two runs to compare, and the destination of the report.
 #[derive(Clone, Debug, Default)]
 pub struct Request {
-    /// One scenario: a file, or a name of the library.
+    /// Scenario A: a file or a library name.
     pub a: PathBuf,
-    /// The other.
+    /// Scenario B: a file or a library name.
     pub b: PathBuf,
-    /// What changes in both.
+    /// `path=value` overrides for both scenarios.
     pub set: Vec<String>,
-    /// What changes in A only.
+    /// Overrides for A only.
     pub set_a: Vec<String>,
-    /// What changes in B only.
+    /// Overrides for B only.
     pub set_b: Vec<String>,
-    /// Another seed for both.
+    /// A seed that overrides both scenarios' seeds.
     pub seed: Option<u64>,
-    /// Where to stop.
+    /// The simulated time at which both runs stop.
     pub until: Option<SimSpan>,
-    /// What the differences are written as.
+    /// The format of the report.
     pub format: Format,
-    /// Where they go; `None` is standard output.
+    /// The output file; `None` is standard output.
     pub output: Option<PathBuf>,
 }
 
@@ -73,7 +73,7 @@ pub struct Side {
     pub changes: Vec<String>,
 }
 
-/// Runs both and writes what differs.
+/// Runs both scenarios and writes their differences.
 pub(crate) fn execute(request: &Request, Options {}: &Options) -> Result<Exit, Exit> {
     let (a, b) = open_both(request).map_err(refuse)?;
     let interrupted = interrupt_flag();
@@ -111,7 +111,7 @@ pub fn open_both(request: &Request) -> Result<(Loaded, Loaded), String> {
     }
 }
 
-/// What two runs that were finished differ in.
+/// Compares two finished runs.
 fn compare(pair: &Pair, request: &Request) -> Comparison {
     let side = |session: &Session, changes: &[String]| Side {
         report: Report::of(session),
@@ -148,7 +148,7 @@ fn loaded(path: &PathBuf, own: &[String], request: &Request) -> Result<Loaded, S
     select::open_until(&source, overrides, until).map_err(|problems| rendered(&problems))
 }
 
-/// Lets both run to their ends, or to `until`; `false` when somebody pressed Ctrl+C.
+/// Runs both sessions to their ends, or to `until`. Returns `false` after Ctrl+C.
 fn finish(pair: &mut Pair, until: Option<SimSpan>, interrupted: &AtomicBool) -> bool {
     let until = until.map_or(SimTime::NEVER, |until| SimTime::ZERO + until);
     let mut progress = ProgressLine::new(&pair.a.scenario().name, until.min(pair.a.end()));

@@ -1,4 +1,5 @@
-//! `kdrill explain`: from an error message to its likely causes.
+//! `kdrill explain`: recognizes Kafka errors in a message, stack trace or log, and lists their
+//! likely causes.
 
 mod input;
 mod text;
@@ -56,7 +57,7 @@ enum Format {
 #[derive(Serialize)]
 struct Explanation {
     recognized: bool,
-    /// The root error first.
+    /// The recognized errors, with the root error first.
     errors: Vec<Diagnosis>,
     /// How the configuration file was read.
     notes: Vec<String>,

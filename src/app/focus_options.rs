@@ -1,5 +1,5 @@
-//! `--focus` and `--exact`. They are shorthand for `--set scenario.focus=…`, so a restarted or
-//! saved run keeps them.
+//! The `--focus` and `--exact` options, which choose the clients that are simulated exactly. They
+//! are shorthand for `--set scenario.focus=…`, so a restarted or saved run keeps them.
 
 use clap::Args;
 

@@ -1,4 +1,5 @@
-//! Headless runs: one report and one exit code for a list of scenarios.
+//! `kdrill run --headless`: runs a list of scenarios without the dashboard, and gives one report
+//! and one exit code.
 //!
 //! The [`Session`] advances in slices so that Ctrl+C takes effect promptly. The report is written
 //! atomically; errors, notes and progress go to standard error.
@@ -42,33 +43,33 @@ use crate::scenario::select::select;
 use outputs::Outputs;
 use pace::Pace;
 
-/// Simulated time between two looks at the interrupt flag, at most.
+/// The maximum simulated time between two checks of the interrupt flag.
 const SLICE: SimSpan = SimSpan::from_seconds(10);
 
-/// What to run, and how.
+/// The scenarios and options of a headless run.
 #[derive(Clone, Debug, Default)]
 pub struct Request {
     /// Files, folders, and names of the embedded library.
     pub scenarios: Vec<PathBuf>,
-    /// Another seed (`--seed`).
+    /// A seed that overrides the scenario's (`--seed`).
     pub seed: Option<u64>,
-    /// Where to stop (`--until`).
+    /// The simulated time at which to stop (`--until`).
     pub until: Option<SimSpan>,
-    /// `path=value` (`--set`).
+    /// `path=value` overrides (`--set`).
     pub set: Vec<String>,
-    /// Figures that are sampled beside those that always are (`--metric`).
+    /// Metrics to sample in addition to the default ones (`--metric`).
     pub metrics: Vec<String>,
-    /// What the report is written as.
+    /// The format of the report.
     pub format: Format,
-    /// Where the report goes; `None` is standard output.
+    /// The report's file; `None` is standard output.
     pub output: Option<PathBuf>,
-    /// What other programs get beside the report.
+    /// The trace and the metrics endpoint.
     pub outputs: OutputArgs,
-    /// Simulated seconds in a real one while metrics are served (`--speed`); `None` is 1.
+    /// Simulated seconds per real second while metrics are served (`--speed`); `None` is 1.
     pub speed: Option<f64>,
 }
 
-/// Runs everything that is asked for and writes the report.
+/// Runs the requested scenarios and writes the report.
 pub(crate) fn execute(request: &Request, options: &RunOptions) -> Result<Exit, Exit> {
     if options.logs.is_some() && select::is_several(&request.scenarios) {
         return Err(refuse("error: --logs takes one scenario"));
@@ -95,7 +96,7 @@ pub(crate) fn execute(request: &Request, options: &RunOptions) -> Result<Exit, E
         .iter()
         .any(|outcome| matches!(outcome, Outcome::Ran(_)));
     if nothing_ran && request.format == Format::Text {
-        // What is wrong was said already.
+        // The errors have already been printed.
         return Err(exit.merge(Exit::Usage));
     }
     let backfill = outputs.backfill.take();
@@ -183,7 +184,7 @@ fn one(
     Ok((Outcome::Ran(Box::new(report)), details))
 }
 
-/// Finds what the command line names in this run; in words what is not there.
+/// Checks `--trace-entity` and tracks each `--metric`. The error names what this run lacks.
 fn prepare(session: &mut Session, request: &Request) -> Result<(), String> {
     for wanted in &request.outputs.trace_entity {
         entity::check(wanted, &session.scenario().config)
@@ -193,7 +194,7 @@ fn prepare(session: &mut Session, request: &Request) -> Result<(), String> {
     metrics::ask(session, &request.metrics)
 }
 
-/// Lets `session` run to its end, or to `--until`, and decides what is still open.
+/// Runs `session` to its end, or to `--until`, and settles the pending expectations.
 fn finish(
     session: &mut Session,
     request: &Request,

@@ -30,67 +30,67 @@ pub use rows::Rows;
 pub(crate) use rows::{Options, execute};
 pub use tally::{Amount, Large, Spread, Tally};
 
-/// Partitions that can be asked about at most.
+/// The maximum number of partitions.
 pub const PARTITIONS_MAX: u32 = 1_000_000;
-/// Keys that are listed in text unless somebody asks for more.
+/// The number of keys that text output lists by default.
 pub const LISTED_IN_TEXT: u64 = 40;
 
-/// What to find out, and how to say it.
+/// The input and options of `kdrill keys`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Request {
-    /// Where keys come from.
+    /// The source of the keys.
     pub source: Source,
     /// Partitions of the topic, from 1 to [`PARTITIONS_MAX`].
     pub partitions: u32,
-    /// Partitions that it gets, more than before.
+    /// The partition count after the topic grows; greater than `partitions`.
     pub grow: Option<u32>,
-    /// How keys become bytes.
+    /// The serializer that turns keys into bytes.
     pub serializer: KeySerializer,
-    /// What stands between a key and its count.
+    /// The separator between a key and its record count.
     pub separator: Separator,
-    /// What stands for a record without a key.
+    /// The text that stands for a null key.
     pub null_marker: Option<String>,
-    /// What it is written as.
+    /// The output format.
     pub format: Format,
-    /// Keys that are listed one by one at most; the others are only counted.
+    /// How many keys are listed individually; the others are only counted.
     pub list: List,
-    /// Where it goes; `None` is standard output.
+    /// The output file; `None` is standard output.
     pub output: Option<PathBuf>,
 }
 
-/// What stands between a key and its count.
+/// The separator between a key and its record count in an input line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Separator {
-    /// The last of these bytes in a line.
+    /// The last occurrence of this byte in the line.
     Byte(u8),
     /// Lines have no counts.
     None,
 }
 
-/// How many keys are listed one by one.
+/// How many keys are listed individually.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum List {
     /// All; in text, the first [`LISTED_IN_TEXT`].
     Usual,
-    /// At most so many.
+    /// At most this many.
     First(u64),
     /// All.
     All,
 }
 
-/// What the answer is written as.
+/// The output format of `kdrill keys`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Format {
-    /// For people.
+    /// Human-readable text.
     Text,
-    /// For programs, with the sums.
+    /// Machine-readable JSON, with a summary.
     Json,
-    /// A row for each key; without keys, one for each partition.
+    /// CSV with a row for each key, or for each partition if no keys are listed.
     Csv,
 }
 
 impl Request {
-    /// Keys that are listed one by one at most.
+    /// The maximum number of keys that are listed individually.
     pub fn listed_max(&self) -> u64 {
         match (self.list, self.format) {
             (List::First(most), _) => most,

@@ -1,4 +1,5 @@
-//! A course: its challenges, and which of them are solved.
+//! The course of `kdrill learn`: finds its challenges, built in or in a folder, and lists which of
+//! them are solved.
 
 mod verify;
 
@@ -18,14 +19,14 @@ use crate::tui::state::lesson::{Entry, Progress};
 
 static BUILT_IN: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/src/app/learn/course");
 
-/// Challenges in their order. There is at least one.
+/// The challenges in course order. There is at least one.
 pub(crate) struct Course {
     pub(crate) entries: Vec<Entry>,
     pub(crate) progress: Progress,
 }
 
 impl Course {
-    /// The course in `folder`, or the built-in one. The error is what to print.
+    /// The course in `folder`, or the built-in one. The error is ready to print.
     pub(crate) fn open(folder: Option<&Path>) -> Result<Self, String> {
         let (mut files, key) = match folder {
             None => (built_in(), None),
@@ -68,7 +69,7 @@ impl Course {
         }
     }
 
-    /// The index of the challenge with this name or number. The error is what to print.
+    /// The index of the challenge with this name or number. The error is ready to print.
     pub(crate) fn find(&self, wanted: &str) -> Result<usize, String> {
         let names = || self.entries.iter().map(|it| it.name.as_str());
         let stem = wanted.trim_end_matches(".toml");

@@ -17,19 +17,18 @@ use crate::text::wrap::wrapped;
 
 pub use compat::{Request, run};
 
-/// One thing that a configuration means.
+/// One paragraph of the explanation.
 struct Meaning {
-    /// What it is about, in a word or two.
+    /// The label, in a word or two.
     topic: &'static str,
-    /// In sentences.
     text: String,
 }
 
-/// Cells of a line at most, and of what stands before its text.
+/// The maximum line width, and the width of the label column.
 const LINE_CELLS: usize = 100;
 const TOPIC_CELLS: usize = 13;
 
-/// Prints what the client refuses, what it silently changes, and what the rest means.
+/// Prints the settings that the client refuses or silently changes, and explains the rest.
 pub fn explain(options: &LintOptions) -> Exit {
     match open_producer_file(
         &options.file,
@@ -41,7 +40,7 @@ pub fn explain(options: &LintOptions) -> Exit {
     }
 }
 
-/// Separates what the file sets from the defaults.
+/// The paragraph that tells the file's own settings from the defaults.
 fn origin(file: &ProducerFile) -> Meaning {
     let imported = &file.imported;
     let own = imported
@@ -90,7 +89,7 @@ fn text(file: &ProducerFile, options: &LintOptions) -> String {
     text
 }
 
-/// A topic, and beside it the text in lines that fit.
+/// Appends a label with its wrapped text beside it.
 fn paragraph(meaning: &Meaning, text: &mut String) {
     let mut topic = meaning.topic;
     for line in wrapped(&meaning.text, LINE_CELLS - TOPIC_CELLS - 1).lines() {

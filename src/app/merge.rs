@@ -12,7 +12,7 @@ use crate::compact::SortedMap;
 use crate::os::{Exit, input, protect_inputs};
 use crate::tui::state::settings::Settings;
 
-/// The missing shards that an error lists.
+/// The maximum number of missing shards that an error lists.
 const LISTED_MAX: usize = 20;
 
 /// Options of `kdrill merge`.
@@ -56,7 +56,7 @@ fn merge(options: &MergeOptions, settings: &Settings) -> Result<Exit, Exit> {
 
 /// Every shard of one sweep or swarm, exactly once.
 pub(crate) struct Shards<'a> {
-    /// For the header, which all share.
+    /// The first file, for the header that all shards share.
     pub(crate) first: Reader,
     files: SortedMap<u64, &'a Path>,
 }

@@ -51,7 +51,8 @@ fn label(text: &str) -> Result<String, String> {
     Naming::default().set_label(text).map(|()| text.to_owned())
 }
 
-/// Absolute paths, because a scenario resolves others from its own folder.
+/// The rule files at `path`. They are absolute, because a scenario resolves relative paths from its
+/// own folder.
 fn rule_files(path: &Path) -> Vec<PathBuf> {
     if path == Path::new(BUILTIN_RULES) && !path.exists() {
         return vec![path.to_owned()];

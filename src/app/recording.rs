@@ -42,37 +42,37 @@ use director::{Director, Take};
 use journal::Journal;
 use screen::Shown;
 
-/// Frames of a recording at most: two hours and a half at 15 a second.
+/// The maximum number of frames: two and a half hours at 15 per second.
 const FRAMES_MAX: u64 = 135_000;
-/// How long the last frame stands.
+/// How long the last frame is shown.
 const TAIL_MICROS: u64 = 2_000_000;
 
-/// What to record, and how.
+/// The run to record, and the options of the recording.
 #[derive(Clone, Debug)]
 pub struct Request {
-    /// A file, or the name of a scenario of the library.
+    /// A scenario file or library name.
     pub scenario: PathBuf,
-    /// Seed and changed values.
+    /// The seed and `--set` overrides.
     pub overrides: Overrides,
-    /// Columns and lines.
+    /// The terminal size in columns and rows.
     pub size: (u16, u16),
-    /// Frames a second, 5 to 60.
+    /// Frames per second, 5 to 60.
     pub fps: u32,
-    /// Simulated seconds in a second of the recording.
+    /// Simulated seconds per second of the recording.
     pub speed: Speed,
-    /// The simulated moment of the first frame.
+    /// The simulated time of the first frame.
     pub from: SimSpan,
-    /// The simulated moment of the last one; the end of the run where none is given.
+    /// The simulated time of the last frame; the end of the run by default.
     pub to: Option<SimSpan>,
-    /// Looks.
+    /// The dashboard's appearance settings.
     pub settings: Settings,
-    /// What is pressed and typed.
+    /// The keys to press and the text to type.
     pub script: Script,
-    /// A saved run of the scenario, whose commands are typed at their moments.
+    /// A saved run of the scenario, whose commands are typed at their original times.
     pub journal: Option<PathBuf>,
-    /// The version of the format.
+    /// The asciicast version.
     pub format: Asciicast,
-    /// Where it goes; `None` is standard output.
+    /// The output file; `None` is standard output.
     pub output: Option<PathBuf>,
 }
 
@@ -84,7 +84,7 @@ pub struct Options {
     pub is_auto: bool,
     /// Never lower the frame rate of a GIF to limit its size.
     pub keeps_fps: bool,
-    /// Play this attempt on call.
+    /// The rehearsal attempt to replay, in operator mode.
     pub(crate) attempt: Option<attempt::Attempt>,
 }
 
@@ -211,7 +211,7 @@ fn each_frame(
     Some(())
 }
 
-/// A moment of the run.
+/// The simulated time `span` after the start of the run.
 fn moment(span: SimSpan) -> SimTime {
     SimTime::ZERO + span
 }

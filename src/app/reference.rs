@@ -1,4 +1,5 @@
-//! Checks the reference pages that are generated from crate-private registries.
+//! Tests that the generated reference pages of metrics, events and warnings in `docs/reference` are
+//! current.
 
 use std::fs;
 use std::path::Path;

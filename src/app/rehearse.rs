@@ -1,4 +1,5 @@
-//! Scripted headless rehearsals.
+//! `kdrill rehearse`: opens an incident, plays a script against it without the dashboard, and
+//! writes the debrief.
 
 pub mod attempts;
 mod compat;
@@ -33,18 +34,18 @@ use own_cluster::OwnClusterOptions;
 pub use compat::{load_rehearsal, open_rehearsal, publish, run, run_in, run_with};
 pub(crate) use setting::{Arranged, Detail, Setting};
 
-/// What to rehearse, and where its debrief goes.
+/// The incident to rehearse, and the destination of its debrief.
 #[derive(Clone, Debug)]
 pub struct Request {
-    /// Which scenario.
+    /// The incident's scenario.
     pub source: Source,
-    /// For all random streams, and for the numbers that it varies.
+    /// The seed for all random streams, and for the values that the incident varies.
     pub seed: Option<u64>,
-    /// Commands; without a file nothing is done.
+    /// The script of commands; without one, no action is taken.
     pub script: Option<PathBuf>,
-    /// Where the debrief goes as Markdown.
+    /// The file for the debrief in Markdown.
     pub debrief: Option<PathBuf>,
-    /// What is printed.
+    /// The format of the printed debrief.
     pub format: Format,
 }
 
@@ -61,13 +62,13 @@ pub(crate) struct Options {
 }
 
 impl Options {
-    /// The values of `--set`, after those that the monitor options stand for.
+    /// The `--set` overrides, preceded by those equivalent to the monitor options.
     pub(crate) fn overrides(&self) -> Vec<String> {
         [self.monitor.overrides(), self.own.overrides()].concat()
     }
 }
 
-/// What a debrief is printed as.
+/// The format of a printed debrief.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Format {
     /// Markdown.
@@ -76,12 +77,12 @@ pub enum Format {
     Json,
 }
 
-/// A line of a script that cannot be typed.
+/// A script line whose command is invalid.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Untypable {
-    /// Its number, from 1.
+    /// The line number, from 1.
     pub line: usize,
-    /// What is wrong with it.
+    /// The error message.
     pub text: String,
 }
 
@@ -221,7 +222,7 @@ fn print(text: &str, markdown: &str, file: Option<Destination>) -> Exit {
     }
 }
 
-/// Loads a scenario that can be won or lost, with values of `--set`. The error is what to print.
+/// Loads a scenario that can be won or lost, with `--set` overrides. The error is ready to print.
 pub fn open_rehearsal_with(
     source: &Source,
     seed: Option<u64>,
@@ -255,7 +256,7 @@ fn read_script(path: &Path) -> Result<(Vec<ScriptLine>, Option<ResultNote>), Str
     Ok((lines, ResultNote::find(&text)))
 }
 
-/// What the process answers with.
+/// The exit code for a verdict.
 pub const fn exit_of(verdict: Verdict) -> Exit {
     match verdict {
         Verdict::Won { .. } => Exit::Held,

@@ -1,4 +1,5 @@
-//! `kdrill runbook`, which plays a Markdown runbook against an incident, and `rehearse --runbook`.
+//! `kdrill runbook`, which plays a Markdown runbook's commands against an incident, and `kdrill
+//! rehearse --runbook`, which shows it as a checklist.
 
 mod play;
 mod render;
@@ -21,9 +22,9 @@ use crate::sim::time::SimSpan;
 use crate::text::strings::escaped;
 use crate::tui::Checklist;
 
-/// The run is extended by this much, beside the pauses, for the runbook's own waits.
+/// Time added to the run for the runbook's own waits, in addition to the pauses.
 const WAITS: SimSpan = SimSpan::from_seconds(1_800);
-/// The most lines that are named for looking like commands.
+/// The maximum number of warnings about lines that look like commands outside a code block.
 const WARNINGS_MAX: usize = 100;
 
 /// Options of `kdrill runbook`.

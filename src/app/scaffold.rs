@@ -1,4 +1,5 @@
-//! `kdrill new`: a commented scenario, from a template or from a team's own files.
+//! `kdrill new`: generates a commented scenario file, from a template or from a team's client
+//! configurations and cluster description.
 //!
 //! The scenario is loaded before it is written, and every value that no input gave is marked.
 
@@ -171,7 +172,7 @@ impl Writer {
         self.set(&format!("config.{key}"), quoted(value));
     }
 
-    /// Says it both in the file and on standard error.
+    /// Writes a note both as a comment in the file and to standard error.
     fn note(&mut self, note: &str) {
         let note = format!("note: {}", escaped(note));
         print_error(&note);
@@ -179,7 +180,7 @@ impl Writer {
     }
 }
 
-/// A string as TOML writes it.
+/// `text` as a TOML string.
 fn quoted(text: &str) -> String {
     toml::Value::from(text).to_string()
 }

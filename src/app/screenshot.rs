@@ -1,4 +1,5 @@
-//! `kdrill shot`: writes one dashboard frame atomically.
+//! `kdrill shot`: runs a scenario to a given time, and writes one dashboard frame atomically as
+//! text, ANSI or SVG.
 //!
 //! The frame depends only on the scenario, time, size and appearance options, never on the terminal
 //! or environment.
@@ -34,35 +35,35 @@ use crate::tui::style::text::{self, cells};
 pub use compat::{run, run_at_key};
 pub use palette::Background;
 
-/// What a still is written as.
+/// The format of a screenshot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StillFormat {
-    /// Characters only.
+    /// Plain text.
     Text,
-    /// Characters with the escape sequences of a terminal.
+    /// Text with ANSI escape sequences.
     Ansi,
-    /// A picture that looks the same whatever fonts there are: lines, bars and dots are drawn.
+    /// An SVG image. Lines, bars and dots are drawn as paths, so they do not depend on fonts.
     Svg(Background),
 }
 
-/// Which frame, and where it goes.
+/// The frame to capture, and its destination.
 #[derive(Clone, Debug)]
 pub struct Request {
-    /// A file, or the name of a scenario of the library.
+    /// A scenario file or library name.
     pub scenario: PathBuf,
-    /// Seed and changed values.
+    /// The seed and `--set` overrides.
     pub overrides: Overrides,
-    /// The moment; the end of the run where none is given.
+    /// The simulated time; the end of the run by default.
     pub at: Option<SimSpan>,
-    /// Columns and lines.
+    /// The terminal size in columns and rows.
     pub size: (u16, u16),
-    /// The pane that takes the whole screen; all of them where none is named.
+    /// The pane to expand to the whole screen; `None` shows all panes.
     pub pane: Option<Pane>,
-    /// Looks.
+    /// The dashboard's appearance settings.
     pub settings: Settings,
-    /// What it is written as.
+    /// The output format.
     pub format: StillFormat,
-    /// Where it goes; `None` is standard output.
+    /// The output file; `None` is standard output.
     pub output: Option<PathBuf>,
 }
 
@@ -137,7 +138,7 @@ fn go_to_key(run: &mut Run, interrupted: &AtomicBool) -> Result<(), &'static str
 }
 
 fn start(scenario: Loaded, request: &Request) -> Run {
-    // Only a rehearsal's debrief looks back.
+    // Only a rehearsal's debrief needs snapshots of the past.
     let memory = match scenario.plan {
         Some(_) => Memory::Snapshots,
         None => Memory::ForwardsOnly,
@@ -170,12 +171,11 @@ fn lay_out(run: &mut Run, request: &Request) -> Rect {
     area
 }
 
-/// One frame, and what it shows.
+/// A captured dashboard frame.
 #[derive(Debug)]
 pub struct Still {
-    /// The cells.
     buffer: Buffer,
-    /// What it shows, for those who cannot see it.
+    /// A description for screen readers.
     title: String,
 }
 
@@ -189,7 +189,7 @@ impl Still {
         Self { buffer, title }
     }
 
-    /// The frame as it is written.
+    /// Renders the frame in `format`.
     pub fn render(&self, format: StillFormat) -> String {
         match format {
             StillFormat::Text => text::of_buffer(&self.buffer),

@@ -1,4 +1,5 @@
-//! `kdrill serve`: real clients in a scenario, and the report of such a run.
+//! `kdrill serve`: lets real Kafka clients connect to a scenario's simulated cluster, and reports
+//! on a headless run with them.
 
 mod application;
 mod checks;
@@ -27,7 +28,7 @@ use crate::wire::{Listen, Server};
 
 use application::{Application, Termination};
 
-/// Real time between two looks at the command and at signals.
+/// Real time between two checks of the command's status and of signals.
 const STEP: Duration = Duration::from_millis(20);
 
 #[derive(Clone, Debug, Args)]
@@ -131,7 +132,7 @@ impl Headless<'_> {
         }
         let bootstrap = server.bootstrap();
         print_error(&format!("serving Kafka at {bootstrap}"));
-        // A report that a program reads has standard output to itself.
+        // A machine-readable report must not share standard output with the command.
         let keeps_stdout = self.output.is_some() || self.format == Format::Text;
         let application = application::command(self.command, &bootstrap, keeps_stdout)
             .map(|it| Application::start(it, cfg!(unix) && session.live().control_real_process()));

@@ -1,4 +1,5 @@
-//! The swarm: checks invariants on random clusters, clients, loads and faults.
+//! `kdrill swarm`: randomized testing of the simulator, which checks Kafka's invariants on random
+//! clusters, clients, loads and faults.
 //!
 //! A seed generates a [`Plan`], which is a scenario file. The file is loaded, run in random slices,
 //! and checked against the logs and the producers' delivery results. A plan that violates an

@@ -108,12 +108,12 @@ pub enum SweepFormat {
     Svg,
 }
 
-/// Where a report goes, opened before the runs so that a mistake costs none.
+/// The report's destination. It is opened before the runs, so that a bad path wastes none.
 struct Output<'a> {
     destination: Destination,
     format: SweepFormat,
     settings: &'a Settings,
-    /// Whether the report shows its warnings to whoever runs the command.
+    /// Whether the user sees the warnings in the report itself.
     shows_warnings: bool,
 }
 

@@ -1,4 +1,5 @@
-//! The released command tree, which lacks the newer subcommands and options.
+//! The clap command tree of the first release, kept for library users. It lacks the newer
+//! subcommands and options, and the program itself does not use it.
 
 use std::path::PathBuf;
 

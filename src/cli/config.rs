@@ -1,4 +1,4 @@
-//! `kdrill config`.
+//! `kdrill config`: creates, locates, validates and describes the dashboard's configuration file.
 
 use std::path::PathBuf;
 

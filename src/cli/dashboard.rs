@@ -1,4 +1,4 @@
-//! Starts the dashboard or plain front end.
+//! Starts the interactive front end for a subcommand: the dashboard, or the line-based plain mode.
 
 use std::io::{self, IsTerminal};
 use std::net::SocketAddr;
@@ -18,7 +18,7 @@ use crate::tui::state::pace::Speed;
 use crate::tui::{self, Checklist, Launch, Outcome, Start, frontend::plain};
 use crate::wire::Server;
 
-/// What only some subcommands give the front end.
+/// Optional inputs of the front end, which only some subcommands provide.
 #[derive(Default)]
 pub(super) struct Extras {
     pub(super) exporter: Option<Exporter>,
@@ -103,7 +103,8 @@ pub(super) fn show(start: Start, screen: &ScreenArgs, extras: Extras) -> Result<
     Ok(outcome)
 }
 
-/// The terminal's own line editing is what screen readers know; reading it blocks.
+/// Reads input lines on a thread, because reading blocks. It leaves line editing to the terminal,
+/// which screen readers support.
 fn typed_lines() -> Receiver<String> {
     let (sender, lines) = sync_channel(0);
     std::thread::spawn(move || {

@@ -1,4 +1,5 @@
-//! `kdrill diff`: in the dashboard, or as a report.
+//! The arguments of `kdrill diff`, which compares two runs side by side in the dashboard or in a
+//! report.
 
 use std::path::PathBuf;
 use std::process::ExitCode;

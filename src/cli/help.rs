@@ -1,4 +1,4 @@
-//! The top-level help, with the subcommands grouped by task. clap can show only one group.
+//! The text of `kdrill --help`, with the subcommands grouped by task. clap can show only one group.
 
 use clap::Command;
 

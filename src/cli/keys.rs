@@ -1,4 +1,5 @@
-//! `kdrill keys`.
+//! The arguments of `kdrill keys`, which maps record keys to partitions, and their conversion to a
+//! request.
 
 use std::path::PathBuf;
 
@@ -60,7 +61,7 @@ pub struct KeysArgs {
     pub output: Option<PathBuf>,
 }
 
-/// A byte between key and count; none when lines have no count.
+/// The byte between a key and its count; `None` if lines have no count.
 type Separator = Option<u8>;
 
 /// How a key becomes bytes.
@@ -94,9 +95,9 @@ pub enum KeysFormat {
 /// How many keys to list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ListedKeys {
-    /// At most so many.
+    /// At most this many.
     First(u64),
-    /// Every one.
+    /// All keys.
     All,
 }
 

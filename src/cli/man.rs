@@ -1,4 +1,5 @@
-//! Shell completions and man pages, generated from the clap definition.
+//! `kdrill completions` and `kdrill man`: shell completions and man pages, generated from the clap
+//! definition.
 
 use std::io;
 use std::path::Path;

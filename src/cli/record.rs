@@ -1,4 +1,5 @@
-//! `kdrill record`.
+//! The arguments of `kdrill record`, which renders a run as an asciicast or GIF, and their
+//! conversion to a request.
 
 use std::path::PathBuf;
 
@@ -163,7 +164,7 @@ pub enum AsciicastName {
     V3,
 }
 
-/// A factor above 0, and not without bound.
+/// Parses a recording speed: above 0 and at most 64.
 fn speed(text: &str) -> Result<f64, &'static str> {
     let factor = super::speed(text)?;
     if factor <= 64.0 {

@@ -19,7 +19,7 @@ use crate::scenario::{Source, select};
 use crate::session::Trials;
 use crate::tui::{Checklist, Start};
 
-/// Seeds that are drawn are small enough to be typed again.
+/// The bound of random seeds, which keeps them short enough to retype.
 const DRAWN_SEEDS: u64 = 1_000_000;
 const DRAWN_VARIANTS: u64 = 9_999;
 
@@ -102,7 +102,7 @@ impl Rehearse {
             && matches!(named, None | Some(Source::Embedded(_)));
         let drawn = || picks_variant.then(|| 1 + fresh_seed() % DRAWN_VARIANTS);
         let variant = own.variant.or_else(drawn).unwrap_or(0);
-        // What is picked without a name is drawn anew each time.
+        // Without a name or variant, each invocation gets a new random seed.
         let is_drawn = named.is_none() && variant == 0;
         let seed = args.seed.or_else(|| is_drawn.then(fresh_seed));
         let mut setting = Setting {
@@ -147,7 +147,7 @@ impl Rehearse {
         }
         let earlier = attempts::file().map(|file| attempts::read(&file));
         let last = earlier.as_ref().and_then(|all| all.last());
-        // With a seed or variant of one's own the same incident comes again.
+        // An explicit seed or variant must select the same incident again.
         let is_chosen = self.args.seed.is_some() || self.options.own.variant > Some(0);
         let last = last.filter(|_| !is_chosen).map(|it| it.scenario.as_str());
         let name = picker::pick_for(setting.variant, draw, level, last);
@@ -156,7 +156,7 @@ impl Rehearse {
         Ok((name, arranged))
     }
 
-    /// `arguments` select the same incident again.
+    /// Plays the rehearsal in the dashboard. `arguments` select the same incident again.
     fn on_screen(
         &self,
         request: &Request,
@@ -205,7 +205,7 @@ fn replay_command(arguments: &str) -> String {
     format!("kdrill rehearse {arguments}")
 }
 
-/// A seed that nobody has seen.
+/// A random seed, taken from the system clock.
 #[expect(
     clippy::disallowed_methods,
     reason = "a person wants another incident each time; the run is a function of this seed"
@@ -222,7 +222,7 @@ fn named_incident(wanted: &PathBuf) -> Result<Source, String> {
     found.map_err(|nothing| nothing.to_string())
 }
 
-/// Compares with the last attempt, and remembers this one.
+/// Prints a comparison with the previous attempt, and stores this one.
 fn remember(debrief: &Debrief) {
     let attempt = Attempt::of(debrief);
     let Some(file) = attempts::file() else {

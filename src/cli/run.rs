@@ -1,4 +1,5 @@
-//! `kdrill run`, which is also the default: in the dashboard, or headless.
+//! The arguments of `kdrill run`, which is also the default subcommand, and the choice between the
+//! dashboard and a headless run.
 
 use std::path::PathBuf;
 use std::process::ExitCode;

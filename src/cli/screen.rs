@@ -1,4 +1,5 @@
-//! Dashboard and appearance options, and the settings that result from them.
+//! The command-line options for the dashboard and its appearance, and their merging with the
+//! configuration file.
 
 use std::path::PathBuf;
 
@@ -86,7 +87,7 @@ impl LooksArgs {
         self.layered(Settings::default(), None)
     }
 
-    /// A file over the defaults, and flags over that.
+    /// Applies the configuration file to the defaults, and then the flags.
     fn layered(&self, defaults: Settings, own: Option<PathBuf>) -> Result<Settings, Exit> {
         let mut settings = match self.config.clone().or(own) {
             Some(path) => file::load(&path, defaults).map_err(refuse)?,

@@ -1,4 +1,5 @@
-//! `kdrill serve`: in the dashboard, or headless.
+//! The arguments of `kdrill serve`, which lets real Kafka clients connect to a scenario, in the
+//! dashboard or headless.
 
 use std::ffi::OsString;
 use std::net::SocketAddr;

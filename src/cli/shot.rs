@@ -1,4 +1,5 @@
-//! `kdrill shot`.
+//! The arguments of `kdrill shot`, which saves a dashboard screenshot, and their conversion to a
+//! request.
 
 use std::path::PathBuf;
 
@@ -13,7 +14,7 @@ use crate::scenario::Overrides;
 use crate::sim::time::SimSpan;
 use crate::tui::state::pane::Pane;
 
-/// Columns and lines of a still at most.
+/// The maximum number of columns or rows in a screenshot.
 const CELLS_MAX: u16 = 1_000;
 
 /// Options of `kdrill shot`.
@@ -61,7 +62,7 @@ pub struct ShotArgs {
 }
 
 impl ShotArgs {
-    /// What to write: what was asked for, or what the file's name ends in.
+    /// The output format: `--format`, or else the output file's extension, or else text.
     pub fn format(&self) -> StillFormatName {
         let ending = self.output.as_deref().and_then(|path| path.extension());
         let named = ending
@@ -153,7 +154,7 @@ fn accept_logs(pane: clap::Arg) -> clap::Arg {
     pane.value_parser(parser.map(|name| Pane::from_str(&name, false).unwrap_or(Pane::Events)))
 }
 
-/// `120x36`.
+/// Parses a terminal size such as `120x36`.
 pub(super) fn size(text: &str) -> Result<(u16, u16), String> {
     let expected = || format!("expected columns x rows, such as 120x36, up to {CELLS_MAX} each");
     let (columns, lines) = text.split_once(['x', 'X', '×']).ok_or_else(expected)?;

@@ -1,4 +1,5 @@
-//! `kdrill swarm`.
+//! The arguments and help text of `kdrill swarm`, which checks the simulator's invariants on random
+//! scenarios.
 
 use std::path::PathBuf;
 

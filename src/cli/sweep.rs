@@ -1,4 +1,5 @@
-//! `kdrill sweep` and `kdrill merge`.
+//! The arguments and help texts of `kdrill sweep`, which runs a grid of settings, and of `kdrill
+//! merge`, which combines its shards.
 
 use clap::Args;
 

@@ -1,4 +1,5 @@
-//! The subcommands, and the entry function of each.
+//! The list of `kdrill` subcommands in the order of `--help`, and the dispatch to each one's entry
+//! function.
 
 use std::path::PathBuf;
 use std::process::ExitCode;

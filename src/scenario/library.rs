@@ -1,4 +1,5 @@
-//! The scenarios inside the binary: the folder `scenarios/`, by category.
+//! The built-in scenario library: the files of `scenarios/`, embedded in the binary, with a folder
+//! per category.
 //!
 //! Invariant: a name is a file's stem, and no two files share one (a test checks it).
 
@@ -27,18 +28,18 @@ pub(crate) const PATH: [(&str, &str); 5] = [
     ("tour", "All four"),
 ];
 
-/// One scenario of the library, as a picker shows it.
+/// The summary of a library scenario that `kdrill list` and the picker show.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Entry {
-    /// Its name: the file's stem.
+    /// The scenario's name, which is its file's stem.
     pub name: String,
-    /// The folder it lies in.
+    /// The folder that contains the file.
     pub category: String,
     /// `[scenario] title`.
     pub title: String,
-    /// The question that it answers: its file's leading comment.
+    /// The question that the scenario answers: its file's leading comment.
     pub question: String,
-    /// How much Kafka it takes to follow.
+    /// The Kafka knowledge needed to follow the scenario.
     pub level: Option<Level>,
     /// How long a run takes in simulated time.
     pub duration: SimSpan,
@@ -84,9 +85,9 @@ pub fn find(name: &str) -> Result<&'static str, NoSuchScenario> {
 /// A name that the library does not have.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NoSuchScenario {
-    /// What was asked for.
+    /// The requested name.
     pub name: String,
-    /// The nearest name there is.
+    /// The most similar existing name.
     pub nearest: Option<String>,
 }
 

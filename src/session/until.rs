@@ -1,4 +1,4 @@
-//! The one loop that lets time pass until a condition holds. It can be interrupted.
+//! The interruptible loops that advance a session: until a condition holds, or to a given time.
 
 use super::Session;
 use crate::os::interrupt::{self, Interrupted, Status};

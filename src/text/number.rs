@@ -1,4 +1,4 @@
-//! Formats bytes, counts, rates and times.
+//! Formats byte sizes, counts, rates and times for the dashboard and reports.
 
 use crate::sim::time::{SimSpan, SimTime};
 
@@ -9,7 +9,7 @@ pub fn bytes(count: u64) -> String {
     bytes_f64(count as f64)
 }
 
-/// As [`bytes`], for computed figures.
+/// Like [`bytes`], for computed values.
 pub fn bytes_f64(count: f64) -> String {
     let units = ["B", "KiB", "MiB", "GiB", "TiB"];
     let mut value = count.max(0.0);
@@ -27,7 +27,7 @@ pub fn byte_rate(per_second: f64) -> String {
     format!("{}/s", bytes_f64(per_second))
 }
 
-/// A count in full with thousands set apart: `30,720`.
+/// A count with thousands separators: `30,720`.
 pub fn count(value: u64) -> String {
     let digits = value.to_string();
     let mut out = String::with_capacity(digits.len() + digits.len() / 3);
@@ -40,7 +40,7 @@ pub fn count(value: u64) -> String {
     out
 }
 
-/// [`count`] for a figure that may be negative, rounded: `-30,720`.
+/// [`count`] for a value that may be negative, rounded: `-30,720`.
 pub(crate) fn signed_count(value: f64) -> String {
     let sign = if value.round() < 0.0 { "-" } else { "" };
     format!("{sign}{}", count(value.round().abs() as u64))
@@ -69,13 +69,13 @@ pub fn rate(per_second: f64) -> String {
     }
 }
 
-/// A dimensionless figure: `0.40`.
+/// A dimensionless value: `0.40`.
 pub fn ratio(value: f64) -> String {
     // Rounding noise must not read as a negative share.
     format!("{:.2}", if value.abs() < 0.005 { 0.0 } else { value })
 }
 
-/// A share of one: `40.2%`.
+/// A fraction of 1 as a percentage: `40.2%`.
 pub fn percent(share: f64) -> String {
     let digits = if share.abs() < 0.001 && share != 0.0 {
         2
@@ -122,8 +122,7 @@ pub(crate) fn time_of_day(epoch_ms: i64) -> String {
     format!("{hours:02}:{minutes:02}:{:02}", seconds % 60)
 }
 
-/// A timestamp on an axis or in a list of events, as short as it is exact enough: `60s`, `7.7s`,
-/// `2m`.
+/// A simulated time for an axis or an event list, in its shortest exact form: `60s`, `7.7s`, `12m`.
 pub fn moment(at: SimTime) -> String {
     let millis = at.as_millis();
     let (seconds, rest) = (millis / 1000, millis % 1000);

@@ -1,4 +1,5 @@
-//! Constant regular expressions, word lists, wildcards, and the cost of a user's expression.
+//! Text matching helpers: constant regular expressions, word lists, `*` wildcards, and cost
+//! estimates for a user's expression.
 
 pub(crate) mod cost;
 
@@ -40,7 +41,7 @@ pub(crate) fn contains(pattern: &str, text: &str) -> bool {
     skip(pattern.split('*'), text).is_some()
 }
 
-/// What follows the pieces, if `text` has them in order.
+/// The rest of `text` after the pieces, if it contains them in order.
 fn skip<'p, 't>(mut pieces: impl Iterator<Item = &'p str>, text: &'t str) -> Option<&'t str> {
     pieces.try_fold(text, |rest, piece| Some(rest.split_once(piece)?.1))
 }

@@ -1,6 +1,7 @@
-//! Terminal escaping, lists and spelling suggestions.
+//! String helpers for user-facing output: escaping for terminals, JSON and CSV, lists of names, and
+//! "did you mean" suggestions.
 
-/// The text with everything a terminal might obey, or hide, written as an escape.
+/// `text` with its control and invisible characters escaped, so that it is safe for a terminal.
 pub fn escaped(text: &str) -> String {
     let mut shown = String::with_capacity(text.len());
     for c in text.chars() {
@@ -13,7 +14,7 @@ pub fn escaped(text: &str) -> String {
     shown
 }
 
-/// JSON with everything escaped that a terminal might obey; it still reads as the same.
+/// JSON with its control and invisible characters as `\u` escapes; it parses to the same value.
 pub(crate) fn escaped_json(json: &str) -> String {
     let mut text = String::with_capacity(json.len());
     for c in json.chars() {
@@ -37,7 +38,7 @@ pub fn is_harmless(c: char) -> bool {
     !c.is_control() && !invisible
 }
 
-/// The known word that a mistyped one was most likely meant to be.
+/// The known word that `written` is most likely a misspelling of, if one is close enough.
 pub fn nearest<'a>(written: &str, known: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
     nearest_of(written, &mut known.into_iter())
 }
@@ -67,12 +68,12 @@ fn nearest_of<'a>(written: &str, known: &mut dyn Iterator<Item = &'a str>) -> Op
         .filter(|word| *word != written)
 }
 
-/// Appends formatted text; a `String` never fails to take it.
+/// Appends formatted text, which cannot fail for a `String`.
 pub(crate) fn append(text: &mut String, arguments: std::fmt::Arguments<'_>) {
     let _ = std::fmt::Write::write_fmt(text, arguments);
 }
 
-/// Names in a row: `a, b or c`.
+/// Joins names with commas, and `last` before the final one: `a, b or c`.
 pub fn listed(names: &[&str], last: &str) -> String {
     match names {
         [] => String::new(),
@@ -81,7 +82,7 @@ pub fn listed(names: &[&str], last: &str) -> String {
     }
 }
 
-/// Text for a CSV cell. What a spreadsheet would run as a formula gets a leading apostrophe.
+/// Text for a CSV cell. Text that a spreadsheet would run as a formula gets a leading apostrophe.
 pub(crate) fn csv_cell(text: &str) -> String {
     let is_formula =
         text.trim_start().starts_with(['=', '+', '-', '@']) && text.parse::<f64>().is_err();

@@ -1,4 +1,5 @@
-//! Accepts the indentation that `PyYAML` and `libyaml` accept, but the YAML specification does not.
+//! Repairs the indentation of imported YAML that `PyYAML` and `libyaml` accept, but the YAML
+//! specification does not.
 
 use std::borrow::Cow;
 
@@ -22,7 +23,7 @@ pub(crate) fn reindented(text: &str) -> Cow<'_, str> {
 
 /// `None` if it takes too many spaces.
 fn padded(text: &str) -> Option<String> {
-    // What precedes the value on a line: indentation, dashes, a key, and an anchor or a tag.
+    // The part of a line before its value: indentation, dashes, a key, and an anchor or a tag.
     let head = pattern!(
         r#"(?x) ^ \x20* (?: (?<dash> [-?:] ) (?: \s+ | $ ) )*
         (?<key> (?: [&!]\S* \x20+ )*

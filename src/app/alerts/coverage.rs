@@ -1,4 +1,5 @@
-//! What the runs of `kdrill alerts` amount to. This is also the JSON report.
+//! The result of `kdrill alerts`: which incidents each Prometheus rule caught, and which rules fire
+//! on a healthy run. It is also the JSON report.
 
 use serde::Serialize;
 
@@ -20,7 +21,8 @@ pub(super) struct Coverage {
     pub(super) incidents: Vec<Incident>,
     /// The names of the incidents that no rule caught.
     pub(super) missed: Vec<String>,
-    /// The names of those that a rule might have caught, if kdrill could evaluate it in full.
+    /// The names of the incidents that a rule might have caught, if kdrill could evaluate it in
+    /// full.
     pub(super) undecided: Vec<String>,
     /// Metric names that were read under another spelling, and averages over too short a history.
     pub(super) notes: Vec<String>,
@@ -34,13 +36,13 @@ pub(super) struct Incident {
     pub(super) title: String,
     pub(super) fault_seconds: f64,
     pub(super) simulated_seconds: f64,
-    /// By the end of the run.
+    /// Records that had failed by the end of the run.
     pub(super) records_failed: u64,
     /// The first firing of each rule, earliest first.
     pub(super) alerts: Vec<Page>,
     /// Rules that were still pending at the end, and had not fired.
     pub(super) pending: SortedSet<String>,
-    /// If no rule caught it: the rules that might have, each with the reason.
+    /// If no rule caught the incident: the rules that might have, each with the reason.
     pub(super) undecided: Vec<String>,
 }
 
@@ -58,17 +60,17 @@ pub(super) struct Page {
 pub(super) struct RuleResult {
     pub(super) name: String,
     pub(super) is_evaluated: bool,
-    /// Why it is not evaluated, fails, or finds no series or too few samples.
+    /// Why the rule is not evaluated, fails, or finds no series or too few samples.
     pub(super) problem: Option<String>,
-    /// It reads a series that nothing exports or records.
+    /// Whether the rule reads a series that nothing exports or records.
     #[serde(skip)]
     pub(super) lacks_series: bool,
     pub(super) caught: Vec<String>,
-    /// The scenarios in whose healthy run it fires.
+    /// The scenarios in whose healthy run the rule fires.
     pub(super) fires_when_healthy: Vec<String>,
     /// Why the runs do not show whether this alert is quiet without a fault.
     pub(super) undecided: Option<String>,
-    /// It fired in a healthy run, but possibly for lack of a series or of history.
+    /// Whether the rule fired in a healthy run, but possibly for lack of a series or of history.
     #[serde(skip)]
     may_be_noisy: bool,
 }
@@ -167,7 +169,7 @@ fn early_averages(run: &Outcome) -> impl Iterator<Item = String> {
     })
 }
 
-/// Why a rule's firing shows nothing about the run.
+/// Why a rule's firing is not evidence in this run, if it is not.
 fn firing_doubt(run: &Outcome, id: RuleId) -> Option<String> {
     let doubt = run.doubts[&id].firing.as_ref()?;
     Some(format!("may fire only because {doubt}"))
@@ -191,7 +193,7 @@ fn might_have_paged<'a>(run: &'a Outcome, rules: &SortedMap<Key<'a>, RuleResult>
     skipped.chain(doubted).collect()
 }
 
-/// `None` for a scenario's own `[[alert]]`, which is not under test.
+/// Identifies a rule across runs; `None` for a scenario's own `[[alert]]`, which is not under test.
 fn key(run: &Outcome, id: RuleId) -> Option<Key<'_>> {
     let setup = run.monitor.setup();
     let name = setup.rule(id).name.as_str();

@@ -1,4 +1,5 @@
-//! One run of `kdrill alerts`: an incident, or the same scenario without its faults.
+//! One simulation run of `kdrill alerts`, with the Prometheus rules evaluated: an incident, or the
+//! same scenario without its faults as a healthy baseline.
 
 use crate::app::EVENTS_PER_SLICE;
 use crate::command::units::show_duration;
@@ -15,10 +16,10 @@ const ONSET: SimSpan = SimSpan::from_seconds(120);
 
 pub(super) struct Drill {
     scenario: Loaded,
-    /// `None` in a healthy run.
+    /// The time of the first fault; `None` in a healthy run.
     fault: Option<SimTime>,
-    /// The run lasts until then, and on while an alert is pending that can fire by `latest`.
-    /// A healthy run also goes on while an alert fires whose range is not yet full.
+    /// The earliest end of the run. The run is extended while a pending alert can fire by `latest`.
+    /// A healthy run is also extended while an alert fires whose range is not yet full.
     pub(super) end: SimTime,
     latest: SimTime,
 }
@@ -30,7 +31,7 @@ pub(super) struct Outcome {
     pub(super) end: SimTime,
     pub(super) ledger: Tally,
     pub(super) monitor: Monitor,
-    /// For every evaluated rule.
+    /// For every evaluated rule, the reasons to distrust its firing or its silence.
     pub(super) doubts: SortedMap<RuleId, Doubt>,
 }
 
@@ -65,7 +66,8 @@ impl Drill {
             .collect()
     }
 
-    /// `continues` hears of the progress; if it returns false, so does this `None`.
+    /// Runs the drill, and passes each gain in simulated time to `continues`. Returns `None` as
+    /// soon as that returns false.
     pub(super) fn run(&self, continues: &mut dyn FnMut(SimSpan) -> bool) -> Option<Outcome> {
         let mut session = Session::open(self.scenario.clone(), Memory::ForwardsOnly);
         let mut end = self.end;
@@ -131,7 +133,7 @@ fn is_firing(monitor: &Monitor, rule: RuleId) -> bool {
     monitor.active(rule).is_some_and(|it| it.is_firing)
 }
 
-/// When a run is as long as the rule's longest range.
+/// The time at which the run has enough history for the rule's longest range.
 fn filled_at(rule: &Rule) -> SimTime {
     let range_ms = rule.query.as_ref().map_or(0, |it| it.spans().range_ms);
     SimTime::ZERO + SimSpan::from_millis(range_ms as u64)

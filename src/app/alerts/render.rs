@@ -1,4 +1,4 @@
-//! The alert coverage report as text and as JUnit XML.
+//! Renders the coverage report of `kdrill alerts` as text and as JUnit XML.
 
 use quick_junit::{NonSuccessKind, TestCaseStatus, TestSuite};
 
@@ -176,7 +176,7 @@ fn noise(rule: &RuleResult, coverage: &Coverage) -> String {
     }
 }
 
-/// As Prometheus writes durations.
+/// Formats a duration as Prometheus does, such as `2m30s`.
 fn minutes(seconds: f64) -> String {
     match (seconds.round() as u64 / 60, seconds.round() as u64 % 60) {
         (0, seconds) => format!("{seconds}s"),
@@ -202,7 +202,7 @@ fn section(text: &mut String, heading: &str, items: &[String]) {
     }
 }
 
-/// Wraps, and indents what continues an indented line further.
+/// Appends wrapped text. Continuation lines get twice the indentation.
 fn line(text: &mut String, indent: usize, words: &str) {
     for (index, line) in wrap::lines(&escaped(words), COLUMNS - 2 * indent)
         .iter()

@@ -1,4 +1,5 @@
-//! The results file: JSON lines, a header and then one line per finished run.
+//! The results file of `kdrill sweep` and `kdrill swarm`, which lets them resume and be merged:
+//! JSON lines, with a header and then one line per finished run.
 //!
 //! Invariants: one process appends at a time; a line is written with one call, so a kill can tear
 //! only the last one; nothing but such a torn line is ever removed, and only from a file whose
@@ -19,7 +20,7 @@ use crate::os::{Exit, input};
 use crate::text::strings::escaped;
 
 const LINE_BYTES_MAX: u64 = 8 << 20;
-/// The characters of a plan's value that a message shows.
+/// The maximum number of characters of a plan's value in an error message.
 const SHOWN_CHARS_MAX: usize = 200;
 
 /// The command that wrote a results file.
@@ -31,7 +32,7 @@ pub(crate) enum Kind {
     Swarm,
 }
 
-/// The first line.
+/// The first line of a results file.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Header {
     pub(crate) kdrill: Kind,
@@ -74,7 +75,7 @@ impl Header {
         })
     }
 
-    /// A short name for these runs.
+    /// A short identifier of these runs: the CRC-32 of the header line.
     pub(crate) fn checksum(&self) -> u32 {
         crc32fast::hash(line(self).as_bytes())
     }

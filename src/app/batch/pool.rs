@@ -1,4 +1,5 @@
-//! A pool of worker threads whose memory does not depend on the amount of work.
+//! The worker threads of `kdrill sweep` and `kdrill swarm`. The pool's memory does not depend on
+//! the number of runs.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError, mpsc};
@@ -6,7 +7,7 @@ use std::thread;
 
 use crate::os::progress::STACK_BYTES;
 
-/// How many runs go on at once, and what ends them early.
+/// The number of concurrent runs, and the flag that stops them early.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Pool<'a> {
     pub(crate) jobs: usize,

@@ -1,4 +1,5 @@
-//! Progress of many runs: a bar on a terminal, occasional lines otherwise.
+//! The progress display of `kdrill sweep` and `kdrill swarm`: a bar on a terminal, occasional lines
+//! otherwise.
 
 use indicatif::ProgressBar;
 use std::io::IsTerminal;
@@ -27,7 +28,7 @@ impl Progress {
         }
     }
 
-    /// Starts at the `done` runs that `file` already has, and says so.
+    /// Starts at the `done` runs that `file` already has, and prints a note about them.
     pub(crate) fn resuming(runs: u64, done: u64, file: &Path) -> Self {
         let mut progress = Self::new(runs);
         if done > 0 {

@@ -1,4 +1,5 @@
-//! `--shard I/N`: every Nth unit of work, for one task of a job scheduler.
+//! `--shard I/N` of `kdrill sweep` and `kdrill swarm`: selects every Nth unit of work, so that a
+//! job scheduler can spread the runs over machines.
 
 use std::fmt;
 use std::path::PathBuf;

@@ -1,4 +1,5 @@
-//! Released entry points that take no options.
+//! The released entry points of `kdrill list`, `show`, `metrics` and `check`, which take plain
+//! arguments instead of option structs.
 
 use std::path::{Path, PathBuf};
 

@@ -1,4 +1,4 @@
-//! Released entry points.
+//! The released entry points of `kdrill diff`, kept for library users.
 
 use super::{Exit, Options, Request, execute, open_both};
 use crate::scenario::Scenario;

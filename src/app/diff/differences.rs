@@ -1,4 +1,5 @@
-//! What differs between two reports, as a tree that holds nothing else.
+//! The comparison behind `kdrill diff`: reduces two run reports to a JSON tree of only the values
+//! that differ.
 
 use serde_json::{Map, Value, json};
 
@@ -7,9 +8,9 @@ use crate::session::pair::Parting;
 
 use super::Side;
 
-/// The version of the format.
+/// The version of the JSON format.
 const FORMAT: u32 = 1;
-/// Parts of a report that say which run it is, not what came of it, and parts that are stories.
+/// Report fields that are not compared: those that identify the run, and the event and key lists.
 const LEFT_OUT: [&str; 9] = [
     "format",
     "scenario",
@@ -22,21 +23,21 @@ const LEFT_OUT: [&str; 9] = [
     "simulated_seconds",
 ];
 
-/// Two runs and what they differ in.
+/// Two runs and their differences.
 #[derive(Clone, Debug)]
 pub struct Comparison {
-    /// One.
+    /// Run A.
     pub a: Side,
-    /// The other.
+    /// Run B.
     pub b: Side,
-    /// When and how they part; `None` where they never do.
+    /// When and how the runs diverge; `None` if they never do.
     pub parting: Option<Parting>,
-    /// Figures that differ, by their place in the report, each as `{"a": …, "b": …}`.
+    /// The values that differ, by their path in the report, each as `{"a": …, "b": …}`.
     pub figures: Value,
 }
 
 impl Comparison {
-    /// Compares two runs that were finished.
+    /// Compares two finished runs.
     pub fn new(a: Side, b: Side, parting: Option<Parting>) -> Self {
         let figures = differences(&figures_of(&a), &figures_of(&b));
         Self {
@@ -47,12 +48,12 @@ impl Comparison {
         }
     }
 
-    /// Whether it is one run.
+    /// Whether the runs are identical, according to their digests.
     pub fn is_same(&self) -> bool {
         self.a.report.digest == self.b.report.digest
     }
 
-    /// Everything, for programs: pretty JSON with sorted keys and a last line break.
+    /// The whole comparison as pretty JSON, with sorted keys and a final line break.
     pub fn json(&self) -> String {
         format!("{:#}\n", self.value())
     }
@@ -96,7 +97,7 @@ fn of_side(side: &Side) -> Value {
     })
 }
 
-/// The report's figures as a tree; lists of things with names become tables by name.
+/// The report's comparable values as a tree. Lists of named items become objects keyed by name.
 fn figures_of(side: &Side) -> Value {
     let mut value = serde_json::to_value(&side.report).unwrap_or(Value::Null);
     if let Value::Object(fields) = &mut value {
@@ -116,7 +117,7 @@ fn by_name(list: Value) -> Value {
     for mut item in items {
         let name = item.as_object_mut().and_then(|item| item.remove("name"));
         let name = name.as_ref().and_then(Value::as_str).unwrap_or("");
-        // Names need not be different: a second one gets a number.
+        // Names need not be unique: a repeated one gets a number.
         let mut key = name.to_owned();
         let mut number = 1;
         while table.contains_key(&key) {
@@ -128,7 +129,7 @@ fn by_name(list: Value) -> Value {
     Value::Object(table)
 }
 
-/// Where two trees differ, leaf by leaf; `None` where they do not.
+/// The leaves in which two trees differ; `None` if the trees are equal.
 fn differences(a: &Value, b: &Value) -> Option<Value> {
     if a == b {
         return None;
@@ -147,7 +148,7 @@ fn differences(a: &Value, b: &Value) -> Option<Value> {
     Some(Value::Object(found))
 }
 
-/// The two values of a leaf, if a difference is one.
+/// The values of A and B, if this node of the difference tree is a leaf.
 pub(super) fn leaf(value: &Value) -> Option<(&Value, &Value)> {
     let fields = value.as_object()?;
     (fields.len() == 2).then(|| Some((fields.get("a")?, fields.get("b")?)))?

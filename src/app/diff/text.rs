@@ -1,4 +1,4 @@
-//! The text diff report: 80 columns, largest differences first.
+//! Renders the report of `kdrill diff` as text: 80 columns, largest differences first.
 
 use serde_json::Value;
 
@@ -10,20 +10,20 @@ use crate::text::strings::{append, escaped};
 use super::Side;
 use super::differences::{Comparison, leaf};
 
-/// Columns of a figure's name.
+/// The width of the name column.
 const NAME: usize = 34;
-/// Columns of a value.
+/// The width of a value column.
 const VALUE: usize = 14;
-/// Columns of a line at most.
+/// The maximum line width.
 const COLUMNS: usize = 80;
-/// Metrics of one producer that are listed at most.
+/// The maximum number of metrics listed for one producer.
 const METRICS_MAX: usize = 12;
-/// Smaller changes of a metric's mean are not listed, as a share of the larger value.
+/// The smallest change in a metric's mean that is listed, as a share of the larger value.
 const CHANGE_MIN: f64 = 0.01;
-/// Partitions and other things of which there may be many, listed at most.
+/// The maximum number of rows in the other tables, such as that of partitions.
 const LINES_MAX: usize = 12;
 
-/// A figure of both runs.
+/// One value in both runs.
 struct Row {
     name: String,
     a: String,
@@ -32,7 +32,6 @@ struct Row {
     numbers: Option<(f64, f64)>,
 }
 
-/// The whole report.
 pub(super) fn render(comparison: &Comparison, changes: &[Change]) -> String {
     let mut text = String::new();
     for (letter, side) in [("A", &comparison.a), ("B", &comparison.b)] {
@@ -129,7 +128,7 @@ fn parting(text: &mut String, comparison: &Comparison) {
     }
 }
 
-/// Expectations that came out differently, and those of one run only.
+/// Appends the expectations whose outcomes differ, and those that only one run has.
 fn expectations(text: &mut String, figures: &Value) {
     let of_both = entries(&figures["expectations"]);
     let held = |name: &str, fields: &Value| {
@@ -150,7 +149,7 @@ fn expectations(text: &mut String, figures: &Value) {
     table(text, "Expectations", rows.collect(), usize::MAX);
 }
 
-/// Warnings that only one of the runs gave.
+/// Appends the warnings that only one of the runs raised.
 fn warnings(text: &mut String, comparison: &Comparison) {
     let (of_a, of_b) = (&comparison.a.report.warnings, &comparison.b.report.warnings);
     for (letter, own, others) in [("A", of_a, of_b), ("B", of_b, of_a)] {
@@ -174,7 +173,7 @@ fn entries(value: &Value) -> impl Iterator<Item = (&str, &Value)> {
     fields.map(|(key, value)| (key.as_str(), value))
 }
 
-/// Every leaf right below a value.
+/// A row for each leaf directly below `value`.
 fn rows(value: &Value) -> Vec<Row> {
     entries(value)
         .filter_map(|(name, value)| row(name, value))
@@ -191,20 +190,19 @@ fn row(name: &str, value: &Value) -> Option<Row> {
     })
 }
 
-/// The same, under a name of the run, which stays as it is.
+/// Like [`row`], but keeps the underscores of a name that comes from the scenario.
 fn named(name: &str, value: &Value) -> Option<Row> {
     let name = name.to_owned();
     row("", value).map(|row| Row { name, ..row })
 }
 
-/// A metric whose mean changes by something worth a line.
+/// The row for a metric's mean, unless it changes by less than [`CHANGE_MIN`].
 fn mean(metric: &str, stats: &Value) -> Option<Row> {
     let is_small = |(a, b): (f64, f64)| (b - a).abs() < CHANGE_MIN * a.abs().max(b.abs());
     named(metric, &stats["mean"]).filter(|row| !row.numbers.is_some_and(is_small))
 }
 
-/// What decides the order of metrics: the change as a share of the larger value, at the precision
-/// of the table.
+/// The sort key of a row: the change as a share of the larger value, at the table's precision.
 fn weight(row: &Row) -> f64 {
     row.numbers.map_or(1.0, |(a, b)| {
         let larger = a.abs().max(b.abs());
@@ -255,7 +253,7 @@ fn shown(value: &Value) -> String {
     }
 }
 
-/// A number with as many digits as matter, whole ones in groups of three.
+/// Formats a number with fewer decimals the larger it is. Whole numbers get thousands separators.
 fn number(value: f64) -> String {
     match usize::from(decimals(value)) {
         0 => signed_count(value),

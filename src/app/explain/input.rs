@@ -1,4 +1,5 @@
-//! Decides whether the arguments are a message or files, and reads the files.
+//! The input of `kdrill explain`: decides whether the arguments are an error message or file names,
+//! and reads the files.
 
 use std::io::{self, IsTerminal, Read};
 use std::path::Path;
@@ -8,9 +9,9 @@ use crate::os::print_error;
 use crate::secrets;
 use crate::text::pattern::pattern;
 
-/// The most bytes of all files together.
+/// The maximum size of all files together.
 const BYTES_MAX: u64 = FileKind::Data.bytes_max();
-/// The start of a file that decides whether it is text.
+/// The number of leading bytes that decide whether a file is text.
 const SAMPLE_BYTES: usize = 4_096;
 
 #[derive(Default)]
@@ -21,7 +22,7 @@ pub(super) struct Input {
 }
 
 impl Input {
-    /// The error is ready to print.
+    /// Reads the message or files that the arguments give. The error is ready to print.
     pub(super) fn read(arguments: &[String]) -> Result<Self, String> {
         let is_file = |it: &String| it == "-" || Path::new(it).exists() || is_path(it);
         let mut input = Self::default();
@@ -73,7 +74,7 @@ fn is_path(argument: &str) -> bool {
     word.is_match(argument) || with_spaces.is_match(argument) && !argument.contains(": ")
 }
 
-/// The argument that is no file, in a list that starts with one.
+/// The first argument that does not exist, in a list that starts with an existing file.
 fn mistyped(arguments: &[String]) -> Option<&String> {
     let first = arguments.first()?;
     let missing = arguments.iter().find(|it| !Path::new(it).exists());

@@ -1,4 +1,4 @@
-//! An explanation as text for 80 columns.
+//! Renders the diagnoses of `kdrill explain` as text for 80 columns.
 
 use super::Explanation;
 use crate::explain::{self, Diagnosis, Revealed, Suspect};
@@ -9,7 +9,7 @@ use crate::text::wrap::wrapped;
 const COLUMNS: usize = 80;
 /// The column at which the text after a label starts.
 const MARGIN: usize = 10;
-/// The errors of a log that are explained without `--all`.
+/// The number of errors in a log that are explained without `--all`.
 const EXPLAINED_MAX: usize = 3;
 
 pub(super) fn explanation(explanation: &Explanation, is_complete: bool) -> String {

@@ -1,4 +1,4 @@
-//! Released entry points.
+//! The released entry points of headless runs, kept for library users.
 
 use std::net::SocketAddr;
 

@@ -1,4 +1,5 @@
-//! `--metric`: samples additional metrics.
+//! The `--metric` option of a headless run: resolves metric paths and patterns, and has the session
+//! sample them.
 
 use std::sync::Arc;
 

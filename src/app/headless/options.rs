@@ -1,4 +1,5 @@
-//! Command-line options for the trace, the metrics endpoint and metric names.
+//! Command-line options of `kdrill run` for the event trace, the metrics endpoint, logs and metric
+//! names.
 
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
@@ -70,7 +71,7 @@ pub struct RunOptions {
     pub(crate) replay_budget: Option<Budget>,
 }
 
-/// An address with a port; a port alone, or one of `localhost`, is on loopback.
+/// Parses a socket address. A port alone, or `localhost:PORT`, means the loopback interface.
 pub(crate) fn address(text: &str) -> Result<SocketAddr, &'static str> {
     let port = text.strip_prefix("localhost:").unwrap_or(text);
     let local = port.parse().map(|port| (Ipv4Addr::LOCALHOST, port).into());

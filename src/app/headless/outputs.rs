@@ -1,4 +1,5 @@
-//! The trace, the `/metrics` endpoint and the backfill of a headless run.
+//! The side outputs of a headless run: the event trace, log files, the `/metrics` endpoint and the
+//! OpenMetrics backfill.
 
 use std::io::BufWriter;
 use std::path::{Path, PathBuf};
@@ -17,7 +18,7 @@ use crate::session::Session;
 use crate::sim::Advance;
 use crate::sim::time::SimTime;
 
-/// Those that were asked for. Every failure is said on standard error before it is returned.
+/// The requested outputs. Every failure is printed to standard error before it is returned.
 pub(super) struct Outputs<'a> {
     exporter: Option<Exporter>,
     logs: Option<Export>,
@@ -26,7 +27,7 @@ pub(super) struct Outputs<'a> {
 }
 
 impl<'a> Outputs<'a> {
-    /// Opens them now, so that a long run does not end in a surprise.
+    /// Opens the outputs before the run, so that a bad path or address fails at once.
     pub(super) fn open(request: &'a Request) -> Result<Self, Exit> {
         let args = &request.outputs;
         let trace = match args.trace.as_deref() {
@@ -64,7 +65,7 @@ impl<'a> Outputs<'a> {
         committed.map_err(unwritten)
     }
 
-    /// [`Session::advance_to`], with all of them looking on.
+    /// [`Session::advance_to`], which also feeds every output.
     pub(super) fn advance(
         &mut self,
         session: &mut Session,
@@ -96,7 +97,7 @@ impl<'a> Outputs<'a> {
         Ok(advance)
     }
 
-    /// All runs are over: the trace appears.
+    /// Moves the trace file into place, after the last run.
     pub(super) fn commit(self) -> Result<(), Exit> {
         let Some((path, trace)) = self.trace else {
             return Ok(());
@@ -117,7 +118,7 @@ impl<'a> Outputs<'a> {
     }
 }
 
-/// Whether the trace goes to standard output, where the report then does not.
+/// Whether the trace goes to standard output, where it replaces the report.
 pub(super) fn prints_trace(args: &OutputArgs) -> bool {
     args.trace.as_deref() == Some(Path::new("-"))
 }

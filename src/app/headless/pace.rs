@@ -6,21 +6,21 @@ use std::time::{Duration, Instant};
 
 use crate::sim::time::SimTime;
 
-/// Real time between two steps of a run that keeps up.
+/// Real time between two steps of a run that is not behind.
 const STEP: Duration = Duration::from_millis(50);
 const NOTICED_SECONDS: f64 = 5.0;
 
-/// A clock that began at simulated time zero.
+/// A real-time clock that starts at simulated time zero.
 pub(super) struct Pace {
     began: Instant,
-    /// Simulated seconds in a real one.
+    /// Simulated seconds per real second.
     speed: f64,
-    /// How far the run was allowed to go.
+    /// The simulated time up to which the run may advance.
     due: SimTime,
 }
 
 impl Pace {
-    /// Begins now. An infinite `speed` never waits.
+    /// Starts the clock now. An infinite `speed` never waits.
     pub(super) fn new(speed: f64) -> Self {
         let due = if speed.is_finite() {
             SimTime::ZERO
@@ -34,18 +34,18 @@ impl Pace {
         }
     }
 
-    /// Whether the run has been slower than real time for a noticeable while, without being asked.
+    /// Whether the run has been slower than real time for a noticeable while, at a speed of 1 or
+    /// more.
     pub(super) fn is_behind(&self, reached: SimTime) -> bool {
         let elapsed = self.began.elapsed().as_secs_f64();
         self.speed >= 1.0 && elapsed > NOTICED_SECONDS && reached.as_seconds() < 0.9 * elapsed
     }
 
-    /// How far the run may go.
     pub(super) fn due(&self) -> SimTime {
         self.due
     }
 
-    /// Lets real time pass, unless the run is behind.
+    /// Sleeps for one step and moves the due time on, unless the run is behind.
     pub(super) fn wait(&mut self, reached: SimTime) {
         if self.due <= reached {
             std::thread::sleep(STEP);

@@ -1,4 +1,4 @@
-//! Released entry points.
+//! The released entry points of `kdrill keys`, kept for library users.
 
 use std::io::{self, Read};
 
@@ -20,7 +20,8 @@ pub fn run_as(request: &Request, format: Option<&str>) -> Exit {
     execute(request, &options).unwrap_or_else(|exit| exit)
 }
 
-/// Places every line of `lines`, taken literally. `input` is its name and size.
+/// Maps every line of `lines`, taken literally, to partitions. `input` is the name and size in
+/// bytes.
 pub fn pass<R: Read>(
     lines: &mut Lines<'_, R>,
     request: &Request,
@@ -30,7 +31,7 @@ pub fn pass<R: Read>(
     pass_with(&mut literal_reader(request), lines, request, rows, input)
 }
 
-/// Counts and lists nothing.
+/// A sink that counts keys without listing them.
 pub struct NoRows;
 
 impl Rows for NoRows {

@@ -1,4 +1,5 @@
-//! Rows: a key in each, or, without keys, a partition.
+//! The CSV output of `kdrill keys`: a row for each key, or for each partition if no keys are
+//! listed.
 
 use std::io::{self, Write};
 
@@ -9,18 +10,18 @@ use super::place::Placed;
 use super::show::shown;
 use super::tally::Tally;
 
-/// What stands where draws or stickiness decide.
+/// The cell for a key whose partition is random or sticky.
 const RANDOM: &str = "random";
 
-/// A table with a column for each partitioner, and one for each once the topic has grown.
+/// A table with a column for each partitioner, and another for each with `--grow`.
 pub(super) struct CsvRows<W: Write> {
     table: csv::Writer<W>,
-    /// Partitions as text, made once.
+    /// The partition numbers, formatted once.
     numbers: Vec<String>,
 }
 
 impl<W: Write> CsvRows<W> {
-    /// A table whose first columns have these names.
+    /// Writes the header row. `first` names the columns before those of the partitioners.
     pub(super) fn new(
         output: W,
         partitions: u32,
@@ -49,7 +50,7 @@ impl<W: Write> CsvRows<W> {
         Ok(rows)
     }
 
-    /// One key.
+    /// Writes the row of one key.
     pub(super) fn key(&mut self, placed: &Placed<'_>) -> io::Result<()> {
         // A NULL key is written as the marker that stood for it.
         if is_plain(placed.text) {
@@ -70,7 +71,7 @@ impl<W: Write> CsvRows<W> {
         self.end_row()
     }
 
-    /// Records of each partition.
+    /// Writes each partition's record count, and a last row for random assignments.
     pub(super) fn partitions(&mut self, tally: &Tally) -> io::Result<()> {
         let now = RdkafkaPartitioner::ALL.map(|partitioner| tally.spread(partitioner));
         let grown: Vec<_> = RdkafkaPartitioner::ALL
@@ -94,7 +95,7 @@ impl<W: Write> CsvRows<W> {
         self.end_row()
     }
 
-    /// Everything is written.
+    /// Flushes the table and returns the writer.
     pub(super) fn finish(self) -> io::Result<W> {
         self.table
             .into_inner()

@@ -1,4 +1,4 @@
-//! Where keys come from.
+//! The input of `kdrill keys`: opens the file or standard input that holds the keys.
 
 use std::io::{self, IsTerminal, Read};
 use std::path::{Path, PathBuf};
@@ -6,28 +6,28 @@ use std::path::{Path, PathBuf};
 use crate::os::input;
 use crate::text::strings::escaped;
 
-/// Where keys come from.
+/// The source of the keys.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Source {
     /// The command line: each argument is a key.
     Arguments(Vec<String>),
     /// A file with a key in each line; `-` is standard input.
     File(PathBuf),
-    /// Standard input, likewise.
+    /// Standard input, with a key in each line.
     Stdin,
 }
 
-/// Something to read lines from.
+/// An open input of key lines.
 pub struct Input {
-    /// The bytes.
+    /// The input's contents.
     pub reader: Box<dyn Read>,
-    /// How many there are, where that is known.
+    /// The size in bytes, if known.
     pub bytes: Option<u64>,
-    /// How people know it.
+    /// The name to use in messages.
     pub name: String,
 }
 
-/// Opens a source of lines; nothing for keys of the command line.
+/// Opens a source of lines; `None` for keys given as arguments.
 pub fn open(source: &Source) -> Result<Option<Input>, String> {
     match source {
         Source::Arguments(_) => Ok(None),

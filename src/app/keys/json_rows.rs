@@ -1,4 +1,5 @@
-//! Streaming JSON output: keys first, then the summary. A `null` partition is random or sticky.
+//! The streaming JSON output of `kdrill keys`: keys first, then the summary. A `null` partition is
+//! random or sticky.
 
 use std::io::{self, Write};
 
@@ -15,10 +16,10 @@ use super::place::Placed;
 use super::show::shown;
 use super::tally::{Amount, Spread, Tally};
 
-/// Version of what is written.
+/// The version of the JSON format.
 const FORMAT: u32 = 1;
 
-/// The object, half written.
+/// A writer in the middle of the JSON object.
 pub(super) struct JsonRows<W: Write> {
     output: W,
     rows: u64,
@@ -72,14 +73,14 @@ struct Moved {
 }
 
 impl<W: Write> JsonRows<W> {
-    /// The object's beginning.
+    /// Writes the object up to the start of the `keys` array.
     pub(super) fn new(mut output: W, request: &Request) -> io::Result<Self> {
         let grow = request.grow.map_or(Value::Null, Value::from);
         write!(output, "{{\"format\":{FORMAT},\"grow\":{grow},\"keys\":[")?;
         Ok(Self { output, rows: 0 })
     }
 
-    /// One key.
+    /// Writes one element of the `keys` array.
     pub(super) fn key(&mut self, placed: &Placed<'_>) -> io::Result<()> {
         let row = KeyRow {
             bytes: placed.key.map(hex),
@@ -96,7 +97,7 @@ impl<W: Write> JsonRows<W> {
         write!(self.output, "{comma}{}", escaped_json(&text))
     }
 
-    /// The rest.
+    /// Closes the `keys` array and writes the summary.
     pub(super) fn finish(mut self, request: &Request, tally: &Tally) -> io::Result<W> {
         let summary = Summary {
             keys: tally.all.keys,
@@ -168,7 +169,7 @@ fn hex(bytes: &[u8]) -> String {
     text
 }
 
-/// The text as it was written; what is no text is escaped.
+/// The key as it was written, or escaped if it is not valid UTF-8.
 fn readable(text: &[u8]) -> String {
     std::str::from_utf8(text).map_or_else(|_invalid| shown(text), str::to_owned)
 }

@@ -1,33 +1,33 @@
-//! Lines of any input, one at a time, with constant memory.
+//! The line reader of `kdrill keys`: streams an input of any size in constant memory.
 
 use std::io::{self, ErrorKind, Read};
 use std::sync::atomic::{AtomicBool, Ordering};
 
-/// Bytes of one line at most: what `max.request.size` lets through by default.
+/// The maximum length of a line: the default of `max.request.size`.
 pub const LINE_BYTES_MAX: usize = 1024 * 1024;
-/// Bytes that are asked for at once.
+/// The size of one read.
 const READ_BYTES: usize = 256 * 1024;
-/// What some editors put before the first line.
+/// The UTF-8 byte order mark, which some editors put before the first line.
 const BYTE_ORDER_MARK: &[u8] = b"\xef\xbb\xbf";
 
-/// Why there is no next line.
+/// Why the next line cannot be returned.
 #[derive(Debug)]
 pub enum LineError {
-    /// It could not be read.
+    /// Reading failed.
     Unread(io::Error),
-    /// It is longer than [`LINE_BYTES_MAX`].
+    /// The line is longer than [`LINE_BYTES_MAX`].
     TooLong,
-    /// Somebody pressed Ctrl+C.
+    /// The user pressed Ctrl+C.
     Interrupted,
 }
 
-/// A reader cut into lines. A line ends with `\n` or `\r\n`, the last one also without; a byte
-/// order mark before the first is no part of it.
+/// Splits a reader into lines. A line ends with `\n` or `\r\n`, which the last one may lack. A
+/// leading byte order mark is dropped.
 pub struct Lines<'a, R> {
     input: R,
     interrupted: &'a AtomicBool,
     buffer: Vec<u8>,
-    /// What of `buffer` is read and not yet handed out.
+    /// `buffer[start..end]` has been read but not yet returned.
     start: usize,
     end: usize,
     bytes_read: u64,
@@ -36,7 +36,7 @@ pub struct Lines<'a, R> {
 }
 
 impl<'a, R: Read> Lines<'a, R> {
-    /// The lines of `input`, until `interrupted`.
+    /// Reads the lines of `input` until `interrupted` is set.
     pub fn new(input: R, interrupted: &'a AtomicBool) -> Self {
         Self {
             input,
@@ -50,17 +50,17 @@ impl<'a, R: Read> Lines<'a, R> {
         }
     }
 
-    /// Bytes that were handed out.
+    /// The bytes consumed by the lines returned so far.
     pub fn bytes_done(&self) -> u64 {
         self.bytes_read - (self.end - self.start) as u64
     }
 
-    /// The number of the line that was handed out last, from 1.
+    /// The number of the line returned last, from 1.
     pub fn number(&self) -> u64 {
         self.number
     }
 
-    /// The next line, without its end.
+    /// The next line, without its terminator.
     pub fn next_line(&mut self) -> Result<Option<&[u8]>, LineError> {
         let mut searched = self.start;
         let line = loop {
@@ -93,7 +93,7 @@ impl<'a, R: Read> Lines<'a, R> {
         Ok(Some(line.strip_suffix(b"\r").unwrap_or(line)))
     }
 
-    /// Reads on behind what is kept, which moves to the front.
+    /// Moves the unconsumed bytes to the front of the buffer, and reads more after them.
     fn fill(&mut self) -> Result<(), LineError> {
         self.buffer.copy_within(self.start..self.end, 0);
         self.end -= self.start;
@@ -121,7 +121,7 @@ impl<'a, R: Read> Lines<'a, R> {
 mod tests {
     use super::*;
 
-    /// Hands out a few bytes at a time.
+    /// A reader that returns a few bytes at a time.
     struct Drops<'a>(&'a [u8], usize);
 
     impl Read for Drops<'_> {

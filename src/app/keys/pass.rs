@@ -1,4 +1,5 @@
-//! The pass over all keys.
+//! The single pass of `kdrill keys` over its input: parses, serializes and hashes each key, and
+//! collects the errors.
 
 use std::io::{self, Read};
 
@@ -13,14 +14,14 @@ use super::show::shown;
 use super::tally::Tally;
 use super::{Request, Separator};
 
-/// Problems that are told at most; the others are counted.
+/// The maximum number of errors that are printed; the others are counted.
 const PROBLEMS_MAX: usize = 10;
-/// Characters of a key or count in a problem at most.
+/// The maximum number of characters of a key or count that an error quotes.
 const QUOTED_CHARS_MAX: usize = 40;
-/// Keys between two drawings of the progress bar.
+/// Lines between two updates of the progress bar.
 const KEYS_PER_LOOK: u64 = 32_768;
 
-/// What is constant during a pass.
+/// The state of a pass: the request, a reusable key buffer and the errors so far.
 #[derive(Debug)]
 pub struct Reading<'a> {
     request: &'a Request,
@@ -33,19 +34,19 @@ pub struct Reading<'a> {
 /// How a pass ended.
 #[derive(Debug)]
 pub enum Ended {
-    /// All keys were placed.
+    /// All keys were mapped to partitions.
     Whole(Box<Tally>),
-    /// Some keys do not fit.
+    /// Some keys or counts are invalid.
     Unfit(Problems),
     /// Reading failed.
     Unread(io::Error),
     /// A row could not be written.
     Unwritten(io::Error),
-    /// Somebody pressed Ctrl+C.
+    /// The user pressed Ctrl+C.
     Interrupted,
 }
 
-/// What is wrong with keys.
+/// The error messages about invalid keys.
 #[derive(Debug, Default)]
 pub struct Problems {
     told: Vec<String>,
@@ -65,7 +66,7 @@ impl Problems {
         self.told.is_empty()
     }
 
-    /// All in lines.
+    /// The messages, one per line.
     pub fn text(&self) -> String {
         let mut lines = self.told.clone();
         if 0 < self.untold {
@@ -83,7 +84,7 @@ pub(super) fn literal_reader(request: &Request) -> KeyReader {
     KeyReader::lines(separator, request.null_marker.as_deref())
 }
 
-/// Places the keys that `reader` finds in `lines`.
+/// Maps the keys that `reader` finds in `lines` to partitions.
 pub(super) fn pass_with<R: Read>(
     reader: &mut KeyReader,
     lines: &mut Lines<'_, R>,
@@ -137,7 +138,7 @@ pub(super) fn pass_with<R: Read>(
     reading.end(tally)
 }
 
-/// Places keys of the command line.
+/// Maps keys given as command-line arguments to partitions.
 pub fn pass_arguments(keys: &[String], request: &Request, rows: &mut dyn Rows) -> Ended {
     let mut reading = Reading::new(request, "");
     reading.name = None;
@@ -154,7 +155,7 @@ pub fn pass_arguments(keys: &[String], request: &Request, rows: &mut dyn Rows) -
 }
 
 impl<'a> Reading<'a> {
-    /// No key is read yet.
+    /// Starts a pass over the input called `name`.
     pub fn new(request: &'a Request, name: &'a str) -> Self {
         Self {
             request,
@@ -172,7 +173,7 @@ impl<'a> Reading<'a> {
         }
     }
 
-    /// A line with its key and count; nothing when it does not fit, or when another did not.
+    /// Maps a row with a key and an optional count; `None` if this or an earlier row is invalid.
     fn place<'s>(&'s mut self, row: &'s Row<'_>, number: u64) -> Option<Placed<'s>> {
         let Some(count) = &row.count else {
             return self.placed(&row.key, row.is_null, 1, number);
@@ -192,7 +193,7 @@ impl<'a> Reading<'a> {
         None
     }
 
-    /// Where a key goes; nothing when it does not fit, or when another did not.
+    /// Serializes and hashes a key; `None` if this or an earlier key is invalid.
     fn placed<'s>(
         &'s mut self,
         text: &'s [u8],
@@ -222,7 +223,7 @@ impl<'a> Reading<'a> {
     }
 }
 
-/// Where a key is in the input.
+/// A key's position for an error message: its file and line, or its argument number.
 fn position(name: Option<&str>, number: u64) -> String {
     match name {
         Some(name) => format!("{name}:{number}"),
@@ -247,7 +248,7 @@ fn unfit_text(
     format!("error: {place}: {} {unfit}{hint}", quoted(text))
 }
 
-/// The start of what was written, harmless to show.
+/// The start of `text`, escaped and quoted for an error message.
 fn quoted(text: &[u8]) -> String {
     let mut shown: String = shown(text).chars().take(QUOTED_CHARS_MAX + 1).collect();
     if QUOTED_CHARS_MAX < shown.chars().count() {
@@ -257,7 +258,7 @@ fn quoted(text: &[u8]) -> String {
     format!("\"{shown}\"")
 }
 
-/// A whole number of records, blanks around it aside.
+/// Parses a record count, ignoring surrounding whitespace.
 fn whole(text: &[u8]) -> Option<u64> {
     let text = text.trim_ascii();
     let is_number = !text.is_empty() && text.iter().all(u8::is_ascii_digit);

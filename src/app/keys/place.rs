@@ -1,4 +1,5 @@
-//! Where one key goes.
+//! The hashes of one key in `kdrill keys`, and the partition that each partitioner chooses from
+//! them.
 
 use crate::kafka::rdkafka_partitioner::{Choice, KeyHash, RdkafkaPartitioner};
 
@@ -10,18 +11,18 @@ pub struct Places(pub [u32; KeyHash::ALL.len()]);
 #[derive(Clone, Copy, Debug)]
 pub struct Hashes([u32; KeyHash::ALL.len()]);
 
-/// A key with where it goes.
+/// A key with its partitions.
 #[derive(Clone, Copy, Debug)]
 pub struct Placed<'a> {
-    /// As it was written.
+    /// The key as written in the input.
     pub text: &'a [u8],
-    /// As it is sent; none is a NULL key.
+    /// The serialized key; `None` is a NULL key.
     pub key: Option<&'a [u8]>,
-    /// Records with it.
+    /// The number of records with this key.
     pub records: u64,
     /// Partitions before the topic grows.
     pub places: Places,
-    /// Partitions after that.
+    /// Partitions after the topic grows.
     pub grown: Option<Places>,
 }
 
@@ -31,19 +32,19 @@ impl Hashes {
         Self(KeyHash::ALL.map(|hash| hash.of(key)))
     }
 
-    /// Where they point among `partitions`, of which there must be one.
+    /// Each hash modulo `partitions`, which must be at least 1.
     pub fn places(self, partitions: u32) -> Places {
         Places(self.0.map(|hash| hash % partitions))
     }
 }
 
 impl Places {
-    /// The place that a hash chooses.
+    /// The partition that `hash` chooses.
     pub fn by(&self, hash: KeyHash) -> u32 {
         self.0[hash as usize]
     }
 
-    /// Where `partitioner` sends a record with this key.
+    /// The partition to which `partitioner` sends a record with this key.
     pub fn choice(&self, partitioner: RdkafkaPartitioner, key: Option<&[u8]>) -> Choice {
         match partitioner.hash(key) {
             Some(hash) => Choice::Partition(self.by(hash)),
@@ -53,12 +54,12 @@ impl Places {
 }
 
 impl Placed<'_> {
-    /// Where `partitioner` sends it.
+    /// The partition to which `partitioner` sends this key.
     pub fn choice(&self, partitioner: RdkafkaPartitioner) -> Choice {
         self.places.choice(partitioner, self.key)
     }
 
-    /// Where `partitioner` sends it once the topic has grown; nothing when it does not grow.
+    /// The key's partition once the topic has grown; `None` without `--grow`.
     pub fn grown_choice(&self, partitioner: RdkafkaPartitioner) -> Option<Choice> {
         Some(self.grown?.choice(partitioner, self.key))
     }

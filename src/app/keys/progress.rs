@@ -1,4 +1,4 @@
-//! The bar on standard error while many keys are read.
+//! The progress bar of `kdrill keys`, shown on standard error for large inputs.
 
 use std::io::IsTerminal;
 
@@ -7,7 +7,7 @@ use indicatif::ProgressBar;
 use super::{Format, Request};
 use crate::os::progress::bar;
 
-/// Keys before there is a bar: fewer are done before it could be read.
+/// The number of keys after which the bar appears. A smaller input ends too soon for it to be read.
 const KEYS_MIN: u64 = 500_000;
 
 /// A bar that appears after [`KEYS_MIN`] keys.
@@ -19,7 +19,7 @@ pub(super) struct Progress {
 }
 
 impl Progress {
-    /// A bar for an input of so many bytes, where that is known.
+    /// A bar for an input of `bytes`, if the size is known.
     pub(super) fn new(bytes: Option<u64>, request: &Request) -> Self {
         let rows_on_screen = request.output.is_none()
             && request.format != Format::Text

@@ -1,4 +1,5 @@
-//! Where placed keys go, and the command as a whole.
+//! Runs `kdrill keys`: opens the input and output, and passes each mapped key to the writer of the
+//! chosen format.
 
 use std::io::Read;
 use std::io::{self, BufWriter};
@@ -24,28 +25,28 @@ use super::tally::Tally;
 use super::text::TextRows;
 use super::{Format, Request};
 
-/// Bytes that are gathered before they are written.
+/// The size of the output buffer.
 const WRITE_BYTES: usize = 256 * 1024;
 
-/// Something that takes placed keys.
+/// A sink for keys that have been mapped to partitions.
 pub trait Rows {
-    /// Takes a key, and counts it.
+    /// Takes a key, and counts it in `tally`.
     fn take(&mut self, placed: &Placed<'_>, tally: &mut Tally) -> io::Result<()>;
 
-    /// Whether nobody reads on.
+    /// Whether the output's reader has gone, as with a closed pipe.
     fn is_unread(&self) -> bool {
         false
     }
 }
 
-/// Rows of a format.
+/// The writer of each output format.
 enum Listed {
     Text(TextRows, BufWriter<Stream>),
     Csv(Box<CsvRows<BufWriter<Stream>>>),
     Json(JsonRows<BufWriter<Stream>>),
 }
 
-/// What is written, and how much of it.
+/// The output, and the number of keys that may still be listed.
 struct Writing<'a> {
     request: &'a Request,
     listed: Listed,
@@ -66,7 +67,7 @@ pub(crate) struct Options {
 pub(crate) fn execute(request: &Request, options: &Options) -> Result<Exit, Exit> {
     let interrupted = Arc::new(AtomicBool::new(false));
     if request.output.is_some() {
-        // A half written file has to be taken away; a second Ctrl+C does not wait for that.
+        // A half-written file must be removed; a second Ctrl+C exits without waiting for that.
         let (code, flag) = (
             i32::from(Exit::Interrupted.code()),
             Arc::clone(&interrupted),
@@ -90,7 +91,7 @@ pub(crate) fn execute(request: &Request, options: &Options) -> Result<Exit, Exit
         (_, None) => return Err(Exit::Usage),
     };
     if !matches!(ended, Ended::Whole(_)) {
-        // What is buffered is not flushed either.
+        // Discards the buffered output too.
         writing.tap.close();
     }
     match ended {

@@ -1,10 +1,10 @@
-//! Escapes and shortens keys for display.
+//! Escapes and shortens keys for the terminal output of `kdrill keys`.
 
 use unicode_width::{UnicodeWidthChar, UnicodeWidthStr};
 
 use crate::text::strings::{append, escaped};
 
-/// A key with everything escaped that a terminal might obey or that is no text.
+/// A key with its control characters and invalid UTF-8 escaped.
 pub fn shown(text: &[u8]) -> String {
     let mut shown = String::with_capacity(text.len());
     for chunk in text.utf8_chunks() {
@@ -16,13 +16,13 @@ pub fn shown(text: &[u8]) -> String {
     shown
 }
 
-/// Columns of a text.
+/// The width of `text` in terminal columns.
 pub fn width(text: &str) -> usize {
     UnicodeWidthStr::width(text)
 }
 
-/// The text in at most so many columns, its middle left out where it is longer: what tells keys
-/// apart stands at their ends.
+/// Shortens `text` to at most `columns` by cutting out the middle, because keys usually differ at
+/// their ends.
 pub fn fit(text: &str, columns: usize) -> String {
     if width(text) <= columns {
         return text.to_owned();
@@ -42,7 +42,7 @@ fn within(chars: impl Iterator<Item = char>, columns: usize) -> impl Iterator<It
     })
 }
 
-/// A share as percents with one decimal.
+/// A share as a percentage with one decimal.
 pub fn percent(part: u64, whole: u64) -> String {
     format!("{:.1}%", 100.0 * part as f64 / whole.max(1) as f64)
 }

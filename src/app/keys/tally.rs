@@ -1,18 +1,19 @@
-//! How the keys are spread over partitions, by partitioner.
+//! The statistics of `kdrill keys`: for each partitioner, the records per partition, the skew, and
+//! the keys that move when the topic grows.
 
 use crate::kafka::rdkafka_partitioner::{KeyHash, RdkafkaPartitioner};
 
 use super::place::{Hashes, Placed, Places};
 
-/// Keys with the largest counts that are remembered.
+/// The number of hottest keys that are remembered.
 const LARGEST_MAX: usize = 5;
 
-/// Keys and their records.
+/// A number of keys and of their records.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Amount {
-    /// Keys.
+    /// The number of keys.
     pub keys: u64,
-    /// Records.
+    /// The number of records.
     pub records: u64,
 }
 
@@ -22,7 +23,7 @@ impl Amount {
         self.records = self.records.saturating_add(records);
     }
 
-    /// Both summed up.
+    /// The sum of both amounts.
     #[must_use]
     pub fn plus(self, other: Self) -> Self {
         Self {
@@ -32,18 +33,18 @@ impl Amount {
     }
 }
 
-/// One key with a large count.
+/// A hot key: one with a large record count.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Large {
-    /// As it was written; none is a NULL key.
+    /// The key as written in the input; `None` is a NULL key.
     pub text: Option<Vec<u8>>,
-    /// Its records.
+    /// The key's record count.
     pub records: u64,
-    /// Where the hashes point.
+    /// The partition that each hash chooses.
     pub places: Places,
 }
 
-/// Sums over all keys of a pass; its size depends on partitions alone.
+/// Totals over all keys of a pass. Its size depends only on the partition count.
 #[derive(Clone, Debug)]
 pub struct Tally {
     now: Spreading,
@@ -54,32 +55,33 @@ pub struct Tally {
     pub null: Amount,
     /// Empty keys.
     pub empty: Amount,
-    /// By hash: keys with bytes that move when the topic grows.
+    /// By hash: the non-empty keys that move when the topic grows.
     moved: [Amount; KeyHash::ALL.len()],
     /// Keys that the Java client and librdkafka's default put on different partitions.
     pub apart: Amount,
-    /// The keys with the largest counts, the largest first. A key counts line by line.
+    /// The keys with the largest counts, the largest first. Repeated lines of a key are not added
+    /// up.
     pub largest: Vec<Large>,
 }
 
-/// Records of keys with bytes, by hash and partition.
+/// Records of non-empty keys, by hash and partition.
 #[derive(Clone, Debug)]
 struct Spreading {
     partitions: u32,
     records: [Vec<u64>; KeyHash::ALL.len()],
 }
 
-/// What one partitioner does with all keys.
+/// The distribution of all records under one partitioner.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Spread {
-    /// Records by partition, of the keys that decide.
+    /// Records by partition, for the keys that are hashed.
     pub records: Vec<u64>,
-    /// Keys that do not decide: the partition is drawn, or sticks for a while.
+    /// Keys that are not hashed: their partition is random or sticky.
     pub drawn: Amount,
 }
 
 impl Tally {
-    /// Nothing counted yet.
+    /// An empty tally.
     pub fn new(partitions: u32, grow: Option<u32>) -> Self {
         Self {
             now: Spreading::new(partitions),
@@ -148,7 +150,7 @@ impl Tally {
         self.spread_over(&self.now, partitioner)
     }
 
-    /// The same once the topic has grown; nothing when it does not grow.
+    /// [`Tally::spread`] once the topic has grown; `None` without `--grow`.
     pub fn grown_spread(&self, partitioner: RdkafkaPartitioner) -> Option<Spread> {
         Some(self.spread_over(self.grown.as_ref()?, partitioner))
     }
@@ -202,7 +204,7 @@ impl Tally {
     }
 }
 
-/// Where hashes put a key without bytes.
+/// The partition that each hash chooses for an empty key.
 fn empty_places(spreading: &Spreading) -> Places {
     Hashes::of(b"").places(spreading.partitions)
 }
@@ -224,38 +226,39 @@ impl Spreading {
 }
 
 impl Spread {
-    /// Records of keys that decide.
+    /// The records of all hashed keys.
     pub fn total(&self) -> u64 {
         self.records
             .iter()
             .fold(0_u64, |sum, &records| sum.saturating_add(records))
     }
 
-    /// Records of a partition if all had as many; 0 while there are none.
+    /// The mean number of records per partition; 0 if there are none.
     pub fn mean(&self) -> f64 {
         self.total() as f64 / self.records.len().max(1) as f64
     }
 
-    /// The fullest partition; the first of several.
+    /// The partition with the most records, and their number. The first one wins a tie.
     pub fn fullest(&self) -> Option<(u32, u64)> {
         let full = |(_, records): &(usize, &u64)| **records;
         let most = self.records.iter().enumerate().rev().max_by_key(full)?;
         Some((most.0 as u32, *most.1))
     }
 
-    /// Partitions without records.
+    /// The number of partitions without records.
     pub fn idle(&self) -> usize {
         self.records.iter().filter(|&&records| records == 0).count()
     }
 
-    /// Records of the fullest partition over the mean; nothing without records.
+    /// The fullest partition's records divided by the mean; `None` without records.
     pub fn max_over_mean(&self) -> Option<f64> {
         let mean = self.mean();
         let (_, most) = self.fullest()?;
         (mean > 0.0).then(|| most as f64 / mean)
     }
 
-    /// Standard deviation over the mean; nothing without records.
+    /// The coefficient of variation: standard deviation divided by the mean; `None` without
+    /// records.
     pub fn cv(&self) -> Option<f64> {
         let mean = self.mean();
         let squares = self.records.iter().map(|&records| {

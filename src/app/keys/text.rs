@@ -1,4 +1,5 @@
-//! Text output: 80 columns, coloured on a terminal.
+//! The text output of `kdrill keys`: a table of each key's partition by partitioner, and advice. It
+//! is 80 columns wide, and coloured on a terminal.
 
 mod ink;
 mod skew;
@@ -18,14 +19,14 @@ use crate::text::wrap::wrapped;
 
 use ink::{Ink, Tone};
 
-/// Columns of a line at most.
+/// The maximum line width.
 const COLUMNS: usize = 80;
-/// Columns of a key below which what stands beside it is written narrower.
+/// The key column's width below which a narrower layout of the other columns is used.
 const KEY_COLUMNS_MIN: usize = 14;
-/// Bytes of a key that are kept for showing.
+/// The bytes of a key that are kept for display.
 const KEY_BYTES_KEPT: usize = 320;
 
-/// The partitioners from left to right: families stand together, the Java client's first.
+/// The partitioners from left to right, grouped by hash, with the Java client's first.
 const ORDER: [RdkafkaPartitioner; 7] = [
     RdkafkaPartitioner::Murmur2Random,
     RdkafkaPartitioner::Murmur2,
@@ -36,13 +37,12 @@ const ORDER: [RdkafkaPartitioner; 7] = [
     RdkafkaPartitioner::Random,
 ];
 
-/// Keys with where they go.
+/// The listed keys and their partitions.
 #[derive(Debug, Default)]
 pub(super) struct TextRows {
     rows: Vec<Row>,
 }
 
-/// One key.
 #[derive(Debug)]
 struct Row {
     label: String,
@@ -53,15 +53,15 @@ struct Row {
     grown: Option<[Choice; ORDER.len()]>,
 }
 
-/// Partitioners that agree on everything that is shown: one column.
+/// Partitioners that agree on every key of the input, and so share a column.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Family {
-    /// Places in [`ORDER`], the first of which is read.
+    /// Indexes into [`ORDER`]. The first one supplies the column's values.
     members: Vec<usize>,
 }
 
 impl Family {
-    /// The partitioner whose figures stand for all.
+    /// The partitioner that represents the family.
     pub(super) fn first(&self) -> RdkafkaPartitioner {
         ORDER[self.members[0]]
     }
@@ -85,12 +85,12 @@ impl Family {
     }
 }
 
-/// How the names of partitioners are written over columns.
+/// How partitioner names are written in column headings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Names {
     /// In one line.
     Whole,
-    /// Before `_random` a new line begins.
+    /// With a line break before `_random`.
     Broken,
 }
 
@@ -101,7 +101,7 @@ fn lines_of(name: &'static str, names: Names) -> Vec<&'static str> {
     }
 }
 
-/// Neighbours of [`ORDER`] that treat the keys of a tally alike, together.
+/// Groups the neighbours in [`ORDER`] that treat the tallied keys alike.
 fn families_of(tally: &Tally) -> Vec<Family> {
     let agree = |one: &usize, other: &usize| {
         let alike = |kind| ORDER[*one].hash(kind) == ORDER[*other].hash(kind);
@@ -116,7 +116,7 @@ fn families_of(tally: &Tally) -> Vec<Family> {
 }
 
 impl TextRows {
-    /// Takes a key.
+    /// Adds the row of a key.
     pub(super) fn key(&mut self, placed: &Placed<'_>) {
         let kept = placed.text.get(..KEY_BYTES_KEPT).unwrap_or(placed.text);
         let (label, tone) = label(placed.key.map(|_| kept));
@@ -131,7 +131,7 @@ impl TextRows {
         });
     }
 
-    /// Everything.
+    /// Renders the whole output.
     pub(super) fn text(&self, request: &Request, tally: &Tally, paint: Paint) -> String {
         let ink = Ink(paint);
         let mut text = String::new();
@@ -224,26 +224,26 @@ impl TextRows {
     }
 }
 
-/// Several partitioners with the room that they take.
+/// A family of partitioners and the width of its column.
 struct Column<'f> {
     family: &'f Family,
     width: usize,
 }
 
-/// Where everything stands in a line.
+/// The column widths of the key table.
 struct Layout<'f> {
     columns: Vec<Column<'f>>,
     names: Names,
-    /// Columns of a key.
+    /// The width of the key column.
     key: usize,
-    /// Columns of its records; 0 where there are none.
+    /// The width of the record count column; 0 if it is omitted.
     records: usize,
-    /// Blanks before each further column.
+    /// Spaces before each further column.
     gap: usize,
 }
 
 impl Layout<'_> {
-    /// Columns of everything but the key.
+    /// The total width of all columns but the key.
     fn beside(&self) -> usize {
         let columns = self.columns.iter().map(|column| column.width + self.gap);
         let records = if self.records > 0 {
@@ -254,7 +254,7 @@ impl Layout<'_> {
         columns.sum::<usize>() + records
     }
 
-    /// The names of partitioners over their columns, from above down to the line of `key`.
+    /// Appends the heading lines, with partitioner names above their columns.
     fn heading(&self, text: &mut String, ink: Ink) {
         let records = (self.records > 0).then(|| (vec!["records"], self.records + self.gap));
         let names = |it: &Column<'_>| (it.family.heading(self.names), it.width + self.gap);
@@ -282,7 +282,7 @@ fn headings(text: &mut String, label: &str, room: usize, columns: &[(Vec<&str>, 
     }
 }
 
-/// A key as it is listed, and how that looks.
+/// A key's label and style.
 fn label(key: Option<&[u8]>) -> (String, Tone) {
     match key {
         None => ("(NULL)".to_owned(), Tone::Dim),
@@ -292,7 +292,7 @@ fn label(key: Option<&[u8]>) -> (String, Tone) {
 }
 
 impl Row {
-    /// Where it goes, and how that looks.
+    /// The text and style of the cell for the partitioner at index `at` of [`ORDER`].
     fn cell(&self, at: usize) -> (String, Tone) {
         let Choice::Partition(now) = self.choices[at] else {
             return ("random".to_owned(), Tone::Dim);
@@ -330,7 +330,7 @@ fn headline(text: &mut String, request: &Request, tally: &Tally, ink: Ink) {
     append(text, format_args!("{line}, {bytes}\n"));
 }
 
-/// What follows from it all.
+/// Appends advice on mixed clients, unhashed keys and keys that move.
 fn advice(text: &mut String, request: &Request, tally: &Tally, ink: Ink) {
     let mut say = |tone, words: &str| {
         let lines = ink.paint(tone, &wrapped(words, COLUMNS));

@@ -1,4 +1,5 @@
-//! Checks that each challenge of a course teaches what it claims.
+//! `kdrill learn --verify`: checks that each challenge's solution passes, that wrong answers and
+//! doing nothing fail, and that exactly one prediction is right.
 
 use std::ops::Range;
 

@@ -1,4 +1,4 @@
-//! The released request, which [`LintOptions`] replaces.
+//! The released request type of `kdrill lint`, kept for library users. [`LintOptions`] replaces it.
 
 use std::path::PathBuf;
 
@@ -7,20 +7,20 @@ use clap::{Args, Command, FromArgMatches};
 use super::{Exit, LintOptions, explain, refuse};
 use crate::app::import_options::ClientFileArgs;
 
-/// What is looked at, and for which load.
+/// The producer configuration to check, and the load to explain it for.
 #[derive(Clone, Debug)]
 pub struct Request {
     /// A configuration file.
     pub file: PathBuf,
-    /// Whose configuration it is: `java` or `librdkafka`.
+    /// The client library: `java` or `librdkafka`.
     pub client: &'static str,
-    /// The client's release; its latest one where none is named.
+    /// The client's version; the latest by default.
     pub version: Option<String>,
     /// Records per second, above 0.
     pub rate: u64,
-    /// Bytes of a record's value.
+    /// The size of a record's value in bytes.
     pub value_bytes: u32,
-    /// Partitions that are written to.
+    /// The number of partitions that the producer writes to.
     pub partitions: u32,
 }
 

@@ -1,10 +1,11 @@
-//! Explains a Java producer configuration.
+//! The paragraphs of `kdrill lint` for a Java producer: the guarantees, buffer capacity, batching
+//! and timeouts that its configuration gives.
 
 use super::{LintOptions, Meaning, bytes, meaning, seconds, span};
 use crate::kafka::settings::{Acks, CompressionType, JavaProducerSettings};
 use crate::kafka::size::{FillingBatch, RecordSize, payload_bytes, upper_bound_estimate};
 
-/// Records of a batch that are counted at most.
+/// The limit when counting the records that fit into a batch.
 const RECORDS_MAX: u32 = 1_000_000;
 
 pub(super) fn meanings(settings: &JavaProducerSettings, options: &LintOptions) -> Vec<Meaning> {
@@ -57,7 +58,7 @@ fn records_in_batch(settings: &JavaProducerSettings, options: &LintOptions) -> u
     batch.records()
 }
 
-/// Bytes of the pool that a batch takes.
+/// The bytes that one batch allocates from the buffer pool.
 fn batch_bytes(settings: &JavaProducerSettings, options: &LintOptions) -> u64 {
     let payload = payload_bytes(None, Some(options.value_bytes), &[]);
     u64::from(settings.batch_size.max(upper_bound_estimate(payload)))

@@ -1,4 +1,5 @@
-//! Explains a librdkafka producer configuration.
+//! The paragraphs of `kdrill lint` for a librdkafka producer: the guarantees, queue capacity,
+//! batching and timeouts that its configuration gives.
 
 use super::{LintOptions, Meaning, bytes, meaning, seconds, span};
 use crate::kafka::settings::{Acks, DeliveryReports, RdkafkaProducerSettings, RequiredAcks};

@@ -1,4 +1,4 @@
-//! Encodes frames as an animated GIF.
+//! Encodes the dashboard frames of `kdrill record` as an animated GIF.
 //!
 //! Each distinct cell is rendered once, as a tile. A GIF frame holds only the cells that changed.
 

@@ -1,4 +1,5 @@
-//! An attempt at a rehearsal as a script: saving one, and opening one for a recording.
+//! Saves an operator's rehearsal attempt as a script, and loads such a script for `kdrill record`
+//! to replay.
 
 use std::path::{Path, PathBuf};
 
@@ -24,8 +25,8 @@ pub(crate) struct Attempt {
     pub(crate) own: OwnClusterOptions,
 }
 
-/// Saves an attempt in operator mode in the state directory, and says how to record it.
-/// `incident` has the arguments that select it, such as `slow-acks --variant 3`.
+/// Saves an operator-mode attempt in the state directory, and prints the command that records it.
+/// `incident` has the arguments that select the incident, such as `slow-acks --variant 3`.
 pub(crate) fn save(session: &Session, review: &Review, incident: &str) {
     let Some(folder) = home::state_folder().filter(|_| session.mode() == Mode::Operator) else {
         return;
@@ -67,7 +68,7 @@ pub(super) fn compare(noted: &ResultNote, recorded: Option<&ResultNote>) -> Exit
 
 /// An attempt that is ready to be recorded.
 pub(super) struct Replay {
-    /// At the first page.
+    /// The session, advanced to the time at which the operator is first paged.
     pub(super) session: Session,
     /// The result of a saved attempt; other scripts have none.
     pub(super) note: Option<ResultNote>,

@@ -1,4 +1,4 @@
-//! `--auto`: writes the script of a recording from a dry run.
+//! `kdrill record --auto`: generates the recording's script of speeds and pauses from a dry run.
 //!
 //! The clock stops at each caption. The time between two captions or events gets screen time in
 //! proportion to its square root, and passes fastest in the middle. Lengths in `f64` are seconds of
@@ -20,7 +20,7 @@ const WATCHING: f64 = 15.0;
 const CHARACTERS_PER_SECOND: f64 = 18.0;
 /// The shortest pause at a caption. The key caption pauses for its whole reading time.
 const PAUSE_MIN: f64 = 1.5;
-/// The reading time that captions generated from alerts and events may add up to.
+/// The maximum total reading time of the captions generated from alerts and events.
 const GENERATED_MAX: f64 = 60.0;
 /// Events closer together than this fraction of the run count as one.
 const EVENT_SPACING: u64 = 12;
@@ -46,7 +46,7 @@ struct Storyboard {
     fps: f64,
 }
 
-/// The script for a recording from `from` to the present of `scene`.
+/// The script for a recording from `from` to the current time of `scene`.
 pub(super) fn script(scene: &Scene<'_>, from: SimTime, fps: u32) -> Vec<Action> {
     let board = Storyboard::of(scene, from, fps);
     let reading: f64 = board.stops.iter().map(Stop::reading_time).sum();

@@ -1,7 +1,8 @@
-//! The file format of asciinema: a header, then an event a line.
+//! Writes the asciicast files of `kdrill record`: asciinema's format of a header and then one event
+//! per line.
 //!
-//! Source: <https://docs.asciinema.org/manual/asciicast/v2/> and `/v3/`. No time of day is written,
-//! so that recordings made twice are the same.
+//! Source: <https://docs.asciinema.org/manual/asciicast/v2/> and `/v3/`. No timestamp is written,
+//! so that recordings are reproducible.
 
 use std::fmt::Write;
 
@@ -9,17 +10,17 @@ use serde_json::json;
 
 use crate::app::screenshot::Background;
 
-/// A version of the format.
+/// A version of the asciicast format.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Asciicast {
-    /// What every player reads: moments from the start.
+    /// Read by every player. Event times count from the start.
     #[default]
     V2,
-    /// Since asciinema 3.0: moments from the event before.
+    /// Read since asciinema 3.0. Event times count from the previous event.
     V3,
 }
 
-/// A recording while it grows.
+/// A recording that is being written.
 #[derive(Debug)]
 pub(super) struct Cast {
     format: Asciicast,
@@ -60,19 +61,19 @@ impl Cast {
         }
     }
 
-    /// What the terminal is sent; nothing is said where there is nothing.
+    /// Adds an output event, unless `bytes` is empty.
     pub(super) fn output(&mut self, at_micros: u64, bytes: &str) {
         if !bytes.is_empty() {
             self.event(at_micros, "o", bytes);
         }
     }
 
-    /// A place to jump to.
+    /// Adds a marker, to which players can jump.
     pub(super) fn marker(&mut self, at_micros: u64, label: &str) {
         self.event(at_micros, "m", label);
     }
 
-    /// The whole recording.
+    /// The contents of the file.
     pub(super) fn finish(self) -> String {
         self.text
     }

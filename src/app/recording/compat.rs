@@ -1,4 +1,4 @@
-//! Released entry points.
+//! The released entry points of `kdrill record`, kept for library users.
 
 use super::{Exit, Options, Request, execute};
 

@@ -1,4 +1,5 @@
-//! Frame by frame: time passes, the script's keys are pressed, the screen is drawn.
+//! Drives the dashboard for `kdrill record`. For each frame it advances simulated time, presses the
+//! script's keys, and draws the screen.
 
 mod on_call;
 
@@ -32,27 +33,27 @@ use crate::tui::state::settings::Switch;
 use crate::tui::style::text;
 use crate::tui::{Patience, Run};
 
-/// How long viewers get to read what a presenter pauses at, or what a tool printed.
+/// How long viewers get to read a presenter's pause or a tool's output.
 const READING: SimSpan = SimSpan::from_seconds(2);
-/// How long a command stands at the prompt before it is given.
+/// How long a typed command stays at the prompt before Enter is pressed.
 const BEFORE_ENTER: SimSpan = SimSpan::from_millis(600);
 
 /// One frame of the recording.
 #[derive(Debug)]
 pub(super) struct Take {
-    /// Places to jump to.
+    /// The labels of the markers at this frame.
     pub(super) markers: Vec<String>,
-    /// What the terminal is sent.
+    /// The terminal output that draws the frame.
     pub(super) bytes: String,
-    /// Whether nothing comes after it.
+    /// Whether this is the last frame.
     pub(super) is_last: bool,
 }
 
-/// Actions in their order.
+/// A queue of actions.
 #[derive(Default)]
 struct Track {
     actions: VecDeque<Action>,
-    /// Since when the first one waits, in time of the recording.
+    /// The recording time at which the first action began to wait.
     waits_since_micros: Option<u64>,
 }
 
@@ -71,7 +72,7 @@ impl Track {
     }
 }
 
-/// What decides the pace of a recording.
+/// The source of a recording's pacing.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Style {
     Scripted,
@@ -80,16 +81,16 @@ enum Style {
     Attempt,
 }
 
-/// A run in front of a camera.
+/// A dashboard run that is being recorded.
 pub(super) struct Director {
     run: Run,
-    /// What a restart runs.
+    /// The scenario to load on a restart.
     scenario: Loaded,
     area: Rect,
     pub(super) shown: Shown,
     script: Track,
-    /// What the director does unasked: typing the journal, going on from a mark. Simulated time and
-    /// the script wait for it.
+    /// Actions that the director adds itself: typing the journal, and resuming after a presenter's
+    /// pause. Simulated time and the script wait for them.
     aside: Track,
     before_micros: u64,
     to: SimTime,
@@ -100,7 +101,7 @@ pub(super) struct Director {
 }
 
 impl Director {
-    /// A run at the moment of the first frame, unless it is interrupted on the way.
+    /// Opens the run and advances it to the first frame, unless it is interrupted first.
     pub(super) fn new(
         scenario: Loaded,
         mut journal: Journal,
@@ -110,7 +111,8 @@ impl Director {
         let mut session = Session::open(scenario.clone(), Memory::Snapshots);
         // A password is recognized only by what follows it in `https://me:PASSWORD@host`.
         for typed in request.script.typed().lines() {
-            // Beyond the limit, the prompt refuses the line and stars what it recognizes.
+            // Beyond the limit on secrets, the prompt refuses the line and masks those it
+            // recognizes.
             let _is_known = session
                 .secrets()
                 .learn(typed.trim_start_matches(':'), Syntax::Command);
@@ -173,7 +175,7 @@ impl Director {
         self.run.session.now()
     }
 
-    /// A bar for the way to the last frame.
+    /// A progress bar that ends at the last frame.
     pub(super) fn progress(&self) -> ProgressLine {
         ProgressLine::new(&self.run.session.scenario().name, self.to)
     }
@@ -197,7 +199,7 @@ impl Director {
         Some(())
     }
 
-    /// The frame of this moment of the recording.
+    /// Produces the frame at `at_micros` of the recording.
     pub(super) fn shoot(&mut self, at_micros: u64) -> Take {
         let elapsed = Duration::from_micros(at_micros - self.before_micros);
         self.before_micros = at_micros;
@@ -219,7 +221,7 @@ impl Director {
         }
     }
 
-    /// What of the script was not done.
+    /// A note about the script's actions that were not performed, if there are any.
     pub(super) fn left_over(&self) -> Option<String> {
         let count = self.script.actions.len();
         (count > 0).then(|| match self.script.actions.front() {
@@ -231,7 +233,7 @@ impl Director {
         })
     }
 
-    /// Lets a frame's time pass, exactly up to the next moment at which something is to be done.
+    /// Advances by one frame, but no further than the time of the next action or command.
     fn pass(&mut self, elapsed: Duration) {
         let scripted = match self.script.actions.front() {
             Some(Action::At(at)) => moment(*at),
@@ -250,7 +252,8 @@ impl Director {
             // The measured speed would flicker in the header at each change of speed.
             self.run.model.pace.forget();
         }
-        // Only a presenter's mark or a debrief stops a run by itself, and nobody is there to go on.
+        // Only a presenter's mark or a debrief pauses a run by itself, and no user is there to
+        // resume it.
         if self.style != Style::Attempt
             && !self.run.is_moving()
             && self.run.model.life == Life::Going
@@ -263,7 +266,7 @@ impl Director {
         }
     }
 
-    /// Begins to type the next command of the journal, if its moment has come.
+    /// Queues the typing of the journal's next command, if it is due.
     fn take_journal(&mut self) {
         let now = self.run.session.now();
         let Some((_, line)) = self.journal.front().filter(|(at, _)| *at <= now) else {
@@ -294,10 +297,10 @@ impl Director {
         self.run.measure(self.area);
     }
 
-    /// Does what is to be done until it has to wait.
+    /// Performs actions until one has to wait.
     fn act(&mut self, at_micros: u64) {
         loop {
-            // A script that is in the middle of a line ends it first.
+            // A script that is typing a line finishes it first.
             let types = Context::of(&self.run.model.layer).types()
                 && !matches!(self.script.actions.front(), None | Some(Action::At(_)));
             if self.aside.actions.is_empty() && self.style == Style::Attempt {
@@ -334,7 +337,7 @@ impl Director {
         }
     }
 
-    /// What happened since the last frame and is worth a place to jump to.
+    /// The marker labels for the cues and captions since the last frame.
     fn markers(&mut self) -> Vec<String> {
         let scene = self.run.scene();
         let (cues, captions) = (self.news.take(&scene), self.news.take_captions(&scene));
@@ -345,7 +348,7 @@ impl Director {
             .collect()
     }
 
-    /// Whether another frame could show anything new.
+    /// Whether no further frame could show anything new.
     fn is_done(&self) -> bool {
         let is_there = self.to <= self.run.session.now();
         let moves = self.run.is_moving() && !is_there;

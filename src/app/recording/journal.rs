@@ -1,4 +1,5 @@
-//! Extracts the commands of a saved run for replay in a recording.
+//! Extracts the typed commands from a saved run, so that `kdrill record --follow-journal` can type them
+//! again.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -9,11 +10,11 @@ use crate::sim::command::operation::commands_of;
 use crate::sim::time::SimTime;
 use crate::text::strings::escaped;
 
-/// Lines with their moments, in order.
+/// Command lines with their simulated times, in order.
 pub(super) type Journal = VecDeque<(SimTime, String)>;
 
-/// The saved run without the commands that `original` does not have, and those.
-/// Seed and changed values stay the saved run's, so that it is that run to the digest.
+/// Splits a saved run into the scenario without the commands that `original` lacks, and those
+/// commands. The saved run's seed and overrides are kept, so that the replay has the same digest.
 pub(super) fn split(mut loaded: Loaded, original: &Loaded) -> Result<(Loaded, Journal), String> {
     let saved = Arc::make_mut(&mut loaded.scenario);
     let names = saved.names();
@@ -45,7 +46,7 @@ pub(super) fn split(mut loaded: Loaded, original: &Loaded) -> Result<(Loaded, Jo
             escaped(&original.name)
         ));
     }
-    // Clones and topics that are typed get their places then, as they did.
+    // Typed clones and topics get their indexes when they are typed, as in the saved run.
     let mut consumers = std::mem::take(&mut config.consumers);
     consumers.truncate(original.config.consumers.len());
     config.forget_added();

@@ -1,4 +1,5 @@
-//! Encodes the difference between two frames as terminal output.
+//! Encodes the difference between two dashboard frames as terminal output, for the asciicast files
+//! of `kdrill record`.
 
 use std::fmt::Write;
 
@@ -10,7 +11,7 @@ use crate::app::screenshot::ansi::Look;
 /// Hides the cursor and clears the screen.
 const CLEAR: &str = "\x1b[0m\x1b[?25l\x1b[2J";
 
-/// What the terminal shows.
+/// The frame and cursor that the terminal currently shows.
 #[derive(Debug, Default)]
 pub(super) struct Shown {
     frame: Option<Buffer>,
@@ -18,7 +19,7 @@ pub(super) struct Shown {
 }
 
 impl Shown {
-    /// What leads to the next frame: nothing where nothing changed.
+    /// The output that turns the current frame into `next`; empty if nothing changed.
     pub(super) fn show(&mut self, next: Buffer, cursor: Option<Position>) -> String {
         let mut bytes = String::new();
         let empty = Buffer::empty(next.area);
@@ -47,7 +48,7 @@ impl Shown {
         Some((self.frame.as_ref()?, self.cursor))
     }
 
-    /// The next frame is written whole, as for somebody who sees nothing yet.
+    /// Makes the next frame a full redraw, for a player that jumps to it.
     pub(super) fn forget(&mut self) {
         *self = Self::default();
     }

@@ -1,9 +1,10 @@
-//! What is pressed and typed in a recording, one action a line.
+//! Parses the key script of `kdrill record --keys`: the keys to press and the text to type, one
+//! action per line.
 //!
 //! ```text
-//! # comments and empty lines are passed over
+//! # comments and empty lines are ignored
 //! at 12s press space              # when the simulated clock shows 12 s
-//! type ":broker kill 2"           # a character a frame
+//! type ":broker kill 2"           # one character per frame
 //! press Enter
 //! wait 2s                         # seconds of the recording
 //! press Tab Tab e
@@ -23,22 +24,22 @@ use crate::tui::keys::key::Key;
 use crate::tui::state::msg::Msg;
 use crate::tui::state::pace::Speed;
 
-/// One thing that is done.
+/// One step of a recording.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum Action {
-    /// Wait until the simulated clock shows this.
+    /// Wait until this simulated time.
     At(SimSpan),
-    /// Wait for so long, in time of the recording.
+    /// Wait this long in recording time.
     Wait(SimSpan),
     /// Press a key.
     Press(KeyEvent),
-    /// Press a key, and let it be seen before anything else is done.
+    /// Type a character, and end the frame so that it is seen.
     Type(char),
-    /// Show a caption from now on; an empty one gives the word back to the playbook.
+    /// Show a caption from now on. An empty one restores the playbook's captions.
     Say(String),
-    /// Do what a key would, whichever key that is.
+    /// Send a message to the dashboard, regardless of key bindings.
     Tell(Msg),
-    /// Let what lies on top be read, if anything does, and close it.
+    /// If an overlay is open, leave time to read it and then close it.
     Read,
     /// Stop the simulated clock.
     Pause,
@@ -48,18 +49,18 @@ pub(super) enum Action {
     Resume(Speed),
 }
 
-/// Actions in their order.
+/// A parsed key script.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Script {
     actions: Vec<Action>,
 }
 
-/// A line that says nothing that can be done.
+/// An invalid line of a key script.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ScriptProblem {
-    /// Its number, from 1.
+    /// The line number, from 1.
     pub line: usize,
-    /// What is wrong with it.
+    /// The error message.
     pub text: String,
 }
 
@@ -80,7 +81,7 @@ impl Script {
             .map_err(|problem| escaped(&format!("error: {}, {problem}", path.display())))
     }
 
-    /// Reads a script.
+    /// Parses the text of a script.
     pub fn parse(text: &str) -> Result<Self, ScriptProblem> {
         let mut actions = Vec::new();
         for (number, line) in (1..).zip(text.lines()) {
@@ -93,7 +94,7 @@ impl Script {
         Ok(Self { actions })
     }
 
-    /// Everything that it types, with a line break for each other key.
+    /// All the text that the script types, with a line break for each non-character key.
     pub(super) fn typed(&self) -> String {
         let typed = self.actions().filter_map(|action| match action {
             Action::Type(c) => Some(*c),

@@ -1,4 +1,5 @@
-//! The last [`ATTEMPTS_MAX`] rehearsal results, in the user's state directory.
+//! The history of `kdrill rehearse`: the last [`ATTEMPTS_MAX`] results, kept in the user's state
+//! directory to compare a new attempt with.
 //!
 //! The file is written atomically. An unreadable or invalid file never stops a rehearsal.
 
@@ -13,28 +14,28 @@ use crate::os::output::{Destination, WriteError};
 use crate::rehearsal::debrief::Debrief;
 use crate::text::strings::{append, escaped};
 
-/// Rehearsals that are remembered at most; the oldest are forgotten first.
+/// The maximum number of stored attempts; the oldest are dropped first.
 pub const ATTEMPTS_MAX: usize = 500;
 
-/// One rehearsal.
+/// The result of one rehearsal.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Attempt {
     /// The scenario's name.
     pub scenario: String,
-    /// Its seed.
+    /// The run's seed.
     pub seed: u64,
     /// `won` or `lost`.
     pub verdict: String,
-    /// Points.
+    /// The score in points.
     pub score: u32,
-    /// Seconds from the first page to the first look.
+    /// Seconds from the first page to the first inspection.
     pub detect_after: Option<f64>,
     /// Seconds from the first page to the mitigation.
     pub mitigate_after: Option<f64>,
 }
 
 impl Attempt {
-    /// What is remembered of a debrief.
+    /// The stored summary of a debrief.
     pub fn of(debrief: &Debrief) -> Self {
         let page = debrief.times.page;
         let after = |time: Option<f64>| Some(time? - page?);
@@ -49,7 +50,7 @@ impl Attempt {
     }
 }
 
-/// Where rehearsals are remembered: `$XDG_STATE_HOME/kdrill`, by default `~/.local/state/kdrill`.
+/// The history file, in `$XDG_STATE_HOME/kdrill` or by default `~/.local/state/kdrill`.
 pub fn file() -> Option<PathBuf> {
     Some(home::state_folder()?.join("rehearsals.json"))
 }
@@ -67,7 +68,7 @@ enum Stored {
     Unknown(Map<String, Value>),
 }
 
-/// Earlier rehearsals, oldest first; none where they cannot be read.
+/// Earlier attempts, oldest first; empty if the file cannot be read.
 pub fn read(file: &Path) -> Vec<Attempt> {
     let items = parse(file).unwrap_or_default().into_iter();
     let known = items.filter_map(|item| match item {
@@ -120,7 +121,7 @@ pub fn remember(file: &Path, attempt: &Attempt) -> Result<(), WriteError> {
     Destination::file(file)?.write(&text)
 }
 
-/// This attempt beside the last one at the same incident, in words.
+/// A message that compares this attempt with the previous one at the same incident.
 pub fn compared(this: &Attempt, earlier: &[Attempt]) -> String {
     let same = |other: &&Attempt| other.scenario == this.scenario;
     let times = earlier.iter().filter(same).count();

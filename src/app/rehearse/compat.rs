@@ -1,4 +1,4 @@
-//! Released entry points.
+//! The released entry points of `kdrill rehearse`, kept for library users.
 
 use super::{Exit, Format, Mode, Options, Request, execute, open_rehearsal_with, write};
 use crate::os::output::Destination;

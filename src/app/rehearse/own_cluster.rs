@@ -1,4 +1,5 @@
-//! `--on` and `--variant`: apply an incident to a team's own scenario, or to a generated one.
+//! `kdrill rehearse --on` and `--variant`: apply an incident to a team's own scenario, or to a
+//! generated cluster.
 
 mod compat;
 

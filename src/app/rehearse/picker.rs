@@ -1,4 +1,4 @@
-//! Picks a random incident.
+//! Picks a library incident by seed and difficulty level, for `kdrill rehearse` without a name.
 
 mod compat;
 
@@ -24,7 +24,7 @@ pub(crate) fn pick_for(
         names.retain(|name| Some(name.as_str()) != last);
     }
     let count = names.len() as u64;
-    // The same numbers vary the incident by the same seed: this draw must not be one of those.
+    // The same seed also varies the incident, so this draw is hashed to be independent of that.
     let place = mixed(seed).checked_rem(count)? as usize;
     names.get(place).cloned()
 }

@@ -1,4 +1,5 @@
-//! Where an incident happens, and what results from fitting it there.
+//! The setting of a rehearsal: the host scenario or variant that an incident is applied to, and the
+//! combined scenario that results.
 
 use std::path::Path;
 
@@ -7,7 +8,7 @@ use crate::scenario::Source;
 use crate::secrets;
 use crate::session::Trials;
 
-/// Where and how an incident is to happen.
+/// The host scenario, variant, seed and overrides for an incident.
 #[derive(Clone, Copy)]
 pub(crate) struct Setting<'a> {
     /// A team's own scenario; `None` is the cluster that `variant` generates.
@@ -19,15 +20,15 @@ pub(crate) struct Setting<'a> {
     pub(crate) detail: Detail<'a>,
 }
 
-/// Which of the host's clients are exact.
+/// Which of the host's clients are simulated exactly.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Detail<'a> {
-    /// All, unless the host has a focus; then also the victims and a few bystanders.
+    /// All clients, unless the host has a focus; then that focus, the victims and a few bystanders.
     AsWritten,
-    /// The same, but with such a focus too if an exact run would be slow.
+    /// Like `AsWritten`, but also uses such a focus if an exact run would be slow.
     Quick,
     Exact,
-    /// These, the victims and a few bystanders.
+    /// These services, the victims and a few bystanders.
     Focused(&'a [String]),
 }
 

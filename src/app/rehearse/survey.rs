@@ -1,4 +1,5 @@
-//! Loads the host of an incident, and measures its load in a run without faults.
+//! For `kdrill rehearse --on` and `--variant`: loads the scenario that will host an incident, and
+//! measures its traffic in a run without faults.
 
 use std::path::Path;
 
@@ -17,14 +18,14 @@ use crate::text::strings::escaped;
 use super::rendered;
 use super::setting::{Detail, Setting};
 
-/// The host's load is measured over this long, after as long a warm-up.
+/// The length of the measurement, and of the warm-up before it.
 const MEASURED_SECONDS: u64 = 10;
 /// Exact trials take more than about 20 s from this many batches per second.
 const SLOW_BATCHES_PER_SECOND: f64 = 3_000.0;
-/// A faster load fills its batches, and sends no more of them.
+/// The batch rate assumed for any faster load, whose batches grow instead of multiplying.
 const LOAD_BATCHES_PER_SECOND_MAX: f64 = 500.0;
 
-/// The host, with the value of `extends` and the name in messages that stand for it.
+/// Loads the host. Also returns the `extends` value that refers to it, and its name for messages.
 fn open_host(setting: &Setting<'_>) -> Result<(Loaded, Option<String>, String), String> {
     let set = setting.set.iter().filter(|it| changes_host(it));
     let names = match setting.detail {

@@ -1,4 +1,5 @@
-//! Fits an incident to a host scenario by playing it.
+//! For `kdrill rehearse --on` and `--variant`: chooses an incident's victims in the host scenario,
+//! and verifies the choice with trial runs.
 //!
 //! An incident applies only if it was seen to work: with the chosen victims, doing nothing loses
 //! and the reference solution wins.
@@ -15,9 +16,9 @@ use super::setting::{Arranged, Detail, Setting};
 use super::survey::survey;
 use super::{open_rehearsal_with, play};
 
-/// Choices of victims that are played before an incident is rejected.
+/// The number of victim choices that are tried before an incident is rejected.
 const TRIALS_MAX: u64 = 3;
-/// The same for a generated cluster, whose runs are short.
+/// [`TRIALS_MAX`] for a generated cluster, whose runs are short.
 const GENERATED_TRIALS_MAX: u64 = 8;
 
 pub(super) struct Trial<'a> {
@@ -31,7 +32,7 @@ impl<'a> Trial<'a> {
         Ok(Self { host, setting })
     }
 
-    /// The incident with the first victims that it works with, or why it failed with the first.
+    /// The incident with the first victims that pass the trial, or why the first choice failed.
     pub(super) fn fit(&self, incident: Loaded) -> Result<Arranged, String> {
         let Setting { variant, seed, .. } = self.setting;
         let incident = Incident::new(incident, &self.host, variant)?;
@@ -70,7 +71,7 @@ impl<'a> Trial<'a> {
         let solution = solution.filter(|it| !it.is_empty());
         let solution = solution.ok_or("it has no `solution` to show that it can be won there")?;
         let mut solved = played(loaded.clone(), &solution, Mode::Operator)?;
-        // Such as `link heal`, in an incident that was written for practice mode.
+        // The solution may need a practice-mode command, such as `link heal`.
         if (solved.command_log().entries().iter()).any(|it| matches!(it.kind, Kind::Refused(_))) {
             solved = played(loaded, &solution, Mode::Practice)?;
         }
@@ -112,7 +113,7 @@ impl<'a> Trial<'a> {
     }
 }
 
-/// A run in which nobody responds must page and lose.
+/// A run without any operator action must page and lose.
 fn check_idle(idle: &Session) -> Result<(), String> {
     let rehearsal = idle.rehearsal().ok_or("it is not a rehearsal")?;
     let plan = rehearsal.playbook();

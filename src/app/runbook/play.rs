@@ -1,4 +1,5 @@
-//! Plays a runbook's commands in order, and judges each line and the incident.
+//! The player of `kdrill runbook`: runs a runbook's commands in order, then judges each line and
+//! whether the incident was resolved.
 
 use std::ops::Range;
 
@@ -21,8 +22,8 @@ use crate::sim::time::{SimSpan, SimTime};
 
 /// Time between the commands of one step, unless the pause is shorter.
 pub(super) const TYPING: SimSpan = SimSpan::from_seconds(2);
-/// A scenario without pages is played this long after its last fault, when the controller has
-/// fenced a dead broker.
+/// In a scenario without pages, the runbook starts this long after the last fault, by which time
+/// the controller has fenced a dead broker.
 const SETTLING: SimSpan = SimSpan::from_seconds(15);
 /// After the last command, a resolved incident has this long to meet its goals again.
 const RECOVERY: SimSpan = SimSpan::from_seconds(120);
@@ -51,7 +52,7 @@ pub(super) struct Report {
 #[derive(Serialize)]
 pub(super) struct Played {
     pub(super) line: usize,
-    /// The nearest heading above it.
+    /// The nearest heading above the command.
     pub(super) section: Option<String>,
     pub(super) command: String,
     pub(super) status: Status,
@@ -59,9 +60,9 @@ pub(super) struct Played {
     pub(super) message: Option<String>,
     pub(super) output: String,
     pub(super) is_needless_disruption: bool,
-    /// It was refused, possibly because this earlier line was not played.
+    /// For a refused command: an earlier line that was not played, and may be the cause.
     depends_on: Option<usize>,
-    /// Its indices in the command log.
+    /// The command's indices in the command log.
     #[serde(skip)]
     actions: Range<usize>,
 }
@@ -84,7 +85,7 @@ pub(super) enum Status {
 #[derive(Serialize)]
 pub(super) struct Incident {
     pub(super) is_resolved: bool,
-    /// If it is not resolved: why the runbook might resolve it all the same.
+    /// If the incident is not resolved: why the runbook might resolve it nevertheless.
     pub(super) undecided: Option<String>,
     pub(super) text: String,
     /// When all goals began to hold.

@@ -1,4 +1,4 @@
-//! The report of a played runbook as text and as JUnit XML.
+//! Renders the report of `kdrill runbook` as text and as JUnit XML.
 
 use quick_junit::{NonSuccessKind, TestCaseStatus, TestSuite};
 use strum::VariantArray;

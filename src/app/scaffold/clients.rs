@@ -1,4 +1,5 @@
-//! Writes the producers and consumers of a new scenario.
+//! The client part of `kdrill new`: reads producer configuration files, and writes the scenario's
+//! `[[producer]]` and `[[consumer]]` tables.
 
 use std::path::Path;
 
@@ -31,7 +32,7 @@ pub(super) struct Producer {
     pub(super) topic: String,
     is_topic_known: bool,
     file: Option<ProducerFile>,
-    /// What `config-file` refers to; `None` copies the settings.
+    /// The value of `config-file`; `None` copies the settings into the scenario.
     path: Option<String>,
     section: Option<String>,
 }

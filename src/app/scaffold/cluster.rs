@@ -1,4 +1,5 @@
-//! Writes the brokers and topics of a new scenario.
+//! The cluster part of `kdrill new`: writes the scenario's broker and `[[topic]]` tables from an
+//! imported cluster description.
 
 use crate::compact::SortedMap;
 use crate::import::abridged;
@@ -18,7 +19,7 @@ const PARTITIONS_GUESS: u32 = 12;
 const HARDWARE: &str = r#"# link = { rtt = "1ms", bandwidth = "1Gbit/s" }   # guessed: the default between every pair
 # append-rate = "20MiB/s"               # one broker's disk throughput; unlimited by default"#;
 
-/// Kafka's own topics, which the simulation creates itself.
+/// Whether this is one of Kafka's internal topics, which the simulation creates itself.
 pub(super) fn is_internal(topic: &str) -> bool {
     topic.starts_with("__")
 }
@@ -49,7 +50,7 @@ pub(super) fn partition_count(cluster: &Cluster, topic: &Topic) -> u32 {
         .unwrap_or(PARTITIONS_GUESS)
 }
 
-/// Returns the broker ids.
+/// Writes the brokers and topics, and returns the broker ids.
 pub(super) fn write(
     out: &mut Writer,
     cluster: &Cluster,
@@ -132,7 +133,7 @@ fn write_brokers(out: &mut Writer, cluster: &Cluster, ids: &[u32], is_transactio
             )
         })
         .collect();
-    // What all files agree on also holds for brokers without a file.
+    // Settings on which all files agree also apply to brokers without a file.
     let mut shared = files
         .first()
         .map(|(_, settings)| settings.clone())
@@ -323,7 +324,7 @@ fn guess_state_log(out: &mut Writer, ids: &[u32], shared: &SortedMap<&str, &str>
     }
 }
 
-/// `[scenario] kafka`.
+/// Writes the Kafka version, `[scenario] kafka`.
 pub(super) fn write_version(out: &mut Writer, cluster: &Cluster) {
     let Some(stated) = cluster.version else {
         return out.guess(

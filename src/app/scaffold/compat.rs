@@ -1,20 +1,20 @@
-//! The released request, which [`NewOptions`] replaces.
+//! The released request type of `kdrill new`, kept for library users. [`NewOptions`] replaces it.
 
 use std::path::PathBuf;
 
 use super::{Exit, NewOptions, generate, refuse};
 use crate::app::import_options::ClientFileArgs;
 
-/// What the new scenario is made of.
+/// The inputs and output of `kdrill new`.
 #[derive(Clone, Debug)]
 pub struct Request {
     /// A client's configuration file (`--properties`).
     pub properties: Option<PathBuf>,
-    /// Whose configuration it is: `java` or `librdkafka`.
+    /// The client library: `java` or `librdkafka`.
     pub client: &'static str,
-    /// What `kafka-topics.sh --describe` printed (`--describe`).
+    /// A file with the output of `kafka-topics.sh --describe` (`--describe`).
     pub describe: Option<PathBuf>,
-    /// Where it goes; `None` is standard output.
+    /// The output file; `None` is standard output.
     pub output: Option<PathBuf>,
 }
 

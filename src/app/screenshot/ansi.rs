@@ -1,4 +1,5 @@
-//! Renders a frame as text with SGR sequences (ECMA-48).
+//! Renders a dashboard frame as text with ANSI colour sequences (ECMA-48 SGR), for screenshots and
+//! recordings.
 
 use std::fmt::Write;
 
@@ -8,7 +9,7 @@ use ratatui::style::{Color, Modifier};
 use super::cells;
 use super::palette::named;
 
-/// How a cell looks.
+/// The colours and text attributes of a cell.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Look {
     fg: Color,
@@ -17,14 +18,13 @@ pub(crate) struct Look {
 }
 
 impl Look {
-    /// As the terminal writes by itself.
+    /// The terminal's default style.
     pub(crate) const PLAIN: Self = Self {
         fg: Color::Reset,
         bg: Color::Reset,
         modifier: Modifier::empty(),
     };
 
-    /// That of a cell.
     pub(crate) fn of(cell: &Cell) -> Self {
         Self {
             fg: cell.fg,
@@ -33,14 +33,14 @@ impl Look {
         }
     }
 
-    /// Becomes `wanted`, and appends its sequence if that is a change.
+    /// Switches to `wanted`, and appends its escape sequence if that is a change.
     pub(crate) fn change_to(&mut self, wanted: Self, text: &mut String) {
         if std::mem::replace(self, wanted) != wanted {
             text.push_str(&wanted.sequence());
         }
     }
 
-    /// The sequence that leads here from any other look.
+    /// The escape sequence that selects this style from any other.
     pub(crate) fn sequence(self) -> String {
         const MODIFIERS: [(Modifier, &str); 7] = [
             (Modifier::BOLD, ";1"),
@@ -64,7 +64,7 @@ impl Look {
     }
 }
 
-/// The codes of a colour; those of backgrounds are 10 above those of text.
+/// Appends the SGR codes of a colour. `above` is 0 for the foreground and 10 for the background.
 fn color(codes: &mut String, color: Color, above: u8) {
     let _always = match (color, named(color)) {
         (Color::Indexed(index), _) => write!(codes, ";{};5;{index}", 38 + above),
@@ -77,7 +77,7 @@ fn color(codes: &mut String, color: Color, above: u8) {
     };
 }
 
-/// Its lines; blanks at their ends are left out where they look like nothing.
+/// Renders the frame line by line, without trailing unstyled spaces.
 pub fn render(buffer: &Buffer) -> String {
     let mut text = String::new();
     for y in buffer.area.top()..buffer.area.bottom() {

@@ -1,4 +1,4 @@
-//! Released entry points.
+//! The released entry points of `kdrill shot`, kept for library users.
 
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;

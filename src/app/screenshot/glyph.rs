@@ -1,29 +1,27 @@
-//! Characters that are drawn instead of written: lines, bars, shades and braille dots, which no
-//! font joins without gaps.
+//! Maps box-drawing, block and braille characters to geometric shapes. SVG and GIF output draws
+//! these itself, because fonts leave gaps between them.
 
-/// What stands in a cell.
+/// The geometry of one character cell.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Shape {
     /// Filled rectangles.
     Fill(Vec<Quad>),
-    /// The whole cell, so many quarters as strong.
+    /// The whole cell, with an opacity of this many quarters.
     Shade(u8),
-    /// Lines from the middle to the edges.
+    /// Lines from the centre to the edges.
     Lines(Arms),
-    /// A line from a side to the side behind, in so many pieces.
+    /// A dashed line between opposite edges.
     Dashes {
-        /// From left to right, or from top to bottom.
         along: Axis,
-        /// How strong.
         weight: Weight,
-        /// Pieces in a cell.
+        /// The number of dashes in the cell.
         pieces: u8,
     },
-    /// A quarter of a circle, between a side and the top or bottom.
+    /// A rounded corner between a side and the top or bottom.
     Bend(Side, End),
     /// Both diagonals.
     Cross,
-    /// Braille dots, a bit each as Unicode numbers them.
+    /// Braille dots, with one bit each in Unicode's order.
     Dots(u8),
 }
 
@@ -36,7 +34,7 @@ pub(super) struct Quad {
     pub(super) bottom: u8,
 }
 
-/// Lines from the middle of a cell.
+/// The lines from the centre of a cell to each edge.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Arms {
     pub(super) left: Option<Weight>,
@@ -45,7 +43,7 @@ pub(super) struct Arms {
     pub(super) down: Option<Weight>,
 }
 
-/// How strong a line is.
+/// The thickness of a line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Weight {
     Light,
@@ -66,7 +64,7 @@ pub(super) enum End {
     Bottom,
 }
 
-/// Where a line runs.
+/// The direction of a line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Axis {
     Across,
@@ -74,7 +72,7 @@ pub(super) enum Axis {
 }
 
 impl Shape {
-    /// How a character is drawn; none for those that are written.
+    /// The shape of a character; `None` for one that the font renders.
     pub(super) fn of(symbol: &str) -> Option<Self> {
         let mut characters = symbol.chars();
         let (Some(c), None) = (characters.next(), characters.next()) else {

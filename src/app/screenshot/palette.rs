@@ -1,4 +1,5 @@
-//! The colours of SVG and GIF output, including those that a terminal would define.
+//! The RGB colours of SVG screenshots and GIF recordings, including the default and indexed colours
+//! that a terminal would define.
 
 use anstyle::RgbColor;
 use anstyle_lossy::{palette::VGA, xterm_to_rgb};
@@ -18,7 +19,7 @@ pub enum Background {
 }
 
 impl Background {
-    /// The one that a theme is made for, if it is for one only.
+    /// The background that a theme requires; `None` if it suits both.
     pub const fn wanted_by(theme: ThemeName) -> Option<Self> {
         match theme {
             ThemeName::Light => Some(Self::Light),
@@ -27,14 +28,15 @@ impl Background {
         }
     }
 
-    /// Text, ground, and the sixteen colours between colons, as a recording's header has them.
+    /// The foreground, the background and the colon-separated 16-colour palette, for an asciicast
+    /// header.
     pub fn terminal_theme(self) -> [String; 3] {
         let hex = |(red, green, blue): (u8, u8, u8)| format!("#{red:02x}{green:02x}{blue:02x}");
         let sixteen: Vec<String> = (0..16).map(indexed).map(hex).collect();
         [hex(self.text()), hex(self.ground()), sixteen.join(":")]
     }
 
-    /// The ground.
+    /// The background colour.
     pub(super) const fn ground(self) -> (u8, u8, u8) {
         match self {
             Self::Dark => (21, 24, 30),
@@ -42,7 +44,7 @@ impl Background {
         }
     }
 
-    /// Text without a colour.
+    /// The default text colour.
     pub(super) const fn text(self) -> (u8, u8, u8) {
         match self {
             Self::Dark => (212, 216, 222),
@@ -51,17 +53,17 @@ impl Background {
     }
 }
 
-/// How strong dimmed text is, in percent.
+/// The opacity of dimmed text, in percent.
 const DIM_PERCENT: u8 = 62;
 
-/// Colour and strength.
+/// A colour and its opacity.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Ink {
     pub(super) color: (u8, u8, u8),
     pub(super) percent: u8,
 }
 
-/// How the text of a cell looks.
+/// The resolved colours and attributes of a cell.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Look {
     pub(super) ink: Ink,
@@ -94,7 +96,7 @@ impl Look {
     }
 }
 
-/// A colour; none for the terminal's own.
+/// The RGB value of a colour; `None` for the terminal's default.
 fn rgb(color: Color) -> Option<(u8, u8, u8)> {
     match color {
         Color::Indexed(index) => Some(indexed(index)),
@@ -126,7 +128,7 @@ pub(super) const fn named(color: Color) -> Option<u8> {
     })
 }
 
-/// The 256 colours of xterm: sixteen, a cube of six steps a side, 24 greys.
+/// The 256 colours of xterm: 16 named ones, a 6×6×6 cube and 24 greys.
 fn indexed(index: u8) -> (u8, u8, u8) {
     const SIXTEEN: [(u8, u8, u8); 16] = [
         (40, 44, 52),

@@ -1,4 +1,5 @@
-//! Renders cells as pixels, with an embedded font and the colours and shapes of SVG screenshots.
+//! Renders dashboard cells as pixels for GIF recordings, with an embedded font and the colours and
+//! shapes of SVG screenshots.
 
 use ab_glyph::{Font, FontRef, point};
 use ratatui::buffer::Cell;

@@ -1,7 +1,8 @@
-//! A frame as a picture: a grid of cells of fixed size, in whole numbers only.
+//! Renders a dashboard frame as an SVG image: a grid of fixed-size cells, with integer coordinates
+//! only.
 //!
-//! Text is stretched to its columns, so that it lines up in any monospaced font; everything that a
-//! font would join badly is drawn (see `glyph`).
+//! Text is stretched to its columns, so that it lines up in any monospaced font. Characters that a
+//! font would join badly are drawn as paths (see `glyph`).
 
 mod pen;
 
@@ -15,13 +16,13 @@ use super::glyph::Shape;
 use super::palette::{Background, Ink, Look};
 use pen::Pen;
 
-/// A cell in tenths of a pixel, for text of 14 pixels.
+/// The size of a cell in tenths of a pixel, for a 14-pixel font.
 const CELL_WIDTH: u32 = 84;
 const CELL_HEIGHT: u32 = 170;
 const FONT_SIZE: u32 = 140;
-/// From a line's top to where its letters stand.
+/// The distance from the top of a row to the text baseline.
 const BASELINE: u32 = 128;
-/// Around the frame.
+/// The margin around the frame.
 const MARGIN: u32 = 100;
 
 impl Ink {
@@ -32,7 +33,7 @@ impl Ink {
         }
     }
 
-    /// As attributes, for a fill or a stroke.
+    /// The colour and opacity attributes for `what`, which is `fill` or `stroke`.
     fn attributes(self, what: &str) -> String {
         let (red, green, blue) = self.color;
         let color = format!(" {what}=\"#{red:02x}{green:02x}{blue:02x}\"");
@@ -43,7 +44,7 @@ impl Ink {
     }
 }
 
-/// The picture.
+/// Renders the SVG document.
 pub(crate) fn render(buffer: &Buffer, title: &str, background: Background) -> String {
     let area = buffer.area;
     let width = u32::from(area.width) * CELL_WIDTH + 2 * MARGIN;
@@ -73,18 +74,18 @@ pub(crate) fn render(buffer: &Buffer, title: &str, background: Background) -> St
     )
 }
 
-/// A picture while it is drawn.
+/// The elements of the image so far.
 #[derive(Default)]
 struct Picture {
     background: Background,
-    /// Rectangles behind text.
+    /// Background rectangles.
     grounds: String,
     /// Lines, bars and dots.
     pen: Pen,
     texts: String,
 }
 
-/// Neighbouring cells of one look: where they begin, how many columns they take, what they say.
+/// Adjacent cells with the same style: their first column, width and text.
 #[derive(Debug)]
 struct Stretch {
     x: u16,
@@ -128,7 +129,7 @@ impl Picture {
         self.write(stretch, y);
     }
 
-    /// Neighbours of one colour are one rectangle: seams would show between several.
+    /// Draws a row's backgrounds. Adjacent cells of one colour share a rectangle, to avoid seams.
     fn grounds(&mut self, buffer: &Buffer, y: u16) {
         let cells: Vec<_> = cells(buffer, y)
             .map(|(x, cell)| {
@@ -154,7 +155,7 @@ impl Picture {
         }
     }
 
-    /// Text, piece by piece: SVG makes one blank of several.
+    /// Writes text in pieces split at double spaces, because SVG collapses those.
     fn write(&mut self, stretch: Option<Stretch>, y: u16) {
         let Some(stretch) = stretch else { return };
         let mut looks = stretch.look.ink.attributes("fill");
@@ -189,7 +190,7 @@ impl Picture {
     }
 }
 
-/// Text as XML takes it.
+/// Escapes text for XML.
 fn escaped(text: &str) -> String {
     let mut escaped = String::with_capacity(text.len());
     for c in text.chars() {

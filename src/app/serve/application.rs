@@ -1,4 +1,5 @@
-//! The process of `kdrill serve -- COMMAND`.
+//! Manages the application process of `kdrill serve -- COMMAND`: starts it, applies the timeline's
+//! pauses and crashes to it, and ends it.
 
 use std::ffi::OsString;
 use std::io::{self, IsTerminal};
@@ -14,26 +15,27 @@ use crate::secrets::masked;
 use crate::sim::command::ProducerFault;
 use crate::text::strings::escaped;
 
-/// Steps of 20 ms that a command gets to end after a signal.
+/// The number of 20 ms steps that the command gets to exit after a signal.
 const GRACE_STEPS: u32 = 250;
-/// A terminal sends Ctrl+C to the command as well. It gets another only after these steps.
+/// A terminal sends Ctrl+C to the command as well, so kdrill sends another only after this many
+/// steps.
 const TERMINAL_STEPS: u32 = 100;
 /// Steps between two searches for orphans that have ended.
 const REAP_STEPS: u32 = 50;
 
-/// Dropping it kills a command that still runs.
+/// The command's process. Dropping this kills the command if it still runs.
 pub(super) struct Application {
     command: Command,
     /// `None` after a crash or an exit.
     child: Option<Child>,
-    /// Whether it leads a process group.
+    /// Whether the command leads its own process group.
     has_group: bool,
     polls: u32,
 }
 
-/// SIGINT, SIGTERM or SIGHUP for kdrill.
+/// Records whether kdrill has received SIGINT, SIGTERM or SIGHUP.
 pub(super) struct Termination {
-    /// Set by any of them.
+    /// Set by any of these signals.
     pub(super) flag: Arc<AtomicBool>,
     is_interrupt: Arc<AtomicBool>,
 }
@@ -88,7 +90,8 @@ impl Application {
         Ok(())
     }
 
-    /// Passes the signal on, and kills what is left after the grace period. `step` takes one step.
+    /// Forwards the signal, and kills any process that is left after the grace period. `step`
+    /// serves clients for one step.
     pub(super) fn terminate(
         mut self,
         termination: &Termination,
@@ -132,7 +135,7 @@ impl Application {
         Some(status)
     }
 
-    /// `None` if the command itself had ended.
+    /// Kills the command and its descendants. Returns `None` if the command had already ended.
     pub(super) fn kill(&mut self) -> Option<ExitStatus> {
         // A stopped parent cannot start another child in between.
         self.signal(Signal::Stop);
@@ -164,7 +167,7 @@ impl Drop for Application {
     }
 }
 
-/// `None` without a program.
+/// The command, with `KAFKA_BOOTSTRAP_SERVERS` set; `None` if `words` is empty.
 pub(super) fn command(words: &[OsString], bootstrap: &str, keeps_stdout: bool) -> Option<Command> {
     let (program, arguments) = words.split_first()?;
     let mut command = Command::new(program);

@@ -1,4 +1,5 @@
-//! What a served run must show besides the scenario's expectations before it can pass.
+//! The checks that `kdrill serve` adds to a scenario's expectations: the command succeeded, the
+//! timeline was played, and its faults reached the application.
 
 use std::process::ExitStatus;
 
@@ -10,7 +11,7 @@ use crate::session::live::faults::Miss;
 use crate::text::strings::listed;
 
 const NO_RECORD: &str = "no record was produced, so the timeline never started";
-/// The partitions that a message names.
+/// The maximum number of partitions that a message names.
 const NAMED_MAX: usize = 4;
 
 fn inconclusive(name: &str, observed: String) -> Expected {
@@ -34,7 +35,7 @@ pub(super) fn unplayed_timeline(session: &Session) -> Option<Expected> {
     Some(inconclusive("the whole timeline is played", observed))
 }
 
-/// For a command that has left processes which were still connected.
+/// The result for a command that exited while processes that it had started were still connected.
 pub(super) fn left_running() -> Expected {
     let observed = "the command ended, but processes that it had started were still connected";
     inconclusive("the application ends with the command", observed.to_owned())
@@ -83,7 +84,7 @@ pub(super) fn add(
     }
 }
 
-/// Where and until when the application was active.
+/// A message about which partitions the application used, and for how long.
 fn usage(session: &Session) -> String {
     let (simulation, usage) = (
         session.simulation(),

@@ -1,4 +1,5 @@
-//! The record audit: each record's delivery result and number of copies in the log.
+//! The record audit of `kdrill swarm`: each record's delivery result and number of copies in the
+//! log.
 //!
 //! Results come from callbacks and copies from the logs, independently of the ledger.
 
@@ -13,7 +14,7 @@ pub struct ProducerAudit {
     pub records: Vec<Vec<Record>>,
     /// Records that failed before they had a partition.
     pub failed_unassigned: u64,
-    /// Records that went away with their process before they had a partition.
+    /// Records that were lost with their process before they had a partition.
     pub abandoned_unassigned: u64,
     /// Records that the application gave up after a refusal.
     pub refused: u64,
@@ -40,11 +41,11 @@ pub enum Outcome {
     AcknowledgedLost,
     /// Failed, and no log holds it.
     FailedAbsent,
-    /// Failed, and a log holds it all the same.
+    /// Failed, but a log holds it.
     FailedPresent,
-    /// Its process ended first, and no log holds it.
+    /// Its process ended before a delivery result, and no log holds it.
     AbandonedAbsent,
-    /// Its process ended first, and a log holds it.
+    /// Its process ended before a delivery result, but a log holds it.
     AbandonedPresent,
     /// No delivery result yet.
     Pending,

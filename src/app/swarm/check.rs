@@ -1,4 +1,4 @@
-//! Runs every check on a finished run.
+//! Checks every invariant of `kdrill swarm` on a finished run.
 //!
 //! Checks read the logs, delivery results and configuration, not the engine's own bookkeeping.
 
@@ -229,7 +229,7 @@ fn healed(simulation: &Simulation, view: &PartitionView) -> Option<Broken> {
     Some(violation(Invariant::ClusterHealed, text))
 }
 
-/// The interval sums of the ledger against records counted one by one.
+/// Compares the ledger's interval sums with the audit's record-by-record counts.
 fn ledger(run: &Observed) -> Option<Broken> {
     for index in run.simulation.config().producer_indices() {
         let (audit, tally) = (run.audit.of(index), run.ledger.of(index));

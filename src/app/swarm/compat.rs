@@ -1,4 +1,4 @@
-//! Released entry points.
+//! The released entry points of `kdrill swarm`, kept for library users.
 
 use std::sync::Arc;
 
@@ -24,8 +24,8 @@ pub fn judge(seed: u64) -> Verdict {
     judge_plan(&draw(seed))
 }
 
-/// Runs a scenario and checks it. Whether it drains is checked where all loads end by themselves
-/// and no broker or link is down at the end.
+/// Runs a scenario and checks it. Recovery is checked only if all loads end by themselves and no
+/// broker or link is down at the end.
 pub fn judge_scenario(scenario: &Scenario) -> Verdict {
     judge_run(&Arc::clone(&scenario.config).into(), Ending::Open).0
 }

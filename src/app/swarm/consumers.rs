@@ -1,4 +1,5 @@
-//! Invariants of consumer groups after the cluster has recovered.
+//! The consumer group checks of `kdrill swarm`: after the cluster has recovered, each group has
+//! read every record and has no lag.
 
 use super::drive::Observed;
 use super::exemption::{Coverage, Exemption};

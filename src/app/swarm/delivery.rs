@@ -1,4 +1,5 @@
-//! Delivery guarantees, checked record by record: no loss, no duplicates and no reordering.
+//! The delivery checks of `kdrill swarm`, record by record: a producer's records are not lost,
+//! duplicated or reordered where Kafka guarantees that.
 
 use super::audit::{Outcome, Record};
 use super::drive::Observed;

@@ -1,4 +1,5 @@
-//! Runs a simulation in random slices and collects observations.
+//! Runs one simulation of `kdrill swarm` in random slices, and collects the observations that the
+//! invariant checks read.
 
 use std::sync::Arc;
 

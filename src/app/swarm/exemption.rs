@@ -1,4 +1,5 @@
-//! The cases in which Kafka itself does not keep an invariant, and how often each one applied.
+//! The exemptions of `kdrill swarm`: cases in which Kafka itself does not keep an invariant, and
+//! counts of how often each one applied.
 
 use std::collections::BTreeMap;
 use std::fmt::{self, Write as _};
@@ -26,7 +27,7 @@ pub(super) enum Exemption {
 }
 
 impl Exemption {
-    /// What is counted, and when it is exempt.
+    /// The unit that is counted, and a description of the exempt case.
     const fn describe(self) -> (&'static str, &'static str) {
         match self {
             Self::NotDurable => (

@@ -21,18 +21,18 @@ use crate::text::strings::escaped;
 /// The maximum number of failures to minimize. The rest show only their first violation.
 const SHRUNK_MAX: usize = 10;
 
-/// What to run.
+/// The runs of a swarm.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Request {
     /// Files, directories or library scenarios to check instead of generated ones.
     pub scenarios: Vec<PathBuf>,
     /// The number of runs to generate.
     pub runs: u64,
-    /// The seed of the first; the others follow it.
+    /// The seed of the first run; each further run adds 1.
     pub seed: u64,
     /// The number of parallel runs.
     pub jobs: usize,
-    /// Where the files of failures go; by default they are printed.
+    /// The folder for failing scenarios; by default they are printed.
     pub output: Option<PathBuf>,
 }
 

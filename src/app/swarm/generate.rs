@@ -1,4 +1,5 @@
-//! Generates a [`Plan`] from a seed: a cluster, topics, producers, consumer groups and faults.
+//! The scenario generator of `kdrill swarm`: derives a [`Plan`] from a seed, with a cluster,
+//! topics, producers, consumer groups and faults.
 //!
 //! Every configuration is valid, every fault ends by [`HEALED_MS`], and timeouts are short enough
 //! for every record to complete before the run ends.
@@ -22,12 +23,11 @@ use crate::compact::Sort;
 #[derive(Debug)]
 struct World {
     brokers: u64,
-    /// Whether brokers are noticed dead, and followers slow, within seconds.
     pace: Pace,
     controllers: Controllers,
     topics: Vec<Topic>,
     producers: Vec<Producer>,
-    /// Names, with their numbers of members.
+    /// Each consumer group's name and number of members.
     groups: Vec<(String, u64)>,
     /// The consume-transform-produce application, which is the plan's last producer.
     pipeline: Option<Producer>,
@@ -40,16 +40,16 @@ struct World {
 enum Pace {
     /// Within two or three seconds.
     Quick,
-    /// As Kafka does by default: 9 s and 30 s.
+    /// With Kafka's defaults: 9 s and 30 s.
     Usual,
 }
 
 /// Where the controllers run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Controllers {
-    /// Machines of their own, which never fail.
+    /// On dedicated machines, which never fail.
     Apart,
-    /// The brokers themselves.
+    /// On the brokers.
     Brokers,
 }
 
@@ -80,18 +80,18 @@ enum Client {
 struct ClientTraits {
     client: Client,
     batches: Batches,
-    /// How many loads share it.
+    /// The number of loads that share the client.
     loads: u32,
-    /// How many records a transaction has at most, where that is what ends it.
+    /// The number of records per transaction, if a record count ends transactions.
     transaction_records: Option<u64>,
 }
 
 /// How many records a client puts into a batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Batches {
-    /// One, so that a request a record has to do.
+    /// One, so every record needs its own request.
     Single,
-    /// As many as there are.
+    /// As many as are waiting.
     Deep,
 }
 
@@ -102,7 +102,7 @@ impl World {
     }
 }
 
-/// The plan of a seed.
+/// Generates the plan for a seed.
 pub fn draw(seed: u64) -> Plan {
     let rng = |stream| Random::new(seed, stream);
     let mut of_cluster = rng(Stream::Cluster);
@@ -144,7 +144,7 @@ pub fn draw(seed: u64) -> Plan {
     plan
 }
 
-/// Lines of TOML, one pushed after the other.
+/// TOML text that is built line by line.
 #[derive(Debug, Default)]
 struct Lines(String);
 
@@ -154,12 +154,12 @@ impl Lines {
         self.0.push('\n');
     }
 
-    /// `key = value`, for a number, a word of TOML, or a text in quotes.
+    /// Appends `key = value`, where `value` is already valid TOML.
     fn set(&mut self, key: &str, value: impl std::fmt::Display) {
         self.push(&format!("{key} = {value}"));
     }
 
-    /// `key = "value"`.
+    /// Appends `key = "value"`.
     fn text(&mut self, key: &str, value: impl std::fmt::Display) {
         self.push(&format!("{key} = \"{value}\""));
     }

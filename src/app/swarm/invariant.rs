@@ -1,4 +1,5 @@
-//! The invariants that the swarm checks.
+//! The invariants that `kdrill swarm` checks: guarantees of Kafka and of the simulator, with their
+//! names in reports.
 
 use std::fmt;
 

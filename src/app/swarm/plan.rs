@@ -1,4 +1,5 @@
-//! A generated run, as an editable scenario file.
+//! A scenario that `kdrill swarm` has generated, held as removable parts and rendered as an
+//! editable scenario file.
 //!
 //! A plan consists of TOML tables and episodes (a fault and its recovery). Minimization removes
 //! them one by one.
@@ -57,7 +58,7 @@ pub struct Step {
 }
 
 impl Plan {
-    /// The scenario file: `question` opens it, `expectations` close it.
+    /// The scenario file, with `question` as its leading comment and `expectations` at its end.
     pub fn toml(&self, question: &str, expectations: &str) -> String {
         let mut text = format!("# {question}\n\n[scenario]\nformat = 1\n");
         let _written = writeln!(text, "title = \"Swarm run {}\"", self.seed);
@@ -98,8 +99,8 @@ impl Plan {
         steps
     }
 
-    /// The plan without the parts and episodes that `keep` does not want, and without episodes
-    /// that are about parts that are gone.
+    /// The plan with only the parts and episodes that `keep` accepts. Episodes that depend on a
+    /// removed part are removed too.
     #[must_use]
     pub fn only(&self, keep: impl Fn(Piece) -> bool) -> Self {
         let mut plan = self.clone();
@@ -136,7 +137,7 @@ pub enum Piece {
     Group(usize),
 }
 
-/// `1.25s` or `300ms`.
+/// Formats milliseconds as `1.25s` or `300ms`.
 pub(super) fn show_ms(ms: u64) -> String {
     match (ms / 1_000, ms % 1_000) {
         (0, ms) => format!("{ms}ms"),

@@ -1,4 +1,5 @@
-//! A swarm with a results file: shards, resuming and merging.
+//! `kdrill swarm --results` and `--shard`: records each run in a results file, so that a swarm can
+//! be resumed, split and merged.
 
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -21,7 +22,7 @@ use crate::os::{Exit, input, print_error};
 use crate::scenario::{Overrides, Source, open, select};
 use crate::text::strings::{append, escaped, escaped_lines};
 
-/// What decides the runs.
+/// Everything that determines the runs; stored in the results file's header.
 #[derive(Debug, Serialize, Deserialize)]
 struct Spec {
     runs: u64,
@@ -36,7 +37,7 @@ struct Spec {
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Record {
-    /// From 0.
+    /// The index of the run, from 0.
     run: u64,
     records: u64,
     outcomes: Vec<(String, u64)>,

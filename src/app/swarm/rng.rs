@@ -1,5 +1,5 @@
-//! Random numbers for the generator. Each part of a plan has its own stream, so generating another
-//! topic does not change the faults.
+//! Random numbers for the scenario generator of `kdrill swarm`. Each part of a plan has its own
+//! stream, so generating another topic does not change the faults.
 
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;

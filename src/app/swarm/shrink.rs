@@ -1,12 +1,12 @@
-//! Minimizes a plan that violates an invariant.
+//! Minimizes a failing `kdrill swarm` scenario to the faults and clients that its violation needs.
 //!
-//! Faults are taken out in halves, then quarters, then one by one (delta debugging); then
-//! consumer groups and producers; then faults once more. A part stays out if the same invariant
-//! is still broken without it.
+//! Faults are taken out in halves, then quarters, then one by one (delta debugging); then consumer
+//! groups and producers; then faults once more. A part stays out if the same invariant is still
+//! broken without it.
 
 use super::{Broken, Invariant, Piece, Plan, judge_plan};
 
-/// Runs that one shrinking may take at most.
+/// The maximum number of runs for one minimization.
 pub const RUNS_MAX: u32 = 400;
 
 /// A minimized plan.
@@ -16,11 +16,11 @@ pub struct Shrunk {
     pub plan: Plan,
     /// Its violation.
     pub broken: Broken,
-    /// Runs that it took.
+    /// The number of runs that the minimization took.
     pub runs: u32,
 }
 
-/// The smallest plan that still breaks `invariant`, which `plan` does.
+/// Minimizes `plan` while it still violates the invariant of `broken`.
 pub fn shrink(plan: &Plan, broken: &Broken) -> Shrunk {
     shrink_by(plan, broken, |plan, invariant| {
         let verdict = judge_plan(plan);
@@ -57,7 +57,7 @@ fn size(plan: &Plan) -> usize {
 }
 
 impl Shrunk {
-    /// Takes out what can go of one list, in ever smaller chunks.
+    /// Removes as many elements of one list as possible, in ever smaller chunks.
     fn without(
         &mut self,
         length: impl Fn(&Plan) -> usize,

@@ -1,4 +1,5 @@
-//! After recovery, a `source` load has copied each record exactly once, or at least once.
+//! The check of `kdrill swarm` for consume-transform-produce applications: after recovery, a
+//! `source` load has copied each record exactly once with transactions, or else at least once.
 
 use super::drive::Observed;
 use super::exemption::{Coverage, Exemption};

@@ -1,4 +1,5 @@
-//! Every invariant fires on a corrupted observation, and exemptions cover only what they describe.
+//! Tests of the checks of `kdrill swarm`: every invariant fires on a corrupted observation, and
+//! exemptions cover only what they describe.
 
 use strum::IntoEnumIterator;
 

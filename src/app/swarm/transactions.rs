@@ -1,4 +1,5 @@
-//! Invariants of transactions.
+//! The transaction checks of `kdrill swarm`: atomicity, no double commits, one owner per epoch, and
+//! no dirty `read_committed` reads.
 //!
 //! Coordinator decisions are collected during the run, and outcomes are read from the logs. The
 //! transaction state of leaders and consumers is not used to derive outcomes.
@@ -34,11 +35,11 @@ struct Decision {
 #[derive(Clone, Debug, Default)]
 pub(super) struct TransactionWatch {
     decisions: Vec<Decision>,
-    /// When the marker at an offset was written, the last time that one was.
+    /// When a marker was last written at each offset.
     markers: SortedMap<(PartitionIndex, u64), SimTime>,
     /// Reads by `read_committed` consumers.
     consumed: Vec<Consumed>,
-    /// Producer ids and epochs that clients were given, with the clients.
+    /// The client that was assigned each producer id and epoch.
     owners: SortedMap<ProducerIdAndEpoch, ProducerIndex>,
     /// Producer ids and epochs assigned to two clients.
     shared: Vec<(ProducerIdAndEpoch, ProducerIndex, ProducerIndex)>,
@@ -130,9 +131,9 @@ fn id_of(config: &Config, producer: ProducerIndex) -> Option<&str> {
 /// The transaction outcome of a batch, according to the log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Outcome {
-    /// It is in no transaction.
+    /// The batch is not transactional.
     None,
-    /// No marker came yet.
+    /// No marker has been written yet.
     Open,
     /// The marker at this offset ends it.
     Ended(TransactionResult, u64),
@@ -324,7 +325,7 @@ fn atomic(run: &Observed, view: &PartitionView, exempt: &SortedSet<i64>) -> Opti
 
 /// Whether `long` is `short` with each element once or more often in a row.
 fn repeats<T: PartialEq>(long: &[T], short: &[T]) -> bool {
-    // The lengths of `short` that what was read of `long` can stand for.
+    // The lengths of the prefixes of `short` that the part of `long` read so far can match.
     let mut reached = SortedSet::from_iter([0]);
     for element in long {
         let again = reached
@@ -339,7 +340,8 @@ fn repeats<T: PartialEq>(long: &[T], short: &[T]) -> bool {
     reached.contains(&short.len())
 }
 
-/// A COMMIT carries the epoch of what it commits (version 1) or the next one (version 2).
+/// Checks that a COMMIT marker has the epoch of its records (version 1) or the next one (version
+/// 2).
 fn commit_epoch(
     run: &Observed,
     view: &PartitionView,
@@ -370,7 +372,7 @@ fn commit_epoch(
     })
 }
 
-/// All records with one producer id and epoch are one client's.
+/// Checks that all records with one producer id and epoch come from one client.
 fn owned_by_one(
     run: &Observed,
     view: &PartitionView,

@@ -1,4 +1,5 @@
-//! Tracks high watermarks, last stable offsets, ISRs, epochs and overlapping failures during a run.
+//! Observes a `kdrill swarm` run as it advances: high watermarks, last stable offsets, ISRs, epochs
+//! and overlapping failures.
 //!
 //! A partition's durability guarantee ends after an unclean election, or when every in-sync replica
 //! has lost unflushed records since it last caught up.
@@ -20,7 +21,7 @@ use crate::sim::view::PartitionView;
 #[derive(Clone, Debug)]
 pub(super) struct PartitionWatch {
     isr: Vec<BrokerIndex>,
-    /// In-sync replicas that lost records and were not seen to leave and come back.
+    /// In-sync replicas that lost records and have not left the ISR since.
     lost_tail: SortedSet<BrokerIndex>,
     /// Whether acknowledged records may be lost.
     pub(super) may_lose_records: bool,
@@ -28,7 +29,7 @@ pub(super) struct PartitionWatch {
     pub(super) injected_errors: u32,
     /// How many of them were `UNKNOWN_PRODUCER_ID`.
     pub(super) injected_unknown_producer: u32,
-    /// Whether records ever left the log.
+    /// Whether the log was ever truncated.
     pub(super) is_truncated: bool,
     /// The producer ids whose marker a coordinator skipped.
     pub(super) skipped_markers: SortedSet<i64>,
@@ -51,13 +52,13 @@ struct Offsets {
 /// Observations of one producer.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct ProducerWatch {
-    /// Times that its client bumped its epoch.
+    /// The number of epoch bumps.
     pub(super) bumps: u64,
     /// Records whose callback reported an error.
     pub(super) failed_callbacks: u64,
     /// Batches retried.
     pub(super) retries: u64,
-    /// Whether its process ended or its client was exchanged before its load was done.
+    /// Whether the process ended or its client was replaced before its load was done.
     pub(super) is_restarted: bool,
 }
 
@@ -68,7 +69,8 @@ pub(super) struct Watch {
     pub(super) partitions: SortedMap<PartitionIndex, PartitionWatch>,
     pub(super) producers: Vec<ProducerWatch>,
     pub(super) transactions: TransactionWatch,
-    /// Whether `__transaction_state` ever lost records: what coordinators decided may be forgotten.
+    /// Whether `__transaction_state` ever lost records, and with them possibly coordinator
+    /// decisions.
     pub(super) is_state_lost: bool,
     pub(super) broken: Vec<Broken>,
 }
@@ -128,7 +130,7 @@ impl Watch {
         self.check_offsets(&simulation.partition_views(), simulation);
     }
 
-    /// New partitions are known from here on, with all their replicas in sync.
+    /// Starts to track new partitions, with all their replicas in sync.
     fn add_partitions(&mut self, simulation: &Simulation) {
         if self.partitions.len() == simulation.partition_count() {
             return;
@@ -161,7 +163,7 @@ impl Watch {
                 if let Some(watch) = self.partitions.get_mut(partition) {
                     watch.lost_tail.retain(|broker| isr.contains(broker));
                     watch.isr.clone_from(isr);
-                    // Only those that lost records are left in sync.
+                    // The ISR may have shrunk to only replicas that lost records.
                     watch.update_durability();
                 }
             }

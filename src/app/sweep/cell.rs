@@ -1,4 +1,5 @@
-//! One cell of the grid as every report describes it.
+//! One cell of a `kdrill sweep` grid: the status, labels, notes and number formats that the reports
+//! and heat maps share.
 
 use super::plan::{Find, Plan, Point};
 use super::results::{Outcome, Results, Spread, Summary};
@@ -6,13 +7,13 @@ use super::search::{Finding, Search};
 use crate::text::number;
 use crate::text::strings::escaped;
 
-/// The stretches that a warning lists.
+/// The maximum number of holding or failing stretches that a warning lists.
 const STRETCHES_MAX: usize = 6;
 
 pub(super) struct Cell<'a> {
     plan: &'a Plan,
     results: &'a Results,
-    /// With `--find`, the value that stands for the cell.
+    /// With `--find`, the point at the value that represents the cell.
     pub(super) point: Point,
     pub(super) summary: Summary,
     pub(super) search: Option<(&'a Find, Search)>,
@@ -72,7 +73,7 @@ impl<'a> Cell<'a> {
         values.iter().map(|it| escaped(&it.label)).collect()
     }
 
-    /// `buffer.memory=8MiB, acks=1`.
+    /// The cell's settings, such as `buffer.memory=8MiB, acks=1`.
     pub(super) fn name(&self) -> String {
         let pairs = self.plan.axes.iter().zip(self.labels());
         let pairs = pairs.map(|(axis, label)| format!("{}={label}", self.plan.heading(&axis.path)));
@@ -162,7 +163,7 @@ impl<'a> Cell<'a> {
     }
 }
 
-/// Only all seeds make 100%, and only none 0%.
+/// Formats a share of seeds. Rounding never turns a partial share into 0% or 100%.
 pub(super) fn percent(share: f64) -> String {
     let rounded = (share * 100.0).round();
     let is_partial = 0.0 < share && share < 1.0;

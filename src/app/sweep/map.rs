@@ -1,7 +1,7 @@
-//! A sweep as heat maps: live on the terminal, or as an SVG picture.
+//! Presents the results of `kdrill sweep` as heat maps: live on the terminal, or as an SVG image.
 //!
-//! The last axis runs across, and all others down. The first layer shows the expectations, and
-//! each further one a metric's median.
+//! The last axis runs across, and all others down. The first layer shows the expectations, and each
+//! further one a metric's median.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -152,7 +152,7 @@ pub(super) fn picture(report: Report<'_>, settings: &Settings) -> String {
     )
 }
 
-/// A running sweep, as the terminal sees it.
+/// A running sweep, as the data source of the terminal's heat map.
 pub(super) struct Live<'a> {
     runner: &'a Runner,
     /// Set early only if the results file cannot be written.

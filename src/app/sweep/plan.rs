@@ -1,5 +1,5 @@
-//! The grid of a sweep: its axes, cells and runs. It follows from the header of a results file
-//! alone, so merging needs no scenario.
+//! The grid of `kdrill sweep`: its axes, cells and runs. It follows from the header of a results
+//! file alone, so merging needs no scenario.
 
 use serde::{Deserialize, Serialize};
 
@@ -22,14 +22,14 @@ pub(super) struct Spec {
     pub(super) title: String,
     /// A checksum of the scenario's files and of `--set`.
     pub(super) inputs: u32,
-    /// Without secrets.
+    /// The `--set` overrides, with secrets redacted.
     pub(super) set: Vec<String>,
     pub(super) vary: Vec<String>,
     pub(super) find: Option<String>,
     /// The first seed.
     pub(super) seed: u64,
     pub(super) seeds: u32,
-    /// The unit of each metric follows its path.
+    /// Each metric's path and unit.
     pub(super) metrics: Vec<(String, String)>,
     pub(super) has_expectations: bool,
 }
@@ -51,7 +51,7 @@ pub(super) struct Find {
 /// One combination of values.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Point {
-    /// The last axis changes fastest.
+    /// The index of the cell; the last axis changes fastest.
     pub(super) cell: usize,
     /// The position in the range of `--find`, or else 0.
     pub(super) at: u64,
@@ -149,8 +149,8 @@ impl Plan {
         self.spec.seed.wrapping_add(nth.into())
     }
 
-    /// A grid is dealt out run by run, and a search cell by cell, because its runs depend on each
-    /// other.
+    /// Whether a run belongs to `shard`. A grid is distributed run by run, and a search cell by
+    /// cell, because its runs depend on each other.
     pub(super) fn is_in(&self, shard: Shard, (point, nth): Run) -> bool {
         shard.has(match self.find {
             Some(_) => point.cell as u64,

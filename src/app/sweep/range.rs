@@ -1,4 +1,4 @@
-//! The values of `--vary` and `--find`: lists, and ranges with units.
+//! Parses the values of `kdrill sweep --vary` and `--find`: lists, and ranges with units.
 //!
 //! A range is counted before it is expanded, so an absurd one costs nothing.
 
@@ -12,7 +12,7 @@ const TOLERANCE: f64 = 1e-9;
 const FORMS: &str = "end the range with :STEP, :xFACTOR, :linN or :logN, such as \
     10s..60s:10s, 1MiB..64MiB:x2, 0..100:lin5 or 1ms..1s:log4";
 
-/// What an amount counts.
+/// The unit of an amount.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Unit {
     Integer,
@@ -27,7 +27,7 @@ enum Unit {
 /// One value of a setting.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Value {
-    /// For people: `8MiB`.
+    /// The form for display, such as `8MiB`.
     pub(super) label: String,
     /// For `--set`: `8388608`, if the setting is a Kafka property.
     pub(super) text: String,
@@ -73,7 +73,7 @@ fn amount(text: &str) -> Result<(u64, Unit), String> {
 #[derive(Clone, Copy, Debug)]
 struct Scale {
     unit: Unit,
-    /// For a Kafka property, which takes a bare number: how many amounts make one.
+    /// For a Kafka property, which takes a bare number: the size of the property's unit in `unit`.
     bare: Option<u64>,
 }
 
@@ -184,7 +184,8 @@ impl Range {
         }
     }
 
-    /// What computed values are rounded to: whole milliseconds, for example, where that is fine.
+    /// The multiple that computed values are rounded to, such as whole milliseconds if that is
+    /// precise enough.
     fn grain(&self) -> u64 {
         let grains = match self.scale.unit {
             Unit::Nanos => [MILLION, 1_000],
@@ -301,7 +302,8 @@ fn named_spacing(text: &str) -> Result<Option<Spacing>, String> {
     Ok(spacing)
 }
 
-/// A bare integer may stand beside sizes and decimals, and zero beside anything.
+/// Converts amounts to one unit. A bare integer may be mixed with sizes and decimals, and zero with
+/// anything.
 fn in_one_unit(amounts: &[(u64, Unit)]) -> Result<(Unit, Vec<u64>), String> {
     let unit = amounts
         .iter()

@@ -1,4 +1,4 @@
-//! A finished sweep as text, CSV or JSON. Each is written cell by cell.
+//! Writes the report of a finished `kdrill sweep` as text, CSV or JSON, streaming cell by cell.
 
 use std::io::{self, Write};
 
@@ -40,7 +40,7 @@ impl<'a> Report<'a> {
         self.searched_cells().filter_map(|it| it.warning())
     }
 
-    /// Failing cells are results, not errors. Only a search can fail.
+    /// The exit code. Failing cells are results, not errors, so only a search can fail.
     pub(super) fn exit(self) -> Exit {
         let is_fruitless = |it: Cell<'_>| {
             it.finding() == Some(&Finding::Nowhere)

@@ -1,4 +1,5 @@
-//! The finished runs, and the summary of a point's seeds. A run takes 4 bytes, and 8 per metric.
+//! Stores the finished runs of `kdrill sweep`, and summarizes each point across its seeds. A run
+//! takes 4 bytes, and 8 per metric.
 
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
@@ -80,7 +81,7 @@ struct Seeds {
 #[derive(Debug, Default)]
 pub(super) struct Results {
     points: SortedMap<Point, Seeds>,
-    /// Most runs share their verdict with many others.
+    /// The distinct verdicts, stored once because most runs share theirs with many others.
     verdicts: Vec<Verdict>,
     numbers: SortedMap<Verdict, u32>,
     /// The smallest and largest value of each metric in any run.
@@ -207,7 +208,7 @@ impl Results {
     }
 }
 
-/// What the finished seeds of a point amount to.
+/// The aggregate of a point's finished seeds.
 #[derive(Debug, Default)]
 pub(super) struct Summary {
     pub(super) runs: u32,

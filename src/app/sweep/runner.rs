@@ -1,4 +1,5 @@
-//! Performs the runs that are missing, and records each one as it finishes.
+//! Performs the runs of `kdrill sweep` that its results file lacks, and records each one as it
+//! finishes.
 
 use std::io;
 use std::sync::atomic::Ordering;
@@ -102,8 +103,8 @@ impl Runner {
         Ok(Some(journal))
     }
 
-    /// Runs until the shard is complete or the pool is stopped. `progress` hears the number of
-    /// finished runs. An error is the results file's.
+    /// Runs until the shard is complete or the pool is stopped, and passes the number of finished
+    /// runs to `progress`. Fails if the results file cannot be written.
     pub(super) fn run(
         &self,
         pool: Pool<'_>,
@@ -137,7 +138,7 @@ impl Runner {
         written.and_then(|()| journal.map_or(Ok(()), |it| it.sync()))
     }
 
-    /// Says how far the sweep came, and how to continue.
+    /// Prints how many runs have finished, and how to resume.
     pub(super) fn stopped(&self, journal: Option<&Journal>) -> Exit {
         let (done, all) = (self.results().runs, self.subject.plan.runs(self.shard));
         let resume = journal.map_or_else(String::new, |it| {

@@ -1,7 +1,8 @@
-//! `--find`: samples a range, then narrows the lowest interval in which the outcome changes.
+//! The boundary search of `kdrill sweep --find`: samples a range, then narrows the lowest interval
+//! in which the outcome changes.
 //!
-//! The search is a pure function of the finished runs. It therefore resumes and merges like a
-//! grid, and does not depend on the number of jobs.
+//! The search is a pure function of the finished runs. It therefore resumes and merges like a grid,
+//! and does not depend on the number of jobs.
 
 use super::plan::Point;
 use super::range::{Range, part};
@@ -24,7 +25,7 @@ pub(super) fn points_max(range: &Range) -> u64 {
     points.min(range.last().saturating_add(1))
 }
 
-/// What a search came to, as positions in the range.
+/// The state or result of a search, with values as positions in the range.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Finding {
     /// These values must run first.
@@ -94,7 +95,8 @@ impl Search {
         self.stretches().len() <= 2
     }
 
-    /// The value that stands for the cell: the boundary, or the highest undecided or valid one.
+    /// The position that represents the cell: the boundary, or the highest undecided or valid
+    /// value.
     pub(super) fn subject(&self) -> u64 {
         let valid = self
             .samples

@@ -1,4 +1,5 @@
-//! The scenario of a sweep: checks the options against it, and performs one run.
+//! The scenario under test in `kdrill sweep`: validates the options against it, and simulates one
+//! run of a cell.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
@@ -20,9 +21,9 @@ use crate::sim::Progress;
 use crate::sim::time::SimSpan;
 use crate::text::strings::escaped;
 
-/// A run looks at the stop flag after [`EVENTS_PER_SLICE`] events, or this much simulated time.
+/// The stop flag is checked after [`EVENTS_PER_SLICE`] events, or this much simulated time.
 const SLICE: SimSpan = SimSpan::from_seconds(10);
-/// The cells that are loaded at most to find a valid one before the sweep starts.
+/// The maximum number of cells that are loaded to find a valid one before the sweep starts.
 const TRIED_CELLS_MAX: u64 = 64;
 
 pub(super) struct Subject {
@@ -129,8 +130,8 @@ impl Subject {
         }
     }
 
-    /// Varied values appear in every report. This also catches a mistyped Kafka property, which
-    /// would make all cells equal.
+    /// Refuses to vary a secret, because varied values appear in every report. This also catches a
+    /// mistyped Kafka property, which would make all cells equal.
     fn refuse_secrets(&self) -> Result<(), String> {
         let found = self
             .plan

@@ -1,4 +1,5 @@
-//! The lines of a debrief, apart from their format: Markdown, or plain text for a terminal.
+//! A rehearsal's debrief as a list of typed lines, which is rendered as Markdown or as plain text
+//! for a terminal.
 
 use crate::text::strings::{append, escaped};
 
@@ -19,7 +20,7 @@ pub(crate) enum Role {
 }
 
 impl Role {
-    /// What precedes a line's text in every format.
+    /// The prefix of a line's text in every format.
     pub(crate) const fn mark(self) -> &'static str {
         match self {
             Self::Item => "- ",

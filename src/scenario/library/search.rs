@@ -1,4 +1,5 @@
-//! The search of `kdrill list TERM` and of the picker.
+//! Searches the scenario library by words or by error message, for `kdrill list TERM` and the
+//! picker.
 
 use super::{Entry, Level, PATH};
 use crate::explain;

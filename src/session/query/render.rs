@@ -1,4 +1,4 @@
-//! Query results as text.
+//! Renders the results of PromQL queries typed at the prompt, as text tables and bar charts.
 
 use unicode_width::UnicodeWidthStr;
 
@@ -129,7 +129,8 @@ pub(super) fn table(vector: &[(Labels, f64)], history: &Matrix) -> String {
     text
 }
 
-/// The lowest and highest value of a chart of so many rows, and a value's height in eighths.
+/// The lowest and highest value of a chart `rows` high, and a function from a value to its height
+/// in eighths of a cell.
 fn scale(points: &[(i64, f64)], rows: usize) -> (f64, f64, impl Fn(f64) -> usize) {
     let finite = || points.iter().map(|it| it.1).filter(|it| it.is_finite());
     let (low, high) = (finite().fold(0.0, f64::min), finite().fold(0.0, f64::max));

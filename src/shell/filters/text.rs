@@ -1,4 +1,5 @@
-//! The small filters: `sort`, `uniq`, `wc`, `head`, `tail`, `cut`, `tr`, `column` and `paste`.
+//! The simulated shell's text filters: `sort`, `uniq`, `wc`, `head`, `tail`, `cut`, `tr`, `column`
+//! and `paste`.
 
 use std::cmp::Ordering;
 
@@ -41,7 +42,7 @@ impl Key {
         })
     }
 
-    /// What a line is sorted by: a number, and then a text.
+    /// A line's sort key: a number, and then a text.
     fn of(&self, line: &str, separator: Option<&str>) -> (f64, String) {
         let digits = pattern!("[0-9]+");
         let fields: Vec<_> = match separator {

@@ -1,5 +1,5 @@
-//! Upper estimates of the work of a regular expression, whose engines do not report any.
-//! A unit is about a nanosecond of a release build.
+//! Upper estimates of the work that a user's regular expression takes, because the regex engines do
+//! not report it. A unit is about a nanosecond of a release build.
 
 use fancy_regex::{Assertion, Expr};
 
@@ -17,7 +17,8 @@ pub(crate) fn compiling(pattern: &str) -> usize {
     }
 }
 
-/// What a pattern's costs depend on. Counted repetitions, such as `a{3}`, count as written out.
+/// The properties of a pattern that determine its cost. Counted repetitions, such as `a{3}`, count
+/// as written out.
 #[derive(Default)]
 pub(crate) struct Shape {
     /// The number of characters and classes.
@@ -28,7 +29,7 @@ pub(crate) struct Shape {
     pub(crate) compiling: usize,
     /// The number of repetitions without an upper bound.
     pub(crate) loops: usize,
-    /// What those can match, as alternatives that each end with `|`.
+    /// The characters that those repetitions can match, as alternatives that each end with `|`.
     looped: String,
     /// Whether it needs the backtracking engine.
     pub(crate) backtracks: bool,

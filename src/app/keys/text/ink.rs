@@ -1,11 +1,11 @@
-//! Colours, where a terminal shows them.
+//! Text styles for the output of `kdrill keys`: ANSI colours on a terminal, plain text otherwise.
 
 use anstyle::{AnsiColor, Style};
 
 use crate::app::keys::show::width;
 use crate::scenario::Paint;
 
-/// What a piece of text is.
+/// The semantic style of a piece of text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::app::keys) enum Tone {
     Plain,
@@ -16,12 +16,12 @@ pub(in crate::app::keys) enum Tone {
     Bar,
 }
 
-/// Paints, or does not.
+/// Applies tones, unless colour is off.
 #[derive(Clone, Copy, Debug)]
 pub(in crate::app::keys) struct Ink(pub(in crate::app::keys) Paint);
 
 impl Ink {
-    /// `text` in its tone. Blanks around it are not painted.
+    /// `text` in the style of `tone`.
     pub(in crate::app::keys) fn paint(self, tone: Tone, text: &str) -> String {
         let style = match (self.0, tone) {
             (Paint::Plain, _) | (_, Tone::Plain) => return text.to_owned(),
@@ -33,7 +33,7 @@ impl Ink {
         format!("{style}{text}{style:#}")
     }
 
-    /// `text` in its tone, at the right of so many columns.
+    /// `text` in the style of `tone`, right-aligned in `columns`.
     pub(super) fn paint_right(self, tone: Tone, text: &str, columns: usize) -> String {
         " ".repeat(columns.saturating_sub(width(text))) + &self.paint(tone, text)
     }

@@ -1,4 +1,5 @@
-//! How evenly the records are spread, and what moves when the topic grows.
+//! The skew tables in the text output of `kdrill keys`: records per partition, the hottest keys,
+//! and the keys that move when the topic grows.
 
 use crate::app::keys::Request;
 use crate::app::keys::show::{fit, percent, width};
@@ -10,17 +11,17 @@ use crate::text::strings::append;
 use super::ink::{Ink, Tone};
 use super::{COLUMNS, Family, Names, headings, label, lines_of};
 
-/// Partitions that are listed one by one at most.
+/// The maximum number of partitions that are listed individually.
 const PARTITIONS_LISTED_MAX: usize = 32;
-/// Columns of the first column.
+/// The width of the label column.
 const LABEL_COLUMNS: usize = 14;
-/// Columns of one partitioner's column at most.
+/// The maximum width of a partitioner's column.
 const CELL_COLUMNS_MAX: usize = 24;
-/// Columns from which a cell has a bar.
+/// The minimum width of a bar; a cell with less space has none.
 const BAR_COLUMNS_MIN: usize = 3;
-/// How far above the mean a partition is flagged.
+/// The multiple of the mean above which a partition is flagged.
 const FLAG_FACTOR: f64 = 2.0;
-/// Columns of a key among those with the largest counts.
+/// The width of a key in the list of hottest keys.
 const LARGE_KEY_COLUMNS: usize = 40;
 
 /// One partitioner's column.
@@ -69,7 +70,7 @@ pub(super) fn write(
 
 struct Table<'a> {
     columns: &'a [Column],
-    /// Columns of each cell, the gap before it included.
+    /// The width of each cell, including the gap before it.
     cell: usize,
     ink: Ink,
 }
@@ -87,7 +88,7 @@ impl Table<'_> {
         headings(text, label, LABEL_COLUMNS, &columns, self.ink);
     }
 
-    /// The records of one partition.
+    /// Appends the row of one partition's records.
     fn partition(&self, text: &mut String, partition: u32) {
         let label = format!("partition {partition}");
         append(text, format_args!("{label:<LABEL_COLUMNS$}"));
@@ -96,7 +97,7 @@ impl Table<'_> {
             let is_high = records as f64 > FLAG_FACTOR * column.now.mean();
             let share = percent(records, column.now.total());
             let longest = column.now.fullest().map_or(0, |(_, most)| most);
-            // A flag, the records, a blank, and the share.
+            // A flag, the record count, a space, and the share.
             let figures_width = 1 + width(&count(longest)) + 7;
             let flag = if is_high { "▲" } else { " " };
             let figures = format!(
@@ -134,7 +135,7 @@ impl Table<'_> {
         text.push('\n');
     }
 
-    /// One figure of every partitioner.
+    /// Appends a row with one statistic for every partitioner.
     fn line(&self, text: &mut String, label: &str, figure: impl Fn(&Column) -> (String, Tone)) {
         append(text, format_args!("{label:<LABEL_COLUMNS$}"));
         for column in self.columns {
@@ -203,7 +204,7 @@ fn figure(value: Option<f64>) -> String {
     value.map_or("–".to_owned(), |value| format!("{value:.3}"))
 }
 
-/// A bar that starts at the left.
+/// A left-aligned bar, `room` columns long when `records` equals `longest`.
 fn bar(records: u64, longest: u64, room: usize) -> String {
     const EIGHTHS: [&str; 8] = ["", "▏", "▎", "▍", "▌", "▋", "▊", "▉"];
     let eighths = records as f64 / longest.max(1) as f64 * room as f64 * 8.0;
@@ -211,7 +212,7 @@ fn bar(records: u64, longest: u64, room: usize) -> String {
     format!("{}{}", "█".repeat(eighths / 8), EIGHTHS[eighths % 8])
 }
 
-/// The keys with the largest counts, where keys have counts.
+/// Appends the keys with the most records, if the input has counts.
 fn largest(text: &mut String, tally: &Tally, ink: Ink) {
     if tally.all.records == tally.all.keys || tally.all.keys < 2 {
         return;

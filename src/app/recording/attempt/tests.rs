@@ -1,4 +1,5 @@
-//! Attempts are played at the console, saved and recorded.
+//! Tests that a rehearsal attempt played at the console can be saved, and that `kdrill record`
+//! replays it with the same result.
 
 use crossterm::event::{KeyCode, KeyEvent};
 

@@ -1,4 +1,5 @@
-//! Plays an attempt at a rehearsal: the briefing, each command with its output, and the debrief.
+//! Replays a rehearsal attempt for `kdrill record`: the briefing, each command with its output, and
+//! the debrief.
 
 use super::{Action, BEFORE_ENTER, Director, READING, Style};
 use crate::app::recording::Request;
@@ -13,7 +14,7 @@ use crate::tui::state::msg::{Msg, Scroll};
 use crate::tui::state::pace::{Motion, Speed};
 use crate::tui::{Patience, Run};
 
-/// Simulated seconds in a second between two commands.
+/// Simulated seconds per second of the recording between two commands.
 const IDLE_SPEED: f64 = 64.0;
 /// Longer commands are pasted.
 const TYPED_BYTES_MAX: usize = 100;
@@ -25,7 +26,8 @@ impl Director {
         request: &Request,
     ) -> Self {
         for (_, line) in &journal {
-            // Beyond the limit, the prompt refuses the line and stars what it recognizes.
+            // Beyond the limit on secrets, the prompt refuses the line and masks those it
+            // recognizes.
             let _is_known = session.secrets().learn(line, Syntax::Command);
         }
         let speed = Speed::nearest(IDLE_SPEED);

@@ -1,4 +1,4 @@
-//! Tests of recorded frames.
+//! Tests of the frames, markers and script timing of `kdrill record`, using a terminal emulator.
 
 use ratatui::style::{Color, Modifier};
 
@@ -35,7 +35,7 @@ fn director(request: &Request) -> Director {
     Director::new(scenario, journal, request, &AtomicBool::new(false))
 }
 
-/// All frames: the moment of each, and what was shot.
+/// All frames of a recording, at five per second.
 fn takes(director: &mut Director) -> Vec<Take> {
     let mut takes = Vec::new();
     for frame in 0..500 {

@@ -1,4 +1,5 @@
-//! The released entry points.
+//! The released entry points of `kdrill rehearse --on`, which applies an incident to a team's own
+//! scenario. They are kept for library users.
 
 use std::path::Path;
 
@@ -30,7 +31,7 @@ pub fn pick(on: &Path, seed: u64, level: Option<u8>, set: &[String]) -> Result<S
     arrange_any(seed, level, setting(on, Some(seed), set)).map(|it| it.1.source)
 }
 
-/// Loads an incident as it happens in the scenario `on`. The error is what to print.
+/// Loads an incident as it happens in the scenario `on`. The error is ready to print.
 pub fn open(
     incident: &Source,
     on: &Path,

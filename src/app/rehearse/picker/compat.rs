@@ -1,4 +1,4 @@
-//! The released entry point.
+//! The released entry point for picking a random rehearsal incident, kept for library users.
 
 use super::pick_for;
 use crate::scenario::Source;

@@ -1,4 +1,5 @@
-//! The library's incidents in variants: skill wins, and blind action does not.
+//! Tests of the library's incidents in generated variants: the targeted fix wins, and blind actions
+//! do not.
 
 use std::collections::BTreeSet;
 

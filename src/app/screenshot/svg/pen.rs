@@ -1,4 +1,5 @@
-//! Shapes become paths, one for all shapes of an ink.
+//! Draws the box-drawing, block and braille shapes of an SVG screenshot, merged into one path per
+//! colour and line width.
 
 use std::fmt::Write;
 
@@ -6,25 +7,25 @@ use super::{CELL_HEIGHT, CELL_WIDTH, Ink};
 use crate::app::screenshot::glyph::{Arms, Axis, End, Quad, Shape, Side, Weight};
 use crate::compact::SortedMap;
 
-/// Widths of lines, in tenths of a pixel.
+/// Line widths, in tenths of a pixel.
 const LIGHT: u32 = 11;
 const HEAVY: u32 = 24;
-/// Radius of a bend, and of a braille dot.
+/// The radii of a rounded corner and of a braille dot.
 const BEND: u32 = 40;
 const DOT: u32 = 12;
 
-/// What was drawn so far.
+/// The paths drawn so far.
 #[derive(Debug, Default)]
 pub(super) struct Pen {
     fills: SortedMap<Ink, Fill>,
     strokes: SortedMap<(Weight, Ink), Stroke>,
 }
 
-/// The rectangles and dots of one ink.
+/// The rectangles and dots of one colour.
 #[derive(Debug, Default)]
 struct Fill {
     path: String,
-    /// A rectangle that the next cell may go on with: seams would show.
+    /// The last rectangle, which the next cell may extend to avoid a seam.
     open: Option<Area>,
 }
 
@@ -65,16 +66,16 @@ impl Fill {
     }
 }
 
-/// The lines of one ink and weight.
+/// The lines of one colour and weight.
 #[derive(Debug, Default)]
 struct Stroke {
     path: String,
-    /// A line from left to right that the next cell may go on with: its height, and where it ends.
+    /// The y and the right end of the last horizontal line, which the next cell may extend.
     open: Option<(u32, u32)>,
 }
 
 impl Stroke {
-    /// A line from left to right; goes on with the one before where it can.
+    /// Adds a horizontal line, or extends the previous one if they meet.
     fn across(&mut self, y: u32, (from, to): (u32, u32)) {
         if self.open != Some((y, from)) {
             self.close();
@@ -143,7 +144,7 @@ impl Pen {
         }
     }
 
-    /// Everything, as path elements.
+    /// All shapes as `<path>` elements.
     pub(super) fn paths(mut self) -> String {
         let mut paths = String::new();
         for (ink, fill) in self.fills.iter_mut() {

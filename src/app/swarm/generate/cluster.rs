@@ -1,4 +1,4 @@
-//! Generates brokers and network links.
+//! Generates the random brokers, controllers and network links of a `kdrill swarm` scenario.
 
 use super::{Controllers, Lines, Pace, World};
 use crate::app::swarm::rng::Random;

@@ -1,4 +1,4 @@
-//! Adds host limits, security, racks and their faults to a plan.
+//! Adds random host limits, security settings, racks and their faults to a `kdrill swarm` scenario.
 
 use std::fmt::Write as _;
 
@@ -99,7 +99,8 @@ fn lasting(line: &str, (from, to): Period) -> (u64, String) {
     (from, format!("{line} --for {}", show_ms(to - from)))
 }
 
-/// Longer than most generated request timeouts, so that the request arrives after its retry.
+/// Delays a request, often beyond the generated request timeout, so that it arrives after its
+/// retry.
 fn late_request(rng: &mut Random, _: &World, _: &mut Plan, (from, _): Period) -> Episode {
     let (api, by) = (rng.pick(&APIS), rng.pick(&["300ms", "2500ms", "6s"]));
     steps(
@@ -108,7 +109,7 @@ fn late_request(rng: &mut Random, _: &World, _: &mut Plan, (from, _): Period) ->
     )
 }
 
-/// Comes with a reset, because only new connections use an address.
+/// An address or DNS fault. It comes with a reset, because only new connections use an address.
 fn address(rng: &mut Random, world: &World, _: &mut Plan, period: Period) -> Episode {
     let broker = any_broker(rng, world);
     let fault = rng.pick(&["address refuse", "address drop", "dns fail"]);
@@ -183,7 +184,7 @@ fn rack(rng: &mut Random, world: &World, plan: &mut Plan, period: Period) -> Epi
     steps(&[], &[command])
 }
 
-/// A disk or heap becomes too small for what it holds. The broker may halt, so it starts again.
+/// Shrinks a broker's disk or heap below its contents. The broker may halt, so it is started again.
 fn exhaustion(rng: &mut Random, world: &World, plan: &mut Plan, (from, to): Period) -> Episode {
     let broker = any_broker(rng, world);
     let command = if rng.chance(50) {

@@ -1,4 +1,5 @@
-//! Generates faults and their recoveries.
+//! Generates the random broker, disk, link and client faults of a `kdrill swarm` scenario, each
+//! with its recovery.
 
 use super::{Client, Controllers, Pace, World};
 use crate::app::swarm::plan::{Episode, HEALED_MS, Step};
@@ -6,11 +7,12 @@ use crate::app::swarm::rng::Random;
 
 /// When the first fault may begin, in ms.
 const FIRST_MS: u64 = 800;
-/// Between two faults of a run in which only one thing fails at a time, in ms: a broker starts in
-/// 3 s, and its followers are in sync again soon after.
+/// The gap between faults in a run with one failure at a time, in ms. A broker starts in 3 s, and
+/// its replicas are in sync again soon after.
 const APART_MS: u64 = 6_500;
 
-/// A slow producer's records a second: two loads of the longest kind still end before the run.
+/// A slowed producer's records per second. At this rate, two of the longest loads still end before
+/// the run does.
 const SLOW_RATE: u64 = 60;
 
 /// Errors that a broker may return instead of appending.
@@ -26,7 +28,7 @@ const ERRORS: [&str; 9] = [
     "REQUEST_TIMED_OUT",
 ];
 
-/// Faults: none, a few at any time, or one after the other.
+/// Generates no faults, a few that may overlap, or a sequence of one at a time.
 pub(super) fn generate(rng: &mut Random, world: &mut World) -> Vec<Episode> {
     if rng.chance(8) {
         return Vec::new();
@@ -119,7 +121,7 @@ fn broker(
         (HEALED_MS + 1_000, recovery.clone()),
     ];
     if world.controllers == Controllers::Brokers {
-        // It may have had to wait for a controller that starts, too.
+        // The broker may have had to wait for a controller that was also starting.
         lines.push((HEALED_MS + 10_000, recovery));
     }
     steps(&[], &lines)
@@ -147,7 +149,7 @@ fn disk(rng: &mut Random, world: &World, (from, to): (u64, u64)) -> Episode {
     steps(&[], &[(from, format!("disk slow {broker} {rate}")), heal])
 }
 
-/// A link endpoint, and its part of the plan if it has one.
+/// A link endpoint, and the name of its part of the plan if it has one.
 fn end(rng: &mut Random, world: &World) -> (String, Option<String>) {
     match rng.below(5) {
         0 | 1 => {

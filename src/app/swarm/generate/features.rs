@@ -1,4 +1,5 @@
-//! Adds static members, a consume-transform-produce application and older brokers to a plan.
+//! Adds static group members, a consume-transform-produce application and older broker versions to
+//! a `kdrill swarm` scenario.
 
 use super::faults::steps;
 use super::{Client, Lines, Producer, World};
@@ -41,7 +42,7 @@ fn older_brokers(rng: &mut Random, world: &World, plan: &mut Plan) {
     lines.0.trim_end().clone_into(&mut plan.cluster);
 }
 
-/// Copies the first topic to a topic that nobody else writes.
+/// Adds an application that copies the first topic to a topic that no other producer writes to.
 fn pipeline(rng: &mut Random, world: &World, plan: &mut Plan) -> Producer {
     let input = &mut plan.topics[0];
     input.toml = input.toml.replace("\"batches\"", "\"records\"");

@@ -1,10 +1,11 @@
-//! Consumer groups that read everything from the beginning.
+//! Generates the random consumer groups of a `kdrill swarm` scenario. They all start at the
+//! earliest offset.
 
 use super::{Lines, World};
 use crate::app::swarm::plan::Part;
 use crate::app::swarm::rng::Random;
 
-/// None to two groups.
+/// Zero to two groups.
 pub(super) fn generate(rng: &mut Random, world: &mut World) -> Vec<Part> {
     let count = rng.pick(&[0, 1, 1, 2]);
     (1..=count)

@@ -1,14 +1,14 @@
-//! Generates an application's load and error handling.
+//! Generates a producer application's random load and error handling for a `kdrill swarm` scenario.
 
 use super::{Batches, Client, ClientTraits, Lines, World};
 use crate::app::swarm::rng::Random;
 
-/// Records of a load that waits for each of them, or sends each by itself, at most.
+/// The maximum number of records in a load that awaits each record or has one per batch.
 const SINGLY_MAX: u64 = 100;
-/// Transactions of a load at most: each takes several round trips.
+/// The maximum number of transactions in a load, because each takes several round trips.
 const TRANSACTIONS_MAX: u64 = 60;
 
-/// The lines of one `[[producer.load]]`: at most ten seconds of sending. Returns its threads.
+/// Appends one `[[producer.load]]` that sends for at most ten seconds. Returns its thread count.
 pub(super) fn generate(
     rng: &mut Random,
     lines: &mut Lines,
@@ -39,7 +39,7 @@ pub(super) fn generate(
         _ => {}
     }
     if awaits == 0 || traits.batches == Batches::Single {
-        // One at a time takes its time.
+        // Sending one record at a time is slow.
         records = records.min(SINGLY_MAX);
     }
     if let Some(most) = traits.transaction_records {

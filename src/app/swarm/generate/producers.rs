@@ -1,4 +1,5 @@
-//! Generates Java and librdkafka producers, with their guarantees and timeouts.
+//! Generates the random Java and librdkafka producers of a `kdrill swarm` scenario, with their
+//! delivery guarantees and timeouts.
 
 use super::{Batches, Client, ClientTraits, Lines, Producer, World, load};
 use crate::app::swarm::plan::Part;
@@ -25,8 +26,8 @@ fn producer(rng: &mut Random, world: &mut World, number: u64) -> Part {
     let mut lines = Lines::default();
     lines.push("[[producer]]");
     lines.text("name", &name);
-    // Clients from before 2.5 run no transactions, and none with few retries: once a record is
-    // lost nothing that they send is taken any more, until they are closed.
+    // Java clients before 2.5, and those with few retries, get no transactions: once a record is
+    // lost, brokers reject everything they send until they are closed.
     let (batches, is_transactional) = match client {
         Client::Java => java(rng, &mut lines),
         Client::Librdkafka => rdkafka(rng, &mut lines),
@@ -65,7 +66,7 @@ fn producer(rng: &mut Random, world: &mut World, number: u64) -> Part {
     part
 }
 
-/// Now and then one that another producer has already: one of the two is a zombie.
+/// Sometimes reuses another producer's transactional id, which makes one of the two a zombie.
 fn transactional_id(rng: &mut Random, world: &World, number: u64) -> String {
     let mut known = world.producers.iter();
     let known = known.find_map(|producer| producer.transactional_id.clone());
@@ -74,8 +75,8 @@ fn transactional_id(rng: &mut Random, world: &World, number: u64) -> String {
         .unwrap_or_else(|| format!("txn-{number}"))
 }
 
-/// Of two owners of one id at most one comes back when it is fenced, or they would take turns for
-/// ever.
+/// Configures transactions. Of two producers with one id, at most one restarts when it is fenced,
+/// or they would fence each other forever.
 fn in_transactions(
     rng: &mut Random,
     lines: &mut Lines,
@@ -144,7 +145,7 @@ fn java(rng: &mut Random, lines: &mut Lines) -> (Batches, bool) {
     if rng.chance(20) {
         lines.set("config.retry.backoff.ms", rng.pick(&[0, 10, 1_000]));
     }
-    // 2.1 does not know it.
+    // Kafka 2.1 has no `RoundRobinPartitioner`.
     if rng.chance(10) && version != "2.1" {
         let class = "org.apache.kafka.clients.producer.RoundRobinPartitioner";
         lines.text("config.partitioner.class", class);

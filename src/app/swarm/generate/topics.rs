@@ -1,4 +1,5 @@
-//! Generates topics, with their partitioning and durability settings.
+//! Generates the random topics of a `kdrill swarm` scenario, with their partitioning and durability
+//! settings.
 
 use super::{Lines, Topic, World};
 use crate::app::swarm::plan::Part;
