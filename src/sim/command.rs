@@ -1,5 +1,5 @@
-//! What the outside may do to the world. Names are already resolved to ids; the grammar that
-//! people type is [`crate::command`]'s business.
+//! The commands that a scenario or user can give the engine: faults, admin changes and queries.
+//! Names are already resolved to indices; [`crate::command`] parses the typed grammar.
 
 pub(crate) mod deploy;
 mod groups;
@@ -27,146 +27,146 @@ pub use groups::{
 pub use inspect::{DumpDepth, Inspection, LogPath};
 pub use topics::{IfNeedless, Layout, NewTopic};
 
-/// One thing that the outside does at one moment.
+/// One action applied to the simulation at one instant.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Command {
-    /// A fault, or its cure, at a broker.
+    /// Injects or clears a fault at a broker.
     Broker(BrokerIndex, BrokerFault),
-    /// A fault, or its cure, between two ends.
+    /// Injects or clears a fault on the links between two endpoints.
     Link(Peer, Peer, LinkFault),
-    /// The next `count` answers of a broker to producers vanish, and with them all later ones on
-    /// that connection until it closes.
+    /// Drops a broker's next `count` Produce responses, each with all later responses on its
+    /// connection.
     SwallowResponses {
-        /// Whose answers.
+        /// The broker whose responses are dropped.
         broker: BrokerIndex,
-        /// How many.
+        /// The number of connections affected.
         count: u32,
     },
-    /// The next `count` batches for a partition are answered with this error instead of appended;
-    /// with one that a leader says only after it appended (`REQUEST_TIMED_OUT`,
-    /// `NOT_ENOUGH_REPLICAS_AFTER_APPEND`), they are appended, too.
+    /// Fails a partition's next `count` batches with an error. They are appended only if Kafka
+    /// returns that error after the append (`REQUEST_TIMED_OUT`,
+    /// `NOT_ENOUGH_REPLICAS_AFTER_APPEND`).
     Inject {
-        /// Which error.
+        /// The error to return.
         error: ErrorCode,
-        /// For which partition.
+        /// The affected partition.
         partition: TopicPartition,
-        /// How many.
+        /// The number of batches.
         count: u32,
     },
-    /// A topic gets more partitions (`kafka-topics.sh --alter`).
+    /// Adds partitions to a topic (`kafka-topics.sh --alter`).
     AddPartitions {
-        /// Which topic.
+        /// The topic to grow.
         topic: TopicIndex,
-        /// How many it shall have.
+        /// The new total number of partitions.
         partitions: u32,
     },
-    /// Somebody looks: nothing happens.
+    /// A read-only query, with no effect on the simulation.
     Inquire(Inquiry),
-    /// Something happens to an application process.
+    /// Pauses, resumes, crashes or restarts a producer's process.
     Producer(ProducerIndex, ProducerFault),
-    /// A client configuration changes; the application restarts its client for it.
+    /// Changes a producer's configuration, which restarts its client.
     SetClient {
-        /// Whose client.
+        /// The producer to reconfigure.
         producer: ProducerIndex,
         /// Configuration name.
         key: String,
         /// Its value, as text.
         value: String,
     },
-    /// All generated loads of a producer together send this many millionths of records per second.
+    /// Sets the combined rate of a producer's generated loads.
     SetRate {
-        /// Whose client.
+        /// The producer whose rate changes.
         producer: ProducerIndex,
         /// Millionths of records per second.
         micro_records_per_second: u64,
     },
-    /// Something happens to a consumer's process.
+    /// Pauses, resumes, stops or restarts a consumer's process.
     Consumer(ConsumerIndex, ConsumerFault),
-    /// The same happens to every member of a group.
+    /// Applies a consumer fault to every member of a group.
     Group(GroupIndex, ConsumerFault),
-    /// Every member of a group can process this many millionths of records per second from now on.
+    /// Sets the processing rate of every member of a group.
     SetConsumerRate {
-        /// Whose members.
+        /// The consumer group.
         group: GroupIndex,
         /// Millionths of records per second, above 0.
         micro_records_per_second: u64,
     },
-    /// A limit of the bytes that producers may send to each broker, or none any more
-    /// (`kafka-configs.sh --alter` of users and clients).
+    /// Sets or removes a per-broker producer quota (`kafka-configs.sh --alter` of users and
+    /// clients).
     SetQuota {
-        /// For whom.
+        /// The user or client id to which it applies.
         entity: QuotaEntity,
-        /// `producer_byte_rate` in bytes per second; nothing lifts the limit.
+        /// `producer_byte_rate` in bytes per second; `None` removes the quota.
         producer_byte_rate: Option<u64>,
     },
-    /// A topic's configuration changes (`kafka-configs.sh --alter` of a topic).
+    /// Changes a topic's configuration (`kafka-configs.sh --alter` of a topic).
     SetTopic {
-        /// Which topic.
+        /// The topic to reconfigure.
         topic: TopicIndex,
-        /// Configuration names with their values as text; what has none is the brokers' default
-        /// again. The broker has checked them.
+        /// Keys with their values as text, already validated. `None` reverts a key to the broker
+        /// default.
         changes: Vec<(String, Option<String>)>,
     },
-    /// Somebody follows the records of a key: nothing happens.
+    /// Follows the records of a key, with no effect on the simulation.
     Follow {
         /// The key, as it was typed.
         key: String,
-        /// Which of its records, from 1, in the order in which they were sent.
+        /// One record of the key, counted from 1 in send order.
         record: Option<u32>,
     },
-    /// Somebody asks for an election (`kafka-leader-election.sh`).
+    /// Requests a leader election (`kafka-leader-election.sh`).
     ElectLeaders {
-        /// Of which kind.
+        /// The type of election.
         election: ElectionType,
-        /// For which partition; for all where there is none.
+        /// The partition; `None` means all.
         partition: Option<TopicPartition>,
     },
-    /// Partitions move to other brokers (`kafka-reassign-partitions.sh`).
+    /// Moves partitions to other brokers (`kafka-reassign-partitions.sh`).
     Reassign(Reassign),
-    /// An open transaction is ended in one partition, whatever its coordinator knows
+    /// Aborts an open transaction in one partition, bypassing its coordinator
     /// (`kafka-transactions.sh abort`).
     AbortTransaction(AbortTransaction),
-    /// The offsets of a group are set (`kafka-consumer-groups.sh --reset-offsets --execute`).
+    /// Sets a group's offsets (`kafka-consumer-groups.sh --reset-offsets --execute`).
     ResetOffsets(ResetOffsets),
-    /// A group forgets offsets (`kafka-consumer-groups.sh --delete-offsets`).
+    /// Deletes a group's committed offsets (`kafka-consumer-groups.sh --delete-offsets`).
     DeleteOffsets {
-        /// Which group.
+        /// The consumer group.
         group: GroupIndex,
-        /// Of which partitions.
+        /// The partitions whose offsets are deleted.
         scope: GroupScope,
     },
-    /// A group is forgotten (`kafka-consumer-groups.sh --delete`).
+    /// Deletes a group (`kafka-consumer-groups.sh --delete`).
     DeleteGroup(GroupIndex),
-    /// A transactional id is taken from its owner, and what is open is aborted
+    /// Fences the owner of a transactional id, and aborts its open transaction
     /// (`kafka-transactions.sh forceTerminateTransaction`).
     ForceTerminate(String),
-    /// A topic gets more partitions, on brokers that the operator names
-    /// (`kafka-topics.sh --alter --replica-assignment`).
+    /// Adds partitions to a topic with a manual assignment (`kafka-topics.sh --alter
+    /// --replica-assignment`).
     PlacePartitions {
-        /// Which topic.
+        /// The topic to grow.
         topic: TopicIndex,
         /// The replicas of all its partitions, those that exist included, preferred leaders first.
         replicas: Vec<Vec<BrokerIndex>>,
     },
-    /// The broker that coordinates a transactional id dies.
+    /// Kills the broker that coordinates a transactional id.
     KillCoordinator(CoordinatorKill),
-    /// One more instance of an application starts, with all that the original has.
+    /// Starts another instance of a producer, with the same configuration and loads.
     CloneProducer {
-        /// Of which.
+        /// The producer to copy.
         original: ProducerIndex,
-        /// The place of the new one.
+        /// The index of the new producer.
         clone: ProducerIndex,
     },
-    /// Dynamic configurations of brokers change (`kafka-configs.sh --alter` of brokers).
+    /// Changes dynamic broker configuration (`kafka-configs.sh --alter` of brokers).
     SetBroker {
-        /// Of which; the default of the cluster where there is none.
+        /// The broker; `None` is the cluster-wide default.
         broker: Option<BrokerIndex>,
-        /// Configuration names with their values as text; what has none is deleted.
+        /// Keys with their values as text. `None` deletes a key.
         changes: Vec<(String, Option<String>)>,
     },
-    /// A topic is made (`kafka-topics.sh --create`).
+    /// Creates a topic (`kafka-topics.sh --create`).
     CreateTopic(NewTopic),
-    /// The topic of this name goes, with all its records (`kafka-topics.sh --delete`).
+    /// Deletes the named topic with all its records (`kafka-topics.sh --delete`).
     DeleteTopic(String, IfNeedless),
 }
 
@@ -203,7 +203,7 @@ impl Command {
         keys
     }
 
-    /// The topic that grows by this command, and how many partitions it shall have.
+    /// The topic that this command grows or creates, and its new partition count.
     pub fn growth(&self) -> Option<(TopicIndex, u32)> {
         match self {
             Self::AddPartitions { topic, partitions } => Some((*topic, *partitions)),
@@ -214,32 +214,32 @@ impl Command {
     }
 }
 
-/// The death of whoever leads the partition of `__transaction_state` that an id belongs to.
+/// A kill of a transactional id's coordinator, the leader of its `__transaction_state` partition.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct CoordinatorKill {
-    /// Whose coordinator.
+    /// The id whose coordinator is killed.
     pub transactional_id: String,
     /// Records lost at the end of each of its logs.
     pub lose_tail_records: u64,
-    /// Who that was when the command was carried out; nobody knows before.
+    /// The broker that was killed; `None` until the command has run.
     pub found: Option<BrokerIndex>,
 }
 
-/// What `kafka-transactions.sh abort` ends.
+/// The arguments of `kafka-transactions.sh abort`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct AbortTransaction {
-    /// In which partition.
+    /// The partition that gets the ABORT marker.
     pub partition: TopicPartition,
-    /// Which transaction.
+    /// The transaction to abort.
     pub which: TransactionToAbort,
 }
 
-/// How the transaction is named.
+/// The way a transaction is identified.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum TransactionToAbort {
-    /// `--start-offset`: the first offset of an open one.
+    /// `--start-offset`: the first offset of an open transaction.
     StartOffset(u64),
-    /// `--producer-id`, `--producer-epoch`, `--coordinator-epoch`: what the marker says.
+    /// `--producer-id`, `--producer-epoch` and `--coordinator-epoch`: the marker's fields.
     Producer(ProducerIdAndEpoch, u32),
 }
 
@@ -248,66 +248,66 @@ pub enum TransactionToAbort {
 pub enum ElectionType {
     /// The first replica of the assignment, if it is in sync.
     Preferred,
-    /// Whoever is alive, for partitions without a leader.
+    /// Any live replica, for partitions without a leader.
     Unclean,
 }
 
-/// What `kafka-reassign-partitions.sh` does.
+/// An action of `kafka-reassign-partitions.sh`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Reassign {
     /// `--execute`: begins to move partitions.
     Execute {
-        /// Where to.
+        /// The target assignment.
         plan: Vec<Placement>,
         /// `--throttle`, in bytes per second.
         throttle_bytes_per_second: Option<u64>,
         /// `--additional`.
         earlier: EarlierMoves,
     },
-    /// `--verify`: looks how far they are, and lifts throttles when all are there.
+    /// `--verify`: reports progress, and removes the throttles once all moves are complete.
     Verify {
-        /// Where to.
+        /// The assignment to verify.
         plan: Vec<Placement>,
         /// `--preserve-throttles`.
         throttles: Throttles,
     },
-    /// `--cancel`: gives moves up.
+    /// `--cancel`: cancels moves in progress.
     Cancel {
-        /// Where to.
+        /// The plan whose moves are cancelled.
         plan: Vec<Placement>,
         /// `--preserve-throttles`.
         throttles: Throttles,
     },
 }
 
-/// Where one partition shall be.
+/// The target replicas of one partition.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Placement {
-    /// Which partition.
+    /// The partition to move.
     pub partition: TopicPartition,
-    /// On which brokers, the preferred leader first.
+    /// Its brokers, the preferred leader first.
     pub replicas: Vec<BrokerIndex>,
 }
 
-/// Whether moves may begin while others are under way.
+/// Whether a reassignment may start while another is in progress.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum EarlierMoves {
-    /// There must be none.
+    /// The command fails if one is in progress.
     Forbidden,
-    /// They go on.
+    /// Those in progress continue.
     Continue,
 }
 
-/// What becomes of throttles.
+/// Whether replication throttles are removed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Throttles {
-    /// They are lifted when nothing moves any more.
+    /// They are removed once no move is in progress.
     Lifted,
-    /// They stay.
+    /// They are kept.
     Preserved,
 }
 
-/// What a tool of Kafka's shows without changing anything.
+/// A read-only query by one of Kafka's tools.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Inquiry {
     /// `kafka-topics.sh --list`.
@@ -320,28 +320,28 @@ pub enum Inquiry {
     DescribeQuotas(QuotaEntity),
     /// `kafka-reassign-partitions.sh --list`.
     ListReassignments,
-    /// `kafka-transactions.sh` but for its `abort`.
+    /// The read-only actions of `kafka-transactions.sh`.
     Transactions(TransactionsInquiry),
     /// `kafka-topics.sh --describe` with a filter, of one topic or of all.
     FilterTopics(Option<TopicIndex>, TopicFilter),
-    /// `kafka-consumer-groups.sh` but for what changes groups.
+    /// The read-only actions of `kafka-consumer-groups.sh`.
     Groups(GroupsInquiry),
     /// `kafka-get-offsets.sh`.
     Offsets(OffsetsInquiry),
     /// `kafka-reassign-partitions.sh --generate`.
     ProposeMoves {
-        /// Which topics shall move.
+        /// The topics to move.
         topics: Vec<TopicIndex>,
-        /// Over which brokers, in ascending order.
+        /// The target brokers, in ascending order.
         brokers: Vec<BrokerIndex>,
     },
-    /// `kafka-configs.sh --describe` of brokers, in this order; none is the default of the cluster.
+    /// `kafka-configs.sh --describe` of these brokers, in order; `None` is the cluster default.
     DescribeBrokerConfigs(Vec<Option<BrokerIndex>>),
     /// `kafka-dump-log.sh`, `kafka-metadata-quorum.sh` and `kafka-features.sh`.
     Inspect(Inspection),
 }
 
-/// What `kafka-transactions.sh` shows.
+/// A query of `kafka-transactions.sh`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum TransactionsInquiry {
     /// `list`.
@@ -353,32 +353,32 @@ pub enum TransactionsInquiry {
     Describe(String),
     /// `describe-producers`.
     DescribeProducers {
-        /// Of which partition.
+        /// The partition whose producers are described.
         partition: TopicPartition,
-        /// `--broker-id`: on which replica; on the leader if none is named.
+        /// `--broker-id`: the replica to query; `None` is the leader.
         broker: Option<BrokerIndex>,
     },
     /// `find-hanging`.
     FindHanging {
-        /// Where.
+        /// The partitions to search.
         scope: HangingScope,
-        /// `--max-transaction-timeout`: what is younger is not looked at, in minutes.
+        /// `--max-transaction-timeout`, in minutes. More recently active transactions are ignored.
         max_transaction_timeout_minutes: u32,
     },
 }
 
-/// Where `find-hanging` looks.
+/// The partitions that `find-hanging` searches.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum HangingScope {
     /// `--broker-id`: every partition that has a replica there.
     Broker(BrokerIndex),
-    /// `--topic`, and with `--broker-id` only what has a replica there.
+    /// `--topic`; with `--broker-id`, only its partitions with a replica on that broker.
     Topic(TopicIndex, Option<BrokerIndex>),
     /// `--topic` and `--partition`.
     Partition(TopicPartition),
 }
 
-/// What can befall a broker.
+/// A fault at a broker, or the recovery from one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum BrokerFault {
     /// The process dies; unflushed records at the tail of each log may be lost with it.
@@ -390,50 +390,50 @@ pub enum BrokerFault {
     Stop,
     /// The process starts (again).
     Start,
-    /// The process hangs: connections stay open and nothing is answered, heartbeats included.
+    /// The process hangs: connections stay open, but it sends no responses or heartbeats.
     Pause,
-    /// The process goes on.
+    /// A paused process resumes.
     Resume,
-    /// The disk takes this many bytes per second from now on; `None` lifts the limit.
+    /// Limits disk writes to this many bytes per second; `None` removes the limit.
     DiskRate(Option<u64>),
-    /// The log directory is full: appends answer `KAFKA_STORAGE_ERROR` from now on.
+    /// The log directory fills up: appends fail with `KAFKA_STORAGE_ERROR`.
     DiskFull,
-    /// The disk takes what it was configured to take, and has room again.
+    /// Restores the disk's configured rate, and frees its space.
     DiskHeal,
     /// Every request takes this much longer from now on.
     Slow(SimSpan),
-    /// The controller fences the broker now, and lets it in again at its next heartbeat.
+    /// The controller fences the broker now, and unfences it at its next heartbeat.
     Fence,
 }
 
-/// What can befall a link. On TCP nothing is lost.
+/// A fault on a network link, or the recovery from one. TCP delays data, but does not lose it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum LinkFault {
-    /// A black hole: what is sent is never answered, connections stay open.
+    /// A black hole: nothing is delivered, and connections stay open.
     Cut,
     /// Connections are reset and new ones refused.
     Refuse,
-    /// As configured again.
+    /// Restores the link's configured behaviour.
     Heal,
     /// One-way delay added to the configured latency.
     Delay(SimSpan),
     /// Bytes per second from now on; `None` lifts the limit.
     Limit(Option<u64>),
-    /// Share of messages that arrive late by TCP's resending, in parts per million.
+    /// The share of messages delayed by TCP retransmission, in parts per million.
     Loss(u32),
-    /// Clients' connections are reset at both ends at once, as by a firewall or a load balancer
-    /// between them that forgot them; new ones are made as ever.
+    /// Resets client connections at both ends, as a firewall or load balancer that has lost their
+    /// state does. New connections succeed.
     Reset,
 }
 
-/// What can befall an application process.
+/// A fault in a producer's process, or the recovery from one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum ProducerFault {
     /// The process is stopped (a long garbage collection, a frozen pod).
     Pause,
-    /// The process goes on.
+    /// A paused process resumes.
     Resume,
-    /// The process dies; what it buffered is gone.
+    /// The process dies, and its buffered records are lost.
     Crash,
     /// The process dies and starts again with an empty client.
     Restart,
@@ -453,16 +453,16 @@ impl ProducerFault {
     }
 }
 
-/// What can befall a consumer's process.
+/// A fault in a consumer's process, or the recovery from one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum ConsumerFault {
     /// The process is stopped: no heartbeats, no `poll()`.
     Pause,
-    /// The process goes on.
+    /// A paused process resumes.
     Resume,
     /// The process dies without leaving its group.
     Crash,
-    /// The process dies, if it lives, and starts again as a new member.
+    /// The process is killed, if it is running, and starts again as a new member.
     Restart,
     /// `close()`: it commits and leaves its group.
     Close,

@@ -1,4 +1,5 @@
-//! The released ways to build, command and drain a [`Simulation`].
+//! The stable public API for building a [`Simulation`], enqueuing commands and draining its output:
+//! thin wrappers around the engine's internal methods.
 
 use std::sync::Arc;
 
@@ -16,11 +17,11 @@ use super::{Cuts, Simulation};
 pub struct Output {
     /// In order of (time, rank, number).
     pub facts: Vec<Stamped>,
-    /// In each entity's own order only; appends in order of time.
+    /// Ordered only within each entity, except that appends are in time order.
     pub flows: Vec<Flow>,
-    /// Whether logs were cut.
+    /// Whether logs were truncated.
     pub cuts: Cuts,
-    /// In each entity's own order only.
+    /// Ordered only within each entity.
     pub traces: Vec<Trace>,
 }
 
@@ -38,7 +39,7 @@ impl Output {
 }
 
 impl Simulation {
-    /// The configured world at time zero.
+    /// The configured simulation at time zero.
     pub fn new(config: Arc<Config>) -> Self {
         Self::from_setup(&config.into())
     }
@@ -48,7 +49,7 @@ impl Simulation {
         self.submit(at, command.into());
     }
 
-    /// What happened since the last call, up to `now`.
+    /// Replaces `out` with the output since the last call, up to the current time.
     pub fn drain(&mut self, out: &mut Output) {
         let mut batch = EventBatch {
             flows: std::mem::take(&mut out.flows),

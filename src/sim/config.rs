@@ -1,7 +1,8 @@
-//! What the engine is built from: plain, already validated values.
+//! The engine's input configuration: brokers, topics, clients, loads and timeline, as plain values.
 //!
-//! No serde, no file, no default: `scenario` lowers a file to these types and vouches for them
-//! (names unique, counts within the named limits, leaders among the replicas, times in order).
+//! There is no serde, file access or defaulting here. `scenario` converts a file to these types and
+//! validates them (unique names, counts within the limits, leaders among the replicas, ordered
+//! times).
 
 mod added;
 mod buffer_limit;
@@ -29,43 +30,43 @@ use crate::sim::workload::payload::KnownCurve;
 pub use added::Added;
 pub use cluster::{BrokerConfig, LinkConfig, LinkOverride, MovedLeader, Peer, TransactionConfig};
 
-/// Brokers in one cluster at most.
+/// The maximum number of brokers.
 pub const BROKERS_MAX: usize = 100;
-/// Producers in one run at most, after `count` is expanded.
+/// The maximum number of producers, after `count` is expanded.
 pub const PRODUCERS_MAX: usize = 10_000;
-/// Consumers in one run at most, over all members of all groups.
+/// The maximum number of consumers, over all groups.
 pub const CONSUMERS_MAX: usize = 10_000;
-/// Topics in one run at most.
+/// The maximum number of topics.
 pub const TOPICS_MAX: usize = 10_000;
-/// Partitions over all topics at most.
+/// The maximum number of partitions, over all topics.
 pub const PARTITIONS_MAX: u32 = 200_000;
-/// Application threads of one producer at most, over all its loads.
+/// The maximum number of application threads of one producer, over all its loads.
 pub const THREADS_MAX: u32 = 256;
-/// Distinct keys of one load at most.
+/// The maximum number of distinct keys of one load.
 pub const KEYS_MAX: u32 = 1_000_000;
-/// Records per second of one load at most, also what `rate = "max"` tries.
+/// The maximum records per second of one load, which `rate = "max"` attempts.
 pub const RATE_MAX: u64 = 10_000_000;
-/// The longest run that can be asked for.
+/// The maximum duration of a run.
 pub const DURATION_MAX: SimSpan = SimSpan::from_seconds(30 * 24 * 3600);
-/// The shortest one-way latency of a link: what a run-ahead may rely on.
+/// The minimum one-way latency of a link, which producers rely on to run ahead.
 pub const LATENCY_MIN: SimSpan = SimSpan::from_micros(1);
 
-/// One whole run.
+/// The configuration of one run.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Config {
     /// Seed of every random stream.
     pub seed: u64,
     /// How long the run lasts.
     pub duration: SimSpan,
-    /// Behaviour line of brokers.
+    /// The Kafka version whose behaviour the brokers follow.
     pub kafka: KafkaVersion,
-    /// What simulated wall clocks show at time zero, in milliseconds since 1970.
+    /// The simulated wall-clock time at time zero, in milliseconds since the Unix epoch.
     pub start_epoch_ms: i64,
-    /// Every how long sampled figures are taken (`[scenario] sample`, 100 ms by default).
+    /// The metric sampling interval (`[scenario] sample`, 100 ms by default).
     pub sample: SimSpan,
     /// The cluster's brokers, by [`BrokerIndex`].
     pub brokers: Vec<BrokerConfig>,
-    /// Links that differ from their ends' default, later ones winning.
+    /// Links that differ from the default. Later entries take precedence.
     pub links: Vec<LinkOverride>,
     /// The link between every pair that no override names.
     pub link: LinkConfig,
@@ -75,21 +76,21 @@ pub struct Config {
     pub producers: Vec<ProducerConfig>,
     /// Consumer groups, by [`GroupIndex`].
     pub groups: Vec<GroupConfig>,
-    /// Consumers, by [`crate::sim::ids::ConsumerIndex`]: the members of one group stand together.
+    /// Consumers, by [`crate::sim::ids::ConsumerIndex`], with each group's members adjacent.
     /// Members that scaling adds follow all others, and have no start time.
     pub consumers: Vec<ConsumerConfig>,
-    /// Quotas of clients from the start.
+    /// The initial client quotas.
     pub quotas: Vec<Quota>,
-    /// Commands with their moments, in time order.
+    /// Commands with their times, in time order.
     pub timeline: Vec<(SimTime, Command)>,
-    /// What holds for transactions in the whole cluster.
+    /// Cluster-wide transaction settings.
     pub transactions: TransactionConfig,
-    /// Brokers that are controllers too, the first of them active at time zero; none where
-    /// controllers are machines of their own, which never fail.
+    /// The brokers that are also controllers; the first is active at time zero. Empty with
+    /// dedicated controllers, which never fail.
     pub controllers: Vec<BrokerIndex>,
-    /// Whether brokers that do not lead say who does.
+    /// Whether `NOT_LEADER_OR_FOLLOWER` responses name the current leader.
     pub moved_leader: MovedLeader,
-    /// How many of the producers and topics are there because commands name them.
+    /// The numbers of producers and topics that commands have added.
     pub added: Added,
 }
 
@@ -100,7 +101,7 @@ impl Config {
         producers.any(|producer| producer.client.transactional_id().is_some())
     }
 
-    /// How many partitions a topic has at the start; 0 where the cluster lacks it.
+    /// A topic's initial partition count; 0 if it does not exist.
     pub fn partitions_of(&self, topic: TopicIndex) -> u32 {
         let topic = self.topics.get(topic.index());
         topic
@@ -108,7 +109,7 @@ impl Config {
             .map_or(0, |topic| topic.replicas.len() as u32)
     }
 
-    /// How many partitions a topic has at the start or, by the timeline, later on.
+    /// A topic's highest partition count, initially or by any command in the timeline.
     pub fn partitions_planned(&self, topic: TopicIndex) -> u32 {
         let growths = self.timeline.iter().filter_map(|(_, c)| c.growth());
         let of_topic = growths.filter(|(grown, _)| *grown == topic);
@@ -126,18 +127,18 @@ pub struct TopicConfig {
     pub existing: Option<ExistingTopic>,
 }
 
-/// What an existing topic is made of.
+/// The layout and settings of a topic that exists at time zero.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ExistingTopic {
     /// Replicas of each partition in assignment order; the first is the preferred leader.
     pub replicas: Vec<Vec<BrokerIndex>>,
     /// First offset of each partition's log.
     pub start_offsets: Vec<u64>,
-    /// Topic configuration by its real names.
+    /// The effective topic configuration.
     pub settings: TopicSettings,
-    /// What of it was given, key by key; the rest is the brokers'.
+    /// The overrides as written. Other keys have the broker defaults.
     pub given: Vec<(String, String)>,
-    /// How much of a log is kept.
+    /// The detail in which its log history is tracked.
     pub history: HistoryDetail,
 }
 
@@ -159,31 +160,31 @@ pub struct ProducerConfig {
     pub name: String,
     /// The client with its effective configuration.
     pub client: ClientConfig,
-    /// The rack that its machine stands in, where that is known: bytes to brokers of other racks
-    /// are counted. A client's own `client.rack` comes before it.
+    /// The rack of its host, if known, for counting cross-rack bytes. The client's `client.rack`
+    /// takes precedence.
     pub rack: Option<String>,
-    /// The client's configuration as it was given, key by key: what a change starts from.
+    /// The client's properties as written, to which later changes are applied.
     pub given: Vec<(String, String)>,
     /// When the application constructs the producer.
     pub start: SimTime,
-    /// Who reads all its metrics, if anybody does.
+    /// The monitoring agent that reads all its metrics, if any.
     pub monitor: Option<Monitor>,
     /// Generated loads, each with its own threads.
     pub loads: Vec<LoadConfig>,
     /// Exact calls of one more application thread, in order; empty when there is none.
     pub script: Vec<ScriptStep>,
-    /// Keys whose every record is remembered.
+    /// Keys whose records are all traced.
     pub trace: Vec<Vec<u8>>,
-    /// How what it sends compresses, by the codecs that the run will use.
+    /// The compression curves of its payloads, for the codecs that the run will use.
     pub curves: Arc<[KnownCurve]>,
 }
 
 /// A monitoring agent beside a Java client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Monitor {
-    /// From one look to the next; not zero.
+    /// The interval between reads; not zero.
     pub every: SimSpan,
-    /// The first look.
+    /// The time of the first read.
     pub from: SimTime,
 }
 
@@ -197,7 +198,7 @@ pub struct GroupConfig {
 /// One consumer: a Java client with its application, one member of a group.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ConsumerConfig {
-    /// Whose member it is.
+    /// Its consumer group.
     pub group: GroupIndex,
     /// Its number in the group, from 1.
     pub number: u16,
@@ -219,7 +220,7 @@ pub const FIRST_CLIENT_ID: &str = "producer-1";
 /// Which client library, with its effective configuration.
 #[derive(Clone, Debug, PartialEq)]
 pub enum ClientConfig {
-    /// Apache Kafka's Java client. The many of one `[[producer]]` share it.
+    /// Apache Kafka's Java client. All instances of one `[[producer]]` share the settings.
     Java(Arc<JavaProducerSettings>),
     /// librdkafka.
     Rdkafka(Box<RdkafkaProducerSettings>),
@@ -255,7 +256,7 @@ impl ClientConfig {
         }
     }
 
-    /// What it asks brokers to confirm; nothing where they refuse what it asks for.
+    /// The `acks` setting; `None` for a value that brokers reject.
     pub fn acks(&self) -> Option<Acks> {
         match self {
             Self::Java(settings) => Some(settings.acks),
@@ -288,7 +289,7 @@ impl ClientConfig {
         }
     }
 
-    /// Requests per connection.
+    /// The maximum number of requests in flight per connection.
     pub(crate) fn max_in_flight(&self) -> u32 {
         match self {
             Self::Java(settings) => settings.max_in_flight,
@@ -338,15 +339,15 @@ impl ClientConfig {
 /// Generated load.
 #[derive(Clone, Debug, PartialEq)]
 pub struct LoadConfig {
-    /// Where records go.
+    /// The destination topic.
     pub topic: TopicIndex,
-    /// The topic whose records are sent once more, instead of new ones.
+    /// A topic whose records are re-sent instead of generated ones.
     pub replay: Option<TopicIndex>,
     /// Records per second over all threads.
     pub rate: Rate,
-    /// Whether the application waits for `send()` or the world does.
+    /// Whether a blocked `send()` slows the load (closed loop) or not (open loop).
     pub pacing: Pacing,
-    /// How the time between records is spread.
+    /// The distribution of the time between records.
     pub arrival: Arrival,
     /// Application threads; each can block. At least 1.
     pub threads: u32,
@@ -354,23 +355,23 @@ pub struct LoadConfig {
     pub keys: Arc<KeyConfig>,
     /// Value sizes.
     pub values: ValueConfig,
-    /// What values without content shrink to in compression, in parts per million of their bytes;
-    /// nothing is as much as they were. Without effect on a sample, which says so itself.
+    /// The compressed size of generated values, in parts per million of their bytes; `None` is
+    /// incompressible. Ignored for a sample, whose content decides that.
     pub compresses_to_ppm: Option<u32>,
-    /// After which records the application waits for acknowledgement.
+    /// How often the application waits for acknowledgements.
     pub await_acks: AwaitAcks,
-    /// How the threads serve delivery reports; [`Polling::Never`] for a Java client, which calls
-    /// back by itself.
+    /// How the threads serve delivery reports; [`Polling::Never`] for a Java client, which runs
+    /// callbacks itself.
     pub polling: Polling,
-    /// What the application does with a record that `send()` refused.
+    /// The application's reaction when `send()` rejects a record.
     pub on_refused: OnRefused,
-    /// What the application does when a callback brings an error.
+    /// The application's reaction when a callback reports an error.
     pub on_failed: OnFailed,
-    /// Slow down by a metric.
+    /// Reduces the rate while a metric is above a threshold.
     pub throttle: Option<Throttle>,
     /// Records after which the load ends; `None` goes on to the end of the run.
     pub records_max: Option<u64>,
-    /// What the application does when the load ends by `records_max`.
+    /// The application's action when the load reaches `records_max`.
     pub at_end: AtEnd,
     /// When its transactions end, in a transactional producer.
     pub transaction: Option<LoadTransaction>,
@@ -381,25 +382,25 @@ pub struct LoadConfig {
 pub struct LoadTransaction {
     /// When a transaction is committed.
     pub ends: TransactionEnd,
-    /// What the application does when its client is fenced, or broken for good.
+    /// The application's reaction when its client is fenced or has a fatal error.
     pub on_fenced: OnFenced,
 }
 
 /// When a transaction is committed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum TransactionEnd {
-    /// After so many records, at least 1.
+    /// After this many records, at least 1.
     Records(u32),
-    /// So long after it began.
+    /// This long after it began.
     Every(SimSpan),
 }
 
-/// What an application does when its client is fenced.
+/// An application's reaction when its client is fenced.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OnFenced {
     /// Its process ends.
     Exit,
-    /// It makes another client, after this long.
+    /// It creates a new client after this delay.
     Rebuild(SimSpan),
 }
 
@@ -412,7 +413,7 @@ pub enum Rate {
     Steps(Vec<RateStep>),
 }
 
-/// The rate from a moment on.
+/// One step of a rate schedule.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct RateStep {
     /// When this step begins.
@@ -423,16 +424,16 @@ pub struct RateStep {
     pub ramp: SimSpan,
 }
 
-/// Who waits when `send()` blocks.
+/// Whether a load slows down when `send()` blocks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Pacing {
     /// A loop that spends 1/rate of its own time per record and then calls `send()`.
     Closed,
-    /// Records arrive whatever happens, and wait outside.
+    /// Records keep arriving at the rate, and queue up in front of `send()`.
     Open,
 }
 
-/// How the time between records is spread.
+/// The distribution of the time between records.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Arrival {
     /// Evenly.
@@ -496,36 +497,34 @@ pub enum AwaitAcks {
     Every(u32),
 }
 
-/// How an application serves delivery reports: who calls librdkafka's `rd_kafka_poll()`, and when.
+/// How an application serves delivery reports with librdkafka's `rd_kafka_poll()`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Polling {
-    /// Each thread after every so many of its own calls of `produce()`, refused ones too; at
-    /// least 1.
+    /// Each thread polls after this many `produce()` calls, rejected ones included; at least 1.
     Calls(u32),
-    /// One more thread, every so often.
+    /// A separate thread polls at this interval.
     Interval(SimSpan),
-    /// Nobody, except within `flush()` and `close()`.
+    /// No polling, except within `flush()` and `close()`.
     Never,
 }
 
-/// What the application does with a refused record.
+/// The application's reaction when `send()` rejects a record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OnRefused {
-    /// Counted and gone.
+    /// Counts the record and drops it.
     Drop,
-    /// The same record again at once, order kept.
+    /// Retries the record at once, keeping the order.
     Retry,
-    /// Into a counted local queue, sent again in order once a send succeeds.
+    /// Puts the record in a counted local queue, which is re-sent in order once a send succeeds.
     Spill,
-    /// No call for this long, then the same record again.
+    /// Waits this long, then retries the record.
     Pause(SimSpan),
-    /// A full queue refuses nothing: `produce()` itself waits for room, without limit
-    /// (librdkafka's `RD_KAFKA_MSG_F_BLOCK`). Other refusals are counted and gone. Not for Java
-    /// clients.
+    /// `produce()` blocks without limit on a full queue (librdkafka's `RD_KAFKA_MSG_F_BLOCK`).
+    /// Records rejected for other reasons are counted and dropped. Not for Java clients.
     Block,
 }
 
-/// What the application does when a callback brings an error.
+/// The application's reaction when a callback reports an error.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OnFailed {
     /// Counts it.
@@ -539,7 +538,7 @@ pub enum OnFailed {
 /// Slow down while a sampled metric is above a bound.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Throttle {
-    /// The producer metric that is looked at every second.
+    /// The producer metric, which is checked every second.
     pub metric: crate::kafka::metric_name::ProducerMetric,
     /// The bound, in the metric's own unit.
     pub above: f64,
@@ -547,7 +546,7 @@ pub struct Throttle {
     pub factor_ppm: u32,
 }
 
-/// What the application does after its last record.
+/// The application's action after its last record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AtEnd {
     /// Leaves the producer open.
@@ -556,14 +555,14 @@ pub enum AtEnd {
     Flush,
     /// `close()`.
     Close,
-    /// The process ends with neither: what is buffered is gone.
+    /// The process exits without either, and buffered records are lost.
     Exit,
 }
 
 /// One call of the scripted application thread.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ScriptStep {
-    /// Not before this moment, nor before the previous call returned.
+    /// The earliest time of the call, which also waits for the previous one to return.
     pub at: SimTime,
     /// The call.
     pub call: Call,
@@ -596,14 +595,14 @@ pub enum Call {
     CommitTransaction,
     /// `abortTransaction()`.
     AbortTransaction,
-    /// A transactional call with a time of its own (librdkafka only).
+    /// A transactional call with its own timeout (librdkafka only).
     Within(Box<Call>, SimSpan),
 }
 
 /// One record of a script.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ScriptRecord {
-    /// Where it goes.
+    /// The destination topic.
     pub topic: TopicIndex,
     /// Serialized key.
     pub key: Option<Vec<u8>>,

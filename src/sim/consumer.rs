@@ -1,10 +1,10 @@
-//! One consumer: an application that calls `poll()` in a loop, and the Java client inside it, a
-//! member of a group.
+//! A simulated consumer: an application that calls `poll()` in a loop, and its Java client, which
+//! is a member of a group.
 //!
-//! Four kinds of methods: getters (`&self`: views and metrics), `on_*` for what the world did,
-//! commands from outside ([`Consumer::on_fault`]), and [`Consumer::act`], which does everything
-//! that is due at a moment. A consumer never runs ahead: it lives by events, a handful for each
-//! fetch and one for each batch that its application processes, never one for a record.
+//! Methods are getters (`&self`: views and metrics), `on_*` event handlers, commands
+//! ([`Consumer::on_fault`]), and [`Consumer::act`], which does all work that is due. A consumer
+//! never runs ahead of the event queue. It uses a few events per fetch and one per processed batch,
+//! never one per record.
 //!
 //! Source: `ClassicKafkaConsumer`, `AbstractCoordinator`, `ConsumerCoordinator`, `AbstractFetch`,
 //! `OffsetFetcher`. The classic protocol only; fetching from followers is absent.
@@ -61,7 +61,7 @@ use crate::sim::view::{ConsumerTotals, ProcessState};
 #[repr(C, align(64))]
 pub struct Consumer {
     wake_at: SimTime,
-    /// The earliest moment that something asked to be looked at.
+    /// The earliest wake-up time that has been requested.
     next_at: SimTime,
     me: ConsumerIndex,
     rank: Rank,
@@ -76,7 +76,7 @@ pub struct Consumer {
     source: Option<Box<source::Source>>,
     state: ProcessState,
     paused_at: SimTime,
-    /// The one `Event::ConsumerTurn` that counts, and when it is due.
+    /// Identifies the valid `Event::ConsumerTurn`, which is due at `wake_at`.
     turn: u32,
     connections: Vec<Connection>,
     sent: InFlight,
@@ -85,9 +85,9 @@ pub struct Consumer {
     membership: Membership,
     application: Application,
     subscription: Subscription,
-    /// What was fetched and not yet returned by `poll()`, in order of arrival.
+    /// Records fetched but not yet returned by `poll()`, in order of arrival.
     buffered: VecDeque<Buffered>,
-    /// What the next `poll()` throws.
+    /// The exception that the next `poll()` throws.
     exception: Option<Arc<Exception>>,
     draws: Stream,
     totals: ConsumerTotals,
@@ -152,13 +152,13 @@ impl Consumer {
         self.instance.as_deref()
     }
 
-    /// Its first moment.
+    /// Schedules the consumer's start.
     pub fn schedule(&mut self, ctx: &mut Context<'_>) {
         self.wake_by(self.start);
         self.sleep(ctx);
     }
 
-    /// Its own next moment has come, unless something sooner overtook it.
+    /// Handles the wake-up timer, unless a newer one has replaced it.
     pub fn on_turn(&mut self, ctx: &mut Context<'_>, turn: u32) {
         if turn == self.turn {
             self.wake_at = SimTime::NEVER;
@@ -182,7 +182,7 @@ impl Consumer {
         self.sleep(ctx);
     }
 
-    /// Something is to be looked at by this moment.
+    /// Requests a wake-up no later than `at`.
     fn wake_by(&mut self, at: SimTime) {
         self.next_at = self.next_at.min(at);
     }
@@ -196,7 +196,7 @@ impl Consumer {
                 .min(self.metadata_due().max(ctx.now)),
             _ => SimTime::NEVER,
         };
-        // A connection that is awaited leaves nothing to do before its answer.
+        // A metadata refresh that waits for a connection cannot proceed before that completes.
         let at = if at <= ctx.now && self.state == ProcessState::Running {
             self.next_at.min(self.sent.first_deadline())
         } else {
@@ -235,7 +235,7 @@ impl Consumer {
         self.log(ctx, ConsumerEvent::Subscribed);
     }
 
-    /// The process is gone, without a word to anybody.
+    /// Ends the process, without committing or leaving the group.
     fn end_process(&mut self, ctx: &mut Context<'_>, state: ProcessState) {
         self.hang_up_all(ctx);
         for message in std::mem::take(&mut self.stalled) {
@@ -251,7 +251,7 @@ impl Consumer {
         ctx.fact(self.rank, fact);
     }
 
-    /// `poll()` threw: the application ends, and its client is closed on the way out.
+    /// Ends the application after `poll()` has thrown, and closes its client.
     fn fail(&mut self, ctx: &mut Context<'_>, exception: Arc<Exception>) {
         let fact = Fact::ConsumerFailed {
             consumer: self.me,
@@ -360,7 +360,7 @@ impl Consumer {
         }
     }
 
-    /// Something happens to the process.
+    /// Applies a fault command to the process.
     pub fn on_fault(
         &mut self,
         ctx: &mut Context<'_>,
@@ -404,8 +404,8 @@ impl Consumer {
         Ok(())
     }
 
-    /// The process goes on where it was: its work is late by the pause, and the kernel kept what
-    /// came meanwhile.
+    /// Resumes a paused process: processing is delayed by the pause, and queued messages are
+    /// handled.
     fn resume(&mut self, ctx: &mut Context<'_>) {
         self.state = ProcessState::Running;
         self.application.shift(ctx.now.since(self.paused_at));
@@ -414,7 +414,7 @@ impl Consumer {
         }
     }
 
-    /// Another processing rate from now on.
+    /// Changes the application's processing rate.
     pub fn set_rate(
         &mut self,
         ctx: &mut Context<'_>,

@@ -1,4 +1,5 @@
-//! A redeploy: what it changes in a run's configuration, and what a client would refuse.
+//! The `deploy` command, which restarts producers or a consumer group with new settings: applies
+//! the changes to a run's configuration, and rejects those that the client would.
 
 use crate::kafka::config::catalog::Component;
 use crate::kafka::config::{ConfigProblem, consumer, java, rdkafka};
@@ -62,7 +63,7 @@ impl Target {
     }
 }
 
-/// What the application does differently. `None` keeps the current behavior.
+/// Changes to the application's behavior. `None` keeps the current one.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct ApplicationChanges {
     /// Millionths of records per second that a producer sends or a member processes.

@@ -1,11 +1,12 @@
-//! What `kafka-consumer-groups.sh` and `kafka-get-offsets.sh` ask for.
+//! The arguments of `kafka-consumer-groups.sh` and `kafka-get-offsets.sh`, and the filters of
+//! `kafka-topics.sh --describe`, as engine commands and queries.
 
 use crate::sim::ids::{GroupIndex, TopicIndex, TopicPartition};
 
-/// Which partitions of a group an action is about.
+/// The partitions to which an action on a group applies.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum GroupScope {
-    /// `--all-topics`: every partition that the group has an offset of.
+    /// `--all-topics`: every partition for which the group has a committed offset.
     AllTopics,
     /// `--topic T`, any number.
     Topics(Vec<TopicIndex>),
@@ -16,44 +17,44 @@ pub enum GroupScope {
 /// `--reset-offsets`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct ResetOffsets {
-    /// Whose.
+    /// The consumer group whose offsets are reset.
     pub group: GroupIndex,
-    /// Of which partitions.
+    /// The partitions to reset.
     pub scope: GroupScope,
-    /// Where to.
+    /// The target position.
     pub to: ResetTo,
 }
 
-/// Where offsets are set to; never outside of the log.
+/// The target of an offset reset, which is clamped to the log's range.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum ResetTo {
-    /// `--to-earliest`: the first offset kept.
+    /// `--to-earliest`: the log start offset.
     Earliest,
     /// `--to-latest`: the high watermark.
     Latest,
-    /// `--to-current`: what is committed, or the high watermark.
+    /// `--to-current`: the committed offset, or else the high watermark.
     Current,
-    /// `--shift-by`: so far from what is committed.
+    /// `--shift-by`: the committed offset plus this amount.
     ShiftBy(i64),
     /// `--to-offset`.
     Offset(u64),
 }
 
-/// What `kafka-consumer-groups.sh` shows.
+/// A query of `kafka-consumer-groups.sh`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum GroupsInquiry {
     /// `--list`.
     List,
-    /// `--describe`; of all groups where none is named.
+    /// `--describe` of one group, or of all if `None`.
     Describe(Option<GroupIndex>, GroupDetail),
     /// `--reset-offsets` without `--execute`.
     PlanReset(ResetOffsets, DryRun),
 }
 
-/// What of a group is described.
+/// The aspect of a group that `--describe` shows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum GroupDetail {
-    /// `--offsets`, or nothing.
+    /// `--offsets`, the default.
     Offsets,
     /// `--members`.
     Members,
@@ -63,7 +64,7 @@ pub enum GroupDetail {
     State,
 }
 
-/// Whether somebody said that nothing shall be done.
+/// The reason that a reset is only planned.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum DryRun {
     /// `--dry-run`.
@@ -72,32 +73,32 @@ pub enum DryRun {
     Assumed,
 }
 
-/// What `kafka-get-offsets.sh` shows.
+/// A query of `kafka-get-offsets.sh`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct OffsetsInquiry {
-    /// Of which partitions; all where there are none.
+    /// The partitions to query; empty means all.
     pub partitions: Vec<TopicPartition>,
     /// `--time`.
     pub time: OffsetTime,
 }
 
-/// Which offset of a partition.
+/// The offset to look up in each partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum OffsetTime {
-    /// `earliest` or -2: the first offset kept.
+    /// `earliest` or -2: the log start offset.
     Earliest,
     /// `latest` or -1: the high watermark.
     Latest,
     /// `max-timestamp` or -3: the first of the records with the latest timestamp.
     MaxTimestamp,
-    /// The first record that is not older, in milliseconds since the run began.
+    /// The first record at or after this time, in milliseconds since the run began.
     At(u64),
 }
 
 /// Which partitions `kafka-topics.sh --describe` shows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum TopicFilter {
-    /// `--topics-with-overrides`: topics with settings of their own, without their partitions.
+    /// `--topics-with-overrides`: topics with configuration overrides, without their partitions.
     WithOverrides,
     /// `--under-replicated-partitions`.
     UnderReplicated,

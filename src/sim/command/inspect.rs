@@ -1,8 +1,9 @@
-//! What the tools ask for that look inside the cluster.
+//! The arguments of the read-only tools that inspect cluster internals: `kafka-dump-log.sh`,
+//! `kafka-metadata-quorum.sh` and `kafka-features.sh`.
 
 use crate::sim::ids::{BrokerIndex, TopicPartition};
 
-/// A look inside.
+/// A query of log files, the controller quorum or feature levels.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Inspection {
     /// `kafka-dump-log.sh`.
@@ -18,11 +19,11 @@ pub enum Inspection {
 /// Segment files of one replica.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct LogPath {
-    /// On whose disk; on the leader's where none is named.
+    /// The broker whose replica is read; `None` is the leader.
     pub broker: Option<BrokerIndex>,
-    /// Of which partition.
+    /// The replica's partition.
     pub partition: TopicPartition,
-    /// The offset in the file's name; all files where there is none.
+    /// The offset in the segment's file name; `None` means all segments.
     pub base_offset: Option<u64>,
 }
 
@@ -31,7 +32,7 @@ pub struct LogPath {
 pub enum DumpDepth {
     /// Headers of batches.
     Batches,
-    /// `--deep-iteration`: those of records, too.
+    /// `--deep-iteration`: record headers, too.
     Records,
     /// `--print-data-log`: keys and values, too.
     Data,

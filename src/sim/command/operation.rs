@@ -1,4 +1,5 @@
-//! The one form of a command inside kdrill, from the parser to the engine and the debrief.
+//! [`Operation`], the internal form of every command line, shared by the parser, the engine and the
+//! debrief: a list of resolved steps with an optional `--for` duration.
 
 mod command;
 pub(crate) mod meaning;
@@ -31,7 +32,7 @@ const REVISION: &str = "revision";
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Operation {
-    /// The words as typed, which parse to this operation again. Empty for a single [`Command`],
+    /// The text as typed, which parses to this operation again. Empty for a single [`Command`],
     /// which has a canonical line.
     pub(crate) line: String,
     pub(crate) steps: Vec<Step>,
@@ -153,7 +154,7 @@ pub(crate) struct RequestDelay {
 pub(crate) enum Address {
     /// Every entry of `bootstrap.servers`.
     Bootstrap,
-    /// What metadata says about a broker.
+    /// A broker's advertised address, which clients get from metadata.
     Advertised(BrokerIndex),
 }
 
@@ -199,7 +200,7 @@ impl From<Command> for Operation {
 }
 
 impl Operation {
-    /// The command, if it is nothing else.
+    /// The command, if the operation is a single one without a duration.
     pub(crate) fn command(&self) -> Option<&Command> {
         match (self.steps.as_slice(), self.duration) {
             ([Step::Command(command)], None) => Some(command),
@@ -213,7 +214,7 @@ impl Operation {
         steps.flat_map(|it| it.meanings(config)).collect()
     }
 
-    /// How long it takes when an operator gives it; `None` if no operator can.
+    /// The time an operator needs to carry it out; `None` if no operator can.
     pub(crate) fn delay(&self, config: &Config) -> Option<SimSpan> {
         let longest = |longest: SimSpan, meaning: &Meaning| match meaning.effect {
             Effect::Read => (meaning.verb != Verb::Follow).then_some(longest),
@@ -271,7 +272,7 @@ pub(crate) fn commands_of(timeline: &[(SimTime, Operation)]) -> Vec<(SimTime, Co
 }
 
 impl Step {
-    /// Its verb, its subjects, what it takes an operator to do it, and whether it disrupts.
+    /// Classifies the step: its verb, subjects, operator delay and disruptiveness.
     pub(crate) fn meanings(&self, config: &Config) -> Vec<Meaning> {
         let host = |broker: &BrokerIndex| [Peer::Broker(*broker)];
         let meaning = match self {

@@ -1,4 +1,5 @@
-//! What Kafka's tools ask of the engine beyond the released commands.
+//! Engine inputs for Kafka tool features that the released `Command` cannot express: console and
+//! performance producers, offset resets of several groups or by time, and unsimulated quotas.
 
 use crate::compact::SortedMap;
 use crate::kafka::quota::QuotaEntity;
@@ -26,7 +27,7 @@ pub(crate) struct ToolProducer {
 /// Validated settings contain no NaN.
 impl Eq for ToolProducer {}
 
-/// Whose output describes the outcome.
+/// The tool whose output format reports the outcome.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Report {
     Console,

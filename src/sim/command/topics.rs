@@ -1,17 +1,17 @@
-//! What `kafka-topics.sh` makes.
+//! The arguments of `kafka-topics.sh --create`, as an engine command.
 
 use crate::sim::ids::{BrokerIndex, TopicIndex};
 
-/// A topic that shall be made.
+/// A topic to create.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct NewTopic {
-    /// The place of its name; the next free one where the run does not know the name yet.
+    /// The index of its name; the next free one if the run does not know the name yet.
     pub topic: TopicIndex,
-    /// Its name.
+    /// The topic's name.
     pub name: String,
-    /// Its partitions.
+    /// Its partitions and replicas.
     pub layout: Layout,
-    /// Its own configuration, key by key.
+    /// Its configuration overrides.
     pub given: Vec<(String, String)>,
     /// `--if-not-exists`.
     pub if_needless: IfNeedless,
@@ -20,28 +20,28 @@ pub struct NewTopic {
 /// The partitions of a new topic.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Layout {
-    /// The controller places them.
+    /// The controller assigns the replicas.
     Counted {
-        /// How many; `num.partitions` where nothing is said.
+        /// The partition count; `None` means `num.partitions`.
         partitions: Option<u32>,
-        /// Replicas of each; `default.replication.factor` where nothing is said.
+        /// The replication factor; `None` means `default.replication.factor`.
         factor: Option<u16>,
     },
     /// `--replica-assignment`: the brokers of each, the preferred leader first.
     Placed(Vec<Vec<BrokerIndex>>),
 }
 
-/// What the tool does where things are as it shall make them.
+/// The behaviour when the topic is already in the requested state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum IfNeedless {
-    /// It fails.
+    /// The command fails.
     Fail,
-    /// Nothing: `--if-exists`, `--if-not-exists`.
+    /// The command does nothing: `--if-exists`, `--if-not-exists`.
     Pass,
 }
 
 impl Layout {
-    /// How many partitions it asks for, if it says so.
+    /// The partition count, if it is given.
     pub fn partitions(&self) -> Option<u32> {
         match self {
             Self::Counted { partitions, .. } => *partitions,

@@ -1,8 +1,9 @@
-//! Producers, group members and topics that commands bring into a run.
+//! Reserves indices in a run's [`Config`] for the producers, group members and topics that commands
+//! add.
 //!
-//! They get their places when the command becomes known, behind all others: those of a timeline in
-//! the order in which they are written, then those that are typed. A saved run writes them in that
-//! order too. Until its command is carried out, nothing in the run depends on such a place.
+//! An index is reserved when its command becomes known, after all others: first those of the
+//! timeline in written order, then typed ones. A saved run writes them in that order too. Nothing
+//! in the run depends on a reserved index until its command runs.
 
 use super::{CONSUMERS_MAX, Config, ConsumerConfig, ProducerConfig, TopicConfig};
 use crate::sim::command::Command;
@@ -24,7 +25,7 @@ pub struct Added {
 }
 
 impl Config {
-    /// The producers that are no clones.
+    /// The producers that commands did not add.
     pub fn first_producers(&self) -> &[ProducerConfig] {
         &self.producers[..self.producers.len() - self.added.producers]
     }
@@ -41,7 +42,7 @@ impl Config {
         &self.topics[..self.topics.len() - self.added.topics]
     }
 
-    /// Whether a command brings a producer or a topic that has no place yet.
+    /// Whether a command adds a producer or topic whose index is not reserved yet.
     pub fn lacks_place_for(&self, command: &Command) -> bool {
         match command {
             Command::CloneProducer { clone, .. } => clone.index() == self.producers.len(),
@@ -50,7 +51,7 @@ impl Config {
         }
     }
 
-    /// Gives a place to what a command brings.
+    /// Reserves the index of the producer or topic that a command adds.
     pub fn admit(&mut self, command: &Command) {
         match command {
             _ if !self.lacks_place_for(command) => {}
@@ -174,7 +175,7 @@ impl Config {
         added.map(ProducerIndex).filter(|&it| self.is_tool(it))
     }
 
-    /// The first of `trips-clone`, `trips-clone-2`, … that nobody is called.
+    /// The first unused name among `trips-clone`, `trips-clone-2`, ….
     pub fn name_of_clone(&self, original: &str) -> String {
         self.unused_name(&format!("{original}-clone"))
     }
@@ -192,7 +193,7 @@ impl Config {
         name
     }
 
-    /// Takes back all places that commands were given.
+    /// Removes all producers, consumers and topics that commands have added.
     pub fn forget_added(&mut self) {
         self.producers.truncate(self.first_producers().len());
         self.consumers.truncate(self.first_consumers().len());

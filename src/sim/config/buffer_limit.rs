@@ -1,9 +1,10 @@
-//! Refuses producers whose backlog would not fit in the simulator's own memory.
+//! A configuration check that rejects producers whose buffered backlog could exhaust the
+//! simulator's own memory.
 
 use super::{AwaitAcks, ClientConfig, Config, LoadConfig, RATE_MAX, Rate, ValueConfig};
 use crate::sim::command::Command;
 
-/// Batches that one producer may be able to buffer at most.
+/// The most batches that one Java producer may be able to buffer.
 const BUFFERED_BATCHES_MAX: u64 = 2_000_000;
 /// librdkafka queues single messages, which take far less memory than a batch.
 const QUEUED_MESSAGES_MAX: u64 = 20_000_000;

@@ -1,4 +1,5 @@
-//! Brokers, what lies between them, and what holds for all of them.
+//! The cluster's part of the engine configuration: brokers, network links and cluster-wide
+//! settings.
 
 use crate::kafka::settings::BrokerSettings;
 use crate::kafka::transaction::TransactionVersion;
@@ -12,18 +13,18 @@ pub struct BrokerConfig {
     pub id: u32,
     /// `broker.rack`.
     pub rack: Option<String>,
-    /// Bytes per second that this broker's disk takes, as leader and as follower together;
-    /// `None` is a disk that never holds anything up.
+    /// The disk's write rate in bytes per second, shared by leader and follower writes; `None` is
+    /// unlimited.
     pub append_rate: Option<u64>,
-    /// Time that a request handler spends on one Produce request, before its bytes.
+    /// The handler time per Produce request, excluding the disk write.
     pub request_time: SimSpan,
-    /// Broker configuration by its real names.
+    /// The effective broker configuration.
     pub settings: BrokerSettings,
-    /// What of it was given, key by key: its `server.properties`.
+    /// The properties as written: its `server.properties`.
     pub given: Vec<(String, String)>,
 }
 
-/// One direction-free link between two machines.
+/// A symmetric network link between two machines.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LinkConfig {
     /// One-way latency; at least [`LATENCY_MIN`].
@@ -32,8 +33,8 @@ pub struct LinkConfig {
     pub jitter: SimSpan,
     /// Bytes per second in each direction; `None` is unlimited.
     pub bandwidth: Option<u64>,
-    /// Share of messages whose packet is lost once or more, in parts per million. TCP loses
-    /// nothing: the stream is late by 200 ms, doubling.
+    /// The share of messages that lose a packet, in parts per million. TCP retransmits it, which
+    /// delays the stream by 200 ms, doubling with each further loss.
     pub loss_ppm: u32,
 }
 
@@ -44,7 +45,7 @@ pub struct LinkOverride {
     pub a: Peer,
     /// The other end.
     pub b: Peer,
-    /// What holds between them.
+    /// The properties of the link between them.
     pub link: LinkConfig,
 }
 
@@ -57,7 +58,7 @@ pub enum Peer {
     Broker(BrokerIndex),
     /// The controller quorum.
     Controller,
-    /// Everybody (`*`).
+    /// Every endpoint (`*`).
     Any,
     /// All members of a consumer group.
     Group(GroupIndex),
@@ -65,20 +66,20 @@ pub enum Peer {
     Member(GroupIndex, u16),
 }
 
-/// What a broker that does not lead a partition says of who does.
+/// Whether a `NOT_LEADER_OR_FOLLOWER` response names the current leader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MovedLeader {
-    /// Its name and epoch, as brokers since 3.7 do (KIP-951).
+    /// It includes the leader and its epoch, as from Kafka 3.7 (KIP-951).
     Named,
-    /// Nothing: the client has to ask for metadata.
+    /// It does not, so the client must refresh its metadata.
     Unnamed,
 }
 
-/// What holds for transactions in the whole cluster.
+/// Cluster-wide transaction settings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TransactionConfig {
     /// `transaction.version`, a finalized feature.
     pub version: TransactionVersion,
-    /// The first producer id that the controller gives away.
+    /// The first producer id that the controller allocates.
     pub next_producer_id: i64,
 }

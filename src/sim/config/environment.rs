@@ -57,7 +57,7 @@ pub(crate) struct ClientHost {
     pub(crate) loads: SortedMap<usize, LoadWork>,
 }
 
-/// What an application does around `send()`.
+/// An application's behaviour around `send()`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct LoadWork {
     /// Per record.

@@ -1,4 +1,5 @@
-//! Which clients are simulated exactly, and which are background flows.
+//! The focus of a run: which clients are simulated exactly, record by record, and which are
+//! approximated as background flows.
 //!
 //! A service is the producers of one `[[producer]]` table. Services and consumer groups are exact
 //! or in the background as a whole.
@@ -43,7 +44,7 @@ pub(crate) struct Focus {
     /// The services and groups that `[scenario] focus` names.
     named: Arc<[String]>,
     /// By producer, group and topic: whether it is in the background, or gets records from there.
-    /// What commands add has no entry, and is exact.
+    /// Those that commands add have no entry, and are exact.
     producers: Arc<[bool]>,
     groups: Arc<[bool]>,
     topics: Arc<[bool]>,
@@ -169,8 +170,8 @@ impl Focus {
 }
 
 impl Setup {
-    /// Keeps the `named` services and groups exact, and those of `hosts` and of the timeline. So
-    /// are the clients that no flow can stand for, and all that the exact ones depend on.
+    /// Keeps exact the `named` services and groups, those of `hosts` and of the timeline, the
+    /// clients that no flow can represent, and all that the exact ones depend on.
     pub(crate) fn set_focus(&mut self, named: Vec<String>, hosts: &[Peer]) {
         let (config, focus) = (&*self.config, &self.focus);
         let is_named = |name: &String| named.contains(name);

@@ -20,7 +20,7 @@ impl Config {
         (0..self.groups.len() as u16).map(GroupIndex)
     }
 
-    /// Also of an internal topic.
+    /// A topic's name, including that of an internal topic.
     pub(crate) fn topic_name(&self, topic: TopicIndex) -> &str {
         let own = self.topics.get(topic.index());
         own.map_or_else(|| topic.internal_name().unwrap_or("?"), |it| &it.name)

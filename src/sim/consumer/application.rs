@@ -1,12 +1,11 @@
-//! The application's loop: `poll()`, process what it returned, and again.
+//! A simulated consumer's application loop: `poll()`, process the returned records, and repeat.
 //!
-//! A consumer's thread is either inside `poll()`, where it joins, commits, fetches and waits, or
-//! with its records, where the client does nothing but heartbeats. So a slow application is what
-//! the group sees as a late one.
+//! The thread is either inside `poll()`, where it joins, commits, fetches and waits, or processing
+//! records, while the client only sends heartbeats. A slow application therefore rejoins late.
 //!
-//! Simplification: `poll()` is called with a timeout long enough, so waiting for records is one
-//! wait; deserializing takes no time beyond the configured rate, decompressing takes that of its
-//! codec and is counted behind `poll()`, where the records are handed over.
+//! Simplifications: the `poll()` timeout never expires, so waiting for records is one wait;
+//! deserialization takes no extra time; decompression takes its codec's time, counted as processing
+//! after `poll()` returns.
 
 use std::sync::Arc;
 
@@ -33,14 +32,14 @@ pub(super) struct Application {
     pub(super) commit_at: SimTime,
 }
 
-/// What the thread does.
+/// The thread's current activity.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Stage {
     /// It is inside `poll()`.
     Polling,
     /// It processes what `poll()` returned.
     Processing {
-        /// Until then.
+        /// The time at which it finishes.
         until: SimTime,
     },
 }
@@ -54,7 +53,7 @@ impl Application {
         }
     }
 
-    /// The process stood still for this long.
+    /// Delays the end of processing by the length of a pause.
     pub(super) fn shift(&mut self, by: SimSpan) {
         if let Stage::Processing { until } = &mut self.stage {
             *until += by;
@@ -63,7 +62,7 @@ impl Application {
 }
 
 impl Consumer {
-    /// Goes on with the loop as far as this moment allows.
+    /// Runs the loop until it has to wait.
     pub(super) fn run_application(&mut self, ctx: &mut Context<'_>) {
         loop {
             match self.application.stage {
@@ -97,7 +96,7 @@ impl Consumer {
         self.state == crate::sim::view::ProcessState::Running
     }
 
-    /// One look inside `poll()`; says whether it returned records.
+    /// Runs one iteration inside `poll()`, and returns whether `poll()` has returned.
     fn poll(&mut self, ctx: &mut Context<'_>) -> bool {
         if self.commit_if_due(ctx) {
             return true;
@@ -120,7 +119,7 @@ impl Consumer {
         records > 0
     }
 
-    /// Hands over up to `max.poll.records` of what is buffered; says how many.
+    /// Passes up to `max.poll.records` buffered records to the application, and returns the count.
     fn return_records(&mut self, ctx: &mut Context<'_>) -> u64 {
         let mut left = self.poll_limit();
         let from_before = left;
@@ -190,7 +189,7 @@ impl Consumer {
         records
     }
 
-    /// Says which keys the group reads out of order, where records are remembered one by one.
+    /// Reports the keys that the group reads out of order, in topics whose records are tracked.
     fn judge_order(&self, ctx: &mut Context<'_>, partition: PartitionIndex, offsets: (u64, u64)) {
         for late in ctx.read_order.read(self.group, partition, offsets) {
             let fact = Fact::OutOfOrderRead {

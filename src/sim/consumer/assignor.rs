@@ -1,11 +1,11 @@
-//! Who reads which partitions: the four assignors of Kafka.
+//! The consumer group's partition assignors: range, round-robin, sticky and cooperative sticky.
 //!
 //! Source: `RangeAssignor`, `RoundRobinAssignor`, `AbstractStickyAssignor`,
-//! `CooperativeStickyAssignor`. Static members are taken first, by instance id. The others are
-//! taken in the order of their consumers, where Kafka uses the partly random member id.
+//! `CooperativeStickyAssignor`. Static members sort first, by instance id. The others sort by
+//! consumer index, where Kafka uses the partly random member id.
 //!
-//! Simplifications: racks are not looked at (KIP-881); where members subscribe to different topics,
-//! a sticky assignor gives each partition to the least loaded subscriber and moves nothing else.
+//! Simplifications: racks are ignored (KIP-881); where members subscribe to different topics, a
+//! sticky assignor gives each partition to the least loaded subscriber and moves nothing else.
 
 use std::collections::VecDeque;
 
@@ -15,7 +15,7 @@ use crate::sim::ids::{PartitionIndex, TopicIndex};
 use crate::sim::protocol::consumer::{MemberId, MemberInfo};
 use crate::sim::protocol::metadata::Image;
 
-/// What everybody gets.
+/// The partitions of each member.
 type Assignments = Vec<(MemberId, Vec<PartitionIndex>)>;
 
 /// Spreads all partitions of all subscribed topics over the members.
@@ -38,7 +38,7 @@ pub(super) fn assign(assignor: Assignor, members: &[MemberInfo], image: &Image) 
     assignments
 }
 
-/// All topics that somebody subscribes to, in order, each once.
+/// All subscribed topics, sorted and deduplicated.
 fn topics_of(members: &[&MemberInfo]) -> Vec<TopicIndex> {
     let mut topics: Vec<TopicIndex> = members
         .iter()
@@ -56,7 +56,7 @@ fn nobody(members: &[&MemberInfo]) -> Assignments {
         .collect()
 }
 
-/// Topic by topic: runs of neighbours, the first members one more.
+/// Gives each subscriber a contiguous range of each topic; the first ones get the remainder.
 fn range(members: &[&MemberInfo], image: &Image) -> Assignments {
     let mut assignments = nobody(members);
     for topic in topics_of(members) {
@@ -74,7 +74,7 @@ fn range(members: &[&MemberInfo], image: &Image) -> Assignments {
     assignments
 }
 
-/// All partitions of all topics in turn.
+/// Deals the partitions of all topics to their subscribers in turn.
 fn round_robin(members: &[&MemberInfo], image: &Image) -> Assignments {
     let mut assignments = nobody(members);
     let mut next = 0;
@@ -90,7 +90,7 @@ fn round_robin(members: &[&MemberInfo], image: &Image) -> Assignments {
     assignments
 }
 
-/// Balanced, and as it was.
+/// Balances the partitions while keeping as many as possible with their owners.
 fn sticky(members: &[&MemberInfo], image: &Image) -> Assignments {
     let all: Vec<PartitionIndex> = topics_of(members)
         .into_iter()
@@ -105,7 +105,7 @@ fn sticky(members: &[&MemberInfo], image: &Image) -> Assignments {
     }
 }
 
-/// What each member owned and nobody before it claims.
+/// The partitions that each member owned, except those that an earlier member claims.
 fn claims(members: &[&MemberInfo], all: &[PartitionIndex]) -> Vec<Vec<PartitionIndex>> {
     let mut taken: SortedSet<PartitionIndex> = SortedSet::new();
     members
@@ -123,7 +123,7 @@ fn claims(members: &[&MemberInfo], all: &[PartitionIndex]) -> Vec<Vec<PartitionI
         .collect()
 }
 
-/// `ConstrainedAssignmentBuilder`: everybody reads the same topics, so quotas are known at once.
+/// `ConstrainedAssignmentBuilder`: all subscriptions are equal, so each member's share is known.
 fn balance(
     members: &[&MemberInfo],
     all: &[PartitionIndex],
@@ -186,7 +186,7 @@ fn unclaimed(all: &[PartitionIndex], kept: &[Vec<PartitionIndex>]) -> Vec<Partit
         .collect()
 }
 
-/// Whether a list in order of names holds a partition.
+/// Whether a list sorted by name contains a partition.
 fn is_among(list: &[PartitionIndex], partition: PartitionIndex) -> bool {
     let found = list.binary_search_by_key(&partition.name(), |one| one.name());
     found.is_ok()
@@ -200,8 +200,8 @@ fn named(members: &[&MemberInfo], lists: Vec<Vec<PartitionIndex>>) -> Assignment
         .collect()
 }
 
-/// `CooperativeStickyAssignor.adjustAssignment`: what moves is first given up by its owner, and
-/// given away only in the rebalance after that.
+/// `CooperativeStickyAssignor.adjustAssignment`: a partition that moves is first revoked from its
+/// owner, and assigned only in the next rebalance.
 fn leave_what_others_own(members: &[&MemberInfo], assignments: &mut Assignments) {
     let mut owners: SortedMap<PartitionIndex, MemberId> = SortedMap::new();
     for member in members {

@@ -1,11 +1,11 @@
-//! Verifies a transaction's first batch in each partition with the coordinator (KIP-890).
+//! The partition leader's check with the transaction coordinator before it appends a transaction's
+//! first batch (KIP-890).
 //!
 //! Source: `ReplicaManager.maybeSendPartitionsToTransactionCoordinator` and
-//! `AddPartitionsToTxnManager`.
-//! In version 2 the leader adds its partition to the transaction, in version 1 it only looks
-//! whether the client did. A whole Produce request waits for the response.
+//! `AddPartitionsToTxnManager`. In transaction version 2 the leader adds its partition; in version
+//! 1 it only verifies that the client did. The whole Produce request waits for the response.
 //!
-//! Simplification: questions about several transactions are not put into one call.
+//! Simplification: requests for several transactions are not batched into one call.
 
 use crate::kafka::error::ErrorCode;
 use crate::kafka::transaction::TransactionVersion;
@@ -24,20 +24,20 @@ use crate::sim::runtime::event::Event;
 use crate::sim::runtime::queue::Rank;
 use crate::sim::time::{SimSpan, SimTime};
 
-/// A request that waits for the coordinator's word.
+/// A client request that waits for verification by the coordinator.
 #[derive(Clone, Debug)]
 pub struct Verification {
     request: RequestId,
     at: BrokerIndex,
     since: SimTime,
     ask: AddPartitionsRequest,
-    /// The batches that it is about, each with its guard; none for offsets of a group.
+    /// The index and verification guard of each batch; empty for `TxnOffsetCommit`.
     parts: Vec<(u16, u64)>,
 }
 
 impl Cluster {
-    /// Whether a Produce request has to wait for the coordinator's word on its transaction. Batches
-    /// from an old epoch are refused at once.
+    /// Starts verification if a Produce request needs it, and returns whether the request must
+    /// wait. Batches with an old epoch fail at once.
     pub(in crate::sim::cluster) fn must_verify(
         &mut self,
         ctx: &mut Context<'_>,
@@ -88,7 +88,7 @@ impl Cluster {
         true
     }
 
-    /// Asks the coordinator, if there is one.
+    /// Parks a client request, and sends `AddPartitionsToTxn` to its coordinator.
     pub(super) fn send_to_coordinator(
         &mut self,
         ctx: &mut Context<'_>,
@@ -115,7 +115,7 @@ impl Cluster {
         }
     }
 
-    /// A leader's question reaches the coordinator.
+    /// Handles a leader's `AddPartitionsToTxn` at the coordinator.
     pub(super) fn on_add(
         &mut self,
         ctx: &mut Context<'_>,
@@ -141,7 +141,7 @@ impl Cluster {
         }
     }
 
-    /// The coordinator has written that partitions take part, or could not.
+    /// Responds to a leader's `AddPartitionsToTxn`, with one result for all participants.
     pub(super) fn answer_add(
         &mut self,
         ctx: &mut Context<'_>,
@@ -153,7 +153,7 @@ impl Cluster {
         self.respond_to_peer(ctx, call, vec![error; parts]);
     }
 
-    /// The coordinator's word is back at the leader.
+    /// Handles the coordinator's response at the leader.
     pub(super) fn on_add_answered(
         &mut self,
         ctx: &mut Context<'_>,
@@ -207,7 +207,7 @@ impl Cluster {
         self.append_parts(ctx, at, id);
     }
 
-    /// The coordinator was busy with the transaction before: the leader asks again.
+    /// Retries a verification that failed with `CONCURRENT_TRANSACTIONS`.
     pub(in crate::sim::cluster) fn on_verify_again(
         &mut self,
         ctx: &mut Context<'_>,
@@ -222,7 +222,7 @@ impl Cluster {
         }
     }
 
-    /// A broker is gone, and with it the requests that waited there.
+    /// Drops the requests that awaited verification at a dead broker.
     pub(super) fn drop_verifications(&mut self, ctx: &mut Context<'_>, at: BrokerIndex) {
         self.transactions.verifications.retain(|known| {
             if known.at == at {

@@ -1,4 +1,5 @@
-//! The meaning and the reverse of each [`Command`]. That type is released, so this set is closed.
+//! Classifies each [`Command`] for playbooks and operator mode, and gives the steps that revert it
+//! after `--for`. That type is released, so this set is closed.
 
 use std::mem::discriminant;
 

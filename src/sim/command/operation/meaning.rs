@@ -1,4 +1,5 @@
-//! What a command does, apart from its spelling. Playbooks and operator mode decide on this.
+//! [`Meaning`]: a command's verb, subjects and settings, independent of how it was typed. Playbooks
+//! match commands by it, and operator mode uses it to allow and delay them.
 
 use std::mem::discriminant;
 
@@ -47,7 +48,7 @@ pub(crate) enum Subject {
     Election(ElectionType),
 }
 
-/// What a command acts on.
+/// The host, team or name that a command acts on.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Target {
     Host(Peer),
@@ -219,7 +220,8 @@ impl Meaning {
         })
     }
 
-    /// Whether `typed` does what this asks for. Numbers may differ: the outcome judges them.
+    /// Whether `typed` satisfies this expected command. Numbers may differ: the outcome judges
+    /// them.
     pub(crate) fn is_met_by(&self, typed: &Self) -> bool {
         // A rollback may change any setting, but it does not scale.
         if self.scales_to.is_none() && typed.settings.iter().any(|it| it.0 == REVISION) {
@@ -239,7 +241,7 @@ impl Meaning {
             && (self.settings.is_empty() || self.subjects == typed.subjects)
     }
 
-    /// Whether `typed` does what this forbids. Values must be equal.
+    /// Whether `typed` matches this forbidden command. Values must be equal.
     pub(crate) fn is_broken_by(&self, typed: &Self) -> bool {
         let spares_members = self.verb == Verb::RestartClient && typed.scales_to.is_some();
         !spares_members && self.matches(typed, |a, b| a == b)
