@@ -1,7 +1,9 @@
-//! Recognizes Kafka's error messages in any text, and ranks their causes.
+//! The core of `kdrill explain`: recognizes Kafka error messages in any text, and ranks their
+//! causes.
 //!
-//! What is known about each error is data, in the TOML files of this folder. A diagnosis quotes only the words that
-//! matched, numbers and a topic name, so payloads and credentials in a log never reach it.
+//! The errors and causes are data, in the TOML files of this folder. A diagnosis quotes only the
+//! matched phrase, numbers and a topic name, so it never contains payloads or credentials from a
+//! log.
 
 mod catalog;
 mod diagnosis;
@@ -11,31 +13,31 @@ mod scan;
 pub(crate) use diagnosis::{Diagnosis, Revealed, Settings, Suspect, Verdict};
 pub(crate) use scan::findings;
 
-/// The `kdrill` arguments of the scenarios for the errors in a text, most likely first.
+/// The `kdrill` arguments of the scenarios that reproduce the errors in `text`, most likely first.
 pub(crate) fn runs(text: &str) -> Vec<&'static str> {
     let diagnoses = Diagnosis::all(&findings(text), &[]);
     let causes = diagnoses.iter().flat_map(|it| &it.causes);
     causes.filter_map(|it| it.run.or(it.related)).collect()
 }
 
-/// The same for the errors with a class or code name that contains `part`.
+/// Like [`runs`], for the errors whose exception class or code name contains `part`.
 pub(crate) fn runs_by_name(part: &str) -> Vec<&'static str> {
     let causes = phrases::named(part).flat_map(|it| &it.causes);
     causes.filter_map(|it| it.run.as_deref()).collect()
 }
 
-/// The `--set` values in such arguments.
+/// The `--set` values in an argument string from [`runs`].
 pub(crate) fn overrides_of(run: &str) -> Vec<String> {
     let words = shell_words::split(run).unwrap_or_default();
     words.into_iter().skip(2).step_by(2).collect()
 }
 
-/// The words that identify the root error in a text.
+/// The phrase that identifies the root error in `text`.
 pub(crate) fn gist(text: &str) -> Option<String> {
     findings(text).into_iter().next().map(|it| it.matched)
 }
 
-/// The scenario's name in such arguments.
+/// The scenario name in an argument string from [`runs`].
 pub(crate) fn scenario_of(run: &str) -> &str {
     run.split(' ').next().unwrap_or(run)
 }

@@ -20,7 +20,7 @@ use crate::session::{Memory, Session};
 use crate::sim::time::SimSpan;
 use crate::tui::state::settings::{Settings, file};
 
-/// Scenario files, their diagnostics and `--set`.
+/// Fuzzes scenario files, their diagnostics and `--set`.
 pub fn scenario(text: &str) {
     // An absolute path would read a real file.
     if text.contains("\"/") || text.contains("'/") || text.contains("=/") {
@@ -36,12 +36,12 @@ pub fn scenario(text: &str) {
     secrets::redact_override(text);
 }
 
-/// The requests of real clients, without their length.
+/// Fuzzes Kafka protocol request frames, without their length prefix.
 pub fn frames(bytes: &[u8]) {
     crate::wire::check_frame(bytes);
 }
 
-/// Configuration files of every syntax, and the clients' validation.
+/// Fuzzes configuration files of every syntax, and the clients' validation.
 pub fn properties(text: &str) {
     let Ok(imported) = config::read(
         ("-", text),
@@ -60,7 +60,7 @@ pub fn properties(text: &str) {
     let _rdkafka = rdkafka::validate(RdkafkaVersion::DEFAULT, &pairs);
 }
 
-/// Cluster descriptions, offsets and key lists.
+/// Fuzzes cluster descriptions, offsets and key lists.
 pub fn importers(text: &str) {
     let mut cluster = Cluster::default();
     if cluster.read("-", text).is_ok() {
@@ -81,7 +81,7 @@ pub fn importers(text: &str) {
     }
 }
 
-/// Lines at the prompt.
+/// Fuzzes the command parsers of the prompt.
 pub fn commands(text: &str) {
     static NAMES: LazyLock<Names> = LazyLock::new(|| {
         open(
@@ -102,7 +102,7 @@ pub fn commands(text: &str) {
     );
 }
 
-/// Inputs of the shell adapter, at the start of the run for which its seeds were written.
+/// Fuzzes the simulated shell, at the start of the scenario for which its seeds were written.
 pub fn shell(text: &str) {
     thread_local! {
         static START: Session = {
@@ -125,7 +125,7 @@ pub fn shell(text: &str) {
     }
 }
 
-/// Runbook Markdown and its placeholders.
+/// Fuzzes runbook Markdown and its placeholders.
 pub fn markdown(text: &str) {
     let variables = ["topic=orders", "broker-id=2"].map(|it| it.parse().expect("NAME=VALUE"));
     let Ok(runbook) = Runbook::parse(Path::new("fuzz.md"), text, &variables, &[]) else {
@@ -137,7 +137,7 @@ pub fn markdown(text: &str) {
     }
 }
 
-/// Prometheus rule files, evaluated over three scrapes of a few series.
+/// Fuzzes Prometheus rule files, evaluated over three scrapes of a few series.
 pub fn rules(text: &str) {
     const INTERVAL_MS: i64 = 60_000;
     let work = Work::default();
@@ -158,7 +158,7 @@ pub fn rules(text: &str) {
     }
 }
 
-/// Rehearsal scripts, key scripts and `config.toml`.
+/// Fuzzes rehearsal scripts, key scripts and `config.toml`.
 pub fn scripts(text: &str) {
     let _rehearsal = crate::rehearsal::script::parse(text);
     let _keys = crate::app::recording::Script::parse(text);
@@ -186,7 +186,7 @@ mod tests {
         texts
     }
 
-    /// What blocks, quotes, expansions and filters are made of.
+    /// Fragments of shell blocks, quotes, expansions and filters, separated by `|`.
     const SHELL: &str = "if true;then |fi|for i in 1 2;do |done|case a in |esac|f()|{ |}|(|)|[[ |]]|\
         $(|$((|${X:-|'|\"|`|\\|\n|;|&&|#|<<E|\nE\n|>f|X=|é|a|1|<topic>|echo |query |set -e|\
         grep -o a*|sed s/a*/b/g|jq -n |awk |broker stop 1";

@@ -1,8 +1,9 @@
-//! Parsers for the files that teams already have. They take text and do no I/O.
+//! Importers for a user's existing files: Kafka client and broker configuration, tool output and
+//! key lists. They parse text and do no I/O.
 //!
-//! `document` flattens any configuration syntax to keys and values, and `config` picks one
-//! client's or broker's settings from them. `cluster` reads the output of Kafka's tools, and `keys`
-//! reads key lists. `unsupported` names what is refused. No error or note quotes a value from a
+//! `document` flattens any configuration syntax to keys and values, and `config` picks one client's
+//! or broker's settings from them. `cluster` reads the output of Kafka's tools, and `keys` reads
+//! key lists. `unsupported` explains refused formats. No error or note quotes a value from a
 //! configuration file.
 
 pub(crate) mod cluster;

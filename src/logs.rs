@@ -1,4 +1,4 @@
-//! The logs of the controller, brokers and clients.
+//! The simulated log output of the Kafka controller, brokers and clients.
 //!
 //! A [`Fold`] merges the engine's log events with the facts and symptoms that a process would log.
 //! [`Logs`] keeps the latest entries of each process, and [`export`] streams all of them to files.
@@ -29,12 +29,12 @@ use fold::Fold;
 
 pub(crate) use render::{Level, Line};
 
-/// Entries that one process keeps at most, and at least.
+/// The upper and lower bounds on the number of entries kept per process.
 const TAIL_MAX: usize = 2_000;
 const TAIL_MIN: usize = 10;
-/// Entries that all brokers share, and that all clients share.
+/// The entry budget divided among all brokers, and separately among all clients.
 const SHARED_ENTRIES: usize = 50_000;
-/// What an entry takes, with an allowance for what it points to.
+/// The estimated size of an entry, including its heap data.
 const ENTRY_BYTES: usize = size_of::<LogEntry>() + 64;
 
 /// The latest entries of one process. Clones share them until either adds one.
@@ -42,7 +42,7 @@ const ENTRY_BYTES: usize = size_of::<LogEntry>() + 64;
 struct Tail {
     entries: VecDeque<LogEntry>,
     dropped: u64,
-    /// How many of the entries are starts of a client.
+    /// The number of client start entries in `entries`.
     starts: usize,
     /// The time of the latest entry that is not routine.
     eventful_at: SimTime,
@@ -102,7 +102,7 @@ impl Logs {
         }
     }
 
-    /// Bytes that only this value holds, which a clone would keep alive.
+    /// Bytes that are not yet shared with a clone, and that a new snapshot would keep alive.
     pub(crate) fn bytes_copied(&self) -> usize {
         let tails = self.tails.iter().flatten();
         let own = tails

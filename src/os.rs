@@ -1,4 +1,5 @@
-//! Files, directories, exit codes and standard error.
+//! Operating system access: input and output files, XDG directories, exit codes, standard error,
+//! progress bars and interruption.
 
 mod console;
 mod destination;

@@ -1,5 +1,5 @@
-//! `PromQL` and Prometheus rules over an in-memory store, with the semantics of Prometheus 2.42.
-//! As in Prometheus 3, ranges and the lookback exclude their start.
+//! A `PromQL` engine and Prometheus rule evaluator over an in-memory store, with the semantics of
+//! Prometheus 2.42. As in Prometheus 3, ranges and the lookback exclude their start.
 //!
 //! Times are milliseconds since the Unix epoch. `docs/promql.md` lists what is supported.
 

@@ -1,13 +1,14 @@
-//! Rehearsals: alerts that page, the playbook, what has to be reached, score and debrief.
+//! On-call incident rehearsals: alerts that page the operator, playbook steps, victory goals, score
+//! and debrief.
 //!
-//! [`Rehearsal`] is a fold over facts, samples and what the person typed. The session hands it
-//! what the engine said and lets it evaluate every sample.
+//! [`Rehearsal`] is a fold over facts, samples and the operator's commands. The session passes it
+//! the engine's output, and evaluates it at every sample.
 //!
 //! Invariants:
-//! - The engine does not notice: nothing here enters the digest of a run.
+//! - It does not affect the engine: nothing here enters the digest of a run.
 //! - Everything is decided at samples, and a command counts at the first sample *after* its time,
-//!   so neither slicing nor a replay from a snapshot changes what is decided.
-//! - A verdict never changes once it is spoken.
+//!   so neither time slicing nor a replay from a snapshot changes the result.
+//! - A verdict is final once it is reached.
 
 pub(crate) mod attempt;
 pub(crate) mod clock;
@@ -58,34 +59,34 @@ use watch::Watch;
 pub use operator::Mode;
 pub use review::Review;
 
-/// Pages that are remembered at most.
+/// The most pages that are recorded.
 pub const PAGES_MAX: usize = 1_000;
 
-/// How an alert stands, as Prometheus has it.
+/// The state of an alert, modelled on Prometheus.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum AlertState {
-    /// Its condition does not hold, and never fired.
+    /// The condition does not hold, and the alert has never fired.
     #[default]
     Inactive,
     /// Its condition holds, but not for long enough yet.
     Pending {
-        /// Since when it holds.
+        /// When the condition began to hold.
         since: SimTime,
     },
-    /// It pages.
+    /// The condition has held for long enough, and the alert pages.
     Firing {
-        /// Since when it fires.
+        /// When the alert began firing.
         since: SimTime,
     },
-    /// It fired, and its condition does not hold any more.
+    /// The alert has fired, and its condition no longer holds.
     Resolved {
-        /// Since when.
+        /// When the alert was resolved.
         since: SimTime,
     },
 }
 
 impl AlertState {
-    /// One word for people.
+    /// The state's display name.
     pub const fn word(self) -> &'static str {
         match self {
             Self::Inactive => "inactive",
@@ -96,10 +97,10 @@ impl AlertState {
     }
 }
 
-/// One time that an alert fired.
+/// One firing of an alert.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Page {
-    /// Which alert, by its place in the plan.
+    /// The alert's index in the plan.
     pub alert: usize,
     /// When it fired.
     pub fired: SimTime,
@@ -107,35 +108,35 @@ pub struct Page {
     pub resolved: Option<SimTime>,
 }
 
-/// How a step of the playbook stands.
+/// The progress of a playbook step.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct StepState {
-    /// When it was told.
+    /// When the step was opened and shown to the operator.
     pub opened: Option<SimTime>,
-    /// When what it asks for was done; at once where it asks for nothing.
+    /// When its requirement was met; equal to `opened` if it has none.
     pub done: Option<SimTime>,
-    /// When its time ran out.
+    /// When its time limit expired.
     pub missed: Option<SimTime>,
 }
 
-/// How the rehearsal stands.
+/// The result of a rehearsal so far.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Verdict {
     /// Undecided.
     #[default]
     UnderWay,
-    /// All that had to be reached is.
+    /// All victory goals are met.
     Won {
-        /// Since when all of it held.
+        /// When all goals began to hold.
         since: SimTime,
-        /// When it had held for long enough.
+        /// When they had held for long enough.
         at: SimTime,
     },
-    /// It was not reached.
+    /// The goals were not met.
     Lost {
-        /// When that was clear.
+        /// When the loss was decided.
         at: SimTime,
-        /// Why.
+        /// The reason for the loss.
         how: Loss,
     },
 }
@@ -143,28 +144,28 @@ pub enum Verdict {
 /// How a rehearsal is lost.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Loss {
-    /// Time ran out.
+    /// The deadline passed.
     TooLate,
-    /// The person gave up.
+    /// The operator gave up.
     GaveUp,
 }
 
-/// How one goal stands.
+/// The progress of one victory goal.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct GoalState {
-    /// Since when it holds.
+    /// When its condition began to hold; `None` if it does not hold now.
     pub since: Option<SimTime>,
     /// Whether it has held for long enough.
     pub is_reached: bool,
-    /// The last figure, or number of events.
+    /// The last metric value, or the number of events.
     pub seen: Option<f64>,
 }
 
-/// A rehearsal while time passes.
+/// The state of a running rehearsal.
 #[derive(Clone, Debug)]
 pub struct Rehearsal {
     playbook: Arc<Playbook>,
-    /// Only for programs that ask for it.
+    /// The public summary of the playbook, kept only for library users.
     summary: Arc<Plan>,
     config: Arc<Config>,
     alerts: Vec<(Watch, AlertState)>,
@@ -172,14 +173,14 @@ pub struct Rehearsal {
     steps: Vec<Progress>,
     goals: Vec<Watch>,
     referee: Referee,
-    /// Entries of the command log that have been evaluated.
+    /// The number of command log entries that have been evaluated.
     taken: usize,
     /// Records that were acknowledged later than the objective allows.
     late: u64,
-    /// The chain of the first page that has one, for the debrief.
+    /// The causal chain of the first page that has one, for the debrief.
     chains: Vec<Chain>,
     verdict: Verdict,
-    /// The last sample.
+    /// The time of the last sample.
     now: SimTime,
 }
 
@@ -225,19 +226,19 @@ impl Rehearsal {
         }
     }
 
-    // === What the world did ===
+    // === Updates ===
 
-    /// Commands have named more producers or topics.
+    /// Updates the configuration after commands have added producers or topics.
     pub fn follow_config(&mut self, config: &Arc<Config>) {
         self.config = Arc::clone(config);
     }
 
-    /// Sets the bad records that the error budget of its debrief leaves out.
+    /// Sets the number of bad records that the debrief's error budget excludes.
     pub(crate) fn set_unavoidable(&mut self, records: u64) {
         Arc::make_mut(&mut self.playbook).unavoidable = records;
     }
 
-    /// Takes what the engine said since the last time.
+    /// Processes the engine's output since the last call.
     pub(crate) fn observe_batch(&mut self, output: &EventBatch, focus: &Focus) {
         if let Some(objective) = self.playbook.objective {
             let late = output.flows.iter().filter_map(|flow| match flow {
@@ -266,7 +267,7 @@ impl Rehearsal {
         }
     }
 
-    /// Evaluates the present sample, and what was typed before it.
+    /// Evaluates the current sample, and the commands given before it.
     pub(crate) fn evaluate(
         &mut self,
         insight: &Insight,
@@ -286,7 +287,7 @@ impl Rehearsal {
         let entries = attempt.log.entries().get(self.taken..).unwrap_or_default();
         let entries = &entries[..entries.partition_point(|it| it.at < now)];
         self.taken += entries.len();
-        // An escalation counts from the team's reply, or its step would show that it is right.
+        // An escalation counts from the reply, or its step would reveal early that it is right.
         let past = attempt.log.until(now).iter();
         let replied = past.filter(|it| it.request.is_some() && !it.is_in_progress(now));
         let counted = entries.iter().filter(|it| it.request.is_none());
@@ -316,7 +317,7 @@ impl Rehearsal {
         }
     }
 
-    /// The run goes no further: decides what is still open.
+    /// Decides the verdict at the end of the run, if it is still open.
     pub(crate) fn conclude(&mut self, entries: &[Entry], now: SimTime) {
         self.verdict = self.verdict_after(entries);
         if self.verdict != Verdict::UnderWay || self.playbook.victory.is_empty() {
@@ -326,14 +327,14 @@ impl Rehearsal {
             at: now,
             how: Loss::TooLate,
         };
-        // What nobody was paged for was prevented.
+        // Meeting the goals without any page counts as a win: the incident was prevented.
         self.verdict = match self.all_reached(now) {
             Some(since) if self.pages.is_empty() => Verdict::Won { since, at: now },
             _ => late,
         };
     }
 
-    // === What can be read ===
+    // === Getters ===
 
     pub(crate) fn playbook(&self) -> &Playbook {
         &self.playbook
@@ -358,24 +359,24 @@ impl Rehearsal {
         }
     }
 
-    /// How an alert stands, by its place in the plan.
+    /// The state of the alert at this index in the plan.
     pub fn alert(&self, place: usize) -> AlertState {
         self.alerts
             .get(place)
             .map_or(AlertState::Inactive, |(_, state)| *state)
     }
 
-    /// The last figure that an alert looked at.
+    /// The last value that the alert at this index evaluated.
     pub fn alert_seen(&self, place: usize) -> Option<f64> {
         self.alerts.get(place).and_then(|(watch, _)| watch.seen())
     }
 
-    /// The times that alerts fired, oldest first.
+    /// All alert firings, oldest first.
     pub fn pages(&self) -> &[Page] {
         &self.pages
     }
 
-    /// How a step stands, by its place in the plan.
+    /// The progress of the step at this index in the plan.
     pub fn step(&self, place: usize) -> StepState {
         self.steps
             .get(place)
@@ -410,7 +411,7 @@ impl Rehearsal {
         unmet.map(|(goal, _)| goal.name.as_str())
     }
 
-    /// How a goal stands, by its place in the plan.
+    /// The progress of the goal at this index in the plan.
     pub fn goal(&self, place: usize) -> Option<GoalState> {
         let (watch, goal) = (self.goals.get(place)?, self.playbook.victory.get(place)?);
         Some(GoalState {
@@ -425,13 +426,13 @@ impl Rehearsal {
         self.late
     }
 
-    /// When the rehearsal is lost, at the latest.
+    /// The time by which the goals must be met: the deadline, or the end of the run if earlier.
     pub fn deadline(&self) -> SimTime {
         let end = SimTime::ZERO + self.config.duration;
         self.playbook.deadline.unwrap_or(end).min(end)
     }
 
-    /// How long a step's requirement may still take.
+    /// The time left to meet a step's requirement; `None` unless it is open and has a limit.
     pub fn time_left(&self, place: usize) -> Option<SimSpan> {
         let state = self.step(place);
         let (opened, before) = (state.opened?, self.playbook.steps.get(place)?.before?);
@@ -454,12 +455,12 @@ impl Rehearsal {
         hints
     }
 
-    /// The chain from the first page with a known cause to its fault; at most one.
+    /// The causal chain from the first page with a known cause to its fault; at most one.
     pub fn chains(&self) -> &[Chain] {
         &self.chains
     }
 
-    // === Inside ===
+    // === Internals ===
 
     fn ask_why(
         &self,
@@ -491,7 +492,7 @@ impl Rehearsal {
         let plan = &self.playbook;
         for (place, ((watch, state), rule)) in self.alerts.iter_mut().zip(&plan.alerts).enumerate()
         {
-            // An alert looks at figures and events, not at other alerts.
+            // An alert depends on metrics and events, not on other alerts.
             watch.sample(insight, (now, &[]));
             let fires = watch.holds(rule.check.hold, now);
             *state = match (*state, watch.since()) {
@@ -504,7 +505,7 @@ impl Rehearsal {
                     AlertState::Resolved { since: now }
                 }
                 (_, Some(_)) if fires => {
-                    // A team's rule can fire all the time, as a watchdog does.
+                    // An imported rule may fire all the time, as a watchdog does.
                     let is_unrelated =
                         watch.is_rule() && !plan.victory.is_empty() && now <= plan.begins;
                     if self.pages.len() < PAGES_MAX && !is_unrelated {
@@ -526,8 +527,8 @@ impl Rehearsal {
         }
     }
 
-    /// Since when everything holds, if all of it has held for long enough. What held before the
-    /// first page says nothing, so the time that something has to hold begins there.
+    /// When all goals began to hold, if each has held for long enough. Hold times start no earlier
+    /// than the first page, because goals hold trivially before the incident.
     fn all_reached(&self, now: SimTime) -> Option<SimTime> {
         let page = self.pages.first().map(|page| page.fired);
         let from = page.unwrap_or(self.playbook.begins);

@@ -1,8 +1,9 @@
-//! What a run amounts to, and the formats that say so.
+//! The report of a finished run, and its output formats: text, JSON, `JUnit`, CSV and
+//! `OpenMetrics`.
 //!
-//! One [`Report`] model, one file per format. Invariants: no figure of a real clock, keys sorted,
-//! floats rounded to six decimals, `null` where a figure does not exist; so two equal runs give
-//! equal bytes.
+//! There is one [`Report`] model, and one module per format. Invariants: no wall-clock values,
+//! sorted keys, floats rounded to six decimals, and `null` for a missing value. Equal runs
+//! therefore give identical bytes.
 
 mod answer;
 pub(crate) mod backfill;
@@ -34,44 +35,44 @@ pub use model::{
     TransactionSummary, Warned,
 };
 
-/// What a report is written as.
+/// The output format of a report.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Format {
-    /// For people, 80 columns wide.
+    /// Human-readable text, 80 columns wide.
     #[default]
     Text,
-    /// For programs.
+    /// JSON, for programs.
     Json,
-    /// For CI servers: a suite a scenario, a case an expectation.
+    /// `JUnit` XML for CI servers: one suite per scenario, and one test case per expectation.
     Junit,
-    /// The sampled series, a row a bucket.
+    /// The sampled series, with one row per bucket.
     Csv,
-    /// The same for Prometheus, with moments.
+    /// The sampled series with timestamps, for backfilling Prometheus.
     Openmetrics,
 }
 
 impl Format {
-    /// Whether it shows the sampled series.
+    /// Whether the format contains the sampled series.
     pub const fn shows_series(self) -> bool {
         matches!(self, Self::Csv | Self::Openmetrics)
     }
 }
 
-/// One scenario of an invocation.
+/// The result of one scenario of an invocation.
 #[derive(Clone, Debug)]
 pub enum Outcome {
-    /// It ran.
+    /// The scenario ran, with this report.
     Ran(Box<Report>),
-    /// It could not be loaded.
+    /// The scenario could not be loaded.
     Unloadable {
-        /// Its name or path, as given.
+        /// The scenario's name or path, as given.
         scenario: String,
-        /// What is wrong, as shown to people.
+        /// The error message.
         problem: String,
     },
 }
 
-/// All scenarios of an invocation, as one text.
+/// Renders the outcomes of all scenarios of an invocation as one document.
 pub fn render(outcomes: &[Outcome], format: Format) -> String {
     render_detailed(outcomes, &[], format)
 }

@@ -1,4 +1,5 @@
-//! An ordered map with the interface and iteration order of `BTreeMap`.
+//! `SortedMap`: a replacement for `BTreeMap`, with the same interface and iteration order, that
+//! keeps the binary small by storing its entries in sorted chunks.
 
 use std::borrow::Borrow;
 use std::iter::Flatten;
@@ -79,7 +80,7 @@ impl<K, V> SortedMap<K, V> {
         self.retain_shared(&mut keep);
     }
 
-    /// One copy for all closures.
+    /// Takes a `dyn` closure, so that the body is compiled once for all callers.
     fn retain_shared(&mut self, keep: &mut dyn FnMut(&K, &mut V) -> bool) {
         self.len = 0;
         self.chunks.retain_mut(|chunk| {
@@ -184,7 +185,7 @@ impl<K: Ord, V> SortedMap<K, V> {
         Some(self.remove_at(self.search(key).ok()?).1)
     }
 
-    /// Returns the value that this replaces.
+    /// Returns the previous value of `key`, if any.
     pub(crate) fn insert(&mut self, key: K, value: V) -> Option<V> {
         match self.search(&key) {
             Ok(at) => Some(mem::replace(self.value_at(at), value)),
@@ -237,7 +238,7 @@ impl<K: Ord, V> SortedMap<K, V> {
 }
 
 impl Position {
-    /// Adds at most one entry. The end of a chunk becomes the start of the next.
+    /// Advances by `step`, which is 0 or 1. The end of a chunk becomes the start of the next.
     fn plus<T>(self, step: usize, chunks: &[Vec<T>]) -> Self {
         let (chunk, index) = (self.chunk, self.index + step);
         if index < chunks[chunk].len() {

@@ -1,4 +1,5 @@
-//! An ordered set with the interface and iteration order of `BTreeSet`.
+//! `SortedSet`: a replacement for `BTreeSet`, with the same interface and iteration order, that
+//! keeps the binary small.
 
 use std::borrow::Borrow;
 use std::fmt;

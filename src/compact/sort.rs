@@ -1,4 +1,5 @@
-//! Stable sorts that share one copy of the algorithm. Each comparison is an indirect call.
+//! Stable slice sorts that share one compiled copy of the algorithm, to keep the binary small. Each
+//! comparison is an indirect call.
 
 use std::cmp::Ordering;
 

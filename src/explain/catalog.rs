@@ -16,12 +16,12 @@ pub(super) struct Error {
     pub(super) rank: Rank,
     #[serde(default)]
     pub(super) client: Client,
-    /// Names of the protocol or of librdkafka, each of which stands for all its spellings.
+    /// Protocol or librdkafka error code names. Each also matches its class name and messages.
     #[serde(default)]
     pub(super) codes: Vec<String>,
     #[serde(default)]
     pub(super) texts: Vec<String>,
-    /// Other software uses these too, so they count only on a line about Kafka.
+    /// Other software uses these too, so they match only on a line that is about Kafka.
     #[serde(default)]
     pub(super) generic_codes: Vec<String>,
     #[serde(default)]
@@ -43,11 +43,11 @@ pub(super) struct Error {
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(super) enum Rank {
-    /// Names what is wrong, and can explain other errors.
+    /// Identifies the underlying problem, and can explain other errors.
     Root,
     #[default]
     Failure,
-    /// Hides another error, and is left out if a root error or failure is found.
+    /// Wraps another error, and is omitted if a root error or failure is found.
     Wrapper,
     /// Also occurs in a healthy system.
     Notice,
@@ -96,7 +96,7 @@ pub(super) struct Number {
     /// A regular expression whose first group is the number.
     pub(super) pattern: String,
     pub(super) setting: String,
-    /// Whether it is a measured time, which only comes close to the setting.
+    /// Whether the number is a measured time, which only approximates the setting.
     #[serde(default)]
     pub(super) about: bool,
     /// The factor from the message's unit to the setting's.
@@ -119,7 +119,7 @@ pub(super) struct Cause {
     pub(super) title: String,
     pub(super) check: String,
     pub(super) command: Option<String>,
-    /// A scenario that shows the cause, for the errors that no scenario produces through it.
+    /// A scenario that shows the cause, used for errors that have no `run` for it.
     pub(super) related: Option<String>,
     #[serde(default)]
     pub(super) rules: Vec<Rule>,

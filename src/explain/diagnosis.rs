@@ -1,4 +1,5 @@
-//! What a found error says about the user's settings, and which of its causes fit best.
+//! Diagnoses an error that `kdrill explain` found: infers client settings from the numbers in the
+//! message, and ranks the possible causes by the evidence.
 
 use serde::{Deserialize, Serialize};
 
@@ -38,9 +39,9 @@ fn default(component: Component, version: KafkaVersion, name: &str) -> Option<&'
 pub(crate) struct Diagnosis {
     id: &'static str,
     pub(crate) title: &'static str,
-    /// The words of the input that identify it.
+    /// The phrase in the input that identifies the error.
     pub(crate) matched: String,
-    /// The first line that has it, from 1, and the number of such lines.
+    /// The first matching line, counted from 1, and the number of matching lines.
     pub(crate) line: usize,
     pub(crate) count: usize,
     /// The file of that line, if the input is files.
@@ -57,7 +58,7 @@ pub(crate) struct Diagnosis {
 #[derive(Serialize)]
 pub(crate) struct Revealed {
     pub(crate) name: &'static str,
-    /// As the message has it.
+    /// The number as written in the message, before scaling and rounding.
     pub(crate) number: u64,
     pub(crate) value: u64,
     pub(crate) approximate: bool,
@@ -80,7 +81,7 @@ pub(crate) struct Suspect {
     scenario: Option<&'static str>,
     /// The arguments of `kdrill` that produce the error in that scenario.
     pub(crate) run: Option<&'static str>,
-    /// Without those, a scenario that shows the cause but not this message.
+    /// If there is no `run`, a scenario that shows the cause but not this message.
     pub(crate) related: Option<&'static str>,
 }
 

@@ -1,7 +1,8 @@
-//! Every spelling of each error, and how one is matched.
+//! The phrase matcher of `kdrill explain`: indexes every spelling of each Kafka error (code,
+//! exception class, message), and matches it against text.
 //!
-//! Only letters are compared, in any case. A phrase therefore matches whatever its numbers and
-//! punctuation are, and across wrapped lines. `QUEUE_FULL` also matches `QueueFull`.
+//! Only letters are compared, ignoring case. A phrase therefore matches regardless of numbers,
+//! punctuation and line wrapping. `QUEUE_FULL` also matches `QueueFull`.
 
 use std::sync::LazyLock;
 
@@ -19,7 +20,7 @@ const PACKAGE_MAX: usize = 80;
 
 pub(super) struct Phrase {
     pub(super) error: &'static Error,
-    /// Whether it needs a line about Kafka.
+    /// Whether the phrase matches only on a line that is about Kafka.
     pub(super) is_generic: bool,
     form: Form,
     /// In lower case.
@@ -36,7 +37,7 @@ enum Form {
     LocalCode,
 }
 
-/// In the order of their keys, and the longest first.
+/// All phrases, sorted by key and then longest first.
 static PHRASES: LazyLock<Vec<Phrase>> = LazyLock::new(|| {
     let mut all = Vec::new();
     for error in catalog::errors() {
@@ -62,7 +63,7 @@ fn spell(code: &str, is_generic: bool, add: &mut dyn FnMut(&str, bool)) {
     add(code, is_generic);
     if let Some(error) = ErrorCode::from_name(code) {
         add(error.default_message(), is_generic);
-        // Every timeout has this class.
+        // `TimeoutException` is shared by all timeouts, so it identifies no code.
         if error.exception() != ExceptionClass::Timeout {
             add(error.exception().simple_name(), is_generic);
         }
@@ -109,7 +110,7 @@ fn letters(text: &[u8]) -> impl Iterator<Item = u8> {
     letters.map(u8::to_ascii_lowercase)
 }
 
-/// The first three letters.
+/// The lookup key of a phrase: its first three letters, in lower case.
 fn key(text: &[u8]) -> u32 {
     letters(text)
         .take(3)

@@ -1,4 +1,5 @@
-//! Finds the catalogue's errors in a message, stack trace or log. The work is linear in its length.
+//! Scans a message, stack trace or log for the Kafka errors that `kdrill explain` knows, in time
+//! linear in the length of the text.
 
 use std::cmp::Reverse;
 use std::ops::Range;
@@ -15,16 +16,16 @@ const WRAP_BYTES: usize = 40;
 /// Matches on each side of one that can belong to the same message.
 const NEIGHBORS: usize = 8;
 
-/// One error, however often a text has it.
+/// All occurrences of one error in a text.
 pub(crate) struct Finding {
     pub(super) error: &'static Error,
-    /// The first line that has it, from 1.
+    /// The first matching line, counted from 1.
     pub(super) line: usize,
-    /// The number of lines that have it.
+    /// The number of matching lines.
     pub(super) lines: usize,
-    /// The words that matched first.
+    /// The text of the first match.
     pub(super) matched: String,
-    /// The text around them, on one line. It may hold secrets, and is never shown.
+    /// The text around the first match, on one line. It may hold secrets, and is never shown.
     pub(super) context: String,
 }
 
@@ -46,7 +47,7 @@ pub(crate) fn findings(text: &str) -> Vec<Finding> {
     );
     let text = noise.replace_all(text, " ");
     let hits = hits(&text);
-    // With the last line and the greatest depth of each.
+    // Each finding, with its last line and its greatest `Caused by` depth.
     let mut found: Vec<(Finding, usize, usize)> = Vec::new();
     for (index, hit) in hits.iter().enumerate() {
         let near = &hits[index.saturating_sub(NEIGHBORS)..hits.len().min(index + NEIGHBORS)];

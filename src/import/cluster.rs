@@ -1,4 +1,5 @@
-//! A cluster as its tools and manifests describe it.
+//! Imports a real cluster's brokers, topics and consumer groups from the output of Kafka's tools,
+//! Strimzi manifests and broker configuration files.
 
 mod groups;
 mod manifests;
@@ -19,7 +20,7 @@ pub(crate) type Pairs = Vec<(String, String)>;
 #[derive(Debug, Default)]
 pub(crate) struct Cluster {
     pub(crate) brokers: SortedSet<u32>,
-    /// How many brokers manifests ask for, without giving their ids; set by `count_brokers`.
+    /// The number of brokers that manifests specify without ids; set by `count_brokers`.
     pub(crate) broker_count: usize,
     /// Each broker file's settings, with its broker id if it has one.
     pub(crate) broker_configs: Vec<(Option<u32>, Pairs)>,
@@ -30,7 +31,7 @@ pub(crate) struct Cluster {
     /// How the scenario will differ from the description.
     pub(crate) notes: Vec<String>,
     nodes: manifests::Nodes,
-    /// Where each topic is in `topics`.
+    /// The index in `topics` of each topic name.
     index: SortedMap<String, usize>,
 }
 
@@ -206,7 +207,7 @@ fn number(text: &str, what: &str) -> Result<u32, String> {
         .map_err(|_invalid| format!("{what} is not a whole number"))
 }
 
-/// Calls `read` with each line, and adds the line number to its error. Whether any was recognised.
+/// Calls `read` on each line, adding the line number to errors. True if any line was recognised.
 fn each_line<'a>(
     text: &'a str,
     mut read: impl FnMut(&'a str) -> Result<bool, String>,

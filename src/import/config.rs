@@ -1,4 +1,5 @@
-//! Picks one client's or broker's settings from a configuration file, and reports what it ignored.
+//! Imports one Kafka client's or broker's settings from a configuration file, and reports the keys
+//! that it ignored.
 
 mod binder;
 mod connect;
@@ -24,7 +25,7 @@ use layout::Layout;
 use python_clients::PythonClient;
 use sections::Section;
 
-/// Keys in one configuration file at most, Kafka's or not.
+/// The most keys in one configuration file, including those unrelated to Kafka.
 const FILE_KEYS_MAX: usize = 10_000;
 /// The values of `--config-format` and `config-format`.
 pub(crate) const FORMATS: &[&str] = &[
@@ -40,7 +41,7 @@ pub(crate) const FORMATS: &[&str] = &[
     "log",
 ];
 
-/// What to read. Whatever is `None` is detected.
+/// Selects the client or broker to read from a file. Fields that are `None` are detected.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Selection {
     /// `Producer`, `Consumer` or `Broker`.
@@ -50,7 +51,7 @@ pub(crate) struct Selection {
     pub(crate) format: Option<String>,
     pub(crate) profile: Option<String>,
     pub(crate) section: Option<String>,
-    /// A version that was given without a client. It is kafka-python's if the file uses that.
+    /// A version given without a client. It is the kafka-python release if the file uses that.
     pub(crate) release: Option<KafkaVersion>,
     /// Settings that will override the file's. Some defaults are derived from them.
     pub(crate) overrides: Vec<(String, String)>,
@@ -88,11 +89,11 @@ pub(crate) struct Setting {
 /// The configuration of one client or broker.
 #[derive(Clone, Debug)]
 pub(crate) struct Imported {
-    /// The detected format, in words.
+    /// The detected format, for display.
     pub(crate) format: String,
     pub(crate) component: Component,
     pub(crate) version: Option<KafkaVersion>,
-    /// The library that the Java client stands in for.
+    /// The Python library that the simulated Java client stands in for.
     pub(crate) python: Option<PythonClient>,
     /// In ascending precedence.
     pub(crate) settings: Vec<Setting>,
@@ -106,7 +107,7 @@ pub(crate) struct Imported {
     pub(crate) mismatch: Option<String>,
 }
 
-/// Returns the name and text of a profile's own file, if it has one.
+/// Returns the name and text of a profile-specific file, if there is one.
 type ProfileFile<'a> = &'a mut dyn FnMut(&str) -> Option<(String, String)>;
 
 /// Reads the selected client or broker from a file.
@@ -120,7 +121,7 @@ pub(crate) fn read(
     let unread = unread.filter(|_| selection.format.is_none());
     let parsed = flatten(text, syntax, selection.role);
     let mut entries = parsed.map_err(|why| unread.clone().unwrap_or(why))?;
-    // A file that happens to parse is a mismatch and no error, because stored scenarios name it.
+    // An unsupported file that parses is a mismatch, not an error: stored scenarios refer to it.
     entries.retain(|_| unread.is_none());
     let mut notes = Vec::from_iter(apply_profiles(&mut entries, selection, profile_file)?);
     let refusal = unread.or(remove_unsupported(&mut entries, selection.role));
@@ -157,7 +158,7 @@ pub(crate) fn read(
         notes,
         mismatch: None,
     };
-    // An empty file stands for the defaults of a client that is named, a consumer or a broker.
+    // An empty file means the defaults for a named client, a consumer or a broker.
     let allows_empty = selection.client.is_some() || selection.role != Component::Producer;
     match section {
         Some(section) => {
@@ -262,7 +263,7 @@ fn flatten(text: &str, syntax: Syntax, role: Component) -> Result<Vec<Entry>, St
     Ok(entries)
 }
 
-/// Decides by the keys that only one client has, and then by the language.
+/// Detects Java or librdkafka from the keys that only one has, and then from the file's syntax.
 fn client_of(section: &Section<'_>, syntax: Syntax, role: Component) -> Component {
     use Component::{Librdkafka, Producer};
     if role != Producer || syntax == Syntax::Log || section.layout.framework().is_some() {
@@ -380,7 +381,8 @@ impl Imported {
             );
         }
         let variables = placeholders::Variables::of(entries);
-        // The client itself judges unknown keys of a plain file, unless detection chose the client.
+        // Unknown keys of a plain file go to the client's validation, unless librdkafka was
+        // detected.
         let passes_unknown = section.layout == Layout::Plain
             && syntax != Syntax::Log
             && (selection.client.is_some()
@@ -428,7 +430,7 @@ impl Imported {
         }
     }
 
-    /// Container images turn a variable into a key word by word, and Kafka ignores unknown keys.
+    /// Notes misspelled variables: images map them to keys literally, and Kafka ignores the result.
     fn note_misspelled(&mut self, ignored: &[&Entry], role: Component) {
         let names = names::Names::of(role);
         for entry in ignored {

@@ -11,11 +11,11 @@ use super::pattern;
 
 pub(super) use log::client_version;
 
-/// Values in one document at most, after YAML aliases are expanded.
+/// The most values in one document, after YAML aliases are expanded.
 const ENTRIES_MAX: usize = 200_000;
-/// Bytes of all its flattened keys and values at most.
+/// The maximum total size of a document's flattened keys and values.
 const FLAT_BYTES_MAX: usize = 16 << 20;
-/// Levels of nesting at most.
+/// The maximum nesting depth.
 const DEPTH_MAX: usize = 64;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::EnumString)]
@@ -34,17 +34,17 @@ pub(crate) enum Syntax {
 pub(crate) struct Entry {
     pub(crate) key: String,
     pub(crate) value: String,
-    /// From 1.
+    /// The line number, from 1.
     pub(crate) line: usize,
     /// 0 for the main file, then its profile files.
     pub(crate) file: usize,
-    /// Which `---` document of the file.
+    /// The index of the `---` document within the file.
     pub(super) document: usize,
     /// Names an independent configuration in the file: a container, a dict or a log block.
     pub(super) group: String,
 }
 
-/// Entries so far, within the limits.
+/// Collects entries, and enforces the size limits.
 #[derive(Default)]
 struct Entries {
     list: Vec<Entry>,
@@ -100,7 +100,7 @@ impl Syntax {
         }
     }
 
-    /// Goes by the extension where that is conclusive, and otherwise by the content.
+    /// Detects the syntax from the file extension if that is conclusive, or else from the content.
     pub(crate) fn detect(name: &str, text: &str) -> Self {
         let extension = Path::new(name)
             .extension()
@@ -175,8 +175,8 @@ impl Syntax {
     }
 }
 
-/// Lifts out what deployment manifests wrap: the environment of Compose services and Kubernetes
-/// containers, and the files in a `ConfigMap`.
+/// Extracts the configuration embedded in deployment manifests: the environment of Compose services
+/// and Kubernetes containers, and the files in a `ConfigMap`.
 pub(super) fn unwrap_manifests(entries: Vec<Entry>) -> Result<Vec<Entry>, String> {
     let mut out = Entries::default();
     let (mut variable, mut container) = (String::new(), String::new());

@@ -1,4 +1,5 @@
-//! Key lists, for both `kdrill keys` and `key = { file = … }`.
+//! Reads lists of record keys (plain lines, CSV, `uniq -c` or console consumer output) for `kdrill
+//! keys` and a scenario's `key = { file = … }`.
 //!
 //! A format is detected only when it is unmistakable. Otherwise each line is a key, and a note
 //! names the format that it might be.
@@ -7,7 +8,7 @@ use std::borrow::Cow;
 
 use super::pattern;
 
-/// How much of a list detection looks at.
+/// The number of leading bytes that format detection examines.
 pub(crate) const HEAD_BYTES: usize = 64 << 10;
 /// The values of `--input-format` and `file-format`.
 pub(crate) const FORMATS: &[&str] = &["lines", "csv", "csv-header", "uniq", "console"];
@@ -305,7 +306,7 @@ impl KeyReader {
         }
     }
 
-    /// What the user should know once the list is read.
+    /// Notes for the user on how the list was read.
     pub(crate) fn notes(&self) -> Vec<String> {
         let empty = self.empty_lines.filter(|count| *count > 0);
         let notes = [

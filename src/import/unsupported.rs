@@ -1,4 +1,5 @@
-//! Formats that are not read and clients that are not simulated, with what to use instead.
+//! Configuration import: recognises unsupported file formats and Kafka clients that are not
+//! simulated (Sarama, `KafkaJS` and others), and advises what to use instead.
 //!
 //! Recognition only chooses a message. No setting is ever taken from such a file.
 
@@ -7,7 +8,7 @@ use std::path::Path;
 use super::document::Syntax;
 use super::pattern;
 
-/// A client library, or a program with its own client, that the Java client must not stand for.
+/// A client library, or a program with a built-in client, that the Java client cannot represent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Client {
     Sarama,
@@ -79,7 +80,7 @@ impl Client {
         found.map(|(_, client)| client).or(Self::named_in(key))
     }
 
-    /// Says that it is not simulated, and what comes nearest.
+    /// The message that this client is not simulated, with the nearest simulated equivalent.
     pub(crate) fn advice(self) -> String {
         let (name, nearest, rest) = match self {
             Self::Sarama => ("Sarama", SARAMA, "Sarama blocks when its channels are full"),
@@ -198,7 +199,7 @@ fn language(extension: &str, text: Option<&str>) -> Option<&'static str> {
     Some(by_extension)
 }
 
-/// What to use instead of a program, unless it uses the Java client.
+/// Advice for source code that cannot be imported; `None` for JVM languages.
 fn source_advice(language: &str, text: &str) -> Option<String> {
     let librdkafka = pattern!(
         r"(?i)rd_?kafka|confluent[.-]kafka[-;]|kafka-javascript|kafka\.ConfigMap|waterdrop"

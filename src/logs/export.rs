@@ -1,7 +1,7 @@
-//! Streams every entry of a run to one file per process.
+//! Exports the simulated logs of a run to one file per broker, controller or client process.
 //!
-//! Text is buffered up to [`BUFFER_BYTES`] in all, and only one file is open at a time. The
-//! files are written in a hidden folder, and replace earlier ones only when the run is complete.
+//! At most [`BUFFER_BYTES`] of text are buffered, and only one file is open at a time. The files
+//! are written in a hidden folder, and replace earlier ones only when the run is complete.
 
 use std::fs::{self, File};
 use std::io::{self, Write};
@@ -29,10 +29,10 @@ const SETTINGS_INTERVAL: SimSpan = SimSpan::from_seconds(1);
 #[derive(Debug)]
 pub(crate) struct Export {
     fold: Fold,
-    /// Each file, and the text that it does not have yet.
+    /// Each process's file, and its buffered text.
     files: SortedMap<Process, (PathBuf, String)>,
     buffered: usize,
-    /// When each process last wrote its settings, and the properties among them that it set.
+    /// When each process last logged its settings, and the explicitly set properties among them.
     settings: SortedMap<Process, (SimTime, Vec<(String, String)>)>,
     staging: TempDir,
 }
@@ -78,7 +78,7 @@ impl Export {
         })
     }
 
-    /// It must see every batch from time zero.
+    /// Appends a batch's log lines. Must be called for every batch from time zero.
     pub(crate) fn observe(
         &mut self,
         batch: &EventBatch,
@@ -107,7 +107,7 @@ impl Export {
         Ok(())
     }
 
-    /// Whether a starting client has the settings that its process has just written.
+    /// Whether a starting client's settings equal those that its process has just logged.
     fn repeats(&mut self, start: &LogEntry, simulation: &Simulation) -> bool {
         let template = settings::template(start, simulation);
         let given = template.map(|it| it.properties()).unwrap_or_default();
@@ -119,7 +119,7 @@ impl Export {
         repeats
     }
 
-    /// Puts the files in place. A link is replaced, not followed.
+    /// Moves the files to their final paths. A symbolic link is replaced, not followed.
     pub(crate) fn commit(mut self) -> Result<(), WriteError> {
         self.flush()?;
         let mut paths = self.files.values().map(|(path, _)| path);

@@ -1,4 +1,5 @@
-//! Merges log events, facts and symptoms into the entries of running processes.
+//! Converts the engine's output (log events, facts and symptoms) into time-ordered log entries for
+//! each simulated process. Dead or paused brokers log nothing.
 
 use std::sync::Arc;
 
@@ -123,7 +124,7 @@ fn of_fact(stamped: &Stamped, config: &Config) -> Option<(Process, LogEvent)> {
             log_start_offset,
             ..
         } => {
-            // Brokers have the ranks from 1.
+            // A broker's rank is its index plus 1.
             let leader = BrokerIndex(stamped.rank as u16 - 1);
             return at_broker(leader, BrokerEvent::LogStart(partition, log_start_offset));
         }

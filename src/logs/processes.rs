@@ -1,4 +1,5 @@
-//! What a host knows about its processes: when they started and ended, and what its disk wrote.
+//! Tracks host-level state for the simulated shell's tools: the start, exit and restart history of
+//! each broker and client process, and each broker's disk write rate.
 
 mod audit;
 
@@ -16,11 +17,11 @@ use crate::sim::fact::{BrokerState, Fact, Stamped};
 use crate::sim::ids::BrokerIndex;
 use crate::sim::time::{SimSpan, SimTime};
 
-/// Disk counters are read at most this often, and so many readings are kept.
+/// The minimum interval between disk counter readings, and the number of readings kept.
 const READING_INTERVAL: SimSpan = SimSpan::from_seconds(1);
 const READINGS_MAX: usize = 6;
 
-/// How a process ended. A later variant takes precedence at the same moment.
+/// How a process ended. At equal times, a later variant takes precedence.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Exit {
     Killed,
@@ -30,7 +31,7 @@ pub(crate) enum Exit {
 
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Life {
-    /// When a deploy last replaced the process. The other fields start anew then.
+    /// When a deploy last replaced the process, which resets the other fields.
     pub(crate) created: SimTime,
     pub(crate) started: SimTime,
     pub(crate) restarts: u32,
@@ -55,7 +56,7 @@ impl Life {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Processes {
     pub(crate) audit: audit::Audit,
-    /// Only those that have ended at least once.
+    /// Only processes that have exited at least once.
     lives: Arc<SortedMap<Process, Life>>,
     /// The bytes that each broker had written, oldest first.
     readings: VecDeque<(SimTime, Arc<[u64]>)>,
@@ -82,7 +83,7 @@ impl Processes {
             .filter_map(|it| Some((it.at, of_client(it, &batch.events)?)))
             .chain(of_brokers(batch))
             .collect();
-        // At one moment, a process ends before its successor starts.
+        // At equal times, a process exits before its successor starts.
         changes.stable_sort_by_key(|(at, (_, exit))| (*at, Reverse(*exit)));
         self.audit.observe(batch);
         for (at, change) in changes {
@@ -113,7 +114,7 @@ impl Processes {
         Arc::make_mut(&mut self.lives).insert(process, life);
     }
 
-    /// Only at samples, so that slicing time differently changes nothing.
+    /// Reads the disk counters only at sample times, so that time slicing has no effect.
     fn read_disks(&mut self, simulation: &Simulation) {
         let (now, config) = (simulation.now(), simulation.config());
         let last = self.readings.back();

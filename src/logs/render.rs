@@ -1,4 +1,5 @@
-//! Turns an entry into lines, in the layout of Kafka's `log4j2.yaml` or of librdkafka.
+//! Formats a simulated log entry as text lines, in the layout of Kafka's `log4j2.yaml` or of
+//! librdkafka.
 
 mod client;
 mod routine;
@@ -36,7 +37,7 @@ pub(crate) struct Line {
     pub(crate) label: String,
     pub(crate) level: Level,
     pub(crate) text: String,
-    /// Where `text` goes on after the timestamp.
+    /// The byte offset in `text` after the timestamp.
     pub(crate) body: usize,
     /// Milliseconds since the Unix epoch.
     pub(crate) epoch_ms: i64,
@@ -46,7 +47,7 @@ pub(crate) struct Line {
     pub(crate) logger: &'static str,
     /// Whether it reports that a broker or a client is starting.
     pub(crate) is_start: bool,
-    /// The start of a Java client, if this line is the heading of its settings.
+    /// The Java client's start entry, if this line is the heading of its settings.
     pub(crate) settings_of: Option<Box<LogEntry>>,
 }
 
@@ -55,7 +56,7 @@ impl Line {
         format!("{}{}", self.label, self.text)
     }
 
-    /// This line, and the settings whose heading it is. As in Kafka, the logger follows them.
+    /// Expands a settings heading into its lines. As in Kafka, the logger name comes last.
     pub(crate) fn with_settings(mut self, simulation: &Simulation) -> Vec<Self> {
         let entry = self.settings_of.take();
         let Some(settings) = entry.and_then(|it| settings::of_java(&it, simulation)) else {

@@ -1,7 +1,8 @@
-//! Routine lines and harmless warnings, which give a variant's logs something to search through.
+//! Generates routine log lines and harmless warnings, so that the operator of an incident variant
+//! has realistic noise to search through.
 //!
-//! Time is divided into slots. The seed determines a moment, a process and a kind of line for each.
-//! The session stops at that moment, so a line is written only if it is true then.
+//! Time is divided into slots. The seed determines a time, a process and a kind of line for each.
+//! The session stops at that time, so a line is written only if it is true then.
 
 use super::{Logs, peer};
 use crate::kafka::hash::{murmur2, to_positive};
@@ -40,7 +41,7 @@ impl Logs {
         self.next_routine
     }
 
-    /// The routine entry of this moment, if there is one. It is returned only once.
+    /// The routine entry for the current time, if any. It is returned only once.
     pub(crate) fn routine(&mut self, simulation: &Simulation) -> Option<LogEntry> {
         let at = simulation.now();
         if at < self.next_routine {
@@ -86,7 +87,7 @@ impl Slot<'_> {
         SimTime::from_millis(self.number * SLOT_MS + offset)
     }
 
-    /// One of the scenario's own, so that a tool or a new replica does not shift the others' lines.
+    /// Picks among the scenario's initial processes, so that new ones do not shift other lines.
     fn process(&self) -> Option<Process> {
         let config = self.simulation.config();
         let brokers = config.brokers.len();

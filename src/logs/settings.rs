@@ -1,4 +1,5 @@
-//! The settings that a client logs when it starts, read from the history of deploys.
+//! Formats the configuration that a simulated client logs at startup, such as `ProducerConfig
+//! values:`, with the values that were deployed at that time.
 
 use crate::compact::SortedMap;
 use crate::insight::names;
@@ -12,12 +13,12 @@ use crate::sim::simulation::revisions::{Client, Template};
 const BYTES: &str = "class org.apache.kafka.common.serialization.ByteArray";
 const BOOTSTRAP: &str = "bootstrap:9092";
 
-/// The client that wrote an entry, as it was then.
+/// The configuration of the client that wrote an entry, at the entry's time.
 pub(super) fn template(entry: &LogEntry, simulation: &Simulation) -> Option<Template> {
     Some(simulation.template_at(entry.process.client()?, entry.at))
 }
 
-/// What the application set, as `{key=value, …}`.
+/// The properties that the application set, as `{key=value, …}`.
 pub(super) fn of_rdkafka(template: &Template) -> String {
     let mut given: SortedMap<_, _> = template.properties().into_iter().collect();
     if !given.contains_key("metadata.broker.list") {

@@ -1,17 +1,17 @@
-//! Colour detection and standard error.
+//! Console helpers: decides whether a stream gets ANSI colours, and prints to standard error.
 
 use std::io::{IsTerminal, Write};
 
-/// How text for a terminal is drawn.
+/// Whether terminal output is coloured.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Paint {
-    /// Letters only.
+    /// Without escape sequences.
     Plain,
     /// With ANSI colours.
     Coloured,
 }
 
-/// Whether text for `stream` is coloured: where a terminal shows it, and `NO_COLOR` is empty.
+/// Colours `stream` if it is a terminal and `NO_COLOR` is unset or empty.
 pub fn paint_for(stream: &impl IsTerminal) -> Paint {
     let no_color = std::env::var_os("NO_COLOR").is_some_and(|value| !value.is_empty());
     if stream.is_terminal() && !no_color {

@@ -1,4 +1,4 @@
-//! Opens a command's output without overwriting one of its inputs.
+//! Opens a subcommand's output file, and refuses one that would overwrite an input.
 
 use std::path::{Path, PathBuf};
 

@@ -1,26 +1,26 @@
-//! Exit codes.
+//! The exit codes of the `kdrill` process, and their precedence when results are combined.
 
 use std::process::ExitCode;
 
-/// What the process answers with.
+/// The process's exit status.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Exit {
-    /// Everything held.
+    /// Success: no expectation failed or remained undecided.
     Held,
     /// An expectation failed.
     Failed,
-    /// The command line or a scenario is wrong.
+    /// The command line or a scenario is invalid.
     Usage,
     /// A run ended before an expectation could be decided.
     Inconclusive,
     /// The report could not be written.
     Unwritten,
-    /// Ctrl+C.
+    /// The user pressed Ctrl+C.
     Interrupted,
 }
 
 impl Exit {
-    /// The worse of two.
+    /// The more severe of two statuses.
     #[must_use]
     pub fn merge(self, other: Self) -> Self {
         if other.badness() <= self.badness() {
@@ -30,7 +30,7 @@ impl Exit {
         }
     }
 
-    /// The number that the process ends with.
+    /// The numeric exit code.
     pub const fn code(self) -> u8 {
         match self {
             Self::Held => 0,

@@ -10,11 +10,11 @@ use crate::os::output::Destination;
 use crate::sim::time::SimTime;
 use crate::text::strings::escaped;
 
-/// Commands that are remembered at most.
+/// The most commands kept in the history.
 pub const HISTORY_LINES_MAX: usize = 200;
 /// How long to wait for the lock of a state file.
 const LOCK_WAIT_MS_MAX: u32 = 5_000;
-/// Bytes of the log at which it becomes the older of two.
+/// The size at which the log is rotated to `kdrill.log.1`.
 const LOG_BYTES_MAX: u64 = 1 << 20;
 /// Precedes a command in the log.
 const TYPED: &str = " typed: ";
@@ -59,7 +59,7 @@ pub(crate) fn lock(file: &Path) -> io::Result<File> {
     for _ in 0..LOCK_WAIT_MS_MAX {
         match fs4::FileExt::try_lock(&lock) {
             Err(fs4::TryLockError::WouldBlock) => std::thread::sleep(Duration::from_millis(1)),
-            // On a file system without locks, atomic replacement has to do.
+            // A file system without locks relies on atomic replacement alone.
             Ok(()) | Err(_) => return Ok(lock),
         }
     }
@@ -89,14 +89,14 @@ pub(crate) fn set_aside(file: &Path, cause: &io::Error) -> io::Result<String> {
     )))
 }
 
-/// What is remembered between runs. Without a folder, nothing is.
+/// State that persists between runs: history, log and tour marker. Inactive without a folder.
 #[derive(Clone, Debug, Default)]
 pub struct State {
     folder: Option<PathBuf>,
 }
 
 impl State {
-    /// The state in `folder`, which is made for its owner alone.
+    /// Opens the state in `folder`, which is created with access for its owner only.
     pub fn open(folder: Option<PathBuf>) -> Self {
         let mut builder = DirBuilder::new();
         #[cfg(unix)]
@@ -125,7 +125,7 @@ impl State {
         Some(set_aside(&file, &cause).unwrap_or_else(|_stays| input::unreadable(&file, &cause)))
     }
 
-    /// Remembers a command. The file is read again first: another kdrill may run beside this one.
+    /// Adds a command to the history. Rereads the file, as another kdrill may have changed it.
     pub fn remember(&self, line: &str) {
         let Some(file) = self.file("history") else {
             return;
@@ -140,7 +140,7 @@ impl State {
         let _kept = Destination::file(&file).and_then(|file| file.write(&lines.join("\n")));
     }
 
-    /// Removes these commands from the history and, if it had any, from the log.
+    /// Removes the commands that match `is_secret` from the history and, if any did, from the log.
     pub(crate) fn forget(&self, is_secret: &dyn Fn(&str) -> bool) {
         if !self.history().iter().any(|line| is_secret(line)) {
             return;
@@ -172,7 +172,7 @@ impl State {
         self.log(&format!("{at}{TYPED}{command}"));
     }
 
-    /// Whether the tour is due: once, and only where that can be remembered.
+    /// Whether to show the tour: true only once, and only if that can be recorded.
     pub fn take_tour(&self) -> bool {
         self.file("toured")
             .is_some_and(|file| fs::File::create_new(file).is_ok())
@@ -196,7 +196,7 @@ impl State {
         let _logged = opened.and_then(|mut file| file.write_all(line.as_bytes()));
     }
 
-    /// From now on a panic leaves its message in the log, too.
+    /// Installs a hook that also writes panic messages to the log.
     pub fn log_panics(&self) {
         let (state, before) = (self.clone(), std::panic::take_hook());
         std::panic::set_hook(Box::new(move |info| {

@@ -1,4 +1,5 @@
-//! The one reader for users' files: size limits, standard input and pipes, encodings, line ends.
+//! Reads all of the user's input files, pipes and standard input, with size limits, encoding
+//! detection and normalized line ends.
 
 use std::fs::File;
 use std::io::{self, Cursor, ErrorKind, Read};
@@ -12,7 +13,7 @@ use encoding_rs_io::DecodeReaderBytesBuilder;
 use crate::compact::SortedMap;
 use crate::text::strings::escaped;
 
-/// What a file holds, which decides its size limit and fallback encoding.
+/// The kind of an input file, which determines its size limit and fallback encoding.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum FileKind {
     Scenario,
@@ -44,7 +45,7 @@ static PIPES: Mutex<SortedMap<PathBuf, String>> = Mutex::new(SortedMap::new());
 static FREEZES: AtomicUsize = AtomicUsize::new(0);
 static FROZEN: Mutex<SortedMap<PathBuf, String>> = Mutex::new(SortedMap::new());
 
-/// While it lives, a scenario's files are read only once, so an edit cannot affect later loads.
+/// While this guard lives, scenario files are cached, so an edit cannot affect later loads.
 #[derive(Debug)]
 pub(crate) struct Frozen(());
 

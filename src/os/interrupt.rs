@@ -1,21 +1,22 @@
-//! Lets long work report its progress and be stopped, however deep in a command it runs.
+//! Progress reporting and cooperative cancellation for long work, such as a replay or `wait`.
 //!
 //! A front end [`supervise`]s the work on its thread, and loops call [`checkpoint`]. Without a
-//! supervisor, as in a program that uses the library, nothing is drawn and nothing stops.
+//! supervisor, as in a program that uses the library, no progress is shown and nothing is
+//! cancelled.
 
 use std::cell::RefCell;
 use std::fmt;
 
 use crate::sim::time::SimTime;
 
-/// How far a piece of work has come.
+/// The progress of a long operation, in simulated time.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Status {
-    /// What is being done, such as "waiting".
+    /// A label for the work, such as "waiting".
     pub(crate) activity: &'static str,
     pub(crate) from: SimTime,
     pub(crate) now: SimTime,
-    /// The work ends here at the latest.
+    /// The latest time at which the work ends.
     pub(crate) until: SimTime,
 }
 

@@ -1,7 +1,7 @@
-//! Where a report goes: whole or not at all.
+//! Writes reports and other output atomically to a file, or to standard output or a device.
 //!
-//! Invariants: a regular file appears complete or stays as it was; a reader that closed its end
-//! of standard output is not an error.
+//! Invariants: a regular file is either replaced completely or left unchanged; a closed pipe on
+//! standard output is not an error.
 
 use std::cell::Cell;
 use std::fs::{File, OpenOptions};
@@ -10,13 +10,13 @@ use std::path::{Path, PathBuf};
 use std::rc::Rc;
 use std::sync::{Mutex, PoisonError};
 
-/// Symbolic links that are followed to an output file, as on Linux.
+/// The most symbolic links followed to an output file, as on Linux.
 const LINKS_MAX: usize = 40;
 
 /// The canonical paths of the files that commands have read. They are not known before a run.
 static PROTECTED: Mutex<Vec<PathBuf>> = Mutex::new(Vec::new());
 
-/// Keeps every output of this process from replacing the file at a canonical path.
+/// Prevents any output of this process from replacing the file at the canonical `path`.
 pub(crate) fn protect(path: &Path) {
     let mut paths = PROTECTED.lock().unwrap_or_else(PoisonError::into_inner);
     if !paths.iter().any(|it| it == path) {
@@ -30,11 +30,11 @@ pub(crate) fn is_protected(path: &Path) -> bool {
     path.is_file() && paths.iter().any(is_same)
 }
 
-/// Where to write.
+/// An opened output: a file, a device or standard output.
 #[derive(Debug)]
 pub struct Destination {
     target: Target,
-    /// How people know it.
+    /// The name used in error messages.
     name: String,
 }
 
@@ -53,9 +53,9 @@ enum Target {
 /// A report could not be written.
 #[derive(Debug)]
 pub struct WriteError {
-    /// Where it should have gone.
+    /// The name of the destination.
     pub destination: String,
-    /// Why not.
+    /// The underlying I/O error.
     pub cause: io::Error,
 }
 
@@ -92,7 +92,7 @@ impl Destination {
         }
     }
 
-    /// Opens it for writing bit by bit.
+    /// Converts the destination for incremental writing.
     pub fn stream(self) -> Stream {
         Stream {
             target: self.target,
@@ -115,8 +115,8 @@ impl Destination {
     }
 }
 
-/// A destination that is written bit by bit. What has been written to a regular file appears with
-/// [`Stream::commit`], and is gone without it.
+/// A destination that is written incrementally. A regular file appears only at [`Stream::commit`];
+/// without that, the data is discarded.
 #[derive(Debug)]
 pub struct Stream {
     target: Target,
@@ -124,30 +124,30 @@ pub struct Stream {
     tap: Tap,
 }
 
-/// Closes a stream from outside: what is written from then on goes nowhere. A stream whose reader
-/// went away closes by itself.
+/// A handle that closes a [`Stream`], which then discards all writes. Standard output also closes
+/// when its reader does.
 #[derive(Clone, Debug, Default)]
 pub struct Tap(Rc<Cell<bool>>);
 
 impl Tap {
-    /// Nothing more is to be written, not even what is buffered.
+    /// Discards all further writes, including those of buffered data.
     pub fn close(&self) {
         self.0.set(true);
     }
 
-    /// Whether what is written goes nowhere.
+    /// Whether writes are discarded.
     pub fn is_closed(&self) -> bool {
         self.0.get()
     }
 }
 
 impl Stream {
-    /// What closes it.
+    /// A handle that closes this stream.
     pub fn tap(&self) -> Tap {
         self.tap.clone()
     }
 
-    /// Everything is written.
+    /// Finishes the stream, and moves a regular file into place.
     pub fn commit(self) -> Result<(), WriteError> {
         let committed = match self.target {
             Target::Stdout | Target::Device(_) => Ok(()),
@@ -259,7 +259,7 @@ fn persist(mut content: File, path: &Path) -> io::Result<()> {
     file.persist(path).map(drop).map_err(|error| error.error)
 }
 
-/// What a new file usually gets, less the umask.
+/// The default permissions of a new file, before the umask is applied.
 #[cfg(unix)]
 #[expect(clippy::unnecessary_wraps, reason = "elsewhere there are none to give")]
 fn usual_permissions() -> Option<std::fs::Permissions> {
@@ -272,7 +272,7 @@ fn usual_permissions() -> Option<std::fs::Permissions> {
     None
 }
 
-/// The folder that a file lies in.
+/// The parent directory of `path`, or `.` for a bare file name.
 pub fn folder_of(path: &Path) -> &Path {
     let parent = path.parent();
     parent

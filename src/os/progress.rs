@@ -13,7 +13,7 @@ use crate::text::strings::escaped;
 
 /// Runs that finish sooner than this show no bar.
 const DELAY: Duration = Duration::from_millis(100);
-/// The usual stack of a main thread.
+/// The usual stack size of a main thread.
 pub(crate) const STACK_BYTES: usize = 8 << 20;
 
 /// A bar of `length` steps, or a spinner that counts bytes if the length is unknown.

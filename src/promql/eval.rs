@@ -1,4 +1,4 @@
-//! Evaluates an expression tree at one instant.
+//! Evaluates a `PromQL` expression tree at one instant.
 
 mod aggregate;
 mod binary;
@@ -19,7 +19,7 @@ pub(super) use relabel::Relabel;
 #[cfg(test)]
 pub(super) use {aggregate::AGGREGATIONS, binary::OPERATORS, functions::FUNCTIONS};
 
-/// The work of evaluating one node, and of one step in time, besides that for their series.
+/// The fixed work units for evaluating one node and one time step, besides the cost per series.
 const NODE_UNITS: usize = 16;
 const STEP_UNITS: usize = 48;
 
@@ -36,10 +36,10 @@ pub(crate) enum Value {
 pub(super) enum Node {
     Number(f64),
     String(String),
-    /// The position of a selector in the query, and its offset.
+    /// The selector's index in the query, and its offset in milliseconds.
     Instant(usize, i64),
     Range(usize, Window),
-    /// The last field is the step.
+    /// The last field is the step, in milliseconds.
     Subquery(Box<Node>, Window, Option<i64>),
     Negate(Box<Node>),
     Call(Function, Vec<Node>),
@@ -49,7 +49,7 @@ pub(super) enum Node {
 }
 
 impl Node {
-    /// Whether it has a selector, or else the first needed one that is not present.
+    /// Whether the node has a selector. `Err` holds the first required selector that is absent.
     pub(super) fn inputs(&self, is_present: &dyn Fn(usize) -> bool) -> Result<bool, usize> {
         match self {
             Self::Number(_) | Self::String(_) => Ok(false),
@@ -97,7 +97,7 @@ impl Node {
         }
     }
 
-    /// Whether the order of the result has a meaning.
+    /// Whether the result's order is significant, as for `sort` and `topk`.
     pub(super) fn orders(&self) -> bool {
         match self {
             Self::Call(function, _) => matches!(function, Function::Sort(_)),
@@ -228,7 +228,7 @@ impl Context<'_> {
             Node::Subquery(inner, window, step_ms) => {
                 let step_ms = step_ms.unwrap_or(self.default_step_ms);
                 let (start_ms, end_ms) = window.bounds(at_ms);
-                // Steps are multiples of the step, whatever the time of evaluation.
+                // Evaluation times are aligned to multiples of the step.
                 let steps = start_ms.div_euclid(step_ms) + 1..=end_ms.div_euclid(step_ms);
                 let times = steps.map(|it| it * step_ms);
                 for (labels, points) in &over_time(times, self.work, |at| self.vector(inner, at))? {

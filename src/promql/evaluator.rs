@@ -1,4 +1,5 @@
-//! Runs rule groups on their intervals, and keeps the state of alerts.
+//! Evaluates Prometheus recording and alerting rule groups at their intervals, and tracks each
+//! alert's pending and firing state.
 
 use std::sync::Arc;
 
@@ -11,11 +12,11 @@ use super::work::UNITS_MAX;
 use super::{Labels, Store, Value, Vector, Work, template};
 use crate::compact::{Sort, SortedMap};
 
-/// The series that all rules together may have in the store, including those of `ALERTS`.
+/// The most series that all rules together may store, including those of `ALERTS`.
 const RECORDED_SERIES_MAX: usize = 100_000;
-/// The memory of their labels and samples.
+/// The memory limit for the labels and samples of those series.
 const RECORDED_BYTES_MAX: usize = 256 << 20;
-/// The work of all rules at one time, after which no further rule starts.
+/// The work limit for one evaluation of all rules, after which no further rule starts.
 const ROUND_UNITS_MAX: usize = 2 * UNITS_MAX;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -30,7 +31,7 @@ pub(crate) enum State {
 
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Transition {
-    /// The positions of the group, and of the rule in it.
+    /// The index of the group, and of the rule within it.
     pub(crate) rule: (usize, usize),
     pub(crate) labels: Labels,
     pub(crate) to: State,
@@ -63,16 +64,16 @@ struct RuleState {
     alerts: Vec<Alert>,
     written: Written,
     error: Option<String>,
-    /// The work of its latest evaluation.
+    /// The work units used by the latest evaluation.
     units: usize,
-    /// It exceeded one of kdrill's limits, and is not evaluated again.
+    /// Whether the rule exceeded one of kdrill's limits, and so is not evaluated again.
     is_stopped: bool,
 }
 
-/// What the rules have in the store.
+/// The size of the series that rules have written to the store.
 #[derive(Clone, Debug, Default)]
 struct Recorded {
-    /// By the id of the metric's name, as of its latest write.
+    /// Each metric's size as of its latest write, by name id.
     sizes: SortedMap<u64, Size>,
     total: Size,
 }
@@ -171,8 +172,8 @@ impl Evaluator {
         transitions
     }
 
-    /// The work above which a rule is stopped: an equal share, if the rules that are left have
-    /// exceeded their limit. Otherwise they would exceed it at every evaluation.
+    /// The work above which a rule is stopped. If the running rules together exceeded the round's
+    /// limit, this is an equal share of it, so that they do not exceed it at every evaluation.
     fn share(&self) -> usize {
         let left = self.states.iter().flatten().filter(|it| !it.is_stopped);
         if left.clone().map(|it| it.units).sum::<usize>() > ROUND_UNITS_MAX {
@@ -210,7 +211,7 @@ struct Run<'a> {
 }
 
 impl Run<'_> {
-    /// An error writes nothing and leaves the alerts as they are. A limit ends them.
+    /// An error writes nothing and leaves the alerts unchanged. Exceeding a limit ends the alerts.
     fn evaluate(&mut self, state: &mut RuleState, store: &mut Store, recorded: &mut Recorded) {
         let (announced, query_ms) = (
             state.alerts.clone(),
@@ -349,7 +350,7 @@ impl Run<'_> {
         result.iter().map(label).collect()
     }
 
-    /// Returns whether the alert stays.
+    /// Updates an alert's state, and returns whether it is still pending or firing.
     fn advance(&mut self, alert: &mut Alert, holds: bool) -> bool {
         if !holds {
             let cleared_ms = *alert.cleared_ms.get_or_insert(self.at_ms);

@@ -1,4 +1,5 @@
-//! A table from 64-bit hashes to dense positions. It cannot be iterated, so no hash order leaks.
+//! The `PromQL` engine's hash table from 64-bit label hashes to dense indexes. It cannot be
+//! iterated, so results never depend on hash order.
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Index {

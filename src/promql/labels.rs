@@ -1,4 +1,5 @@
-//! Label sets. Grouping and matching compare 64-bit hashes, and removing a label only hides it.
+//! Prometheus label sets for the `PromQL` engine. Grouping and matching compare 64-bit hashes, and
+//! removing a label only hides it, without copying.
 
 use std::cmp::Ordering;
 use std::fmt;
@@ -65,7 +66,7 @@ struct Set {
 #[derive(Clone)]
 pub(crate) struct Labels {
     set: Arc<Set>,
-    /// One bit for each of the first 64 pairs.
+    /// A bit mask of the removed labels among the first 64 pairs.
     hidden: u64,
     /// The sum of the visible pairs' ids.
     id: u64,

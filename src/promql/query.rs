@@ -1,4 +1,4 @@
-//! Parses an expression, checks its size, and lowers it to the tree that is evaluated.
+//! Parses a `PromQL` expression, enforces size limits, and lowers it to the tree that is evaluated.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -15,13 +15,13 @@ use super::store::LOOKBACK_MS;
 use super::{Labels, Matrix, Selector, Store, Value, Work, pattern};
 use crate::compact::Sort;
 
-/// Words and symbols of an expression at most. This bounds the parser's recursion.
+/// The most tokens in an expression. This bounds the parser's recursion.
 const TOKENS_MAX: usize = 2_000;
 /// The work of parsing one token.
 const TOKEN_UNITS: usize = 40;
-/// Levels of the tree at most.
+/// The maximum depth of the expression tree.
 const DEPTH_MAX: usize = 128;
-/// Evaluations of a subquery's expression at most, multiplied through nested subqueries.
+/// The most evaluations of a subquery's expression, multiplied through nested subqueries.
 const STEPS_MAX: i64 = 100_000;
 /// Prometheus' own limit of about 292 years.
 pub(super) const DURATION_MS_MAX: i64 = i64::MAX / 1_000_000;
@@ -89,7 +89,7 @@ impl Query {
         Ok(query)
     }
 
-    /// Pays for parsing an expression, so that too many can be refused before any is parsed.
+    /// Charges `work` for parsing `text`, so that an oversized rule set is refused before parsing.
     pub(crate) fn admit(text: &str, work: &Work) -> Result<(), String> {
         work.spend_on_text(text.len())?;
         work.spend(TOKEN_UNITS * count_tokens(&code_of(text)))?;
@@ -155,7 +155,7 @@ impl Query {
         self.spans
     }
 
-    /// [`Query::eval_within`] an allowance of its own.
+    /// [`Query::eval_within`] with a fresh work allowance.
     pub(crate) fn eval(&self, store: &Store, at_ms: i64) -> Result<Value, String> {
         self.eval_within(store, at_ms, &Work::default())
     }
@@ -178,7 +178,7 @@ impl Query {
         Ok(value)
     }
 
-    /// The series at these times, ordered by labels. Only a lack of work is an error.
+    /// The series at these times, ordered by labels. Only an exhausted allowance is an error.
     pub(crate) fn history(
         &self,
         store: &Store,
@@ -309,7 +309,7 @@ impl Query {
     }
 }
 
-/// What the enclosing expressions add to a node.
+/// The depth, lookback and subquery steps accumulated from the enclosing expressions.
 #[derive(Clone, Copy)]
 struct Scope {
     depth: usize,

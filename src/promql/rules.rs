@@ -19,18 +19,18 @@ const RULE_KINDS: [&str; 6] = [
     "VMRule",
     "AlertingRule",
 ];
-/// Rules of a scenario at most.
+/// The most rules in a scenario.
 pub(crate) const RULES_MAX: usize = 2_000;
-/// The work of reading a group or rule, besides that for its texts.
+/// The fixed work units for reading a group or rule, besides the cost of its text.
 const ITEM_UNITS: usize = 500;
-/// Entries of one `labels` or `annotations` at most.
+/// The most entries in one `labels` or `annotations` map.
 const PAIRS_MAX: usize = 64;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Group {
     pub(crate) name: String,
     pub(crate) interval_ms: Option<i64>,
-    /// Alerts or series that one rule may produce at most.
+    /// The most alerts or series that one rule may produce.
     pub(crate) limit: Option<usize>,
     /// How far in the past the rules are evaluated.
     pub(crate) query_offset_ms: i64,
@@ -73,7 +73,7 @@ impl Rule {
         }
     }
 
-    /// The metric that it writes.
+    /// The name of the metric that the rule writes.
     pub(crate) fn metric_name(&self) -> &str {
         match self.kind {
             Kind::Record => &self.name,
@@ -81,7 +81,7 @@ impl Rule {
         }
     }
 
-    /// Describes the first label or annotation whose template will stay as written.
+    /// Describes the first label or annotation whose template cannot be expanded.
     pub(crate) fn template_problem(&self, work: &Work) -> Option<String> {
         let labels = self.labels.iter().filter(|_| self.kind == Kind::Alert);
         let annotations = self.annotations.iter().map(|it| ("annotation", it));
@@ -151,7 +151,7 @@ fn has_helm_action(text: &str) -> bool {
         .is_match(text)
 }
 
-/// All groups are paid for before any expression is parsed, which is the slow part.
+/// Charges the work for all groups before parsing any expression, which is the slow part.
 fn read(text: &str, work: &Work) -> Parsed<Vec<Group>> {
     let mut groups = Vec::new();
     for document in documents(text, 1, work)? {
@@ -199,7 +199,7 @@ fn resource(node: &Node, implied: &str, work: &Work, out: &mut Vec<Node>) -> Par
     }
 }
 
-/// Its other files, such as `prometheus.yml` or a dashboard, are skipped.
+/// Collects the rule files in a `ConfigMap`. Other files, such as `prometheus.yml`, are skipped.
 fn config_map(node: &Node, work: &Work, out: &mut Vec<Node>) -> Parsed<()> {
     for file in node.get("data").map_or(Ok(&[][..]), Node::entries)? {
         let text = file.value.text()?;
@@ -225,7 +225,7 @@ fn rule_file(node: &Node, out: &mut Vec<Node>) -> Parsed<()> {
     Ok(())
 }
 
-/// Pays for reading a group. Each rule gets a copy of the group's labels.
+/// Charges `work` for reading a group. Each rule gets a copy of the group's labels.
 fn admit(group: &Node, work: &Work) -> Parsed<()> {
     let labels = pairs(group, "labels")?;
     let shared: usize = labels.iter().map(|it| 64 + it.0.len() + it.1.len()).sum();

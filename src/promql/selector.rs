@@ -1,4 +1,4 @@
-//! Series selectors such as `up{job=~"kafka.*"}`.
+//! `PromQL` series selectors, such as `up{job=~"kafka.*"}`, and their label matching.
 
 use std::fmt;
 
@@ -7,7 +7,7 @@ use promql_parser::label::{MatchOp, Matcher};
 use super::Labels;
 use super::labels::{NAME, key};
 
-/// Remembered results of each matcher during one selection.
+/// The size of each matcher's result cache during one selection.
 const MEMO_SLOTS: usize = 256;
 
 #[derive(Clone, Debug)]

@@ -1,4 +1,5 @@
-//! Samples by metric name, with one column of values for each time. Clones share all columns.
+//! The in-memory time series store of the `PromQL` engine: samples by metric name, with one column
+//! of values for each timestamp. Clones share all columns.
 
 use std::sync::Arc;
 
@@ -19,7 +20,7 @@ pub(super) type Written = Arc<SortedMap<u64, Vec<u64>>>;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Store {
-    /// By the id of their name.
+    /// By the id of the metric name.
     metrics: Arc<SortedMap<u64, Arc<Metric>>>,
     scraped: Written,
 }
@@ -39,7 +40,7 @@ struct Series {
     bytes: usize,
 }
 
-/// What a metric takes in the store. Its series count until their samples have expired.
+/// A metric's size in the store. Its series count until their samples have expired.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Size {
     pub(super) series: usize,
@@ -68,7 +69,7 @@ impl Store {
         self.scraped = self.write(at_ms, &previous, samples);
     }
 
-    /// Drops samples before `ms`, and in time the series that are left without any.
+    /// Drops samples before `ms`, and eventually the series that have none left.
     pub(crate) fn retain_since(&mut self, ms: i64) {
         Arc::make_mut(&mut self.metrics).retain(|_, metric| {
             let expired = metric.columns.partition_point(|it| it.at_ms < ms);

@@ -1,4 +1,5 @@
-//! Expands the subset of Go templates that labels and annotations usually have.
+//! Expands the labels and annotations of Prometheus alerting rules, using the subset of Go
+//! templates that they usually need.
 
 mod format;
 mod functions;
@@ -9,7 +10,7 @@ use std::fmt;
 use super::{Labels, Work};
 use syntax::{Item, Term};
 
-/// Bytes of any text that a template produces at most.
+/// The maximum length of any text that a template produces.
 const TEXT_BYTES_MAX: usize = 65_536;
 /// The work of parsing and evaluating one term, besides that for its text.
 const TERM_UNITS: usize = 32;

@@ -1,4 +1,5 @@
-//! Tests of the store, of queries, and of what promtool's test format cannot express.
+//! Tests of the `PromQL` store and queries, for behaviour that promtool's test format cannot
+//! express.
 
 mod alerts;
 mod files;

@@ -1,4 +1,5 @@
-//! The allowance that bounds the time and memory of reading and evaluating rules.
+//! The deterministic work allowance that bounds the time and memory of parsing and evaluating
+//! `PromQL` queries and Prometheus rules.
 
 use std::cell::Cell;
 
@@ -7,7 +8,7 @@ use crate::text::pattern::cost;
 
 /// A unit is about one series in one operation, four samples of a range, or four bytes of text.
 pub(super) const UNITS_MAX: usize = 10_000_000;
-/// Labels that an expression or rule may give one series.
+/// The most labels that an expression or rule may give one series.
 const LABELS_MAX: usize = 64;
 
 /// Counts work in units, which are the same on every machine.
@@ -15,7 +16,7 @@ const LABELS_MAX: usize = 64;
 pub(crate) struct Work(Cell<usize>);
 
 impl Work {
-    /// About the time of a unit in a release build.
+    /// The approximate duration of one unit in a release build.
     pub(crate) const UNIT_NANOS: usize = 40;
 
     pub(crate) fn used(&self) -> usize {
@@ -42,12 +43,12 @@ impl Work {
         self.check()
     }
 
-    /// Pays for copying or scanning this many bytes.
+    /// Charges for copying or scanning this many bytes.
     pub(super) fn spend_on_text(&self, bytes: usize) -> Result<(), String> {
         self.spend(bytes / 4)
     }
 
-    /// Pays for a label set that was just built.
+    /// Charges for a label set that was just built.
     pub(super) fn spend_on_labels(&self, labels: &Labels) -> Result<(), String> {
         if labels.iter().nth(LABELS_MAX).is_some() {
             return Err(format!("a series has more than {LABELS_MAX} labels"));
@@ -55,7 +56,7 @@ impl Work {
         self.spend(labels.bytes() / 8)
     }
 
-    /// Pays in advance for compiling a regular expression.
+    /// Charges in advance for compiling a regular expression.
     pub(super) fn spend_on_regex(&self, text: &str) -> Result<(), String> {
         self.spend(20 * text.len())?;
         self.spend(cost::compiling(text) / Self::UNIT_NANOS)

@@ -1,4 +1,4 @@
-//! One attempt at a rehearsal.
+//! The state of an operator's attempt at an incident rehearsal: mode, command log and diagnosis.
 
 use super::log::CommandLog;
 use super::operator::Mode;
@@ -11,7 +11,7 @@ pub(crate) enum Replies {
     InConsole,
 }
 
-/// What the operator has done. It survives a rewind.
+/// The operator's actions and choices, which survive a rewind.
 #[derive(Clone, Debug, Default)]
 #[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub(crate) struct Attempt {
@@ -19,11 +19,11 @@ pub(crate) struct Attempt {
     pub(crate) log: CommandLog,
     /// The cause that the operator named last.
     pub(crate) diagnosis: Option<String>,
-    /// Time went backwards in operator mode.
+    /// Whether the run was rewound in operator mode, which forfeits the score.
     pub(crate) is_unscored: bool,
-    /// The cause was shown, so no diagnosis counts any more.
+    /// Whether the cause has been shown, after which no diagnosis is accepted.
     pub(crate) is_revealed: bool,
-    /// A saved attempt is being played, so an invalid line is the operator's typing error.
+    /// Whether a saved attempt is being replayed, in which an invalid line is only a typing error.
     pub(crate) is_saved: bool,
     pub(crate) replies: Replies,
     /// Shown instead of the name of an incident that kdrill chose, which would give the cause away.

@@ -1,4 +1,5 @@
-//! Shows simulated times on the clock of logs and tools.
+//! Formats simulated times in a rehearsal, either as the time of day that logs and tools show or as
+//! seconds since the start of the run.
 
 use crate::sim::time::SimTime;
 use crate::text::number;

@@ -1,4 +1,5 @@
-//! The released methods that take a [`Plan`], an [`Output`] or a list of [`Deed`]s.
+//! Public rehearsal methods that take a [`Plan`], an [`Output`] or a list of [`Deed`]s, kept for
+//! API compatibility. They convert to the internal types.
 
 use std::sync::Arc;
 
@@ -24,7 +25,7 @@ impl Rehearsal {
         Self::open(&Arc::new(playbook), plan, insight, config)
     }
 
-    /// What is rehearsed.
+    /// The rehearsal's specification.
     pub fn plan(&self) -> &Plan {
         &self.summary
     }
@@ -37,12 +38,12 @@ impl Rehearsal {
         );
     }
 
-    /// Evaluates the present sample, and what was typed before it.
+    /// Evaluates the current sample, and the commands given before it.
     pub fn sample(&mut self, insight: &Insight, deeds: &[Deed], simulation: &Simulation) {
         self.evaluate(insight, &attempt(deeds), simulation);
     }
 
-    /// The run goes no further: decides what is still open.
+    /// Decides the verdict at the end of the run, if it is still open.
     pub fn finish(&mut self, deeds: &[Deed], now: SimTime) {
         self.conclude(attempt(deeds).log.entries(), now);
     }
@@ -98,8 +99,8 @@ fn attempt(deeds: &[Deed]) -> Attempt {
 }
 
 impl Playbook {
-    /// Takes over a plan that a program wrote or changed. Where the plan's conditions still
-    /// summarize those of the playbook, the playbook's are kept.
+    /// Adopts a plan that a library user wrote or changed. The playbook keeps its own alerts, steps
+    /// and goals wherever the plan still matches their summary.
     pub(crate) fn with_plan(mut self, plan: &Plan, config: &Config) -> Self {
         let own = Plan::summarizing(&self);
         if own.alerts != plan.alerts {

@@ -1,4 +1,5 @@
-//! What a rehearsal came to: times, deeds, damage, score, cause and reference solution.
+//! The debrief at the end of an incident rehearsal: response times, operator actions, record
+//! outcomes, score, root cause and reference solution.
 
 pub(crate) mod page;
 mod text;
@@ -19,74 +20,74 @@ use super::playbook::Task;
 use super::score::{Budget, Item};
 use super::{Loss, Rehearsal, Verdict, grade, steps};
 
-/// What a rehearsal came to. Times are simulated seconds since the start of the run.
+/// The result of a rehearsal. Times are simulated seconds since the start of the run.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Debrief {
-    /// Version of this form.
+    /// The version of the JSON format.
     pub format: u32,
     /// The scenario's name.
     pub scenario: String,
-    /// Its title.
+    /// The scenario's title.
     pub title: String,
-    /// Its seed.
+    /// The seed of the run.
     pub seed: u64,
     /// `won`, `lost`, or `under way`.
     pub verdict: &'static str,
-    /// In a sentence.
+    /// The verdict as a sentence.
     pub verdict_text: String,
-    /// Points, of 100.
+    /// The score, out of 100.
     pub score: u32,
-    /// What cost points.
+    /// The deductions from the score.
     pub costs: Vec<Item>,
-    /// Times of what matters.
+    /// The key times of the incident.
     pub times: Times,
-    /// Every time that an alert fired.
+    /// All alert firings.
     pub pages: Vec<PageLine>,
-    /// What was typed, looks too.
+    /// The operator's actions, including read-only commands.
     pub deeds: Vec<DeedLine>,
-    /// What playbook steps asked for.
+    /// The requirements of the playbook's steps.
     pub requirements: Vec<RequirementLine>,
-    /// What had to be reached.
+    /// The victory goals.
     pub goals: Vec<GoalLine>,
-    /// What became of the records.
+    /// Record counts by outcome.
     pub records: Records,
-    /// The error budget, where there is one.
+    /// The error budget, if the scenario has an objective.
     pub budget: Option<Budget>,
-    /// What the scenario did, with its times.
+    /// The scenario's timeline commands so far, with their times.
     pub faults: Vec<Moment>,
-    /// What each warning said when it was first raised, and when that was.
+    /// Each warning's first message and time.
     pub warnings: Vec<Moment>,
-    /// From the page, first, to its fault, last. Empty if no such chain was found.
+    /// Causal chains, each from the page to its fault. Empty if none was found.
     pub chains: Vec<Vec<String>>,
-    /// What really happened, in words.
+    /// The description of the root cause.
     pub cause: String,
-    /// Commands that win.
+    /// The commands of the reference solution.
     pub solution: Vec<String>,
-    /// What is usually tried, and does not help.
+    /// The commands of a common fix that does not work.
     pub trap: Vec<String>,
 }
 
-/// Times of what matters, in seconds.
+/// The key times of an incident, in seconds since the start of the run.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize)]
 pub struct Times {
-    /// When it could begin to go wrong.
+    /// When the incident begins.
     pub begins: f64,
     /// When the first alert fired.
     pub page: Option<f64>,
-    /// The first thing that was typed after the first page.
+    /// The operator's first action at or after the first page.
     pub detect: Option<f64>,
-    /// When everything that had to be reached began to hold.
+    /// When all goals began to hold; `None` unless the rehearsal was won.
     pub mitigate: Option<f64>,
-    /// When it was decided.
+    /// When the verdict was reached.
     pub decided: Option<f64>,
-    /// When it would have been lost.
+    /// The deadline for meeting the goals.
     pub deadline: f64,
 }
 
-/// One time that an alert fired.
+/// One firing of an alert.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct PageLine {
-    /// Which alert.
+    /// The alert's name.
     pub alert: String,
     /// When it fired.
     pub fired: f64,
@@ -94,72 +95,72 @@ pub struct PageLine {
     pub resolved: Option<f64>,
 }
 
-/// One thing that was typed.
+/// One operator action.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct DeedLine {
-    /// When.
+    /// The time of the action.
     pub at: f64,
     /// `acted`, `looked`, `refused`, `hint` …
     pub kind: &'static str,
-    /// As it was typed.
+    /// The command line as typed.
     pub line: String,
 }
 
-/// What a step asked for.
+/// The requirement of one playbook step.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct RequirementLine {
-    /// In words.
+    /// The required command or condition, as text.
     pub what: String,
-    /// When it was asked for.
+    /// When the step opened.
     pub opened: Option<f64>,
-    /// When it was done.
+    /// When the requirement was met.
     pub done: Option<f64>,
-    /// Whether its time ran out before.
+    /// Whether the time limit expired first.
     pub is_missed: bool,
 }
 
-/// What had to be reached.
+/// One victory goal.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct GoalLine {
-    /// Its name.
+    /// The goal's name.
     pub name: String,
-    /// Whether it is.
+    /// Whether the goal has held for long enough.
     pub is_reached: bool,
-    /// The last figure, or number of events.
+    /// The last metric value, or the number of events.
     pub seen: Option<f64>,
 }
 
-/// What became of the records.
+/// Record counts by outcome.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub struct Records {
-    /// Taken by the clients.
+    /// Accepted by `send()`.
     pub sent: u64,
-    /// Acknowledged.
+    /// Reported to the application as delivered.
     pub acknowledged: u64,
-    /// Acknowledged, and in no log.
+    /// Acknowledged, but not in the partition's log.
     pub lost: u64,
-    /// Gone with their process, and in no log.
+    /// Pending when their process exited, and not in the log.
     pub abandoned: u64,
-    /// In a log more than once.
+    /// Extra copies in the log.
     pub duplicated: u64,
     /// Acknowledged later than the objective allows.
     pub delayed: u64,
-    /// Refused by `send()` and given up.
+    /// Refused by `send()`, and dropped by the application.
     pub refused: u64,
-    /// Failed in their callback.
+    /// Reported to their callback as failed.
     pub failed: u64,
-    /// Behind a later record.
+    /// Appended after a record that was sent later.
     pub reordered: u64,
-    /// Neither acknowledged nor failed yet.
+    /// Pending: neither acknowledged nor failed yet.
     pub under_way: u64,
 }
 
-/// Something with its time.
+/// A timestamped line of the debrief's timeline.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Moment {
-    /// When.
+    /// Seconds since the start of the run.
     pub at: f64,
-    /// What.
+    /// The description of the event.
     pub text: String,
 }
 
@@ -242,24 +243,24 @@ impl Debrief {
         }
     }
 
-    /// As JSON with sorted keys.
+    /// Renders the debrief as JSON with sorted keys.
     pub fn json(&self) -> String {
         sorted_json(self)
     }
 
-    /// As Markdown, for people.
+    /// Renders the debrief as Markdown.
     pub fn markdown(&self) -> String {
         page::Page::of(self, None).markdown()
     }
 }
 
 pub(super) fn sorted_json(report: &impl Serialize) -> String {
-    // A value's maps are sorted, and a derived form cannot fail to serialize.
+    // `Value` sorts its keys, and a derived `Serialize` cannot fail.
     let value = serde_json::to_value(report).unwrap_or_default();
     serde_json::to_string_pretty(&value).unwrap_or_default() + "\n"
 }
 
-/// The links of a chain in words.
+/// The text of each link of a causal chain, with its time.
 pub(super) fn told(chain: &Chain, clock: Clock) -> Vec<String> {
     let words = chain.iter().map(|link| match link.at {
         Some(at) => format!("{} ({})", link.text, clock.show(at.as_seconds())),

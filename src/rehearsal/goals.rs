@@ -1,7 +1,8 @@
-//! Judges victory conditions, so that removing a client or its backlog does not meet them.
+//! Judges a rehearsal's victory goals, so that stopping a client or skipping its backlog does not
+//! meet them.
 //!
-//! A goal that limits lag sees at least the records that the group has really not consumed. A goal
-//! that limits the latency of producers has no value while all of them have exited.
+//! A goal that limits lag counts at least the records that the group has really not consumed. A
+//! goal that limits the latency of producers has no value while all of them have exited.
 
 use crate::compact::SortedMap;
 use crate::insight::Insight;
@@ -26,14 +27,14 @@ const LAG_MAXIMA: [&str; 2] = ["kdrill-lag-max", "records-lag-max"];
 
 type Backlogs = Vec<SortedMap<TopicPartition, Backlog>>;
 
-/// What the goals of one rehearsal excuse.
+/// The exemptions that apply when a rehearsal's goals are judged.
 #[derive(Clone, Debug)]
 pub(super) struct Referee {
     /// Whether the reference solution skips records.
     allows_skipping: bool,
     /// The producers that the reference solution stops.
     expendable: Vec<ProducerIndex>,
-    /// By group, the backlogs when the operator was called. Records skipped by then are excused.
+    /// Each group's backlog when the operator was called. Records skipped by then are exempt.
     at_call: Option<Backlogs>,
 }
 
@@ -51,7 +52,7 @@ impl Referee {
         }
     }
 
-    /// Evaluates the goals at the present sample. `firing` has the state of each alert.
+    /// Evaluates the goals at the current sample. `firing` has the state of each alert.
     pub(super) fn sample(
         &mut self,
         goals: &mut [Watch],
@@ -79,7 +80,7 @@ impl Referee {
         }
     }
 
-    /// The backlogs of all groups, without the skipped records that are excused.
+    /// The backlogs of all groups, without the skipped records that are exempt.
     fn backlogs(
         &mut self,
         (insight, simulation): (&Insight, &Simulation),
@@ -131,7 +132,7 @@ fn is_lag(metric: MetricId) -> bool {
     LAG_SUMS.contains(&name) || LAG_MAXIMA.contains(&name)
 }
 
-/// The least that a lag metric would show if it knew every record that was not consumed.
+/// A lower bound for a lag metric, from the records that were really not consumed.
 fn unconsumed(metric: MetricId, backlogs: &Backlogs, config: &Config) -> u64 {
     let total = |it: &Backlog| it.waiting + it.skipped;
     let of = |group: GroupIndex| {
@@ -171,7 +172,7 @@ fn unconsumed(metric: MetricId, backlogs: &Backlogs, config: &Config) -> u64 {
     }
 }
 
-/// Whether a step can make a group pass over records.
+/// Whether a step can make a consumer group skip records.
 fn skips_records(step: &Step) -> bool {
     let skips = |to| !matches!(to, ResetTo::Earliest | ResetTo::Current);
     match step {

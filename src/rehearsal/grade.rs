@@ -1,4 +1,5 @@
-//! Scores an attempt from its command log: steps, forbidden actions, disruption and the diagnosis.
+//! Scores an operator's rehearsal attempt from its command log: skipped steps, forbidden actions,
+//! needless disruptions and the diagnosis.
 
 use crate::sim::command::operation::Verb;
 use crate::sim::command::operation::meaning::Meaning;
@@ -16,10 +17,10 @@ pub(crate) const DIAGNOSIS: u32 = 30;
 const FORBIDDEN: u32 = 25;
 const DISRUPTION: u32 = 15;
 const ESCALATION: u32 = 10;
-/// For a step that was skipped or done out of order.
+/// Points deducted for a step that was skipped or done out of order.
 const STEP: u32 = 5;
 
-/// What one entry of the log did to one process or resource.
+/// The effect of one log entry on one process or resource.
 #[derive(Clone, Copy)]
 struct Act<'a> {
     index: usize,
@@ -38,7 +39,7 @@ fn acts(entries: &[Entry]) -> Vec<Act<'_>> {
     each.collect()
 }
 
-/// The points at `now`, and what cost points. Only a win has any.
+/// The score at `now`, and its deductions. Anything but a scored win gets 0.
 pub(super) fn score(
     rehearsal: &Rehearsal,
     attempt: &Attempt,

@@ -1,4 +1,5 @@
-//! Which reads inspect the same thing, so that any of them completes a step.
+//! Equivalences between read-only tools and `PromQL` queries that show the same information, so
+//! that any of them completes an inspection step of a rehearsal's playbook.
 
 use std::mem::discriminant;
 

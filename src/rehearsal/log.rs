@@ -1,5 +1,5 @@
 //! The command log: everything that the operator did in a run. The engine's input, the playbook's
-//! progress and the score all follow from it.
+//! progress and the score are all derived from it.
 
 use std::sync::Arc;
 
@@ -10,24 +10,24 @@ use crate::sim::time::SimTime;
 use super::transcript::{Input, Transcript};
 use super::typed::{DEEDS_MAX, HintId};
 
-/// One command or key.
+/// One command or key press.
 #[derive(Clone, Debug)]
 pub(crate) struct Entry {
     pub(crate) at: SimTime,
-    /// As typed, without secrets.
+    /// The command as typed, with secrets masked.
     pub(crate) line: String,
     pub(crate) kind: Kind,
-    /// What the line was parsed to, if it was accepted.
+    /// The parsed operation, if the command was accepted.
     pub(crate) operation: Option<Arc<Operation>>,
-    /// What it read or changed; empty if it had no effect.
+    /// The reads and changes that the command made; empty if it had no effect.
     pub(crate) meanings: Vec<Meaning>,
-    /// What the engine gets because of it. An operator's restart is a stop and a later start.
+    /// The resulting operations for the engine. An operator's restart is a stop and a later start.
     pub(crate) scheduled: Vec<Scheduled>,
-    /// When it takes effect, if that is later, and what the operator is told then.
+    /// For a delayed action, its completion time and the message shown then.
     pub(crate) completion: Option<(SimTime, String)>,
     /// Set for an escalation that names its subject.
     pub(crate) request: Option<Request>,
-    /// The whole input that the line was reduced from, without secrets.
+    /// The whole shell input that the command came from, with secrets masked.
     pub(crate) input: Option<Arc<str>>,
     /// The settings that it changes, with their earlier values.
     pub(crate) replaced: Vec<(String, Option<String>)>,
@@ -44,11 +44,11 @@ pub(crate) enum Request {
 pub(crate) enum Kind {
     Read,
     Change,
-    /// With the reason.
+    /// The command was refused, for this reason.
     Refused(String),
     /// The first pane that was opened after a page.
     Viewed,
-    /// The line is the name of the alert.
+    /// An alert was acknowledged; the entry's line is its name.
     Acknowledged,
     Hint(HintId),
     GaveUp,
@@ -58,7 +58,7 @@ pub(crate) enum Kind {
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Scheduled {
     pub(crate) at: SimTime,
-    /// What a saved run stores.
+    /// The command line that a saved run stores.
     pub(crate) line: String,
     pub(crate) operation: Arc<Operation>,
 }
@@ -79,12 +79,12 @@ impl Entry {
         }
     }
 
-    /// Whether it has been given at `now`, and has yet to take effect.
+    /// Whether the command was given by `now`, but has not yet taken effect.
     pub(crate) fn is_in_progress(&self, now: SimTime) -> bool {
         self.at <= now && self.completion.as_ref().is_some_and(|(at, _)| now < *at)
     }
 
-    /// What the operator typed.
+    /// The input as the operator typed it.
     pub(crate) fn quoted(&self) -> &str {
         self.input.as_deref().unwrap_or(&self.line)
     }
@@ -116,7 +116,7 @@ impl Entry {
 }
 
 impl Kind {
-    /// Its name in the debrief.
+    /// The kind's name in the debrief.
     pub(super) const fn name(&self) -> &'static str {
         match self {
             Self::Read => "looked",
@@ -130,11 +130,11 @@ impl Kind {
     }
 }
 
-/// Entries in time order. After a rewind, those that lie ahead stay until the next change.
+/// Entries in time order. After a rewind, later entries stay until the next change.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct CommandLog {
     entries: Vec<Entry>,
-    /// An index of what the entries have scheduled, in the order in which it takes effect.
+    /// All operations that the entries have scheduled, in time order.
     schedule: Vec<Scheduled>,
     /// The input that is running, to which new entries belong.
     pub(crate) input: Option<Arc<str>>,
@@ -151,7 +151,7 @@ impl CommandLog {
         &self.entries[..self.entries.partition_point(|it| it.at <= time)]
     }
 
-    /// The entries of each input, or of each key.
+    /// The entries, grouped by shell input or key press.
     pub(crate) fn inputs(&self) -> impl Iterator<Item = &[Entry]> {
         self.entries.chunk_by(|a, b| {
             (a.input.as_ref().zip(b.input.as_ref())).is_some_and(|(a, b)| Arc::ptr_eq(a, b))
@@ -162,10 +162,10 @@ impl CommandLog {
         &self.schedule
     }
 
-    /// Adds an entry after all others of its time. A full log takes only changes.
+    /// Adds an entry after all others with the same time. A full log accepts only changes.
     pub(crate) fn record(&mut self, mut entry: Entry) {
         entry.input = entry.input.or_else(|| self.input.clone());
-        // A key has no input of its own.
+        // A key press has no shell input, so it is added to the transcript here.
         if let (None, Some(input)) = (&entry.input, entry.as_input()) {
             self.transcript.add(input);
         }

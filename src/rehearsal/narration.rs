@@ -1,5 +1,5 @@
-//! `[[narration]]`: captions that explain a run. They use the conditions of rehearsals, but are
-//! not scored and change neither the digest nor the report.
+//! A scenario's `[[narration]]`: captions that explain a run as it plays. They are triggered by the
+//! same conditions as rehearsals, but are not scored and change neither the digest nor the report.
 //!
 //! Invariant: a caption fires at most once, at the start, a sample or the end of the run, so its
 //! time does not depend on speed or rewinding.
@@ -21,7 +21,7 @@ use super::watch::Watch;
 pub struct Caption {
     /// The text, on one line.
     pub say: String,
-    /// The pane that it is about.
+    /// The dashboard pane that the caption is about.
     pub focus: Option<String>,
     /// Whether it marks the scenario's key moment.
     pub is_key: bool,

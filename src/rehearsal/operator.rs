@@ -1,4 +1,5 @@
-//! The rules of operator mode: its timeouts, teams and causes. Each `Step` has its own delay.
+//! Constants of a rehearsal's operator mode: timeouts, the teams that `escalate` accepts and the
+//! causes that `diagnose` accepts. The delays of actions are defined with each `Step`.
 
 use crate::command::CommandProblem;
 use crate::sim::time::SimSpan;
@@ -17,13 +18,13 @@ pub enum Mode {
 
 /// After this long, a service manager kills a broker that ignores the request to stop.
 pub(crate) const STOP_TIMEOUT: SimSpan = SimSpan::from_seconds(30);
-/// How long a team takes by default, and to find nothing.
+/// A team's default response time, also used when it finds nothing.
 pub(crate) const ESCALATION: SimSpan = SimSpan::from_seconds(60);
 
-/// The same in every incident, so that the list reveals nothing.
+/// The teams that `escalate` accepts. They are the same in every incident, so as to reveal nothing.
 pub(crate) const TEAMS: [&str; 5] = ["application", "network", "platform", "security", "storage"];
 
-/// What `diagnose` offers in every incident.
+/// The causes that `diagnose` offers in every incident, with their descriptions.
 pub(crate) const CAUSES: [(&str, &str); 22] = [
     ("acl-removed", "a client lacks an ACL"),
     ("advertised-address", "a broker advertises a wrong address"),
@@ -100,7 +101,7 @@ pub(super) fn is_near(named: &str, cause: &str) -> bool {
     (RELATED.iter()).any(|it| it.0 == cause && crate::text::pattern::is_in(named, it.1))
 }
 
-/// The team of this name. `line` is what named it.
+/// Looks up a team by name. `line` is the command, for the error's span.
 pub(crate) fn team(name: &str, line: &str) -> Result<&'static str, CommandProblem> {
     TEAMS.into_iter().find(|it| *it == name).ok_or_else(|| {
         let teams = || format!("teams: {}", listed(&TEAMS, "and"));

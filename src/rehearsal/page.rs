@@ -1,4 +1,5 @@
-//! What a page is about.
+//! Finds the producer, group, topic or broker that a rehearsal's firing alert (a page) is about, so
+//! that its cause can be traced.
 
 use super::playbook::Predicate;
 use super::watch::Watch;

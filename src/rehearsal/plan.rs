@@ -1,4 +1,5 @@
-//! The released summary of a rehearsal, for programs. Rehearsals run on a private playbook.
+//! [`Plan`]: the public summary of a rehearsal's alerts, steps and goals, for library users.
+//! Rehearsals themselves run on the private playbook.
 
 use crate::insight::expect::expectation::{Bound, EventCheck};
 use crate::insight::expect::spec::Options;
@@ -9,37 +10,37 @@ use crate::sim::time::{SimSpan, SimTime};
 use super::playbook::{Check, Opening, Playbook, PlaybookStep, Predicate, Task};
 use super::script::ScriptLine;
 
-/// Everything that makes a scenario a rehearsal.
+/// The parts of a scenario that make it a rehearsal.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Plan {
     /// Whether the cause is hidden until the debrief.
     pub secrecy: Secrecy,
-    /// What the person on call knows at the start.
+    /// The text shown to the on-call operator at the start.
     pub briefing: String,
-    /// What really happened, told in the debrief.
+    /// The root cause, shown in the debrief.
     pub cause: String,
-    /// Commands that win, with their moments.
+    /// The timed commands of the reference solution.
     pub solution: Vec<ScriptLine>,
-    /// What is usually tried, and does not help.
+    /// The timed commands of a common fix that does not work.
     pub trap: Vec<ScriptLine>,
-    /// Nothing is decided before this moment.
+    /// When the incident begins. No verdict is reached before this time.
     pub begins: SimTime,
-    /// The rehearsal is lost when it is not won by then; `None` is the end of the run.
+    /// The rehearsal is lost if it is not won by this time; `None` is the end of the run.
     pub deadline: Option<SimTime>,
-    /// What may go wrong at most.
+    /// The service level objective, which defines the error budget.
     pub objective: Option<Objective>,
-    /// Rules that page.
+    /// The alerts that page the operator.
     pub alerts: Vec<AlertRule>,
-    /// The playbook, in the order of the file.
+    /// The playbook's steps, in file order.
     pub steps: Vec<StepRule>,
-    /// All of them have to hold at once.
+    /// The goals, all of which must hold at once.
     pub victory: Vec<Goal>,
 }
 
 /// Whether the cause is hidden.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Secrecy {
-    /// All is shown.
+    /// Nothing is hidden.
     #[default]
     Open,
     /// Title, timeline and cause are hidden until the debrief.
@@ -49,27 +50,27 @@ pub enum Secrecy {
 /// A service level objective: which share of records has to be acknowledged in time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Objective {
-    /// In parts per million.
+    /// The required share of records, in parts per million.
     pub share_ppm: u32,
-    /// From a batch's first record to its callback.
+    /// The latency limit, from a batch's first record to its callback.
     pub within: SimSpan,
 }
 
-/// What can hold or not, at every sample.
+/// A condition that is evaluated at every sample.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Condition {
-    /// A sampled figure is within bounds.
+    /// A sampled metric is within a bound.
     Figure {
-        /// Which figure.
+        /// The metric to check.
         metric: Metric,
-        /// What it must satisfy.
+        /// The bound that it must satisfy.
         bound: Bound,
-        /// The figure is what it grew by over this time, instead of its value.
+        /// If set, the metric's increase over this span is checked instead of its value.
         growth: Option<SimSpan>,
     },
-    /// Something happened as often as this; `first_at` is not looked at.
+    /// The number of matching events is within the check's range; `first_at` is ignored.
     Event(EventCheck),
-    /// An alert fires, by its place in the plan.
+    /// The alert at this index in the plan is firing.
     Alert(usize),
 }
 
@@ -81,69 +82,69 @@ impl Condition {
 /// A condition that must hold for some time without a break.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Sustained {
-    /// What must hold.
+    /// The condition to check.
     pub condition: Condition,
-    /// For how long.
+    /// How long the condition must hold.
     pub hold: SimSpan,
-    /// That in words.
+    /// The condition as text.
     pub words: String,
 }
 
-/// `[[victory]]`
+/// A `[[victory]]` table: one goal that must be met to win.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Goal {
-    /// Its name, or the condition in words.
+    /// The goal's name, or else its condition as text.
     pub name: String,
-    /// What must hold.
+    /// The condition that meets the goal.
     pub sustained: Sustained,
 }
 
-/// `[[alert]]`: inactive, pending, firing, resolved, as Prometheus has it.
+/// An `[[alert]]` table, modelled on a Prometheus alerting rule.
 #[derive(Clone, Debug, PartialEq)]
 pub struct AlertRule {
     /// `alertname`.
     pub name: String,
     /// `expr` and `for`.
     pub sustained: Sustained,
-    /// `annotations.summary`: what the page says.
+    /// `annotations.summary`: the text of the page.
     pub say: String,
 }
 
-/// `[[step]]`
+/// A `[[step]]` table: one step of the playbook.
 #[derive(Clone, Debug, PartialEq)]
 pub struct StepRule {
-    /// When it opens.
+    /// When the step opens.
     pub when: Trigger,
-    /// What is told then.
+    /// The instruction shown when the step opens.
     pub say: String,
-    /// What has to be done.
+    /// The requirement that completes the step.
     pub require: Option<Requirement>,
-    /// How long after it opened, at most.
+    /// The time limit, from the step's opening.
     pub before: Option<SimSpan>,
-    /// What helps, the vaguest first; each costs score.
+    /// Hints, the vaguest first. Each one taken lowers the score.
     pub hints: Vec<String>,
 }
 
 /// When a step opens.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Trigger {
-    /// At a moment.
+    /// At this time.
     At(SimTime),
-    /// As soon as this holds.
+    /// As soon as this condition has held for long enough.
     When(Sustained),
 }
 
-/// What a step asks for.
+/// The requirement that completes a step.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Requirement {
-    /// One of these commands, however it is written; with the first one's text.
+    /// Any of these commands, in any spelling. The string is the first one's text.
     Commands(Vec<Command>, String),
-    /// That something holds.
+    /// A condition must hold.
     State(Sustained),
 }
 
 impl Requirement {
-    /// What is asked for, in words.
+    /// The requirement as text.
     pub fn words(&self) -> &str {
         match self {
             Self::Commands(_, text) => text,

@@ -1,4 +1,5 @@
-//! Everything that a rehearsal specifies. [`Plan`](super::plan::Plan) is its released summary.
+//! The playbook: the full specification of an incident rehearsal, with its alerts, steps, goals,
+//! escalations and reference solution. [`Plan`](super::plan::Plan) is its public summary.
 
 use crate::insight::expect::expectation::{Bound, EventCheck};
 use crate::insight::expect::spec::{Across, Options};
@@ -16,11 +17,11 @@ use super::subject::Subject;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Playbook {
     pub(crate) secrecy: Secrecy,
-    /// What the operator knows at the start.
+    /// The text shown to the operator at the start.
     pub(crate) briefing: String,
-    /// What really happened, for the debrief.
+    /// The root cause, shown in the debrief.
     pub(crate) cause: String,
-    /// Nothing is decided before this time.
+    /// When the incident begins. No verdict is reached before this time.
     pub(crate) begins: SimTime,
     /// `None` is the end of the run.
     pub(crate) deadline: Option<SimTime>,
@@ -31,17 +32,17 @@ pub(crate) struct Playbook {
     pub(crate) unavoidable: u64,
     pub(crate) alerts: Vec<Alert>,
     pub(crate) steps: Vec<PlaybookStep>,
-    /// All of them have to hold at once.
+    /// The goals, all of which must hold at once.
     pub(crate) victory: Vec<Victory>,
     /// The causes that count as a correct diagnosis.
     pub(crate) diagnoses: Vec<String>,
     pub(crate) escalations: Vec<Escalation>,
     pub(crate) solution: Script,
-    /// What is usually tried, and does not help.
+    /// A common fix that does not work.
     pub(crate) trap: Script,
 }
 
-/// Timed commands, with what they were parsed to.
+/// Timed commands, with their parsed forms.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Script {
     pub(crate) lines: Vec<ScriptLine>,
@@ -49,7 +50,7 @@ pub(crate) struct Script {
     pub(crate) operations: Vec<Operation>,
 }
 
-/// What holds or not at each sample.
+/// A condition that is evaluated at each sample.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Predicate {
     Metric {
@@ -83,14 +84,14 @@ pub(crate) struct Alert {
     pub(crate) say: String,
 }
 
-/// `[[victory]]`
+/// A `[[victory]]` table: one goal that must be met to win.
 #[derive(Clone, Debug)]
 pub(crate) struct Victory {
     pub(crate) name: String,
     pub(crate) check: Check,
 }
 
-/// `[[step]]`
+/// A `[[step]]` table.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct PlaybookStep {
     pub(crate) opens: Opening,
@@ -114,7 +115,7 @@ pub(crate) enum Opening {
     When(Check),
 }
 
-/// What completes a step.
+/// The requirement that completes a step.
 #[derive(Clone, Debug)]
 pub(crate) enum Task {
     Commands {
@@ -128,7 +129,7 @@ pub(crate) enum Task {
     State(Check),
 }
 
-/// What another team does when it is asked.
+/// The response of another team to an escalation.
 #[derive(Clone, Debug)]
 pub(crate) struct Escalation {
     pub(crate) team: &'static str,

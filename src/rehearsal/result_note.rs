@@ -1,4 +1,5 @@
-//! The comment in which a saved attempt notes its result: `# result: won, score 85`.
+//! Writes and parses the comment that records the result in a saved rehearsal attempt, such as `#
+//! result: won, score 85`, so that a replay can be checked against it.
 
 use std::fmt;
 

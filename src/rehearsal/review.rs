@@ -1,4 +1,5 @@
-//! The extension point for [`Debrief`], which is exhaustive and never changes.
+//! [`Review`]: a rehearsal's debrief extended with the mode, diagnosis, mistakes and a comparison
+//! with other runs. New fields go here, because the public [`Debrief`] is exhaustive and frozen.
 
 use serde::Serialize;
 
@@ -19,7 +20,7 @@ use super::{Mode, Rehearsal, grade, steps};
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[non_exhaustive]
 pub struct Review {
-    /// The released part.
+    /// The basic debrief.
     #[serde(flatten)]
     pub debrief: Debrief,
     /// `operator` or `practice`.
@@ -27,21 +28,21 @@ pub struct Review {
     /// `false` after a rewind in operator mode.
     pub is_scored: bool,
     pub(crate) diagnosis: Diagnosis,
-    /// What would cost points, also in an attempt that was lost.
+    /// The mistakes that cost points, listed even if the attempt was lost.
     pub(crate) mistakes: Vec<String>,
-    /// This attempt first.
+    /// The compared runs, this attempt first.
     pub(crate) comparison: Vec<Outcome>,
-    /// What was typed, with one line for each input.
+    /// The operator's actions, one for each shell input.
     pub(crate) inputs: Vec<DeedLine>,
     /// In the order of the debrief's `requirements`.
     pub(crate) steps: Vec<StepLine>,
-    /// What is unfinished, changed or stopped at the end.
+    /// Anything unfinished, changed or stopped at the end.
     pub(crate) left_behind: Vec<String>,
     /// Bad records that the error budget does not count.
     pub(crate) unavoidable: u64,
     /// The command that opens the same variant.
     pub(crate) replay: Option<String>,
-    /// Which services were exact, and whose records count.
+    /// Which services were fully simulated, and whose records count.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) focus: Option<String>,
     #[serde(skip)]
@@ -137,7 +138,7 @@ pub(crate) struct Diagnosis {
     pub(crate) is_near: bool,
 }
 
-/// One run, up to its verdict.
+/// The result of one run in the comparison, up to its verdict.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub(crate) struct Outcome {
     pub(crate) run: &'static str,
@@ -151,7 +152,7 @@ pub(crate) struct Outcome {
     pub(crate) lost: u64,
     pub(crate) duplicated: u64,
     pub(crate) delayed: u64,
-    /// From this run to the attempt, in the measures that the fields above lack.
+    /// The changes from this run to the attempt, in measures that have no field above.
     pub(crate) changes: Vec<Change>,
 }
 
@@ -247,12 +248,12 @@ impl Review {
         }
     }
 
-    /// As JSON with sorted keys.
+    /// Renders the review as JSON with sorted keys.
     pub fn json(&self) -> String {
         debrief::sorted_json(self)
     }
 
-    /// As Markdown.
+    /// Renders the review as Markdown.
     pub fn markdown(&self) -> String {
         debrief::page::Page::of(&self.debrief, Some(self)).markdown()
     }

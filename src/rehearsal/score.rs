@@ -1,7 +1,7 @@
-//! What a rehearsal is worth, and the error budget.
+//! Computes a rehearsal's base score and its error budget.
 //!
-//! A win is worth [`FULL`] points, less what hints, missed requirements, a spent error budget and
-//! lost time cost; a loss is worth nothing.
+//! A win scores [`FULL`] points, less deductions for hints, missed requirements, error budget used
+//! and time to mitigate. A loss scores 0.
 
 use serde::Serialize;
 
@@ -13,23 +13,23 @@ use super::plan::Objective;
 
 /// Points of a perfect win.
 pub const FULL: u32 = 100;
-/// Points that one hint costs.
+/// Points deducted for each hint.
 pub const HINT: u32 = 5;
-/// Points that one requirement costs whose time ran out.
+/// Points deducted for each requirement whose time limit expired.
 pub const MISSED: u32 = 10;
-/// Points that the whole error budget costs, and more than the whole no more.
+/// Points deducted for using the whole error budget. Exceeding it costs no more.
 pub const BUDGET: u32 = 20;
-/// Points that mitigating at the very deadline costs.
+/// Points deducted for mitigating only at the deadline.
 pub const TIME: u32 = 20;
 
-/// How much of what may go wrong went wrong.
+/// The error budget of a service level objective, and its use.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
 pub struct Budget {
     /// Records that the application wanted to send.
     pub records: u64,
-    /// Those that were refused, failed, lost, gone with their process, or late.
+    /// Records that were refused, failed, lost, abandoned or late.
     pub bad: u64,
-    /// Those that may be bad.
+    /// The number of bad records that the objective allows.
     pub allowed: f64,
 }
 
@@ -49,7 +49,7 @@ impl Budget {
         }
     }
 
-    /// How much of it is used: 1 is all of it.
+    /// The fraction of the budget used; above 1 if it is exceeded.
     pub fn used(&self) -> f64 {
         if self.bad == 0 {
             return 0.0;
@@ -58,29 +58,29 @@ impl Budget {
     }
 }
 
-/// What costs points.
+/// The inputs from which deductions are computed.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct Costs {
-    /// Hints that were asked for.
+    /// The number of hints taken.
     pub hints: u32,
-    /// Requirements whose time ran out.
+    /// The number of requirements whose time limit expired.
     pub missed: u32,
-    /// The error budget, where there is one.
+    /// The error budget, if the scenario has an objective.
     pub budget: Option<Budget>,
-    /// From the first page to the mitigation, and to the deadline.
+    /// The times of the first page, the mitigation and the deadline.
     pub times: Option<(SimTime, SimTime, SimTime)>,
 }
 
-/// One line of a bill.
+/// One deduction from the score.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Item {
-    /// What for.
+    /// The reason for the deduction.
     pub what: String,
-    /// Points, as a cost.
+    /// The points deducted.
     pub points: u32,
 }
 
-/// What a win is worth, and what it cost.
+/// The score of a win, and its deductions.
 pub fn of_win(costs: &Costs) -> (u32, Vec<Item>) {
     let mut bill = Vec::new();
     let mut cost = |what: String, points: u32| {

@@ -1,8 +1,8 @@
-//! Commands with their moments, a line each: what a rehearsal is played with without a screen, and
-//! what a reference solution is written in.
+//! Parses rehearsal scripts: one timed command per line, used to play a rehearsal headless and to
+//! write its reference solution.
 //!
 //! ```text
-//! # comments and empty lines are passed over
+//! # comments and empty lines are ignored
 //! at 75s kafka-topics.sh --describe       # when the simulated clock shows 75 s
 //! at page+5s broker start 2               # 5 s after the first page
 //! ```
@@ -14,32 +14,32 @@ use crate::sim::time::{SimSpan, SimTime};
 
 const NOTHING_TO_CONTINUE: &str = "`>` continues a command, but the line before it has none";
 
-/// When a line is typed.
+/// The time at which a script line runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Moment {
-    /// When the simulated clock shows this.
+    /// At this simulated time.
     At(SimTime),
-    /// So long after the first page.
+    /// This long after the first page.
     AfterPage(SimSpan),
 }
 
 /// One line of a script.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ScriptLine {
-    /// Its number, from 1.
+    /// The line number, from 1.
     pub number: usize,
-    /// When it is typed.
+    /// When the command runs.
     pub when: Moment,
     /// The command, or `ack`, `hint` or `give-up`.
     pub command: String,
 }
 
-/// A line that says nothing that can be done.
+/// An error in a script line.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ScriptProblem {
-    /// Its number, from 1.
+    /// The line number, from 1.
     pub line: usize,
-    /// What is wrong with it.
+    /// The error message.
     pub text: String,
 }
 
@@ -51,7 +51,7 @@ impl fmt::Display for ScriptProblem {
 
 impl std::error::Error for ScriptProblem {}
 
-/// Reads a script.
+/// Parses a script.
 pub fn parse(text: &str) -> Result<Vec<ScriptLine>, ScriptProblem> {
     let mut lines: Vec<ScriptLine> = Vec::new();
     // The number of the last line that belongs to a command.
@@ -61,7 +61,7 @@ pub fn parse(text: &str) -> Result<Vec<ScriptLine>, ScriptProblem> {
         if line.is_empty() || line.starts_with('#') {
             continue;
         }
-        // `>` continues the command before, as a shell's second prompt does.
+        // `>` continues the previous command, like a shell's secondary prompt.
         if let Some(rest) = line.strip_prefix('>') {
             let last = lines.last_mut().filter(|_| end + 1 == number);
             let last = last.ok_or_else(|| problem(NOTHING_TO_CONTINUE.to_owned()))?;
@@ -85,7 +85,7 @@ pub fn parse(text: &str) -> Result<Vec<ScriptLine>, ScriptProblem> {
     Ok(lines)
 }
 
-/// Reads one line.
+/// Parses one `at TIME COMMAND` line.
 pub fn parse_line(line: &str, number: usize) -> Result<ScriptLine, String> {
     const EXPECTED: &str = "expected `at 75s COMMAND` or `at page+5s COMMAND`";
     let rest = line

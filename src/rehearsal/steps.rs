@@ -1,4 +1,4 @@
-//! Opens, completes and times out the steps of a playbook.
+//! Opens, completes and times out the steps of a rehearsal's playbook at each sample.
 
 use crate::insight::Insight;
 use crate::sim::command::operation::Step;
@@ -11,7 +11,7 @@ use super::playbook::{Opening, PlaybookStep, Task};
 use super::watch::Watch;
 use super::{StepState, inspection};
 
-/// One step while time passes.
+/// The running state of one step.
 #[derive(Clone, Debug)]
 pub(super) struct Progress {
     pub(super) trigger: Option<Watch>,
@@ -19,13 +19,13 @@ pub(super) struct Progress {
     pub(super) state: StepState,
 }
 
-/// What a step is judged by at one sample.
+/// The inputs for judging steps at one sample.
 pub(super) struct Sample<'a> {
     pub(super) now: SimTime,
     pub(super) insight: &'a Insight,
     /// The state of each alert.
     pub(super) firing: &'a [bool],
-    /// What was typed since the last sample.
+    /// The commands given since the last sample.
     pub(super) entries: &'a [&'a Entry],
     pub(super) has_begun: bool,
     /// Whether a command also counts before its step's `when`.
@@ -33,7 +33,7 @@ pub(super) struct Sample<'a> {
 }
 
 impl Progress {
-    /// `is_unblocked`: the step that this one comes after is done.
+    /// Updates the step. `is_unblocked` is whether the step that it comes `after` lets it open.
     pub(super) fn sample(&mut self, step: &PlaybookStep, is_unblocked: bool, sample: &Sample<'_>) {
         let (now, state) = (sample.now, &mut self.state);
         for watch in self.trigger.iter_mut().chain(&mut self.requirement) {

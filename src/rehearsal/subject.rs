@@ -1,11 +1,12 @@
-//! What an escalation is about: a broker, a rack, a client or a principal.
+//! Resolves the subject of a rehearsal's `escalate` command from free text to a broker, rack,
+//! client or principal.
 
 use crate::command::{self, CommandProblem, Names};
 use crate::sim::config::environment::{ClientIndex, Environment};
 use crate::sim::config::{Config, Peer};
 use crate::text::pattern::is_in;
 
-/// Words around a subject that add nothing to it.
+/// Words that are ignored around a subject.
 const FILLER: &str = "about at broker client consumer for group host node of on please pod \
     principal producer re regarding service team the to user with";
 const EXAMPLES: &str =
@@ -25,7 +26,7 @@ impl Subject {
     }
 }
 
-/// Everything that has a name in a run.
+/// The names by which a subject can be looked up.
 pub(crate) struct Directory<'a> {
     pub(crate) names: &'a Names,
     pub(crate) config: &'a Config,

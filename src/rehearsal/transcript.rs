@@ -1,7 +1,9 @@
-//! The inputs of an attempt, from which it can be played again.
+//! The transcript of a rehearsal attempt: the operator's timed shell inputs, from which it can be
+//! replayed.
 //!
-//! The command log has only what read or changed the cluster. The transcript also has the inputs
-//! that failed, and those that changed only the shell's variables, files, functions or host.
+//! The command log has only the commands that read or changed the cluster. The transcript also has
+//! the inputs that failed, and those that changed only the shell's variables, files, functions or
+//! host.
 
 use std::fmt;
 use std::sync::Arc;

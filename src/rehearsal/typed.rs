@@ -1,52 +1,53 @@
-//! What the person did, with simulated times: for the debrief, and for what steps require.
+//! [`Deed`]: the public API's record of one timed operator action in a rehearsal, such as a
+//! command, a hint or an acknowledgement.
 
 use crate::sim::command::Command;
 use crate::sim::time::SimTime;
 
-/// Things done that are remembered at most; the oldest looks go first.
+/// The log size at which reads and other actions that change nothing are no longer recorded.
 pub const DEEDS_MAX: usize = 10_000;
 
-/// One thing that the person did.
+/// One operator action.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Deed {
-    /// When.
+    /// The simulated time of the action.
     pub at: SimTime,
-    /// As it was typed.
+    /// The command line as typed.
     pub line: String,
-    /// What it was.
+    /// The kind of action.
     pub kind: DeedKind,
 }
 
-/// What the person did.
+/// The kind of an operator action.
 #[derive(Clone, Debug, PartialEq)]
 pub enum DeedKind {
-    /// A command that acts.
+    /// A command that changes the cluster or a client.
     Acted(Command),
-    /// A command that looks.
+    /// A read-only command.
     Looked(Command),
-    /// A command that was refused, and by what words.
+    /// A refused command, with the reason.
     Refused(String),
-    /// A pane was looked at, on the screen.
+    /// A dashboard pane was opened.
     Viewed,
     /// A page was acknowledged.
     Acknowledged,
-    /// A hint was asked for.
+    /// A hint was taken.
     Hint(HintId),
-    /// Enough.
+    /// The operator gave up.
     GaveUp,
 }
 
-/// Which hint: a step by its place, and which of its hints.
+/// Identifies one hint of one playbook step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct HintId {
-    /// The step's place in the plan.
+    /// The step's index in the plan.
     pub step: usize,
-    /// The hint's place in the step.
+    /// The hint's index in the step.
     pub hint: usize,
 }
 
 impl DeedKind {
-    /// One word for tables.
+    /// The kind's display name.
     pub const fn word(&self) -> &'static str {
         match self {
             Self::Acted(_) => "acted",
@@ -59,7 +60,7 @@ impl DeedKind {
         }
     }
 
-    /// The command, where it was one that was taken.
+    /// The command, if the action is an accepted command.
     pub const fn command(&self) -> Option<&Command> {
         match self {
             Self::Acted(command) | Self::Looked(command) => Some(command),
@@ -67,7 +68,7 @@ impl DeedKind {
         }
     }
 
-    /// Whether somebody who does this has noticed that something is wrong.
+    /// Whether the action shows that the operator has noticed the incident.
     pub const fn is_detection(&self) -> bool {
         !matches!(self, Self::GaveUp)
     }

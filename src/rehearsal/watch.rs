@@ -1,4 +1,5 @@
-//! Tracks since when a condition has held without interruption.
+//! Tracks how long the condition of a rehearsal's alert, step or goal, or of a caption, has held
+//! without interruption.
 //!
 //! Invariant: a watch depends only on events and samples, not on how a run was sliced.
 

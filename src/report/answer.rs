@@ -1,4 +1,5 @@
-//! The opening of a report: what was asked, what happened, why, and what helps.
+//! The summary at the top of a run's report: the scenario's question, the result, its cause, the
+//! replay evidence and the best fix.
 
 use serde_json::{Value, json};
 
@@ -15,9 +16,9 @@ use crate::session::replay::fixes::Verdict;
 use crate::text::number;
 use crate::text::strings::{append, escaped, listed};
 
-/// The report has two lines before these.
+/// The most lines of the summary. The report has two more lines before them.
 const LINES_MAX: usize = 10;
-/// The most lines of each part, from generous to a layout that always fits.
+/// Line limits for the five parts, tried in order. The last layout always fits.
 const HEIGHTS: [[usize; 5]; 5] = [
     [2, 3, 3, 3, 3],
     [2, 3, 3, 2, 3],
@@ -25,9 +26,9 @@ const HEIGHTS: [[usize; 5]; 5] = [
     [1, 3, 2, 2, 3],
     [1, 3, 2, 2, 2],
 ];
-/// Columns of the indentation and a label.
+/// The width of the indentation and the label.
 const LABEL_COLUMNS: usize = 11;
-/// Warnings that are named at most.
+/// The most warnings that are named.
 const WARNINGS_MAX: usize = 3;
 
 /// Each part is escaped, and empty if there is nothing to say.
@@ -111,7 +112,7 @@ fn wrapped(words: &str) -> Vec<String> {
         .collect()
 }
 
-/// Cut after the last word that fits.
+/// Wraps to at most `height` lines, cutting after the last word that fits.
 fn clipped(words: &str, height: usize) -> Vec<String> {
     let mut lines = wrapped(words);
     lines.retain(|line| !line.is_empty());
@@ -178,7 +179,7 @@ fn result(report: &Report, details: &Details) -> String {
         "{} acknowledged",
         count(report.totals.records_acked, "record")
     )];
-    // Brokers cannot see what a real client gives up.
+    // Brokers cannot see the records that a real client drops.
     if harms.is_empty() && details.real_clients.is_none() {
         records.push("none harmed".to_owned());
     }
@@ -234,7 +235,7 @@ fn replays(main: &Problem, details: &Details) -> Vec<String> {
     sentences
 }
 
-/// The chain of the problem's largest part.
+/// The causal chain of the problem's largest part.
 fn links(problem: &Problem, report: &Report, details: &Details) -> Vec<String> {
     let findings = &details.findings;
     let mut warnings = report
@@ -299,7 +300,7 @@ fn fix(main: &Problem, details: &Details) -> Option<String> {
     let best = |verdict| trials.clone().find(|(_, trial)| trial.verdict == verdict);
     let text = |verdict| {
         let (problem, trial) = best(verdict)?;
-        // The end of a warning says little without the measure that improves.
+        // For a warning, also name one measure that improves.
         Some(details.replays(problem).trial(trial, usize::from(!is_harm)))
     };
     let found = (text(Verdict::Helps).or_else(|| details.replays(main).undo()))

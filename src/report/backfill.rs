@@ -1,7 +1,8 @@
-//! `--format openmetrics` for headless runs, under a naming profile.
+//! Collects the series of headless runs for `--format openmetrics`, which backfills Prometheus,
+//! under the chosen naming profile.
 //!
-//! kdrill's own names are those of the sampled series. Any other profile scrapes every target while
-//! the run goes on, and adds the sampled series that only the simulator has.
+//! With kdrill's own names, these are the sampled series. Any other profile scrapes every target
+//! during the run, and adds the sampled series that only the simulator has.
 
 use super::Measured;
 use super::build::series;
@@ -13,7 +14,7 @@ use crate::session::Session;
 use crate::sim::time::{SimSpan, SimTime};
 
 const INTERVAL_SECONDS_MIN: u64 = 5;
-/// The interval grows so that a run has about this many scraped samples at most.
+/// The scrape interval grows so that a run has at most about this many samples.
 const SAMPLES_MAX: u64 = 500_000;
 
 #[derive(Default)]

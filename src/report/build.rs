@@ -1,4 +1,5 @@
-//! From a session to its report.
+//! Builds the [`Report`] of a session: record totals, producers, partitions, consumer groups,
+//! expectations and events.
 
 mod ledger;
 mod stories;
@@ -33,8 +34,8 @@ use crate::sim::tracking::key_places::KeySpan;
 use crate::sim::view::{PartitionView, TransactionView};
 
 impl Report {
-    /// What `session` amounts to. It should be finished: expectations that are still pending
-    /// count as inconclusive.
+    /// The report of `session`, which should be finished: expectations that are still pending count
+    /// as inconclusive.
     pub fn of(session: &Session) -> Self {
         let config = session.simulation().config();
         let by_topic = topics::totals(session);
@@ -83,7 +84,7 @@ impl Report {
         }
     }
 
-    /// The same, with every sampled series.
+    /// Like [`Report::of`], but with every sampled series.
     pub fn with_series(session: &Session) -> Self {
         let mut report = Self::of(session);
         report.series = series(session, |_, _| true);
@@ -198,7 +199,7 @@ fn of_partition(session: &Session, view: &PartitionView, by_topic: &[u64]) -> Pa
     }
 }
 
-/// Topics whose records are remembered, and where traced keys are there.
+/// Key statistics for the topics whose records are tracked individually.
 fn keys(session: &Session) -> BTreeMap<String, KeysSummary> {
     let simulation = session.simulation();
     let config = simulation.config();

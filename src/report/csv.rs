@@ -1,9 +1,8 @@
-//! The sampled series as rows, for spreadsheets and plots.
+//! The CSV report format: a run's sampled metric series, for spreadsheets and plots.
 
 use super::{Outcome, SeriesRow};
 use crate::text::strings::csv_cell;
 
-/// The columns.
 const COLUMNS: [&str; 8] = [
     "scenario",
     "path",
@@ -15,7 +14,7 @@ const COLUMNS: [&str; 8] = [
     "max",
 ];
 
-/// All series of all runs, a row a bucket.
+/// Renders all series of all runs, with one row per bucket.
 pub(super) fn render(outcomes: &[Outcome]) -> String {
     let mut writer = csv::Writer::from_writer(Vec::new());
     // Writing to memory cannot fail, and every row has the same length.

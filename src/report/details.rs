@@ -1,4 +1,5 @@
-//! The parts of a report that the released [`Report`](super::Report) has no field for.
+//! Report data that the public [`Report`](super::Report) struct has no field for: diagnoses,
+//! replays, unsent records, the focus and real clients.
 
 use serde_json::{Value, json};
 
@@ -25,7 +26,7 @@ pub(crate) struct Details {
     pub(super) records_aborted: u64,
     /// By the name of each simulated producer.
     unsent: Vec<(String, Unsent)>,
-    /// Each observed value, and its released wording for JSON.
+    /// Each expectation's observed text, and the stable wording that JSON uses for it.
     observed: Vec<(String, String)>,
     /// In the order of the report's warnings.
     pub(super) warnings: Vec<WarningDetails>,
@@ -34,7 +35,7 @@ pub(crate) struct Details {
 }
 
 impl Details {
-    /// Replays the run within the budget.
+    /// Collects the details, replaying the run within `budget`.
     pub(crate) fn of(session: &Session, budget: Budget) -> Self {
         let (config, insight) = (session.simulation().config(), session.insight());
         let findings = Findings::of(session, budget);
@@ -90,7 +91,7 @@ impl Details {
         self.unsent.iter().map(|(_, unsent)| *unsent).sum()
     }
 
-    /// Adds its fields to the JSON object of a report.
+    /// Adds the details to the JSON object of a report.
     pub(super) fn extend(&self, report: &mut Value) {
         report["diagnosis"] = json!(self.diagnosis);
         let problems = self

@@ -1,4 +1,5 @@
-//! The diagnosis of a run: the chain of causes for each kind of harm to its records.
+//! The Diagnosis section of a report: the chain of causes for each kind of harm to records, such as
+//! loss or duplication.
 
 use std::cmp::Reverse;
 use std::fmt::Write as _;
@@ -19,7 +20,7 @@ use crate::sim::config::Config;
 use crate::sim::fact::ErrorClass;
 use crate::text::strings::escaped;
 
-/// Chains that the text has for one kind of harm at most.
+/// The most chains that the text report shows for one kind of harm.
 const CHAINS_MAX: usize = 6;
 
 /// One kind of harm with one cause. Field names are those of the JSON format.
@@ -44,7 +45,7 @@ struct Step {
     text: String,
 }
 
-/// What replays say about the end of a chain.
+/// Whether replays confirmed the root cause of a chain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub(super) enum Status {
@@ -77,7 +78,7 @@ impl Status {
         }
     }
 
-    /// What follows the cause in the text.
+    /// The suffix that the text report adds to the root cause.
     pub(super) const fn note(self) -> &'static str {
         match self {
             Self::Confirmed | Self::NoFault => "",
@@ -134,7 +135,7 @@ impl Step {
     }
 }
 
-/// The first chain opens the section.
+/// Appends a chain, after the section's heading if it is the first.
 fn write_chain(text: &mut String, chain: &[Step], status: Status) {
     *text += if text.is_empty() {
         "\nDiagnosis\n"

@@ -1,4 +1,4 @@
-//! The Prometheus name and labels of a metric.
+//! The Prometheus name and labels under which a report exports a sampled metric series.
 
 /// The identity of a Prometheus series.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -1,4 +1,5 @@
-//! What a report says about a run with background flows.
+//! The report section for a run with `--focus`: which services and consumer groups were fully
+//! simulated, and which only loaded the brokers.
 
 use serde::Serialize;
 
@@ -8,7 +9,7 @@ use crate::text::strings::{escaped, listed};
 #[derive(Clone, Debug, Serialize)]
 pub(crate) struct FocusSummary {
     exact: Clients,
-    /// They load the brokers, and have no client metrics or record outcomes.
+    /// Background clients, which load the brokers but have no metrics or record outcomes.
     not_simulated: Clients,
 }
 
@@ -19,7 +20,7 @@ struct Clients {
 }
 
 impl FocusSummary {
-    /// `None` for an exact run.
+    /// `None` if all clients are fully simulated.
     pub(crate) fn of(simulation: &Simulation) -> Option<Self> {
         let clients = |is_exact| {
             let names = simulation.focus().names(is_exact, simulation.config());

@@ -1,4 +1,4 @@
-//! The report for programs.
+//! The JSON report format.
 //!
 //! One run is one object; several are `{"format": 1, "runs": […], "unloadable": […]}`.
 
@@ -8,7 +8,7 @@ use super::answer::Answer;
 use super::model::FORMAT;
 use super::{Details, Outcome, Report};
 
-/// All outcomes as pretty JSON with sorted keys and a last line break.
+/// Renders all outcomes as indented JSON with sorted keys and a trailing newline.
 pub(super) fn render(outcomes: &[Outcome], details: &[Details]) -> String {
     let value = match outcomes {
         [Outcome::Ran(report)] => of_run(report, details.first()),

@@ -1,7 +1,7 @@
-//! The report as `JUnit` XML: a suite a scenario, a case an expectation.
+//! The `JUnit` XML report format: one suite per scenario, and one test case per expectation.
 //!
-//! A failed expectation is a failure, an inconclusive one an error, and so is a scenario that
-//! could not be loaded. Times are left out: they would be those of a real clock.
+//! A failed expectation is a failure. An inconclusive one, or a scenario that could not be loaded,
+//! is an error. Durations are omitted, because wall-clock times are not reproducible.
 
 use crate::text::strings::escaped_lines;
 use quick_junit::{NonSuccessKind, TestCase, TestCaseStatus, TestSuite};
@@ -21,11 +21,11 @@ pub(super) fn render(outcomes: &[Outcome], details: &[Details]) -> String {
     document("kdrill", suites.collect())
 }
 
-/// Suites as XML, with a last line break.
+/// Renders suites as XML, with a trailing newline.
 pub(crate) fn document(name: &str, suites: Vec<TestSuite>) -> String {
     let mut all = quick_junit::Report::new(name);
     all.add_test_suites(suites);
-    // The writer fails on input and output only, and there is none.
+    // The writer fails only on I/O, and this writes to memory.
     let xml = all.to_string().unwrap_or_default();
     format!("{}\n", escaped_lines(&xml).trim_end())
 }

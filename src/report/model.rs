@@ -1,5 +1,5 @@
-//! The report as values. Field names are those of the JSON format: fields may be added, never
-//! renamed.
+//! The data model of a run's report. Field names are those of the JSON format: fields may be added,
+//! but never renamed.
 
 use std::collections::BTreeMap;
 
@@ -11,10 +11,10 @@ use crate::insight::expect::judge::Outcome;
 /// The version of the format.
 pub(super) const FORMAT: u32 = 1;
 
-/// What a run amounts to.
+/// The results of one run.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Report {
-    /// [`FORMAT`].
+    /// The version of the report format, [`FORMAT`].
     pub format: u32,
     /// The scenario's name.
     pub scenario: String,
@@ -26,34 +26,34 @@ pub struct Report {
     pub version: &'static str,
     /// Simulated time that passed, in seconds.
     pub simulated_seconds: f64,
-    /// Whether the run came to its end.
+    /// Whether the run reached its end.
     pub ended: bool,
-    /// The digest over everything that happened, in hexadecimal.
+    /// The digest of all events, in hexadecimal.
     pub digest: String,
-    /// Records over all producers.
+    /// Record counts over all producers.
     pub totals: Totals,
-    /// What became of them.
+    /// Record outcomes, checked against the partition logs.
     pub ledger: LedgerSummary,
-    /// By name.
+    /// Producers by name.
     pub producers: BTreeMap<String, ProducerSummary>,
-    /// By `TOPIC-N`.
+    /// Partitions by `TOPIC-N`.
     pub partitions: BTreeMap<String, PartitionSummary>,
-    /// By name: how evenly its records are spread.
+    /// Topics by name, with their partition skew.
     pub topics: BTreeMap<String, TopicSummary>,
-    /// By topic: keys, where records are remembered one by one.
+    /// Key statistics, for the topics whose records are tracked individually.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub keys: BTreeMap<String, KeysSummary>,
-    /// By group.
+    /// Consumer groups by name.
     pub consumers: BTreeMap<String, ConsumerSummary>,
-    /// By transactional id.
+    /// Transaction state by transactional id.
     pub transactions: BTreeMap<String, TransactionSummary>,
-    /// In the scenario's order.
+    /// The results of the expectations, in the scenario's order.
     pub expectations: Vec<Expected>,
-    /// In order of their first moment.
+    /// The warnings, in the order in which they were first raised.
     pub warnings: Vec<Warned>,
-    /// The moments worth a mark, in order.
+    /// Notable events, in time order.
     pub happenings: Vec<Happening>,
-    /// What simulated wall clocks show at the start, in milliseconds since 1970.
+    /// The simulated wall-clock time at the start, in milliseconds since the Unix epoch.
     #[serde(skip)]
     pub start_epoch_ms: i64,
     /// Every sampled series; only filled for formats that show them.
@@ -68,48 +68,48 @@ pub struct KeysSummary {
     pub split: u64,
     /// Traced keys: their records by `TOPIC-N`.
     pub traced: BTreeMap<String, BTreeMap<String, KeyOnPartition>>,
-    /// Traced keys: what happened to single records, those in trouble first, then the latest.
+    /// Traced keys: the traces of individual records, those with problems first, then the latest.
     pub stories: BTreeMap<String, Vec<RecordStory>>,
 }
 
-/// What happened to one record.
+/// The trace of one record.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct RecordStory {
     /// Its number among the records of its key, from 1.
     pub number: usize,
-    /// Whose.
+    /// The name of the producer that sent the record.
     pub producer: String,
-    /// Where, as `TOPIC-N`.
+    /// The record's partition, as `TOPIC-N`.
     pub partition: String,
-    /// When its client took it, in seconds.
+    /// When `send()` accepted the record, in seconds.
     pub sent_seconds: f64,
-    /// What became of it.
+    /// The record's outcome.
     pub fate: String,
-    /// Where it stands in the log.
+    /// The offset of each copy of the record in the log.
     pub offsets: Vec<u64>,
-    /// Whether something else happened than that it was sent, appended and acknowledged.
+    /// Whether anything happened besides a normal send, append and acknowledgement.
     pub troubled: bool,
-    /// What happened, in order of time.
+    /// The record's events, in time order.
     pub steps: Vec<StoryStep>,
 }
 
-/// One step of a record.
+/// One event in a record's trace.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct StoryStep {
-    /// When, in seconds.
+    /// The time of the event, in seconds.
     pub seconds: f64,
-    /// What, in words.
+    /// The description of the event.
     pub text: String,
 }
 
 /// The records of one key on one partition.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
 pub struct KeyOnPartition {
-    /// How many.
+    /// The number of records.
     pub records: u64,
-    /// Offset of the first.
+    /// The offset of the first record.
     pub first_offset: u64,
-    /// Offset of the last.
+    /// The offset of the last record.
     pub last_offset: u64,
     /// When the first was appended, in seconds.
     pub first_seconds: f64,
@@ -117,111 +117,111 @@ pub struct KeyOnPartition {
     pub last_seconds: f64,
 }
 
-/// Records by what became of them, over all producers.
+/// Record counts by outcome, over all producers.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Totals {
-    /// Taken by an accumulator.
+    /// Accepted by `send()` into a client's buffer.
     pub records_sent: u64,
-    /// Acknowledged.
+    /// Reported to the application as delivered.
     pub records_acked: u64,
-    /// Failed in their callback.
+    /// Reported to their callback as failed.
     pub records_failed: u64,
-    /// Failed, and in a log all the same.
+    /// Failed, but nevertheless in the log.
     pub records_failed_present: u64,
-    /// Refused by `send()` and given up.
+    /// Refused by `send()`, and dropped by the application.
     pub records_refused: u64,
-    /// Times that `send()` refused a record, also one that was tried again.
+    /// The number of refused `send()` calls, including those that were retried.
     pub refusals: u64,
-    /// Gone with their process.
+    /// Pending when their process exited.
     pub records_abandoned: u64,
-    /// Not done when the run ended.
+    /// Still pending when the run ended.
     pub records_under_way: u64,
-    /// Acknowledged, and in no log.
+    /// Acknowledged, but not in the log.
     pub records_lost_acknowledged: u64,
-    /// In a log more than once, the first time not counted.
+    /// Extra copies in the log, beyond the first of each record.
     pub records_duplicated: u64,
-    /// Behind a later record of the same producer and partition.
+    /// Appended after a later record of the same producer and partition.
     pub records_reordered: u64,
 }
 
-/// What became of every record, against the logs themselves.
+/// The outcome of every record, checked against the partition logs.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct LedgerSummary {
-    /// Over all producers.
+    /// The outcomes over all producers.
     pub all: Fates,
-    /// By producer.
+    /// The outcomes by producer name.
     pub producers: BTreeMap<String, Fates>,
-    /// Logs that can be seen whole and hold what the ledger says.
+    /// The number of logs that could be checked in full and agree with the ledger.
     pub logs_agreeing: u32,
-    /// What a log holds instead, if one does not.
+    /// A description of the mismatch, if a log disagrees with the ledger.
     pub difference: Option<String>,
 }
 
-/// Records by what became of them: each is in exactly one class, apart from copies and order.
+/// Record counts by outcome. The classes are exclusive, except for duplicates and reordering.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Fates {
-    /// Acknowledged, and in a log.
+    /// Acknowledged, and in the log.
     pub records_acked_present: u64,
-    /// Acknowledged, and in no log.
+    /// Acknowledged, but not in the log.
     pub records_lost_acknowledged: u64,
     /// Acknowledged with `acks=0`, and not seen in a log yet.
     pub records_unconfirmed: u64,
-    /// Failed, and in no log.
+    /// Failed, and not in the log.
     pub records_failed_absent: u64,
-    /// Failed, and in a log all the same.
+    /// Failed, but nevertheless in the log.
     pub records_failed_present: u64,
-    /// Gone with their process, and in no log.
+    /// Pending when their process exited, and not in the log.
     pub records_abandoned_absent: u64,
-    /// Gone with their process, and in a log all the same.
+    /// Pending when their process exited, but nevertheless in the log.
     pub records_abandoned_present: u64,
-    /// Refused by `send()` and given up.
+    /// Refused by `send()`, and dropped by the application.
     pub records_refused: u64,
-    /// Not done when the run ended.
+    /// Still pending when the run ended.
     pub records_under_way: u64,
-    /// In a log more than once, the first time not counted.
+    /// Extra copies in the log, beyond the first of each record.
     pub records_duplicated: u64,
-    /// The same by cause, as far as there are any.
+    /// Extra copies by cause. Causes without any are omitted.
     pub duplicated: BTreeMap<String, u64>,
-    /// Behind a later record of the same producer and partition.
+    /// Appended after a later record of the same producer and partition.
     pub records_reordered: u64,
 }
 
-/// One producer.
+/// The metrics, errors and latencies of one producer.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct ProducerSummary {
-    /// Its client's metrics by name, and the `true-` and `kdrill-` figures that were sampled.
+    /// The client's metrics by name, and the `true-` and `kdrill-` metrics that were sampled.
     pub metrics: BTreeMap<String, MetricSummary>,
-    /// Records that brought the application an exception, by class.
+    /// The number of records for which the application got an exception, by class.
     pub errors: BTreeMap<String, u64>,
     /// Latencies of its batches by stage, in ms.
     pub latency_ms: BTreeMap<String, Latencies>,
 }
 
-/// One metric; `None` where it had no value, or was not sampled.
+/// The statistics of one metric. Each is `None` if the metric had no value or was not sampled.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize)]
 pub struct MetricSummary {
-    /// At the end.
+    /// The final value.
     pub last: Measured,
-    /// Over all samples.
+    /// The minimum over all samples.
     pub min: Measured,
-    /// Over all samples.
+    /// The mean over all samples.
     pub mean: Measured,
-    /// Over all samples.
+    /// The maximum over all samples.
     pub max: Measured,
 }
 
-/// A figure that may not exist. Rounded to six decimals, never NaN or infinite.
+/// An optional value, rounded to six decimals and never NaN or infinite.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize)]
 #[serde(transparent)]
 pub struct Measured(Option<f64>);
 
 impl Measured {
-    /// `value`, rounded; nothing where it is not a finite number.
+    /// Rounds `value`. The result is empty if it is not a finite number.
     pub fn new(value: Option<f64>) -> Self {
         Self(value.filter(|value| value.is_finite()).map(rounded))
     }
 
-    /// The figure.
+    /// The value, if there is one.
     pub const fn get(self) -> Option<f64> {
         self.0
     }
@@ -230,19 +230,19 @@ impl Measured {
 /// Latencies of one stage, in ms.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
 pub struct Latencies {
-    /// Batches.
+    /// The number of batches measured.
     pub batches: u64,
-    /// Half of them took at most this long.
+    /// The median.
     pub p50: f64,
-    /// 95 of 100 took at most this long.
+    /// The 95th percentile.
     pub p95: f64,
-    /// 99 of 100 took at most this long.
+    /// The 99th percentile.
     pub p99: f64,
-    /// The slowest.
+    /// The maximum.
     pub max: f64,
 }
 
-/// One partition at the end.
+/// The state of one partition at the end of the run.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct PartitionSummary {
     /// Kafka's node id of its leader.
@@ -261,41 +261,41 @@ pub struct PartitionSummary {
     pub records_in: u64,
     /// Bytes appended.
     pub bytes_in: u64,
-    /// Bytes in batches for it that no broker has acknowledged.
+    /// Bytes in producers' batches for this partition that are not yet acknowledged.
     pub queued_bytes: u64,
     /// Its share of the topic's records.
     pub share: Measured,
 }
 
-/// One topic at the end.
+/// The state of one topic at the end of the run.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct TopicSummary {
-    /// How many partitions it has.
+    /// The number of partitions.
     pub partitions: u64,
-    /// Records appended to all of them.
+    /// Records appended to all partitions.
     pub records_in: u64,
-    /// Bytes appended to all of them.
+    /// Bytes appended to all partitions.
     pub bytes_in: u64,
-    /// Records of the fullest partition over the mean.
+    /// The fullest partition's record count, divided by the mean.
     pub max_over_mean: Measured,
-    /// Standard deviation of the partitions' records, over their mean.
+    /// The coefficient of variation of the partitions' record counts.
     pub cv: Measured,
     /// Keys that were sent most often, the hottest first.
     pub hottest_keys: Vec<HotKey>,
-    /// The partition with more than twice the mean, and why.
+    /// The partition with more than twice the mean, if any, and the cause.
     pub skew: Option<SkewSummary>,
 }
 
 /// A key that was sent often.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct HotKey {
-    /// The key, harmless to show.
+    /// The key, in a form that is safe to print.
     pub key: String,
-    /// The number of its partition; none where its records go to several.
+    /// The key's partition number; `None` if its records go to several.
     pub partition: Option<u32>,
-    /// Records with it.
+    /// The number of records with this key.
     pub records: u64,
-    /// Their share of the topic's records with keys.
+    /// Their share of the topic's keyed records.
     pub share: f64,
 }
 
@@ -304,60 +304,60 @@ pub struct HotKey {
 pub struct SkewSummary {
     /// The fullest partition, as `TOPIC-N`.
     pub partition: String,
-    /// Where keys decide, `hot-key`, `few-keys`, `null-key`, `named-partition` or `hashing`; else
-    /// `rack`, `slow-broker`, `slow-link`, `slow-others` or `chance`.
+    /// For keyed partitioning, `hot-key`, `few-keys`, `null-key`, `named-partition` or `hashing`;
+    /// otherwise `rack`, `slow-broker`, `slow-link`, `slow-others` or `chance`.
     pub cause: &'static str,
-    /// The cause in words.
+    /// The description of the cause.
     pub text: String,
 }
 
-/// One consumer group at the end.
+/// The state of one consumer group at the end of the run.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct ConsumerSummary {
     /// The group's state at its coordinator, as Kafka's tools write it.
     pub state: &'static str,
-    /// How often it has rebalanced.
+    /// The generation id, which each rebalance increments.
     pub generation: i32,
-    /// Its members.
+    /// The number of members.
     pub members: u32,
-    /// Members that read nothing.
+    /// The number of members without assigned partitions.
     pub idle_members: u32,
-    /// Records that its applications were given.
+    /// Records delivered to the group's applications.
     pub records_consumed: u64,
-    /// Records between the committed offset and what may be read, by `TOPIC-N`.
+    /// Records between the committed offset and the readable end of the log, by `TOPIC-N`.
     pub lag: BTreeMap<String, u64>,
-    /// What it read behind a later record of the same key, in topics whose records are remembered
-    /// one by one.
+    /// Records consumed after a later record of the same key, in topics whose records are tracked
+    /// individually.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub out_of_order: Option<OutOfOrder>,
 }
 
-/// What a group read behind a later record of the same key.
+/// The records that a group consumed after a later record of the same key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub struct OutOfOrder {
-    /// Records.
+    /// The number of such records.
     pub records: u64,
-    /// Different keys among them.
+    /// The number of distinct keys among them.
     pub keys: u64,
 }
 
-/// One transactional id at the end.
+/// The state of one transactional id at the end of the run.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct TransactionSummary {
-    /// The coordinator's state.
+    /// The transaction's state at its coordinator.
     pub state: String,
-    /// Its producer id.
+    /// The current producer id.
     pub producer_id: i64,
-    /// Its epoch.
+    /// The current producer epoch.
     pub epoch: i16,
 }
 
-/// One expectation.
+/// The result of one expectation.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Expected {
-    /// Its name.
+    /// The expectation's name.
     pub name: String,
-    /// Whether it held; `None` where the run ended before that could be said.
+    /// Whether it held; `None` if the run ended before it was decided.
     pub held: Option<bool>,
     /// The observed value. For a failed `log` expectation, further lines hold a diff.
     pub observed: String,
@@ -371,7 +371,7 @@ impl Expected {
             .unwrap_or((&self.observed, ""))
     }
 
-    /// One word for people.
+    /// The result's display name.
     pub const fn word(&self) -> &'static str {
         match self.held {
             Some(true) => Outcome::Held.word(),
@@ -381,52 +381,52 @@ impl Expected {
     }
 }
 
-/// One warning.
+/// One warning raised during the run.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Warned {
-    /// The diagnosis.
+    /// The name of the kind of warning.
     pub name: String,
-    /// Its latest sentence.
+    /// The warning's latest message.
     pub text: String,
-    /// When it was first made.
+    /// When the warning was first raised, in seconds.
     pub first_seconds: f64,
-    /// When it last held.
+    /// When its condition last held, in seconds.
     pub last_seconds: f64,
 }
 
-/// One moment worth a mark.
+/// One notable event, or a series of repeats of it.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Happening {
-    /// When.
+    /// The time of the first occurrence, in seconds.
     pub seconds: f64,
-    /// The kind of fact.
+    /// The kind of event.
     pub kind: String,
-    /// What happened, in a sentence.
+    /// The event's message.
     pub text: String,
-    /// How often it happened in a row.
+    /// The number of consecutive occurrences.
     pub count: u64,
-    /// When it happened the last time in that row.
+    /// The time of the last of those occurrences, in seconds.
     pub last_seconds: f64,
 }
 
 /// One bucket of one series.
 #[derive(Clone, Debug, PartialEq)]
 pub struct SeriesRow {
-    /// The figure's path.
+    /// The metric's path.
     pub path: String,
     /// Its name and labels for Prometheus.
     pub exposed: Exposed,
-    /// Moment of the bucket's first sample.
+    /// The time of the bucket's first sample.
     pub from_seconds: f64,
-    /// Moment of the next bucket's first sample.
+    /// The time of the next bucket's first sample.
     pub to_seconds: f64,
-    /// Moment of the bucket's last sample.
+    /// The time of the bucket's last sample.
     pub last_seconds: f64,
-    /// Its samples.
+    /// The statistics of the bucket's samples.
     pub values: MetricSummary,
 }
 
-/// `value` to six decimals.
+/// Rounds `value` to six decimals.
 pub(crate) fn rounded(value: f64) -> f64 {
     const SCALE: f64 = 1e6;
     // Beyond this, a double has no six decimals anyway, and scaling could overflow.

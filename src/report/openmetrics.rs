@@ -1,7 +1,8 @@
-//! Series as text: `OpenMetrics` with timestamps for backfilling, and Prometheus' scrape format.
+//! Writes metric series as `OpenMetrics` text with timestamps, for backfilling, and in Prometheus'
+//! scrape format.
 //!
-//! A sampled series is a gauge, and a bucket gives its last sample. Timestamps are those of the
-//! scenario's simulated clock (`[scenario] start`).
+//! A sampled series is a gauge, and each bucket contributes its last sample. Timestamps are those
+//! of the scenario's simulated clock (`[scenario] start`).
 
 use crate::compact::SortedMap;
 use crate::text::strings::escaped_lines;
@@ -10,7 +11,7 @@ use std::fmt::Write as _;
 use super::{Measured, Outcome, SeriesRow};
 use crate::insight::exposition::Kind;
 
-/// Samples by labels: values, and their moments in seconds since 1970.
+/// Samples by label set: values, and their timestamps in seconds since the Unix epoch.
 type Family = SortedMap<String, Vec<(f64, Option<f64>)>>;
 
 /// Samples by the name of their metric.
@@ -18,7 +19,7 @@ type Family = SortedMap<String, Vec<(f64, Option<f64>)>>;
 pub(super) struct Families(SortedMap<String, (Kind, Family)>);
 
 impl Families {
-    /// Takes the next sample of a series, if it has a value.
+    /// Appends a sample to a series, if it has a value.
     pub(super) fn push(
         &mut self,
         (name, kind): (&str, Kind),
@@ -29,12 +30,12 @@ impl Families {
         if let Some(value) = value.get() {
             let family = self.0.entry(name.to_owned());
             let (_, family) = family.or_insert_with(|| (kind, Family::new()));
-            // A negative zero is none.
+            // Adding zero turns -0 into 0.
             family.entry(labels).or_default().push((value + 0.0, at));
         }
     }
 
-    /// Takes a bucket of a sampled series, with the run's name and the user's labels.
+    /// Appends a bucket of a sampled series, with the run's name and the user's labels.
     pub(super) fn push_row(
         &mut self,
         (run, added): (&str, &[(String, String)]),
@@ -51,7 +52,7 @@ impl Families {
         );
     }
 
-    /// In Prometheus' text format.
+    /// Renders the samples in Prometheus' text format.
     pub(super) fn scraped(self) -> String {
         self.text(|name, kind| match kind {
             Kind::Gauge => (name, "gauge"),
@@ -69,7 +70,7 @@ impl Families {
         text + "# EOF\n"
     }
 
-    /// Family by family, series by series. `declare` gives the words of a `TYPE` line.
+    /// Renders all families. `declare` gives the name and type for each `TYPE` line.
     fn text(self, declare: fn(&str, Kind) -> (&str, &'static str)) -> String {
         let mut text = String::new();
         for (name, (kind, series)) in self.0 {
@@ -88,7 +89,7 @@ impl Families {
     }
 }
 
-/// Tells runs of one scenario apart: two runs in one series would make its time go back.
+/// Gives runs of one scenario distinct names, so that a series' timestamps never go backwards.
 #[derive(Default)]
 pub(super) struct RunNames(SortedMap<String, u32>);
 
@@ -118,7 +119,7 @@ pub(super) fn render(outcomes: &[Outcome]) -> String {
     families.openmetrics()
 }
 
-/// `{scenario="…",client_id="…"}`, or nothing without labels.
+/// Formats `{scenario="…",client_id="…"}`; empty if there are no labels.
 pub(super) fn labels(
     run: Option<&str>,
     own: &[(&str, String)],
@@ -142,7 +143,7 @@ pub(super) fn labels(
     format!("{{{}}}", shown.join(","))
 }
 
-/// A label's value as `OpenMetrics` writes it.
+/// Escapes a label value for `OpenMetrics`.
 fn escaped(value: &str) -> String {
     let mut text = String::with_capacity(value.len());
     for c in escaped_lines(value).chars() {

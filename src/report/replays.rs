@@ -1,4 +1,5 @@
-//! What the replays showed about each problem of a run, as sentences and as JSON.
+//! Formats the results of root-cause and fix replays for each problem in a run's report, as
+//! sentences and as JSON.
 
 use serde_json::{Value, json};
 
@@ -15,12 +16,12 @@ use crate::session::replay::fixes::{Trial, UNDELIVERED, Verdict};
 use crate::text::number;
 use crate::text::strings::{append, escaped, listed};
 
-/// Commands that one sentence names at most.
+/// The most commands that one sentence names.
 const NAMED_MAX: usize = 4;
-/// Improvements that a fix lists besides the one that it aims at.
+/// The most improvements listed for a fix, besides the one that it targets.
 const GAINS_MAX: usize = 2;
 
-/// Stands for the spaces within one change until the text is wrapped.
+/// A non-breaking space, which keeps one change on one line until the text is wrapped.
 const BOND: &str = "\u{a0}";
 
 pub(super) fn unbound(text: &str) -> String {
@@ -138,7 +139,7 @@ impl Replays<'_> {
         }
     }
 
-    /// The conclusion as a sentence, and the faults about which it says everything.
+    /// The conclusion as a sentence, and the faults that it fully covers.
     fn conclusion(self) -> Option<(String, Vec<usize>)> {
         let causes = &self.problem.causes;
         Some(match &causes.conclusion {
@@ -209,8 +210,8 @@ impl Replays<'_> {
         })
     }
 
-    /// The conclusion, and then the evidence that it does not state. Empty if nothing can be
-    /// left out.
+    /// The conclusion, and then the evidence that it does not state. Empty if there is no fault to
+    /// omit.
     pub(super) fn causes(self) -> Vec<String> {
         let causes = &self.problem.causes;
         let (conclusion, stated) = self.conclusion().unzip();
@@ -238,7 +239,7 @@ impl Replays<'_> {
         sentences
     }
 
-    /// `` `acks=all`: lost 144 → 0, duplicated 0 → 30 ``: the aim, the price, then other gains.
+    /// `` `acks=all`: lost 144 → 0, duplicated 0 → 30 ``: the target, side effects, other gains.
     pub(super) fn trial(self, trial: &Trial, gains_max: usize) -> String {
         let label = escaped(&trial.fix.label());
         let Some(amount) = trial.amount else {
@@ -292,7 +293,7 @@ impl Replays<'_> {
         }
     }
 
-    /// Both as labelled lines. `head` turns a label into the start of its line.
+    /// Writes the causes and fixes as labelled lines. `head` formats a label as a line prefix.
     pub(super) fn write(self, report: &mut String, head: impl Fn(&str) -> String) {
         let text = &mut String::new();
         for (index, sentence) in self.causes().iter().enumerate() {

@@ -1,7 +1,7 @@
-//! `/metrics` and service discovery for Prometheus, while a run goes on.
+//! The Prometheus exporter of a running simulation: serves `/metrics` and HTTP service discovery.
 //!
-//! Invariants: the run only copies numbers, and never waits for a client; text is made by the
-//! thread that answers; scrapes are answered with the last values for as long as the
+//! Invariants: the simulation thread only copies numbers, and never waits for a scraper; the
+//! connection's thread formats the text; scrapes get the last published values for as long as the
 //! [`Exporter`] lives.
 
 mod http;
@@ -19,7 +19,7 @@ use crate::session::Session;
 use http::{Page, Server};
 use scrape::{DISCOVERY_PATH, Scrape};
 
-/// Answers scrapes until it is dropped.
+/// Serves Prometheus scrapes until it is dropped.
 #[derive(Debug)]
 pub struct Exporter {
     server: Server,
@@ -59,18 +59,18 @@ impl Exporter {
         }
     }
 
-    /// Where it listens.
+    /// The address on which the exporter listens.
     pub fn address(&self) -> SocketAddr {
         self.server.address()
     }
 
-    /// What is scraped: `http://127.0.0.1:9464/metrics`.
+    /// The scrape URL, such as `http://127.0.0.1:9464/metrics`.
     pub fn url(&self) -> String {
         format!("http://{}{}", self.address(), http::PATH)
     }
 
-    /// From now on scrapes see `session` as it is now. It may be another one each time, or have
-    /// gone back; cheap enough for every frame.
+    /// Publishes the current state of `session` to scrapers. The session may differ between calls,
+    /// or have been rewound. Cheap enough to call on every frame.
     pub fn publish(&self, session: &Session) {
         let latest = || self.latest.lock().unwrap_or_else(PoisonError::into_inner);
         let (mut naming, previous) = (session.naming().clone(), latest().clone());
@@ -83,7 +83,7 @@ impl Exporter {
     }
 }
 
-/// An address cannot be listened at.
+/// The exporter could not listen on an address.
 #[derive(Debug)]
 pub struct BindError {
     address: SocketAddr,

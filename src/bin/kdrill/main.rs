@@ -1,4 +1,4 @@
-//! The `kdrill` binary.
+//! Entry point of the `kdrill` binary: selects the allocator and calls `kdrill::cli::main`.
 
 /// A large cluster touches hundreds of megabytes at random, and gains from huge pages.
 #[cfg(target_os = "linux")]

@@ -1,4 +1,5 @@
-//! `kafka-consumer-groups.sh --describe`. Columns are found by name, as versions differ.
+//! Imports consumer groups, their members and lag from `kafka-consumer-groups.sh --describe`
+//! output. Columns are found by name, because they differ between versions.
 
 use crate::import::pattern;
 use crate::sim::config::CONSUMERS_MAX;

@@ -1,4 +1,5 @@
-//! Structured descriptions: Strimzi resources, alone or in a list, and `kcat -L -J`.
+//! Imports brokers and topics from structured descriptions: Strimzi `Kafka`, `KafkaNodePool` and
+//! `KafkaTopic` resources, alone or in a list, and `kcat -L -J` output.
 
 use crate::compact::{SortedMap, SortedSet};
 use crate::import::document::{Entry, Syntax};
@@ -135,14 +136,14 @@ fn strimzi(cluster: &mut Cluster, resource: &Object<'_>) -> Result<bool, String>
     Ok(true)
 }
 
-/// The brokers that Strimzi resources ask for, which may be spread over several files.
+/// The broker counts in Strimzi resources, which may be spread over several files.
 #[derive(Debug, Default)]
 pub(super) struct Nodes {
     /// `spec.kafka.replicas`.
     without_pools: Option<u32>,
     /// The annotation `strimzi.io/node-pools`, which recent operators no longer need.
     uses_pools: Option<bool>,
-    /// The brokers of each node pool.
+    /// The number of brokers in each node pool.
     pools: SortedMap<String, u32>,
     /// The names of the Kafka clusters.
     clusters: SortedSet<String>,

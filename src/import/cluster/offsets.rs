@@ -1,4 +1,5 @@
-//! Traffic per partition, from two outputs of `kafka-get-offsets.sh`.
+//! Derives a real cluster's traffic per partition from the difference between two outputs of
+//! `kafka-get-offsets.sh`.
 
 use crate::compact::SortedMap;
 use crate::import::{abridged, pattern};

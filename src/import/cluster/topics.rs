@@ -1,4 +1,5 @@
-//! Topic listings: `kafka-topics.sh --describe` of any version, and `kcat -L`.
+//! Imports topics, partition assignments and ISRs from the output of `kafka-topics.sh --describe`
+//! (any version) and `kcat -L`.
 
 use crate::compact::SortedMap;
 use crate::import::pattern;

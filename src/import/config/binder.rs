@@ -1,4 +1,5 @@
-//! Spring Cloud Stream's Kafka binder: its own property names, transactions and defaults.
+//! Configuration import for Spring Cloud Stream's Kafka binder: maps its property names to producer
+//! keys, and selects those that apply with or without transactions.
 
 use crate::import::document::Entry;
 use crate::import::pattern;
@@ -10,7 +11,7 @@ pub(super) fn is_own(entry: &Entry) -> bool {
     normalized(&entry.key).starts_with("spring.cloud.stream.")
 }
 
-/// Splits a property that the binder has its own name for into its prefix and the client's key.
+/// Splits a binder-specific property name into its prefix and the equivalent client key.
 pub(super) fn split(key: &str) -> Option<(String, &'static str)> {
     let key = normalized(key);
     let found = pattern!(

@@ -1,4 +1,5 @@
-//! What a Kafka Connect source task does when a send fails.
+//! Configuration import for Kafka Connect: reads `errors.tolerance`, which decides whether a source
+//! task skips a failed send or stops.
 //!
 //! Source: `WorkerSourceTask.producerSendFailed`, `ExactlyOnceWorkerSourceTask`.
 

@@ -1,4 +1,5 @@
-//! Which keys of a file reach the client, by framework, and in which order of precedence.
+//! Configuration import: detects a file's framework (Spring Boot, Quarkus, Connect, Streams), and
+//! decides which keys reach the Kafka client and in which order of precedence.
 
 use crate::compact::SortedSet;
 use crate::import::document::{Entry, Syntax};
@@ -28,7 +29,7 @@ pub(super) enum Layout {
 pub(super) struct Binding<'a> {
     pub(super) entry: &'a Entry,
     pub(super) key: &'a str,
-    /// Which of several clients; empty for all of them, or for the only one.
+    /// The name of the client it applies to; empty for all clients, or for the only one.
     pub(super) section: String,
     /// Whether other sections inherit it.
     pub(super) is_shared: bool,
@@ -166,7 +167,7 @@ impl Layout {
         }
     }
 
-    /// What the framework sets on its producers unless the file overrides it.
+    /// The framework's producer defaults, which apply unless the file overrides them.
     pub(super) fn producer_defaults(self) -> &'static [(&'static str, &'static str)] {
         match self {
             // SmallRye's `KafkaConnector`.
@@ -381,7 +382,7 @@ fn is_distinctive(key: &str) -> bool {
     pattern!(r"^(bootstrap\.servers|metadata\.broker|queue\.buffering|linger\.ms|buffer\.memory|enable\.idempotence|transactional\.id|auto\.offset|log\.dirs)|acks$").is_match(key)
 }
 
-/// librdkafka's bindings keep a client's topic properties in an object of their own.
+/// Merges the separate topic configuration object of librdkafka's bindings into the client's.
 fn merge_topic_objects(split: &mut [(String, Binding<'_>)]) {
     let is_rdkafka = split.iter().any(|(prefix, it)| {
         prefix.contains("rdkafka")
@@ -429,7 +430,7 @@ fn by_own_prefix(mut split: Vec<(String, Binding<'_>)>, role: Component) -> Vec<
         .filter(|(prefix, it)| is_anchor(prefix, it))
         .map(|(prefix, _)| prefix.clone())
         .collect();
-    // In an environment these are the application's own.
+    // As environment variables, `DEBUG` and `LOG_LEVEL` belong to the application.
     split.retain(|(prefix, it)| {
         accepted.contains(prefix) && !matches!(it.entry.key.as_str(), "DEBUG" | "LOG_LEVEL")
     });

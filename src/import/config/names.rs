@@ -1,16 +1,17 @@
-//! Recognises Kafka's keys in any spelling: `linger.ms`, `linger-ms`, `LINGER_MS`, `LingerMs`.
+//! Configuration import: recognises Kafka's keys in any spelling, such as `linger.ms`, `linger-ms`,
+//! `LINGER_MS` or `LingerMs`.
 
 use crate::compact::SortedMap;
 use crate::kafka::config::catalog::Component;
 
 /// Not a client key: the topic that an application writes to.
 pub(super) const TOPIC: &str = "topic";
-/// Not a client key: what a Quarkus channel is attached to.
+/// Not a client key: the connector of a Quarkus channel.
 pub(super) const CONNECTOR: &str = "connector";
 /// Not a client key: makes a Streams application transactional.
 pub(super) const GUARANTEE: &str = "processing.guarantee";
 
-/// Frameworks' own names, without separators.
+/// Framework-specific names, without separators, and the keys that they stand for.
 const ALIASES: &[(&str, &str)] = &[
     ("brokers", "bootstrap.servers"),
     ("bootstrapserver", "bootstrap.servers"),
@@ -55,7 +56,7 @@ pub(super) fn is_variable(key: &str) -> bool {
     !key.contains('.') && key.starts_with(char::is_uppercase)
 }
 
-/// The key that Kafka's container images make of a variable.
+/// The key that Kafka's container images derive from an environment variable.
 pub(super) fn key_of_variable(variable: &str) -> String {
     let key = variable.to_lowercase().replace('_', ".");
     key.replace("...", "-").replace("..", "_")

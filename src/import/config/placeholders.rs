@@ -1,4 +1,5 @@
-//! Placeholders in values. The environment is never read, so a file means the same everywhere.
+//! Configuration import: resolves placeholders such as `${X:default}` from their defaults and the
+//! file's other keys. The environment is never read, so a file means the same everywhere.
 
 use regex::{Captures, Regex};
 
@@ -9,9 +10,9 @@ use crate::kafka::config::secrets::suggests_secret;
 
 use super::names::normalized;
 
-/// Substitutions in one value at most; this also ends cycles.
+/// The most substitutions in one value; this also ends cycles.
 const SUBSTITUTIONS_MAX: usize = 32;
-/// Bytes of a value with placeholders at most.
+/// The maximum size of a value during substitution.
 const VALUE_BYTES_MAX: usize = 4_096;
 
 /// `${X}`, `{{ X }}`, `#{X}`, `$(X)`, `$X`, `<X>`, `%X%` and `@X@`.
@@ -77,7 +78,7 @@ impl<'a> Variables<'a> {
         )
         .is_match(name)
             || default.starts_with(['/', '?']);
-        // `${ACKS:-1}` is -1 in Spring; `shell_defaults` has rewritten a shell's.
+        // `${ACKS:-1}` is -1 in Spring; `shell_defaults` has already rewritten the shell form.
         let default = if default == "-1" {
             default
         } else {

@@ -1,4 +1,5 @@
-//! Spring Boot and Quarkus profiles.
+//! Configuration import: determines the active Spring Boot or Quarkus profiles, and keeps only the
+//! entries that apply to them.
 
 use crate::compact::{Sort, SortedMap, SortedSet};
 use crate::import::document::Entry;
@@ -6,7 +7,7 @@ use crate::import::{abridged, pattern};
 
 use super::placeholders::Variables;
 
-/// Active profiles at most.
+/// The most active profiles.
 const PROFILES_MAX: usize = 32;
 
 fn names(list: &str) -> impl Iterator<Item = String> {

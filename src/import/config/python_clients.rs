@@ -1,4 +1,5 @@
-//! kafka-python and aiokafka, which the Java client simulates with their defaults.
+//! Configuration import for kafka-python and aiokafka: detects them, and sets their defaults on the
+//! Java producer, which is simulated in their place.
 
 use std::fmt;
 
@@ -8,7 +9,7 @@ use crate::kafka::version::KafkaVersion;
 use super::sections::Section;
 use super::{Imported, Selection};
 
-/// Assumed when nothing names a release: the last with `acks=1`, so that no guarantee is invented.
+/// Assumed if no release is given: the last with `acks=1`, so that durability is not overstated.
 const ASSUMED_RELEASE: KafkaVersion = KafkaVersion::new(2, 3, 0);
 /// The `buffer.memory` of a client whose buffer has no limit.
 const UNLIMITED_BUFFER_BYTES: u64 = 1 << 30;
@@ -39,7 +40,7 @@ fn uses_kafka_python(text: &str) -> bool {
 }
 
 impl PythonClient {
-    /// Goes by the imports or, in a fragment, by keyword arguments such as `linger_ms`.
+    /// Detects the library from imports or, in a fragment, keyword arguments such as `linger_ms`.
     pub(super) fn of(text: &str, section: &Section<'_>, selection: &Selection) -> Option<Self> {
         let mut dotted = section.bindings.iter().filter(|it| it.key.contains('.'));
         if dotted.clone().any(|it| it.entry.key == it.key) {
@@ -67,7 +68,7 @@ impl PythonClient {
         matches!(self, Self::KafkaPython(it) if it.unwrap_or(ASSUMED_RELEASE) < release)
     }
 
-    /// What the Java client's settings cannot express.
+    /// A note on the behaviour that the Java client's settings cannot reproduce.
     fn differences(self) -> String {
         let own = if self == Self::Aiokafka {
             "blocks send() as soon as one partition's batch is full"
@@ -82,7 +83,7 @@ impl PythonClient {
         )
     }
 
-    /// The settings that make the Java client behave alike; `get` returns the user's own.
+    /// The settings that make the Java client behave like this one; `get` returns user settings.
     fn defaults<'a>(self, get: impl Fn(&str) -> Option<&'a str>) -> Vec<(&'static str, String)> {
         let number =
             |key, default: u64| get(key).map_or(default, |it| it.parse().unwrap_or(default));

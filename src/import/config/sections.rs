@@ -1,5 +1,5 @@
-//! Separates the clients of a file that configures several: channels, containers, dicts, log
-//! blocks.
+//! Configuration import: splits a file that configures several Kafka clients into one section for
+//! each channel, container, dict or log block.
 
 use crate::compact::{Sort, SortedMap};
 use crate::import::abridged;
@@ -10,7 +10,7 @@ use super::Selection;
 use super::layout::{Binding, Layout, is_foreign};
 use super::names::{self, Names, normalized};
 
-/// Clients in one file at most.
+/// The most clients in one file.
 const SECTIONS_MAX: usize = 100;
 
 /// One client's entries, in ascending precedence. There is at least one.
@@ -137,7 +137,7 @@ pub(super) fn broker_keys(entries: &[&Entry]) -> usize {
     .count()
 }
 
-/// Brokers and clients share some keys, so the exclusive ones decide whose file it is.
+/// Whether the entries configure `role`. Brokers and clients share keys, so exclusive ones decide.
 fn configures(role: Component, entries: &[&Entry], bindings: &[Binding<'_>]) -> bool {
     if role == Component::Broker {
         return broker_keys(entries) > 0 || bindings.iter().all(|it| role.accepts(it.key));

@@ -1,4 +1,5 @@
-//! Turns values as frameworks write them into the values that the client receives.
+//! Configuration import: converts values from a framework's notation (units, enum names,
+//! placeholders) to those that the Kafka client receives, and adds the framework's defaults.
 
 use crate::command::units;
 use crate::import::pattern;
@@ -148,7 +149,8 @@ impl Imported {
             }));
     }
 
-    /// A log lists defaults too, and the client validates those more strictly once they are set.
+    /// Drops logged defaults, which the client validates more strictly when they are set
+    /// explicitly.
     pub(super) fn drop_logged_defaults(&mut self) {
         if let Some(old) = self.version.filter(|it| !it.is_supported_client()) {
             let nearest = old.clamp(KafkaVersion::OLDEST_CLIENT, KafkaVersion::NEWEST);

@@ -1,11 +1,11 @@
-//! Line-based syntaxes: Java properties and env files.
+//! Configuration import: parses Java properties files and env files into key-value entries.
 
 use crate::import::pattern;
 use crate::kafka::properties::{self, MalformedEscape};
 
 use super::{ENTRIES_MAX, Entries, joined};
 
-/// Also takes Spring's `#---` document separators and INI section headers.
+/// Also accepts Spring's `#---` document separators and INI section headers.
 pub(super) fn properties(text: &str, out: &mut Entries) -> Result<(), String> {
     if text.lines().count() > ENTRIES_MAX {
         return Err(format!("it has more than {ENTRIES_MAX} lines"));
@@ -36,7 +36,7 @@ pub(super) fn properties(text: &str, out: &mut Entries) -> Result<(), String> {
     Ok(())
 }
 
-/// Takes both Docker's unquoted values and a shell's quoted ones. The dotenv crates refuse the
+/// Accepts both Docker's unquoted values and a shell's quoted ones. The dotenv crates refuse the
 /// former, and substitute variables from kdrill's own environment.
 pub(super) fn env(text: &str, out: &mut Entries) -> Result<(), String> {
     let assignment = pattern!(

@@ -1,4 +1,5 @@
-//! The `ProducerConfig values:` blocks that Java clients log at startup.
+//! Configuration import: parses the `ProducerConfig values:` blocks, and their consumer and broker
+//! equivalents, that Java processes log at startup.
 
 use crate::compact::SortedMap;
 use crate::import::pattern;

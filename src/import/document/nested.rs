@@ -1,4 +1,4 @@
-//! Flattens YAML and JSON.
+//! Configuration import: flattens YAML and JSON files to dotted keys with values.
 
 use std::ops::Range;
 
@@ -13,7 +13,7 @@ use crate::text::yaml::reindented;
 
 use super::{ENTRIES_MAX, Entries, deeper, joined};
 
-/// Bytes of one flattened key at most.
+/// The maximum length of a flattened key.
 const KEY_BYTES_MAX: usize = 1_024;
 
 fn check_size(text: &str) -> Result<(), String> {

@@ -1,4 +1,5 @@
-//! Configuration dicts and client keyword arguments in Python source. Nothing is executed.
+//! Configuration import: extracts Kafka configuration dicts and client keyword arguments from
+//! Python source, without executing it.
 
 use tree_sitter::{Node, Parser};
 

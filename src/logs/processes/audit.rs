@@ -1,4 +1,5 @@
-//! The latest applied changes, and the latest starts and exits of processes.
+//! A bounded history, for the simulated shell's tools, of the operations applied to the cluster and
+//! of process starts and exits.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -14,7 +15,7 @@ use crate::sim::fact::event_batch::{Emitted, EventBatch};
 use crate::sim::fact::log_event::Process;
 use crate::sim::time::SimTime;
 
-/// Of each kind, so that a crash loop does not displace the change that caused it.
+/// The limit for each list, so that a crash loop does not displace the change that caused it.
 const ENTRIES_MAX: usize = 1_000;
 
 /// Oldest first.
@@ -56,7 +57,7 @@ impl Audit {
         }
     }
 
-    /// Whether a deploy is why a process that started at `started` ends or starts at `at`.
+    /// Whether a deploy caused the exit or restart, at `at`, of a process started at `started`.
     pub(super) fn replaces(
         &self,
         process: Process,

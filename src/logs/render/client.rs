@@ -1,4 +1,4 @@
-//! The lines of Java clients, librdkafka and applications.
+//! Formats the simulated log lines of Java producers and consumers, librdkafka and applications.
 
 use std::fmt::Display;
 

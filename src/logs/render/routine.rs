@@ -1,4 +1,5 @@
-//! Routine lines. A drawn number stands in for the values that are not simulated.
+//! Formats routine log lines, the harmless background noise of brokers and clients. A seeded random
+//! number supplies the values that are not simulated.
 
 use super::{PORT, Writer, ip};
 use crate::logs::routine::CONTROLLER_PERIOD_MS;

@@ -1,4 +1,5 @@
-//! The lines of the controller, brokers and coordinators.
+//! Formats the simulated log lines of the controller, brokers, and group and transaction
+//! coordinators.
 
 use super::{PORT, Writer, ip, list};
 use crate::command::tools::properties::CLIENT_IP;

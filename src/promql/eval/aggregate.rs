@@ -1,4 +1,4 @@
-//! Aggregation across series.
+//! `PromQL` aggregation operators, such as `sum`, `topk` and `quantile`, with `by` and `without`.
 
 use promql_parser::parser::{AggregateExpr, LabelModifier};
 
@@ -13,7 +13,7 @@ use crate::promql::{QueryError, Vector, Work};
 pub(in crate::promql) enum Kind {
     /// Reduces a group's values, given the scalar parameter.
     Fold(fn(&mut dyn Iterator<Item = f64>, f64) -> f64),
-    /// True for the largest values.
+    /// `topk` if true, `bottomk` if false.
     Top(bool),
     CountValues,
 }

@@ -1,4 +1,4 @@
-//! Binary operators and vector matching.
+//! `PromQL` binary operators and vector matching: `on`, `ignoring`, `group_left` and `group_right`.
 
 use promql_parser::parser::{BinaryExpr, LabelModifier, VectorMatchCardinality};
 

@@ -1,4 +1,4 @@
-//! The functions, by name.
+//! The supported `PromQL` functions, such as `rate` and `histogram_quantile`, and their evaluation.
 
 use chrono::{DateTime, Datelike, Timelike, Utc};
 
@@ -17,7 +17,7 @@ pub(in crate::promql) enum Function {
     MapWith(fn(f64, f64) -> f64),
     /// Reduces each series of a range vector to at most one value.
     Reduce(fn(&Span<'_>) -> Option<f64>),
-    /// Reads a field of each value as a time, or of the time of evaluation.
+    /// Extracts a date field from each value as a Unix time, or from the evaluation time.
     Date(fn(DateTime<Utc>) -> u32),
     /// True for descending order.
     Sort(bool),
@@ -25,7 +25,7 @@ pub(in crate::promql) enum Function {
     Clamp,
     HistogramQuantile,
     Last,
-    /// Lowered to a node of its own.
+    /// `label_replace` and `label_join`, which are lowered to `Node::Relabel`.
     Relabel,
     Scalar,
     Time,

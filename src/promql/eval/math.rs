@@ -1,4 +1,5 @@
-//! Arithmetic on samples. The order of operations gives the same bits as Prometheus.
+//! Numeric kernels of `PromQL` functions: sums, means, quantiles, rate extrapolation and
+//! regression. The order of operations gives bit-identical results to Prometheus.
 
 use std::cmp::Ordering;
 

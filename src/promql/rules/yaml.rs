@@ -1,4 +1,5 @@
-//! YAML documents as trees with line numbers. Scalars stay text, and aliases share their node.
+//! Parses the YAML of Prometheus rule files into trees with line numbers. Scalars stay text, and
+//! aliases share their node.
 
 use std::rc::Rc;
 
@@ -8,9 +9,9 @@ use super::{Parsed, fail};
 use crate::compact::{SortedMap, SortedSet};
 use crate::text::yaml::reindented;
 
-/// Bytes of a file at most, before and after its aliases are expanded.
+/// The maximum size of a file, both before and after its aliases are expanded.
 const BYTES_MAX: usize = 32 << 20;
-/// What each node counts towards that limit, besides its text.
+/// The fixed size that each node counts towards that limit, besides its text.
 const NODE_BYTES: usize = 32;
 const DEPTH_MAX: usize = 64;
 

@@ -1,4 +1,4 @@
-//! Go's number formats, and Prometheus' `humanize` family.
+//! Number formatting for Prometheus alert templates: Go's `printf` verbs and the `humanize` family.
 
 use super::{TEXT_BYTES_MAX, Value};
 use crate::promql::pattern;
@@ -100,7 +100,7 @@ pub(super) fn humanize_duration(seconds: f64) -> String {
     }
 }
 
-/// Returns nothing if the verbs do not fit the arguments.
+/// Go's `printf`. `None` if the verbs do not match the arguments.
 pub(super) fn printf(layout: &str, arguments: &[Value]) -> Option<String> {
     let (mut output, mut arguments) = (String::new(), arguments.iter());
     let parts = pattern!(r"[^%]+|%%|%([-+0 ]*)([0-9]{0,3})(\.[0-9]{0,3})?(.?)");

@@ -1,4 +1,4 @@
-//! The functions of templates, by name.
+//! The functions available in Prometheus alert templates, such as `humanize`, `printf` and `eq`.
 
 use std::cmp::Ordering;
 
@@ -8,7 +8,7 @@ use super::Value::{self, Bool, Float, Integer, Map, Text};
 use super::{TEXT_BYTES_MAX, format};
 use crate::promql::pattern;
 
-/// Returns nothing for arguments of the wrong number or type.
+/// Returns `None` for arguments of the wrong number or type.
 pub(super) type Function = fn(&[Value]) -> Option<Value>;
 
 pub(super) fn named(name: &str) -> Option<Function> {

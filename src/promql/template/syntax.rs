@@ -1,4 +1,4 @@
-//! Parses a template.
+//! Parses the Go template syntax used in the labels and annotations of Prometheus alerting rules.
 
 use promql_parser::util::unquote_string;
 
@@ -6,14 +6,14 @@ use super::functions::{self, Function};
 use super::{VARIABLES, Value, check_length};
 use crate::promql::pattern;
 
-/// Nested branches, parentheses and pipes at most.
+/// The maximum nesting of branches, parentheses and pipes.
 const DEPTH_MAX: usize = 32;
 
 pub(super) enum Item<'a> {
     Text(&'a str),
     Print(Term<'a>),
     Define(&'a str, Term<'a>),
-    /// `if`, or `with`, which moves the dot. The second arm is the `else`.
+    /// `if`, or `with`, which rebinds the dot. The second arm is the `else`.
     Branch {
         condition: Term<'a>,
         moves_dot: bool,
@@ -23,7 +23,7 @@ pub(super) enum Item<'a> {
 
 pub(super) enum Term<'a> {
     Literal(Value),
-    /// A variable, or nothing for the dot, and fields separated by dots.
+    /// A variable name, empty for the dot, and the field names separated by dots.
     Path(&'a str, &'a str),
     Call(&'a str, Function, Vec<Term<'a>>),
 }
@@ -42,7 +42,7 @@ pub(super) fn parse(text: &str) -> Result<Vec<Item<'_>>, String> {
 
 struct Parser<'a> {
     rest: &'a str,
-    /// Those in scope.
+    /// The variables in scope.
     variables: Vec<&'a str>,
 }
 

@@ -1,4 +1,5 @@
-//! Intervals, failures, limits, forks and faulty templates.
+//! Tests of Prometheus rule evaluation: group intervals, failed evaluations, limits, cloned
+//! evaluators and faulty templates.
 
 use super::{labels, parse, scrape, show};
 use crate::promql::rules::{self, Rule};

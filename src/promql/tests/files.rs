@@ -1,4 +1,4 @@
-//! The forms that rule files take, and their errors.
+//! Tests of parsing Prometheus rule files, plain or in Kubernetes resources, and of their errors.
 
 use std::fmt::Write;
 

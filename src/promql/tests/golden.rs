@@ -1,4 +1,5 @@
-//! Runs the files in `tests/golden/promql`, which `.ci/promql` runs through the real promtool.
+//! Checks the `PromQL` engine against the promtool test files in `tests/golden/promql`, which
+//! `.ci/promql` runs through the real promtool.
 //!
 //! No range starts at a sample, so that Prometheus 2 and 3 select the same samples.
 

@@ -1,4 +1,5 @@
-//! Rule files that would take unbounded time or memory, and mutations of valid ones.
+//! Tests that the time and memory limits stop runaway Prometheus rules, and that mutated rule files
+//! are either refused or evaluated.
 
 use std::fmt::Write;
 

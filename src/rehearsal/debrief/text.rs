@@ -1,11 +1,12 @@
-//! The wording and order of a debrief.
+//! Writes the sections of a rehearsal's debrief for the terminal or Markdown: verdict, comparison,
+//! response times, goals, records and timeline.
 
 use super::page::{Page, Role};
 use super::{Debrief, Moment};
 use crate::rehearsal::clock::Clock;
 use crate::rehearsal::{Review, score};
 
-/// Warnings that are told at most.
+/// The most warnings that are listed.
 const WARNINGS_TOLD: usize = 12;
 /// The most changes that are listed for each run of the comparison.
 const CHANGES_MAX: usize = 4;
@@ -18,7 +19,7 @@ impl Page {
         page
     }
 
-    /// What a terminal is left with: the summary, after the details unless they have been shown.
+    /// The text printed on exit: the details, unless they have been shown, and then the summary.
     pub(crate) fn parting(review: &Review, was_shown: bool) -> String {
         let mut page = Self::default();
         if !was_shown {
@@ -81,7 +82,7 @@ fn details(debrief: &Debrief, review: Option<&Review>, page: &mut Page) {
 }
 
 fn assessment(review: &Review, page: &mut Page) {
-    // The mistakes of a scored win are among its costs.
+    // A scored win already lists its mistakes among the deductions.
     if review.debrief.costs.is_empty() {
         review.mistakes.iter().for_each(|it| page.item(it));
     }
@@ -138,7 +139,7 @@ fn comparison(review: &Review, page: &mut Page) {
     }
 }
 
-/// A moment, and how long after the page it was.
+/// Formats a time, with its offset from the first page.
 fn since_page(debrief: &Debrief, clock: Clock, value: Option<f64>) -> String {
     match (value, debrief.times.page) {
         (Some(value), Some(page)) => {
@@ -179,7 +180,7 @@ fn times(debrief: &Debrief, clock: Clock, page: &mut Page) {
     }
 }
 
-/// What had to be reached, and what the playbook asked for.
+/// Lists the victory goals and the playbook's requirements.
 fn goals(debrief: &Debrief, review: Option<&Review>, clock: Clock, page: &mut Page) {
     page.heading("Goals");
     for (index, goal) in debrief.goals.iter().enumerate() {

@@ -1,4 +1,5 @@
-//! The ledger: every record in its class, and the causes of duplicates.
+//! Builds the ledger section of a report: record counts by delivery outcome, and the causes of
+//! duplicates.
 
 use crate::insight::ledger::{Account, Audit, DuplicateCause};
 use crate::insight::names;
@@ -6,7 +7,7 @@ use crate::report::model::{Fates, LedgerSummary};
 use crate::session::Session;
 use crate::sim::ids::ProducerIndex;
 
-/// What became of every record of a run.
+/// The outcomes of all records of a run, overall and by producer.
 pub(super) fn of(session: &Session) -> LedgerSummary {
     let (simulation, insight) = (session.simulation(), session.insight());
     let config = simulation.config();

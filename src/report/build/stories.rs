@@ -1,4 +1,5 @@
-//! What happened to single records of traced keys.
+//! Builds the record traces of a report: the step-by-step history of individual records of traced
+//! keys.
 
 use std::collections::BTreeMap;
 
@@ -10,10 +11,10 @@ use crate::session::Session;
 use crate::sim::config::Config;
 use crate::sim::ids::TopicIndex;
 
-/// Records of one key and topic that are told at most.
+/// The most records reported per key and topic.
 const STORIES_MAX: usize = 20;
 
-/// The stories of all traced keys in a topic.
+/// The record traces of all traced keys in a topic.
 pub(super) fn of(session: &Session, topic: TopicIndex) -> BTreeMap<String, Vec<RecordStory>> {
     let (simulation, insight) = (session.simulation(), session.insight());
     let config = simulation.config();
@@ -21,7 +22,7 @@ pub(super) fn of(session: &Session, topic: TopicIndex) -> BTreeMap<String, Vec<R
     for key in simulation.traced_keys() {
         let mut stories = record::stories(insight.diary(), simulation, key);
         stories.retain(|story| story.partition.name().topic == topic);
-        // Those in trouble come first; of each kind the latest are kept.
+        // Keep records with problems first, and within each class the latest.
         stories.stable_sort_by_key(|story| (!story.is_troubled, std::cmp::Reverse(story.number)));
         stories.truncate(STORIES_MAX);
         stories.stable_sort_by_key(|story| (!story.is_troubled, story.number));

@@ -1,4 +1,4 @@
-//! How evenly the records of topics are spread.
+//! Builds the topic section of a report: totals, partition skew and the hottest keys.
 
 use std::collections::BTreeMap;
 
@@ -10,10 +10,10 @@ use crate::session::Session;
 use crate::sim::ids::TopicIndex;
 use crate::sim::view::PartitionView;
 
-/// Hottest keys of a topic that are told at most.
+/// The most hot keys reported per topic.
 const HOTTEST_MAX: usize = 10;
 
-/// All topics by name.
+/// The summary of each topic, by name.
 pub(super) fn of(session: &Session) -> BTreeMap<String, TopicSummary> {
     let views = session.simulation().partition_views();
     let topics = views.chunk_by(|one, next| one.topic == next.topic);
@@ -25,7 +25,7 @@ pub(super) fn of(session: &Session) -> BTreeMap<String, TopicSummary> {
     named.collect()
 }
 
-/// Records of each topic, by its index.
+/// The number of records appended to each topic, by topic index.
 pub(super) fn totals(session: &Session) -> Vec<u64> {
     let simulation = session.simulation();
     let mut totals = vec![0; simulation.config().topics.len()];

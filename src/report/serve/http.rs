@@ -1,7 +1,7 @@
-//! Pages over HTTP: a thread a connection, a request a connection.
+//! The minimal HTTP server of the Prometheus exporter: one thread and one request per connection.
 //!
-//! Invariant: no client can keep another out. Where [`CONNECTIONS_MAX`] are open, the oldest makes
-//! room for the next.
+//! Invariant: no client can lock out another. When [`CONNECTIONS_MAX`] connections are open, the
+//! oldest is closed to admit the next.
 
 use std::collections::VecDeque;
 use std::io::{self, Read, Write};
@@ -11,20 +11,20 @@ use std::sync::{Arc, Weak};
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
-/// The main page.
+/// The main scrape path.
 pub(super) const PATH: &str = "/metrics";
-/// Connections that are open at most.
+/// The most open connections.
 const CONNECTIONS_MAX: usize = 32;
-/// Bytes of a request at most.
+/// The maximum size of a request.
 const REQUEST_BYTES_MAX: usize = 16 * 1024;
-/// Headers of a request at most.
+/// The most headers in a request.
 const HEADERS_MAX: usize = 100;
-/// How long a client may neither send nor take a byte.
+/// The read and write timeout of a connection.
 const SILENCE_MAX: Duration = Duration::from_secs(5);
-/// How long the listener rests after an error, and is waited for in the end.
+/// The backoff after an accept error, and the timeout for waking the listener at shutdown.
 const PAUSE: Duration = Duration::from_millis(200);
 
-/// Makes the page at a path. It also gets the host and port that the client asked for.
+/// Produces the page for a request's path and `Host` header.
 type Site = dyn Fn(&str, &str) -> Page + Send + Sync;
 
 pub(super) enum Page {
@@ -58,7 +58,7 @@ impl Server {
         })
     }
 
-    /// Where it listens, with the port that it got.
+    /// The bound address, with the actual port.
     pub(super) fn address(&self) -> SocketAddr {
         self.address
     }
@@ -74,7 +74,7 @@ impl Drop for Server {
                 SocketAddr::V6(_) => Ipv6Addr::LOCALHOST.into(),
             });
         }
-        // Only a connection wakes a thread that waits for one.
+        // Only a connection wakes the thread that is blocked in `accept`.
         if TcpStream::connect_timeout(&address, PAUSE).is_ok() {
             let _ended = self.thread.take().map(JoinHandle::join);
         }
@@ -139,7 +139,7 @@ fn converse(mut client: &TcpStream, page: &Site) -> io::Result<()> {
     }
 }
 
-/// What is said to these bytes; nothing while a request may yet come of them.
+/// The response to these bytes; `None` while the request is incomplete.
 fn answer(bytes: &[u8], local: &str, page: &Site) -> Option<String> {
     let mut headers = [httparse::EMPTY_HEADER; HEADERS_MAX];
     let mut request = httparse::Request::new(&mut headers);

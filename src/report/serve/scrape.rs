@@ -1,4 +1,5 @@
-//! The pages of a run: `/metrics`, one for each target, and the list of targets.
+//! Renders the Prometheus exporter's pages from a copy of a run's metrics: `/metrics`, one page for
+//! each scrape target, and the list of targets.
 
 use std::sync::Arc;
 
@@ -20,7 +21,7 @@ pub(super) const DISCOVERY_PATH: &str = "/targets";
 /// has as many again from brokers, controllers and `kafka_exporter`.
 const UNSAMPLED_MAX: usize = 4_096;
 
-/// A run at one moment.
+/// The metric values of a run at one time.
 #[derive(Debug)]
 pub(super) struct Scrape {
     scenario: String,
@@ -34,11 +35,11 @@ pub(super) struct Scrape {
     targets: Arc<Targets>,
 }
 
-/// The labels of a page's series beside their own.
+/// The labels common to all series of a page: the scenario's name, and any others.
 type Common<'a> = (Option<&'a str>, &'a [(String, String)]);
 
 impl Scrape {
-    /// Copies the numbers.
+    /// Copies the session's current metric values, without formatting them.
     pub(super) fn of(session: &Session, naming: Naming, previous: Option<&Self>) -> Self {
         let (insight, simulation) = (session.insight(), session.simulation());
         let config = simulation.shared_config();
@@ -72,7 +73,7 @@ impl Scrape {
         }
     }
 
-    /// In Prometheus' text format, without timestamps: the scraper's clock counts.
+    /// The page at `path`. Metrics have no timestamps, so the scraper's clock applies.
     pub(super) fn page(&self, path: &str, host: &str) -> Page {
         if path == DISCOVERY_PATH {
             return Page::Json(self.targets.discovery(host, &self.scenario));
@@ -113,7 +114,7 @@ impl Scrape {
         }
     }
 
-    /// All targets as one. Scopes with many subjects are cut off first.
+    /// Merges all targets under kdrill's own names. Scopes with many subjects are dropped first.
     fn push_own_names(&self, families: &mut Families) {
         let known: SortedSet<_> = self.values.iter().map(|it| it.0).collect();
         let scraped = self.targets.all.iter().flat_map(|it| &it.values);

@@ -1,4 +1,5 @@
-//! The values of every target at one moment, and the list for HTTP service discovery.
+//! The Prometheus scrape targets of a run (brokers, clients and exporters): their current metric
+//! values, and their list for HTTP service discovery.
 
 use std::sync::Arc;
 
@@ -19,7 +20,7 @@ const LARGE_INTERVAL: SimSpan = SimSpan::from_seconds(1);
 pub(crate) struct Targets {
     pub(super) config: Arc<Config>,
     at: SimTime,
-    /// Whether they have only what an operator could scrape.
+    /// Whether the targets are limited to what a real operator could scrape.
     pub(super) is_on_call: bool,
     pub(crate) all: Vec<Scraped>,
 }
@@ -77,7 +78,7 @@ impl Targets {
         }
     }
 
-    /// Whether reading them again would cost more than it is worth.
+    /// Whether this is a large reading that is still recent enough to serve again.
     pub(super) fn can_be_reused(&self, session: &Session) -> bool {
         self.all.iter().map(|it| it.values.len()).sum::<usize>() > LARGE
             && Arc::ptr_eq(&self.config, session.simulation().shared_config())
