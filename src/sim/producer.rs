@@ -1,11 +1,10 @@
-//! One producer: an application process and the client inside it, which is the Java client or
-//! librdkafka's.
+//! A simulated Kafka producer process: an application and its client, Java or librdkafka.
 //!
-//! Four kinds of methods: getters (`&self`: views and metrics), `on_*` for what the world did,
-//! commands from outside (`pause`, `crash`, …), and [`Producer::run`], its own life up to a limit.
+//! Methods are getters (views and metrics), `on_*` event handlers, commands (`pause`, `crash`, …),
+//! and [`Producer::run`], which advances the producer up to a time limit.
 //!
-//! A producer may live ahead of the others: what it does alone, appending and draining, concerns
-//! nobody before a request reaches a broker. How far it may go is the engine's business.
+//! A producer may run ahead of the global clock, because appending and draining affect nothing else
+//! until a request reaches a broker. The engine sets the limit.
 
 mod api;
 mod application;
@@ -48,21 +47,20 @@ use crate::sim::view::ProcessState;
 use crate::sim::workload::LoadKeys;
 use crate::sim::workload::replay::{INBOX_RECORDS_MAX, ReplayPosition, Replayed};
 
-/// Actions of one producer at one moment: more means that its application is caught in a loop that
-/// takes no time.
+/// Limit on one producer's actions at one instant. More means a loop that takes no simulated time.
 const ACTIONS_AT_ONE_MOMENT_MAX: u32 = 100_000;
 
 /// One producer. The fields that every record needs come first.
 #[derive(Clone, Debug)]
 #[repr(C, align(64))]
 pub struct Producer {
-    /// When it next does something by itself. It may do so later, as [`Producer::run`] says.
+    /// When its next own action is due. It may be executed later: see [`Producer::run`].
     acts_at: SimTime,
     run_at: SimTime,
     lookahead: SimSpan,
     /// During a deploy: when the old process is killed, unless it has closed its client.
     kill_at: SimTime,
-    /// The one `Event::Run` that counts, and when it is due.
+    /// The number of the current `Event::Run`, which is due at `run_at`. Earlier ones are stale.
     turn: u32,
     rank: Rank,
     me: ProducerIndex,
@@ -70,21 +68,21 @@ pub struct Producer {
     has_source: bool,
     next_client: NextClient,
     client: Option<Library>,
-    /// Messages in its sockets, while it is paused or its client is busy.
+    /// Messages left unread in its sockets while it is paused or its client is busy.
     stalled: VecDeque<Message>,
     looks: Looks,
     application: Option<Application>,
-    /// The application of a process that has crashed or exited. Its loads still call for records.
+    /// The application of a crashed or exited process. Its loads still accrue unsent records.
     ended: Option<Box<Application>>,
     settings: ClientConfig,
     given: Vec<(String, String)>,
     keys: Vec<LoadKeys>,
     start: SimTime,
     incarnation: u16,
-    /// By load, where it is not the default.
+    /// Overrides by load index.
     work: SortedMap<usize, LoadWork>,
     clients_created: u64,
-    /// By load: how far it has read the topic that it copies.
+    /// By load index: the read position in the topic that the load replays.
     replays: Vec<ReplayPosition>,
     earlier: Earlier,
     /// The rate that a command gave its process, in millionths of records per second.
@@ -96,20 +94,20 @@ pub struct Producer {
 enum NextClient {
     None,
     AfterClose,
-    /// Its constructor threw an exception.
+    /// None, because the client's constructor threw an exception.
     Unconstructible,
     /// None, because the application exited at a failed send.
     NoneAfterFailedSend,
 }
 
-/// Whether a producer waits for an answer.
+/// Whether a producer awaits a response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Asked {
     Nothing,
     Something,
 }
 
-/// What earlier clients and processes of this producer did.
+/// Totals of this producer's earlier clients and processes.
 #[derive(Clone, Copy, Debug, Default)]
 struct Earlier {
     client: Counts,
@@ -151,7 +149,7 @@ impl Producer {
         }
     }
 
-    /// Real clients take its place: it runs, but has no application or client.
+    /// Hands this producer over to real clients: it runs with no simulated application or client.
     pub(crate) fn give_way(&mut self, settings: ClientConfig) {
         (self.state, self.settings) = (ProcessState::Running, settings);
     }
@@ -162,7 +160,7 @@ impl Producer {
         self.earlier.client.acked += acked;
     }
 
-    /// When it next does something by itself.
+    /// When the next action is due, if no message or command arrives.
     #[inline]
     fn next_at(&self) -> SimTime {
         match (self.state, &self.client, &self.application) {
@@ -180,7 +178,7 @@ impl Producer {
         }
     }
 
-    /// Sees to it that the producer is run when it next has something to do.
+    /// Schedules an `Event::Run` for the producer's next action.
     pub fn schedule(&mut self, ctx: &mut Context<'_>) {
         self.acts_at = self.next_at().max(ctx.now);
         self.wake_at(ctx, self.acts_at);
@@ -188,7 +186,7 @@ impl Producer {
 
     fn wake_at(&mut self, ctx: &mut Context<'_>, at: SimTime) {
         if at == SimTime::NEVER {
-            // Nothing to do until the world acts: an earlier turn must not count either.
+            // Idle until an outside event: invalidate the scheduled turn.
             if self.run_at != SimTime::NEVER {
                 self.turn += 1;
                 self.run_at = SimTime::NEVER;
@@ -205,7 +203,7 @@ impl Producer {
         }
     }
 
-    /// Its turn has come, unless something sooner overtook it.
+    /// Handles an `Event::Run`, unless it has been superseded.
     pub fn on_turn(&mut self, ctx: &mut Context<'_>, turn: u32, limit: SimTime) {
         if turn == self.turn {
             self.run_at = SimTime::NEVER;
@@ -216,11 +214,11 @@ impl Producer {
         }
     }
 
-    /// Lives alone from now on: does everything before `limit` (not included) that nobody else can
-    /// notice or disturb, and schedules its next turn.
+    /// Runs ahead: executes the actions before `limit` (exclusive) that no other component can
+    /// observe or affect, and schedules the next turn.
     ///
-    /// That turn may come late: nobody hears of what it does before it has travelled. Mostly a
-    /// message comes first, and takes the producer there ([`Producer::catch_up`]).
+    /// That turn may be late by less than the network latency. Usually a message arrives first and
+    /// advances the producer ([`Producer::catch_up`]).
     pub fn run(&mut self, ctx: &mut Context<'_>, limit: SimTime) {
         self.live(ctx, limit);
         // Before anything that it sends could have arrived.
@@ -230,7 +228,7 @@ impl Producer {
         self.wake_at(ctx, at);
     }
 
-    /// Does everything that is due before the present moment.
+    /// Executes everything that is due before `ctx.now`.
     pub fn catch_up(&mut self, ctx: &mut Context<'_>) {
         if self.acts_at < ctx.now {
             self.live(ctx, ctx.now);
@@ -257,7 +255,7 @@ impl Producer {
                 self.state = ProcessState::Paused;
             }
             self.act(ctx, horizon);
-            // Nobody answers a later question before the oldest one could be answered.
+            // The oldest request sets the horizon, so later requests do not move it.
             if asked == Asked::Nothing {
                 (alone, asked) = self.horizon(ctx.network, global);
             }
@@ -265,9 +263,9 @@ impl Producer {
         ctx.now = global;
     }
 
-    /// Nothing that is not known at `global` can reach this producer before this moment. What is on
-    /// its way arrives when it arrives; an answer takes two trips from its request, and one from
-    /// now at least; and nobody speaks to a client that waits for nothing.
+    /// The earliest time at which a message not yet sent at `global` could arrive, or one in flight
+    /// does. A response takes a round trip from its request and at least one trip from `global`. A
+    /// client that awaits nothing receives nothing.
     fn horizon(&mut self, network: &Network, global: SimTime) -> (SimTime, Asked) {
         let Some(client) = &mut self.client else {
             return (SimTime::NEVER, Asked::Nothing);
@@ -286,7 +284,7 @@ impl Producer {
             Some(_) => Asked::Something,
             None => Asked::Nothing,
         };
-        // At that moment itself, what the world does comes first.
+        // At the horizon itself, outside events come first.
         let alone = answer
             .max(next_trip)
             .min(unasked)
@@ -324,7 +322,7 @@ impl Producer {
         self.after(ctx);
     }
 
-    /// Hands the client's news to the application's threads, and grants its wishes.
+    /// Passes the client's notifications to the application, and acts on its `Wish`.
     fn after(&mut self, ctx: &mut Context<'_>) {
         let (Some(client), Some(application)) = (&mut self.client, &mut self.application) else {
             return;
@@ -363,7 +361,7 @@ impl Producer {
         self.rehash_keys();
     }
 
-    /// A message reaches this producer, which then lives on alone up to `limit` (not included).
+    /// Delivers a message, then runs ahead up to `limit` (exclusive).
     pub fn on_message(&mut self, ctx: &mut Context<'_>, message: Message, limit: SimTime) {
         if ctx.prefetches {
             self.prefetch_route(ctx.network);
@@ -374,7 +372,7 @@ impl Producer {
         self.run(ctx, limit);
     }
 
-    /// Something happens to the process.
+    /// Pauses, resumes, crashes or restarts the process.
     pub fn on_fault(
         &mut self,
         ctx: &mut Context<'_>,
@@ -414,8 +412,8 @@ impl Producer {
         self.after(ctx);
     }
 
-    /// How many records a load that copies a topic takes now, and how far it has read; nothing
-    /// while its process does not run.
+    /// The free inbox capacity, in records, and the read position of a load that replays a topic.
+    /// `None` unless the process is running.
     pub fn replay_position(&mut self, load: usize) -> Option<(usize, &mut ReplayPosition)> {
         let application = self.application.as_ref();
         let application = application.filter(|_| self.state == ProcessState::Running)?;
@@ -423,7 +421,7 @@ impl Producer {
         Some((room, self.replays.get_mut(load)?))
     }
 
-    /// What a load read reaches its application.
+    /// Delivers the records that a replaying load has fetched to the application.
     pub fn on_replayed(&mut self, ctx: &mut Context<'_>, load: usize, records: Vec<Replayed>) {
         if let Some(application) = &mut self.application
             && !records.is_empty()
@@ -433,7 +431,7 @@ impl Producer {
         }
     }
 
-    /// Another rate for all loads.
+    /// Sets the combined rate of all loads.
     pub fn set_rate(
         &mut self,
         ctx: &mut Context<'_>,
@@ -449,7 +447,7 @@ impl Producer {
         Ok(())
     }
 
-    /// One client configuration changes: the application closes its client and makes another.
+    /// Changes one client property: the application closes its client and creates another.
     pub fn set_client(
         &mut self,
         ctx: &mut Context<'_>,
@@ -498,14 +496,14 @@ impl Producer {
         );
     }
 
-    /// The loads of the process that has ended call for no more records.
+    /// Stops the ended process's loads from accruing unsent records.
     fn end_demand(&mut self, now: SimTime) {
         if let Some(application) = self.ended.take() {
             self.earlier.unsent += application.unsent(now).total();
         }
     }
 
-    /// What the client holds is lost; its sockets close.
+    /// Drops the client's pending records and closes its sockets. Returns the number lost.
     fn abandon(&mut self, ctx: &mut Context<'_>) -> u64 {
         let Some(client) = &mut self.client else {
             return 0;
@@ -516,14 +514,14 @@ impl Producer {
     }
 }
 
-/// What is due first: an action of the application, or of the client's own threads.
+/// Runs whichever is due first: the application or the client's background threads.
 fn step<C: Dialect>(
     application: &mut Application,
     ctx: &mut Context<'_>,
     client: &mut C,
     horizon: SimTime,
 ) {
-    // At one moment the application comes first: a thread that sleeps takes time to wake up.
+    // The application wins a tie, because a sleeping client thread takes time to wake.
     if application.next_at() <= ctx.now {
         let limit = horizon.min(client.wakes_at());
         application.run(ctx, client, limit);

@@ -1,4 +1,5 @@
-//! Arguments and results of the calls that an application makes on either client.
+//! Arguments and results of application calls such as `send()` and `commitTransaction()`, shared by
+//! the Java and librdkafka producer models.
 
 use std::sync::Arc;
 
@@ -18,29 +19,29 @@ pub enum Route {
     Partition(u32),
     /// `toPositive(murmur2(key))`, modulo the number of partitions.
     Hash(u32),
-    /// No key decides: the client chooses, or its class, and may stick with the choice for a while.
+    /// The client's partitioner chooses without a key, and may stick to its choice for a while.
     Sticky,
-    /// The client draws one for this record alone (librdkafka only).
+    /// A random partition for each record (librdkafka only).
     Drawn,
-    /// A partitioner of the application wants it there.
+    /// The application's custom partitioner chose this destination.
     Custom(Destination),
 }
 
-/// What a full queue means to a call of `rd_kafka_produce()`.
+/// The behaviour of `rd_kafka_produce()` when the queue is full.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OnFull {
     /// It fails with `_QUEUE_FULL`.
     Refuse,
-    /// It waits for room (`RD_KAFKA_MSG_F_BLOCK`).
+    /// It blocks until there is space (`RD_KAFKA_MSG_F_BLOCK`).
     Wait,
 }
 
 /// One `send()` call, from its start to its return.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SendCall {
-    /// Which application thread calls.
+    /// The index of the calling application thread.
     pub thread: u32,
-    /// Where to.
+    /// The destination topic.
     pub topic: TopicIndex,
     /// How the partition is found.
     pub route: Route,
@@ -50,47 +51,47 @@ pub struct SendCall {
     pub value: u32,
     /// When the call began.
     pub started: SimTime,
-    /// When it was through with metadata; the rest of `max.block.ms` is for memory.
+    /// When the metadata wait ended; the rest of `max.block.ms` is for buffer memory.
     pub has_metadata: Option<SimTime>,
-    /// Memory that the thread was given while it waited.
+    /// Bytes of buffer memory granted to the thread while it waited.
     pub memory: Option<u64>,
-    /// What a partitioner of a class said.
+    /// The partition that the `partitioner.class` returned.
     pub chosen: Option<u32>,
-    /// How often it was asked.
+    /// How many times that partitioner has been called for this record.
     pub asked: u8,
-    /// What a full queue means to the call (librdkafka only).
+    /// The behaviour when the queue is full (librdkafka only).
     pub on_full: OnFull,
 }
 
-/// How a call goes on.
+/// The result of one attempt to complete a `send()` call.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Sent {
-    /// The record is taken: into this batch of a Java client, into this queue of librdkafka's.
+    /// The record was appended to this batch (Java) or queue (librdkafka).
     Appended(u32),
-    /// The thread waits for metadata of the topic, up to this moment.
+    /// The thread waits for topic metadata until this deadline.
     WaitsForMetadata(SimTime),
-    /// The thread waits for so many bytes, up to this moment.
+    /// The thread waits for this many bytes of buffer memory until this deadline.
     WaitsForMemory(u32, SimTime),
-    /// The queue is full, and the call waits for room in it.
+    /// The queue is full, and the call blocks until there is space.
     WaitsForRoom,
     /// The future is already failed, or the call threw.
     Failed(Arc<Exception>),
-    /// The call threw, and the record is in a batch all the same: outside of a transaction.
+    /// The call threw after appending the record to this batch, outside a transaction.
     TakenAndThrown(u32, Arc<Exception>),
 }
 
 /// Whether `close()` was called.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Closing {
-    /// No.
+    /// The client is open.
     No,
-    /// Yes: everything is sent at once, and the client ends when nothing is left.
+    /// Closing: all batches are sent at once, and the client ends when none is pending.
     Gracefully,
-    /// Nothing is left.
+    /// Closed, with nothing pending.
     Done,
 }
 
-/// Counts that the client itself does not have.
+/// Per-client totals that the simulator keeps beside the client's own metrics.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Counts {
     /// Records appended.
@@ -99,17 +100,17 @@ pub struct Counts {
     pub acked: u64,
     /// Records failed by their batch.
     pub failed: u64,
-    /// Bytes of Produce requests to brokers that stand in another rack.
+    /// Bytes of Produce requests to brokers in another rack.
     pub cross_rack_bytes: u64,
 }
 
-/// How a transactional call goes on.
+/// The immediate result of a transactional call.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Transacted {
     /// It returned.
     Returned,
     /// It threw.
     Threw(Arc<Exception>),
-    /// It waits, up to this moment.
+    /// It blocks on this operation until this deadline.
     Waits(AwaitedOperation, SimTime),
 }

@@ -1,8 +1,7 @@
-//! The application around a client: threads that send, wait, are refused, and try again.
+//! The application that drives a producer client: threads that call `send()`, block and retry.
 //!
-//! Generated loads append in a tight loop as long as nothing but the open batch is concerned;
-//! everything else goes through one call at a time. `call` has what a call's outcome means to its
-//! thread.
+//! Generated loads append in a fast loop while only the open batch is affected. Everything else is
+//! simulated one call at a time, in `call`.
 
 mod call;
 mod demand;
@@ -38,7 +37,7 @@ use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::workload::replay::Replayed;
 use crate::sim::workload::{HashedKey, KeySource, LoadKeys, Pace, Step, value_bytes};
 
-/// How often a throttle looks at its metric.
+/// How often a load's throttle checks its metric.
 const THROTTLE_PERIOD: SimSpan = SimSpan::from_seconds(1);
 
 /// All threads of one application, and what they share.
@@ -48,30 +47,30 @@ pub struct Application {
     pub(super) rank: Rank,
     pub(super) loads: Vec<Load>,
     pub(super) threads: Vec<Thread>,
-    /// When throttles look next; never without one.
+    /// When throttles are next checked; `NEVER` if there are none.
     throttle_at: SimTime,
-    /// When a failed send ends the process. A tight loop can meet that failure ahead of time.
+    /// When a failed send ends the process. The fast loop can reach that failure ahead of time.
     exit_at: SimTime,
     /// The thread that does nothing but poll, if there is one.
     pub(super) poller: Poller,
     pub(super) counts: AppCounts,
-    /// What the application wants done with its process or client.
+    /// The pending request to exit or to replace the client.
     pub(super) wish: Wish,
     /// When a thread last waited for memory.
     pub(super) memory_wait_ended: SimTime,
-    /// The transactions of its loads, where they are in any.
+    /// The transaction loop, if any load is transactional.
     pub(super) transactions: Option<TransactionLoop>,
     pub(super) source: Option<Box<source::Source>>,
 }
 
-/// A thread that calls `rd_kafka_poll()` every so often.
+/// A thread that calls `rd_kafka_poll()` at a fixed interval.
 #[derive(Clone, Copy, Debug)]
 pub struct Poller {
-    /// Since when.
+    /// The time of the first poll.
     start: SimTime,
-    /// How often; zero is never.
+    /// Zero means never.
     interval: SimSpan,
-    /// When it finds reports next; never while there are none.
+    /// The next poll that will find delivery reports; `NEVER` while there are none.
     at: SimTime,
 }
 
@@ -93,7 +92,7 @@ impl Poller {
         }
     }
 
-    /// There are reports: the next call finds them.
+    /// Schedules the next poll, because delivery reports are queued.
     pub(super) fn expect_reports(&mut self, now: SimTime) {
         let interval = self.interval.as_nanos();
         if interval == 0 || self.at != SimTime::NEVER {
@@ -113,16 +112,16 @@ pub struct AppCounts {
     pub memory_wait: SimSpan,
 }
 
-/// What an application wants done with its process or client.
+/// An application's request to end its process or replace its client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Wish {
-    /// Nothing.
+    /// No request.
     None,
     /// The process ends.
     Exit,
     /// The process ends because a send failed.
     ExitOnFailure,
-    /// Another client instead of this one.
+    /// The client is replaced by a new one.
     NewClient,
 }
 
@@ -130,11 +129,11 @@ pub enum Wish {
 #[derive(Clone, Debug)]
 #[repr(C, align(64))]
 pub struct Load {
-    /// Records begun.
+    /// Records generated so far, whether or not `send()` has accepted them.
     pub(in crate::sim::producer) begun: u64,
     /// How long `send()` takes to compress one record.
     compression_time: SimSpan,
-    /// How much is remembered of its records.
+    /// The history detail of its topic.
     pub(in crate::sim::producer) detail: HistoryDetail,
     pub(in crate::sim::producer) keys: LoadKeys,
     pub(in crate::sim::producer) config: LoadConfig,
@@ -142,13 +141,13 @@ pub struct Load {
     demand: demand::Demand,
     churn: Option<work::Churn>,
     on_failed: Option<FailedSend>,
-    /// The present interval, while it is known.
+    /// The cached interval between records.
     step: Option<Step>,
-    /// Records that were read from the topic that this load copies, and the one in hand.
+    /// Records fetched from the replayed topic and not yet sent; `replayed` is the one being sent.
     inbox: VecDeque<Replayed>,
     replayed: Option<Replayed>,
     pub(super) threads_done: u32,
-    /// Key and value of an average record, once that was needed.
+    /// The mean size of key plus value, computed on first use.
     record_bytes: Option<u64>,
 }
 
@@ -226,7 +225,7 @@ impl Application {
         self.spread(start);
     }
 
-    /// Threads of one load take turns from the start, instead of all calling at once.
+    /// Staggers the first calls of a load's threads, so that they do not all send at once.
     fn spread(&mut self, start: SimTime) {
         for thread in &mut self.threads {
             let Some(load) = thread.load else { continue };
@@ -241,21 +240,21 @@ impl Application {
         }
     }
 
-    /// The process goes on after a pause: what was due meanwhile is done now.
+    /// Resumes after a pause: overdue thread actions become due now.
     pub fn oversleep(&mut self, now: SimTime) {
         for thread in &mut self.threads {
             thread.next_at = thread.next_at.max(now);
         }
     }
 
-    /// When something happens here by itself.
+    /// When the next thread action, throttle check, poll or exit is due.
     pub fn next_at(&self) -> SimTime {
         let others = self.throttle_at.min(self.poller.at).min(self.exit_at);
         let threads = self.threads.iter();
         threads.fold(others, |first, thread| first.min(thread.next_at))
     }
 
-    /// Does what is due at `ctx.now`, and as much more as nobody else can notice before `limit`.
+    /// Executes the action due at `ctx.now`. The fast loop may continue up to `limit`.
     pub fn run<C: Dialect>(&mut self, ctx: &mut Context<'_>, client: &mut C, limit: SimTime) {
         if self.exit_at <= ctx.now {
             self.wish = Wish::ExitOnFailure;
@@ -300,7 +299,7 @@ impl Application {
         }
     }
 
-    /// Looks at throttled metrics: the rate follows at once, not compounding.
+    /// Checks each throttle's metric. The factor applies at once, and does not compound.
     fn look_at_throttles<C: Dialect>(&mut self, ctx: &mut Context<'_>, client: &C) {
         self.throttle_at = ctx.now + THROTTLE_PERIOD;
         for (place, load) in self.loads.iter_mut().enumerate() {
@@ -332,7 +331,7 @@ impl Application {
         }
     }
 
-    /// All loads together send this much from now on, in equal shares.
+    /// Sets the combined rate, split equally among the loads.
     pub fn set_rate(&mut self, micro_records_per_second: u64, now: SimTime) {
         let share = micro_records_per_second / (self.loads.len() as u64).max(1);
         for load in &mut self.loads {
@@ -351,7 +350,7 @@ impl Application {
         }
     }
 
-    /// Records per second that all loads try at `now`.
+    /// The combined target rate at `now`, in records per second.
     pub fn rate_asked(&self, now: SimTime) -> f64 {
         self.loads
             .iter()
@@ -401,7 +400,7 @@ impl Load {
         }
     }
 
-    /// How a record with this key, by its place in the table, finds its partition.
+    /// How a record is partitioned. `key` is an index into the key table.
     pub(in crate::sim::producer) fn route<C: Dialect>(
         &self,
         client: &C,
@@ -423,7 +422,7 @@ impl Load {
     fn draw<C: Dialect>(&self, thread: &mut Thread, client: &C) -> InHand {
         let is_keyed = !self.keys.table.is_empty();
         let key = is_keyed.then(|| thread.keys.draw());
-        // Its own beginning is counted already.
+        // `begun` already includes this record.
         let nth = self.begun.saturating_sub(1);
         let value = value_bytes(&self.config.values, nth, &mut thread.value_draws);
         self.in_hand(client, key, value)

@@ -1,4 +1,4 @@
-//! Creates a producer's clients, and reports on their threads and logins.
+//! Creates and replaces a producer's client, and reports its thread time and authentications.
 
 use std::sync::Arc;
 
@@ -145,7 +145,7 @@ impl Producer {
         self.next_client = NextClient::None;
     }
 
-    /// What the client holds is gone; another one takes its place.
+    /// Abandons the client's pending records and starts a new client.
     pub(super) fn replace_client(&mut self, ctx: &mut Context<'_>) {
         self.abandon(ctx);
         self.start_client(ctx);

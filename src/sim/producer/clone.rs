@@ -1,7 +1,7 @@
-//! A second instance of an application: a scale-out.
+//! Scale-out: starts a second instance of a producer application.
 //!
-//! Simplifications: its process starts at once; it has the whole load of the original, not a share;
-//! its script begins with the first call, and makes those whose time has passed without a pause.
+//! Simplifications: its process starts at once, with the whole load of the original rather than a
+//! share. Its script starts from the first call, and makes overdue calls without pausing.
 
 use super::Producer;
 use crate::sim::config::Config;
@@ -10,7 +10,7 @@ use crate::sim::runtime::context::Context;
 use crate::sim::runtime::network::Network;
 
 impl Producer {
-    /// Another producer, not started, whose client is configured as this one's is by now.
+    /// A copy of this producer, not started, with its current client configuration.
     pub fn twin(&self, config: &Config, network: &Network, me: ProducerIndex) -> Self {
         Self {
             settings: self.settings.clone(),

@@ -1,4 +1,5 @@
-//! What compression makes of a client's batches: their size while they fill, and once closed.
+//! Compression model of both producer clients: estimates a batch's size while it fills, and
+//! computes its compressed size when it closes.
 
 use std::sync::Arc;
 
@@ -11,7 +12,7 @@ use crate::sim::config::{Call, Config};
 use crate::sim::ids::{ProducerIndex, TopicIndex};
 use crate::sim::workload::payload;
 
-/// How batches of each topic are compressed; nothing at all without a codec.
+/// Compression state by topic. Empty without a codec.
 #[derive(Clone, Debug, Default)]
 pub struct Compressor {
     /// By topic, for those that the producer sends to.
@@ -58,8 +59,8 @@ impl Compressor {
         Self { topics }
     }
 
-    /// Goes on with the ratios of an earlier client of the same process, which shares them
-    /// (`CompressionRatioEstimator` is static).
+    /// Inherits the ratios of an earlier client in the same process, because
+    /// `CompressionRatioEstimator` is static.
     pub fn follow(&mut self, earlier: &Self) {
         for (index, topic) in self.topics.iter_mut() {
             if let Some(earlier) = earlier.topics.get(index)
@@ -70,14 +71,14 @@ impl Compressor {
         }
     }
 
-    /// How a batch that is opened now estimates its bytes.
+    /// The size estimate for a batch opened now.
     pub fn estimate(&self, topic: TopicIndex) -> Estimate {
         self.topic(topic)
             .map_or(Estimate::EXACT, |topic| topic.ratio.estimate())
     }
 
-    /// A batch with so many bytes before compression, header included, is closed: gives its bytes,
-    /// and learns how well it compressed.
+    /// Returns the compressed size of a batch of `plain` bytes, both with the header, and updates
+    /// the topic's ratio estimate.
     pub fn close(&mut self, topic: TopicIndex, plain: u32) -> u32 {
         let Some(topic) = self.topics.get_mut(topic.index()) else {
             return plain;
@@ -88,16 +89,15 @@ impl Compressor {
         BATCH_OVERHEAD.saturating_add(compressed)
     }
 
-    /// A batch was too large for its broker: batches of this topic are taken not to shrink at all,
-    /// until they are seen to (`CompressionRatioEstimator.resetEstimation`).
+    /// Resets the topic's estimate to no compression, after a broker rejected a batch as too large
+    /// (`CompressionRatioEstimator.resetEstimation`).
     pub fn forget(&mut self, topic: TopicIndex) {
         if let Some(topic) = self.topics.get_mut(topic.index()) {
             topic.ratio = RatioEstimate::INITIAL;
         }
     }
 
-    /// What a batch with so many bytes before compression comes to, header included, without
-    /// learning from it.
+    /// Like [`Self::close`], without updating the estimate.
     pub fn compressed(&self, topic: TopicIndex, plain: u32) -> u32 {
         self.topic(topic).map_or(plain, |topic| {
             let records = plain.saturating_sub(BATCH_OVERHEAD);

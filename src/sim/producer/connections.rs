@@ -1,9 +1,9 @@
-//! A client's connections: one for each bootstrap address and one for each broker.
+//! The TCP connections of a producer client: one per bootstrap address and one per broker.
 //!
-//! Source: `NetworkClient`, `ClusterConnectionStates`, `InFlightRequests`. Connecting is a TCP
-//! round trip, then those of TLS, ApiVersions and SASL. After that requests follow each other,
-//! up to `max.in.flight.requests.per.connection` without response, each only when the previous
-//! one is fully written.
+//! Source: `NetworkClient`, `ClusterConnectionStates`, `InFlightRequests`. Connecting takes a TCP
+//! round trip, then those of TLS, `ApiVersions` and SASL. Up to
+//! `max.in.flight.requests.per.connection` requests are then in flight, each sent only when the
+//! previous one is fully written.
 
 use std::collections::VecDeque;
 
@@ -32,77 +32,77 @@ pub struct Connections {
     list: Vec<Connection>,
     /// Slots that may have changed since `busy` and `idlest` were brought up to date.
     touched: SmallVec<[Slot; 8]>,
-    /// Those that wait for anything, with the time of their oldest request or connection attempt.
+    /// Slots that are waiting, with the time of their oldest request or connection attempt.
     busy: SmallVec<[(Slot, SimTime); 4]>,
-    /// The idle connection that was used least recently, and when.
+    /// The least recently used idle connection, with its `used_ms`.
     idlest: Option<(u64, Slot)>,
     brokers: usize,
 }
 
-/// A connection's place: bootstrap addresses first, then brokers.
+/// A connection's index: bootstrap addresses first, then brokers.
 pub type Slot = u16;
 
-/// One connection: a cache line of what every request asks, and one of the rest.
+/// One connection. The fields that every request reads share the first cache line.
 #[derive(Clone, Debug)]
 #[repr(C, align(64))]
 pub struct Connection {
     /// Bytes written so far.
     pub written: u64,
-    /// Requests without response, oldest first.
+    /// In-flight requests, oldest first.
     pub in_flight: VecDeque<InFlight>,
     /// When the last request is fully written.
     pub writable_at: SimTime,
-    /// How many of them the broker is known to have read.
+    /// Bytes that the broker is known to have read.
     pub read: u64,
     /// Bytes that the socket buffers at both ends hold together.
     pub capacity: u32,
     /// When it was last used.
     pub used_ms: u64,
-    /// Java: until when nothing is sent, because a broker said so (KIP-219); on the client's clock.
+    /// Java: the end of a broker's quota throttle (KIP-219), on the client's clock.
     pub throttled_until_ms: u64,
-    /// How often it was made: what belongs to an earlier one is recognised.
+    /// Counts connection attempts, so that messages for an earlier one can be dropped.
     pub generation: u32,
-    /// How far it is.
+    /// The connection state.
     pub state: ConnectionState,
     /// Disconnects since it was last ready.
     pub failed_attempts: u32,
     /// Attempts since it was last ready that ended in the setup timeout.
     pub setup_failures: u32,
-    /// When it may be made again (milliseconds of the client's clock).
+    /// The end of the reconnect backoff, on the client's clock.
     pub retry_at_ms: u64,
-    /// When the attempt to make it is given up.
+    /// When the connection attempt times out.
     pub setup_deadline_ms: u64,
     /// The address of the latest attempt, and how many SYNs were sent to it.
     pub(crate) syn: (Address, u8),
     /// When it was last attempted.
     pub attempted: SimTime,
-    /// When the sender last could, and last did, send to it while it had something to send
-    /// (`NodeLatencyStats`).
+    /// `NodeLatencyStats`: when the sender last had data ready for this node, and when it last
+    /// could drain to it.
     pub latency_stats: (u64, u64),
     pub handshake: Handshake,
 }
 
-/// One request without response.
+/// A request that awaits its response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct InFlight {
-    /// Which.
+    /// The request's id in the request pool.
     pub request: RequestId,
-    /// Which API.
+    /// The request's API key.
     pub api: ApiKey,
-    /// Bytes written to the connection up to its end.
+    /// The offset in the connection's byte stream at which the request ends.
     pub stream_end: u64,
     /// When it was sent.
     pub sent: SimTime,
-    /// Java: how long the connection was throttled meanwhile, which does not count as waiting.
+    /// Java: throttle time since it was sent, which does not count towards its timeout.
     pub throttled_ms: u64,
-    /// librdkafka: when its own time is over.
+    /// librdkafka: when the request times out.
     pub deadline: SimTime,
 }
 
-/// Whether, and from when on, a node may be sent to.
+/// Whether and when a request can be sent to a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Usable {
-    /// Now.
+    /// A request can be sent now.
     Now,
     /// Not connected, and a connect may start now.
     Connectable,
@@ -110,12 +110,12 @@ pub enum Usable {
     At(SimTime),
     /// Not before the client's clock reads this, when a backoff is over.
     AtMs(u64),
-    /// When a response or a connection comes: nothing to wait for by the clock.
+    /// Not until a response arrives or the connection is set up.
     Later,
 }
 
 impl Connections {
-    /// No connection yet, of this producer, in a cluster of so many brokers.
+    /// A producer's connections to a cluster of `brokers` brokers, all disconnected.
     pub(crate) fn new(
         (me, rank): (ProducerIndex, Rank),
         brokers: usize,
@@ -153,7 +153,7 @@ impl Connections {
         }
     }
 
-    /// All of them, with their places.
+    /// All connections with their slots.
     pub fn iter(&self) -> impl Iterator<Item = (Slot, &Connection)> {
         self.list
             .iter()
@@ -161,17 +161,17 @@ impl Connections {
             .map(|(slot, connection)| (slot as Slot, connection))
     }
 
-    /// How many places there are.
+    /// The number of slots.
     pub fn count(&self) -> Slot {
         self.list.len() as Slot
     }
 
-    /// One of them.
+    /// The connection in a slot.
     pub fn get(&self, slot: Slot) -> &Connection {
         &self.list[slot as usize]
     }
 
-    /// One of them, to change it.
+    /// The connection in a slot, which is marked as changed.
     #[inline]
     pub fn get_mut(&mut self, slot: Slot) -> &mut Connection {
         if self.touched.last() != Some(&slot) {
@@ -209,7 +209,7 @@ impl Connections {
         broker.0
     }
 
-    /// The machine behind a connection.
+    /// The broker that a slot connects to.
     pub fn broker_of(&self, slot: Slot) -> BrokerIndex {
         BrokerIndex((slot as usize % self.brokers) as u16)
     }
@@ -224,7 +224,7 @@ impl Connections {
         }
     }
 
-    /// Requests without response, over all connections.
+    /// The number of in-flight requests on all connections.
     pub fn in_flight(&self) -> usize {
         self.list
             .iter()
@@ -232,7 +232,7 @@ impl Connections {
             .sum()
     }
 
-    /// When the oldest request without response was sent, or the oldest connect without outcome.
+    /// When the oldest in-flight request or pending connection attempt started.
     pub fn oldest_question(&mut self) -> Option<SimTime> {
         self.settle();
         let busy = self.busy.iter();
@@ -240,7 +240,7 @@ impl Connections {
         (oldest != SimTime::NEVER).then_some(oldest)
     }
 
-    /// The connections of which one times out first: the busy ones, and the longest idle one.
+    /// The candidates for the next timeout: the busy connections and the longest idle one.
     pub(super) fn timing_out(&mut self) -> impl Iterator<Item = &Connection> {
         self.settle();
         let busy = self.busy.iter().map(|it| it.0);
@@ -277,7 +277,7 @@ impl Connections {
 }
 
 impl Connection {
-    /// When the oldest request without response was sent, or the connect without outcome.
+    /// When the oldest in-flight request or the pending connection attempt started.
     fn asked(&self) -> Option<SimTime> {
         let request = self.in_flight.front().map(|oldest| oldest.sent);
         let is_connecting = self.state == ConnectionState::Connecting;
@@ -317,8 +317,8 @@ impl Connection {
         }
     }
 
-    /// When the oldest request without response, or the attempt to connect, times out: the first
-    /// moment of the client's clock that is more than the timeout later.
+    /// When a request, a blocked write or the connection attempt times out, on the client's clock.
+    /// A request times out once it is strictly older than the timeout.
     pub fn deadline_ms(&self, request_timeout_ms: u64) -> u64 {
         let setup = match self.state {
             ConnectionState::Connecting => self.setup_deadline_ms,
@@ -341,7 +341,7 @@ impl Connection {
         self.state == ConnectionState::Ready && self.in_flight.is_empty()
     }
 
-    /// When it has idled for too long, on the client's clock; never while it is not idle.
+    /// When `connections.max.idle.ms` expires, on the client's clock; `u64::MAX` unless idle.
     pub fn idle_deadline_ms(&self, connections_max_idle_ms: u64) -> u64 {
         if self.is_idle() {
             self.used_ms.saturating_add(connections_max_idle_ms)
@@ -350,14 +350,12 @@ impl Connection {
         }
     }
 
-    /// Whether a broker's word keeps the client from sending.
+    /// Whether a broker's throttle time keeps the client from sending.
     pub fn is_throttled(&self, now: SimTime) -> bool {
         self.throttled_until_ms > now.as_millis()
     }
 
-    /// An answer said for how long nothing may be sent.
-    ///
-    /// Source: `NetworkClient.maybeThrottle`.
+    /// Applies the throttle time of a response. Source: `NetworkClient.maybeThrottle`.
     pub fn throttle(&mut self, throttle_ms: u32, now: SimTime) {
         let throttle_ms = u64::from(throttle_ms);
         for sent in &mut self.in_flight {

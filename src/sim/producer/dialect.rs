@@ -1,8 +1,7 @@
-//! What an application asks of its client, whichever library that is.
+//! The interface between a simulated producer application and its client, Java or librdkafka.
 //!
-//! The application's threads are the same for both; its code is compiled for each, so that neither
-//! pays for the other. [`Library`] is where a producer meets its client: once an action, never once
-//! a record.
+//! The application code is shared and monomorphised for each client, so neither pays for the other.
+//! [`Library`] dispatches once per action, never per record.
 
 use std::sync::Arc;
 
@@ -27,26 +26,26 @@ use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::tracking::records::{NotedValue, Room};
 use crate::sim::workload::HashedKey;
 
-/// What a thread remembers of a record that it waits for: a place and a number there, which mean
-/// something to its client only.
+/// A handle to a record whose acknowledgement a thread awaits: an index and a serial number, which
+/// only the client interprets.
 pub type Receipt = (u32, u64);
 
 /// A client library, as its application sees it.
 pub trait Dialect: Sized {
-    /// Whether an application waits before it tries a refused record again. The calls of the Java
-    /// client have waited already.
+    /// Whether the application waits before retrying a refused record. Java's `send()` has already
+    /// blocked.
     const WAITS_BEFORE_A_RETRY: bool;
 
     /// Whether delivery callbacks run on the thread that polls, instead of one of the client's.
     const RUNS_CALLBACKS_IN_POLL: bool;
 
-    /// Whether a record that was refused for this may be taken another time.
+    /// Whether a record refused with this exception may be accepted on a retry.
     fn may_come_right(exception: &Exception) -> bool;
 
-    /// Whether the tight loop can do this load.
+    /// Whether the fast loop can run this load.
     fn takes_in_a_loop(load: &Load) -> bool;
 
-    /// Records of one thread in a tight loop, up to `limit` or the first one that needs more.
+    /// Appends one thread's records in the fast loop, until `limit` or the slow path is needed.
     fn run_loop(
         application: &mut Application,
         ctx: &mut Context<'_>,
@@ -61,29 +60,29 @@ pub trait Dialect: Sized {
     /// A key as this client hashes it.
     fn hash(&self, key: &[u8]) -> HashedKey;
 
-    /// `send()` or `produce()`, or goes on with a call that waited.
+    /// Calls `send()` or `produce()`, or resumes a blocked call.
     fn send(&mut self, ctx: &mut Context<'_>, call: &mut SendCall) -> Sent;
 
-    /// The time that a call may wait is over.
+    /// Times out a blocked call, and returns its exception.
     fn time_out(&mut self, ctx: &mut Context<'_>, on: BlockedOn, call: &SendCall)
     -> Arc<Exception>;
 
-    /// So many more calls were refused in the same way, without being made one by one.
+    /// Counts `calls` identical refusals that were not simulated individually.
     fn count_refusals(&mut self, now: SimTime, exception: &Exception, calls: u64);
 
-    /// A transactional call begins.
+    /// Starts a transactional call.
     fn transact(&mut self, ctx: &mut Context<'_>, call: &Call) -> Transacted;
 
-    /// What became of the transactional call that waits, once that is known.
+    /// The result of the blocked transactional call, once known.
     fn transacted(&mut self, ctx: &Context<'_>) -> Option<Result<(), Arc<Exception>>>;
 
-    /// The time that a transactional call may wait is over.
+    /// Times out a blocked transactional call, and returns its exception.
     fn transaction_timed_out(&mut self, operation: AwaitedOperation) -> Arc<Exception>;
 
     /// The partition that a call would go to, for facts; none while it is undecided.
     fn partition_of(&self, call: &SendCall) -> Option<PartitionIndex>;
 
-    /// Notes the key and value of the record that was just taken, at the place that the call gave.
+    /// Logs the key and value of the record just accepted. `place` is from `Sent::Appended`.
     fn note(
         &mut self,
         ctx: &mut Context<'_>,
@@ -92,58 +91,57 @@ pub trait Dialect: Sized {
         value: NotedValue,
     ) -> Room;
 
-    /// Partition and ordinal of the record that was just taken, at the place that the call gave;
-    /// nothing while it has no partition.
+    /// The partition and ordinal of the record just accepted; `None` while it has no partition.
     fn identity(&self, place: u32) -> Option<(PartitionIndex, u64)>;
 
-    /// What to remember of the record that was just taken, at the place that the call gave.
+    /// A handle with which to await the record just accepted.
     fn receipt(&mut self, place: u32) -> Receipt;
 
-    /// Whether the application has not yet heard what became of it.
+    /// Whether the application still awaits this record's delivery result.
     fn is_open(&self, receipt: Receipt) -> bool;
 
-    /// `flush()` begins: what has to be done, or nothing if all is.
+    /// Starts `flush()`. Returns the marker for `is_flushed`, or `None` if nothing is pending.
     fn begin_flush(&mut self, now: SimTime) -> Option<u64>;
 
     /// Whether a flush is over.
     fn is_flushed(&self, upto: u64) -> bool;
 
-    /// A flush was over after this long.
+    /// Ends a flush and records its duration.
     fn end_flush(&mut self, took: SimSpan);
 
     /// `close()` begins: everything queued is sent at once; then the client ends.
     fn close(&mut self, ctx: &mut Context<'_>);
 
-    /// The time of `close(timeout)` is over: what is left fails.
+    /// Fails the remaining records when `close(timeout)` expires.
     fn close_forcefully(&mut self, ctx: &mut Context<'_>);
 
     /// Whether nothing is left after `close()`.
     fn is_closed(&self) -> bool;
 
-    /// Serves what waits for `poll()`.
+    /// Serves queued delivery reports.
     fn poll(&mut self, ctx: &mut Context<'_>);
 
-    /// Whether anything waits for `poll()`.
+    /// Whether `poll()` has anything to serve.
     fn has_reports(&self) -> bool;
 
     /// A metric of the Java client as this one would report it.
     fn metric(&self, metric: ProducerMetric, now: SimTime) -> Option<f64>;
 
-    /// When its own threads next do something.
+    /// When the client's background threads next wake.
     fn wakes_at(&self) -> SimTime;
 
-    /// Its own threads do all there is to do now.
+    /// Runs the client's background threads at the current time.
     fn run_threads(&mut self, ctx: &mut Context<'_>);
 
-    /// Hands its news to the application's threads.
+    /// Passes queued notifications to the application's threads.
     fn hand_over(&mut self, ctx: &mut Context<'_>, application: &mut Application);
 
-    /// Whether something belongs to the present connection of its slot.
+    /// Whether `channel` is the current connection of its slot.
     fn is_current(&self, channel: Channel) -> bool {
         self.connections().is_current(channel)
     }
 
-    /// A response arrived on a present connection, which wakes its own threads.
+    /// Handles a response on a current connection, and wakes the background threads.
     fn on_response(&mut self, ctx: &mut Context<'_>, id: RequestId);
 
     /// A socket that was full takes data again.
@@ -155,10 +153,10 @@ pub trait Dialect: Sized {
     /// The codec that `send()` runs on the calling thread.
     fn send_codec(&self) -> CompressionType;
 
-    /// What its threads spend time on.
+    /// Time spent in callbacks and compression.
     fn thread_time(&self) -> &ThreadTime;
 
-    /// TCP stands.
+    /// The TCP connection is established.
     fn on_accepted(&mut self, ctx: &mut Context<'_>, slot: u16);
 
     /// A connection is gone, or could not be made.
@@ -167,16 +165,17 @@ pub trait Dialect: Sized {
     /// Its connections.
     fn connections(&self) -> &Connections;
 
-    /// The same, to change them.
+    /// Its connections, mutably.
     fn connections_mut(&mut self) -> &mut Connections;
 
-    /// Whether it expects no answer to what it produces (`acks=0`).
+    /// Whether Produce requests get no response (`acks=0`).
     fn is_unanswered(&self) -> bool;
 
-    /// What it did.
+    /// Its record and byte totals.
     fn counts(&self) -> Counts;
 
-    /// Its process is gone: what it held is lost, and its sockets close. How many records.
+    /// Drops all pending records and closes the sockets, as when the process dies. Returns the
+    /// number of records lost.
     fn abandon(&mut self, ctx: &mut Context<'_>) -> u64;
 }
 

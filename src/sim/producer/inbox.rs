@@ -1,4 +1,4 @@
-//! Hands arriving messages to a producer's client, or keeps them until it can read.
+//! Delivers network messages to a producer's client, or queues them while it is paused or busy.
 
 use super::Producer;
 use super::dialect::{Dialect, Library, with_client};
@@ -39,7 +39,7 @@ impl Producer {
         }
     }
 
-    /// Reads one waiting message once the client has nothing else to do, and says whether it did.
+    /// Reads one queued message if the client is idle. Returns whether it did.
     #[inline]
     pub(super) fn read_stalled(&mut self, ctx: &mut Context<'_>) -> bool {
         let is_idle = |client: &Library| {
@@ -77,7 +77,7 @@ impl Producer {
     }
 }
 
-/// A message on a present connection.
+/// Handles a message on a current connection.
 fn read<C: Dialect>(client: &mut C, ctx: &mut Context<'_>, slot: u16, message: Message) {
     match message {
         Message::Response(id) => return read_response(client, ctx, slot, id),

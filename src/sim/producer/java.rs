@@ -1,4 +1,5 @@
-//! The Java client as its application sees it.
+//! The model of the Java `KafkaProducer`: its modules, and the `Dialect` implementation through
+//! which the application calls it.
 
 pub(super) mod accumulator;
 pub(super) mod append;
@@ -56,7 +57,7 @@ use crate::sim::tracking::records::{NotedValue, Room};
 use crate::sim::workload::HashedKey;
 
 impl Client {
-    /// Where the record is that a call has just put into this batch.
+    /// The partition and ordinal of the record just appended to this batch.
     fn place_of_last(&self, batch: u32) -> (PartitionIndex, u64) {
         let (records, _) = self.accumulator.size_of(batch);
         let state = self.accumulator.batches.get(batch);
@@ -204,7 +205,7 @@ impl Dialect for Client {
         self.closing == Closing::Done
     }
 
-    /// It calls back by itself.
+    /// Does nothing: the sender thread runs the callbacks.
     fn poll(&mut self, _ctx: &mut Context<'_>) {}
 
     fn has_reports(&self) -> bool {
@@ -253,7 +254,7 @@ impl Dialect for Client {
                 }
             }
             if self.woken.is_empty() {
-                // The room that it takes is used again.
+                // Reuse the allocation.
                 self.woken = news;
             }
         }

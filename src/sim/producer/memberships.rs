@@ -1,19 +1,19 @@
-//! Which partitions take part in a transaction, as either client keeps track of it.
+//! Tracks which partitions are in a producer's current transaction, for both Java and librdkafka.
 
 /// Whether a partition takes part in the transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Membership {
-    /// No.
+    /// Not in the transaction.
     Out,
-    /// Records are there for it; the coordinator was not told (librdkafka's `txn_pending_rktps`).
+    /// It has records, but no request to add it yet (librdkafka's `txn_pending_rktps`).
     New,
-    /// The coordinator is being told (`txn_waitresp_rktps`).
+    /// `AddPartitionsToTxn` is queued or in flight (`txn_waitresp_rktps`).
     Asked,
-    /// Yes (`RD_KAFKA_TOPPAR_F_IN_TXN`).
+    /// In the transaction (`RD_KAFKA_TOPPAR_F_IN_TXN`).
     In,
 }
 
-/// By a partition's place in its client.
+/// Membership by the client's partition index.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Memberships(Vec<Membership>);
 
@@ -32,7 +32,7 @@ impl Memberships {
         self.0[place] = membership;
     }
 
-    /// All places of one kind.
+    /// The indexes of all partitions in this state.
     pub(super) fn places(&self, membership: Membership) -> Vec<u32> {
         let all = (0..).zip(&self.0);
         let own = all.filter(|(_, known)| **known == membership);

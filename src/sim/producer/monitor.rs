@@ -1,13 +1,12 @@
-//! A monitoring agent beside the application, which reads all metrics now and then.
+//! The schedule of a simulated monitoring agent, which periodically scrapes a producer's metrics.
 //!
-//! That is part of the run: the client opens a rate's first window when somebody first reads it,
-//! and throws stale samples away when somebody reads. What screens and reports read leaves no
-//! trace.
+//! Scrapes affect the run: the Java client opens a rate's first window when it is first read, and
+//! purges stale samples on every read. Reads by screens and reports have no such effect.
 
 use crate::sim::config::Monitor;
 use crate::sim::time::{SimSpan, SimTime};
 
-/// When the agent looks.
+/// The agent's scrape schedule.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Looks {
     monitor: Option<Monitor>,
@@ -15,19 +14,18 @@ pub(super) struct Looks {
 }
 
 impl Looks {
-    /// Looks of an agent, if there is one.
+    /// The schedule of an agent, if there is one.
     pub(super) fn new(monitor: Option<Monitor>) -> Self {
         let next = monitor.map_or(SimTime::NEVER, |monitor| monitor.from);
         Self { monitor, next }
     }
 
-    /// When it looks next.
+    /// The time of the next scrape.
     pub(super) fn next_at(&self) -> SimTime {
         self.next
     }
 
-    /// It looks now, or its process is new: the next look is the first after this moment, or at it
-    /// if the process is new.
+    /// Schedules the first scrape after `now`, or at `now` for a new process (`From::Here`).
     pub(super) fn go_on(&mut self, now: SimTime, from: From) {
         let Some(monitor) = self.monitor.filter(|monitor| monitor.from <= now) else {
             return;
@@ -42,12 +40,12 @@ impl Looks {
     }
 }
 
-/// Whether the present moment counts.
+/// Whether the next scrape may be at the current time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum From {
-    /// It does.
+    /// At or after now.
     Here,
-    /// It does not.
+    /// Strictly after now.
     Later,
 }
 

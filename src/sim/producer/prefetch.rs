@@ -1,4 +1,5 @@
-//! What a producer reads for a response and for its next record; see `simulation::prefetch`.
+//! CPU cache prefetch hints for the state that a producer touches on its next record or response.
+//! They affect only speed; see `simulation::prefetch`.
 
 use std::mem::offset_of;
 

@@ -1,20 +1,19 @@
-//! librdkafka's producer: everything between `rd_kafka_produce()` and the wire, and back to
+//! The model of librdkafka's producer, from `rd_kafka_produce()` to the wire and back to
 //! `rd_kafka_poll()`.
 //!
-//! [`Rdkafka`] holds the parts. `produce` has the application's side, `partitioning` the choice of
-//! a partition, `serve` the threads (one for each broker, and the main one), `build` what goes into
-//! a batch, `responses` and `retry` what comes back, `expiry` every timeout, `connect` connections
-//! and their backoff, `brokers` the broker list, `metadata` what is requested, `topics` what is
-//! learned, `idempotence` producer ids, `transaction` transactions, `reports` the queue that
-//! `poll()` serves, `end` how it all ends.
+//! [`Rdkafka`] holds the parts. `produce` has the application's calls, `partitioning` the
+//! partitioner, `serve` the broker and main threads, `build` batching, `responses` and `retry`
+//! response handling, `expiry` timeouts, `connect` connections and their backoff, `brokers` the
+//! broker list, `metadata` Metadata requests, `topics` their results, `idempotence` producer ids,
+//! `transaction` transactions, `reports` delivery reports, and `end` shutdown.
 //!
-//! Simplifications, and why they are safe:
-//! - Threads spend time only on compression and callbacks. Each acts when something changed, or
-//!   when its sleep of whole milliseconds is over.
-//! - A broker of `bootstrap.servers` and the same broker from metadata share the first
-//!   connection. The client makes that one when it is created, and then replaces it.
-//! - A message that came back and is sent again together with others makes one batch on the wire
-//!   and several stretches in the log.
+//! Simplifications:
+//! - Threads spend time only on compression and callbacks. Each runs when something has changed, or
+//!   when its sleep of whole milliseconds ends.
+//! - A broker in `bootstrap.servers` and the same broker from metadata share the first connection.
+//!   The real client opens it on creation, and then replaces it.
+//! - Retried messages that are batched with others make one batch on the wire and several runs in
+//!   the log.
 
 mod alarms;
 mod batch;
@@ -76,7 +75,7 @@ use statistics::{BrokerStatistics, Statistics};
 use toppar::Toppar;
 use transaction::Transactions;
 
-/// How often the main thread looks at topics, and every thread for what is too old.
+/// How often the main thread scans topics, and every thread scans for timeouts.
 const SCAN_INTERVAL: SimSpan = SimSpan::from_seconds(1);
 
 /// A librdkafka producer, from `rd_kafka_new()` to its end.
@@ -92,7 +91,7 @@ pub struct Rdkafka {
     settings: RdkafkaProducerSettings,
     /// Partitions of known topics.
     toppars: Vec<Toppar>,
-    /// Those with messages that wait, and those that no thread has found empty since.
+    /// Partitions with queued messages, and those that no thread has found empty since.
     active: IndexSet,
     /// By topic.
     topics: Sparse<Topic>,
@@ -108,7 +107,7 @@ pub struct Rdkafka {
     metadata: Metadata,
     bootstrap: Bootstrap,
     producer_ids: ProducerIds,
-    /// Of a client with `transactional.id`.
+    /// Present if the client has a `transactional.id`.
     transactions: Option<Box<Transactions>>,
     queue: QueueCount,
     reports: Reports,
@@ -116,11 +115,11 @@ pub struct Rdkafka {
     statistics: Statistics,
     draws: Draws,
     closing: Closing,
-    /// Calls of `flush()` under way.
+    /// The number of `flush()` calls in progress.
     flushes: u32,
     /// The error after which nothing is sent.
     fatal: Option<Arc<Exception>>,
-    /// When it was made.
+    /// When the client was created.
     start: SimTime,
     woken: Vec<Woken>,
     counts: Counts,
@@ -130,7 +129,7 @@ pub struct Rdkafka {
     last_errors: SortedMap<usize, log_events::LastError>,
 }
 
-/// The two counters of the queue: what is queued, in flight, or reported and not yet served.
+/// The producer queue's usage: messages queued, in flight, or with an unserved delivery report.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 struct QueueCount {
     /// `msg_cnt`.
@@ -139,7 +138,7 @@ struct QueueCount {
     value_bytes: u64,
 }
 
-/// The client's random decisions.
+/// The client's random streams.
 #[derive(Clone, Debug)]
 struct Draws {
     partition: Stream,
@@ -148,16 +147,16 @@ struct Draws {
     broker: Stream,
 }
 
-/// News for application threads.
+/// A notification for application threads.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Woken {
-    /// Messages gave up their places in a way that wakes who waits for room.
+    /// Queue space was freed in a way that wakes blocked `produce()` calls.
     Room,
-    /// The application heard of messages, or all of them are done.
+    /// Delivery reports were served, or no message is left.
     Completed,
-    /// It is known what became of the transactional call that waits.
+    /// The blocked transactional call has its result.
     Transaction,
-    /// The application heard of messages that failed.
+    /// Delivery reports of failed messages were served.
     Failed {
         topic: TopicIndex,
         route: Route,
@@ -227,8 +226,7 @@ impl Rdkafka {
         }
     }
 
-    /// Goes on where an earlier client of the same producer ended: connections and numbers are told
-    /// apart from its own.
+    /// Continues the connection generations and message ordinals of the producer's previous client.
     pub fn follow(&mut self, earlier: &Self) {
         self.connections.go_on_counting_from(&earlier.connections);
         self.first_ordinals.clone_from(&earlier.first_ordinals);
@@ -280,7 +278,7 @@ impl Rdkafka {
         places.any(|place| self.toppars[place as usize].queued.messages > 0)
     }
 
-    /// A partition gets messages or a thread, which visits it until it finds it empty.
+    /// Marks a partition for its broker thread to visit until the thread finds it empty.
     #[inline]
     fn activate(&mut self, place: u32) {
         let toppar = &mut self.toppars[place as usize];
@@ -300,12 +298,12 @@ impl Rdkafka {
             .count()
     }
 
-    /// One of its threads does something by then.
+    /// Makes the client wake no later than `at`.
     fn wake_by(&mut self, at: SimTime) {
         self.wakes_at = self.wakes_at.min(at);
     }
 
-    /// A broker's thread looks again at once.
+    /// Wakes a broker's thread at once.
     fn wake_thread(&mut self, broker: BrokerIndex, now: SimTime) {
         self.alarms.set(broker, now);
         self.wake_by(now);
@@ -319,7 +317,7 @@ impl Rdkafka {
         }
     }
 
-    /// An operation or a change of state wakes a thread, which then also looks for old messages.
+    /// Wakes a thread for an operation or state change, so that it also scans for message timeouts.
     fn interrupt_slot(&mut self, slot: Slot, now: SimTime) {
         self.thread_mut(slot).is_scan_due = true;
         self.wake_slot(slot, now);
@@ -335,7 +333,7 @@ impl Rdkafka {
         }
     }
 
-    /// How long a message waits for others: hardly at all while everything is flushed.
+    /// The effective linger: at most 1 µs during a flush or close.
     fn linger(&self) -> SimSpan {
         let is_flushing = self.flushes > 0 || self.closing != Closing::No;
         let micros = if is_flushing {

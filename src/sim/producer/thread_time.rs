@@ -1,4 +1,4 @@
-//! Time that a client's threads spend in delivery callbacks and in compression.
+//! Time that a producer client's threads spend in delivery callbacks and in compression.
 
 use crate::kafka::compression::compression_time_ns;
 use crate::kafka::settings::CompressionType;

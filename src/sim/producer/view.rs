@@ -1,4 +1,5 @@
-//! What a producer looks like from outside. Nothing here changes anything.
+//! Read-only views of a producer for screens and reports: its buffer, threads, connections, totals
+//! and metrics.
 
 use crate::kafka::metric_name::{ProducerMetric, ProducerNodeMetric, ProducerTopicMetric};
 use crate::kafka::rdkafka_partitioner::Choice;
@@ -23,7 +24,7 @@ use crate::sim::view::{
 };
 
 impl Producer {
-    /// Everything at once.
+    /// A snapshot of the whole producer.
     pub fn view(&self, network: &Network, now: SimTime) -> ProducerView {
         let client = self.live_client();
         let (java, rdkafka) = (
@@ -62,7 +63,7 @@ impl Producer {
         }
     }
 
-    /// Records without an outcome that were taken at such a moment; a Java batch by its first.
+    /// Undelivered records whose append time satisfies `counts`; a Java batch by its first.
     pub fn records_waiting(&self, counts: impl Fn(SimTime) -> bool) -> u64 {
         let accumulator = match self.live_client() {
             Some(Library::Java(client)) => &client.accumulator,
@@ -134,8 +135,7 @@ impl Producer {
         }
     }
 
-    /// Where every record of this key goes among so many partitions; none where that depends on
-    /// more than the key.
+    /// The partition of every record with this key; `None` if the key alone does not decide.
     pub fn partition_of_key(&self, key: &[u8], partitions: u32) -> Option<u32> {
         match &self.settings {
             ClientConfig::Java(settings) => settings.partitioner.partition_of(key, partitions),
@@ -194,7 +194,7 @@ impl Producer {
             .read_node(slot as usize, metric, now.as_millis())
     }
 
-    /// A figure of librdkafka's statistics, as its client would report it.
+    /// A value from librdkafka's statistics, as the client would report it.
     pub fn rdkafka_figure(
         &self,
         requests: &Requests,
@@ -225,7 +225,7 @@ impl Producer {
         queues
     }
 
-    /// Names the partition and the bytes of each batch, in flight or not.
+    /// Calls `add` with the partition and bytes of each batch, queued or in flight.
     pub fn for_each_queued(&self, mut add: impl FnMut(PartitionIndex, u64)) {
         let client = match &self.client {
             Some(Library::Java(client)) => client,
@@ -331,7 +331,7 @@ impl Client {
 }
 
 impl Connections {
-    /// All of them, as far as any was ever made.
+    /// Views of the connections that were ever attempted.
     fn views(&self, network: &Network, now: SimTime) -> Vec<ConnectionView> {
         self.iter()
             .filter(|(_, connection)| connection.generation > 0)

@@ -1,5 +1,5 @@
-//! What every client does with its connections, whichever library it is: segments and requests on
-//! the link, and sockets that the kernel closes.
+//! Socket operations shared by the Java and librdkafka producers: connecting, handshakes, writing
+//! requests to the simulated network, and closing.
 
 use crate::sim::command::operation::{Address, AddressFault};
 use crate::sim::config::environment::ClientIndex;
@@ -19,7 +19,7 @@ const SEGMENT_BYTES: u32 = 40;
 const SYN_RETRIES: u8 = 6;
 
 impl Connections {
-    /// The present connection of a slot, as messages name it.
+    /// The identifier of a slot's current connection, which network messages carry.
     pub fn channel(&self, slot: Slot) -> Channel {
         Channel {
             producer: self.me,
@@ -28,7 +28,7 @@ impl Connections {
         }
     }
 
-    /// Whether something belongs to the present connection of its slot.
+    /// Whether `channel` is the current, open connection of its slot.
     pub fn is_current(&self, channel: Channel) -> bool {
         let connection = self.get(channel.slot);
         connection.generation == channel.generation
@@ -157,13 +157,13 @@ impl Connections {
         transit.written
     }
 
-    /// Opens a request on a connection; its parts are still to come.
+    /// Allocates an empty request for a connection.
     pub fn open_request(&self, ctx: &mut Context<'_>, slot: Slot, api: ApiKey) -> RequestId {
         ctx.requests
             .open(self.channel(slot), self.broker_of(slot), api, ctx.now)
     }
 
-    /// The process is gone: its kernel closes the sockets, and nobody waits for answers.
+    /// Handles process death: closes all sockets and drops their in-flight requests.
     pub fn hang_up(&mut self, ctx: &mut Context<'_>) {
         for slot in 0..self.count() {
             let connection = self.get_mut(slot);

@@ -1,4 +1,5 @@
-//! One call at a time: what a thread does next, and what the outcome means to it.
+//! The producer application's threads, simulated one call at a time: `send()`, `flush()` and
+//! `close()`, blocking in them, and the handling of refused records.
 
 use std::sync::Arc;
 
@@ -14,11 +15,11 @@ use crate::sim::time::{SimSpan, SimTime};
 
 /// Waits shorter than this are not worth a fact.
 const WORTH_SAYING: SimSpan = SimSpan::from_seconds(1);
-/// Records that one thread keeps for later at most; more are dropped, and said so.
+/// Limit on one thread's backlog. Further records are dropped, with a `LimitReached` fact.
 pub(super) const BACKLOG_MAX: usize = 1_000_000;
 
 impl Application {
-    /// The thread at `place` does what is due.
+    /// Executes the due action of the thread with index `place`.
     pub(in crate::sim::producer) fn act<C: Dialect>(
         &mut self,
         ctx: &mut Context<'_>,
@@ -34,7 +35,7 @@ impl Application {
                 if thread.call.is_some() {
                     self.send(ctx, client, place);
                 } else if thread.load.is_some() && !self.may_send(ctx, client, place) {
-                    // Something else comes first.
+                    // A transactional call or the source task must go first.
                 } else if self.threads[place].in_hand.is_some() {
                     self.send(ctx, client, place);
                 } else if self.threads[place].load.is_some() {
@@ -76,7 +77,7 @@ impl Application {
         {
             (thread.in_hand, thread.from_backlog) = (Some(record), true);
         } else if load.waits_for_replay() {
-            // It goes on when the next fetch brings something.
+            // Woken when the next fetch returns records.
             thread.next_at = SimTime::NEVER;
             return;
         } else if load.config.records_max.is_none_or(|max| load.begun < max) {
@@ -95,7 +96,7 @@ impl Application {
         self.send(ctx, client, place);
     }
 
-    /// Calls `send()` with the record in hand, or goes on with the call.
+    /// Calls `send()` with the thread's current record, or resumes a blocked call.
     fn send<C: Dialect>(&mut self, ctx: &mut Context<'_>, client: &mut C, place: usize) {
         let on_full = self.on_full(place);
         let thread = &mut self.threads[place];
@@ -136,7 +137,7 @@ impl Application {
         }
     }
 
-    /// The record is in a batch: on to the next, unless this one is waited for.
+    /// Handles an accepted record: the thread moves on, or waits for acknowledgements.
     fn sent<C: Dialect>(
         &mut self,
         ctx: &mut Context<'_>,
@@ -192,7 +193,7 @@ impl Application {
         }
     }
 
-    /// `send()` refused: counted, and then as the application is made.
+    /// Counts a refused `send()` and applies the load's `on_refused` policy.
     fn refused<C: Dialect>(
         &mut self,
         ctx: &mut Context<'_>,
@@ -201,7 +202,7 @@ impl Application {
         exception: &Arc<Exception>,
     ) {
         self.counts.refused += 1;
-        // A full queue of librdkafka is no error of the transaction.
+        // librdkafka's full queue does not fail the transaction.
         if !(C::WAITS_BEFORE_A_RETRY && C::may_come_right(exception)) {
             self.spoil_transaction(ctx);
             if self.source.is_some() {
@@ -230,7 +231,7 @@ impl Application {
             self.call_returned(ctx, place, Some(exception.clone()));
             return;
         };
-        // What can never succeed is dropped, whatever the application does otherwise.
+        // A record that can never succeed is dropped, whatever the policy.
         let policy = if C::may_come_right(exception) {
             load.config.on_refused
         } else {
@@ -259,7 +260,7 @@ impl Application {
                 }
                 self.call_returned(ctx, place, None);
             }
-            // A Java client's application never gets the second.
+            // `Block` never occurs with the Java client.
             OnRefused::Retry | OnRefused::Block => self.pace_on(ctx, place),
             OnRefused::Pause(span) => {
                 thread.waiting = Waiting::Pausing;
@@ -299,7 +300,7 @@ impl Application {
         );
     }
 
-    /// The call is over; the thread's next action follows.
+    /// Ends the current call and schedules the thread's next action.
     pub(super) fn call_returned(
         &mut self,
         ctx: &mut Context<'_>,
@@ -429,7 +430,7 @@ impl Application {
     }
 
     pub(super) fn after_flush(&mut self, ctx: &mut Context<'_>, place: usize) {
-        // What it waited for is no receipt of a record.
+        // `awaited` held a flush marker, not record receipts.
         self.threads[place].awaited.clear();
         if self.source_flushed(ctx.now) {
             return;
@@ -444,7 +445,7 @@ impl Application {
             }
             let thread = &mut self.threads[place];
             let is_open = self.loads[load].config.at_end == AtEnd::Flush;
-            // What came back during a flush is sent again after it.
+            // Records that failed during the flush are resent after it.
             (thread.waiting, thread.next_at) = if is_open && !thread.backlog.is_empty() {
                 (Waiting::Working, ctx.now)
             } else {
@@ -503,7 +504,7 @@ impl Application {
         thread.next_at = next.min(deadline);
     }
 
-    /// A blocked thread's clock rings: it gives up, or says that it still waits.
+    /// Handles a blocked thread's timer: times the call out, or emits `ThreadBlocked`.
     fn go_on_waiting<C: Dialect>(&mut self, ctx: &mut Context<'_>, client: &mut C, place: usize) {
         let thread = &mut self.threads[place];
         let Waiting::Blocked {
@@ -559,7 +560,7 @@ impl Application {
         self.refused(ctx, client, place, &exception);
     }
 
-    /// A wait is over.
+    /// Wakes a blocked thread and accounts for its wait.
     pub(super) fn unblock(&mut self, ctx: &mut Context<'_>, place: usize) {
         let thread = &mut self.threads[place];
         let Waiting::Blocked {

@@ -1,7 +1,8 @@
-//! The records that a load's rate called for, and that `send()` never accepted or refused for good.
+//! Counts a producer's unsent records: those that a load's rate called for, but that `send()` has
+//! neither accepted nor finally refused.
 //!
 //! They are the integral of the rate less the records begun, so the send loops do no work for them.
-//! Simplification: a load may be one record per thread behind its schedule without any counting.
+//! Simplification: a load may be one record per thread behind schedule without that being counted.
 
 use super::{Application, InHand, Load};
 use crate::sim::config::{OnFailed, Pacing};

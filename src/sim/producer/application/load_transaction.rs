@@ -1,9 +1,8 @@
-//! Generated loads in transactions: the loop that begins one, sends, commits, and starts again.
+//! The transaction loop of a producer application's generated loads: begin, send, commit, repeat.
 //!
-//! A client has one transaction at a time, so all loads of a transactional producer share it: the
-//! thread that finds it due ends it, and the others wait. What goes wrong with any record spoils
-//! the transaction, which is then aborted, as the documentation of `KafkaProducer` shows; an abort
-//! that fails is the end of the client.
+//! A client has one transaction at a time, so all its loads share it: the thread that finds it due
+//! ends it, and the others wait. Any failed record aborts the transaction, as in the documentation
+//! of `KafkaProducer`. If the abort fails, the application gives up the client.
 
 use std::sync::Arc;
 
@@ -26,14 +25,14 @@ pub struct TransactionLoop {
     pub(super) phase: Phase,
 }
 
-/// How far the loop is.
+/// The state of the transaction loop.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Phase {
     /// The client is new: `initTransactions()` comes first.
     New,
     /// A thread is in one of these calls.
     Calling(AwaitedOperation),
-    /// The same call has to be made again, as librdkafka says.
+    /// librdkafka asks for this call to be retried.
     Again(AwaitedOperation),
     /// The next record begins a transaction.
     Ready,
@@ -43,7 +42,7 @@ pub(super) enum Phase {
         since: SimTime,
         state: Open,
     },
-    /// The client is fenced, or broken for good: another one comes at this moment, or none.
+    /// The client is fenced or has failed. It is replaced at this time, which may be `NEVER`.
     Broken(SimTime),
 }
 
@@ -51,7 +50,7 @@ pub(super) enum Phase {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Open {
     Whole,
-    /// A record of it failed.
+    /// One of its records failed, so it must be aborted.
     Spoiled,
 }
 
@@ -65,7 +64,7 @@ impl TransactionLoop {
         })
     }
 
-    /// When an open transaction is due, whatever comes in between.
+    /// When a non-empty transaction that ends by time must be committed; otherwise `NEVER`.
     fn due_at(&self) -> SimTime {
         match (self.phase, self.config.ends) {
             (Phase::Open { since, records, .. }, TransactionEnd::Every(span)) if records > 0 => {
@@ -130,10 +129,10 @@ impl Application {
                 let arrives_at = self.threads[place].arrives_at;
                 let is_in_hand = self.threads[place].in_hand.is_some();
                 match end {
-                    // What is being sent belongs to this transaction: its thread ends it then.
+                    // A `send()` in progress belongs to this transaction; that thread will end it.
                     Some(_) if is_sending => self.threads[place].next_at = SimTime::NEVER,
                     Some(call) => self.call_of_loads(ctx, client, place, &call),
-                    // Somebody else sends on, and commits.
+                    // Another thread is still sending, and will commit.
                     None if is_exhausted => return true,
                     None if arrives_at <= ctx.now || is_in_hand => return true,
                     None => self.threads[place].next_at = arrives_at.min(due_at),
@@ -192,7 +191,7 @@ impl Application {
         self.enter_phase(ctx, phase);
     }
 
-    /// A call of the loop is over.
+    /// Advances the loop after a transactional call has returned or thrown.
     pub(super) fn after_call(
         &mut self,
         ctx: &mut Context<'_>,
@@ -218,8 +217,8 @@ impl Application {
         }
     }
 
-    /// `max.block.ms` is over for a call of the loop: the application makes the same call again,
-    /// which waits for the same outcome.
+    /// Handles a transactional call that exceeded `max.block.ms`: the application repeats the call,
+    /// which waits for the same result.
     pub(super) fn call_timed_out<C: Dialect>(
         &mut self,
         ctx: &mut Context<'_>,
@@ -251,7 +250,7 @@ impl Application {
         ctx.fact(self.rank, fact);
     }
 
-    /// Nothing more can be done with this client.
+    /// Gives up the client: exits or schedules a new one, as `on_fenced` says.
     fn broken(&mut self, ctx: &Context<'_>) {
         self.fail_source();
         let Some(of_loads) = &self.transactions else {
@@ -268,7 +267,7 @@ impl Application {
         }
     }
 
-    /// Another phase: everybody who waited for it looks again. Who pauses goes on pausing.
+    /// Changes the phase and wakes the load threads, except those that are paused or blocked.
     pub(super) fn enter_phase(&mut self, ctx: &Context<'_>, phase: Phase) {
         if let Some(of_loads) = &mut self.transactions {
             of_loads.phase = phase;
@@ -280,7 +279,7 @@ impl Application {
         }
     }
 
-    /// A record of a load was taken.
+    /// Counts an accepted record towards the open transaction.
     pub(super) fn count_in_transaction(&mut self) {
         if let Some(source) = &mut self.source {
             source.sent += 1;
@@ -292,7 +291,7 @@ impl Application {
         }
     }
 
-    /// A record failed, or was not taken: its transaction can only be aborted.
+    /// Marks the open transaction for abort after a failed or refused record.
     pub(super) fn spoil_transaction(&mut self, ctx: &Context<'_>) {
         let Some(of_loads) = &mut self.transactions else {
             return self.fail_source_record();
@@ -306,7 +305,7 @@ impl Application {
         }
     }
 
-    /// A thread of a load has its next record at some moment: not after its transaction is due.
+    /// Wakes a load's thread no later than when the transaction is due to commit.
     pub(super) fn wake_for_commit(&mut self, ctx: &Context<'_>, place: usize) {
         let Some(of_loads) = &self.transactions else {
             return;

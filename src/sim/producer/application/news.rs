@@ -1,4 +1,5 @@
-//! What a client tells its application's threads, and what that means to those that wait.
+//! Handles the producer client's notifications to application threads: buffer memory granted,
+//! metadata updated, and batches completed or failed.
 
 use crate::sim::config::OnFailed;
 use crate::sim::config::environment::FailedSend;
@@ -24,7 +25,7 @@ impl Application {
         }
     }
 
-    /// Metadata changed: whoever waits for it looks again.
+    /// Rechecks the threads that wait for metadata, after an update.
     pub fn on_metadata(&mut self, ctx: &mut Context<'_>, client: &mut Client) {
         for place in 0..self.threads.len() {
             let thread = &self.threads[place];
@@ -52,7 +53,7 @@ impl Application {
         }
     }
 
-    /// A batch was completed: whoever waits for it may go on.
+    /// Wakes the threads whose acknowledgements, `flush()` or `close()` have completed.
     pub fn on_completed<C: Dialect>(&mut self, ctx: &mut Context<'_>, client: &mut C) {
         for place in 0..self.threads.len() {
             let Waiting::Blocked { on, since, .. } = self.threads[place].waiting else {
@@ -92,7 +93,7 @@ impl Application {
         }
     }
 
-    /// Records failed in their batch: the first thread of their load may send them again.
+    /// Handles records that failed with their batch. The load's first thread may resend them.
     pub fn on_failed(&mut self, ctx: &mut Context<'_>, record: &InHand, records: u32) {
         self.note_failed_send(ctx.now, record.topic);
         self.spoil_transaction(ctx);

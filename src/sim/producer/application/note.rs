@@ -1,4 +1,5 @@
-//! Which key a record has, for those who look at single records later.
+//! Logs the key and value of each record that a producer application sends, so that consumers and
+//! record traces can show individual records.
 
 use std::sync::Arc;
 
@@ -12,8 +13,8 @@ use crate::sim::trace::{Trace, TraceStep};
 use crate::sim::tracking::records::{NotedValue, Room};
 
 impl Application {
-    /// The record in hand is in a batch now: notes its key, if its topic's records are remembered.
-    /// One that its callback brought back has the key that it had before.
+    /// Logs the key of a record just appended, if its topic keeps per-record history. A resent
+    /// record keeps its original key.
     pub(super) fn note_record<C: Dialect>(
         &self,
         ctx: &mut Context<'_>,
@@ -21,7 +22,7 @@ impl Application {
         place: usize,
         (record, taken): (&InHand, u32),
     ) {
-        // What an operator types into a producer is worth reading back on any topic.
+        // Records typed into a producer tool are logged on every topic, to be read back.
         let is_typed = || self.threads[place].load.is_none() && ctx.config.is_tool(self.me);
         if !ctx.records.notes(record.topic) && !is_typed() {
             return;
@@ -66,7 +67,7 @@ impl Application {
         self.say_full(ctx, room);
     }
 
-    /// A record that failed is sent again by another one: for those who follow it.
+    /// Links a resent record to the failed original in the record trace.
     pub(super) fn trace_again(
         &self,
         ctx: &mut Context<'_>,

@@ -1,8 +1,8 @@
-//! The tight loop of a generated load: a draw, a look-up and an addition for each record, as long
-//! as nothing but open batches is concerned.
+//! Fast path for a generated load on the Java producer: appends records to open batches in a loop,
+//! with one key draw, one look-up and one addition each.
 //!
-//! Everything else (a batch without room, an unknown topic, a wait) leaves the loop and becomes a
-//! call of its own. Times and batch boundaries are those that one call after another would give.
+//! Anything else (a full batch, an unknown topic, a wait) leaves the loop and becomes an ordinary
+//! call. Times and batch boundaries equal those of call-by-call simulation.
 
 use crate::kafka::size::upper_bound_estimate;
 use crate::sim::config::{Arrival, AwaitAcks, HistoryDetail, Pacing, ValueConfig};
@@ -14,7 +14,7 @@ use crate::sim::time::SimTime;
 use crate::sim::workload::Step;
 
 impl Application {
-    /// Records of one thread into open batches, up to `limit` or the first one that needs more.
+    /// Appends one thread's records to open batches, until `limit` or a record needs the slow path.
     pub(in crate::sim::producer) fn run_plain(
         &mut self,
         ctx: &mut Context<'_>,
@@ -36,7 +36,7 @@ impl Application {
             .metadata
             .touch(load.config.topic, ctx.now.as_millis());
         let topic = load.config.topic;
-        // Out of its place for the length of the loop, which does not look there.
+        // Moved out to satisfy the borrow checker; the loop does not read it from the metadata.
         let queues = std::mem::take(&mut client.metadata.topic_mut(topic).queues);
         let step = load.step(ctx.now);
         let mut limit = limit.min(step.until);
@@ -85,13 +85,13 @@ impl Application {
 }
 
 impl Load {
-    /// Records that are still to be begun.
+    /// The number of records left to generate.
     pub(in crate::sim::producer) fn left(&self) -> u64 {
         let max = self.config.records_max;
         max.map_or(u64::MAX, |max| max.saturating_sub(self.begun))
     }
 
-    /// The interval at `now`, worked out anew only when it changes.
+    /// The interval between records at `now`, cached until it changes.
     pub(in crate::sim::producer) fn step(&mut self, now: SimTime) -> Step {
         let known = self.step.filter(|step| now < step.until);
         *self
@@ -99,8 +99,8 @@ impl Load {
             .insert(known.unwrap_or_else(|| self.pace.step(now)))
     }
 
-    /// Whether the tight loop can do this load: keyed, one size, nobody waits for anything or
-    /// looks at single records.
+    /// Whether the fast loop can run this load: keyed records of one size at a constant closed-loop
+    /// pace, with no waits for acknowledgements and no per-record history.
     pub(in crate::sim::producer) fn is_plain(&self) -> bool {
         self.detail != HistoryDetail::Records
             && self.config.pacing == Pacing::Closed
@@ -114,8 +114,8 @@ impl Load {
             && !self.keys.table.is_empty()
     }
 
-    /// Whether the topic is known and every record of the load is of a size that the client takes.
-    /// A topic that has another number of partitions than the table thought needs another one.
+    /// Whether the fast loop can start: the topic is known and the client accepts every record
+    /// size. Rebuilds the key table if the partition count has changed.
     fn prepare(&mut self, ctx: &mut Context<'_>, client: &Client) -> bool {
         let count = client
             .metadata

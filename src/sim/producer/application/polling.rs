@@ -1,5 +1,5 @@
-//! What an application of librdkafka does with delivery reports and a full queue: who calls
-//! `rd_kafka_poll()`, and what happens until there is room.
+//! How a librdkafka application calls `rd_kafka_poll()` to serve delivery reports, and how it waits
+//! and retries when the producer queue is full.
 
 use crate::sim::config::{OnRefused, Polling};
 use crate::sim::fact::BlockedOn;
@@ -10,12 +10,12 @@ use crate::sim::producer::dialect::Dialect;
 use crate::sim::runtime::context::Context;
 use crate::sim::time::{SimSpan, SimTime};
 
-/// How long an application polls, or sleeps where somebody else polls, before it tries a full queue
-/// again: as long as the examples of librdkafka's documentation.
+/// How long a thread polls, or sleeps if another thread polls, before retrying a full queue. From
+/// the examples in librdkafka's documentation.
 const FULL_QUEUE_PAUSE: SimSpan = SimSpan::from_millis(10);
 
 impl Application {
-    /// Reports wait: who polls at this moment serves them.
+    /// Serves queued delivery reports if a thread is polling, or else schedules the poller.
     pub fn on_reports<C: Dialect>(&mut self, ctx: &mut Context<'_>, client: &mut C) {
         let loads = &self.loads;
         let polls = |thread: &Thread| thread.is_polling() || is_done_and_polls(thread, loads);
@@ -32,7 +32,7 @@ impl Application {
         }
     }
 
-    /// There is room in the queue, in a way that wakes who waits for it.
+    /// Wakes the threads that are blocked on a full queue.
     pub fn on_room(&mut self, ctx: &mut Context<'_>) {
         for place in 0..self.threads.len() {
             if self.threads[place].waiting.blocked_on() == Some(BlockedOn::Room) {
@@ -41,7 +41,7 @@ impl Application {
         }
     }
 
-    /// A call of `produce()` returned: the thread polls if it has made calls enough.
+    /// Counts a `produce()` call, and polls after every configured number of calls.
     pub(super) fn count_call<C: Dialect>(
         &mut self,
         ctx: &mut Context<'_>,
@@ -74,7 +74,7 @@ impl Application {
         }
     }
 
-    /// A scripted `poll()`: what waits is served, or the first report within this time.
+    /// A scripted `poll()`: serves queued reports, or waits up to `timeout` for the first.
     pub(super) fn poll<C: Dialect>(
         &mut self,
         ctx: &mut Context<'_>,
@@ -89,14 +89,14 @@ impl Application {
         }
     }
 
-    /// A call of `poll()` is over: a script goes on, a load tries its record again.
+    /// Ends a `poll()`: a script continues, and a load retries its record.
     pub(super) fn end_poll(&mut self, ctx: &mut Context<'_>, place: usize) {
         if self.threads[place].load.is_none() {
             self.call_returned(ctx, place, None);
         }
     }
 
-    /// What a full queue means to a thread's call.
+    /// Whether this thread's calls block or fail on a full queue.
     pub(super) fn on_full(&self, place: usize) -> OnFull {
         let load = self.threads[place].load.map(|at| &self.loads[at]);
         match load {
@@ -106,7 +106,7 @@ impl Application {
     }
 }
 
-/// A thread that sent its last record goes on polling, where polling is its own business.
+/// Whether a thread has sent its last record and keeps polling, as self-polling threads do.
 fn is_done_and_polls(thread: &Thread, loads: &[Load]) -> bool {
     let polls_by_itself = |at: usize| matches!(loads[at].config.polling, Polling::Calls(_));
     thread.waiting == Waiting::Done

@@ -1,7 +1,8 @@
-//! A loop that is refused millions of times a second, simulated in steps.
+//! Fast path for a producer thread whose `send()` is refused millions of times a second: the
+//! refusals are counted in bulk.
 //!
-//! Simplification: after a refusal, such a thread's calls of the next [`STEP`] count as refused for
-//! the same reason. Memory that is freed meanwhile is taken up to that much later.
+//! Simplification: after a refusal, the thread's calls in the next [`STEP`] count as refused for
+//! the same reason. Memory that is freed meanwhile is used up to that much later.
 
 use crate::sim::config::{OnRefused, Pacing};
 use crate::sim::fact::{Exception, Flow};
@@ -19,7 +20,7 @@ const STEP: SimSpan = SimSpan::from_micros(100);
 const CALLS_MIN: u64 = 100;
 
 impl Application {
-    /// A thread was refused without waiting, and has dealt with that as `policy` says.
+    /// Skips a step's worth of identical refusals, after `policy` has handled an immediate one.
     pub(super) fn repeat_refusal<C: Dialect>(
         &mut self,
         ctx: &mut Context<'_>,

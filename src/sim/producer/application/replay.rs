@@ -1,4 +1,4 @@
-//! Loads that copy a topic: records from the inbox instead of drawn ones.
+//! Producer loads that replay a topic: they send fetched records instead of generated ones.
 
 use crate::kafka::size::{key_bytes, payload_bytes};
 use crate::sim::producer::application::{Application, InHand, Load, Thread, Waiting};
@@ -13,7 +13,7 @@ impl Application {
         self.loads.get(load).map_or(0, |load| load.inbox.len())
     }
 
-    /// A load has read these: its thread goes on if it waited for them.
+    /// Queues fetched records for a load, and wakes its idle threads.
     pub fn on_replayed(&mut self, now: SimTime, load: usize, records: Vec<Replayed>) {
         let Some(state) = self.loads.get_mut(load) else {
             return;
@@ -43,7 +43,7 @@ impl Load {
         let route = client.route(key.map(|key| (key, client.hash(key))));
         let key_length = key.map(|key| key.len() as u32);
         let (payload, value) = match record.value {
-            // Key and value have one form: what one of them leaves is the other.
+            // Key and value are encoded alike, so `key_bytes` also gives the value's length.
             NotedValue::Payload(bytes) | NotedValue::Scripted(bytes, _) => {
                 (bytes, key_bytes(bytes, key_length.unwrap_or(0)))
             }

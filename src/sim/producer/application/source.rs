@@ -16,7 +16,7 @@ use crate::sim::runtime::queue::Rank;
 use crate::sim::time::SimTime;
 use crate::sim::workload::replay::Replayed;
 
-/// The state of a source load, which is its application's only load and thread.
+/// The state of a source load, which is its application's only load and has one thread.
 #[derive(Clone, Debug)]
 pub struct Source {
     pub process: u16,

@@ -1,4 +1,5 @@
-//! One application thread: what it has in hand, what it waits for, when it acts next.
+//! The state of one thread of a producer application: its current record, its backlog, the call
+//! that blocks it, and the time of its next action.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -17,46 +18,46 @@ use crate::sim::workload::{KeyHash, KeySource, KeyTable, Pace, Step};
 #[derive(Clone, Debug)]
 #[repr(C, align(64))]
 pub struct Thread {
-    /// When it acts next: calls, gives up waiting, or says that it still waits.
+    /// When it next makes a call, times out, or emits `ThreadBlocked`.
     pub next_at: SimTime,
-    /// Its load; none for the script's thread.
+    /// The index of its load; `None` for the script's thread.
     pub load: Option<usize>,
     /// Its number within the load.
     pub number: u32,
     /// What it waits for.
     pub waiting: Waiting,
-    /// When the next record of an open load arrives.
+    /// When the next record of an open-loop load arrives.
     pub arrives_at: SimTime,
-    /// The record it is about to send, or sends.
+    /// The record that it is sending or about to send.
     pub in_hand: Option<InHand>,
-    /// The call under way.
+    /// The `send()` call in progress.
     pub call: Option<SendCall>,
     /// Records to send before new ones: spilled, or failed and to be sent again.
     pub backlog: VecDeque<InHand>,
-    /// Whether the record in hand came from the backlog.
+    /// Whether `in_hand` came from the backlog.
     pub from_backlog: bool,
     /// Whether the backlog may be tried: a send succeeded since the last refusal.
     pub backlog_open: bool,
-    /// Records that it will wait for.
+    /// Records whose acknowledgements it will wait for.
     pub awaited: Vec<Receipt>,
     /// Records since it last waited for acknowledgements.
     pub since_await: u32,
     /// Calls of `produce()` since it last called `poll()`.
     pub calls: u32,
-    /// The script's next call.
+    /// The index of the script's next call.
     pub next_call: usize,
     pub(in crate::sim::producer) keys: KeySource,
     pub(super) value_draws: Stream,
     arrival_draws: Stream,
     fraction: u32,
-    /// By how many mean intervals its Poisson intervals so far were longer than the mean.
+    /// How far its Poisson arrivals lag an even schedule, in mean intervals.
     pub(super) extra_intervals: f64,
 }
 
-/// A record that the application has made.
+/// A record that the application has generated and the client has not yet accepted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct InHand {
-    /// Where to.
+    /// The destination topic.
     pub topic: TopicIndex,
     /// How its partition is found.
     pub route: Route,
@@ -64,35 +65,35 @@ pub struct InHand {
     pub payload: u32,
     /// The value alone, in bytes.
     pub value: u32,
-    /// Its key's place in the load's table.
+    /// The index of its key in the load's key table.
     pub key: Option<u32>,
-    /// Whether the thread waits for this one.
+    /// Whether the thread waits for this record's acknowledgement.
     pub await_ack: bool,
-    /// Partition and ordinal of the record that failed and is sent again by this one.
+    /// The partition and ordinal of the failed record that this one resends.
     pub before: Option<(PartitionIndex, u64)>,
 }
 
 /// What a thread waits for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Waiting {
-    /// Nothing: its own work, or the time for its next record.
+    /// Not blocked: the thread runs, or waits for its next record to be due.
     Working,
-    /// Something within a client call.
+    /// Blocked in a client call.
     Blocked {
-        /// What.
+        /// The cause of the wait.
         on: BlockedOn,
-        /// Since when.
+        /// When the wait began.
         since: SimTime,
-        /// When it gives up.
+        /// When the call times out.
         deadline: SimTime,
-        /// Whether the wait was said.
+        /// Whether `ThreadBlocked` was emitted for this wait.
         said: Said,
     },
-    /// The end of its pause after a refusal.
+    /// Pausing after a refusal.
     Pausing,
-    /// Another client in place of the one that closes.
+    /// Waiting for a new client to replace the closing one.
     NewClient,
-    /// Nothing, ever again.
+    /// The thread has finished.
     Done,
 }
 
@@ -107,12 +108,12 @@ impl Waiting {
     }
 }
 
-/// Whether a wait was said as a fact.
+/// Whether a `ThreadBlocked` fact was emitted for a wait.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Said {
-    /// Not yet: short waits are not worth a word.
+    /// Not yet. Short waits are not reported.
     No,
-    /// It was.
+    /// Emitted, so `ThreadUnblocked` must follow.
     Yes,
 }
 
@@ -167,11 +168,11 @@ impl Thread {
         }
     }
 
-    /// Whether waiting for this is waiting for memory or for room in a queue.
+    /// Whether `on` is a wait for buffer memory or queue space.
     pub fn is_short_of_room(&self, on: BlockedOn) -> bool {
         match on {
             BlockedOn::Memory { .. } | BlockedOn::Room => true,
-            // A load polls because its queue is full, a script because it wants to.
+            // A load polls only because its queue is full; a script polls by choice.
             BlockedOn::Reports => self.load.is_some(),
             _ => false,
         }
@@ -193,12 +194,12 @@ impl Thread {
         )
     }
 
-    /// Whether it has nothing on its mind but the next record.
+    /// Whether the thread is unblocked, with no current record and no backlog.
     pub fn is_plain(&self) -> bool {
         self.waiting == Waiting::Working && self.in_hand.is_none() && self.backlog.is_empty()
     }
 
-    /// Moves its next action on by an interval.
+    /// Advances `next_at` by `interval`, in units of 2^-32 ns.
     #[inline]
     pub fn advance(&mut self, interval: u128) {
         let sum =
@@ -207,8 +208,7 @@ impl Thread {
         self.next_at = SimTime::from_nanos(u64::try_from(sum >> 32).unwrap_or(u64::MAX));
     }
 
-    /// A tight loop over evenly spaced records is over: the next one comes by its pace, which may
-    /// have changed in between.
+    /// Ends the fast loop, and recomputes the next record's time if the rate changes before it.
     pub fn end_loop(&mut self, pace: &Pace, step: Step) {
         if self.next_at > step.until {
             let sent_at = self.before(step.interval);
@@ -217,7 +217,7 @@ impl Thread {
         self.arrives_at = self.next_at;
     }
 
-    /// When its last action was, given the interval since.
+    /// `next_at` less `interval`: the time of the last action.
     fn before(&mut self, interval: u128) -> SimTime {
         let now = u128::from(self.next_at.as_nanos()) << 32 | u128::from(self.fraction);
         let sum = now.saturating_sub(interval);

@@ -1,4 +1,5 @@
-//! Transactional calls of a scripted thread.
+//! Transactional calls by a producer application's threads: starts scripted ones, and wakes the
+//! caller when a call completes.
 
 use std::sync::Arc;
 
@@ -10,7 +11,7 @@ use crate::sim::producer::dialect::Dialect;
 use crate::sim::runtime::context::Context;
 
 impl Application {
-    /// A transactional call begins: it returns, throws, or waits for its coordinator.
+    /// Starts a scripted transactional call, which returns, throws or waits for the coordinator.
     pub(super) fn transact<C: Dialect>(
         &mut self,
         ctx: &mut Context<'_>,
@@ -27,7 +28,7 @@ impl Application {
         }
     }
 
-    /// It is known what became of the call that waits.
+    /// Wakes the thread that is blocked in a transactional call, if the result is known.
     pub fn on_transacted<C: Dialect>(&mut self, ctx: &mut Context<'_>, client: &mut C) {
         let mut threads = self.threads.iter().enumerate();
         let waits = threads.find_map(|(place, thread)| match thread.waiting.blocked_on()? {
@@ -48,8 +49,8 @@ impl Application {
         }
     }
 
-    /// `send()` threw, and the record is in a batch all the same: the application takes it for
-    /// refused, and it may be sent later.
+    /// Handles a `send()` that threw after appending. The application counts the record as refused,
+    /// but it may still be delivered.
     pub(super) fn taken_and_thrown<C: Dialect>(
         &mut self,
         ctx: &mut Context<'_>,

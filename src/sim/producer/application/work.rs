@@ -1,5 +1,5 @@
-//! What a load's threads do around `send()`: compress, run callbacks in `poll()`, and replace their
-//! client after a number of records.
+//! Work that a producer application's threads do around `send()`: compression, delivery callbacks
+//! in `poll()`, and replacing the client after a number of records.
 
 use crate::compact::SortedMap;
 use crate::kafka::compression::compression_time_ns;
@@ -11,7 +11,7 @@ use crate::sim::producer::dialect::Dialect;
 use crate::sim::runtime::context::Context;
 use crate::sim::time::SimSpan;
 
-/// Keys from which their mean length is taken.
+/// How many keys are sampled for the mean key length.
 const KEYS_MEASURED: usize = 1_000;
 
 /// A load that closes its client after `records_per_client`, and creates another for the next.
@@ -47,7 +47,7 @@ impl Application {
                     .get_or_insert_with(|| record_bytes(&load.config)),
             };
             load.compression_time = SimSpan::from_nanos(compression_time_ns(codec, bytes));
-            // Records of an open load arrive whatever the thread does.
+            // Open-loop records arrive however busy the thread is.
             if load.config.pacing == Pacing::Closed {
                 load.pace.limit_interval(load.compression_time);
                 load.step = None;
@@ -77,7 +77,7 @@ impl Application {
 }
 
 impl Load {
-    /// Counts a record that is done with, and says whether the client is to be closed now.
+    /// Counts a finished record. Returns whether the client must be closed now.
     pub(super) fn count_for_client(&mut self) -> bool {
         if let Some(churn) = &mut self.churn {
             churn.records += 1;
@@ -90,7 +90,7 @@ impl Load {
             .is_some_and(|it| it.records >= it.records_per_client)
     }
 
-    /// `close()` has returned. Says whether that was for a spent client.
+    /// Handles the return of `close()`. Returns whether `records_per_client` was reached.
     pub(super) fn note_client_closed(&mut self) -> bool {
         let is_spent = self.is_client_spent();
         if let Some(churn) = self.churn.as_mut().filter(|_| is_spent) {
@@ -99,7 +99,7 @@ impl Load {
         is_spent
     }
 
-    /// Says, once, that the next record needs a new client.
+    /// Whether the next record needs a new client. Clears the flag.
     pub(super) fn take_new_client(&mut self) -> bool {
         self.churn
             .as_mut()

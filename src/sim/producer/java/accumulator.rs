@@ -1,4 +1,5 @@
-//! `RecordAccumulator`: a deque of batches for each partition, and when its head may be sent.
+//! The Java producer's `RecordAccumulator`: a deque of batches per partition, and the rules for
+//! when the head batch may be sent.
 //!
 //! Source: `RecordAccumulator.append`, `batchReady`, `drainBatchesForOneNode`, `reenqueue`.
 
@@ -20,19 +21,18 @@ pub struct Accumulator {
     pub queues: Vec<Queue>,
     /// Those that have a batch, queued or in flight.
     active: IndexSet,
-    /// What a look at each queue reads.
+    /// By queue: the fields that the sender scans.
     fronts: Vec<Front>,
-    /// How large the open batch of each queue is by now.
+    /// By queue: the current size of the open batch.
     tails: Vec<Tail>,
     /// The batches in them and in flight.
     pub batches: Batches,
-    /// What becomes of a batch's bytes when it is closed.
+    /// Computes the compressed size of batches.
     pub compressor: Compressor,
 }
 
-/// The tail batch of a queue while it takes records: all that an append touches, in half a cache
-/// line. What it grew to enters the batch itself when the batch is closed or looked at
-/// ([`Accumulator::settle`]).
+/// A queue's open batch: all that an append touches, in half a cache line. [`Accumulator::settle`]
+/// copies its size to the batch when that is closed or inspected.
 #[derive(Clone, Copy, Debug)]
 struct Tail {
     /// The open batch, or [`NO_BATCH`].
@@ -42,7 +42,7 @@ struct Tail {
     created_ms: u64,
 }
 
-/// No batch of the queue takes records.
+/// Sentinel for an absent batch.
 const NO_BATCH: BatchId = BatchId::MAX;
 
 impl Tail {
@@ -54,15 +54,15 @@ impl Tail {
     };
 }
 
-/// What decides whether a queue may be sent from. The sender looks at all of them whenever it
-/// wakes, so they stand close together.
+/// The fields that decide whether a queue can be drained. They are stored compactly, because the
+/// sender scans them whenever it wakes.
 #[derive(Clone, Copy, Debug)]
 pub struct Front {
     /// The first batch in its deque, or [`NO_BATCH`].
     head: BatchId,
-    /// Who leads the partition, as the client knows it.
+    /// The partition's leader in the client's metadata.
     pub leader: Option<BrokerIndex>,
-    /// With `max.in.flight.requests.per.connection` = 1: a request is on its way.
+    /// With `max.in.flight.requests.per.connection` = 1: a batch is in flight.
     pub is_muted: bool,
 }
 
@@ -79,8 +79,7 @@ impl Front {
     }
 }
 
-/// One partition as its producer sees it: a cache line of what waits to be sent, and one of what
-/// was.
+/// The producer's state for one partition: one cache line for queued batches, one for sent ones.
 #[derive(Clone, Debug)]
 #[repr(C, align(64))]
 pub struct Queue {
@@ -88,7 +87,7 @@ pub struct Queue {
     pub deque: VecDeque<BatchId>,
     /// Ordinal of the next batch's first record.
     pub next_ordinal: u64,
-    /// Which partition.
+    /// The partition that the batches are for.
     pub partition: PartitionIndex,
     /// Its number in the topic.
     pub number: u32,
@@ -100,7 +99,7 @@ pub struct Queue {
     pub is_used: bool,
     /// Batches sent at least once and not completed, in order of their sequences.
     pub unfinished: VecDeque<BatchId>,
-    /// Idempotence: what the next batch gets.
+    /// The idempotent producer's sequence state.
     pub sequences: Sequences,
 }
 
@@ -115,12 +114,12 @@ pub struct Sequences {
     pub next: i32,
     /// Last acknowledged sequence; -1 for none.
     pub last_acked: i32,
-    /// After an expired retry: the sequence after it, until it is known what became of it.
+    /// The sequence after an expired retry, until it is known whether the broker wrote that batch.
     pub unresolved: Option<i32>,
 }
 
 impl Sequences {
-    /// Those under a producer id or epoch of which nothing is acknowledged yet.
+    /// Sequences under a producer id and epoch with nothing acknowledged yet.
     pub(super) const fn starting(producer_id: (i64, i16), next: i32) -> Self {
         Self {
             producer_id,
@@ -149,49 +148,49 @@ impl Queue {
     }
 }
 
-/// Whether a record found room in its partition's open batch.
+/// Whether a record fitted into its partition's open batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Room {
-    /// It did.
+    /// It was appended.
     Taken,
-    /// It did, to the last byte.
+    /// It was appended, and the batch is now full.
     Filled,
     /// There is no open batch, or not enough room in it.
     None,
 }
 
-/// Why a head batch may be sent, or how long until it may.
+/// Whether a head batch may be sent, or when it may.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Readiness {
-    /// Now.
+    /// It may be sent now.
     Ready,
-    /// When it has lingered, at this moment on the client's clock.
+    /// When `linger.ms` ends, at this time on the client's clock.
     Lingers(u64),
-    /// It came back, and waits until this moment on the client's clock, by this draw.
+    /// When its retry backoff ends, at this time on the client's clock for this jitter draw.
     HeldBack(u64),
 }
 
-/// What makes every partition sendable regardless of linger.
+/// Whether `linger.ms` is overridden for every partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Urgency {
-    /// Nothing: batches fill or linger.
+    /// Batches fill or linger as usual.
     None,
     /// A thread waits for memory, a flush is in flight, or the client closes.
     SendAll,
 }
 
-/// What a head batch has to wait for.
+/// The delays that apply to a head batch.
 pub struct Patience<'a> {
     /// `linger.ms`.
     pub linger_ms: u64,
-    /// Whether anything overrides it.
+    /// Whether the linger is overridden.
     pub urgency: Urgency,
-    /// `retry.backoff.ms`, for a batch that came back.
+    /// `retry.backoff.ms`, for a retried batch.
     pub backoff: RetryBackoff<'a>,
 }
 
 impl Accumulator {
-    /// Without partitions yet; what is sent is compressed like this.
+    /// An accumulator with no partitions.
     pub fn new(compressor: Compressor) -> Self {
         Self {
             compressor,
@@ -220,8 +219,8 @@ impl Accumulator {
         }
     }
 
-    /// Appends to the open batch; says by how much it grew, as estimated, or nothing if there was
-    /// no room. Then the batch is closed.
+    /// Appends to the open batch and returns its estimated growth in bytes. If the record does not
+    /// fit, closes the batch and returns `None`.
     pub fn try_append(&mut self, queue: u32, payload: u32, now: SimTime) -> Option<u32> {
         let before = self.tails[queue as usize].size.written();
         if self.append_to_open(queue, RecordSize::new(payload), now) == Room::None {
@@ -231,7 +230,7 @@ impl Accumulator {
         Some(self.tails[queue as usize].size.written() - before)
     }
 
-    /// The open batch, if there is one, takes no more records.
+    /// Closes the queue's open batch, if any, to further appends.
     pub fn close_open(&mut self, queue: u32) {
         self.settle(queue);
         let tail = std::mem::replace(&mut self.tails[queue as usize], Tail::NONE);
@@ -240,7 +239,7 @@ impl Accumulator {
         }
     }
 
-    /// Writes into a queue's open batch what it grew to.
+    /// Copies the size of a queue's tail to its open batch.
     pub fn settle(&mut self, queue: u32) {
         let tail = self.tails[queue as usize];
         if tail.batch != NO_BATCH {
@@ -254,15 +253,15 @@ impl Accumulator {
         }
     }
 
-    /// Writes into every open batch what it grew to.
+    /// Settles every open batch.
     pub fn settle_all(&mut self) {
         for queue in self.active.rotated(0) {
             self.settle(queue);
         }
     }
 
-    /// Records and bytes of a batch, whether it is open or not; the bytes of one that was never
-    /// sent are estimated where it will be compressed.
+    /// Records and bytes of a batch, open or not. With compression, the bytes are an estimate until
+    /// it is first sent.
     pub fn size_of(&self, id: BatchId) -> (u32, u32) {
         let batch = self.batches.get(id);
         let tail = &self.tails[batch.queue as usize];
@@ -280,14 +279,14 @@ impl Accumulator {
         prefetch(tail);
     }
 
-    /// Makes room for so many more queues.
+    /// Reserves capacity for this many more queues.
     pub(super) fn reserve(&mut self, queues: usize) {
         self.queues.reserve(queues);
         self.fronts.reserve(queues);
         self.tails.reserve(queues);
     }
 
-    /// A partition that the client learnt of.
+    /// Adds the queue of a newly discovered partition.
     pub fn add_queue(&mut self, queue: Queue) {
         self.queues.push(queue);
         self.fronts.push(Front::NEW);
@@ -299,12 +298,12 @@ impl Accumulator {
         &self.active
     }
 
-    /// What a look at each queue reads, in their order.
+    /// The fronts of all queues, by queue index.
     pub fn fronts(&self) -> &[Front] {
         &self.fronts
     }
 
-    /// What a look at a queue reads.
+    /// A queue's head batch, leader and mute flag.
     pub fn front(&self, queue: u32) -> &Front {
         &self.fronts[queue as usize]
     }
@@ -314,14 +313,14 @@ impl Accumulator {
         &mut self.fronts[queue as usize]
     }
 
-    /// After the head of a deque may have changed.
+    /// Updates the cached head after a deque has changed.
     fn note_head(&mut self, queue: u32) {
         let head = self.queues[queue as usize].deque.front();
         self.fronts[queue as usize].head = head.copied().unwrap_or(NO_BATCH);
     }
 
-    /// Opens a batch with `limit` bytes and its first record, which always fits; gives its bytes,
-    /// as estimated. The batch before must be closed.
+    /// Opens a batch of `limit` bytes with its first record, which always fits, and returns its
+    /// estimated size. The previous batch must be closed.
     pub fn open_batch(&mut self, queue: u32, limit: u32, payload: u32, now: SimTime) -> u32 {
         let place = queue;
         let queue = &mut self.queues[queue as usize];
@@ -387,7 +386,7 @@ impl Accumulator {
         self.note_head(queue);
         let queue = &mut self.queues[queue as usize];
         let batch = self.batches.get_mut(id);
-        // A part of a split batch has its sequence, and so its place there, from the start.
+        // A part of a split batch that has a sequence is already in `unfinished`.
         let is_new = batch.attempts == 0
             && (batch.origin == Origin::Appended || !queue.unfinished.contains(&id));
         if is_new {
@@ -432,7 +431,7 @@ impl Accumulator {
         self.note_head(place);
     }
 
-    /// A batch is completed: nothing of it is left but, if `frees`, its place in the slab.
+    /// Removes a completed batch from its queue. The caller frees its memory and slab slot.
     pub fn finish(&mut self, id: BatchId) {
         let place = self.batches.get(id).queue;
         if self.tails[place as usize].batch == id {

@@ -1,7 +1,8 @@
-//! The application's side of `send()`: metadata, size checks, partition, memory, append.
+//! The Java producer's `send()` on the calling thread: waits for metadata, checks the size, picks a
+//! partition, allocates buffer memory and appends.
 //!
-//! Source: `KafkaProducer.doSend`, `RecordAccumulator.append`. Interceptors and serializers cost
-//! no time here.
+//! Source: `KafkaProducer.doSend`, `RecordAccumulator.append`. Interceptors and serializers take no
+//! time here.
 
 use std::sync::Arc;
 
@@ -21,7 +22,7 @@ use crate::sim::runtime::context::Context;
 use crate::sim::time::{SimSpan, SimTime};
 
 impl Client {
-    /// Calls `send()`, or goes on with a call that waited. A transaction hears how it ends.
+    /// Calls `send()` or resumes a blocked call, and passes the result to any transaction.
     pub fn send(&mut self, ctx: &mut Context<'_>, call: &mut SendCall) -> Sent {
         let sent = self.send_record(ctx, call);
         if self.transaction.is_none() {
@@ -65,7 +66,7 @@ impl Client {
         let now_ms = ctx.now.as_millis();
         self.metadata.touch(call.topic, now_ms);
         let queues = match call.has_metadata {
-            // A call that is through with metadata does not look again, whatever happens to it.
+            // A call that has had metadata does not check it again, even if it has been dropped.
             Some(_) => Some(self.metadata.topic(call.topic).queues.as_slice()),
             None => self.metadata.partitions(call.topic),
         };
@@ -134,7 +135,7 @@ impl Client {
             size_bytes: waiter.map_or(0, |waiter| waiter.size),
             max_block_ms: self.remaining_ms(call),
             total_bytes: self.pool.total_bytes(),
-            // The text is made before the waiter's own gathering goes back.
+            // Kafka builds the message before it returns the waiter's partial allocation.
             available_bytes: self.pool.available_bytes()
                 - waiter.map_or(0, |waiter| waiter.accumulated),
             poolable_bytes: self.pool.poolable_bytes(),
@@ -218,7 +219,7 @@ impl Client {
                     Allocation::Granted => call.memory = Some(u64::from(size)),
                     Allocation::Waiting => {
                         if self.look_spared_at == ctx.now {
-                            // The sender was on its way, and finds a thread that waits.
+                            // The skipped sender wake-up would have found this thread waiting.
                             self.sleep.wake_by(ctx.now);
                         }
                         let remaining = SimSpan::from_millis(self.remaining_ms(call));
@@ -234,7 +235,7 @@ impl Client {
                         ));
                     }
                 }
-                // Looks again before it makes a batch, as after the allocation in Kafka.
+                // Retry the append before opening a batch, as Kafka does after allocating.
                 continue;
             }
             call.memory = None;
@@ -262,7 +263,7 @@ impl Client {
     }
 
     fn appended(&self, queue: u32) -> Sent {
-        // The record is in the queue's last batch, open or just filled to the brim.
+        // The record is in the queue's last batch, open or just filled.
         let queue = &self.accumulator.queues[queue as usize];
         Sent::Appended(queue.deque.back().copied().unwrap_or(BatchId::MAX))
     }
@@ -273,8 +274,8 @@ impl Client {
         }
     }
 
-    /// A new batch wakes the sender. Where it would find nothing to do but to remember when the
-    /// batch's linger ends, it is spared the look.
+    /// Wakes the sender for a new batch. If it would only note when the linger ends, that is done
+    /// here and the wake-up is skipped.
     fn wake_for_new_batch(&mut self, queue: u32, now: SimTime) {
         let deadline = now
             .as_millis()

@@ -1,40 +1,39 @@
-//! One `ProducerBatch`, and the slab that holds all of a client's batches.
+//! The Java producer's `ProducerBatch`, and the slab that holds all of a client's batches.
 
 use crate::kafka::size::BATCH_OVERHEAD;
 use crate::sim::runtime::pool::Pool;
 use crate::sim::time::SimTime;
 
-/// A batch's place in the slab.
+/// A batch's index in the slab.
 pub type BatchId = u32;
 
-/// A batch from its first record to its completion. It is long out of the processor's cache when
-/// its response comes, so what its completion reads is one cache line.
+/// A batch from its first record to its completion. It has left the CPU cache by the time its
+/// response arrives, so the fields that completion reads share one cache line.
 #[derive(Clone, Debug)]
 #[repr(C, align(64))]
 pub struct Batch {
     /// When its first record was appended.
     pub created: SimTime,
-    /// When the sender last took it.
+    /// When the sender last drained it.
     pub drained: SimTime,
-    /// Producer id and epoch that the sequence belongs to.
+    /// The producer id that the sequence belongs to.
     pub producer_id: i64,
-    /// See there.
+    /// The producer epoch that the sequence belongs to.
     pub epoch: i16,
-    /// How far it is.
+    /// Its lifecycle stage.
     pub stage: Stage,
-    /// How it came to be.
+    /// Whether it was appended to or split off.
     pub origin: Origin,
     /// Sequence of its first record; -1 while it has none.
     pub base_sequence: i32,
-    /// Its partition, by place in the accumulator.
+    /// The index of its partition's queue in the accumulator.
     pub queue: u32,
     /// Bytes allocated for it: `max(batch.size, estimate of its first record)`.
     pub limit: u32,
     /// Header and exact record bytes before compression, as far as settled (see
     /// `Accumulator::settle`).
     pub plain: u32,
-    /// The same as they are sent: with compression an estimate until the batch is first sent, then
-    /// what it came to.
+    /// Bytes on the wire. With compression, an estimate until the batch is first sent.
     pub written: u32,
     /// Records, as far as settled.
     pub records: u32,
@@ -46,14 +45,13 @@ pub struct Batch {
     pub first_ordinal: u64,
     /// When it was created or last re-queued, on the client's clock.
     pub last_attempt_ms: u64,
-    /// Grows with every batch of this client: names a batch for good, where a [`BatchId`] is used
-    /// again.
+    /// A number unique within the client, unlike a [`BatchId`], which is reused.
     pub serial: u64,
     /// The same, except that a part of a split batch has a new one.
     pub own_serial: u64,
     /// Payload of its largest record, as far as settled.
     pub payload_max: u32,
-    /// Whether a retry waits at all.
+    /// Whether a retry has a newer leader, and so skips the backoff.
     pub leader: LeaderOfRetry,
 }
 
@@ -71,16 +69,16 @@ pub enum Origin {
     Split,
 }
 
-/// Whether a batch that is to be sent again goes to the leader that it came back from (KIP-951).
+/// Whether a retried batch goes to the same leader as its failed attempt (KIP-951).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LeaderOfRetry {
-    /// It does, and waits for `retry.backoff.ms`.
+    /// The same leader: it waits for `retry.backoff.ms`.
     Same,
-    /// There is a newer one: it goes at once.
+    /// A newer leader: it is sent at once.
     Newer,
 }
 
-/// How far a batch is.
+/// The lifecycle stage of a batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Stage {
     /// Not in use.
@@ -109,7 +107,7 @@ impl Batch {
         self.created.as_millis()
     }
 
-    /// Compressed by uncompressed bytes of its records (`MemoryRecordsBuilder.compressionRatio`).
+    /// Compressed divided by uncompressed record bytes (`MemoryRecordsBuilder.compressionRatio`).
     pub fn compression_ratio(&self) -> f32 {
         let records = |bytes: u32| bytes.saturating_sub(BATCH_OVERHEAD) as f32;
         records(self.written) / records(self.plain).max(1.0)
@@ -153,8 +151,8 @@ impl Batches {
         self.place(batch)
     }
 
-    /// A part of a batch that was too large. It keeps the name and the age of the whole: who waits
-    /// for that waits for all its parts.
+    /// Adds a part of a split batch. It keeps the original's serial and age, so a wait for the
+    /// original covers all its parts.
     pub fn open_part(&mut self, mut part: Batch) -> BatchId {
         self.splits += 1;
         self.opened += 1;
@@ -168,7 +166,7 @@ impl Batches {
         id
     }
 
-    /// A batch is done with.
+    /// Frees a batch's slot.
     pub fn close(&mut self, id: BatchId) {
         self.slots[id].stage = Stage::Free;
         self.slots.release(id);
@@ -195,7 +193,7 @@ impl Batches {
         self.in_use().map(|(_, batch)| batch)
     }
 
-    /// All batches in use with their places.
+    /// All batches in use, with their ids.
     pub fn in_use(&self) -> impl Iterator<Item = (BatchId, &Batch)> {
         self.slots.iter()
     }

@@ -1,14 +1,15 @@
-//! `BufferPool`: `buffer.memory` in pieces of `batch.size`, and threads that wait for it in order.
+//! The Java producer's `BufferPool`: `buffer.memory` in buffers of `batch.size`, with a FIFO queue
+//! of threads that wait for memory.
 //!
-//! Buffers are all alike, so the free list is a count. Kafka's lock is unfair: a new arrival may
-//! overtake waiting threads. Here a freed buffer goes to the first waiter before anybody who
-//! arrives at the same instant, and an arrival takes what is left.
+//! Buffers are all alike, so the free list is a count. Kafka's lock is unfair, so a new caller may
+//! overtake waiting threads. Here a freed buffer goes to the first waiter before any caller at the
+//! same instant, which gets what is left.
 
 use std::collections::VecDeque;
 
 use crate::sim::time::SimTime;
 
-/// The pool.
+/// Accounting for `buffer.memory`, in bytes.
 #[derive(Clone, Debug)]
 pub struct BufferPool {
     total: u64,
@@ -21,22 +22,22 @@ pub struct BufferPool {
 /// A thread in `allocate`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Waiter {
-    /// Which thread.
+    /// The index of the application thread.
     pub thread: u32,
-    /// What it needs.
+    /// Bytes requested.
     pub size: u64,
-    /// What it has so far.
+    /// Bytes obtained so far.
     pub accumulated: u64,
-    /// Since when it waits.
+    /// When the wait began.
     pub since: SimTime,
-    /// What of its wait is already recorded: each wake-up records the sleep before it.
+    /// The wait is recorded in metrics up to this time. Each wake-up records the sleep before it.
     pub recorded: SimTime,
 }
 
-/// What `allocate` gives at once.
+/// The immediate result of `allocate`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Allocation {
-    /// The memory.
+    /// The memory is allocated.
     Granted,
     /// Not enough: the thread now waits.
     Waiting,
@@ -77,7 +78,7 @@ impl BufferPool {
         self.waiters.iter()
     }
 
-    /// Whether anybody waits: then every partition may be sent at once.
+    /// Whether any thread waits, which overrides `linger.ms` for every partition.
     pub fn is_exhausted(&self) -> bool {
         !self.waiters.is_empty()
     }
@@ -115,7 +116,7 @@ impl BufferPool {
         Allocation::Waiting
     }
 
-    /// Gives back what a batch was created with. [`BufferPool::serve`] has to follow.
+    /// Returns a batch's allocation to the pool. Call [`BufferPool::serve`] afterwards.
     pub fn deallocate(&mut self, size: u64) {
         if size == self.poolable {
             self.free_buffers += 1;
@@ -124,8 +125,8 @@ impl BufferPool {
         }
     }
 
-    /// Lets the first waiter take what there is; gives it when it has all that it needs. To be
-    /// called until it gives nothing.
+    /// Gives the available memory to the first waiter, and returns that waiter once it has enough.
+    /// Call until it returns `None`.
     pub fn serve(&mut self) -> Option<Waiter> {
         let mut waiter = *self.waiters.front()?;
         if waiter.accumulated == 0 && waiter.size == self.poolable && self.free_buffers > 0 {
@@ -144,7 +145,7 @@ impl BufferPool {
         None
     }
 
-    /// A thread gives up: what it had gathered goes back. [`BufferPool::serve`] has to follow.
+    /// Removes a waiter and frees its partial allocation. Call [`BufferPool::serve`] afterwards.
     pub fn give_up(&mut self, thread: u32) -> Option<Waiter> {
         let place = self
             .waiters
@@ -155,7 +156,7 @@ impl BufferPool {
         Some(waiter)
     }
 
-    /// Notes that the first waiter was woken at `now`; gives the sleep that is recorded for it.
+    /// Wakes the first waiter at `now`, and returns its sleep in nanoseconds.
     pub fn note_wake_up(&mut self, now: SimTime) -> Option<u64> {
         let waiter = self.waiters.front_mut()?;
         let slept = now.since(waiter.recorded).as_nanos();

@@ -1,4 +1,4 @@
-//! Delivery callbacks, which run on the sender thread.
+//! The Java producer's delivery callbacks, which run on its sender thread.
 //!
 //! While they run the sender neither reads nor writes. A batch completes, and frees its memory,
 //! after its last callback. Source: `ProducerBatch.completeFutureAndFireCallbacks`.

@@ -1,8 +1,8 @@
-//! Which partition a record goes to.
+//! How the Java producer chooses a record's partition.
 //!
-//! In order: the partition that the record names, the class in `partitioner.class`, the hash of its
-//! key, the sticky choice. The built-in partitioner is asked while a record is appended; a class
-//! before, and by clients of 2.4 to 3.9 once more when the record needs a new batch.
+//! In order: the record's explicit partition, `partitioner.class`, the key's hash, the sticky
+//! choice. The built-in partitioner runs during the append. A class runs before it, and in clients
+//! 2.4 to 3.9 once more if the record needs a new batch.
 //!
 //! Source: `KafkaProducer.partition`, `RecordAccumulator.append`.
 
@@ -20,25 +20,25 @@ use crate::sim::runtime::context::Context;
 use crate::sim::runtime::rng::{Purpose, Stream};
 use crate::sim::workload::HashedKey;
 
-/// What a class in `partitioner.class` remembers of one topic.
+/// The per-topic state of a `partitioner.class`.
 #[derive(Clone, Debug)]
 pub enum ClassPartitioner {
-    /// Goes round.
+    /// Cycles through the partitions.
     RoundRobin(RoundRobin),
     /// Sticks until a new batch is needed.
     StickyByBatch(StickyByBatch),
-    /// A class of the application: nothing but where its draws come from.
+    /// A custom class, whose only state is its random stream.
     Custom(Stream),
 }
 
 impl Client {
-    /// The place of the queue for this call.
+    /// The index of the queue for this call.
     pub(super) fn choose(&mut self, ctx: &Context<'_>, call: &mut SendCall, count: u32) -> u32 {
         let number = match call.route {
             Route::Partition(number) => number,
             Route::Hash(hash) => {
-                // Decided once a call: what its thread learns while it waits for memory changes
-                // nothing (`KafkaProducer.doSend`).
+                // Decided once per call, even if metadata changes during a wait for memory
+                // (`KafkaProducer.doSend`).
                 let number = hash % count.max(1);
                 call.route = Route::Partition(number);
                 number
@@ -53,8 +53,8 @@ impl Client {
         self.metadata.topic(call.topic).queues[number as usize]
     }
 
-    /// How a record that names no partition finds one: its key with `toPositive(murmur2(key))`, or
-    /// none.
+    /// The route of a record with no explicit partition. `key` has its bytes and
+    /// `toPositive(murmur2(key))`.
     pub(super) fn route_of(&self, key: Option<(&[u8], HashedKey)>) -> Route {
         match (&self.settings.partitioner.class, key) {
             (PartitionerClass::Custom(class), key) => {
@@ -65,7 +65,7 @@ impl Client {
         }
     }
 
-    /// Whether keys are hashed as the client itself does it.
+    /// Whether keyed records are partitioned by the default murmur2 hash.
     pub fn keys_decide(&self) -> bool {
         let partitioner = &self.settings.partitioner;
         partitioner.class.hashes_keys() && !partitioner.ignore_keys
@@ -83,7 +83,7 @@ impl Client {
         sticky.choose(seen.partitions(topic))
     }
 
-    /// Before an append: says whether the sticky choice moved on.
+    /// Before an append: switches the sticky partition if that is due, and returns whether it did.
     pub(super) fn moves_on(&mut self, call: &SendCall, queue: u32) -> bool {
         if call.route != Route::Sticky || !self.accumulator.is_last_batch_full(queue) {
             return false;
@@ -93,7 +93,7 @@ impl Client {
         sticky.is_some_and(|sticky| sticky.moves_on(true, seen.partitions(call.topic)))
     }
 
-    /// After an append: the sticky choice counts the bytes.
+    /// After an append: counts the bytes towards the sticky partition's limit.
     pub(super) fn note_stickiness(&mut self, call: &SendCall, queue: u32, bytes: u32) {
         if call.route != Route::Sticky {
             return;
@@ -105,14 +105,14 @@ impl Client {
         }
     }
 
-    /// Whether there are load tables, which every look of the sender rebuilds.
+    /// Whether there are partition load tables, which every sender pass rebuilds.
     pub(super) fn weighs_partitions(&self) -> bool {
         !self.sticky.is_empty()
     }
 
-    /// The sender looked at all queues: rebuilds the load tables of adaptive partitioning. A topic
-    /// of which a partition was never produced to has none, so neither has a rack-aware client
-    /// without keyed records for the other racks.
+    /// Rebuilds the load tables of adaptive partitioning after a sender pass. A topic has none
+    /// until every partition has been produced to, so a rack-aware client has none unless keyed
+    /// records reach the other racks.
     pub(super) fn weigh_partitions(&mut self) {
         let partitioner = &self.settings.partitioner;
         let is_adaptive = partitioner.adaptive && partitioner.class == PartitionerClass::BuiltIn;
@@ -147,7 +147,7 @@ impl Client {
         }
     }
 
-    /// Leaders or partitions are about to change, which the sender's last look must not see.
+    /// Builds the last sender pass's load tables, before leaders or partitions change.
     pub(super) fn fix_weights(&mut self) {
         let seen = Seen::by(&self.metadata, &self.accumulator, &self.settings);
         for (topic, sticky) in self.sticky.iter_mut() {
@@ -157,7 +157,7 @@ impl Client {
 
     // === Classes
 
-    /// What the class said about this call, or says now.
+    /// The partition that the class returns for this call, cached in `call.chosen`.
     fn chosen(&mut self, ctx: &Context<'_>, call: &mut SendCall, count: u32) -> u32 {
         if let Some(number) = call.chosen.filter(|&number| number < count) {
             return number;
@@ -189,8 +189,8 @@ impl Client {
         }
     }
 
-    /// The record needs a new batch: clients of 2.4 to 3.9 tell their partitioner and ask once
-    /// more. `RoundRobinPartitioner` leaves out a partition by that (KAFKA-9965).
+    /// Whether the partitioner is called again because the record needs a new batch, as in clients
+    /// 2.4 to 3.9. That makes `RoundRobinPartitioner` skip a partition (KAFKA-9965).
     pub(super) fn asks_again(&mut self, call: &mut SendCall) -> bool {
         let version = self.settings.version;
         let is_first_time = call.asked == 1 && call.memory.is_none();
@@ -221,7 +221,7 @@ impl ClassPartitioner {
             PartitionerClass::StickyByBatch | PartitionerClass::UniformSticky => {
                 Self::StickyByBatch(StickyByBatch::new(draws()))
             }
-            // Before 2.4 the counter begins anywhere.
+            // Before 2.4 the counter starts at a random value.
             PartitionerClass::KeylessRoundRobin => {
                 Self::RoundRobin(RoundRobin::starting_at(draws().bits32()))
             }

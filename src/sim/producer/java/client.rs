@@ -1,8 +1,8 @@
-//! The client of one producer process: everything between `send()` and the wire.
+//! The state of a Java producer client: everything between `send()` and the wire.
 //!
-//! [`Client`] holds the parts; `append` has the application's side of `send()`, `sender` the loop
-//! of the sender thread, `responses` what comes back, `network` connections and their timeouts.
-//! What concerns waiting application threads is left in `woken` for them.
+//! [`Client`] holds the parts. `append` implements `send()`, `sender` the sender thread's loop,
+//! `responses` response handling, and `network` connections and their timeouts. Notifications for
+//! blocked application threads are queued in `woken`.
 
 use std::sync::Arc;
 
@@ -53,22 +53,22 @@ pub struct Client {
     pub(crate) connections: Connections,
     pub(crate) metadata: ClientMetadata,
     pub(crate) idempotence: Idempotence,
-    /// Of a transactional client.
+    /// Present if the client is transactional.
     pub(crate) transaction: Option<Box<TransactionManager>>,
     /// By topic.
     pub(crate) sticky: Sparse<Box<Sticky>>,
     /// By topic, of clients with a class: their own or, before 3.3, the default one.
     pub(crate) class_partitioners: Sparse<ClassPartitioner>,
-    /// By broker: the queues of the partitions that it leads, in partition order.
+    /// By broker: the queues of the partitions that it leads, in queue order.
     pub(crate) led_by: Vec<Led>,
-    /// Flushes in flight, and whether the client closes.
+    /// The number of `flush()` calls in progress.
     pub(crate) flushes: u32,
     pub(crate) closing: Closing,
     /// No connection, and no request, times out before this moment of the client's clock.
     pub(crate) timeout_not_before_ms: u64,
-    /// When a new batch last woke the sender for a look that would have found nothing.
+    /// When a sender wake-up for a new batch was last skipped as having nothing to do.
     pub(crate) look_spared_at: SimTime,
-    /// What the sender's last look left behind.
+    /// Whether the last sender pass left work undone.
     pub(crate) left: Left,
     pub(crate) time: ThreadTime,
     /// The Produce response whose callbacks the sender is running.
@@ -78,7 +78,7 @@ pub struct Client {
     /// By connection: its latest authentication failure, until it is ready again.
     pub(crate) authentication_errors: SortedMap<Slot, Arc<Exception>>,
     pub(crate) draws: Draws,
-    /// What ended the client for good, if anything did.
+    /// The client's fatal error, if any.
     pub(crate) fatal: Option<Arc<Exception>>,
     pub(crate) woken: Vec<Woken>,
     pub(crate) counts: Counts,
@@ -87,26 +87,25 @@ pub struct Client {
     pub(crate) metrics: ClientMetrics,
 }
 
-/// Whether the sender's last look left anything that it could not send though it was time, or that
-/// a response may set free.
+/// Whether the last sender pass left batches that were due, or that a response may unblock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Left {
-    /// Nothing: what waits waits for its linger.
+    /// Any queued batches are only lingering.
     Nothing,
-    /// Something, or it is not known.
+    /// Such batches may remain.
     Something,
 }
 
-/// What one broker leads, as the client knows it.
+/// The partitions that one broker leads, according to the client's metadata.
 #[derive(Clone, Debug, Default)]
 pub struct Led {
-    /// Places of queues.
+    /// Indexes of their queues.
     pub queues: SmallVec<[u32; 4]>,
     /// Where the next drain starts.
     pub cursor: usize,
 }
 
-/// The client's random decisions.
+/// The client's random streams.
 #[derive(Clone, Debug)]
 pub struct Draws {
     pub(crate) retry_backoff: Stream,
@@ -114,7 +113,7 @@ pub struct Draws {
     pub(crate) least_loaded_node: Stream,
 }
 
-/// News for application threads.
+/// A notification for application threads.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Woken {
     /// A thread has its memory.
@@ -123,13 +122,13 @@ pub enum Woken {
     Metadata,
     /// A batch was completed.
     Completed,
-    /// It is known what became of the transactional call that waits.
+    /// The blocked transactional call has its result.
     Transaction,
-    /// A batch failed: its records' callbacks brought this.
+    /// A batch failed, and its records' callbacks ran with an exception.
     Failed {
-        /// Their queue.
+        /// The index of the batch's queue.
         queue: u32,
-        /// How many.
+        /// The number of records.
         records: u32,
         /// Payload of the largest of them, in bytes.
         payload: u32,
@@ -197,8 +196,7 @@ impl Client {
         }
     }
 
-    /// A batch failed for good, or `send()` ended in an exception: what that means to a
-    /// transaction.
+    /// Passes a batch failure or `send()` exception to the transaction manager, if there is one.
     pub(crate) fn fail_transaction(&mut self, error: &Arc<Exception>) {
         if let Some(mut manager) = self.transaction.take() {
             manager.on_failed(error);
@@ -217,14 +215,14 @@ impl Client {
         }
     }
 
-    /// A topic's partitions are known for the first time, or it has more: queues for them.
-    /// A response of a broker that lags behind never takes partitions away again.
+    /// Creates queues for a topic's newly discovered partitions. A stale response never removes
+    /// any.
     pub(crate) fn learn_partitions(&mut self, topic: TopicIndex, partitions: &[PartitionIndex]) {
         let known = self.metadata.topic(topic).queues.len();
         self.accumulator
             .reserve(partitions.len().saturating_sub(known));
         for &partition in partitions.iter().skip(known) {
-            // Batches wait by name: those for a deleted partition go to its recreated topic.
+            // Queues are keyed by name: batches of a deleted partition go to the recreated topic.
             let mut queues = self.accumulator.queues.iter();
             if self.metadata.topic(topic).deletions > 0
                 && let Some(place) = queues.position(|queue| queue.partition == partition)
@@ -259,8 +257,8 @@ impl Client {
         }
     }
 
-    /// Goes on where an earlier client of the same producer ended: connections and ordinals are
-    /// told apart from its own.
+    /// Continues the connection generations, record ordinals and compression ratios of the
+    /// producer's previous client.
     pub(crate) fn follow(&mut self, earlier: &Self) {
         self.connections.go_on_counting_from(&earlier.connections);
         self.first_ordinals.clone_from(&earlier.first_ordinals);
@@ -271,8 +269,8 @@ impl Client {
             .extend(used.map(|it| (it.partition, it.next_ordinal)));
     }
 
-    /// Forgets the partitions of a topic that was deleted; their batches wait without a leader.
-    /// Says whether the broker that tells of it knows as much as the client does.
+    /// Forgets the partitions of a deleted topic; their batches wait without a leader. Returns
+    /// false if the response predates a deletion that the client knows of.
     pub(crate) fn follow_deletions(&mut self, topic: TopicIndex, deletions: u32) -> bool {
         let state = self.metadata.topic_mut(topic);
         if state.deletions < deletions {
@@ -286,7 +284,7 @@ impl Client {
         state.deletions == deletions
     }
 
-    /// Where it stands: its `client.rack`, or what is known of its machine.
+    /// The client's rack: `client.rack`, or else that of its host.
     pub(crate) fn rack(&self, config: &Config) -> Option<String> {
         let configured = self.settings.client_rack.clone();
         configured.or_else(|| config.producers[self.me.index()].rack.clone())
@@ -304,7 +302,7 @@ impl Client {
         self.serve_waiters(now);
     }
 
-    /// Threads that wait for batches may look; once is enough for several.
+    /// Notifies threads that wait for batches. Consecutive notifications are merged.
     pub(crate) fn say_completed(&mut self) {
         if self.woken.last() != Some(&Woken::Completed) {
             self.woken.push(Woken::Completed);
@@ -322,7 +320,7 @@ impl Client {
         }
     }
 
-    /// Batches that hold memory or are on the wire, for the application to wait on.
+    /// Whether the batch with this serial, or a part of it, has yet to complete.
     pub(crate) fn is_incomplete(&self, id: BatchId, serial: u64) -> bool {
         self.accumulator.batches.is_incomplete(id, serial)
     }

@@ -1,4 +1,5 @@
-//! How a client ends: `close()`, `close(timeout)`, and a process that is simply gone.
+//! Shutdown of the Java producer by `close()`, `close(timeout)` or process death, and moving the
+//! application's threads to a replacement client.
 
 use std::sync::Arc;
 
@@ -27,12 +28,11 @@ impl Client {
         }
     }
 
-    /// Whether `close()` was called.
     pub fn is_closing(&self) -> bool {
         self.closing != Closing::No
     }
 
-    /// The time of `close(timeout)` is over: what is left fails.
+    /// Fails the remaining batches when `close(timeout)` expires.
     pub fn close_forcefully(&mut self, ctx: &mut Context<'_>) {
         self.finish_callbacks(ctx);
         let reason = Exception::shared(ExceptionClass::Kafka, message::CLOSED_FORCEFULLY);
@@ -42,7 +42,7 @@ impl Client {
         }
     }
 
-    /// The process is gone: its kernel closes the sockets, and nobody waits for answers.
+    /// Handles process death: the kernel closes the sockets, and responses are discarded.
     pub fn hang_up(&mut self, ctx: &mut Context<'_>) {
         self.connections.hang_up(ctx);
         if let Some(id) = self.completing.take() {
@@ -56,7 +56,7 @@ impl Client {
 }
 
 impl Connections {
-    /// Later connections of the same process family are told apart from earlier ones.
+    /// Continues an earlier client's connection generations, so its messages count as stale.
     pub fn go_on_counting_from(&mut self, earlier: &Self) {
         for (slot, connection) in earlier.iter() {
             self.get_mut(slot).generation = connection.generation;
@@ -94,8 +94,7 @@ impl Application {
         }
     }
 
-    /// Another client is there: calls of the earlier one are over, and their records are sent
-    /// through the new one.
+    /// Cancels calls into the previous client. Their records are sent through the new one.
     pub fn forget_calls(&mut self, ctx: &Context<'_>) {
         self.renew_transactions();
         for thread in &mut self.threads {
@@ -108,7 +107,7 @@ impl Application {
         }
     }
 
-    /// Another client may hash keys in another way: that holds for records that wait, too.
+    /// Rehashes the key tables and waiting records for a new client, whose partitioner may differ.
     pub fn hash_keys_by<C: Dialect>(&mut self, hash: KeyHash, client: &C) {
         for load in &mut self.loads {
             let table = &load.keys.table;

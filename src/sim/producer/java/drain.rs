@@ -1,4 +1,5 @@
-//! Draining: head batches of one node's partitions become one request.
+//! The Java producer's drain: builds one Produce request from the head batches of the partitions
+//! that a broker leads.
 //!
 //! Source: `RecordAccumulator.drainBatchesForOneNode`, `Sender.sendProduceRequest`.
 
@@ -26,28 +27,28 @@ use crate::sim::trace::{Trace, TraceStep};
 /// What a drain pass over one node's partitions did.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Drain {
-    /// Nothing could leave.
+    /// No batch could be sent.
     Nothing,
-    /// Nothing could leave, because a retry's wait is not over by the draw that counts here.
+    /// No batch could be sent, and one is in retry backoff by this pass's jitter draw.
     HeldBack,
-    /// A request left, and nothing else waits in these partitions.
+    /// A request was sent, and these partitions have no more queued batches.
     NoneLeft,
-    /// A request left, and more waits.
+    /// A request was sent, and more batches are queued.
     SomeLeft,
 }
 
-/// Whether a partition's head goes along.
+/// Whether a partition's head batch joins the request.
 enum Pick {
     Take(BatchId),
     Skip,
-    /// It would, but for `retry.backoff.ms`.
+    /// The batch is waiting for `retry.backoff.ms`.
     HeldBack,
     Stop,
 }
 
 impl Client {
-    /// Sends a node what it may have, in one request. Linger is not asked: once a node is ready,
-    /// the head of every partition that it leads goes along.
+    /// Sends one Produce request to a ready node. It takes the head of every partition that the
+    /// node leads, regardless of linger.
     pub(super) fn drain_to(&mut self, ctx: &mut Context<'_>, broker: BrokerIndex) -> Drain {
         let now_ms = ctx.now.as_millis();
         let mut batches = SmallVec::new();
@@ -74,8 +75,8 @@ impl Client {
         }
     }
 
-    /// One lap over the node's partitions, from its cursor on; at most one batch each. Says why
-    /// there is none, if so.
+    /// Takes at most one batch from each of the node's partitions, starting at its cursor. Returns
+    /// the reason to report if it took none.
     fn drain(
         &mut self,
         ctx: &Context<'_>,
@@ -207,9 +208,9 @@ impl Client {
         }
     }
 
-    /// Bytes of a request on the wire; notes those of its response too.
+    /// Returns the request's size on the wire, and stores that of its response.
     fn measure(&self, ctx: &mut Context<'_>, id: RequestId, batches: &[BatchId]) -> u32 {
-        // The name's bytes and the partitions of each.
+        // By topic: name length in bytes, and partition count.
         let mut topics = SmallVec::<[(TopicIndex, (u32, u32)); 4]>::new();
         let mut bytes = 0_u32;
         for &batch in batches {

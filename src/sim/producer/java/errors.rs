@@ -1,4 +1,4 @@
-//! The exception that an error code becomes, and which exceptions are fatal, by client version.
+//! Maps error codes to the Java producer's exceptions, and says which are fatal, by client version.
 
 use std::sync::Arc;
 

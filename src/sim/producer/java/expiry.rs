@@ -1,7 +1,7 @@
-//! Batches that fail: too old (`delivery.timeout.ms`), refused for good, or aborted.
+//! Batch failure in the Java producer: `delivery.timeout.ms`, non-retriable errors and aborts.
 //!
 //! Source: `Sender.getExpiredInflightBatches`, `RecordAccumulator.expiredBatches`,
-//! `Sender.failBatch`. A request is never cancelled: what has expired may still be in the log.
+//! `Sender.failBatch`. A request is never cancelled, so an expired batch may still be in the log.
 
 use std::sync::Arc;
 
@@ -38,9 +38,8 @@ impl Client {
         self.refresh_expiry();
     }
 
-    /// Finds the moment before which no batch expires. In between that moment is a lower bound: the
-    /// oldest batch may be done by now. Who would sleep until then must know better
-    /// (`RecordAccumulator.nextExpiryTimeMs` is found anew at each of the sender's turns).
+    /// Recomputes the next expiry time. Between calls it is only a lower bound, so call this before
+    /// sleeping until then. Kafka recomputes `RecordAccumulator.nextExpiryTimeMs` on every pass.
     pub(super) fn refresh_expiry(&mut self) {
         let created = self
             .waiting_batches(|_| false)
@@ -89,7 +88,7 @@ impl Client {
     }
 
     /// Releases a batch that expired or was aborted. A request is not cancelled, so a batch in
-    /// flight keeps its place, and in newer clients its memory, until the response.
+    /// flight keeps its slot, and in newer clients its memory, until the response.
     pub(super) fn release_failed(&mut self, id: BatchId, now: SimTime) {
         let batch = self.accumulator.batches.get_mut(id);
         if batch.stage != Stage::InFlight {
@@ -117,7 +116,7 @@ impl Client {
         self.report_failure(ctx, id, exception);
     }
 
-    /// The callbacks of a batch's records run, and bring this.
+    /// Runs the callbacks of a batch's records with `exception`.
     pub(super) fn report_failure(
         &mut self,
         ctx: &mut Context<'_>,
@@ -163,7 +162,7 @@ impl Client {
         self.say_completed();
     }
 
-    /// A completed batch that nobody else holds: its memory goes back.
+    /// Frees the memory and slot of a completed batch that no request refers to.
     pub(super) fn release(&mut self, id: BatchId, now: SimTime) {
         self.free_memory(id, now);
         self.accumulator.batches.close(id);

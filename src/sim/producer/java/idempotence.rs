@@ -1,20 +1,20 @@
-//! Producer id, epoch and sequences per partition (`TransactionManager`, `TxnPartitionMap`). A
-//! producer that is not transactional asks for its id by itself and bumps its epoch; of a
-//! transactional one `transaction` says which id and epoch it has.
+//! The Java producer's idempotence state: producer id, epoch and per-partition sequence numbers
+//! (`TransactionManager`, `TxnPartitionMap`). A non-transactional producer requests its id and
+//! bumps its epoch here; a transactional one gets both from `transaction`.
 
 use crate::kafka::transaction::ProducerIdAndEpoch;
 use crate::sim::log::partition::next_sequence;
 use crate::sim::producer::java::accumulator::{Accumulator, Queue, Sequences};
 use crate::sim::producer::java::batch::BatchId;
 
-/// The client's producer id and what is to happen to it.
+/// The client's producer id, and pending epoch bumps.
 #[derive(Clone, Debug)]
 pub struct Idempotence {
-    /// How far it is.
+    /// Whether the client has a producer id.
     pub state: ProducerIdState,
     /// Queues whose in-flight batches are renumbered under a bumped epoch.
     pub rewrite: Vec<u32>,
-    /// Queues of which it is not known what became of an expired retry.
+    /// Queues with an expired retry whose outcome is unknown.
     unresolved: Vec<u32>,
 }
 
@@ -25,25 +25,25 @@ pub enum ProducerIdState {
     Off,
     /// None yet: no data is sent.
     Wanted,
-    /// Asked for.
+    /// `InitProducerId` is in flight.
     Requested,
     /// The request was dropped by a failed authentication, and is never made again.
     Lost,
-    /// Known.
+    /// The id has been assigned.
     Ready {
         /// The id.
         producer_id: i64,
         /// Its epoch.
         epoch: i16,
     },
-    /// A fatal error came: nothing is sent any more.
+    /// A fatal error has stopped all sending.
     Failed,
 }
 
 /// Whether a head batch may be drained now.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Gate {
-    /// Yes.
+    /// The batch may be drained.
     Open,
     /// No, and the node's drain pass ends here.
     Shut,
@@ -69,7 +69,7 @@ impl Idempotence {
         self.state != ProducerIdState::Off
     }
 
-    /// Whether data may leave at all.
+    /// Whether the producer id state allows Produce requests.
     pub fn lets_data_pass(&self) -> bool {
         matches!(
             self.state,
@@ -77,7 +77,7 @@ impl Idempotence {
         )
     }
 
-    /// Whether the sender's next turn has nothing to do for it.
+    /// Whether the next sender pass has no producer id or sequence work to do.
     pub fn is_at_rest(&self) -> bool {
         self.lets_data_pass() && self.rewrite.is_empty() && self.unresolved.is_empty()
     }
@@ -132,7 +132,7 @@ impl Idempotence {
         }
     }
 
-    /// Bumps the epoch, if asked for, and renumbers in-flight batches from 0; says whether it did.
+    /// Bumps the epoch if requested, renumbering in-flight batches from 0. Returns whether it did.
     pub fn bump(&mut self, accumulator: &mut Accumulator) -> bool {
         let ProducerIdState::Ready { producer_id, epoch } = &mut self.state else {
             return false;
@@ -159,19 +159,19 @@ impl Idempotence {
         true
     }
 
-    /// The coordinator gave this id and epoch.
+    /// Adopts the id and epoch that the coordinator assigned.
     pub fn adopt(&mut self, (producer_id, epoch): ProducerIdAndEpoch) {
         self.state = ProducerIdState::Ready { producer_id, epoch };
     }
 
-    /// Sequences begin anew, and what was unresolved is forgotten (`resetSequenceNumbers`).
+    /// Forgets unresolved sequences (`resetSequenceNumbers`).
     pub fn reset_sequences(&mut self, accumulator: &mut Accumulator) {
         for place in std::mem::take(&mut self.unresolved) {
             accumulator.queues[place as usize].sequences.unresolved = None;
         }
     }
 
-    /// A batch of a transaction failed for good: those behind it move up
+    /// Lowers the sequences of the batches after a failed transactional batch
     /// (`adjustSequencesDueToFailedBatch`).
     pub fn close_gap(accumulator: &mut Accumulator, queue: u32, failed: (i32, u32)) {
         let (base, records) = (failed.0, failed.1 as i32);
@@ -188,7 +188,8 @@ impl Idempotence {
         }
     }
 
-    /// Looks at partitions whose last word is open (`maybeResolveSequences`).
+    /// Requests an epoch bump for partitions whose sequences cannot be resolved
+    /// (`maybeResolveSequences`).
     pub fn resolve(&mut self, accumulator: &mut Accumulator) {
         if self.unresolved.is_empty() {
             return;
@@ -198,12 +199,12 @@ impl Idempotence {
         }
     }
 
-    /// The same in a transaction; says whether something is lost for good.
+    /// Resolves sequences in a transaction. Returns whether any cannot be resolved.
     pub fn resolve_in_transaction(&mut self, accumulator: &mut Accumulator) -> bool {
         !self.lost(accumulator).is_empty()
     }
 
-    /// Queues of which batches are lost that the broker may have.
+    /// Resolves queues with nothing in flight, and returns those with unacknowledged sequences.
     fn lost(&mut self, accumulator: &mut Accumulator) -> Vec<u32> {
         let mut lost = Vec::new();
         if self.unresolved.is_empty() {
@@ -227,8 +228,7 @@ impl Idempotence {
         lost
     }
 
-    /// A retry of this batch expired: what became of it is to be seen
-    /// (`markSequenceUnresolved`).
+    /// Marks the outcome of an expired retry as unknown (`markSequenceUnresolved`).
     pub fn leave_unresolved(&mut self, accumulator: &mut Accumulator, id: BatchId) {
         let batch = accumulator.batches.get(id);
         let next = next_sequence(batch.base_sequence, batch.records as i32);

@@ -1,4 +1,4 @@
-//! What the Java producer writes to its log.
+//! Emits the Java producer's log events, such as start-up, disconnects and retries.
 
 use std::sync::Arc;
 
@@ -56,7 +56,7 @@ impl Client {
         );
     }
 
-    /// Before the connection's state is reset.
+    /// Logs a disconnect. Call before the connection's state is reset.
     pub(super) fn log_disconnect(&self, ctx: &mut Context<'_>, slot: Slot, why: Disconnect) {
         if why == Disconnect::Local {
             return;
@@ -89,7 +89,7 @@ impl Client {
         }
     }
 
-    /// Before a batch is enqueued again or split.
+    /// Logs a retry. Call before the batch is re-enqueued or split.
     pub(super) fn log_retry(
         &self,
         ctx: &mut Context<'_>,

@@ -1,4 +1,5 @@
-//! Connection setup, re-authentication, and what their failure means to the application.
+//! The Java producer's TLS and SASL handshakes and re-authentication, and how their failures reach
+//! the application.
 //!
 //! Source: `NetworkClient.processDisconnection`, `Metadata.fatalError`, `Sender.runOnce`.
 
@@ -16,7 +17,7 @@ use crate::sim::time::SimTime;
 use crate::sim::view::ConnectionState;
 
 impl Client {
-    /// TCP stands: the handshake follows.
+    /// Starts the handshake once TCP is established.
     pub fn on_accepted(&mut self, ctx: &mut Context<'_>, slot: Slot) {
         if self.connections.get(slot).state == ConnectionState::Connecting {
             self.shake_hands(ctx, slot);
@@ -78,7 +79,7 @@ impl Client {
                 }
             }
             Progress::Failed(exception) => {
-                // It lengthens the reconnect backoff twice: as a disconnect, and as itself.
+                // This counts twice towards the reconnect backoff: here and as a disconnect.
                 let connection = self.connections.get_mut(slot);
                 connection.failed_attempts = connection.failed_attempts.saturating_add(1);
                 self.disconnect(ctx, slot, Disconnect::Reset);

@@ -1,4 +1,5 @@
-//! `Metadata` and `ProducerMetadata`: what a client knows of topics, and when it asks again.
+//! The Java producer's metadata cache (`Metadata`, `ProducerMetadata`): known topics and brokers,
+//! and when the next refresh is due.
 
 use crate::kafka::backoff::ExponentialBackoff;
 use crate::kafka::settings::{MetadataSettings, RecoveryStrategy};
@@ -15,9 +16,9 @@ pub struct ClientMetadata {
     topics: Sparse<TopicState>,
     /// Brokers from the last response; none means that bootstrap addresses are used.
     pub nodes: Vec<BrokerIndex>,
-    /// By broker: where the last response that named it said that it stands.
+    /// By broker: its rack relative to the client's, from the last response that listed it.
     standings: Vec<Standing>,
-    /// Grows with every update, so that waiting threads look again.
+    /// Incremented by every update.
     pub version: u64,
     /// Last successful full update (milliseconds of the client's clock).
     pub last_success_ms: Option<u64>,
@@ -31,7 +32,7 @@ pub struct ClientMetadata {
     updated_ms: u64,
     /// Since when an update has been due without success, or the latest rebootstrap.
     pub attempt_started_ms: Option<u64>,
-    /// Whether a request is on its way.
+    /// Whether a Metadata request is in flight.
     pub in_flight: InFlightUpdate,
     /// Thrown to the next call that waits for metadata (`Metadata.fatalError`).
     pub authentication_error: Option<Arc<Exception>>,
@@ -40,13 +41,13 @@ pub struct ClientMetadata {
 /// A topic as the client sees it.
 #[derive(Clone, Debug, Default)]
 pub struct TopicState {
-    /// Whether the application used it, and when last.
+    /// When the application last used it; `None` if unused or dropped as idle.
     used_ms: Option<u64>,
-    /// Not asked for yet: a partial update suffices.
+    /// Not fetched yet, so a partial update suffices.
     is_new: bool,
-    /// Partitions, once known; the places of their queues in the accumulator.
+    /// By partition number: the index of its queue in the accumulator.
     pub queues: Vec<u32>,
-    /// Whether `queues` may be used: a rebootstrap forgets.
+    /// Whether `queues` is valid. A rebootstrap clears this.
     pub is_known: bool,
     /// How often a topic of its name was deleted, as far as the client has heard.
     pub deletions: u32,
@@ -54,7 +55,7 @@ pub struct TopicState {
     pub denied_at: SimTime,
 }
 
-/// Where a broker stands, seen from the client.
+/// A broker's rack relative to the client's.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Standing {
     /// One of the two has no rack, or the broker is not known.
@@ -66,7 +67,7 @@ pub enum Standing {
 }
 
 impl Standing {
-    /// Of a broker with this `broker.rack`, for a client in this rack.
+    /// Compares the client's rack with a `broker.rack`.
     pub fn of(client: Option<&str>, broker: Option<&str>) -> Self {
         match (client, broker) {
             (Some(client), Some(broker)) if client == broker => Self::SameRack,
@@ -84,7 +85,7 @@ enum Pending {
     Everything,
 }
 
-/// Whether a metadata request is on its way.
+/// The kind of Metadata request in flight.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum InFlightUpdate {
     /// None.
@@ -145,7 +146,7 @@ impl ClientMetadata {
         self.authentication_error.is_some() || started < self.topic(topic).denied_at
     }
 
-    /// The brokers that a response names, each with where it stands.
+    /// Replaces the broker list with that of a response.
     pub fn learn_nodes(&mut self, nodes: impl Iterator<Item = (BrokerIndex, Standing)>) {
         self.nodes.clear();
         for (broker, standing) in nodes {
@@ -157,7 +158,7 @@ impl ClientMetadata {
         }
     }
 
-    /// Where a broker stands.
+    /// A broker's rack relative to the client's.
     pub fn standing(&self, broker: BrokerIndex) -> Standing {
         let known = self.standings.get(broker.index());
         known.copied().unwrap_or(Standing::Unknown)
@@ -195,7 +196,7 @@ impl ClientMetadata {
         }
     }
 
-    /// Everything should be fetched again, within the backoff.
+    /// Requests a full update, subject to the backoff.
     pub fn request_update(&mut self) {
         self.pending = Pending::Everything;
     }
@@ -262,7 +263,7 @@ impl ClientMetadata {
             .collect()
     }
 
-    /// The response came.
+    /// Records a successful update, and starts the backoff.
     pub fn end_update(
         &mut self,
         (news, now_ms): (News, u64),
@@ -339,12 +340,12 @@ impl ClientMetadata {
     }
 }
 
-/// Whether a response told anything that was not known.
+/// Whether a Metadata response changed what the client knows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum News {
     /// A newer leader epoch, or a topic seen for the first time.
     Newer,
-    /// Nothing.
+    /// It was equivalent to the previous one.
     Nothing,
 }
 

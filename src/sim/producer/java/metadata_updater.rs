@@ -1,4 +1,5 @@
-//! Metadata requests, their responses, and the return to the bootstrap addresses.
+//! The Java producer's metadata refresh: sends Metadata requests, applies their responses, and
+//! rebootstraps from `bootstrap.servers`.
 //!
 //! Source: `NetworkClient.DefaultMetadataUpdater`, `NetworkClient.handleRebootstrap`.
 
@@ -93,7 +94,7 @@ impl Client {
         ctx.fact(self.rank, Fact::Rebootstrapped { producer: self.me });
     }
 
-    /// Metadata replaces what was known, partition by partition where it is not older.
+    /// Applies a Metadata response, ignoring partitions with a stale leader epoch.
     #[cold]
     pub(super) fn on_metadata(&mut self, ctx: &mut Context<'_>, id: RequestId) {
         let request = ctx.requests.get(id);
@@ -133,7 +134,7 @@ impl Client {
             }
             for place in self.metadata.topic(topic).queues.clone() {
                 let queue = &mut self.accumulator.queues[place as usize];
-                // The client may have heard of a partition from a broker that knows more.
+                // The response may be from a broker with stale metadata.
                 let state = image.find(queue.partition);
                 let Some(state) = state.filter(|state| state.epoch >= queue.leader_epoch) else {
                     continue;
@@ -164,7 +165,7 @@ impl Client {
         }
     }
 
-    /// A response lists the unfenced brokers.
+    /// Stores a response's broker list, which has the unfenced brokers.
     fn learn_brokers(&mut self, ctx: &Context<'_>, unfenced: &[bool]) {
         let own_rack = self.rack(ctx.config);
         let nodes = (0_u16..).zip(unfenced).zip(&ctx.config.brokers);

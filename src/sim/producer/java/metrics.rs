@@ -1,6 +1,6 @@
-//! The client's own metrics, by Kafka's names and windows.
+//! The Java producer's JMX metrics, with Kafka's names and sample windows.
 //!
-//! Reading never changes a sensor; a look of the run's own monitoring agent does. Source:
+//! Reading never changes a sensor; only a scrape by the simulated monitoring agent does. Source:
 //! `SenderMetricsRegistry`, `KafkaProducerMetrics`, `BufferPool`, `Selector`. Simplification: the
 //! sender thread spends time only in callbacks, and waits otherwise. Its selects are not counted,
 //! so `select-*` and the `io` averages read as absent.
@@ -51,7 +51,7 @@ struct TransactionTimes {
     abort: u64,
 }
 
-/// Batches of one topic that one request takes along, recorded together.
+/// The batches of one topic in one request, which are recorded together.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Drained {
     /// Records in them.
@@ -63,7 +63,7 @@ pub struct Drained {
 }
 
 impl Drained {
-    /// Takes one more batch.
+    /// Adds a batch.
     pub fn add(&mut self, batch: &Batch, now_ms: u64) {
         self.records += u64::from(batch.records);
         self.bytes.add(f64::from(batch.written));
@@ -74,7 +74,7 @@ impl Drained {
     }
 }
 
-/// What a `Selector` counts, for one node or for all: bytes of every request and response.
+/// The `Selector`'s request and response byte sensors, for one node or for all.
 #[derive(Clone, Debug)]
 struct Wire {
     sent: Sensor,
@@ -174,13 +174,12 @@ impl ClientMetrics {
         }
     }
 
-    /// A thread slept in the pool for this long, up to now.
+    /// Records a thread's sleep in the buffer pool, which ends now.
     pub fn pool_wait(&mut self, slept_ns: u64, now_ms: u64) {
         self.pool_wait.record(slept_ns as f64, now_ms);
     }
 
-    /// The windowed wait ratio as it would read if `unfinished_ns` of waiting ended now: the truth
-    /// behind `bufferpool-wait-ratio`.
+    /// `bufferpool-wait-ratio` including `unfinished_ns` of waits in progress, which Kafka omits.
     pub fn true_wait_ratio(&self, unfinished_ns: u64, now_ms: u64) -> Option<f64> {
         let mut waits = self.pool_wait.clone();
         if unfinished_ns > 0 {
@@ -189,7 +188,7 @@ impl ClientMetrics {
         waits.ratio_of_ns(now_ms)
     }
 
-    /// A thread got no memory in time.
+    /// Records a timed-out wait for buffer memory.
     pub fn buffer_exhausted(&mut self, now_ms: u64) {
         self.buffer_exhausted.record(1.0, now_ms);
     }
@@ -220,7 +219,7 @@ impl ClientMetrics {
         self.record_error.record(1.0, now_ms);
     }
 
-    /// So many calls of `send()` failed at once.
+    /// Records `calls` failed `send()` calls at once.
     pub fn sends_failed(&mut self, calls: u64, is_exhausted: bool, now_ms: u64) {
         let failures = Group {
             events: calls,
@@ -255,7 +254,7 @@ impl ClientMetrics {
             .record_group(&drained.compression, now_ms);
     }
 
-    /// A ready node got a request with so many records, or none.
+    /// Records the record count of one node's drain, which may be 0.
     pub fn node_drained(&mut self, records: u64, now_ms: u64) {
         self.records_per_request.record(records as f64, now_ms);
         if records > 0 {
@@ -263,7 +262,7 @@ impl ClientMetrics {
         }
     }
 
-    /// A batch goes back to be sent again.
+    /// Records a batch retry.
     pub fn batch_retried(&mut self, topic: usize, records: u32, now_ms: u64) {
         self.record_retry.record(f64::from(records), now_ms);
         if let Some(topic) = self.topics.get_mut(topic) {
@@ -271,7 +270,7 @@ impl ClientMetrics {
         }
     }
 
-    /// A batch was too large and became several.
+    /// Records the split of an oversized batch.
     pub fn batch_split(&mut self, now_ms: u64) {
         self.batch_split.record(1.0, now_ms);
     }
@@ -284,7 +283,7 @@ impl ClientMetrics {
         }
     }
 
-    /// A connection was opened, or closed.
+    /// A connection was opened.
     pub fn connection_opened(&mut self, now_ms: u64) {
         self.connection_creation.record(1.0, now_ms);
     }
@@ -294,7 +293,7 @@ impl ClientMetrics {
         self.connection_close.record(1.0, now_ms);
     }
 
-    /// A request left for a node.
+    /// Records a request sent to a node.
     pub fn request_sent(&mut self, slot: usize, bytes: u32, now_ms: u64) {
         self.wire.sent.record(f64::from(bytes), now_ms);
         let window = self.window;
@@ -302,7 +301,7 @@ impl ClientMetrics {
         node.wire.sent.record(f64::from(bytes), now_ms);
     }
 
-    /// Stands in for the latest correlation id.
+    /// The number of requests sent, which stands in for the latest correlation id.
     pub fn requests_sent(&self) -> u64 {
         self.wire.sent.event_total().unwrap_or_default() as u64
     }
@@ -321,7 +320,7 @@ impl ClientMetrics {
         }
     }
 
-    /// A Produce response came, so long after its request was created.
+    /// Records a Produce request's latency, from creation to response.
     pub fn produce_latency(&mut self, slot: usize, latency_ms: u64, now_ms: u64) {
         self.request_latency.record(latency_ms as f64, now_ms);
         if let Some(node) = &mut self.nodes[slot] {
@@ -329,7 +328,7 @@ impl ClientMetrics {
         }
     }
 
-    /// Somebody reads everything.
+    /// Scrapes all sensors as a monitoring agent does, which opens and purges sample windows.
     pub fn look(&mut self, now_ms: u64) {
         for rate in [
             &mut self.record_send,
@@ -455,7 +454,7 @@ impl ClientMetrics {
         }
     }
 
-    /// A metric of one connection, by its place; absent before its first request.
+    /// A metric of one connection, by slot; absent before its first request.
     pub fn read_node(&self, slot: usize, metric: ProducerNodeMetric, now_ms: u64) -> Option<f64> {
         use ProducerNodeMetric as M;
         let node = self.nodes.get(slot)?.as_deref()?;

@@ -1,4 +1,5 @@
-//! `NetworkClient`: connecting, sending, disconnects, timeouts and the choice of a node.
+//! The Java producer's `NetworkClient`: connects, sends requests, handles disconnects and timeouts,
+//! and picks the least loaded node.
 
 use crate::kafka::error::ErrorCode;
 use crate::kafka::wire::init_producer_id_request_bytes;
@@ -70,7 +71,7 @@ impl Client {
             .request_sent(slot as usize, bytes, ctx.now.as_millis());
     }
 
-    /// A connection is gone: its requests fail, metadata is suspect, backoff begins.
+    /// Handles a disconnect: fails in-flight requests, starts the backoff and requests metadata.
     #[cold]
     pub fn disconnect(&mut self, ctx: &mut Context<'_>, slot: Slot, why: Disconnect) {
         self.log_disconnect(ctx, slot, why);
@@ -134,7 +135,7 @@ impl Client {
         ctx.requests.release(sent.request);
     }
 
-    /// Requests and connection attempts that took too long, connections that idle too long.
+    /// Disconnects on request, connection setup and idle timeouts.
     #[cold]
     pub(super) fn time_out(&mut self, ctx: &mut Context<'_>) {
         let now_ms = ctx.now.as_millis();
@@ -156,8 +157,8 @@ impl Client {
         self.refresh_timeout(now_ms);
     }
 
-    /// Finds the moment before which nothing times out; until then nobody has to look. Whatever
-    /// begins to wait from now on waits for one of the two timeouts in full, except a connect.
+    /// Recomputes the time before which nothing can time out. A later request or idle period lasts
+    /// its full timeout, so only `connect` has to lower the bound.
     pub(super) fn refresh_timeout(&mut self, now_ms: u64) {
         let timeout_ms = self.settings.request_timeout_ms;
         let idle_ms = self.settings.connections_max_idle_ms;
@@ -170,7 +171,7 @@ impl Client {
         self.timeout_not_before_ms = first_ms.unwrap_or(u64::MAX).min(later_ms);
     }
 
-    /// Whether a node may be sent to now; connects, or remembers when to look again.
+    /// Whether a node can take a request now. If not, connects or schedules a wake-up.
     pub(super) fn approach(&mut self, ctx: &mut Context<'_>, slot: Slot) -> bool {
         let max_in_flight = self.settings.max_in_flight;
         let usable = self.connections.get(slot).usable(max_in_flight, ctx.now);
@@ -183,7 +184,7 @@ impl Client {
         usable == Usable::Now && !self.renews_session(ctx, slot)
     }
 
-    /// Asks for a producer id, which comes before any data.
+    /// Sends `InitProducerId` if an id is needed. No data is sent without one.
     pub(super) fn init_producer_id(&mut self, ctx: &mut Context<'_>) {
         if self.idempotence.state != ProducerIdState::Wanted {
             return;
@@ -229,8 +230,8 @@ impl Client {
             let slot = slots[(start + step) % slots.len()];
             let connection = self.connections.get(slot);
             match connection.state {
-                // One that a broker throttles is no choice, and no ready connection either: where
-                // all are, a due update goes back to the bootstrap addresses.
+                // A throttled node is neither a candidate nor ready. If all are throttled, a due
+                // metadata update rebootstraps.
                 ConnectionState::Ready if connection.is_throttled(ctx.now) => {}
                 ConnectionState::Ready
                     if connection.in_flight.len() < max_in_flight

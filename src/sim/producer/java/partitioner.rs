@@ -1,6 +1,6 @@
-//! Built-in sticky partitioning: stay until `batch.size` bytes are produced (KIP-794), weigh
-//! partitions by their queues, avoid leaders that cannot be sent to, prefer those in the client's
-//! rack (KIP-1123).
+//! The Java producer's built-in sticky partitioner. It stays on a partition for `batch.size` bytes
+//! (KIP-794), weights partitions by queue length, avoids unavailable leaders, and prefers the
+//! client's rack (KIP-1123).
 //!
 //! Source: `BuiltInPartitioner`, `RecordAccumulator.updatePartitionLoadInfo`. The weights are in
 //! `kafka::partition_load`.
@@ -11,14 +11,14 @@ use crate::sim::runtime::rng::Stream;
 /// The sticky choice of one topic.
 #[derive(Clone, Debug)]
 pub struct Sticky {
-    /// Where keyless records go now, by place in the topic's partitions; none before first use.
+    /// The current partition for keyless records; `None` before first use.
     pub current: Option<u32>,
     produced_bytes: u64,
     threshold_bytes: u64,
     load: Option<LoadTable>,
-    /// What the sender saw last, until a choice needs `load` to be made of it.
+    /// Queue lengths from the last sender pass, from which `load` is built on demand.
     backlogs: Option<Vec<Backlog>>,
-    /// The first so many partitions have been produced to.
+    /// The number of leading partitions that have all been produced to.
     pub(super) used: usize,
     draws: Stream,
 }
@@ -53,7 +53,7 @@ impl Sticky {
         }
     }
 
-    /// Bytes were appended to the current partition: moves on when enough are.
+    /// Counts bytes appended to the current partition, and switches once there are enough.
     pub fn note_appended(
         &mut self,
         bytes: u32,
@@ -67,8 +67,8 @@ impl Sticky {
         }
     }
 
-    /// Before an append: moves on when enough bytes are produced and the current partition has no
-    /// open batch; says whether it did.
+    /// Before an append: switches if enough bytes were produced and the current partition has no
+    /// open batch. Returns whether it did.
     pub fn moves_on(
         &mut self,
         is_last_batch_full: bool,
@@ -81,14 +81,14 @@ impl Sticky {
         moves
     }
 
-    /// The sender looked at all queues: weighs partitions anew (`updatePartitionLoadInfo`).
+    /// Stores the queue lengths of a sender pass (`updatePartitionLoadInfo`).
     pub(super) fn weigh(&mut self, backlogs: impl Iterator<Item = Backlog>) {
         let known = self.backlogs.get_or_insert_default();
         known.clear();
         known.extend(backlogs);
     }
 
-    /// Makes the load table of the sender's last look, with these leaders.
+    /// Builds the load table from the stored queue lengths and these leaders.
     pub(super) fn fix_weights(&mut self, partitions: impl Iterator<Item = Leadership>) {
         let Some(backlogs) = self.backlogs.take() else {
             return;

@@ -1,4 +1,5 @@
-//! What the Java client reads for each record and response; see `simulation::prefetch`.
+//! CPU cache prefetch hints for the Java producer state that each record and response touches. They
+//! affect only speed; see `simulation::prefetch`.
 
 use std::mem::offset_of;
 

@@ -1,4 +1,5 @@
-//! Handles responses, and in-flight requests on a closed connection.
+//! The Java producer's response handling: completes, retries, splits or fails batches after a
+//! response or a disconnect.
 //!
 //! Source: `Sender.handleProduceResponse`, `completeBatch`, `canRetry`, `TransactionManager`.
 
@@ -21,13 +22,12 @@ use crate::sim::runtime::context::Context;
 use crate::sim::trace::TraceStep;
 use crate::sim::view::ConnectionState;
 
-/// A response to a produce request of one partition, with its frame: what byte counters take any
-/// response for.
+/// The framed size of a one-partition Produce response. Byte metrics use it for every response.
 const RESPONSE_BYTES: u32 = 66;
 
 impl Client {
-    /// A response arrived on a present connection, which wakes the sender. Both holders of the
-    /// request let go.
+    /// Handles a response on a current connection and wakes the sender. Releases both references to
+    /// the request.
     pub fn on_response(&mut self, ctx: &mut Context<'_>, id: RequestId) {
         let now_ms = ctx.now.as_millis();
         let (channel, api, throttle_ms) = {
@@ -35,7 +35,7 @@ impl Client {
             (request.channel, request.api, request.throttle_ms)
         };
         let connection = self.connections.get_mut(channel.slot);
-        // TCP hands nothing over behind what a refusing link took: the reset is on its way.
+        // TCP delivers nothing after data that a refusing link dropped; a reset will follow.
         let first = connection.in_flight.front().map(|sent| sent.request);
         if first.is_some_and(|first| first != id && ctx.requests.is_lost(first)) {
             return ctx.requests.release(id);
@@ -92,7 +92,7 @@ impl Client {
             if !version.survives_denied_producer_id() {
                 return self.fail_for_good(ctx, denied);
             }
-            // `Sender.shouldHandleAuthorizationError`: what waits fails, and the client asks again.
+            // `Sender.shouldHandleAuthorizationError`: fail pending batches, and retry the request.
             self.abort_batches(ctx, &denied, Abort::All);
             self.idempotence.state = ProducerIdState::Wanted;
             let backoff_ms = self.settings.retry_backoff.initial_ms.max(1);
@@ -127,14 +127,14 @@ impl Client {
         }
     }
 
-    /// Every batch of a produce request gets its response.
+    /// Completes every batch of a Produce request with its partition's result.
     pub(super) fn complete_produce(&mut self, ctx: &mut Context<'_>, id: RequestId) {
         let parts = std::mem::take(&mut ctx.requests.get_mut(id).parts);
         let slot = ctx.requests.get(id).channel.slot;
         for part in &parts {
             self.unmute(part.batch);
             match part.error {
-                // The broker has it, and has forgotten where: a success without offset.
+                // A duplicate is already in the log: a success without an offset.
                 None | Some(ErrorCode::DuplicateSequenceNumber) => self.succeed(ctx, id, part),
                 Some(error) => self.on_error(ctx, part, error, slot),
             }
@@ -143,8 +143,7 @@ impl Client {
         ctx.requests.get_mut(id).parts = parts;
     }
 
-    /// KIP-951: a broker that does not lead names who does; a client that knows no better turns
-    /// to that one without asking for metadata first.
+    /// KIP-951: adopts newer leaders named in a Produce response, without a Metadata request.
     fn learn_named_leaders(&mut self, parts: &[Part]) {
         if !self.settings.version.skips_backoff_for_new_leaders() {
             return;
@@ -170,7 +169,7 @@ impl Client {
         }
     }
 
-    /// A produce request will never be answered: its connection is gone.
+    /// Retries or fails the batches of a Produce request whose connection closed.
     pub(super) fn lose_produce(&mut self, ctx: &mut Context<'_>, id: RequestId, error: ErrorCode) {
         let slot = ctx.requests.get(id).channel.slot;
         // The broker may still work on the request: its parts stay there.
@@ -219,7 +218,7 @@ impl Client {
         self.release(part.batch, ctx.now);
     }
 
-    /// A batch that was failed while on the wire gets its response: only its memory matters.
+    /// Frees a batch that failed while in flight, now that its request has ended.
     fn release_expired(&mut self, ctx: &mut Context<'_>, id: BatchId) {
         if self.settings.version.keeps_memory_of_expired_requests() {
             self.free_memory(id, ctx.now);
@@ -227,7 +226,7 @@ impl Client {
         self.accumulator.batches.close(id);
     }
 
-    /// A batch came back with an error: it is sent again, or fails.
+    /// Retries, splits or fails a batch after an error.
     #[cold]
     fn on_error(&mut self, ctx: &mut Context<'_>, sent: &Part, error: ErrorCode, slot: Slot) {
         self.left = Left::Something;
@@ -280,7 +279,7 @@ impl Client {
         }
     }
 
-    /// What the callbacks of a batch get for an error (`Sender.failBatch`).
+    /// The exception that a batch's callbacks get for an error (`Sender.failBatch`).
     fn exception_of_batch(
         &self,
         ctx: &Context<'_>,
@@ -309,7 +308,7 @@ impl Client {
         Exception::shared(error.exception(), text)
     }
 
-    /// A fatal error of an idempotent producer: the sender gives up everything at its next turn.
+    /// Enters the idempotent producer's fatal state. The next sender pass aborts all batches.
     fn fail_for_good(&mut self, ctx: &mut Context<'_>, fatal: Arc<Exception>) {
         if self.fatal.is_some() {
             return;
@@ -332,8 +331,8 @@ impl Client {
         if !in_time || batch.attempts >= self.settings.retries {
             return false;
         }
-        // No broker from 2.4 on says that it does not know a producer, and none could say where its
-        // log begins: then the client asks again.
+        // Brokers from 2.4 on do not return this error, and the simulated response has no log start
+        // offset. Without one the client retries.
         if self.idempotence.is_on() && error == ErrorCode::UnknownProducerId {
             return true;
         }
@@ -343,7 +342,7 @@ impl Client {
         let sequences = self.accumulator.queues[batch.queue as usize].sequences;
         let follows = batch.base_sequence == next_sequence(sequences.last_acked, 1);
         let was_renumbered = (sent.epoch, sent.base_sequence) != (batch.epoch, batch.base_sequence);
-        // Its new number, or an earlier batch that is still to come, will close the gap.
+        // Its new sequence, or the retry of an earlier batch, will close the gap.
         if sequences.unresolved.is_none() && (was_renumbered || !follows) {
             return true;
         }

@@ -1,4 +1,4 @@
-//! Records that go round the partitions, one each.
+//! The Java producer's round-robin partitioner, which sends each record to the next partition.
 //!
 //! Source: `RoundRobinPartitioner`, and `DefaultPartitioner` up to 2.3 for keyless records.
 //! Simplification: partitions are walked in ascending order, where Kafka walks a hash map.

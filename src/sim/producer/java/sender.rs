@@ -1,8 +1,7 @@
-//! The sender thread: ready batches, ready nodes and the poll timeout.
+//! The Java producer's sender thread: finds ready batches and nodes, and sets the poll timeout.
 //!
-//! Source: `Sender.runOnce`, `RecordAccumulator.ready`, `NetworkClient.ready`. Apart from
-//! callbacks the thread costs no time: it acts at the moment when something changed. It looks again
-//! after a response, an append or a timer, never twice at one moment for the same one.
+//! Source: `Sender.runOnce`, `RecordAccumulator.ready`, `NetworkClient.ready`. Apart from callbacks
+//! the thread takes no time. It wakes once for each response, append or timer.
 
 use crate::sim::config::BROKERS_MAX;
 use crate::sim::ids::BrokerIndex;
@@ -17,25 +16,25 @@ use crate::sim::producer::java::transaction::{Serving, State};
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::pool::ones;
 
-/// Turns of the sender at one moment: each sends at least one request, so this is never reached
-/// unless `max.in.flight.requests.per.connection` is absurdly large.
+/// Limit on sender passes at one instant. Each sends at least one request, so it is reached only if
+/// `max.in.flight.requests.per.connection` is absurdly large.
 const TURNS_MAX: u32 = 10_000;
 
-/// Whether another turn at the same moment can find anything.
+/// Whether another pass at the same instant could send more.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Turn {
     Another,
     Last,
 }
 
-/// What one look at all deques found.
+/// The result of one scan of the deques (`ReadyCheckResult`).
 #[derive(Debug, Default)]
 struct Look {
     /// Nodes with something to be sent.
     ready: Brokers,
     /// Whether a partition with data has no leader.
     has_unknown_leaders: bool,
-    /// Whether a batch waits for something else than its linger.
+    /// Whether a batch is muted or in retry backoff.
     has_held_back: bool,
     /// When a batch becomes ready by itself, on the client's clock.
     next_ms: Option<u64>,
@@ -64,7 +63,7 @@ impl Look {
 }
 
 impl Client {
-    /// The sender wakes and does all there is to do now; `sleep` says when it looks again.
+    /// Runs the sender at the current time, and sets its next wake-up in `sleep`.
     pub fn run_sender(&mut self, ctx: &mut Context<'_>) {
         self.sleep = Sleep::for_good();
         if self.closing == Closing::Done || self.waits_for_callbacks(ctx) {
@@ -119,8 +118,8 @@ impl Client {
         self.sleep.begin(ctx.now);
     }
 
-    /// A response to a Produce request wakes the sender. Where it would find what it found last, it
-    /// is spared the look, and sleeps on until a batch has lingered.
+    /// Wakes the sender after a Produce response. If a pass would find nothing new, it is skipped
+    /// and the sender sleeps on until the next linger ends.
     pub(super) fn wake_for_response(&mut self, ctx: &mut Context<'_>) {
         let now_ms = ctx.now.as_millis();
         let others_ms = self
@@ -170,7 +169,7 @@ impl Client {
         if self.weighs_partitions() {
             self.weigh_partitions();
         }
-        // A wait that is over by its second draw, though not by its first: the thread looks again.
+        // A backoff that is over by its second jitter draw, but not its first, needs another pass.
         let mut turn = if look.next_ms.is_some_and(|next_ms| next_ms <= now_ms) {
             Turn::Another
         } else {
@@ -181,8 +180,8 @@ impl Client {
                 self.left = Left::Something;
                 continue;
             }
-            // Where all that was ready has left, another look would find what this one found:
-            // only the load tables of sticky partitioning see a difference.
+            // Once everything ready is sent, another pass would change only the sticky
+            // partitioner's load tables.
             match self.drain_to(ctx, broker) {
                 Drain::SomeLeft | Drain::HeldBack => turn = Turn::Another,
                 Drain::NoneLeft if self.weighs_partitions() => turn = Turn::Another,
@@ -194,7 +193,7 @@ impl Client {
         turn
     }
 
-    /// Looks at the head of every deque (`RecordAccumulator.ready`).
+    /// Scans the head of every deque (`RecordAccumulator.ready`).
     fn look(&mut self, now_ms: u64) -> Look {
         let mut look = Look::default();
         let mut patience = Patience {
@@ -236,7 +235,7 @@ impl Client {
         look
     }
 
-    /// Whether a ready node may have data now.
+    /// Whether a node with ready batches can take a Produce request now.
     fn may_send_to(&mut self, ctx: &mut Context<'_>, broker: BrokerIndex) -> bool {
         let now_ms = ctx.now.as_millis();
         let slot = self.connections.slot_of(broker);
@@ -265,12 +264,12 @@ impl Client {
         }
     }
 
-    /// How the transaction is, to see whether sending changed it.
+    /// The transaction state, to detect whether sending changed it.
     fn transaction_stage(&self) -> Option<State> {
         self.transaction.as_ref().map(|manager| manager.state())
     }
 
-    /// A graceful close aborts an open transaction first; says whether there is none any more.
+    /// Aborts an open transaction for a graceful close. Returns whether the close may finish.
     fn end_transactions(&mut self, ctx: &Context<'_>) -> bool {
         let Some(manager) = &mut self.transaction else {
             return true;

@@ -1,29 +1,28 @@
-//! The sender thread's sleep between two looks: until something happens, or `poll` times out.
+//! The sleep of the Java producer's sender thread, until an event or the `poll` timeout.
 //!
-//! Source: `NetworkClient.poll`, `Selector.select`. The timeout is whole milliseconds of the
-//! client's clock, counted from the moment at which the sleep begins: a thread that looks at
-//! 12.7 ms and has to do something at 17 ms sleeps for 5 ms, to 17.7 ms.
+//! Source: `NetworkClient.poll`, `Selector.select`. The timeout is in whole milliseconds of the
+//! client's clock, from the start of the sleep: at 12.7 ms, with work due at 17 ms, the thread
+//! sleeps for 5 ms, to 17.7 ms.
 //!
-//! Long sleeps end late. The kernel allows itself a thousandth of a timeout (`epoll_wait(2)` with
-//! its timer slack), which no clock of milliseconds sees below about a second. It matters: the
-//! client looks for requests that are *older* than `request.timeout.ms` at the end of a sleep of
-//! that length. Twelve of twelve recorded clients found them then; one whose sleeps ended in time
-//! would find them a whole sleep later.
+//! Long sleeps end late: `epoll_wait(2)` has a timer slack of a thousandth of its timeout, which a
+//! millisecond clock sees from about a second. This matters because, after sleeping for
+//! `request.timeout.ms`, the client expires requests that are *older* than that. Twelve of twelve
+//! recorded clients expired them then; a punctual one would do so a whole sleep later.
 
 use crate::sim::time::{SimSpan, SimTime};
 
 /// Sleeps from this length on end [`LATE`].
 const LONG_SLEEP_MS: u64 = 500;
-/// By how much long sleeps end late: a millisecond, what a client with a timeout of a second sees.
+/// The overshoot of a long sleep, as a client with a one-second timeout sees it.
 const LATE: SimSpan = SimSpan::from_millis(1);
 
-/// When the sender looks again.
+/// The sender's next wake-up.
 #[derive(Clone, Copy, Debug)]
 pub struct Sleep {
     wakes_at: SimTime,
-    /// What ends the sleep whatever the clock says.
+    /// The exact time of an event that interrupts the sleep.
     event_at: SimTime,
-    /// What the clock has to read.
+    /// The poll's deadline on the client's clock.
     until_ms: u64,
 }
 
@@ -37,7 +36,7 @@ impl Sleep {
         }
     }
 
-    /// A sleep that nothing ends yet.
+    /// A sleep with no wake-up scheduled.
     pub const fn for_good() -> Self {
         Self::none(SimTime::NEVER)
     }
@@ -59,7 +58,7 @@ impl Sleep {
         self.until_ms = self.until_ms.min(clock_ms);
     }
 
-    /// Whether the clock's moment has come at `now`, though the sleep may not be over.
+    /// Whether the deadline has passed at `now`, though the sleep may not have ended.
     pub const fn is_due(&self, now: SimTime) -> bool {
         self.until_ms <= now.as_millis()
     }
@@ -69,7 +68,7 @@ impl Sleep {
         clock_ms < self.until_ms
     }
 
-    /// Whether nothing but the clock ends it, after `now` and when it reads less than `before_ms`.
+    /// Whether only the deadline ends the sleep, after `now` and before `before_ms`.
     pub fn is_by_clock(&self, now: SimTime, before_ms: u64) -> bool {
         self.event_at == SimTime::NEVER
             && self.wakes_at > now
@@ -77,7 +76,7 @@ impl Sleep {
             && self.until_ms < before_ms
     }
 
-    /// The sender has looked and goes to sleep at `now`.
+    /// Starts the sleep at `now`, after a sender pass.
     pub fn begin(&mut self, now: SimTime) {
         let timeout_ms = self.until_ms.saturating_sub(now.as_millis());
         let mut ends_at = now + SimSpan::from_millis(timeout_ms);
@@ -98,7 +97,7 @@ mod tests {
         sleep.wake_by_ms(17);
         sleep.begin(SimTime::from_nanos(12_700_000));
         assert_eq!(sleep.wakes_at(), SimTime::from_nanos(17_700_000));
-        // A look in between counts anew: 4 ms from 13.1 ms on.
+        // An earlier wake-up restarts the timeout: 4 ms from 13.1 ms.
         sleep.begin(SimTime::from_nanos(13_100_000));
         assert_eq!(sleep.wakes_at(), SimTime::from_nanos(17_100_000));
     }

@@ -1,14 +1,13 @@
-//! Splitting: a batch that its leader found too large becomes several smaller ones.
+//! The Java producer's splitting of a batch that the leader rejected with `MESSAGE_TOO_LARGE`.
 //!
-//! Source: `Sender.completeBatch`, `RecordAccumulator.splitAndReenqueue`, `ProducerBatch.split`. It
-//! is no retry: the parts count as never tried, go before everything else of their partition, keep
-//! the age of the whole, carry its sequences on, and lie outside the pool, to which the memory of
-//! the whole goes back at once. A batch that was filled to `batch.size` falls into one part, the
-//! same batch again; only a part that is too large itself is halved.
+//! Source: `Sender.completeBatch`, `RecordAccumulator.splitAndReenqueue`, `ProducerBatch.split`. A
+//! split is not a retry. The parts count as never tried, go to the front of the queue, keep the
+//! original's age and sequences, and are allocated outside the pool, which gets the original's
+//! memory back at once. A batch filled to `batch.size` splits into one identical part; only a part
+//! that is rejected again is halved.
 //!
-//! Simplification: a batch knows how many records it has, their bytes and the largest of them.
-//! Where they are not all alike, the largest is taken to be the last and the others to be alike;
-//! records are taken to be of one millisecond.
+//! Simplification: a batch stores only its record count, bytes and largest record. The largest is
+//! assumed to be last, the others to be of equal size, and all to share one timestamp.
 
 use crate::kafka::size::{
     BATCH_OVERHEAD, FillingBatch, RecordSize, record_bytes, upper_bound_estimate, varint_len,
@@ -21,7 +20,7 @@ use crate::sim::producer::java::client::Client;
 use crate::sim::runtime::context::Context;
 
 impl Client {
-    /// A batch of several records came back as too large: its parts take its place.
+    /// Replaces a rejected batch of several records with its parts.
     pub(super) fn split(&mut self, ctx: &mut Context<'_>, id: BatchId) {
         let now_ms = ctx.now.as_millis();
         let batch = self.accumulator.batches.get(id);
@@ -49,12 +48,12 @@ impl Client {
 }
 
 impl Accumulator {
-    /// Puts parts of at most `target` bytes, or of one record, in the place of a batch that is in
-    /// flight; says how many. The whole is left to be released.
+    /// Replaces an in-flight batch with parts of at most `target` bytes, or of one record, and
+    /// returns their number. The caller releases the original.
     fn split(&mut self, id: BatchId, target: u32) -> u32 {
         let whole = self.batches.get(id).clone();
         let topic = self.queues[whole.queue as usize].topic;
-        // What was estimated was too hopeful.
+        // The compression estimate was too optimistic.
         self.compressor.forget(topic);
         let parts: Vec<BatchId> = parts_of(&whole, target)
             .into_iter()
@@ -118,7 +117,7 @@ fn parts_of(whole: &Batch, target: u32) -> Vec<Batch> {
     parts
 }
 
-/// The payloads of a batch's records, as far as it knows them.
+/// The assumed payload sizes of a batch's records.
 struct Payloads {
     records: u32,
     largest: u32,
@@ -138,7 +137,7 @@ impl Payloads {
         } else {
             let rest = written.saturating_sub(u64::from(record_bytes(last, 0, largest)));
             let mean = u32::try_from(rest / u64::from(last)).unwrap_or(u32::MAX);
-            // Attributes, index, time and the record's own length stand around a payload.
+            // Per-record overhead: attributes, timestamp delta, offset delta and length.
             let around = 2 + varint_len(last as i32) + varint_len(mean as i32);
             mean.saturating_sub(around).clamp(3, largest)
         };

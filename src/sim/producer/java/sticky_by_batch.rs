@@ -1,7 +1,8 @@
-//! Keyless records that stick to a partition until it needs a new batch (KIP-480), 2.4 to 3.2.
+//! The sticky partitioner of Java producers 2.4 to 3.2 (KIP-480): keyless records stay on one
+//! partition until it needs a new batch.
 //!
 //! Source: `StickyPartitionCache`, `DefaultPartitioner`, `UniformStickyPartitioner`. A partition
-//! whose batches wait longer keeps the choice longer: slow brokers get more (what KIP-794 mended).
+//! whose batches wait longer stays chosen longer, so slow brokers get more, which KIP-794 fixed.
 
 use crate::kafka::partition_load::Leadership;
 use crate::sim::runtime::rng::Stream;
@@ -32,7 +33,7 @@ impl StickyByBatch {
         chosen
     }
 
-    /// A record needs a new batch in `previous`: if that is still the choice, another one.
+    /// Switches partition if `previous`, which needs a new batch, is still the current one.
     pub fn on_new_batch(
         &mut self,
         previous: u32,
@@ -43,8 +44,8 @@ impl StickyByBatch {
         }
     }
 
-    /// One of the partitions with a leader, and not the present one if there are others; without
-    /// any leader one of all.
+    /// Draws a partition that has a leader, other than the current one if possible. If none has a
+    /// leader, draws from all.
     fn draw(&mut self, partitions: impl Iterator<Item = Leadership> + Clone) -> u32 {
         let numbered = (0_u32..).zip(partitions);
         let count = numbered.clone().count() as u64;

@@ -1,9 +1,9 @@
-//! `TransactionManager` of a transactional producer: its state, what it still has to ask its
-//! coordinator, and what a call waits for.
+//! The Java producer's `TransactionManager`: the transaction state, queued coordinator requests,
+//! and the result that a blocked call awaits.
 //!
-//! `state` has the states and which may follow which, `calls` the application's side, `requests`
-//! the queue of what is to be asked, `serve` the sender thread's part, and `responses` what answers
-//! mean. Producer id, epoch and sequences are in `idempotence`.
+//! `state` has the state machine, `calls` the application's calls, `requests` the request queue,
+//! `serve` the sender thread's part, and `responses` the response handlers. Producer id, epoch and
+//! sequences are in `idempotence`.
 
 mod calls;
 mod requests;
@@ -34,7 +34,7 @@ pub use state::State;
 pub struct TransactionManager {
     transactional_id: Arc<str>,
     client: KafkaVersion,
-    /// What client and cluster agree on.
+    /// The transaction protocol version that both client and cluster support.
     version: TransactionVersion,
     timeout_ms: u64,
     retry_backoff_ms: u64,
@@ -48,18 +48,18 @@ pub struct TransactionManager {
     memberships: Memberships,
     /// Whether the coordinator knows, or will have to know, of this transaction.
     started: Started,
-    /// Whether the client asks for another epoch when this transaction has ended.
+    /// Whether the client requests an epoch bump after this transaction.
     epoch_bump: EpochBump,
-    /// What is still to be asked, the first of the most urgent ones first.
+    /// Queued requests, by priority and then in FIFO order.
     pending: Vec<TxnRequest>,
-    /// What is being asked.
+    /// The request being sent or awaited.
     current: Option<Current>,
     coordinator: Option<BrokerIndex>,
-    /// Of the group whose offsets were sent last.
+    /// The coordinator of the group whose offsets were sent last.
     group_coordinator: Option<BrokerIndex>,
     /// Offsets that are not committed yet.
     offsets: Option<(GroupIndex, Vec<(TopicPartition, u64)>)>,
-    /// The call that waits, or that gave up waiting.
+    /// The call that is blocked, or that timed out.
     awaited: Option<Awaited>,
     /// When the latest transactional call began.
     called_at: SimTime,
@@ -72,7 +72,7 @@ enum Started {
     Yes,
 }
 
-/// Whether the client itself asks for another epoch (version 1).
+/// Whether the client requests an epoch bump itself (transaction version 1).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum EpochBump {
     No,
@@ -87,8 +87,7 @@ struct Awaited {
 }
 
 impl TransactionManager {
-    /// The transactions of a client that was just constructed; nothing for one without
-    /// `transactional.id`.
+    /// A new client's transaction manager; `None` without `transactional.id`.
     pub fn new(settings: &JavaProducerSettings, version: TransactionVersion) -> Option<Box<Self>> {
         let transactional_id = settings.transactional_id.as_deref()?;
         Some(Box::new(Self {
@@ -119,7 +118,7 @@ impl TransactionManager {
         self.state
     }
 
-    /// What can be seen of it.
+    /// A snapshot of its id, state and producer epoch.
     pub fn view(&self, producer: ProducerIndex) -> TransactionalClientView {
         TransactionalClientView {
             producer,
@@ -129,7 +128,7 @@ impl TransactionManager {
         }
     }
 
-    /// What its Produce requests say.
+    /// The transactional id and protocol version for Produce requests.
     pub fn produces(&self) -> (Arc<str>, TransactionVersion) {
         (Arc::clone(&self.transactional_id), self.version)
     }
@@ -139,7 +138,7 @@ impl TransactionManager {
         self.state != State::FatalError && self.memberships.of(queue) == Membership::In
     }
 
-    /// Whether a commit or an abort is in flight (`isCompleting`): linger is over then.
+    /// Whether a commit or abort is in progress (`isCompleting`), which overrides linger.
     pub fn is_completing(&self) -> bool {
         matches!(
             self.state,
@@ -153,7 +152,7 @@ impl TransactionManager {
         is_open || self.is_completing()
     }
 
-    /// Whether anything is to be asked, or being asked.
+    /// Whether a request is queued or in progress.
     pub fn is_asking(&self) -> bool {
         self.state != State::FatalError && (!self.pending.is_empty() || self.current.is_some())
     }
@@ -170,7 +169,7 @@ impl TransactionManager {
         self.memberships.clear();
     }
 
-    /// The awaited call is over.
+    /// Sets the awaited call's result, unless it has one.
     fn finish(&mut self, outcome: Outcome) {
         if let Some(awaited) = &mut self.awaited {
             awaited.outcome.get_or_insert(outcome);

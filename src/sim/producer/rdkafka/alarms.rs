@@ -1,4 +1,5 @@
-//! When each broker thread wakes. Most of them sleep until something happens, and are not listed.
+//! The wake-up times of librdkafka's broker threads. Threads that sleep until an event, as most do,
+//! are not listed.
 
 use smallvec::SmallVec;
 

@@ -1,4 +1,4 @@
-//! Batches on their way: one in a request, in a slab that reuses its buffers.
+//! librdkafka's in-flight message batches, one per Produce request, in a slab that reuses buffers.
 
 use smallvec::SmallVec;
 
@@ -6,21 +6,21 @@ use crate::sim::producer::rdkafka::toppar::{Message, Persisted};
 use crate::sim::runtime::pool::Pool;
 use crate::sim::time::SimTime;
 
-/// A batch's place in the slab.
+/// A batch's index in the slab.
 pub type BatchId = u32;
 
-/// Room for so many messages is kept by a free place at most.
+/// The largest message capacity that a free slot keeps.
 const KEPT_MESSAGES_MAX: usize = 1_024;
 
 /// One batch.
 #[derive(Clone, Debug, Default)]
 pub struct Batch {
-    /// The place of its partition.
+    /// The index of its partition in `toppars`.
     pub toppar: u32,
     /// Its messages, in order.
     pub messages: SmallVec<[Message; 2]>,
-    /// Stretches of messages with numbers in a row and one past. More than one only where messages
-    /// that came back are sent together with others.
+    /// Runs of consecutive messages with the same retry history. There are several only if retried
+    /// messages are batched with others.
     pub runs: SmallVec<[Run; 1]>,
     /// When it was put into a request.
     pub built: SimTime,
@@ -30,16 +30,16 @@ pub struct Batch {
     pub base_sequence: i32,
 }
 
-/// Messages in a row.
+/// Consecutive messages with the same retry history.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Run {
-    /// Number of the first.
+    /// The ordinal of the first message.
     pub first: u64,
-    /// How many.
+    /// The number of messages.
     pub count: u32,
-    /// How often they were tried again.
+    /// How many times they have been retried.
     pub retries: u32,
-    /// Whether they may stand in the log already.
+    /// Whether they may already be in the log.
     pub persisted: Persisted,
     /// Bytes on the wire, the first run with the batch's header; a run's share of them where the
     /// batch is compressed.
@@ -111,7 +111,7 @@ impl Batch {
     }
 }
 
-/// All batches under way.
+/// All batches that are built and not yet completed.
 #[derive(Clone, Debug, Default)]
 pub struct Batches {
     slots: Pool<Batch>,
@@ -129,17 +129,17 @@ impl Batches {
         self.slots.prefetch(id + 1);
     }
 
-    /// Puts a filled batch in its place.
+    /// Stores a filled batch in its slot.
     pub fn put(&mut self, id: BatchId, batch: Batch) {
         self.slots[id] = batch;
     }
 
-    /// Takes a batch out; its place is still taken.
+    /// Takes a batch out, leaving its slot reserved.
     pub fn take(&mut self, id: BatchId) -> Batch {
         std::mem::take(&mut self.slots[id])
     }
 
-    /// A batch that is done gives its place and its buffers back.
+    /// Frees a completed batch's slot, keeping its buffers for reuse.
     pub fn close(&mut self, id: BatchId, mut batch: Batch) {
         batch.messages.clear();
         if batch.messages.capacity() > KEPT_MESSAGES_MAX {
@@ -150,7 +150,7 @@ impl Batches {
         self.slots.release(id);
     }
 
-    /// Batches that are under way.
+    /// The batches in occupied slots.
     pub fn in_use(&self) -> impl Iterator<Item = &Batch> {
         self.slots.iter().map(|(_, batch)| batch)
     }

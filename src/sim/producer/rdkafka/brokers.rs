@@ -1,5 +1,5 @@
-//! The broker list: which broker is asked, which one is connected to when none is up, and how
-//! brokers leave the list.
+//! librdkafka's broker list: choosing a broker for a request, connecting when none is up,
+//! decommissioning brokers, and rebootstrapping.
 //!
 //! Source: `rd_kafka_broker_any_usable`, `rd_kafka_broker_any_up`, `rd_kafka_connect_any`,
 //! `rd_kafka_broker_decommission`, `rd_kafka_broker_set_state`, `rd_kafka_rebootstrap_tmr_cb`.

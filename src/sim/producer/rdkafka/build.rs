@@ -1,7 +1,7 @@
-//! What goes into one batch, and the request around it.
+//! Builds librdkafka's message batches and their Produce requests.
 //!
-//! One request carries one batch of one partition. All limits are on uncompressed bytes; a batch is
-//! compressed when it is full, and sent as it was where that gains nothing.
+//! One request carries one batch of one partition. All limits are on uncompressed bytes. A batch is
+//! compressed once filled, and sent uncompressed if that gains nothing.
 //!
 //! Source: `rd_kafka_msgset_writer_write_msgq`, `rd_kafka_msgset_writer_compress`,
 //! `rd_kafka_msgset_create_ProduceRequest`.
@@ -22,16 +22,16 @@ use crate::sim::runtime::context::Context;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::trace::{Trace, TraceStep};
 
-/// What a request buffer holds before its first record, beside client id and topic: at worst, for
+/// Request bytes before the first record, excluding client id and topic name: the worst case, for
 /// Produce from version 9 on.
 const REQUEST_OVERHEAD: u64 = 94;
 
-/// The batch that is filled.
+/// A batch being filled.
 struct Filling {
     batch: Batch,
-    /// Messages that are there at the start, or as many as a batch takes.
+    /// `batch.num.messages`.
     messages_max: u64,
-    /// Bytes in the request buffer, and at most.
+    /// Bytes in the request buffer so far.
     bytes: u64,
     bytes_max: u64,
     /// The first message's timestamp.
@@ -61,8 +61,8 @@ impl Filling {
 }
 
 impl Rdkafka {
-    /// Builds one request for a partition and queues it for its broker's socket. Nothing where the
-    /// first message has to wait.
+    /// Builds and queues one Produce request for a partition. Returns its message count, or `None`
+    /// if the first message is in backoff.
     pub(super) fn build(
         &mut self,
         ctx: &mut Context<'_>,
@@ -119,7 +119,7 @@ impl Rdkafka {
         Some(records)
     }
 
-    /// Takes messages in order, those that came back first.
+    /// Takes messages in order, retries first.
     fn fill(&mut self, filling: &mut Filling, place: u32, now: SimTime) {
         let is_idempotent = self.settings.idempotence.is_on();
         let toppar = &mut self.toppars[place as usize];
@@ -133,7 +133,7 @@ impl Rdkafka {
                 return;
             }
         }
-        // A batch of an idempotent producer is built again as it was.
+        // An idempotent producer rebuilds a retried batch with exactly the same messages.
         if is_idempotent && !filling.batch.messages.is_empty() {
             return;
         }
@@ -148,7 +148,7 @@ impl Rdkafka {
         }
     }
 
-    /// Compresses a batch, unless it would not shrink; says by which codec it is sent.
+    /// Compresses a batch unless it would not shrink. Returns the codec used.
     fn compress(&self, batch: &mut Batch, topic: TopicIndex) -> CompressionType {
         let plain = batch.bytes();
         let compressed = self.compressor.compressed(topic, plain);
@@ -173,7 +173,7 @@ impl Rdkafka {
         }
     }
 
-    /// Counts a batch in the statistics; gives its bytes.
+    /// Counts a batch in the statistics, and returns its bytes.
     fn count_built(&mut self, batch: &Batch, broker: BrokerIndex, now: SimTime) -> u32 {
         let bytes = batch.bytes();
         let latency = &mut self.statistics.brokers[broker.index()].int_latency;
@@ -246,9 +246,9 @@ impl Rdkafka {
         request_id
     }
 
-    /// Until when an answer may take: as long as the socket allows, and the oldest message.
+    /// A request's deadline: the earlier of `socket.timeout.ms` and the oldest message's expiry.
     fn deadline(&self, oldest: &Message, now: SimTime) -> SimTime {
-        /// What a message that is too old already gets.
+        /// The timeout when that message has already expired.
         const LATE: SimSpan = SimSpan::from_millis(100);
         let socket = now + SimSpan::from_millis(self.settings.connections.socket_timeout_ms);
         let expires = self.expires_at(oldest);

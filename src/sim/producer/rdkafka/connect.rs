@@ -1,4 +1,5 @@
-//! One connection: when it is made, its handshake, its failure and the wait between attempts.
+//! The life of a librdkafka broker connection: connecting on demand, the handshake, failure, and
+//! the reconnect backoff.
 //!
 //! Source: `rd_kafka_broker_thread_main`, `rd_kafka_broker_update_reconnect_backoff`,
 //! `rd_kafka_broker_connect_up`, `rd_kafka_broker_fail`.
@@ -22,7 +23,7 @@ use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::ConnectionState;
 
 impl Rdkafka {
-    /// When a request that is queued now is given up, whatever it carries.
+    /// The `socket.timeout.ms` deadline of a request queued now.
     pub(super) fn socket_deadline(&self, now: SimTime) -> SimTime {
         now + SimSpan::from_millis(self.settings.connections.socket_timeout_ms)
     }
@@ -119,7 +120,7 @@ impl Rdkafka {
         statistics.state_since = ctx.now;
     }
 
-    /// The wait before the next attempt grows: when one starts, and again when it fails.
+    /// Advances the reconnect backoff: once when an attempt starts, and again when it fails.
     fn update_backoff(&mut self, now: SimTime, slot: Slot) {
         let (first_ms, max_ms) = (
             self.settings.connections.reconnect_backoff_ms,
@@ -140,7 +141,7 @@ impl Rdkafka {
         thread.backoff_ms = (base * 2).min(max_ms);
     }
 
-    /// TCP stands: the handshake follows.
+    /// Starts the handshake once TCP is established.
     pub(super) fn accepted(&mut self, ctx: &mut Context<'_>, slot: Slot) {
         if self.connections.get(slot).state == ConnectionState::Connecting {
             self.shake_hands(ctx, slot);
@@ -157,7 +158,7 @@ impl Rdkafka {
         renews
     }
 
-    /// A failure goes to the error callback only; messages wait until they time out.
+    /// Advances the handshake. A failure only reaches the error callback; messages time out.
     pub(super) fn shake_hands(&mut self, ctx: &mut Context<'_>, slot: Slot) {
         match self.connections.shake_hands(ctx, slot) {
             Progress::Exchange(delay) => {
@@ -215,7 +216,7 @@ impl Rdkafka {
         self.refresh_uncached(ctx, broker);
     }
 
-    /// A connection is gone, or could not be made: what was on it comes back.
+    /// Logs a closed or failed connection, and retries or fails its requests.
     pub(super) fn lose_connection(&mut self, ctx: &mut Context<'_>, slot: Slot, why: Disconnect) {
         self.log_disconnect(ctx, slot, why);
         self.drop_connection(ctx, slot, why);
@@ -276,7 +277,7 @@ impl Rdkafka {
             self.give_up(ctx, (request.request, request.api), sent);
         }
         for out in outbufs {
-            // It never reached the world, which holds it no more.
+            // It was never sent, so release the network's reference too.
             ctx.requests.release(out.request);
             self.give_up(ctx, (out.request, out.api), waiting);
         }

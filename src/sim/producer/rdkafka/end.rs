@@ -1,5 +1,5 @@
-//! How a client ends: `flush()`, `close()` (a flush, and then `rd_kafka_destroy()`), a purge when
-//! time is up, and a process that is simply gone.
+//! Shutdown of the librdkafka producer: `flush()`, `close()` (a flush, then `rd_kafka_destroy()`),
+//! the purge when that times out, and process death.
 //!
 //! Source: `rd_kafka_flush`, `rd_kafka_purge`, `rd_kafka_destroy`.
 
@@ -13,7 +13,7 @@ use crate::sim::trace::TraceStep;
 use crate::sim::view::ConnectionState;
 
 impl Rdkafka {
-    /// Everything is sent at once.
+    /// Wakes all broker threads, so that a flush or close sends at once.
     pub(super) fn hurry(&mut self, now: SimTime) {
         self.wake_all_threads(now);
     }
@@ -30,8 +30,7 @@ impl Rdkafka {
         }
     }
 
-    /// `rd_kafka_purge()`: messages that wait fail, and those in flight too, whatever becomes of
-    /// them at their brokers.
+    /// `rd_kafka_purge()`: fails queued and in-flight messages, even those that a broker may write.
     pub(super) fn purge(&mut self, ctx: &mut Context<'_>) {
         for topic in self.used_topics() {
             let count = self.topics[topic.index()].unassigned.len();
@@ -84,8 +83,8 @@ impl Rdkafka {
         ctx.fact(self.rank, Fact::ClientClosed { producer: self.me });
     }
 
-    /// The process is gone: what the client held is lost, and its sockets close. What was
-    /// acknowledged and not yet reported counts as lost too: nobody heard of it.
+    /// Handles process death: closes the sockets, and returns the number of messages lost. That
+    /// includes acknowledged ones whose delivery report was not served.
     pub(super) fn perish(&mut self, ctx: &mut Context<'_>) -> u64 {
         let producer = self.me;
         let mut stretches: Vec<(u32, u64, u32)> = Vec::new();

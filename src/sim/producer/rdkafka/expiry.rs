@@ -1,8 +1,8 @@
-//! Timeouts of queued messages, of requests and of connections.
+//! librdkafka's timeouts for queued messages (`message.timeout.ms`), requests and connections.
 //!
-//! A broker thread looks for old messages once a second and whenever it is interrupted, but not
-//! while it sleeps through its reconnect backoff. Only the messages of a partition without a
-//! leader time out at their deadline.
+//! A broker thread scans for expired messages once a second and whenever it is interrupted, but not
+//! while it sleeps through its reconnect backoff. Only the messages of a partition without a leader
+//! time out exactly at their deadline.
 //!
 //! Source: `rd_kafka_broker_producer_serve`, `rd_kafka_broker_internal_serve`,
 //! `rd_kafka_broker_timeout_scan`, `rd_kafka_broker_idle_check`, `rd_kafka_topic_scan_all`.
@@ -25,7 +25,7 @@ use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::ConnectionState;
 
 impl Rdkafka {
-    /// When a message is given up.
+    /// When a message times out.
     pub(super) fn expires_at(&self, message: &Message) -> SimTime {
         let timeout = self.settings.message_timeout_ms;
         timeout.map_or(SimTime::NEVER, |ms| {
@@ -33,7 +33,7 @@ impl Rdkafka {
         })
     }
 
-    /// When the oldest queued message of a partition is given up.
+    /// When a partition's oldest queued message times out.
     fn next_expiry(&self, place: u32) -> SimTime {
         let head = self.toppars[place as usize].head();
         head.map_or(SimTime::NEVER, |(head, _)| self.expires_at(&head))
@@ -162,7 +162,7 @@ impl Rdkafka {
         }
     }
 
-    /// Returns their number.
+    /// Times out overdue in-flight and unsent requests, and returns their number.
     fn fail_late_requests(&mut self, ctx: &mut Context<'_>, slot: Slot) -> u32 {
         let now = ctx.now;
         let is_late = |sent: &InFlight| sent.deadline <= now;

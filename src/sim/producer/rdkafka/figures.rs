@@ -1,4 +1,5 @@
-//! The statistics as they would be read now. Nothing here changes anything.
+//! Reads the current values of librdkafka's statistics for the client, a broker, a topic or a
+//! partition, without changing the client.
 
 use super::statistics::TopicStatistics;
 use crate::kafka::rdkafka_metric::{
@@ -13,7 +14,7 @@ use crate::sim::protocol::request::{ApiKey, RequestId, Requests};
 use crate::sim::time::SimTime;
 
 impl Rdkafka {
-    /// A figure of the whole client.
+    /// A client-level statistic.
     pub fn figure(&self, metric: RdkafkaMetric, now: SimTime) -> f64 {
         use RdkafkaMetric as M;
         let sum = |of: fn(&BrokerStatistics) -> u64| -> f64 {
@@ -41,7 +42,7 @@ impl Rdkafka {
         }
     }
 
-    /// A figure of one broker's connection.
+    /// A statistic of one broker's connection.
     pub fn broker_figure(
         &self,
         requests: &Requests,
@@ -90,7 +91,7 @@ impl Rdkafka {
         })
     }
 
-    /// A figure of one topic; nothing before it was used.
+    /// A statistic of one topic; `None` before its first use.
     pub fn topic_figure(
         &self,
         topic: TopicIndex,
@@ -110,7 +111,7 @@ impl Rdkafka {
         })
     }
 
-    /// A figure of one partition; nothing before it is known.
+    /// A statistic of one partition; `None` until the client knows it.
     pub fn partition_figure(
         &self,
         partition: TopicPartition,

@@ -1,5 +1,5 @@
-//! The idempotent producer: one producer id, sequences by message number, and an epoch that is
-//! bumped when nothing at all is in flight.
+//! librdkafka's idempotent producer: acquires a producer id, derives sequences from message
+//! ordinals, handles sequence errors, and bumps the epoch once nothing is in flight.
 //!
 //! Source: `rdkafka_idempotence.c`, `rd_kafka_handle_Produce_error` and
 //! `rd_kafka_handle_idempotent_Produce_error`, `rd_kafka_toppar_pid_change`.
@@ -23,33 +23,33 @@ use crate::sim::protocol::request::{ApiKey, RequestId};
 use crate::sim::runtime::context::Context;
 use crate::sim::time::{SimSpan, SimTime};
 
-/// Between two attempts to get a producer id, and before the first (`RD_KAFKA_PID_RETRY_…`).
+/// The wait before each attempt to get a producer id (`RD_KAFKA_PID_RETRY_…`).
 pub const RETRY_INTERVAL: SimSpan = SimSpan::from_millis(500);
 
 /// The client's producer id (`eos.idemp_state`).
 #[derive(Clone, Copy, Debug)]
 pub struct ProducerIds {
-    /// How far it is.
+    /// The idempotence state.
     pub state: State,
-    /// Since when.
+    /// When that state was entered.
     pub since: SimTime,
     /// `eos.epoch_cnt`: how often it got an id or an epoch.
     pub epochs: u64,
 }
 
-/// How far the producer id is.
+/// The state of the producer id.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum State {
     /// `enable.idempotence=false`.
     Off,
     /// `Init`: `init_transactions()` was not called.
     Init,
-    /// `RequestPID`: asked for not before this moment.
+    /// `RequestPID`: an id will be requested.
     Wanted {
-        /// When.
+        /// The earliest time of the request.
         at: SimTime,
     },
-    /// `WaitPID`: asked for.
+    /// `WaitPID`: `InitProducerId` is in flight.
     Asked,
     /// `Assigned`.
     Assigned {
@@ -104,15 +104,14 @@ impl ProducerIds {
         }
     }
 
-    /// Another state.
+    /// Enters a state at `now`.
     pub fn set(&mut self, state: State, now: SimTime) {
         (self.state, self.since) = (state, now);
     }
 }
 
 impl Rdkafka {
-    /// Asks for a producer id when it is time, and bumps the epoch when nothing is in flight; says
-    /// when to look again.
+    /// Requests a producer id when due, or bumps the epoch once drained. Returns the next due time.
     pub(super) fn serve_producer_id(&mut self, ctx: &mut Context<'_>) -> SimTime {
         match self.producer_ids.state {
             State::Wanted { at } if at <= ctx.now && self.transactions.is_some() => {
@@ -154,7 +153,7 @@ impl Rdkafka {
         }
     }
 
-    /// Asks the coordinator, or for it; what it answers, or its connection, comes in between.
+    /// Requests an id from the coordinator. If that is unknown or not connected, tries again later.
     fn want_transactional_id(&mut self, ctx: &mut Context<'_>) -> SimTime {
         if self.fatal.is_some() {
             return SimTime::NEVER;
@@ -175,7 +174,7 @@ impl Rdkafka {
         }
     }
 
-    /// Whether an epoch ends and nothing that carries it is in flight.
+    /// Whether an epoch bump is pending and no message is in flight.
     pub(super) fn is_drained(&self) -> bool {
         matches!(self.producer_ids.state, State::DrainBump { .. })
             && self.toppars.iter().all(|toppar| toppar.in_flight == 0)
@@ -201,7 +200,7 @@ impl Rdkafka {
         self.wake_by(at);
     }
 
-    /// A producer id, or another epoch.
+    /// Adopts a new producer id or epoch, and wakes the broker threads.
     pub(super) fn assign_producer_id(
         &mut self,
         ctx: &mut Context<'_>,
@@ -220,8 +219,8 @@ impl Rdkafka {
         self.wake_all_threads(ctx.now);
     }
 
-    /// Whether a partition may send as far as producer ids go. One with another id adopts the
-    /// present one when nothing of it is in flight, and its sequences start again.
+    /// Whether the producer id allows a partition to send. A partition with an old id or epoch
+    /// adopts the current one, and restarts its sequences, once it has nothing in flight.
     pub(super) fn adopt_producer_id(&mut self, place: u32) -> bool {
         let State::Assigned { producer_id, epoch } = self.producer_ids.state else {
             return self.producer_ids.state == State::Off;
@@ -241,7 +240,7 @@ impl Rdkafka {
         true
     }
 
-    /// A batch was written: what was sent before and waits to be sent again was written too.
+    /// Records a written batch, which implicitly acknowledges earlier messages that await a retry.
     pub(super) fn acknowledge_sequences(&mut self, ctx: &mut Context<'_>, batch: &Batch) {
         let Some(run) = batch.runs.first() else {
             return;
@@ -264,8 +263,7 @@ impl Rdkafka {
         }
     }
 
-    /// What a refusal means to an idempotent producer, where it means something else; says whether
-    /// it did.
+    /// Handles the Produce errors that idempotence treats specially. Returns whether this was one.
     pub(super) fn refuse_idempotent(
         &mut self,
         ctx: &mut Context<'_>,
@@ -335,7 +333,7 @@ impl Rdkafka {
         sequences.next_err = next_sequence(batch.base_sequence, batch.len() as i32);
     }
 
-    /// The batch is sent again under the next epoch, without counting.
+    /// Resends the batch under the next epoch, without counting a retry.
     fn rewind(
         &mut self,
         ctx: &mut Context<'_>,
@@ -358,8 +356,7 @@ impl Rdkafka {
         self.drain_and_bump(batch.toppar);
     }
 
-    /// What a refusal means to a transaction; says whether it meant something else than to an
-    /// idempotent producer.
+    /// Handles the Produce errors that transactions treat specially. Returns whether this was one.
     fn refuse_transactional(
         &mut self,
         ctx: &mut Context<'_>,
@@ -419,13 +416,13 @@ impl Rdkafka {
         )
     }
 
-    /// A partition waits for what it has in flight; what was not sent yet comes back.
+    /// Pauses a partition until it has nothing in flight, and requeues its unsent requests.
     pub(super) fn drain(&mut self, ctx: &mut Context<'_>, place: u32) {
         self.toppars[place as usize].sequences.drain = Drain::Until;
         self.pull_back(ctx, place);
     }
 
-    /// The epoch ends: everything waits until nothing is in flight.
+    /// Stops all sending until nothing is in flight, for an epoch bump.
     pub(super) fn drain_and_bump(&mut self, place: u32) {
         self.toppars[place as usize].sequences.drain = Drain::Until;
         if let State::Assigned { producer_id, epoch } = self.producer_ids.state {
@@ -434,7 +431,7 @@ impl Rdkafka {
         }
     }
 
-    /// Nothing can be sent any more.
+    /// Raises the client's fatal error, after which nothing is sent.
     pub(super) fn fail_for_good(
         &mut self,
         ctx: &mut Context<'_>,

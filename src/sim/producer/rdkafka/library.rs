@@ -1,4 +1,5 @@
-//! librdkafka as its application sees it.
+//! librdkafka's implementation of `Dialect`: maps the simulated application's calls to `produce()`,
+//! `poll()`, `flush()` and the transactional API.
 
 use std::sync::Arc;
 
@@ -27,7 +28,7 @@ impl Dialect for Rdkafka {
     const WAITS_BEFORE_A_RETRY: bool = true;
     const RUNS_CALLBACKS_IN_POLL: bool = true;
 
-    /// A full queue gets room; nothing else that `produce()` refuses comes right by itself.
+    /// Only `_QUEUE_FULL` is worth a retry.
     fn may_come_right(exception: &Exception) -> bool {
         exception.class == RdkafkaError::QueueFull.into()
     }
@@ -58,7 +59,7 @@ impl Dialect for Rdkafka {
         self.produce(ctx, call)
     }
 
-    /// No call of `produce()` waits with a limit.
+    /// Not reached: a blocking `produce()` has no timeout.
     fn time_out(
         &mut self,
         _ctx: &mut Context<'_>,
@@ -179,7 +180,7 @@ impl Dialect for Rdkafka {
     fn hand_over(&mut self, ctx: &mut Context<'_>, application: &mut Application) {
         loop {
             if self.has_reports() && self.closing == Closing::Gracefully {
-                // The flush in a close polls, whoever else does or does not.
+                // The flush in `close()` polls, even if the application never does.
                 self.poll(ctx);
             } else if self.has_reports() {
                 application.on_reports(ctx, self);

@@ -1,4 +1,4 @@
-//! What librdkafka writes to its log at the default `log_level`.
+//! Emits librdkafka's log lines at the default `log_level`, such as disconnects and timeouts.
 //!
 //! Source: `rd_kafka_broker_set_error`, `rd_kafka_broker_bufq_timeout_scan`.
 
@@ -52,7 +52,7 @@ impl Rdkafka {
         );
     }
 
-    /// Before the connection's state is reset.
+    /// Logs a disconnect. Call before the connection's state is reset.
     pub(super) fn log_disconnect(&mut self, ctx: &mut Context<'_>, slot: Slot, why: Disconnect) {
         let connection = self.connections.get(slot);
         let fault = ctx.address_fault(ClientIndex::Producer(self.me), connection.syn.0);

@@ -1,4 +1,4 @@
-//! Metadata requests: what causes them, where they go, and the cache of their responses.
+//! librdkafka's Metadata requests: their triggers, the choice of broker, and the metadata cache.
 //!
 //! Several requests can be in flight. A refresh that finds no broker up is dropped: only a timer
 //! repeats it, or a new connection if the topic is not cached.
@@ -263,7 +263,7 @@ impl Rdkafka {
         };
         let (topics, denied) = (request.topics.clone(), request.denied_topics.clone());
         if !self.bootstrap.is_active {
-            // The first response closes the bootstrap connection, so nobody could be asked.
+            // Skipped on the first response, which closes the bootstrap connection.
             self.hasten_producer_id(ctx.now);
         }
         self.learn_brokers(ctx, &image.unfenced);

@@ -1,4 +1,4 @@
-//! Which partition a message goes to.
+//! How librdkafka chooses a message's partition (key hash, random or sticky), and its topic state.
 //!
 //! Source: `rd_kafka_msg_partitioner_*`, `rd_kafka_msg_sticky_partition`,
 //! `rd_kafka_topic_partition_available`.
@@ -18,7 +18,7 @@ use crate::sim::workload::HashedKey;
 /// A topic as the client knows it.
 #[derive(Clone, Debug, Default)]
 pub struct Topic {
-    /// What metadata said of it.
+    /// The topic's state according to metadata.
     pub knowledge: Knowledge,
     /// When that last changed.
     pub since: SimTime,
@@ -28,15 +28,15 @@ pub struct Topic {
     pub is_leader_unavailable: bool,
     /// When it was first produced to.
     pub first_used: Option<SimTime>,
-    /// When metadata last told of it.
+    /// When a Metadata response last listed it.
     pub told: Option<SimTime>,
-    /// Places of its partitions, once known.
+    /// By partition number: the index of its `Toppar`, once known.
     pub toppars: Vec<u32>,
-    /// Places of all partitions that it ever had, by number.
+    /// Like `toppars`, but including removed partitions.
     pub places: Vec<u32>,
     /// Messages that wait for metadata, oldest first.
     pub unassigned: VecDeque<Unassigned>,
-    /// How many left that queue, so that its places have numbers that stay.
+    /// How many messages have left `unassigned`, which gives its entries stable numbers.
     pub unassigned_gone: u64,
     /// Its topic id: how often a topic of its name had been deleted before it was created.
     pub id: Option<u32>,
@@ -44,7 +44,7 @@ pub struct Topic {
     sticky: Sticky,
 }
 
-/// What metadata said of a topic.
+/// A topic's state according to metadata.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Knowledge {
     /// Nothing yet, or its cache entry has expired. Messages wait without a partition.
@@ -52,24 +52,24 @@ pub enum Knowledge {
     Unknown,
     /// The cluster has it.
     Known,
-    /// The cluster does not have it, and had time enough to get it.
+    /// The cluster does not have it, even after `topic.metadata.propagation.max.ms`.
     Missing,
-    /// A broker said that the client may not write to it: until metadata tells otherwise.
+    /// A broker denied access. This holds until metadata says otherwise.
     Unauthorized,
 }
 
-/// A message whose partition is to be found when metadata is there.
+/// A message that waits for metadata before it is partitioned.
 #[derive(Clone, Debug)]
 pub struct Unassigned {
     /// The message.
     pub message: Message,
     /// How its partition is found.
     pub route: Route,
-    /// What is to be noted of it then, in a topic whose records are remembered.
+    /// The key and value to log once it has a partition, if the topic keeps per-record history.
     pub noted: Option<Box<ToNote>>,
 }
 
-/// Key and value of a record that has no place yet.
+/// The key and value of a record that has no partition yet.
 #[derive(Clone, Debug)]
 pub struct ToNote {
     /// Its key.
@@ -82,7 +82,7 @@ pub struct ToNote {
 #[derive(Clone, Copy, Debug, Default)]
 struct Sticky {
     current: u32,
-    /// When it was drawn; nothing is long ago.
+    /// When `current` was drawn; `None` counts as expired.
     drawn: Option<SimTime>,
 }
 
@@ -111,7 +111,7 @@ impl Rdkafka {
             let empty = || crate::sim::workload::KeyHash::of_partitioner(partitioner).hash(b"");
             return Route::Hash(key.unwrap_or_else(empty).hash);
         }
-        // `random` is asked about every key, an empty one too, and then draws.
+        // `random` bypasses sticky partitioning for any key, even an empty one.
         let is_asked = partitioner == P::Random && key.is_some();
         if is_asked || self.settings.sticky_linger_ms == 0 {
             Route::Drawn
@@ -139,7 +139,7 @@ impl Rdkafka {
         toppar.is_some_and(|&place| self.toppars[place as usize].thread.is_some())
     }
 
-    /// A uniform draw; once more where nobody leads the first.
+    /// Draws a partition uniformly, and once more if the first has no leader.
     fn draw(&mut self, topic: TopicIndex) -> u32 {
         let count = self.topics[topic.index()].toppars.len() as u64;
         let first = self.draws.partition.below(count) as u32;
@@ -149,7 +149,7 @@ impl Rdkafka {
         self.draws.partition.below(count) as u32
     }
 
-    /// The partition of the moment, drawn anew when it has been used for long enough.
+    /// The sticky partition, redrawn after `sticky.partitioning.linger.ms` or if it has no leader.
     #[inline]
     fn stick(&mut self, topic: TopicIndex, now: SimTime) -> u32 {
         let sticky = self.topics[topic.index()].sticky;

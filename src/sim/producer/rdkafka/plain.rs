@@ -1,8 +1,8 @@
-//! The tight loop of a generated load: a draw, a look-up and an addition for each message, as long
-//! as nothing but queues is concerned.
+//! Fast path for a generated load on librdkafka: enqueues messages in a loop, with one key draw,
+//! one look-up and one addition each.
 //!
-//! Everything else (a full queue, an unknown topic, reports to be served) leaves the loop and
-//! becomes a call of its own. Times are those that one call after another would give.
+//! Anything else (a full queue, an unknown topic, reports to serve) leaves the loop and becomes an
+//! ordinary call. Times equal those of call-by-call simulation.
 
 use crate::sim::config::{Arrival, AwaitAcks, HistoryDetail, Pacing, Polling, ValueConfig};
 use crate::sim::ids::TopicIndex;
@@ -16,8 +16,8 @@ use crate::sim::runtime::context::Context;
 use crate::sim::time::SimTime;
 use crate::sim::workload::{HashedKey, Target};
 
-/// Whether the tight loop can do this load: one size, nobody waits for anything or looks at single
-/// records.
+/// Whether the fast loop can run this load: generated records of one size at a constant closed-loop
+/// pace, with no waits for acknowledgements and no per-record history.
 pub fn takes(load: &Load) -> bool {
     load.detail != HistoryDetail::Records
         && load.config.replay.is_none()
@@ -39,7 +39,7 @@ const fn calls_between_polls(load: &Load) -> u32 {
 }
 
 impl Rdkafka {
-    /// Messages of one thread into queues, up to `limit` or the first one that needs more.
+    /// Enqueues one thread's messages, until `limit` or a message needs the slow path.
     pub(super) fn run_loop(
         &mut self,
         application: &mut Application,
@@ -106,7 +106,7 @@ impl Rdkafka {
         self.counts.sent += sent;
         load.begun += sent;
         thread.end_loop(&load.pace, step);
-        // What follows happens at its own moment, and so does all that it leads to.
+        // The poll and the slow-path call each run at their own time, as do their effects.
         if let Some(at) = polls_at {
             ctx.now = at;
             self.serve_reports(ctx);
@@ -119,8 +119,8 @@ impl Rdkafka {
         }
     }
 
-    /// The place of the queue that a message of a known topic goes to; none where the application
-    /// names a partition that is not there.
+    /// The toppar index for a message of a known topic; `None` if its explicit partition does not
+    /// exist.
     #[inline]
     fn queue_of(
         &mut self,
@@ -130,7 +130,7 @@ impl Rdkafka {
     ) -> Option<u32> {
         let hashed = drawn.map(|(key, _)| key);
         let number = match explicit.unwrap_or_else(|| self.route_of(hashed)) {
-            // The table has the remainder already.
+            // The key table has already computed the partition.
             Route::Hash(hash) => {
                 let known = drawn.map(|(_, target)| target.partition);
                 known.unwrap_or_else(|| self.number_of(topic, Route::Hash(hash), now))
@@ -145,8 +145,8 @@ impl Rdkafka {
         !self.reports.is_empty()
     }
 
-    /// Whether the topic is known and every message of the load is of a size that the client takes.
-    /// A topic that has another number of partitions than the table thought needs another one.
+    /// Whether the fast loop can start: the topic is known and the client accepts every message
+    /// size. Rebuilds the key table if the partition count has changed.
     fn prepare(&self, ctx: &mut Context<'_>, load: &mut Load) -> bool {
         let Some(topic) = self.topics.get(load.config.topic.index()) else {
             return false;

@@ -1,4 +1,5 @@
-//! What librdkafka reads for each message and response; see `simulation::prefetch`.
+//! CPU cache prefetch hints for the librdkafka state that each message and response touches. They
+//! affect only speed; see `simulation::prefetch`.
 
 use super::Rdkafka;
 use super::serve::BrokerThread;

@@ -1,4 +1,4 @@
-//! `rd_kafka_produce()`: its checks in their order, and the queue that it fills.
+//! librdkafka's `rd_kafka_produce()`: checks a message and the queue's limits, and enqueues it.
 //!
 //! Source: `rd_kafka_msg_new0`, `rd_kafka_msg_partitioner`, `rd_kafka_curr_msgs_add`.
 
@@ -17,14 +17,14 @@ use crate::sim::runtime::context::Context;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::tracking::records::{NotedValue, Room};
 
-/// What a record of the newest format takes beside key, value and headers, at worst
+/// The worst-case bytes of a v2 record besides key, value and headers
 /// (`RD_KAFKAP_MESSAGE_V2_MAX_OVERHEAD`).
 pub const RECORD_OVERHEAD_MAX: u64 = 36;
-/// Places of unassigned messages are told from those of partitions by this bit.
+/// Marks a queue index as a topic's unassigned queue rather than a toppar.
 const UNASSIGNED: u32 = 1 << 31;
 
 impl Rdkafka {
-    /// Takes a message, or says why not.
+    /// Enqueues a message, or refuses it. The checks are in librdkafka's order.
     pub(super) fn produce(&mut self, ctx: &mut Context<'_>, call: &SendCall) -> Sent {
         let message = Message {
             enqueued: ctx.now,
@@ -92,18 +92,18 @@ impl Rdkafka {
         Sent::Appended(UNASSIGNED | u32::from(call.topic.0))
     }
 
-    /// Whether a message is small enough.
+    /// Whether a message fits `message.max.bytes`.
     pub(super) fn takes_size(&self, message: &Message) -> bool {
         message.bytes() + RECORD_OVERHEAD_MAX <= u64::from(self.settings.message_max_bytes)
     }
 
-    /// Whether a value of this size finds room.
+    /// Whether the queue has space for a value of this size.
     #[inline]
     pub(super) fn has_room(&self, value: u32) -> bool {
         self.queue.takes(value, &self.settings)
     }
 
-    /// Puts a message that found room into a partition's queue; says whether a thread wakes.
+    /// Enqueues an accepted message on a partition. Returns whether its thread is woken.
     #[inline]
     pub(super) fn enqueue(&mut self, place: u32, message: Message) -> Signal {
         self.queue.add(message.value);
@@ -123,7 +123,7 @@ impl Rdkafka {
         signal
     }
 
-    /// The partition of a message takes part in the present transaction.
+    /// Adds a message's partition to the current transaction.
     #[inline]
     fn join_transaction(&mut self, place: u32, now: SimTime) {
         let Some(own) = &mut self.transactions else {
@@ -135,8 +135,8 @@ impl Rdkafka {
         }
     }
 
-    /// A topic is known: its messages find their partitions, in order. Nothing sticks to a new
-    /// partition, which no thread has yet.
+    /// Partitions a newly known topic's unassigned messages, in order. New partitions have no
+    /// thread yet, so the sticky choice does not hold.
     pub(super) fn assign(&mut self, ctx: &mut Context<'_>, topic: TopicIndex) {
         let unassigned = std::mem::take(&mut self.topics[topic.index()].unassigned);
         let first = self.topics[topic.index()].unassigned_gone;
@@ -175,7 +175,7 @@ impl Rdkafka {
         );
     }
 
-    /// Where the message is that a call has just put to this place.
+    /// The queue index and ordinal of the message just added to this queue.
     pub(super) fn place_of_last(&self, place: u32) -> (u32, u64) {
         if place & UNASSIGNED == 0 {
             return (place, self.toppars[place as usize].next_ordinal - 1);
@@ -185,8 +185,8 @@ impl Rdkafka {
         (place, serial)
     }
 
-    /// Notes key and value of the message that a call has just put to this place: now, or when it
-    /// finds its partition.
+    /// Logs the key and value of the message just added to this queue: now, or once it has a
+    /// partition.
     pub(super) fn note_last(
         &mut self,
         ctx: &mut Context<'_>,
@@ -207,7 +207,7 @@ impl Rdkafka {
         Room::Left
     }
 
-    /// Messages without partition fail; tickets for the oldest of a topic's queue end.
+    /// Fails a topic's oldest `count` unassigned messages, and closes their tickets.
     pub(super) fn expire_unassigned(
         &mut self,
         ctx: &mut Context<'_>,
@@ -238,7 +238,7 @@ impl Rdkafka {
         Some(self.toppars[place as usize].partition)
     }
 
-    /// Messages give up their places in the queue; who waits for room may be woken by it.
+    /// Frees messages' space in the producer queue, which may wake blocked `produce()` calls.
     pub(super) fn give_up_places(&mut self, messages: u64, value_bytes: u64) {
         let before = self.queue;
         self.queue.messages -= messages;
@@ -262,14 +262,14 @@ impl Rdkafka {
         (count, queue.value_bytes_max)
     }
 
-    /// News for the application; once is enough for several in a row.
+    /// Queues a notification for the application, unless it repeats the last one.
     pub(super) fn say(&mut self, news: Woken) {
         if self.woken.last() != Some(&news) {
             self.woken.push(news);
         }
     }
 
-    /// When the first message of a topic without metadata is too old.
+    /// When the oldest unassigned message of any topic was enqueued.
     pub(super) fn oldest_unassigned(&self) -> Option<SimTime> {
         let first = |topic: &super::partitioning::Topic| {
             topic.unassigned.front().map(|first| first.message.enqueued)

@@ -1,7 +1,7 @@
-//! Delivery reports: the queue that `rd_kafka_poll()` serves, and what a served report means.
+//! librdkafka's delivery reports: the queue that `rd_kafka_poll()` serves, and their effects.
 //!
-//! A message gives up its place in the client's queue when its report is served, not when it is
-//! acknowledged: an application that does not poll fills the queue of a healthy client.
+//! A message frees its space in the producer queue when its report is served, not when it is
+//! acknowledged, so an application that does not poll fills the queue of a healthy client.
 //!
 //! Source: `rd_kafka_dr_msgq`, `rd_kafka_poll_cb`, `rd_kafka_msg_destroy`.
 
@@ -20,7 +20,7 @@ use crate::sim::runtime::context::Context;
 use crate::sim::time::SimTime;
 use crate::sim::trace::TraceStep;
 
-/// Reports that wait, and who waits for which message.
+/// Unserved delivery reports, and tickets for the messages that threads await.
 #[derive(Clone, Debug, Default)]
 pub struct Reports {
     waiting: VecDeque<Report>,
@@ -32,44 +32,44 @@ pub struct Reports {
     pub polled: usize,
 }
 
-/// What became of messages in a row.
+/// The delivery report of a run of consecutive messages.
 #[derive(Clone, Debug)]
 pub struct Report {
-    /// Whether it shares the operation of the one before.
+    /// Whether it shares an operation with the previous report.
     pub operation: Operation,
-    /// Their partition's place and the number of the first, where they have one.
+    /// The toppar index and first ordinal, if the messages had a partition.
     pub at: Option<(u32, u64)>,
-    /// How many.
+    /// The number of messages.
     pub records: u32,
     /// Bytes of their values.
     pub value_bytes: u64,
-    /// What became of them.
+    /// Their delivery result.
     pub outcome: Outcome,
 }
 
 /// `poll()` counts operations: one for the messages of one request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Operation {
-    /// One of its own.
+    /// The report starts an operation.
     Own,
-    /// The one before.
+    /// It belongs to the previous report's operation.
     Same,
 }
 
-/// What became of messages.
+/// The delivery result of messages.
 #[derive(Clone, Debug)]
 pub enum Outcome {
     /// They are acknowledged.
     Delivered(Acknowledged),
     /// They failed for good.
     Failed {
-        /// To which topic.
+        /// The destination topic.
         topic: TopicIndex,
-        /// Where, if that was decided.
+        /// The partition and its number, if one was chosen.
         partition: Option<(PartitionIndex, u32)>,
         /// The largest of them: payload and value, in bytes.
         largest: (u32, u32),
-        /// Why.
+        /// The error.
         exception: Arc<Exception>,
     },
 }
@@ -104,7 +104,7 @@ impl Reports {
         !self.is_empty() && !self.is_in_callback
     }
 
-    /// All that waits, taken away.
+    /// Removes and returns all unserved reports.
     pub fn take(&mut self) -> VecDeque<Report> {
         std::mem::take(&mut self.waiting)
     }
@@ -124,7 +124,7 @@ impl Reports {
         self.tickets.iter().any(|ticket| ticket.number == number)
     }
 
-    /// A message is somewhere else now, or done.
+    /// Updates a ticket when its message gets a partition, or closes it if `to` is `None`.
     pub fn move_ticket(&mut self, from: (u32, u64), to: Option<(u32, u64)>) {
         let Some(place) = self.tickets.iter().position(|ticket| ticket.at == from) else {
             return;
@@ -145,7 +145,7 @@ impl Reports {
 }
 
 impl Rdkafka {
-    /// The fate of messages is known: a report waits for `poll()`, or nobody wants one.
+    /// Queues a delivery report for `poll()`, or completes the messages at once if none is wanted.
     pub(super) fn report(&mut self, ctx: &mut Context<'_>, report: Report) {
         let is_failure = matches!(report.outcome, Outcome::Failed { .. });
         match self.settings.delivery_reports {
@@ -227,7 +227,7 @@ impl Rdkafka {
         self.give_up_places(u64::from(records), report.value_bytes);
     }
 
-    /// The application hears of messages that failed, with or without a partition.
+    /// Counts failed messages, with or without a partition, and emits their flow and fact.
     fn say_failed(
         &mut self,
         ctx: &mut Context<'_>,
@@ -273,7 +273,7 @@ impl Rdkafka {
         ctx.fact(self.rank, fact);
     }
 
-    /// Messages of one partition fail for good, stretch by stretch.
+    /// Fails messages of one partition, with one report per consecutive run.
     pub(super) fn fail(
         &mut self,
         ctx: &mut Context<'_>,

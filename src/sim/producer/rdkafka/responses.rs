@@ -1,4 +1,5 @@
-//! What comes back from brokers.
+//! librdkafka's response handling: dispatches responses by API, and turns Produce results into
+//! delivery reports or retries.
 //!
 //! Source: `rd_kafka_req_response`, `rd_kafka_handle_Produce`, `rd_kafka_handle_Produce_error`.
 
@@ -13,12 +14,12 @@ use crate::sim::producer::rdkafka::{Rdkafka, exception};
 use crate::sim::protocol::request::{ApiKey, Part, RequestId};
 use crate::sim::runtime::context::Context;
 
-/// Bytes that answers other than those to Produce count for in `rxbytes`: with their frame, nearly.
+/// The approximate framed size that every response counts for in `rxbytes`.
 const RESPONSE_BYTES: u32 = 66;
 
 impl Rdkafka {
-    /// An answer arrived on a present connection. Both holders of the request let go, or the one
-    /// that is left where the client gave it up before.
+    /// Handles a response on a current connection. Releases both references to the request, or the
+    /// remaining one if it had timed out.
     pub(super) fn receive(&mut self, ctx: &mut Context<'_>, id: RequestId) {
         let (channel, api, throttle_ms) = {
             let request = ctx.requests.get(id);
@@ -53,7 +54,7 @@ impl Rdkafka {
         ctx.requests.release(id);
     }
 
-    /// A produce request has its answer, or needs none.
+    /// Completes a Produce request on its response, or on being written with `acks=0`.
     pub(super) fn complete_produce(&mut self, ctx: &mut Context<'_>, id: RequestId) {
         let parts = std::mem::take(&mut ctx.requests.get_mut(id).parts);
         if let Some(first) = parts.first() {
@@ -72,7 +73,7 @@ impl Rdkafka {
         ctx.requests.get_mut(id).parts = parts;
     }
 
-    /// Stretches of one batch that the log judged by themselves.
+    /// Completes each run of a batch separately, because the log gave each its own result.
     fn answer_each(&mut self, ctx: &mut Context<'_>, id: RequestId, batch: &Batch, parts: &[Part]) {
         for ((run, messages), part) in batch.parts().zip(parts) {
             let alone = Batch {
@@ -143,7 +144,7 @@ impl Rdkafka {
         self.report(ctx, report);
     }
 
-    /// Messages of which a later success says that they were written after all.
+    /// Reports a message as delivered because a later success or a duplicate error implies it.
     pub(super) fn delivered_implicitly(
         &mut self,
         ctx: &mut Context<'_>,
@@ -175,7 +176,7 @@ impl Rdkafka {
         self.delivered(ctx, operation, (&run, &[message]), acknowledged);
     }
 
-    /// A batch was refused.
+    /// Retries or fails a batch that the broker rejected.
     fn refuse(&mut self, ctx: &mut Context<'_>, batch: &Batch, error: ErrorCode) {
         let is_handled =
             self.settings.idempotence.is_on() && self.refuse_idempotent(ctx, batch, error);

@@ -1,4 +1,5 @@
-//! Messages that come back: the retry is a message's, not a request's.
+//! librdkafka's retries: which errors are retried, and with what backoff. Messages are requeued
+//! individually; the request itself is never resent.
 //!
 //! Source: `rd_kafka_handle_Produce_error`, `rd_kafka_retry_msgq`, `rd_kafka_msgq_insert_msgq`.
 
@@ -19,33 +20,33 @@ use crate::sim::trace::TraceStep;
 /// How far the jitter goes to either side, in percent.
 const JITTER_PERCENT: u64 = 20;
 
-/// Why a request will not be answered.
+/// Why a request gets no response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Lost {
     /// Its connection ended after it was sent.
     Transport,
     /// Its connection ended, or its partition moved, before it was sent.
     NeverSent,
-    /// Its time was over.
+    /// It timed out in flight.
     TimedOut,
-    /// Its time was over before it was sent.
+    /// It timed out before it was sent.
     TimedOutQueue,
     /// Its broker left the client's list.
     Decommissioned,
 }
 
-/// How messages are sent again.
+/// The terms of a retry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Again {
     /// Whether it counts against `retries`.
     pub counts: Counts,
-    /// Whether they may stand in the log.
+    /// Whether the messages may already be in the log.
     pub persisted: Persisted,
     /// Whether the leader may have changed.
     pub leader: Leader,
-    /// What they fail with when they were tried often enough.
+    /// The error to report once `retries` is exhausted.
     pub error: RdkafkaError,
-    /// What the retry is said to be for.
+    /// The error code shown in facts and traces.
     pub code: ErrorCode,
 }
 
@@ -61,9 +62,9 @@ pub enum Counts {
 /// What an error says of the partition's leader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Leader {
-    /// Nothing.
+    /// The leader is not in doubt.
     Same,
-    /// It may have changed: metadata is asked for.
+    /// The leader may have changed, so metadata is refreshed.
     Suspect,
 }
 
@@ -109,8 +110,8 @@ impl Lost {
     }
 }
 
-/// What a broker's refusal means to a producer that is not idempotent, or as far as both agree: how
-/// its messages are sent again, or nothing where they fail.
+/// How messages are retried after a broker error, or `None` if they fail. Idempotence overrides
+/// this for some errors.
 pub fn again(code: ErrorCode) -> Option<Again> {
     use ErrorCode as E;
     let (counts, persisted, leader) = match code {
@@ -137,7 +138,7 @@ pub fn again(code: ErrorCode) -> Option<Again> {
 }
 
 impl Rdkafka {
-    /// A request that will not be answered is given up by its client.
+    /// Abandons a request that will get no response, and schedules any retry.
     pub(super) fn give_up(
         &mut self,
         ctx: &mut Context<'_>,
@@ -169,7 +170,7 @@ impl Rdkafka {
         ctx.requests.release(request);
     }
 
-    /// A batch is no longer in flight.
+    /// Removes a batch from its partition's in-flight count, and wakes the broker thread.
     pub(super) fn land(&mut self, batch: &Batch) {
         let toppar = &mut self.toppars[batch.toppar as usize];
         toppar.in_flight -= batch.len();
@@ -209,7 +210,7 @@ impl Rdkafka {
         }
     }
 
-    /// Requests of a partition that are not on the wire: their messages go back, with a backoff.
+    /// Cancels a partition's unsent requests, and requeues their messages with a backoff.
     pub(super) fn pull_back(&mut self, ctx: &mut Context<'_>, place: u32) {
         let Some(broker) = self.toppars[place as usize].thread else {
             return;
@@ -245,13 +246,13 @@ impl Rdkafka {
         }
     }
 
-    /// One draw for all messages of a batch.
+    /// Draws a backoff factor, in percent. All messages of a batch share one.
     pub(super) fn jitter_percent(&mut self) -> u64 {
         let draw = self.draws.retry_backoff.below(2 * JITTER_PERCENT + 1);
         100 - JITTER_PERCENT + draw
     }
 
-    /// Messages with the same past go back, or fail where they were tried often enough.
+    /// Requeues a run of messages, or fails it if `retries` is exhausted.
     pub(super) fn return_run(
         &mut self,
         ctx: &mut Context<'_>,

@@ -1,5 +1,5 @@
-//! The threads: the main one, and one for each broker, which visits its partitions in turn and
-//! builds at most one request before it writes it.
+//! librdkafka's main thread and broker threads. A broker thread visits its partitions in turn,
+//! builds Produce requests up to the backpressure limit, and writes them.
 //!
 //! Source: `rd_kafka_thread_main`, `rd_kafka_broker_producer_serve`,
 //! `rd_kafka_toppar_producer_serve`, `rd_kafka_msgq_allow_wakeup_at`.
@@ -20,24 +20,24 @@ use crate::sim::runtime::sparse::IndexSet;
 use crate::sim::time::{NANOS_PER_MILLI, SimSpan, SimTime};
 use crate::sim::view::ConnectionState;
 
-/// Messages of one partition that an idempotent producer has in flight at most, before it builds
-/// another request (`RD_KAFKA_IDEMP_MAX_INFLIGHT`).
+/// An idempotent producer builds a request only while the partition has fewer messages than this in
+/// flight (`RD_KAFKA_IDEMP_MAX_INFLIGHT`).
 const IDEMPOTENT_IN_FLIGHT_MAX: u64 = 5;
-/// Passes of a thread at one moment: each builds a request, so this is never reached unless links
-/// take no time at all.
+/// Limit on a thread's passes at one instant. Each builds a request, so it is reached only if links
+/// take no time.
 const PASSES_MAX: u32 = 100_000;
 
 /// One broker's thread.
 #[derive(Clone, Debug)]
 #[repr(C, align(64))]
 pub struct BrokerThread {
-    /// When it looks next for what is too old.
+    /// The time of its next timeout scan.
     pub scan_at: SimTime,
-    /// Places of the partitions that it has.
+    /// Sorted indexes of the partitions that it serves.
     pub toppars: SmallVec<[u32; 4]>,
     /// Those of them that a pass has to visit.
     pub(super) active: IndexSet,
-    /// When a message would have lingered that came with the last pass.
+    /// The time of the last pass, plus the linger.
     pub(super) lingered_at: SimTime,
     /// Where the next pass begins.
     start: u32,
@@ -51,14 +51,14 @@ pub struct BrokerThread {
     pub reconnect_at: Option<SimTime>,
     /// The next wait before that, without jitter.
     pub backoff_ms: u64,
-    /// Requests that timed out since the connection stood.
+    /// Requests that timed out on the current connection.
     pub timed_out: u32,
     /// When it is done with the batches that it is compressing, and how long the last one takes.
     pub compressing: (SimTime, SimSpan),
     /// Whether its connection reached the broker by a bootstrap address, though the advertised one
     /// is broken. Such a connection carries no messages.
     pub is_bootstrap_only: bool,
-    /// Whether it looks for old messages when it next wakes.
+    /// Whether it scans for expired messages when it next wakes.
     pub(super) is_scan_due: bool,
     /// Round trips that its connection has begun for handshakes.
     pub(super) handshake_steps: u8,
@@ -67,15 +67,15 @@ pub struct BrokerThread {
 /// A request that waits for its socket.
 #[derive(Clone, Copy, Debug)]
 pub struct Outgoing {
-    /// Which.
+    /// The request's id in the request pool.
     pub request: RequestId,
-    /// Which API.
+    /// The request's API key.
     pub api: ApiKey,
     /// Bytes on the wire.
     pub bytes: u32,
     /// When it was queued.
     pub queued: SimTime,
-    /// When its time is over.
+    /// When it times out.
     pub deadline: SimTime,
 }
 
@@ -88,7 +88,7 @@ pub enum Want {
     Yes,
 }
 
-/// What became of a broker's last connection.
+/// The outcome of a broker's last connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Health {
     /// It has not failed since any broker last came up.
@@ -105,7 +105,7 @@ enum Visit {
     Built,
     /// Nothing to do before this moment.
     NotBefore(SimTime),
-    /// Something is ready, and waits for the socket, an answer, a connection or another partition.
+    /// Messages are blocked by the socket, a response, the connection or another partition.
     Held,
 }
 
@@ -171,7 +171,7 @@ impl Rdkafka {
         next.min(self.bootstrap.next_timer())
     }
 
-    /// One thread wakes, does all there is to do, and sleeps.
+    /// Runs one broker thread until it has to sleep.
     fn serve(&mut self, ctx: &mut Context<'_>, broker: BrokerIndex) {
         self.statistics.brokers[broker.index()].wakeups += 1;
         self.alarms.set(broker, SimTime::NEVER);
@@ -193,7 +193,7 @@ impl Rdkafka {
         self.alarms.set_by(broker, reconnect_at);
         let sleep = sleep.min(self.next_scan(slot));
         self.sleep(broker, ctx.now, sleep);
-        // What is held back by the socket goes on when that takes more.
+        // Wake again when the socket is writable.
         let writable_at = self.connections.get(slot).writable_at;
         if writable_at > ctx.now {
             self.alarms.set_by(broker, writable_at);
@@ -210,8 +210,8 @@ impl Rdkafka {
             .set_by(broker, now + SimSpan::from_millis(millis));
     }
 
-    /// Visits every partition once, from a start that moves on; says how many requests it built,
-    /// and when a partition is ready by itself.
+    /// Visits every active partition once, from a rotating start. Returns how many built a request,
+    /// and when the next becomes ready.
     fn pass(&mut self, ctx: &mut Context<'_>, broker: BrokerIndex) -> (u32, SimTime) {
         let lingered_at = ctx.now + self.linger();
         let thread = &mut self.threads[broker.index()];
@@ -289,8 +289,7 @@ impl Rdkafka {
         }
     }
 
-    /// Whether a partition with messages is ready; if not, when it will be. Sets what wakes the
-    /// thread before.
+    /// When a partition will be ready to send, or `None` if it is now. Also sets its wake rule.
     fn look(&mut self, place: u32, now: SimTime) -> Option<SimTime> {
         let (linger, settings) = (self.linger(), &self.settings);
         let (count_max, size_max) = (
@@ -339,7 +338,7 @@ impl Rdkafka {
         }
     }
 
-    /// The gate of an idempotent producer counts messages, not requests.
+    /// How many requests idempotence allows. The limit counts messages in flight, not requests.
     fn idempotent_space(&mut self, place: u32) -> usize {
         let toppar = &mut self.toppars[place as usize];
         if toppar.sequences.drain == Drain::Until {
@@ -351,7 +350,7 @@ impl Rdkafka {
         IDEMPOTENT_IN_FLIGHT_MAX.saturating_sub(toppar.in_flight) as usize
     }
 
-    /// Writes what the socket takes.
+    /// Writes queued requests while the socket and `max.in.flight` allow.
     pub(super) fn write(&mut self, ctx: &mut Context<'_>, slot: Slot) {
         loop {
             let connection = self.connections.get(slot);

@@ -1,8 +1,8 @@
-//! What librdkafka counts for its statistics (`statistics.interval.ms`).
+//! The counters and windows behind librdkafka's statistics (`statistics.interval.ms`).
 //!
-//! Counters and gauges are as they are at the moment of a read. Windows are those of the latest
-//! emit: that is all a dashboard ever gets, and every emit empties them. Without
-//! `statistics.interval.ms` they are emitted every second, as if somebody had asked for it.
+//! Counters and gauges are read live. Windows are those of the latest emit, which is all that a
+//! dashboard gets, and every emit resets them. Without `statistics.interval.ms` they are emitted
+//! every second.
 //!
 //! Source: `rd_kafka_stats_emit_all`.
 
@@ -12,10 +12,10 @@ use crate::sim::cache::{prefetch, prefetch_from};
 use crate::sim::protocol::request::ApiKey;
 use crate::sim::time::{SimSpan, SimTime};
 
-/// How often windows are emitted where the configuration says never.
+/// The emit interval when `statistics.interval.ms` is 0.
 pub const EMIT_BY_DEFAULT: SimSpan = SimSpan::from_seconds(1);
 
-/// A window and what its latest emit said.
+/// A rolling window, and its summary at the latest emit.
 #[derive(Clone, Debug, Default)]
 #[repr(C, align(64))]
 pub struct Window {
@@ -30,7 +30,7 @@ impl Window {
         self.open.add(value);
     }
 
-    /// What the latest emit said.
+    /// The summary at the latest emit.
     pub fn emitted(&self) -> &RdkafkaWindowFigures {
         &self.emitted
     }
@@ -45,29 +45,29 @@ impl Window {
 #[derive(Clone, Debug, Default)]
 #[repr(C, align(64))]
 pub struct BrokerStatistics {
-    /// `wakeups`: how often the thread looked.
+    /// `wakeups`: how often the thread woke.
     pub wakeups: u64,
     /// `tx`, `txbytes`: requests written, and their bytes.
     pub tx: (u64, u64),
     /// `rx`, `rxbytes`.
     pub rx: (u64, u64),
-    /// When the last request was written, and the last answer read.
+    /// When the last request was written.
     pub last_tx: Option<SimTime>,
-    /// When the last answer was read.
+    /// When the last response was read.
     pub last_rx: Option<SimTime>,
-    /// `req.*`: requests written, by API as [`api_place`] counts.
+    /// `req.*`: requests written, indexed by [`api_place`].
     pub requests: [u64; 5],
-    /// `rxcorriderrs`: answers to requests that were given up.
+    /// `rxcorriderrs`: responses to requests that had already timed out.
     pub rx_unmatched: u64,
     /// `req_timeouts`.
     pub request_timeouts: u64,
-    /// `connects`, `disconnects`.
+    /// `connects`: connection attempts.
     pub connects: u64,
-    /// Connections that ended.
+    /// `disconnects`: connections that ended.
     pub disconnects: u64,
-    /// `int_latency` in µs: from `produce()` into a request, a sample a message.
+    /// `int_latency` in µs: from `produce()` until the request is built, one sample per message.
     pub int_latency: Window,
-    /// `outbuf_latency` in µs: from there to the socket, a sample a request.
+    /// `outbuf_latency` in µs: from queueing a request until it is written, one sample per request.
     pub outbuf_latency: Window,
     /// `rtt` in µs.
     pub rtt: Window,
@@ -142,7 +142,7 @@ impl BrokerStatistics {
         }
     }
 
-    /// A request of so many bytes is written, after this wait.
+    /// Counts a request that was written after waiting for `waited`.
     pub fn written(&mut self, api: ApiKey, bytes: u32, (now, waited): (SimTime, SimSpan)) {
         self.tx = (self.tx.0 + 1, self.tx.1 + u64::from(bytes));
         self.requests[api_place(api)] += 1;
@@ -150,7 +150,7 @@ impl BrokerStatistics {
         self.last_tx = Some(now);
     }
 
-    /// An answer is read, so long after its request was written.
+    /// Counts a response and its round-trip time.
     pub fn read(&mut self, bytes: u32, (now, round_trip): (SimTime, SimSpan)) {
         self.rx = (self.rx.0 + 1, self.rx.1 + u64::from(bytes));
         self.rtt.add(micros(round_trip));
@@ -158,7 +158,7 @@ impl BrokerStatistics {
     }
 }
 
-/// An API's place in [`BrokerStatistics::requests`].
+/// An API's index in [`BrokerStatistics::requests`].
 pub const fn api_place(api: ApiKey) -> usize {
     match api {
         ApiKey::ApiVersions => 0,

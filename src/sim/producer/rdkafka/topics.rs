@@ -1,4 +1,4 @@
-//! Topic states, partition counts and leaders, as responses change them.
+//! Applies responses to librdkafka's view of topics: existence, partition counts and leaders.
 //!
 //! Source: `rd_kafka_topic_metadata_update`, `rd_kafka_topic_set_notexists`, `…_set_exists`,
 //! `…_set_error`, `rd_kafka_topic_partition_cnt_update`, `rd_kafka_toppar_leader_update`,
@@ -194,7 +194,7 @@ impl Rdkafka {
         }
     }
 
-    /// A partition joins another broker's thread; what the old one did not send comes back.
+    /// Moves a partition to its new leader's thread, and requeues the old thread's unsent requests.
     pub(super) fn move_to(
         &mut self,
         ctx: &mut Context<'_>,
@@ -208,7 +208,7 @@ impl Rdkafka {
                 thread.toppars.remove(index);
             }
             if !thread.active.remove(place) {
-                // What the visits that it was spared would have left.
+                // Passes skip inactive partitions, so set the wake time of the last pass here.
                 self.toppars[place as usize].wake.at = thread.lingered_at;
             }
         }

@@ -1,8 +1,8 @@
-//! One topic-partition ("toppar", librdkafka's word) as its producer sees it: what waits, in order
-//! of `produce()`, and when that wakes its broker's thread.
+//! librdkafka's per-partition message queue (a "toppar"), in `produce()` order, and the rule for
+//! when a new message wakes the broker thread.
 //!
-//! A message that was sent before is older than any that was not: the queue is those that came
-//! back, by their number, and then the fresh ones.
+//! Retried messages are older than unsent ones, so the queue is the retries, by ordinal, and then
+//! the fresh messages.
 
 use std::collections::VecDeque;
 
@@ -10,7 +10,7 @@ use crate::kafka::size::varint_len;
 use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex};
 use crate::sim::time::SimTime;
 
-/// One message that waits, or is on its way.
+/// A queued or in-flight message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Message {
     /// When `produce()` took it.
@@ -35,29 +35,29 @@ impl Message {
     }
 }
 
-/// Whether a message may stand in the log although it is sent again.
+/// Whether a retried message may already be in the log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Persisted {
-    /// It does not (`RD_KAFKA_MSG_STATUS_NOT_PERSISTED`).
+    /// It is not (`RD_KAFKA_MSG_STATUS_NOT_PERSISTED`).
     No,
-    /// Nobody knows (`RD_KAFKA_MSG_STATUS_POSSIBLY_PERSISTED`).
+    /// It may be (`RD_KAFKA_MSG_STATUS_POSSIBLY_PERSISTED`).
     Possibly,
 }
 
-/// A message that came back.
+/// A message requeued for a retry.
 #[derive(Clone, Copy, Debug)]
 pub struct Returned {
     /// Its number in the partition.
     pub ordinal: u64,
     /// The message.
     pub message: Message,
-    /// How often it was tried again, as far as that counts.
+    /// Retries so far that count against `retries`.
     pub retries: u32,
-    /// Not before this moment.
+    /// The end of its retry backoff.
     pub not_before: SimTime,
-    /// Whether it may stand in the log.
+    /// Whether it may already be in the log.
     pub persisted: Persisted,
-    /// Idempotence: the last message of its batch, which is built again as it was.
+    /// The ordinal of its batch's last message, so that idempotence can rebuild the same batch.
     pub batch_last: u64,
 }
 
@@ -82,36 +82,36 @@ impl Tally {
     }
 }
 
-/// When another message wakes the broker's thread.
+/// The conditions, any one of which makes a new message wake the broker thread.
 #[derive(Clone, Copy, Debug)]
 pub struct WakeRule {
-    /// From this moment on.
+    /// The message arrives at or after this time.
     pub at: SimTime,
-    /// When it is the first one since the thread last looked.
+    /// Whether the first message since the thread's last visit wakes it.
     pub first: First,
-    /// When so many have come since the thread last looked.
+    /// This many messages have arrived since the last visit.
     pub messages: u64,
-    /// When more bytes than this have.
+    /// More than this many bytes have arrived since the last visit.
     pub bytes: u64,
     /// Whether the thread was woken already.
     pub signal: Signal,
 }
 
-/// Whether a first message wakes.
+/// Whether the first new message wakes the broker thread.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum First {
-    /// The thread has nothing of this partition: it does.
+    /// It does, because the queue was empty.
     Wakes,
-    /// The thread knows of older ones.
+    /// It does not, because the thread already has older messages.
     Waits,
 }
 
 /// Whether a thread was woken.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Signal {
-    /// Not since it last looked.
+    /// Not since its last visit.
     Off,
-    /// It was, and has not looked since; or it looks by itself.
+    /// It was woken since its last visit, or needs no wake-up.
     On,
 }
 
@@ -120,24 +120,24 @@ pub enum Signal {
 pub struct Sequences {
     /// Producer id and epoch in use.
     pub producer_id: (i64, i16),
-    /// The message whose sequence is 0.
+    /// The ordinal of the message with sequence 0.
     pub base: u64,
     /// The sequence that is to be acknowledged next.
     pub next_ack: i32,
-    /// The sequence of which an error would come next.
+    /// The sequence for which the next error is expected.
     pub next_err: i32,
-    /// The last message that was acknowledged.
+    /// The ordinal of the last acknowledged message.
     pub acked: Option<u64>,
-    /// Whether nothing is sent until nothing is in flight.
+    /// Whether sending is paused until nothing is in flight.
     pub drain: Drain,
 }
 
-/// Whether a partition waits for what it has in flight.
+/// Whether a partition waits for its in-flight messages before sending more.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Drain {
-    /// No.
+    /// It sends normally.
     No,
-    /// Yes, and then sends again.
+    /// It sends nothing until none is in flight.
     Until,
 }
 
@@ -147,7 +147,7 @@ pub enum Drain {
 pub struct Toppar {
     /// Number of the next message.
     pub next_ordinal: u64,
-    /// Which partition.
+    /// The partition that the messages are for.
     pub partition: PartitionIndex,
     /// Its topic.
     pub topic: TopicIndex,
@@ -155,23 +155,23 @@ pub struct Toppar {
     pub number: u32,
     /// The leader's epoch, as the client knows it.
     pub leader_epoch: u32,
-    /// The broker whose thread has it; none has a partition without leader.
+    /// The broker whose thread serves it; `None` without a leader.
     pub thread: Option<BrokerIndex>,
     /// Whether it is in the client's set of active partitions.
     pub is_active: bool,
-    /// Messages that came back, by number.
+    /// Messages awaiting a retry, by ordinal.
     pub returned: VecDeque<Returned>,
     /// Messages that were never sent.
     pub fresh: VecDeque<Message>,
-    /// All that waits.
+    /// The total of `returned` and `fresh`.
     pub queued: Tally,
-    /// What came since the thread last took messages over (`msgq`, beside its `xmitq`).
+    /// Messages added since the thread last moved `msgq` to its `xmitq`.
     pub arrived: Tally,
-    /// Messages in requests that are queued, written or answered not yet.
+    /// Messages in requests that are queued or await a response.
     pub in_flight: u64,
     /// When the next message wakes the thread.
     pub wake: WakeRule,
-    /// Idempotence.
+    /// The idempotent producer's sequence state.
     pub sequences: Sequences,
     /// `msgs`, `txmsgs`, `txbytes`.
     pub totals: (u64, u64, u64),
@@ -212,7 +212,7 @@ impl Toppar {
         }
     }
 
-    /// Takes a message; says whether its broker's thread wakes.
+    /// Enqueues a message. Returns whether it wakes the broker thread.
     #[inline]
     pub fn push(&mut self, message: Message) -> Signal {
         self.fresh.push_back(message);
@@ -240,7 +240,7 @@ impl Toppar {
         self.next_ordinal - self.fresh.len() as u64
     }
 
-    /// When the oldest message was produced, and before when it must not be sent.
+    /// The oldest queued message, and the end of its retry backoff.
     pub fn head(&self) -> Option<(Message, SimTime)> {
         match self.returned.front() {
             Some(returned) => Some((returned.message, returned.not_before)),
@@ -248,7 +248,7 @@ impl Toppar {
         }
     }
 
-    /// Takes the first message of those that came back.
+    /// Removes the first message that awaits a retry.
     pub fn pop_returned(&mut self) -> Option<Returned> {
         let returned = self.returned.pop_front()?;
         self.queued.remove(&returned.message);
@@ -263,20 +263,20 @@ impl Toppar {
         Some((ordinal, message))
     }
 
-    /// Takes the first message, with its number: those that came back go before fresh ones.
+    /// Removes the first message, with its ordinal. Retries come before fresh messages.
     pub(super) fn pop(&mut self) -> Option<(u64, Message)> {
         let returned = self.pop_returned().map(|it| (it.ordinal, it.message));
         returned.or_else(|| self.pop_fresh())
     }
 
-    /// The thread takes over what came.
+    /// Moves `msgq` to the thread's `xmitq`, which here only resets `arrived`.
     pub fn take_over(&mut self) {
         self.arrived = Tally::default();
     }
 
-    /// Puts messages back where their numbers belong.
+    /// Requeues messages in ordinal order.
     pub fn put_back(&mut self, messages: &[Returned]) {
-        // From behind, each finds its place where the one before went.
+        // In reverse order, every message is inserted at the same index.
         for returned in messages.iter().rev() {
             self.queued.add(&returned.message);
             let at = self

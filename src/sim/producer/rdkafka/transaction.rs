@@ -1,11 +1,10 @@
-//! The transactional producer of librdkafka: its state, what it has to ask its coordinator, and the
-//! call that waits.
+//! librdkafka's transaction manager: the transaction state, pending coordinator requests, and the
+//! API call in progress.
 //!
-//! `state` has the states and the errors, `calls` the application's side, `ending` how a
-//! transaction ends, `ask` what is asked and when, `answers` what comes back, `coordinator` the
-//! connection for it, and `purge` what becomes of messages whose transaction cannot be committed
-//! any more. Transactions run by version 1: the client tells the coordinator of every partition
-//! before it sends to it.
+//! `state` has the states and errors, `calls` the application's calls, `ending` commit and abort,
+//! `ask` requests, `answers` responses, `coordinator` the coordinator's connection, and `purge` the
+//! messages of a failed transaction. It uses transaction version 1: the client registers every
+//! partition with the coordinator before it sends to it.
 //!
 //! Source: `rdkafka_txnmgr.c`, `rdkafka_txnmgr.h`, `rdkafka_idempotence.c`.
 //!
@@ -44,18 +43,18 @@ pub struct Transactions {
     state: State,
     /// The first error of the present transaction, or the fatal one (`txn_err`).
     error: Option<Arc<Exception>>,
-    /// The call under way, or the one that is to be resumed (`txn_curr_api`).
+    /// The call in progress, or waiting to be resumed (`txn_curr_api`).
     call: Option<ApiCall>,
     /// Producer id and epoch, once there are any.
     latest: Option<ProducerIdAndEpoch>,
-    /// Why no producer id was given lately (`txn_init_err`).
+    /// The error of the last failed `InitProducerId` (`txn_init_err`).
     init_error: Option<RdkafkaError>,
     coordinator: Option<BrokerIndex>,
-    /// The question who coordinates.
+    /// The `FindCoordinator` request.
     query: Timed,
-    /// The request that tells the coordinator of pending partitions.
+    /// The `AddPartitionsToTxn` request for pending partitions.
     registration: Timed,
-    /// By a partition's place: whether it takes part.
+    /// By toppar index: whether the partition is in the transaction.
     memberships: Memberships,
     /// Requests after which the coordinator may know of this transaction (`txn_req_cnt`).
     known: u32,
@@ -63,14 +62,14 @@ pub struct Transactions {
     failed: u64,
     /// Whether the epoch is bumped when the transaction has been aborted.
     bump: Bump,
-    /// What the call asks: offsets, or the end.
+    /// The current call's request, for offsets or `EndTxn`.
     question: Option<Question>,
-    /// Whose offsets are sent, which, and until when.
+    /// The offsets being sent, with their group and deadline.
     offsets: Option<SentOffsets>,
     group_coordinator: Option<BrokerIndex>,
 }
 
-/// Offsets on their way into a transaction.
+/// Consumer offsets being added to a transaction.
 #[derive(Clone, Debug)]
 struct SentOffsets {
     group: GroupIndex,
@@ -81,33 +80,33 @@ struct SentOffsets {
 /// A request of the main thread with a timer of its own.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Timed {
-    /// Nothing to ask.
+    /// No request is needed.
     Idle,
-    /// To be asked at this moment.
+    /// The request is due at this time.
     At(SimTime),
-    /// On its way.
+    /// The request is in flight.
     Asked,
 }
 
-/// What a call asks, one request at a time.
+/// The request that an API call needs next. There is one at a time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Question {
     kind: QuestionKind,
     stage: Timed,
-    /// How often it was tried again.
+    /// Retries so far.
     retries: u32,
 }
 
-/// What a call asks.
+/// The API of such a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum QuestionKind {
-    /// `AddOffsetsToTxn`, of the coordinator.
+    /// `AddOffsetsToTxn`, to the transaction coordinator.
     AddOffsets,
-    /// `FindCoordinator`, of anybody.
+    /// `FindCoordinator`, to any broker.
     FindGroupCoordinator,
-    /// `TxnOffsetCommit`, of the group's coordinator.
+    /// `TxnOffsetCommit`, to the group coordinator.
     CommitOffsets,
-    /// `EndTxn`, of the coordinator.
+    /// `EndTxn`, to the transaction coordinator.
     EndTxn(TransactionResult),
 }
 
@@ -129,26 +128,26 @@ struct ApiCall {
     outcome: Option<Outcome>,
 }
 
-/// Whether somebody waits for a call.
+/// Whether an application thread waits for a call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Caller {
-    /// A thread is in it.
+    /// A thread is blocked in it.
     Waits,
-    /// Its time was over; the same call takes it up again.
+    /// It returned a timeout or retriable error; repeating the call resumes it.
     Gone,
 }
 
-/// How far a call is.
+/// The progress of a call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Stage {
-    /// It waits for an answer.
+    /// It waits for a response.
     Asking,
     /// It waits until no message is left, and then ends the transaction.
     Flushing(TransactionResult),
 }
 
 impl Transactions {
-    /// Those of a client that was just made; nothing without `transactional.id`.
+    /// A new client's transaction manager; `None` without `transactional.id`.
     pub fn new(settings: &RdkafkaProducerSettings) -> Option<Box<Self>> {
         let id = settings.transactional_id.as_deref()?;
         Some(Box::new(Self {
@@ -172,7 +171,7 @@ impl Transactions {
         }))
     }
 
-    /// What can be seen of it.
+    /// A snapshot of its id, state and producer epoch.
     pub fn view(&self, producer: ProducerIndex) -> TransactionalClientView {
         TransactionalClientView {
             producer,
@@ -193,7 +192,8 @@ impl Transactions {
         self.state.sends() && self.memberships.of(place) == Membership::In
     }
 
-    /// A message for a partition was taken (`rd_kafka_txn_add_partition`).
+    /// Schedules a partition's registration for `at`, and returns whether it is new to the
+    /// transaction (`rd_kafka_txn_add_partition`).
     pub fn join(&mut self, place: u32, at: SimTime) -> bool {
         if self.memberships.of(place) != Membership::Out {
             return false;
@@ -208,7 +208,7 @@ impl Transactions {
         self.memberships.set(place, Membership::Out);
     }
 
-    /// The timer is not started again while it runs.
+    /// Starts the registration timer, unless it is running.
     fn schedule_registration(&mut self, at: SimTime) {
         if self.registration == Timed::Idle {
             self.registration = Timed::At(at);

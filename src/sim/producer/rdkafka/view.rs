@@ -1,4 +1,4 @@
-//! What a librdkafka client looks like from outside. Nothing here changes anything.
+//! Read-only views of librdkafka's queue, partitions and transaction, for screens and reports.
 
 use crate::sim::ids::PartitionIndex;
 use crate::sim::producer::rdkafka::Rdkafka;
@@ -9,7 +9,7 @@ use crate::sim::view::queues::PartitionQueue;
 use crate::sim::view::{QueueView, TransactionalClientView};
 
 impl Rdkafka {
-    /// Messages without an outcome that were taken at such a moment.
+    /// The number of undelivered messages whose enqueue time satisfies `counts`.
     pub fn records_waiting(&self, counts: impl Fn(SimTime) -> bool) -> u64 {
         let unassigned = self
             .topics
@@ -59,7 +59,7 @@ impl Rdkafka {
         view
     }
 
-    /// The share of a partition is by messages, or by bytes if their limit is nearer.
+    /// Each partition's queue, with its share of the nearer limit: messages or bytes.
     pub(crate) fn partition_queues(&self) -> Vec<PartitionQueue> {
         let limits = &self.settings.queue;
         let by_count = limits.messages_max.map_or(0.0, |max| 1.0 / f64::from(max));
@@ -90,7 +90,7 @@ impl Rdkafka {
         self.producer_ids.current()
     }
 
-    /// Its transactions as it sees them.
+    /// A snapshot of the client's transaction state.
     pub fn transaction_view(&self) -> Option<TransactionalClientView> {
         let own = self.transactions.as_ref()?;
         Some(own.view(self.me))
@@ -106,8 +106,8 @@ impl Rdkafka {
             .count() as u32
     }
 
-    /// Names the partition and the bytes of each batch: what waits counts as one batch, and every
-    /// request as another.
+    /// Calls `add` with the partition and bytes of each batch. A partition's queued messages count
+    /// as one batch.
     pub fn for_each_queued(&self, mut add: impl FnMut(PartitionIndex, u64)) {
         for toppar in self.active_toppars().filter(|it| it.queued.messages > 0) {
             add(toppar.partition, toppar.queued.bytes);

@@ -1,4 +1,5 @@
-//! The application's side: calls that change the state, and what they wait for.
+//! The Java producer's transactional API on the calling thread: `initTransactions()`,
+//! `beginTransaction()`, `sendOffsetsToTransaction()`, commit and abort.
 //!
 //! Source: `KafkaProducer`, `TransactionManager` (`beginTransaction`, `beginCommit`, …).
 
@@ -62,7 +63,7 @@ impl Client {
         }
     }
 
-    /// What became of the call that waits, once that is known; it is over then.
+    /// Takes the result of the blocked call, once known.
     pub fn transacted(&mut self, ctx: &Context<'_>) -> Option<Outcome> {
         let manager = self.transaction.as_mut()?;
         manager.awaited.as_ref()?.outcome.as_ref()?;
@@ -74,8 +75,8 @@ impl Client {
         outcome
     }
 
-    /// `max.block.ms` is over for a transactional call: the operation goes on, and the same call
-    /// can be made again to wait for it.
+    /// Times out a transactional call after `max.block.ms`. The operation continues, and except for
+    /// offsets the same call can be repeated to wait for it.
     pub fn transaction_timed_out(&mut self, operation: AwaitedOperation) -> Arc<Exception> {
         let version = self.settings.version;
         let text = message::timeout_awaiting(version, self.settings.max_block_ms, operation);
@@ -111,7 +112,7 @@ impl Client {
 }
 
 impl TransactionManager {
-    /// Another call than the one that timed out is not possible (`throwIfPendingState`).
+    /// Rejects any call but the one that timed out (`throwIfPendingState`).
     fn check_pending(&self, attempted: &str) -> Outcome {
         let Some(awaited) = &self.awaited else {
             return Ok(());
@@ -121,7 +122,7 @@ impl TransactionManager {
         Err(Exception::shared(ExceptionClass::IllegalState, text))
     }
 
-    /// Whether a call waits for what an earlier one of the same kind began
+    /// Whether this call resumes an earlier one of the same kind
     /// (`handleCachedTransactionRequestResult`).
     fn is_reattached(&self, operation: AwaitedOperation) -> Result<bool, Arc<Exception>> {
         match &self.awaited {
@@ -200,7 +201,7 @@ impl TransactionManager {
         Ok(())
     }
 
-    /// An empty map is nothing to do.
+    /// `sendOffsetsToTransaction()`. With no offsets it returns at once.
     fn send_offsets(
         &mut self,
         group: GroupIndex,
@@ -264,7 +265,7 @@ impl TransactionManager {
         Ok(())
     }
 
-    /// `close()` aborts what is open; says whether it can.
+    /// Starts to abort the open transaction for `close()`. Returns whether it could.
     pub(in crate::sim::producer) fn abort_to_close(&mut self) -> bool {
         let can = self.awaited.is_none() && self.begin_abort().is_ok();
         if can {

@@ -1,4 +1,5 @@
-//! The priority queue of transactional requests; one is in flight at a time.
+//! The Java producer's priority queue of transactional requests, such as `AddPartitionsToTxn` and
+//! `EndTxn`. One is in flight at a time.
 
 use std::sync::Arc;
 
@@ -13,9 +14,9 @@ use crate::sim::time::SimTime;
 /// A request that is to be sent (`TxnRequestHandler`).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TxnRequest {
-    /// What is asked.
+    /// The API and its arguments.
     pub kind: TxnRequestKind,
-    /// Whether the thread sleeps before it.
+    /// Whether it is a retry, which waits for the backoff.
     pub attempt: Attempt,
     /// Whether a call waits for its outcome.
     pub is_for: For,
@@ -28,22 +29,22 @@ pub enum Attempt {
     Again,
 }
 
-/// For whom a request is.
+/// The originator of a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum For {
-    /// The call that waits.
+    /// The blocked application call.
     Call,
     /// The client itself.
     Client,
 }
 
-/// What is asked.
+/// A transactional request's API and arguments.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum TxnRequestKind {
     FindCoordinator(CoordinatorType),
     /// With producer id and epoch when the client has them and wants another epoch.
     InitProducerId(Option<ProducerIdAndEpoch>),
-    /// Of these queues; how long the thread sleeps before another try.
+    /// Adds the partitions of `queues`; `backoff_ms` is the sleep before a retry.
     AddPartitions {
         queues: Vec<u32>,
         backoff_ms: u64,
@@ -57,17 +58,17 @@ pub enum TxnRequestKind {
     },
 }
 
-/// Whose coordinator.
+/// The kind of coordinator to find.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CoordinatorType {
     Transaction,
     Group,
 }
 
-/// Where the request that is being asked stands.
+/// The progress of the current request.
 #[derive(Clone, Debug)]
 pub enum Current {
-    /// The thread waits until its node is ready, up to a moment.
+    /// The thread waits for the node to be ready, until a deadline.
     AwaitingNode(TxnRequest, Slot, SimTime),
     /// Any node will do; the thread waits for this one, which was already being connected.
     AwaitingAny(TxnRequest, Slot),
@@ -75,14 +76,14 @@ pub enum Current {
     Sleeping(TxnRequest, Slot, SimTime),
     /// The thread sleeps because the node that it chose could not be reached.
     Pausing(SimTime),
-    /// It is on its way.
+    /// The request awaits its response.
     InFlight(TxnRequest),
 }
 
-/// What comes next.
+/// The result of `next_request`.
 pub enum Next {
     Request(TxnRequest),
-    /// One was given up because of an error; there may be more.
+    /// A request was dropped without being sent; there may be more.
     GivenUp,
     Nothing,
 }
@@ -109,7 +110,7 @@ impl TxnRequest {
         }
     }
 
-    /// Who has to be asked; anybody, where nothing is said.
+    /// The coordinator that must receive it; `None` if any broker will do.
     pub fn coordinator(&self) -> Option<CoordinatorType> {
         match self.kind {
             TxnRequestKind::FindCoordinator(_) => None,
@@ -128,13 +129,13 @@ impl TransactionManager {
         self.pending.insert(place, request);
     }
 
-    /// The same again, after a sleep.
+    /// Queues a retry, which waits for the backoff.
     pub(super) fn reenqueue(&mut self, mut request: TxnRequest) {
         request.attempt = Attempt::Again;
         self.enqueue(request);
     }
 
-    /// The same again, once its coordinator is looked up anew.
+    /// Queues a retry after a new coordinator look-up.
     pub(super) fn redirect(&mut self, request: TxnRequest) {
         if let Some(who) = request.coordinator() {
             self.look_up(who);
@@ -142,7 +143,7 @@ impl TransactionManager {
         self.reenqueue(request);
     }
 
-    /// Nobody is known to coordinate any more.
+    /// Forgets a coordinator and queues `FindCoordinator`.
     fn look_up(&mut self, who: CoordinatorType) {
         match who {
             CoordinatorType::Transaction => self.coordinator = None,
@@ -165,7 +166,7 @@ impl TransactionManager {
             return;
         }
         self.memberships.replace(Membership::New, Membership::Asked);
-        // Partitions that are still being added go along.
+        // Includes partitions that are still being added.
         let queues = self.memberships.places(Membership::Asked);
         let kind = TxnRequestKind::AddPartitions {
             queues,
@@ -195,7 +196,7 @@ impl TransactionManager {
             }
         }
         if is_end && self.started == Started::No {
-            // Nobody has heard of this transaction.
+            // The coordinator never heard of this transaction, so there is nothing to end.
             self.reset();
             if request.is_for == For::Call {
                 self.finish(Ok(()));
@@ -205,7 +206,7 @@ impl TransactionManager {
         Next::Request(request)
     }
 
-    /// The id in a request.
+    /// The `transactional.id`.
     pub(super) fn id(&self) -> Arc<str> {
         Arc::clone(&self.transactional_id)
     }

@@ -1,4 +1,5 @@
-//! Transactional responses: success, retry, abortable error or fatal error.
+//! The Java producer's handlers for transactional responses: each is a success, a retry, an
+//! abortable error or a fatal error.
 //!
 //! Source: the handlers of `TransactionManager`.
 
@@ -27,8 +28,8 @@ use crate::sim::protocol::request::RequestId;
 use crate::sim::protocol::transaction::TxnAnswer;
 use crate::sim::runtime::context::Context;
 
-/// `retry.backoff.ms` of the first partition of a transaction while the one before is completed
-/// (`ADD_PARTITIONS_RETRY_BACKOFF_MS`).
+/// The backoff for adding a transaction's first partition while the previous transaction is still
+/// completing (`ADD_PARTITIONS_RETRY_BACKOFF_MS`).
 const ADD_PARTITIONS_RETRY_BACKOFF_MS: u64 = 20;
 
 impl Client {
@@ -142,8 +143,7 @@ impl Client {
         }
     }
 
-    /// Another producer id or epoch. In version 2 every transaction brings an epoch, which is not
-    /// worth a word.
+    /// Adopts a producer id and epoch. The per-transaction epoch bumps of version 2 are not logged.
     fn adopt(
         &mut self,
         ctx: &mut Context<'_>,
@@ -163,7 +163,7 @@ impl Client {
     }
 }
 
-/// What an error makes of a transaction.
+/// The handling of an error in a transactional response.
 enum Verdict {
     /// The coordinator is looked up again, and the request is sent again.
     LookUp,
@@ -217,7 +217,7 @@ impl TransactionManager {
     }
 }
 
-/// What a client's handler makes of an error, whose exception is `own`.
+/// Classifies an error as the client's handler does. `own` is the error code's exception.
 fn verdict(
     kind: &TxnRequestKind,
     error: ErrorCode,

@@ -1,10 +1,10 @@
-//! Sends transactional requests from the sender thread.
+//! Sends the Java producer's transactional requests from its sender thread.
 //!
-//! Source: `Sender.runOnce`, `maybeSendAndPollTransactionalRequest`. While a transactional request
-//! is being asked the thread only polls, so no record leaves; before it asks again it sleeps for
+//! Source: `Sender.runOnce`, `maybeSendAndPollTransactionalRequest`. While such a request is in
+//! progress the thread only polls, so no record is sent. Before a retry it sleeps for
 //! `retry.backoff.ms`.
 //!
-//! Simplification: the thread takes what its sockets bring while it sleeps.
+//! Simplification: the thread still reads its sockets while it sleeps.
 
 use std::sync::Arc;
 
@@ -26,15 +26,15 @@ use crate::sim::runtime::context::Context;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::ConnectionState;
 
-/// Steps of the thread at one moment: each asks something, or gives something up.
+/// Limit on steps at one instant. Each sends or drops a request.
 const STEPS_MAX: u32 = 1_000;
 
-/// Whether records may leave.
+/// Whether the sender may send Produce requests.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Serving {
     /// They may.
     Data,
-    /// The thread waits for something of a transaction.
+    /// It may not: it is waiting on transactional work.
     OnlyTransaction,
 }
 
@@ -46,7 +46,7 @@ enum Step {
 }
 
 impl Client {
-    /// What the sender does about transactions before it sends records.
+    /// Does the sender's transactional work, which comes before Produce requests.
     pub(in crate::sim::producer) fn serve_transaction(&mut self, ctx: &mut Context<'_>) -> Serving {
         let Some(mut manager) = self.transaction.take() else {
             return Serving::Data;
@@ -73,7 +73,7 @@ impl Client {
         }
     }
 
-    /// The manager is back in its place; who waits for an outcome may have it.
+    /// Restores the manager after a `take`, and wakes a call whose result is known.
     pub(in crate::sim::producer) fn put_back(&mut self, manager: Box<TransactionManager>) {
         let is_known = manager.awaited.as_ref();
         if is_known.is_some_and(|awaited| awaited.outcome.is_some()) {
@@ -166,7 +166,7 @@ impl Client {
         true
     }
 
-    /// Finds who is to be asked.
+    /// Chooses the node for a request, looking up its coordinator if needed.
     fn address(
         &mut self,
         ctx: &mut Context<'_>,
@@ -205,8 +205,7 @@ impl Client {
         ctx.now + SimSpan::from_millis(self.settings.request_timeout_ms)
     }
 
-    /// Sleeps for `retry.backoff.ms`; where that is 0, the thread spins, and a millisecond stands
-    /// for the time that it takes to find nobody.
+    /// Sleeps for `retry.backoff.ms`. If that is 0 the real thread spins, which 1 ms stands for.
     fn pause(&mut self, ctx: &Context<'_>, manager: &mut TransactionManager) {
         let until = ctx.now + SimSpan::from_millis(manager.retry_backoff_ms.max(1));
         self.sleep.wake_by(until);
@@ -344,7 +343,7 @@ impl Client {
         }
     }
 
-    /// Sequences whose fate is unknown end in an error (`maybeResolveSequences`).
+    /// Fails the transaction if sequences cannot be resolved (`maybeResolveSequences`).
     fn resolve_sequences(&mut self, manager: &mut TransactionManager) {
         if self
             .idempotence
@@ -354,7 +353,7 @@ impl Client {
         }
     }
 
-    /// The connection of a transactional request is gone: whoever coordinates now is asked again.
+    /// After a disconnect, looks up the coordinator again and retries the in-flight request.
     pub(in crate::sim::producer) fn lose_transactional(&mut self) {
         let Some(mut manager) = self.transaction.take() else {
             return;

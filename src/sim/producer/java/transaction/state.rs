@@ -1,4 +1,5 @@
-//! The states of a transactional client, and which may follow which.
+//! The state machine of the Java producer's `TransactionManager`: valid transitions, and abortable
+//! and fatal errors.
 
 use std::sync::Arc;
 
@@ -16,17 +17,17 @@ use crate::sim::producer::java::transaction::{EpochBump, TransactionManager};
 pub enum State {
     /// `initTransactions()` was not called.
     Uninitialized,
-    /// It asks for its producer id and epoch.
+    /// The client is requesting its producer id and epoch.
     Initializing,
-    /// It can begin a transaction.
+    /// A transaction can begin.
     Ready,
-    /// One is open.
+    /// A transaction is open.
     InTransaction,
-    /// It is being committed.
+    /// The transaction is being committed.
     CommittingTransaction,
-    /// It is being aborted.
+    /// The transaction is being aborted.
     AbortingTransaction,
-    /// It can only be aborted.
+    /// The transaction can only be aborted.
     AbortableError,
     /// Nothing can be done but `close()`.
     FatalError,
@@ -73,7 +74,7 @@ impl State {
 }
 
 impl TransactionManager {
-    /// Moves on; on the application's thread an illegal move is only thrown.
+    /// Changes state. On the application's thread an invalid transition throws, and is not fatal.
     pub(super) fn move_to(&mut self, target: State) -> Result<(), Arc<Exception>> {
         if !target.may_follow(self.state) {
             let (from, to) = (self.state.name(), target.name());
@@ -84,7 +85,7 @@ impl TransactionManager {
         Ok(())
     }
 
-    /// Only an abort helps now (`transitionToAbortableError`); one that is in flight goes on.
+    /// `transitionToAbortableError`. An abort in progress continues.
     pub(super) fn abortable(&mut self, error: Arc<Exception>) {
         if self.state == State::AbortingTransaction {
             return;
@@ -97,7 +98,7 @@ impl TransactionManager {
         }
     }
 
-    /// Nothing helps now (`transitionToFatalError`); who waits is told.
+    /// `transitionToFatalError`. The blocked call fails with the error.
     pub(super) fn fatal(&mut self, error: Arc<Exception>) {
         self.unlogged = Some(ProducerEvent::Fatal(Arc::clone(&error)));
         (self.state, self.last_error) = (State::FatalError, Some(Arc::clone(&error)));
@@ -109,7 +110,7 @@ impl TransactionManager {
         matches!(self.state, State::AbortableError | State::FatalError)
     }
 
-    /// Why a call cannot even begin (`maybeFailWithError`).
+    /// Throws if the manager is in an error state (`maybeFailWithError`).
     pub(super) fn check_error(&self) -> Result<(), Arc<Exception>> {
         let Some(error) = self.last_error.as_ref().filter(|_| self.has_error()) else {
             return Ok(());
@@ -185,8 +186,8 @@ impl TransactionManager {
         Some(error)
     }
 
-    /// Batches are lost that the broker may have: an abort and another epoch repair that, where
-    /// the client can raise it, and nothing does where it cannot.
+    /// Handles lost batches that the broker may have written. The error is abortable if the client
+    /// can bump its epoch, and fatal otherwise.
     pub(super) fn lose_sequences(&mut self) {
         let recovery = if self.client.bumps_epochs() {
             SequenceRecovery::Abort

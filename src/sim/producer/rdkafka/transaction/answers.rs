@@ -1,4 +1,5 @@
-//! What coordinators answer, and what it means: go on, ask again, abort, or nothing can be done.
+//! librdkafka's handlers for transactional responses: each is a success, a retry, an abortable
+//! error or a fatal error.
 //!
 //! Source: `rd_kafka_txn_handle_FindCoordinator`, `…_AddPartitionsToTxn`, `…_AddOffsetsToTxn`,
 //! `…_TxnOffsetCommit`, `…_EndTxn`, `rd_kafka_idemp_request_pid_failed`,
@@ -20,12 +21,12 @@ use crate::sim::protocol::transaction::{CoordinatorKey, TxnAnswer, TxnAsk};
 use crate::sim::runtime::context::Context;
 use crate::sim::time::{SimSpan, SimTime};
 
-/// While the transaction before is completed, its partitions are asked for again after this.
+/// The wait before `AddPartitionsToTxn` is retried after `CONCURRENT_TRANSACTIONS`.
 const CONCURRENT_INTERVAL: SimSpan = SimSpan::from_millis(20);
-/// After a request to the coordinator was lost, who coordinates is asked after this.
+/// The wait before the coordinator is looked up again after a lost request.
 const REFRESH_INTERVAL: SimSpan = SimSpan::from_millis(50);
 
-/// What was asked.
+/// The kind of request that a response belongs to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum About {
     Coordinator,
@@ -52,10 +53,10 @@ impl About {
     }
 }
 
-/// An answer, or why there is none.
+/// A successful response, or a broker or transport error.
 type Answer = Result<TxnAnswer, RdkafkaError>;
 
-/// What an error makes of what was asked.
+/// The handling of an `AddPartitionsToTxn` error.
 enum Verdict {
     Retry(SimSpan),
     Abort(Bump),
@@ -237,7 +238,7 @@ impl Rdkafka {
         }
     }
 
-    /// An answer to what a call asks, or the reason why there is none.
+    /// Handles the response or error for the current call's request.
     pub(super) fn heard_question(
         &mut self,
         ctx: &mut Context<'_>,
@@ -324,7 +325,7 @@ impl Rdkafka {
         };
         own.question = None;
         if needs_bump && result == TransactionResult::Abort {
-            // The coordinator does not know this id any more: another epoch is all that is left.
+            // The coordinator no longer knows this producer id, so only the epoch bump remains.
             own.bump = bump;
             return self.ended(ctx, result);
         }
@@ -403,7 +404,7 @@ impl Rdkafka {
         self.end_call(Err(exception_for(error, text, remedy)));
     }
 
-    /// The same request again, after the backoff of requests (`rd_kafka_buf_retry`).
+    /// Retries a request after the request backoff (`rd_kafka_buf_retry`).
     fn ask_again(
         &mut self,
         ctx: &Context<'_>,

@@ -1,5 +1,5 @@
-//! What the main thread asks for transactions: who coordinates, that partitions take part, and what
-//! a call wants.
+//! Sends librdkafka's transactional requests from its main thread: coordinator look-ups,
+//! `InitProducerId`, partition registration, offset commits and `EndTxn`.
 //!
 //! Source: `rd_kafka_txn_coord_query`, `rd_kafka_txn_register_partitions`, `rd_kafka_coord_req`,
 //! `rd_kafka_idemp_pid_fsm`.
@@ -18,7 +18,7 @@ use crate::sim::time::SimTime;
 use crate::sim::view::ConnectionState;
 
 impl Rdkafka {
-    /// Does what is due; says when something is due again.
+    /// Sends the requests that are due, and returns the next due time.
     pub(in crate::sim::producer::rdkafka) fn serve_transaction(
         &mut self,
         ctx: &mut Context<'_>,
@@ -79,7 +79,7 @@ impl Rdkafka {
             return SimTime::NEVER;
         }
         let (Some(slot), Some(owner)) = (self.coordinator_up(), self.owner()) else {
-            // Its connection, when it stands, brings it up again.
+            // `coordinator_is_up` reschedules the registration.
             return SimTime::NEVER;
         };
         let places = pending.iter();
@@ -139,7 +139,7 @@ impl Rdkafka {
         }
     }
 
-    /// Whom to ask, if that one can be asked, and what.
+    /// The connection and body of a request; `None` if its broker is not available.
     fn addressed(&mut self, ctx: &mut Context<'_>, kind: QuestionKind) -> Option<(Slot, TxnAsk)> {
         let owner = self.owner()?;
         let own = self.transactions.as_ref()?;
@@ -181,7 +181,7 @@ impl Rdkafka {
         }
     }
 
-    /// Who says that it owns the id; nobody without a producer id.
+    /// The transactional id with its producer id and epoch; `None` without a usable producer id.
     fn owner(&self) -> Option<Owner> {
         let (IdState::Assigned { producer_id, epoch }
         | IdState::WaitTxnAbort { producer_id, epoch }) = self.producer_ids.state
@@ -195,7 +195,7 @@ impl Rdkafka {
         })
     }
 
-    /// Asks for a producer id, or for another epoch, of the coordinator; says whether it could.
+    /// Requests a producer id or new epoch from the coordinator. Returns whether it could.
     pub(in crate::sim::producer::rdkafka) fn ask_for_producer_id(
         &mut self,
         ctx: &mut Context<'_>,
@@ -226,7 +226,7 @@ impl Rdkafka {
         ctx.requests.get_mut(request).transaction = Some(Box::new(Transact::asking(ask)));
     }
 
-    /// What a Produce request says of its transaction.
+    /// The transactional fields of a Produce request.
     pub(in crate::sim::producer::rdkafka) fn produce_ask(&self) -> Option<Box<Transact>> {
         let id = self.transactions.as_ref()?.id();
         let ask = TxnAsk::Produce(id, TransactionVersion::One);

@@ -1,8 +1,8 @@
-//! The application's side: `init_transactions()`, `begin_transaction()`,
-//! `send_offsets_to_transaction()`, and what happens when the time of a call is over.
+//! librdkafka's transactional API on the calling thread: `init_transactions()`,
+//! `begin_transaction()`, `send_offsets_to_transaction()`, and call timeouts.
 //!
-//! One call at a time; one whose time was over goes on by itself, and only the same call can
-//! follow, which takes it up again (`rd_kafka_txn_curr_api_begin`).
+//! One call runs at a time. After a timeout its operation continues, and only the same call may
+//! follow, which resumes it (`rd_kafka_txn_curr_api_begin`).
 
 use std::sync::Arc;
 
@@ -25,7 +25,7 @@ use crate::sim::producer::rdkafka::{Rdkafka, exception, exception_for};
 use crate::sim::runtime::context::Context;
 use crate::sim::time::{SimSpan, SimTime};
 
-/// What an immediate timer of librdkafka takes.
+/// The delay of an immediate librdkafka timer.
 pub(super) const AT_ONCE: SimSpan = SimSpan::from_millis(1);
 
 const NOT_CONFIGURED: &str = "The Transactional API requires transactional.id to be configured";
@@ -145,7 +145,7 @@ impl Rdkafka {
         Ok(())
     }
 
-    /// What became of the call that waits, once that is known. A call that can be made again stays.
+    /// Takes the result of the blocked call, once known. A retriable call stays resumable.
     pub(in crate::sim::producer::rdkafka) fn transacted(&mut self) -> Option<Outcome> {
         let own = self.transactions.as_mut()?;
         let call = own.call.as_mut()?;
@@ -166,7 +166,7 @@ impl Rdkafka {
         Some(outcome)
     }
 
-    /// The time of a call is over.
+    /// Times out the blocked call, which stays resumable, and returns its error.
     pub(in crate::sim::producer::rdkafka) fn call_timed_out(&mut self) -> Arc<Exception> {
         let timed_out = RdkafkaError::TimedOut;
         let left = self.queue.messages + self.reports.operations();
@@ -231,7 +231,7 @@ impl Transactions {
         }
     }
 
-    /// Takes up a call whose time was over; says whether there was one.
+    /// Resumes a timed-out call. Returns whether there was one.
     pub(super) fn resume(&mut self) -> bool {
         let Some(call) = &mut self.call else {
             return false;
@@ -240,7 +240,7 @@ impl Transactions {
         true
     }
 
-    /// The application knows now that the work is done.
+    /// Leaves a `…NotAcked` state, now that the application has the result.
     fn acknowledge(&mut self) {
         match self.state {
             State::ReadyNotAcked => self.state = State::Ready,

@@ -1,4 +1,4 @@
-//! The logical broker `TxnCoordinator`: a persistent connection to whichever broker coordinates.
+//! librdkafka's logical broker `TxnCoordinator`: a lasting connection to the coordinator.
 //!
 //! It is separate from that broker's own connection, so a quota or a stalled Produce request does
 //! not delay it. It takes the broker's bootstrap slot, which librdkafka does not use otherwise.
@@ -45,7 +45,7 @@ impl Rdkafka {
         next
     }
 
-    /// Another coordinator closes the connection, and is connected to without backoff.
+    /// Sets the coordinator. A change closes the old connection, and the new one has no backoff.
     pub(super) fn set_coordinator(&mut self, ctx: &mut Context<'_>, broker: Option<BrokerIndex>) {
         let Some(own) = &mut self.transactions else {
             return;
@@ -64,7 +64,7 @@ impl Rdkafka {
         }
     }
 
-    /// A decommissioned broker coordinates nothing.
+    /// Forgets a decommissioned broker as transaction and group coordinator.
     pub(in crate::sim::producer::rdkafka) fn forget_coordinator(
         &mut self,
         ctx: &mut Context<'_>,
@@ -79,7 +79,7 @@ impl Rdkafka {
         }
     }
 
-    /// What waited for the coordinator's connection goes on.
+    /// Resumes the requests that waited for the coordinator's connection.
     pub(in crate::sim::producer::rdkafka) fn coordinator_is_up(&mut self, now: SimTime) {
         if let Some(own) = &mut self.transactions {
             own.schedule_registration(now);

@@ -1,6 +1,6 @@
-//! How a transaction ends: `commit_transaction()` delivers what is queued and asks for the commit;
-//! `abort_transaction()` throws away what is queued, waits for what is in flight, and asks for the
-//! abort, and for another epoch where the sequences are no longer certain.
+//! How librdkafka ends a transaction. `commit_transaction()` flushes the queue and sends `EndTxn`.
+//! `abort_transaction()` purges the queue, waits for in-flight messages, sends `EndTxn`, and bumps
+//! the epoch if the sequences are uncertain.
 
 use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::kafka::transaction::TransactionResult;
@@ -17,7 +17,7 @@ use crate::sim::producer::rdkafka::{Rdkafka, exception_for};
 use crate::sim::runtime::context::Context;
 
 impl Rdkafka {
-    /// `commit_transaction()` or `abort_transaction()` begins, or is taken up again.
+    /// Starts or resumes `commit_transaction()` or `abort_transaction()`.
     pub(super) fn end_transaction(
         &mut self,
         ctx: &mut Context<'_>,
@@ -127,7 +127,7 @@ impl Rdkafka {
         if own.known == 0 {
             return self.ended(ctx, TransactionResult::Abort);
         }
-        // Otherwise another epoch is on its way, and ends this call.
+        // Otherwise an epoch bump is pending, and will complete this call.
         if is_certain {
             own.state = State::AbortingTransaction;
             own.ask_next(QuestionKind::EndTxn(TransactionResult::Abort), ctx.now, 0);
@@ -135,7 +135,8 @@ impl Rdkafka {
         }
     }
 
-    /// The coordinator has ended it, or never knew of it (`rd_kafka_txn_endtxn_complete`).
+    /// The coordinator has ended the transaction, or never knew it
+    /// (`rd_kafka_txn_endtxn_complete`).
     pub(super) fn ended(&mut self, ctx: &mut Context<'_>, result: TransactionResult) {
         let Some(own) = &mut self.transactions else {
             return;
@@ -204,7 +205,7 @@ impl Transactions {
         Ok(())
     }
 
-    /// The application knows that it is over (`rd_kafka_txn_complete`).
+    /// Resets the state once the application has the result (`rd_kafka_txn_complete`).
     pub(super) fn complete(&mut self) {
         self.state = State::Ready;
         self.memberships.clear();

@@ -1,5 +1,5 @@
-//! Messages of a transaction that cannot be committed any more: what was not sent is thrown away,
-//! what is in flight is waited for.
+//! Purges the messages of a failed or aborting librdkafka transaction: unsent ones fail, and
+//! in-flight ones are left to complete.
 //!
 //! Source: `rd_kafka_purge` with `RD_KAFKA_PURGE_F_QUEUE` and `RD_KAFKA_PURGE_F_ABORT_TXN`,
 //! `rd_kafka_broker_op_serve` (`RD_KAFKA_OP_PURGE`).

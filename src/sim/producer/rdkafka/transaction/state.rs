@@ -1,4 +1,4 @@
-//! The states of a transactional client, and the errors that end transactions.
+//! librdkafka's transaction states, and the abortable and fatal errors that end a transaction.
 //!
 //! Source: `rd_kafka_txn_state_t`, `rd_kafka_txn_require_states0`, `rd_kafka_txn_set_fatal_error`,
 //! `rd_kafka_txn_set_abortable_error0`.
@@ -20,27 +20,27 @@ use crate::sim::runtime::context::Context;
 pub enum State {
     /// `init_transactions()` was not called.
     Init,
-    /// It asks for its producer id.
+    /// The client is requesting its producer id.
     WaitPid,
-    /// It has one, and the application does not know.
+    /// The id is assigned, but the call has not yet returned that result.
     ReadyNotAcked,
     /// A transaction can begin.
     Ready,
-    /// One is open.
+    /// A transaction is open.
     InTransaction,
-    /// Its messages are being delivered.
+    /// A commit is flushing the messages.
     BeginCommit,
     /// The coordinator is asked to commit.
     CommittingTransaction,
-    /// It is committed, and the application does not know.
+    /// Committed, but the call has not yet returned that result.
     CommitNotAcked,
-    /// What is left of it is thrown away.
+    /// An abort is purging the messages.
     BeginAbort,
     /// The coordinator is asked to abort.
     AbortingTransaction,
-    /// It is aborted, and the application does not know.
+    /// Aborted, but the call has not yet returned that result.
     AbortedNotAcked,
-    /// It can only be aborted.
+    /// The transaction can only be aborted.
     AbortableError,
     /// Nothing can be done with this client.
     FatalError,
@@ -100,8 +100,8 @@ impl Rdkafka {
         self.transactions.as_ref().map(|own| own.state)
     }
 
-    /// The present transaction can only be aborted: what waits is thrown away. A later error of the
-    /// same transaction is not heard.
+    /// Raises an abortable error and purges queued messages. Only a transaction's first error is
+    /// kept.
     pub(in crate::sim::producer::rdkafka) fn fail_transaction(
         &mut self,
         ctx: &mut Context<'_>,
@@ -148,7 +148,7 @@ impl Rdkafka {
         self.purge_transaction(ctx);
     }
 
-    /// Nothing can be done with this client any more; a call that waits is told.
+    /// Raises a fatal error, fails any blocked call, and purges queued messages.
     pub(in crate::sim::producer::rdkafka) fn fail_fatally(
         &mut self,
         ctx: &mut Context<'_>,
@@ -169,7 +169,7 @@ impl Rdkafka {
         self.purge_transaction(ctx);
     }
 
-    /// It is known what a call gives.
+    /// Sets the current call's result, and wakes its thread.
     pub(super) fn end_call(&mut self, outcome: Outcome) {
         let Some(own) = &mut self.transactions else {
             return;
@@ -177,7 +177,7 @@ impl Rdkafka {
         let Some(call) = &mut own.call else {
             return;
         };
-        // An error that was stored before counts.
+        // An earlier result takes precedence.
         call.outcome.get_or_insert(outcome);
         if call.caller == Caller::Waits && call.stage == Stage::Asking {
             self.say(Woken::Transaction);
