@@ -1,4 +1,5 @@
-//! The activity view: active warnings, then the important events, newest first and in full.
+//! The dashboard's activity pane: active warnings, then the important events, newest first and
+//! untruncated.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;

@@ -1,4 +1,5 @@
-//! What the panes of one producer show for a service in the background.
+//! The placeholder in the dashboard's per-producer panes for a background service, which loads the
+//! brokers but is not simulated in detail.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;

@@ -1,7 +1,8 @@
-//! The four main panes of operator mode: tables of a [`Board`], with history.
+//! The dashboard's four main panes in operator (on-call) mode: buffer fill, wait ratio, partitions
+//! and transactions, as tables of a [`Board`]'s scraped metrics with their history.
 //!
-//! Invariant: [`read`] is the only function that sees the scene. A pane holds the board and the
-//! state of the screen, so it cannot read the simulation.
+//! Invariant: [`read`] is the only function that sees the scene. A pane holds only the board and UI
+//! state, so it cannot read the simulation.
 
 mod columns;
 mod history;
@@ -37,7 +38,7 @@ const WORD_CELLS_MAX: u16 = 24;
 const HISTORY_CELLS: u16 = 18;
 /// From this height on, a long table leaves a third of the pane to charts.
 const CHARTED_HEIGHT_MIN: u16 = 16;
-/// Rows that plain mode prints at most.
+/// The maximum number of rows that plain mode prints.
 const PLAIN_ROWS_MAX: u16 = 50;
 
 #[derive(Debug)]
@@ -47,7 +48,7 @@ pub(in crate::tui) struct BoardPane<'a> {
     spec: &'static Spec,
     /// The rows that pass the filter, in the order shown.
     rows: Cow<'a, [usize]>,
-    /// The figure that the rows are sorted by.
+    /// The metric that the rows are sorted by.
     sorted_by: Option<Figure>,
     scroll: u16,
     /// The row of the selected producer, and whether it is pinned.
@@ -134,7 +135,7 @@ impl BoardPane<'_> {
         lines
     }
 
-    /// Where the figures come from, with the `query` for each.
+    /// The text of the Sources sheet: where the values come from, with the `query` for each.
     pub(in crate::tui) fn sources(&self) -> String {
         let query =
             |(heading, figure)| format!("{heading}: query {}", self.board.expression(figure));
@@ -210,7 +211,7 @@ impl BoardPane<'_> {
         total_cells(&columns)
     }
 
-    /// The selected producer, or what the table has too many rows to show.
+    /// The title's parts: the selected producer, or totals over all rows.
     fn summary(&self) -> Vec<String> {
         let (board, transactions) = (self.board, self.board.transactions());
         let count = |count: usize, what| format!("{} {what}", number::count(count as u64));

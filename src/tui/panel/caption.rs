@@ -1,4 +1,5 @@
-//! The band above the footer: a caption, and for a presenter a clock that the last row can read.
+//! The dashboard's caption band above the footer: the scenario's narration or the tour and, in
+//! presenter mode, a large clock.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -29,7 +30,7 @@ const GRACE: SimSpan = SimSpan::from_seconds(2);
 /// A longer caption is truncated.
 const ROWS_MAX: usize = 3;
 
-/// Lines of the band: the same whatever it says, so that no pane moves.
+/// The band's height. It does not depend on the current caption, so the panes do not move.
 pub fn lines(model: &Model, width: u16) -> u16 {
     match model.settings.presenter {
         Switch::On => digits::LINES,
@@ -71,13 +72,13 @@ pub fn draw(scene: &Scene<'_>, area: Rect, buffer: &mut Buffer) {
         ..area
     };
     let mut lines = text::wrap(&text::visible(&words.replace('\n', " ")), area.width);
-    // What is too long runs on in the last line, and is seen to be cut there.
+    // Put the overflow into the last line, where it is cut with an ellipsis.
     let rest = lines.split_off(lines.len().min(usize::from(area.height)) - 1);
     lines.push(rest.join(" "));
     let top = (area.height - lines.len() as u16) / 2;
     let mut styles = [style, theme.styles.text.selected];
     for (row, words) in (top..).zip(&lines) {
-        // What stands between backticks stands out.
+        // Highlight text between backticks.
         let spans = words.split('`').enumerate().map(|(place, part)| {
             if place > 0 {
                 styles.reverse();
@@ -153,7 +154,7 @@ fn question(scene: &Scene<'_>) -> String {
     if is_named { scenario.asks() } else { "" }.to_owned()
 }
 
-/// The mark before a caption, in plain mode too; empty while the run is the scenario's.
+/// The prefix of a caption, also in plain mode; empty unless the user has changed the run.
 pub(crate) fn prefix(session: &Session) -> &'static str {
     session.altered_since().map_or("", |_| OUTDATED)
 }

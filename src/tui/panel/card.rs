@@ -1,5 +1,5 @@
-//! Fidelity cards: how a pane's figures are computed, and which of its mechanisms are exact,
-//! approximated or absent.
+//! The dashboard's fidelity cards (key `i`): how a pane's values are computed, and which Kafka
+//! mechanisms behind it are simulated exactly, approximated or absent.
 
 use pulldown_cmark::Event;
 use ratatui::style::{Modifier, Style};
@@ -29,7 +29,7 @@ const fn pane_name(content: &Content) -> PaneName {
     }
 }
 
-/// The card of what a pane shows as lines of at most `width` cells.
+/// The card for a pane's content, wrapped to `width` cells.
 pub fn lines(theme: &Theme, content: &Content, width: u16) -> Vec<Line<'static>> {
     let (pane, styles) = (pane_name(content), theme.styles);
     let paragraph = |words: &str| text::styled(text::wrap(words, width), styles.text.plain);
@@ -80,7 +80,7 @@ fn rows(pane: PaneName, level: Level) -> impl Iterator<Item = (&'static Table, &
     all.filter(move |(_, row)| row.level() == level && row.panes.contains(&pane))
 }
 
-/// The short name of a row. Both producers have rows with the same name, so theirs say whose it is.
+/// A row's short name, prefixed with the client where Java and librdkafka could share it.
 fn name(table: &Table, row: &Row) -> String {
     let name = plain(row.mechanism.split(": ").next().unwrap_or_default());
     match table.heading.strip_suffix(" producer") {

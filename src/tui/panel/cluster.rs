@@ -1,4 +1,4 @@
-//! Brokers, and how each producer is connected to them.
+//! The dashboard's cluster pane: the brokers, each producer's links to them, and batch latencies.
 
 mod brokers;
 mod latencies;
@@ -29,33 +29,33 @@ use links::{links_down, producer_order, read_link};
 pub use brokers::BrokerRow;
 pub use links::LinkCell;
 
-/// Who is the active controller.
+/// The active controller.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Control {
-    /// A machine that is no broker.
+    /// A dedicated node that is not a broker.
     Apart,
-    /// This broker, by its id.
+    /// The broker with this id.
     By(String),
-    /// Nobody before the next election.
+    /// None, until the next election.
     Vacant,
 }
 
-/// What the pane shows.
+/// The content of the cluster pane.
 #[derive(Debug)]
 pub struct Cluster<'a> {
-    /// Looks.
+    /// The colours and glyphs to draw with.
     pub theme: &'a Theme,
     /// Brokers in order.
     pub brokers: Vec<BrokerRow>,
-    /// Producers with their ways to each broker.
+    /// Each producer's name, and its link to each broker.
     pub producers: Vec<(String, Vec<LinkCell>)>,
     /// Latencies of the chosen producer's batches by stage, once there are any.
     pub latencies: Vec<(Stage, Percentiles)>,
-    /// Bytes that producers sent to brokers of other racks, where both have one.
+    /// Bytes that producers sent to brokers in other racks; `None` unless both sides have racks.
     pub cross_rack_bytes: Option<u64>,
-    /// Who is the active controller.
+    /// The active controller.
     pub control: Control,
-    /// The places of the brokers that are shown, in order.
+    /// The indexes of the shown brokers, in display order.
     places: Vec<usize>,
     /// The share in use of each broker's disk and heap, where the scenario gives them a size.
     usage: Vec<(&'static str, Vec<Option<f64>>)>,
@@ -103,7 +103,7 @@ impl<'a> Cluster<'a> {
         (pane, keys)
     }
 
-    /// Beside brokers and links where they leave room, else below them.
+    /// The latency table's area: beside the brokers and links if it fits, or else below them.
     fn latencies_area(&self, area: Rect) -> Rect {
         let left = self.links_width().max(self.brokers_width(area.width));
         let left = left.saturating_add(4);

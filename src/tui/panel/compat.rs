@@ -1,4 +1,5 @@
-//! Released constructors of panels. The dashboard also needs the rows, or has a height to fill.
+//! The released `read` constructors of the dashboard's panes, kept for API compatibility. The
+//! dashboard itself uses variants that return row keys or take a height.
 
 use ratatui::layout::Rect;
 
@@ -10,21 +11,21 @@ use super::warnings::Warnings;
 use crate::tui::render::scene::Scene;
 
 impl<'a> Cluster<'a> {
-    /// The pane now.
+    /// Reads the pane's current content.
     pub fn read(scene: &'a Scene<'a>) -> Self {
         Self::read_rows(scene, u16::MAX).0
     }
 }
 
 impl<'a> Events<'a> {
-    /// The pane now: only the entries that fit are put into words.
+    /// Reads the pane's current content. Only the entries that fit are formatted.
     pub fn read(scene: &'a Scene<'a>, area: Rect) -> Self {
         Self::read_rows(scene, area).0
     }
 }
 
 impl<'a> Ledger<'a> {
-    /// The pane now.
+    /// Reads the pane's current content.
     pub fn read(scene: &'a Scene<'a>) -> Self {
         let producers = scene.session.insight().producers().iter();
         let threads = producers.flat_map(|view| &view.threads);
@@ -35,14 +36,14 @@ impl<'a> Ledger<'a> {
 }
 
 impl<'a> Partitions<'a> {
-    /// The pane now.
+    /// Reads the pane's current content.
     pub fn read(scene: &'a Scene<'a>, area: Rect) -> Self {
         Self::read_rows(scene, area).0
     }
 }
 
 impl<'a> Warnings<'a> {
-    /// The pane now.
+    /// Reads the pane's current content.
     pub fn read(scene: &'a Scene<'a>, area: Rect) -> Self {
         Self::read_rows(scene, area).0
     }

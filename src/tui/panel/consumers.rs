@@ -1,4 +1,5 @@
-//! Consumer groups and their members: who reads what, who is idle, who is behind.
+//! The dashboard's consumers pane: each consumer group's state and lag, and its members'
+//! assignments.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -22,22 +23,22 @@ use crate::tui::state::view::selection::RowKey;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
 
-/// What the pane shows.
+/// The content of the consumers pane.
 #[derive(Debug)]
 pub struct Consumers<'a> {
-    /// Looks.
+    /// The colours and glyphs to draw with.
     pub theme: &'a Theme,
     /// The visible lines.
     pub lines: Vec<Line<'static>>,
-    /// Members that read nothing, over all groups.
+    /// Members without an assignment, over all groups.
     pub idle: u32,
-    /// Records behind, over all groups.
+    /// The total lag of all groups, in records.
     pub lag: u64,
     rows: usize,
 }
 
 impl<'a> Consumers<'a> {
-    /// The pane now.
+    /// Reads the pane's current content and its row keys.
     pub(super) fn read(scene: &'a Scene<'a>, area: Rect) -> (Self, Vec<RowKey>) {
         let groups = scene.session.insight().groups();
         let lags: Vec<_> = groups.iter().map(|it| it.lag().unwrap_or(0)).collect();
@@ -195,7 +196,7 @@ fn member_line(scene: &Scene<'_>, group: &GroupView, view: &ConsumerView) -> Lin
     ])
 }
 
-/// What a member does, in a word or two.
+/// A member's state in a word or two, and its style.
 fn state(scene: &Scene<'_>, view: &ConsumerView) -> (&'static str, Style) {
     let styles = scene.theme().styles;
     match (view.state, view.stage, view.application) {

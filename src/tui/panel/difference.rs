@@ -1,5 +1,5 @@
-//! The differences between two branches of a run: a table, or one line on a small screen. Each
-//! pane also gets a row with its main value.
+//! Compares the two branches of a forked run on the dashboard: a table of outcomes, or one line on
+//! a small screen. Each pane also gets a row that compares its main value.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -30,10 +30,10 @@ const LABEL_CELLS: u16 = 8;
 const GAP: u16 = 3;
 /// The most cells of a change's label, which may hold a long name.
 const NAME_CELLS: u16 = 44;
-/// Time over which the share of waiting is taken.
+/// The span over which the true wait ratio is averaged.
 const WAIT_SPAN: SimSpan = SimSpan::from_seconds(1);
 
-/// Lines that the differences take of a terminal of this height.
+/// The height of the comparison in a terminal of this height.
 pub const fn lines(height: u16) -> u16 {
     if height >= HEIGHT_TABLE {
         TABLE_LINES
@@ -42,7 +42,7 @@ pub const fn lines(height: u16) -> u16 {
     }
 }
 
-/// One figure of a branch.
+/// One compared value of a branch.
 #[derive(Clone, Copy, Debug)]
 struct Figure {
     name: &'static str,
@@ -60,7 +60,7 @@ pub struct Difference<'a> {
 }
 
 impl<'a> Difference<'a> {
-    /// The differences now; nothing where there is one branch only.
+    /// The current differences; `None` if the run is not forked.
     pub fn read(scene: &'a Scene<'a>) -> Option<Self> {
         let [a, b] = of_both(scene, |scene| scene.session.summary())?;
         let changes = brief_changes(&a, &b);
@@ -186,7 +186,7 @@ pub(super) fn with_effects(
     line
 }
 
-/// The row under a pane: its main figure in both branches, where there are two.
+/// The row under a pane that compares its main value in both branches; `None` without a fork.
 pub fn row(scene: &Scene<'_>, pane: Pane, width: u16) -> Option<Line<'static>> {
     let [a, b] = of_both(scene, |scene| of_pane(scene, pane))?;
     let styles = scene.theme().styles.text;
@@ -225,7 +225,7 @@ impl Figure {
     }
 }
 
-/// The main figure of a pane.
+/// The main value of a pane.
 fn of_pane(scene: &Scene<'_>, pane: Pane) -> Figure {
     let (simulation, insight) = (scene.session.simulation(), scene.session.insight());
     match pane {
@@ -295,7 +295,7 @@ fn total(scene: &Scene<'_>, of: fn(&ProducerTotals) -> u64) -> u64 {
 
 /// Records in all logs.
 fn appended(scene: &Scene<'_>) -> u64 {
-    // Not those of the last sample: they would be behind what is acknowledged.
+    // Read live values: the last sample could be behind the acknowledged count.
     let partitions = scene.session.simulation().partition_views();
     let records = partitions.iter().map(|partition| partition.records_in);
     records.sum()

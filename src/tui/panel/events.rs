@@ -1,4 +1,5 @@
-//! The event log, newest at the bottom, with repeats folded.
+//! The dashboard's events pane: the simulation's event log, newest at the bottom, with repeats
+//! folded.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -26,14 +27,14 @@ use crate::tui::style::theme::Theme;
 /// Below this width, times have one decimal.
 const WIDTH_PRECISE: u16 = 50;
 
-/// What the pane shows.
+/// The content of the events pane.
 #[derive(Debug)]
 pub struct Events<'a> {
-    /// Looks.
+    /// The colours and glyphs to draw with.
     pub theme: &'a Theme,
     /// Entries that the filter lets through.
     pub matching: usize,
-    /// Facts so far.
+    /// The number of events so far, including folded repeats.
     pub seen: u64,
     /// The filter; empty shows everything.
     pub filter: String,

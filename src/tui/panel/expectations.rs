@@ -1,4 +1,5 @@
-//! The expectations pane.
+//! The dashboard's expectations pane: whether each of the scenario's expectations has held, failed
+//! or is undecided, with its observed value.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -19,22 +20,22 @@ use crate::tui::style::theme::Theme;
 /// An observed value begins with its number and unit, so it is cut down to this many cells.
 const OBSERVED_CELLS_MIN: u16 = 16;
 
-/// What the pane shows.
+/// The content of the expectations pane.
 #[derive(Debug)]
 pub struct Expectations<'a> {
-    /// Looks.
+    /// The colours and glyphs to draw with.
     pub theme: &'a Theme,
     /// All expectations: failed ones first, then inconclusive ones, each in the scenario's order.
     pub judgements: Vec<&'a Judgement>,
     /// Those whose observed value must be shown in full.
     explained: Vec<&'a Judgement>,
     first: u16,
-    /// The user has changed the run that they were written for.
+    /// Whether the user has changed the run that the expectations were written for.
     is_outdated: bool,
 }
 
 impl<'a> Expectations<'a> {
-    /// The pane now.
+    /// Reads the pane's current content.
     pub fn read(scene: &'a Scene<'a>) -> Self {
         let insight = scene.session.insight();
         let needs_reason = |index, judgement: &Judgement| match judgement.outcome {
@@ -180,7 +181,7 @@ impl Widget for &Expectations<'_> {
     }
 }
 
-/// How all expectations stand together, in words; nothing when there are none.
+/// The worst outcome of all expectations, and a summary; `None` if there are none.
 pub fn verdict(judgements: &[Judgement]) -> Option<(Outcome, String)> {
     let count = |outcome| {
         judgements

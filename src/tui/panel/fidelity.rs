@@ -1,5 +1,5 @@
-//! The rows of `docs/fidelity.toml`, from which the cards and the tables of `docs/fidelity.md` are
-//! made.
+//! Parses `docs/fidelity.toml`, the list of Kafka mechanisms and how faithfully each is simulated.
+//! It feeds the dashboard's fidelity cards and the tables of `docs/fidelity.md`.
 
 use std::sync::LazyLock;
 
@@ -60,11 +60,11 @@ pub(super) enum Level {
 #[serde(deny_unknown_fields)]
 pub(super) struct Card {
     pub(super) pane: PaneName,
-    /// How the pane's own figures are computed, in plain text.
+    /// How the pane's values are computed, in plain text.
     pub(super) figures: String,
 }
 
-/// Everything that a pane can show.
+/// The kinds of pane content that have a card.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, strum::VariantArray)]
 #[serde(rename_all = "lowercase")]
 pub(super) enum PaneName {

@@ -1,7 +1,8 @@
-//! Accumulator fill: what `buffer.memory` holds now, and how it got there.
+//! The dashboard's accumulator fill pane: the Java producer's current use of `buffer.memory` by
+//! batch state, and its history.
 //!
-//! Two sums are always side by side: the pool's own, in whole batches, and the one that people do
-//! in their heads, in bytes. They differ, and the pool is full by the first.
+//! It shows both the bytes allocated, in whole batches, and the bytes written into them. They
+//! differ, and the allocated bytes decide when the pool is full.
 
 mod read;
 mod words;
@@ -31,32 +32,32 @@ use crate::tui::widget::timeline::Mark;
 /// Width of the labels of the vertical axis.
 const LABEL_CELLS: u16 = 8;
 
-/// What the pane shows.
+/// The content of the accumulator fill pane.
 #[derive(Debug)]
 pub struct Fill<'a> {
-    /// Looks.
+    /// The colours and glyphs to draw with.
     pub theme: &'a Theme,
-    /// The pool now.
+    /// The buffer pool's current state.
     pub buffer: BufferView,
-    /// Application threads.
+    /// The number of application threads.
     pub threads: usize,
-    /// Where it is heading.
+    /// The forecast of when the pool is full.
     pub outlook: Outlook,
-    /// Simulated time on the chart.
+    /// The chart's time range.
     pub window: TimeWindow,
     /// Marks on the time axis.
     pub marks: &'a [Mark],
-    /// Values with a line across the chart.
+    /// Alert thresholds, drawn as horizontal lines.
     thresholds: Vec<f64>,
-    /// Bytes taken from the pool over the window, two samples a cell.
+    /// Bytes allocated from the pool over the window, two samples per cell.
     pub taken: Vec<Option<Sample>>,
-    /// Bytes written into batches, likewise.
+    /// Bytes written into batches, sampled like `taken`.
     pub written: Vec<Option<Sample>>,
-    /// Bytes in flight or waiting to be sent again, likewise.
+    /// Bytes in flight or awaiting a retry, sampled like `taken`.
     pub sent: Vec<Option<Sample>>,
-    /// The top of the other branch's chart: both have one axis.
+    /// The axis maximum of the other branch's chart, so that both share one scale.
     pub top_beside: f64,
-    /// All metrics of the client, where the pane has the whole screen.
+    /// All metrics of the client, if the pane is expanded.
     pub metrics: Option<Metrics<'a>>,
     first: u16,
     /// Why there is no client, if there is none.
@@ -69,23 +70,23 @@ pub struct Fill<'a> {
     top: f64,
 }
 
-/// Where the pool is heading.
+/// The forecast for the buffer pool.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Outlook {
     /// Neither filling nor full.
     Steady,
-    /// Filling: full after this long, and what the sum by bytes would say.
+    /// Filling, with two estimates of the time until it is full.
     FullIn {
-        /// By whole batches.
+        /// The estimate from the allocated bytes, in whole batches.
         by_batches: SimSpan,
-        /// By bytes.
+        /// The estimate from the written bytes.
         by_bytes: SimSpan,
     },
     /// No batch has fitted since this time, which is zero if the event log does not have it.
     FullSince(SimTime),
 }
 
-/// The label of the chart's vertical axis.
+/// Formats a value for the chart's vertical axis.
 pub fn axis_label(value: f64) -> String {
     if value == 0.0 {
         "0".to_owned()

@@ -1,4 +1,5 @@
-//! The flow view: a producer's threads, its queues, its connections and the leaders.
+//! The flow view of the dashboard's buffer pane: follows one producer's records from its threads
+//! through its partition queues and connections to the leaders, and marks the bottleneck.
 //!
 //! ```text
 //! application batches, 20 per cell      pool in flight  acked    leader
@@ -32,7 +33,7 @@ use crate::tui::style::text;
 use crate::tui::widget::legend;
 use rows::Row;
 
-/// From this width on, a flat pane has the history beside the flow.
+/// From this width on, a low pane has the history beside the flow.
 const WIDTH_BESIDE: u16 = 106;
 /// From this height on, the history is below the flow at any width.
 const HEIGHT_STACKED: u16 = 22;
@@ -66,9 +67,9 @@ pub(super) struct FlowPane<'a> {
     pipeline: Option<Pipeline>,
     rows: Vec<Row>,
     history: Box<dyn Panel + 'a>,
-    /// Below both, where the pane is expanded. Up and Down then scroll it.
+    /// The metrics table below both, if the pane is expanded. Up and Down then scroll it.
     metrics: Option<Metrics<'a>>,
-    /// Of the flow and of the history; either may be empty.
+    /// The areas of the flow and of the history; either may be empty.
     areas: [Rect; 2],
 }
 
@@ -218,7 +219,7 @@ impl<'a> Picture<'a> {
         if area.height < 3 {
             let mut lines = vec![self.summary()];
             lines.extend(status);
-            // A single line goes to the bottleneck.
+            // With only one line, show the bottleneck.
             return text::put_lines(
                 buffer,
                 area,
@@ -304,7 +305,7 @@ impl<'a> Picture<'a> {
         }
     }
 
-    /// The application's figures, and the lines from it to every queue.
+    /// Draws the application's rate and state, and the connectors to every queue.
     fn draw_application(&self, body: Rect, buffer: &mut Buffer) {
         if self.application == 0 {
             return;

@@ -1,5 +1,5 @@
-//! The last line: the prompt while something is typed, else what was said last, else the keys that
-//! do something now.
+//! The dashboard's footer line: the prompt while text is typed, or else the latest notice, or else
+//! hints for the active keys.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
@@ -18,7 +18,7 @@ use crate::tui::style::theme::Theme;
 /// Lines that may cover the panes above the footer.
 const ABOVE_MAX: u16 = 6;
 
-/// The last line, and what may stand right above it.
+/// The footer line, and the errors or completions shown above it.
 #[derive(Debug)]
 pub struct Footer<'a> {
     /// The state of the screen.
@@ -26,7 +26,7 @@ pub struct Footer<'a> {
 }
 
 impl Footer<'_> {
-    /// Where the terminal's cursor belongs, while something is typed.
+    /// The terminal's cursor position, while text is being typed.
     pub fn cursor(&self, area: Rect) -> Option<Position> {
         let (sign, line) = self.typed()?;
         let before = text::width(&sign) + text::width(&text::visible(&line.before_cursor()));
@@ -51,7 +51,7 @@ impl Footer<'_> {
         }
     }
 
-    /// What precedes the line of an input with this index.
+    /// The prompt string for the input line with this index.
     fn sign(&self, index: usize) -> String {
         match (self.model.console(), index) {
             (Some(console), 0) => format!("  {}", text::visible(&console.prompt)),
@@ -128,7 +128,7 @@ impl Footer<'_> {
         more.into_iter().chain(lines).collect()
     }
 
-    /// What stands above the prompt: what is wrong with the line, or what it could become.
+    /// The lines above the prompt: its error, its completions, or the input's earlier lines.
     fn above(&self, width: u16) -> Vec<Line<'static>> {
         let styles = self.model.theme.styles;
         if self.model.layer != Layer::Prompt {
@@ -175,7 +175,7 @@ impl Footer<'_> {
     }
 }
 
-/// A mark, and the words after it.
+/// A status glyph followed by text.
 fn notice(theme: &Theme, mark: &str, tone: Style, words: &str) -> Line<'static> {
     Line::from(vec![
         Span::styled(format!(" {mark} "), tone),
@@ -183,7 +183,7 @@ fn notice(theme: &Theme, mark: &str, tone: Style, words: &str) -> Line<'static> 
     ])
 }
 
-/// What is wrong, and below it what would help.
+/// An error message, with its hint below.
 fn trouble_lines(theme: &Theme, trouble: &Trouble, width: u16) -> Vec<Line<'static>> {
     let styles = theme.styles;
     let room = width.saturating_sub(4);
@@ -199,7 +199,7 @@ fn trouble_lines(theme: &Theme, trouble: &Trouble, width: u16) -> Vec<Line<'stat
     lines
 }
 
-/// Keys and what they do, as many as fit.
+/// The key hints of a context, as many as fit into `width`.
 pub fn keys_line(
     theme: &Theme,
     context: Context,
@@ -208,7 +208,7 @@ pub fn keys_line(
 ) -> Line<'static> {
     let styles = theme.styles;
     let mut bindings: Vec<_> = keymap::offered(context, model).collect();
-    // Help and quit close the line; they must not be pushed out by the others.
+    // Help and quit end the line, so reserve their space first.
     let last = bindings.iter().position(|binding| binding.msg == Msg::Help);
     let closing = last.map_or(Vec::new(), |place| bindings.split_off(place));
     let keys = |binding: &keymap::Binding| {

@@ -1,4 +1,5 @@
-//! Two lines: what runs, how, how fast; and the run as a timeline.
+//! The dashboard's two-line header: the scenario, any firing alert, the play state and speed, and
+//! the run's timeline.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -25,35 +26,35 @@ const ROOMY_CELLS_MIN: u16 = 100;
 /// A part of an alarm is left out, rather than cut to fewer cells than this.
 const ALARM_PART_CELLS_MIN: usize = 16;
 
-/// What the header shows.
+/// The content of the header.
 #[derive(Debug)]
 pub struct Header<'a> {
-    /// Looks.
+    /// The colours and glyphs to draw with.
     pub theme: &'a Theme,
     /// The scenario's name.
     pub name: &'a str,
-    /// The scenario's title; nothing while it would tell too much.
+    /// The scenario's title, or `rehearsal` while that would reveal the cause.
     pub title: &'a str,
     /// The alert that fires, or else the what-ifs and the focus, in place of the title.
     pub alarm: Option<Line<'static>>,
     /// The seed.
     pub seed: u64,
-    /// The present.
+    /// The current simulated time.
     pub now: SimTime,
-    /// The furthest moment that the run has been at.
+    /// The latest time that the run has reached, before any rewind.
     pub furthest: SimTime,
     /// The end of the run.
     pub end: SimTime,
     /// Marks on the timeline.
     pub marks: &'a [Mark],
-    /// What the run does, in words.
+    /// The play state, such as `running` or `paused`.
     pub state: Line<'static>,
-    /// Speed asked and reached.
+    /// The requested and the achieved speed.
     pub speed: Line<'static>,
 }
 
 impl<'a> Header<'a> {
-    /// The header now.
+    /// Reads the header's current content.
     pub fn read(scene: &'a Scene<'a>) -> Self {
         let scenario = scene.session.scenario();
         Self {
@@ -129,7 +130,7 @@ fn alterations(scene: &Scene<'_>) -> Option<Line<'static>> {
     Some(Span::styled(label, styles.text.accent).into())
 }
 
-/// Which branch this is, where the run was split, and what it does, in words.
+/// The play state, preceded by the branch's name in a forked run.
 fn state(scene: &Scene<'_>) -> Line<'static> {
     let mut state = run_state(scene);
     // After the debrief, the simulator's panes and `goto` use the time since the start.
@@ -145,7 +146,7 @@ fn state(scene: &Scene<'_>) -> Line<'static> {
     state
 }
 
-/// What the run does, in words.
+/// The play state, or the verdict on the expectations once the run has ended.
 fn run_state(scene: &Scene<'_>) -> Line<'static> {
     let styles = scene.theme().styles;
     if scene.model.life == Life::Going {
@@ -182,7 +183,7 @@ fn run_state(scene: &Scene<'_>) -> Line<'static> {
     Line::from(spans)
 }
 
-/// Where a seek leads, and how long that takes.
+/// A seek's destination and estimated remaining time.
 fn seeking(scene: &Scene<'_>, to: SimTime) -> Line<'static> {
     let styles = scene.theme().styles;
     let seek = scene.model.seek.as_ref();
@@ -197,7 +198,7 @@ fn seeking(scene: &Scene<'_>, to: SimTime) -> Line<'static> {
     ])
 }
 
-/// Speed asked and reached; nothing once the run is over.
+/// The requested and the achieved speed; empty once the run is over.
 fn speed(scene: &Scene<'_>) -> Line<'static> {
     let (model, styles) = (scene.model, scene.theme().styles);
     if scene.session.is_live() {
@@ -232,7 +233,7 @@ fn lags(pace: &Pace, reached: f64) -> bool {
     pace.speed.factor().is_finite() && reached < pace.speed.factor() * 0.9
 }
 
-/// A factor with as many digits as matter.
+/// Formats a speed factor, with fewer decimals the larger it is.
 fn figure(factor: f64) -> String {
     if factor >= 100.0 {
         crate::text::number::count(factor.round() as u64)
@@ -323,7 +324,7 @@ impl Header<'_> {
     }
 }
 
-/// Where the timeline of a run that lasts until `end` stands in a header: between two moments.
+/// The timeline's area in a header, between the labels of the current time and of `end`.
 pub fn timeline_area(header: Rect, end: SimTime) -> Rect {
     between_labels(header, &end.to_string())
 }

@@ -1,4 +1,5 @@
-//! The help: a page of main keys, and then every key by where it works, and every command.
+//! The dashboard's help sheet: a first page of main keys, then a searchable list of all keys by
+//! context, commands and producer settings.
 
 use std::sync::LazyLock;
 
@@ -16,7 +17,7 @@ use crate::tui::state::view::action::Action;
 use crate::tui::state::view::{Help, TimeSource};
 use crate::tui::style::text;
 
-/// Words of the prompt that only a rehearsal has, with what they do.
+/// The prompt commands that only a rehearsal has, with their descriptions.
 pub(crate) const REHEARSAL_WORDS: [(&str, &str); 7] = [
     ("ack", "acknowledge the page"),
     ("briefing", "show the briefing or debrief"),
@@ -111,17 +112,17 @@ pub(in crate::tui) const REHEARSAL_COMMANDS: [&str; 6] = [
     "diagnose CAUSE                    name the cause; alone, list the causes",
 ];
 
-/// Cells of a key; what is longer has lines of its own.
+/// The width of the key column. A longer key or command gets its own lines.
 const KEY_CELLS: u16 = 11;
 
-/// What is pressed or typed, and what that does.
+/// A key or command, and its description.
 type Entry = (String, String);
 
-/// Walking the grammar takes too long for every frame.
+/// Cached, because walking the grammar is too slow for every frame.
 static COMMANDS: LazyLock<Vec<Entry>> = LazyLock::new(command::reference);
 static ON_CALL: LazyLock<Vec<Entry>> = LazyLock::new(command::operator_reference);
 
-/// The entries that have what is looked for, under their headings.
+/// The help's lines: the main keys, or the entries that match the search, under their headings.
 pub fn lines(model: &Model, width: u16) -> Vec<Line<'static>> {
     if model.view().help == Help::MainKeys && model.search.is_empty() {
         return main_keys(model, width);
@@ -149,7 +150,7 @@ pub fn lines(model: &Model, width: u16) -> Vec<Line<'static>> {
     lines
 }
 
-/// One screen, also at the smallest size.
+/// The first page, which fits on one screen even at the minimum size.
 fn main_keys(model: &Model, width: u16) -> Vec<Line<'static>> {
     let styles = model.theme.styles.text;
     let (keys, heading, commands) = match model.rehearsing {

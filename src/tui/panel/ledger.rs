@@ -1,4 +1,5 @@
-//! What became of every record: a sum that must add up, and harm that must not be.
+//! The dashboard's ledger pane: accounts for every sent record as acknowledged, pending, failed or
+//! abandoned, and counts lost, duplicated and reordered records.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -21,10 +22,10 @@ use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
 use crate::tui::widget::table::{Column, Table};
 
-/// What the pane shows.
+/// The content of the ledger pane.
 #[derive(Debug)]
 pub struct Ledger<'a> {
-    /// Looks.
+    /// The colours and glyphs to draw with.
     pub theme: &'a Theme,
     /// The account of all producers.
     pub total: Account,
@@ -32,9 +33,9 @@ pub struct Ledger<'a> {
     pub outside: u64,
     /// Records that the applications wanted to send, and have not.
     unsent: u64,
-    /// Accounts by producer, where the pane has the whole screen.
+    /// Accounts by producer, if the pane is expanded.
     pub producers: Vec<(String, Account)>,
-    /// The places of those that are shown, in order.
+    /// The indexes of the shown producers, in display order.
     places: Vec<usize>,
     first: u16,
     /// The name of the producer that stands for real clients.
@@ -50,7 +51,7 @@ const SORT_KEYS: [SortKey<(String, Account)>; 6] = [
     ("duplicated", |(_, of)| of.tally.duplicated as f64),
 ];
 
-/// One item: its name, its figure, how it should look when it is not zero.
+/// One count of the ledger. `style` applies when it is not zero.
 struct Item {
     name: &'static str,
     sign: &'static str,
@@ -130,7 +131,7 @@ impl<'a> Ledger<'a> {
         }
     }
 
-    /// What `sent` is made of.
+    /// The outcomes that add up to `sent`.
     fn sum(&self) -> [Item; 4] {
         let styles = self.theme.styles;
         let tally = &self.total.tally;
@@ -157,7 +158,7 @@ impl<'a> Ledger<'a> {
         ]
     }
 
-    /// What stands beside the sum.
+    /// The counts outside that sum: records not sent, lost, duplicated or reordered.
     fn harm(&self) -> [Item; 6] {
         let styles = self.theme.styles;
         let tally = &self.total.tally;
@@ -191,7 +192,7 @@ impl<'a> Ledger<'a> {
         Span::styled(number::count(value), if value == 0 { dim } else { style })
     }
 
-    /// A count that only a client knows. Real ones may add to it.
+    /// A count that only clients know. With real clients it is a lower bound.
     fn client_figure(&self, value: u64, style: Style, includes_real: bool) -> Span<'static> {
         match value {
             _ if !includes_real => self.figure(value, style),
@@ -213,7 +214,7 @@ impl<'a> Ledger<'a> {
         [name, self.value_of(item)]
     }
 
-    /// Everything on as few lines as it takes, for a flat pane.
+    /// All counts on as few lines as possible, for a low pane.
     fn flowing(&self, width: u16) -> Vec<Line<'static>> {
         let styles = self.theme.styles;
         let first = vec![
@@ -233,7 +234,7 @@ impl<'a> Ledger<'a> {
             add(item, &format!(" {} ", item.sign));
         }
         let mut harm = self.harm();
-        // Where one line is all, it must not be full of zeros while records stand twice.
+        // Non-zero counts go first, so that a single line does not hide duplicates behind zeros.
         harm.stable_sort_by_key(|item| (item.value == 0, item.needs_client && self.real.is_some()));
         let harm = harm.iter().filter(|item| item.is_shown_flat());
         for (place, item) in harm.enumerate() {
@@ -266,7 +267,7 @@ impl<'a> Ledger<'a> {
         }
     }
 
-    /// Why records stand twice, beside the sums where there is room.
+    /// Draws the duplicates by cause beside the totals, if there is room.
     fn causes(&self, area: Rect, buffer: &mut Buffer) {
         const LEFT: u16 = 50;
         let styles = self.theme.styles;
@@ -361,7 +362,7 @@ impl Panel for Ledger<'_> {
         if !self.producers.is_empty() {
             return self.extent(area).lines.saturating_add(LEDGER_LINES + 2);
         }
-        // A narrow pane is better used by a column of figures.
+        // A narrow pane uses the one-count-per-line layout.
         if area.width < 72 {
             area.height
         } else {

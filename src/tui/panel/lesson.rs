@@ -1,4 +1,5 @@
-//! What a lesson shows: its pages, and the lines with the task and the keys below the panes.
+//! Draws a `kdrill learn` lesson on the dashboard: its question, goals, assessment and explanation
+//! pages, and the task and key hints below the panes.
 
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
@@ -18,7 +19,7 @@ use crate::tui::state::view::action::Action;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
 
-/// The lines of a page, as they are added.
+/// Accumulates the lines of a page.
 struct Writer<'a> {
     theme: &'a Theme,
     width: u16,
@@ -201,7 +202,7 @@ pub(crate) fn hints(challenge: &Challenge, count: usize) -> String {
     hints.chain([last]).collect::<Vec<_>>().join("\n\n")
 }
 
-/// The lines below the panes. A page has none, because it says the same.
+/// The task and keys below the panes; empty while a page, which repeats them, is open.
 pub(crate) fn band(scene: &Scene<'_>, width: u16) -> Vec<Line<'static>> {
     let (model, theme) = (scene.model, scene.theme());
     let lesson = model.lesson().filter(|_| model.page().is_none());
@@ -241,7 +242,7 @@ pub(crate) fn band(scene: &Scene<'_>, width: u16) -> Vec<Line<'static>> {
     lines
 }
 
-/// The keys that lead on from here.
+/// The key hints for the lesson's current page and phase.
 pub(crate) fn keys(model: &Model) -> Line<'static> {
     let key = |msg: Msg| model.settings.keymap.key_of(&msg);
     let Some(lesson) = model.lesson() else {

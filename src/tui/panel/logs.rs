@@ -1,4 +1,5 @@
-//! The logs of one source, newest at the bottom. Only lines near the visible ones are rendered.
+//! The dashboard's logs pane: the simulated log of a broker, client or all processes, newest at the
+//! bottom. Only lines near the visible ones are rendered.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;

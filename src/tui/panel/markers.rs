@@ -1,9 +1,9 @@
-//! Transaction markers by offset: a lane per partition, and the state of each transactional ID.
-//! The view by time is in `timeline`.
+//! The offset view of the dashboard's transaction markers pane: a lane per partition, and the state
+//! of each transactional id. The view by time is in `timeline`.
 //!
-//! A lane shows the end of the log, the newest on the right: records of one transaction together,
-//! by shape (open, committed, aborted), markers as reversed letters. Below it are offsets, with the
-//! last stable offset and the high watermark. What does not fit is left out by rank: first the
+//! A lane shows the tail of the log, newest on the right. A transaction's records are grouped, with
+//! a glyph for open, committed or aborted, and markers are letters in reverse video. Below are the
+//! offsets, with the last stable offset and the high watermark. To fit, the pane drops first the
 //! coordinator's log, then the owners, then the offsets; the rest scrolls.
 
 mod lane;
@@ -26,32 +26,32 @@ use crate::tui::state::pane::Pane;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
 
-/// What is said where nobody is transactional.
+/// The text shown if no producer is transactional.
 const NONE: &str = "no transactional producers";
-/// Partitions that are looked at for one frame at most.
+/// The maximum number of partitions read per frame.
 const PARTITIONS_MAX: usize = 200;
-/// Transactional ids that are looked at for one frame at most.
+/// The maximum number of transactional ids read per frame.
 const IDS_MAX: usize = 100;
 
-/// How much is said of everything.
+/// The level of detail. Each level includes the previous ones.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Detail {
     /// A line for each id and each lane.
     Lines,
     /// Offsets below the lanes.
     Offsets,
-    /// Who has, or had, an id.
+    /// The producers that own, or owned, an id.
     Owners,
-    /// What the coordinator wrote.
+    /// The coordinator's records in `__transaction_state`.
     Log,
 }
 
-/// What the pane shows.
+/// The content of the offset view.
 #[derive(Debug)]
 pub struct Markers<'a> {
-    /// Looks.
+    /// The colours and glyphs to draw with.
     pub theme: &'a Theme,
-    /// Ids and lanes; none where nobody is transactional.
+    /// The lines of ids and lanes; empty if no producer is transactional.
     pub lines: Vec<Line<'static>>,
     /// Transactions that are open or being ended.
     pub open: usize,
@@ -62,7 +62,7 @@ pub struct Markers<'a> {
 }
 
 impl<'a> Markers<'a> {
-    /// The pane now.
+    /// Reads the pane's current content.
     pub fn read(scene: &'a Scene<'a>, area: Rect) -> Self {
         let transactions = transactions(scene);
         let (open, hanging) = counts(scene, &transactions);
@@ -123,7 +123,7 @@ fn title(theme: &Theme, counts: Option<(usize, usize)>) -> Line<'static> {
     [Some(open), hanging].into_iter().flatten().collect()
 }
 
-/// Everything, in as much detail as there is room for.
+/// The pane's lines, at the highest level of detail that fits.
 fn lines(scene: &Scene<'_>, transactions: &[TransactionView], area: Rect) -> Vec<Line<'static>> {
     if !scene.config().is_transactional() {
         return Vec::new();
@@ -137,7 +137,7 @@ fn lines(scene: &Scene<'_>, transactions: &[TransactionView], area: Rect) -> Vec
     let ids = &transactions[..transactions.len().min(IDS_MAX)];
     let clients = simulation.transactional_clients();
     let levels = [Detail::Log, Detail::Owners, Detail::Offsets, Detail::Lines];
-    // Where there is not enough room for all, a few lanes still have their offsets.
+    // With few lanes, keep the offsets even if the pane has to scroll.
     let few = partitions.len() * 4 <= usize::from(area.height);
     let least = if few { Detail::Offsets } else { Detail::Lines };
     let mut lines = Vec::new();

@@ -1,4 +1,5 @@
-//! The current metrics of one producer: its client's, kdrill's own and its transactions'.
+//! The metrics table of the dashboard's expanded buffer pane: the current client, simulator and
+//! transaction metrics of one producer.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -25,7 +26,7 @@ const SORT_KEYS: [SortKey<(String, Option<f64>, MetricUnit)>; 1] = [("value", |(
     value.filter(|value| !value.is_nan()).unwrap_or(-1.0)
 })];
 
-/// A client's metrics now.
+/// The current metrics of one producer.
 #[derive(Debug)]
 pub struct Metrics<'a> {
     theme: &'a Theme,
@@ -70,7 +71,7 @@ impl<'a> Metrics<'a> {
         is_shown.then(|| Self::read(scene))
     }
 
-    /// What they can be sorted by.
+    /// The table's sortable columns.
     pub fn listing() -> Listing {
         Listing::table(&SORT_KEYS)
     }
@@ -85,7 +86,7 @@ impl<'a> Metrics<'a> {
         self.rows.len().div_ceil(usize::from(Self::columns(width)))
     }
 
-    /// Draws them from line `first` on, column by column.
+    /// Draws the metrics from line `first` on, column by column.
     pub fn draw(&self, area: Rect, first: u16, buffer: &mut Buffer) {
         let styles = self.theme.styles;
         let lines = self.lines(area.width);
@@ -166,7 +167,7 @@ fn formatted(value: Option<f64>, unit: MetricUnit) -> String {
         MetricUnit::BytesPerSecond => number::byte_rate(value),
         MetricUnit::Ratio => format!("{value:.4}"),
         _ => {
-            // First, or 2.999 would show its rounded fraction behind the 2.
+            // Round first, or 2.999 would show as 2 with a rounded-up fraction.
             let value = (value * 100.0).round() / 100.0;
             let whole = number::count(value.abs() as u64);
             let sign = if value < 0.0 { "-" } else { "" };

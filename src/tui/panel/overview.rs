@@ -1,4 +1,5 @@
-//! The metrics pane of operator mode: a line for each signal, and charts where there is room.
+//! The dashboard's metrics pane in operator (on-call) mode: a value and a sparkline for each
+//! monitored signal, and charts where there is room.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -25,7 +26,7 @@ const VALUE_CELLS: u16 = 11;
 const NAME_CELLS: u16 = 16;
 /// From this width on, a line names its largest series.
 const NAMED_WIDTH_MIN: u16 = 60;
-/// The least size of a chart with its heading.
+/// The minimum size of a chart with its heading.
 const CHART_MIN: (u16, u16) = (32, 6);
 
 #[derive(Debug)]

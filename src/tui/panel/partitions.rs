@@ -1,4 +1,5 @@
-//! Per-partition load: what comes in, what waits, who leads, and whether it is shared evenly.
+//! The dashboard's per-partition load pane: each partition's leader, ISR, write rate, queued bytes
+//! and consumer lag, with the topic's skew and hottest keys.
 
 mod bars;
 pub(super) mod by_topic;
@@ -27,7 +28,7 @@ use crate::tui::widget::table::{Column, Table, total_cells};
 
 use columns::{NAME_CELLS_MIN, QUEUED, columns, history_cells};
 
-/// Cells of a hot key's name at most, and at least where it is cut.
+/// The maximum width of a hot key, and the minimum to which it is truncated.
 const KEY_CELLS_MAX: u16 = 16;
 const KEY_CELLS_MIN: u16 = 6;
 /// A queue of fewer batches is never flagged.
@@ -53,24 +54,24 @@ const SORT_KEYS: [SortKey<Row>; 6] = [
     }),
 ];
 
-/// One row.
+/// One partition's row.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Row {
-    /// `events-3`.
+    /// The partition's name, such as `events-3`.
     pub name: String,
     /// The leader.
     pub broker: Option<BrokerIndex>,
-    /// Its node id.
+    /// The leader's node id.
     pub leader: Option<String>,
-    /// In-sync replicas.
+    /// The number of in-sync replicas.
     pub isr: usize,
-    /// All replicas.
+    /// The number of replicas.
     pub replicas: usize,
     /// Its topic.
     pub topic: TopicIndex,
-    /// Records appended per second, where that is sampled.
+    /// Records appended per second, if sampled.
     pub records: Option<f64>,
-    /// Bytes appended per second, likewise.
+    /// Bytes appended per second, if sampled.
     pub bytes: Option<f64>,
     /// Batches in all accumulators.
     pub queued_batches: u32,
@@ -82,47 +83,47 @@ pub struct Row {
     pub end_offset: u64,
     /// First offset that consumers may not read yet.
     pub high_watermark: u64,
-    /// Records that the group furthest behind is behind, where a group reads it.
+    /// The largest lag of any consumer group, in records; `None` if no group reads it.
     pub lag: Option<u64>,
-    /// Records per second over the window of the charts, one figure a cell; empty where there is
-    /// no room for it.
+    /// Records per second over the chart window, one value per cell; empty if there is no room to
+    /// show it.
     pub history: Vec<Option<f64>>,
 }
 
-/// What the pane shows.
+/// The content of the per-partition load pane.
 #[derive(Debug)]
 pub struct Partitions<'a> {
-    /// Looks.
+    /// The colours and glyphs to draw with.
     pub theme: &'a Theme,
     /// The partitions in order. In a fleet, only visible rows have a name and a leader id.
     pub rows: Vec<Row>,
     /// Always 0: every partition has a row.
     pub unread: usize,
-    /// Why a partition has far more than the others, where one has.
+    /// The reason that one partition has far more load than the others, if one has.
     pub cause: Option<String>,
-    /// How even the least even topic is, once it has records.
+    /// The spread of the most skewed topic, once it has records.
     pub spread: Option<Spread>,
     /// The hottest keys of that topic.
     pub hottest: Vec<HotKey>,
-    /// The places of the rows that are shown, in order.
+    /// The indexes of the shown rows, in display order.
     places: Vec<usize>,
     first: u16,
-    /// Real clients may have batches that wait.
+    /// Set with real clients, whose queued batches are unknown.
     has_unknown_queues: bool,
 }
 
 /// A key and how often it was sent.
 #[derive(Clone, Debug, PartialEq)]
 pub struct HotKey {
-    /// The key, harmless to show.
+    /// The key, escaped for display.
     pub key: String,
     /// Its share of all records of its topic.
     pub share: f64,
-    /// The partition that it goes to; none where it goes to several.
+    /// The key's partition; `None` if it goes to several.
     pub partition: Option<u32>,
 }
 
-/// Means over all rows of a topic, for flags.
+/// A topic's means over its partitions, for flagging outliers.
 #[derive(Clone, Copy, Debug, Default)]
 struct Means {
     records: f64,
@@ -130,7 +131,7 @@ struct Means {
     queued: f64,
 }
 
-/// Rows by topic; partitions of a topic are neighbours.
+/// Groups rows by topic. A topic's partitions are adjacent.
 fn topics(rows: &[Row]) -> impl Iterator<Item = &[Row]> {
     rows.chunk_by(|one, next| one.topic == next.topic)
 }
@@ -190,14 +191,14 @@ impl Partitions<'_> {
         ])
     }
 
-    /// Lines that rows take in `height` lines, without the heading and what stands below.
+    /// The rows that fit into `height` lines, after the heading and the notes below.
     pub fn visible(&self, height: u16) -> u16 {
         let below = [self.shows_keys(height), self.shows_cause(height)];
         let below = below.into_iter().filter(|shows| *shows).count() as u16;
         height.saturating_sub(1 + below) + u16::from(self.shares_line(height))
     }
 
-    /// Whether a cause and the hottest keys stand on one line, so that one more row fits.
+    /// Whether the cause and the hottest keys share a line, so that one more row fits.
     fn shares_line(&self, height: u16) -> bool {
         let both = self.shows_keys(height) && self.shows_cause(height);
         both && usize::from(height) < self.places.len() + 3
@@ -215,7 +216,7 @@ impl Partitions<'_> {
     fn means(&self) -> Vec<Means> {
         let mut all = Vec::with_capacity(self.rows.len());
         for rows in topics(&self.rows) {
-            // Partitions beyond what is sampled count for nothing here, not for zero.
+            // Partitions that are not sampled are left out of the mean, not counted as zero.
             let mean = |figure: fn(&Row) -> Option<f64>| {
                 let sampled = rows.iter().filter_map(figure);
                 let (count, sum) =
@@ -232,7 +233,7 @@ impl Partitions<'_> {
         all
     }
 
-    /// A figure, flagged where it is above twice the mean.
+    /// A formatted value, flagged if it is above twice the mean.
     fn figure(&self, show: fn(f64) -> String, value: Option<f64>, mean: f64) -> Span<'static> {
         let styles = self.theme.styles;
         let Some(value) = value else {
@@ -251,7 +252,7 @@ impl Partitions<'_> {
         }
     }
 
-    /// How the topics of all rows are cut, so that they can be told apart.
+    /// A shortener that keeps the rows' topic names distinguishable.
     fn shortener(&self, cells: u16) -> Shortener {
         let names = || self.rows.iter().map(|row| topic_and_number(&row.name));
         let numbers = text::widest(names().map(|(_, number)| number));
@@ -276,7 +277,7 @@ impl Partitions<'_> {
         };
         let queued = row.queued_bytes as f64;
         let is_known = !self.has_unknown_queues;
-        // A few batches are daily business, however few the others have.
+        // A small queue is normal, however small the others are.
         let few = row.queued_batches < QUEUE_BATCHES_MIN || row.queued_bytes < QUEUE_BYTES_MIN;
         let queued_mean = if few { f64::INFINITY } else { means.queued };
         let mut cells = vec![
@@ -302,7 +303,7 @@ impl Partitions<'_> {
         cells
     }
 
-    /// Records behind; nothing where nobody reads.
+    /// The consumer lag; a dash if no group reads the partition.
     fn lag(&self, lag: Option<u64>) -> Span<'static> {
         let styles = self.theme.styles;
         match lag {
@@ -331,7 +332,7 @@ impl Partitions<'_> {
             let words = format!(" {share} {arrow}{place}");
             let used: usize = spans.iter().map(Span::width).sum();
             let room = usize::from(width).saturating_sub(used + text::width(&words) as usize);
-            // Only the hottest is cut for want of room; others are left out.
+            // Only the hottest key is truncated to fit; others are left out.
             let is_first = spans.len() == 1;
             let cells = KEY_CELLS_MAX.min(text::width(&key.key));
             let cells = if is_first {
@@ -450,7 +451,7 @@ impl Partitions<'_> {
         .collect()
     }
 
-    /// What stands below the rows: a cause and the hottest keys.
+    /// Draws the cause of the skew and the hottest keys below the rows.
     fn draw_notes(&self, area: Rect, buffer: &mut Buffer) {
         let height = area.height;
 

@@ -1,4 +1,5 @@
-//! A rehearsal while it runs: alerts, what the playbook asks for, what has to be reached.
+//! The dashboard's playbook pane during a rehearsal: alerts, actions in progress, playbook steps
+//! and victory conditions.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -26,13 +27,13 @@ pub struct Playbook {
 }
 
 impl Playbook {
-    /// The pane now.
+    /// Reads the pane's current content.
     pub fn read(scene: &Scene<'_>, area: Rect) -> Self {
         let mut lines = Vec::new();
         let mut value = Line::default();
         let rehearsal = scene.session.rehearsal();
         if let Some(rehearsal) = rehearsal.filter(|_| scene.model.is_on_call()) {
-            // The goals are measured by the simulator, and their names tell the cause.
+            // Omit the goals: the simulator measures them, and their names reveal the cause.
             alerts(scene, rehearsal, area.width, &mut lines);
             activity(scene, area.width, &mut lines);
             steps(scene, rehearsal, area.width, &mut lines);
@@ -54,7 +55,7 @@ impl Playbook {
     }
 }
 
-/// How it stands, and how long it may still take.
+/// The verdict, or else the time and the hints left.
 fn standing(scene: &Scene<'_>, rehearsal: &Rehearsal) -> Line<'static> {
     let styles = scene.theme().styles;
     match scene.session.verdict() {
@@ -103,7 +104,7 @@ fn activity(scene: &Scene<'_>, width: u16, lines: &mut Vec<Line<'static>>) {
     }
 }
 
-/// What was told and asked for, the latest first; what is done is one dim line.
+/// Adds the opened steps and their hints, newest first. Completed steps are dimmed.
 fn steps(scene: &Scene<'_>, rehearsal: &Rehearsal, width: u16, lines: &mut Vec<Line<'static>>) {
     let (styles, glyphs) = (scene.theme().styles, scene.theme().glyphs);
     for (place, rule) in rehearsal.playbook().steps.iter().enumerate().rev() {
@@ -144,7 +145,7 @@ fn alerts(scene: &Scene<'_>, rehearsal: &Rehearsal, width: u16, lines: &mut Vec<
     let total = rules.len();
     let is_on_call = scene.model.is_on_call();
     if total > ALERTS_LISTED_MAX || is_on_call {
-        // The rules, and even their number, differ by incident.
+        // Hide inactive rules: they, and even their number, differ by incident.
         rules.retain(|(place, _)| match rehearsal.alert(*place) {
             AlertState::Inactive => false,
             AlertState::Resolved { .. } => !is_on_call,
@@ -206,7 +207,7 @@ fn goals(scene: &Scene<'_>, rehearsal: &Rehearsal, width: u16, lines: &mut Vec<L
     }
 }
 
-/// The alert that fires, for the header: one that nobody acknowledged before others.
+/// The firing alert to show in the header, preferring one that is not acknowledged.
 pub fn alarm(scene: &Scene<'_>) -> Option<Line<'static>> {
     let rehearsal = scene.session.rehearsal()?;
     let styles = scene.theme().styles;

@@ -1,4 +1,5 @@
-//! Producers grouped by service. A service shows its worst instance, and the sum of their rates.
+//! The dashboard's producers table, grouped by service. A service shows its worst instance's fill,
+//! wait and latency, and the sum of its instances' rates.
 
 use ratatui::layout::Rect;
 use ratatui::text::Span;

@@ -1,8 +1,8 @@
-//! librdkafka's queue: every message from `produce()` until its report is polled, and how many
-//! there were.
+//! The dashboard's queue pane for a librdkafka producer: the messages held from `produce()` until
+//! their delivery reports are polled, by state and over time.
 //!
-//! It is bounded twice: by messages and by the bytes of their values. The bar and the chart are by
-//! messages, which is the limit that applications meet.
+//! The queue is limited both by message count and by value bytes. The bar and the chart show
+//! messages, which is the limit that applications usually reach.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -33,14 +33,14 @@ const ROOMY: u16 = 56;
 /// Cells of the vertical axis' labels.
 const LABEL_CELLS: u16 = 6;
 
-/// What the pane shows.
+/// The content of the librdkafka queue pane.
 #[derive(Debug)]
 pub struct Queue<'a> {
     theme: &'a Theme,
     view: QueueView,
     window: TimeWindow,
     marks: &'a [Mark],
-    /// Values with a line across the chart.
+    /// Alert thresholds, drawn as horizontal lines.
     thresholds: Vec<f64>,
     /// `msg_cnt` over the window, two samples a cell.
     queued: Vec<Option<Sample>>,
@@ -74,7 +74,7 @@ fn top(scene: &Scene<'_>, cells: u16) -> Option<f64> {
 }
 
 impl<'a> Queue<'a> {
-    /// The pane now.
+    /// Reads the pane's current content.
     pub fn read(scene: &'a Scene<'a>, queue: QueueView, area: Rect) -> Self {
         let cells = plot_columns(area, LABEL_CELLS);
         let producer = scene.producer();
@@ -106,7 +106,7 @@ impl<'a> Queue<'a> {
         }
     }
 
-    /// `queue.buffering.max.messages`, or what there is where that is no limit.
+    /// `queue.buffering.max.messages`, or the current count if that is unlimited.
     fn total(&self) -> u64 {
         let limit = self.view.messages_max.map(u64::from);
         limit.unwrap_or(self.view.messages).max(1)
@@ -173,7 +173,7 @@ impl<'a> Queue<'a> {
         legend(self.theme, width, parts, number::count)
     }
 
-    /// Bytes of values, age, and what waits for `poll()`.
+    /// The value bytes, the oldest message's age, and the reports that await `poll()`.
     fn contents(&self, width: u16) -> Line<'static> {
         let queue = &self.view;
         let dot = format!(" {} ", self.theme.glyphs.dot);

@@ -1,4 +1,5 @@
-//! What the buffer panes show of real clients: their telemetry, or else an estimate.
+//! The dashboard's buffer and wait panes for real clients under `kdrill serve`: their pushed
+//! telemetry (KIP-714), or else an estimate of their queue time.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;

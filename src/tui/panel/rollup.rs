@@ -1,4 +1,5 @@
-//! The table behind the topics and producers views. Only visible rows are formatted.
+//! The summary table shared by the dashboard's topics and producers views. Only visible rows are
+//! formatted.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;

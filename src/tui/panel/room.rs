@@ -1,5 +1,5 @@
-//! What a full queue of librdkafka does to its application: calls refused with `_QUEUE_FULL`, and
-//! time that threads wait for room.
+//! The dashboard's back-pressure pane for a librdkafka producer: `produce()` calls refused with
+//! `_QUEUE_FULL`, and the time that threads wait for queue space.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -25,26 +25,26 @@ use crate::tui::style::theme::Theme;
 use crate::tui::widget::chart::{Chart, Curve, Extras, Sample, Stroke, plot_columns};
 use crate::tui::widget::timeline::Mark;
 
-/// What the pane shows.
+/// The content of the librdkafka back-pressure pane.
 #[derive(Debug)]
 pub struct Room<'a> {
     theme: &'a Theme,
     queue: QueueView,
-    /// Share of thread time spent waiting for room, over the last second.
+    /// The share of thread time spent waiting for queue space, over the last second.
     share: Option<f64>,
-    /// Threads that wait now, and since when the first does.
+    /// The number of waiting threads, and the start of the longest wait.
     waiting: (usize, Option<SimTime>),
-    /// Records per second that get into the queue, and that the application tries.
+    /// The accepted and the attempted records per second.
     rates: Option<[f64; 2]>,
     now: SimTime,
     window: TimeWindow,
     marks: &'a [Mark],
-    /// Values with a line across the chart.
+    /// Alert thresholds, drawn as horizontal lines.
     thresholds: Vec<f64>,
     history: Vec<Option<Sample>>,
-    /// The other branch's: both have one axis.
+    /// The other branch's history, so that both charts share one scale.
     beside: Vec<Option<Sample>>,
-    /// The same before a what-if.
+    /// The history of the run before a what-if.
     previous: Vec<Option<Sample>>,
     /// What a restart waits for.
     restart: Option<Line<'static>>,
@@ -53,7 +53,7 @@ pub struct Room<'a> {
 }
 
 impl<'a> Room<'a> {
-    /// The pane now.
+    /// Reads the pane's current content.
     pub fn read(scene: &'a Scene<'a>, queue: QueueView, area: Rect) -> Self {
         let producer = scene.producer();
         let share = producer.map(|producer| Metric::own(producer, OwnFigure::TrueWaitShare));
@@ -119,7 +119,7 @@ impl<'a> Room<'a> {
         ])
     }
 
-    /// Who waits now, or how much gets in.
+    /// The waiting threads, or else the accepted rate.
     fn present(&self) -> Line<'static> {
         let styles = self.theme.styles;
         if let Some(restart) = &self.restart {

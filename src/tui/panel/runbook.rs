@@ -1,4 +1,5 @@
-//! The runbook's text, with a tick before each command and list item.
+//! The dashboard's runbook pane: a Markdown runbook's text, with a checkbox before each command and
+//! list item.
 
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};

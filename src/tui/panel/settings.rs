@@ -1,4 +1,5 @@
-//! The settings: each with all of its values, and what the selected one is for.
+//! The dashboard's settings overlay: each display setting with its allowed values, and the selected
+//! one's description.
 
 use clap::ValueEnum;
 use ratatui::text::{Line, Span};
@@ -29,7 +30,7 @@ pub fn lines(model: &Model, selected: Setting, width: u16) -> Vec<Line<'static>>
             }
         }));
         if usize::from(width) < line.width() {
-            // No room for the others: the value itself must be seen.
+            // Not all values fit, so show only the current one.
             line.spans.truncate(1);
             line.push_span(Span::styled(format!(" [{now}]"), styles.strong));
         }

@@ -1,4 +1,4 @@
-//! Longer texts of a rehearsal: the briefing before it, the debrief after it.
+//! The text of a rehearsal's briefing and debrief sheets on the dashboard.
 
 use ratatui::text::{Line, Span};
 
@@ -14,7 +14,7 @@ use crate::tui::style::clock;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
 
-/// What the person on call knows at the start.
+/// The briefing: the situation, the objective, the time limit and the main keys.
 pub fn briefing(scene: &Scene<'_>, width: u16) -> Vec<Line<'static>> {
     let theme = scene.theme();
     let Some(plan) = scene.session.scenario().plan.as_ref() else {
@@ -78,7 +78,7 @@ pub(crate) fn time_limit(session: &Session, deadline: SimTime) -> String {
     format!("Time limit: {deadline} UTC. It is now {now}.")
 }
 
-/// What the rehearsal came to.
+/// The debrief's lines; empty until the rehearsal is decided.
 pub fn debrief(scene: &Scene<'_>, width: u16) -> Vec<Line<'static>> {
     let Some(debrief) = &scene.model.debrief else {
         return Vec::new();
@@ -101,7 +101,7 @@ pub fn debrief(scene: &Scene<'_>, width: u16) -> Vec<Line<'static>> {
     lines
 }
 
-/// Text with paragraphs.
+/// Escapes text and wraps it to `width`, keeping its line breaks.
 pub fn paragraphs(theme: &Theme, words: &str, width: u16) -> Vec<Line<'static>> {
     let lines = words.lines();
     let lines = lines.flat_map(|line| wrapped(line, width, theme.styles.text.plain));

@@ -1,4 +1,5 @@
-//! Trends: small charts in the room that a table leaves, of how its figures came to be.
+//! Trend charts: small time-series charts of a dashboard pane's main metrics, drawn in the space
+//! that its table leaves.
 
 pub(crate) mod metric_chart;
 pub(super) mod unit;
@@ -23,14 +24,14 @@ use crate::tui::widget::chart::{Chart, Extras, Layer, Sample, Shape, plot_column
 use crate::tui::widget::raster::DOTS_X;
 use crate::tui::widget::sparkline::Sparkline;
 
-/// Cells and lines of a chart with its heading, at least.
+/// The minimum size of a chart with its heading.
 const WIDTH_MIN: u16 = 32;
 const HEIGHT_MIN: u16 = 4;
-/// Lines of each where charts stand below each other, at least.
+/// The minimum height of each chart when charts are stacked.
 const HEIGHT_STACKED: u16 = 6;
 /// Cells between two charts.
 const GAP: u16 = 3;
-/// Trends of one pane at most.
+/// The maximum number of trends per pane.
 const TRENDS_MAX: usize = 12;
 /// Cells of the current value after a name.
 const FIGURE_CELLS: u16 = 11;
@@ -50,14 +51,14 @@ const OF_PRODUCER: [(&str, OwnFigure); 4] = [
     ("failed", OwnFigure::RecordsFailed),
 ];
 
-/// One figure over time.
+/// One metric over time.
 struct Trend {
     name: String,
     metric: MetricId,
 }
 
-/// Draws as many trends of a pane as fit into `area`; returns how many those are. Where charts
-/// would leave most of them out, each gets a line.
+/// Draws as many trends of a pane as fit into `area`, and returns their number. If charts would
+/// leave most of them out, each gets a sparkline.
 pub fn draw(scene: &Scene<'_>, pane: Pane, area: Rect, buffer: &mut Buffer) -> u16 {
     if area.height < 2 || area.width < WIDTH_MIN || scene.model.is_on_call() {
         return 0;
@@ -70,7 +71,7 @@ pub fn draw(scene: &Scene<'_>, pane: Pane, area: Rect, buffer: &mut Buffer) -> u
     places.len() as u16
 }
 
-/// Draws a trend in each place. With `compare`, trends of the same metric share their scale.
+/// Draws a trend in each area. With `compare`, trends of the same metric share their scale.
 fn draw_all(
     scene: &Scene<'_>,
     trends: &[Trend],
@@ -127,7 +128,7 @@ fn draw_all(
     }
 }
 
-/// Places for up to so many trends: below each other rather than beside, since time needs width.
+/// Areas for up to `wanted` trends, stacked in preference to side by side, to keep time axes wide.
 pub(super) fn places(area: Rect, wanted: u16) -> Vec<Rect> {
     let rows_max = (area.height / HEIGHT_STACKED).max(1);
     let columns_max = (area.width + GAP) / (WIDTH_MIN + GAP);
@@ -150,7 +151,7 @@ pub(super) fn places(area: Rect, wanted: u16) -> Vec<Rect> {
     (0..wanted.min(rows * columns)).map(place).collect()
 }
 
-/// The trends of a pane, the most telling first.
+/// The trends of a pane, the most useful first.
 fn trends(scene: &Scene<'_>, pane: Pane) -> Vec<Trend> {
     let config = scene.config();
     let mut trends = Vec::new();

@@ -1,4 +1,5 @@
-//! `bufferpool-wait-ratio` as the client reports it, and the actual share of time spent waiting.
+//! The dashboard's wait pane: the Java producer's `bufferpool-wait-ratio` as the client reports it,
+//! and the actual share of time that threads wait for `buffer.memory`.
 //!
 //! The client counts a wait when it ends, over two windows of 30 s: the metric climbs late, falls
 //! while a thread stays blocked, and then jumps.
@@ -32,38 +33,38 @@ use crate::tui::widget::chart::{
 };
 use crate::tui::widget::timeline::Mark;
 
-/// What the pane shows.
+/// The content of the wait pane.
 #[derive(Debug)]
 pub struct Wait<'a> {
-    /// Looks.
+    /// The colours and glyphs to draw with.
     pub theme: &'a Theme,
-    /// The metric now, if the client has one.
+    /// The reported ratio, if the client has one.
     pub metric: Option<f64>,
-    /// The truth over the last second, if it is known.
+    /// The actual ratio over the last second, if it is known.
     pub truth: Option<f64>,
-    /// The metric's window in words: `2 × 30 s`.
+    /// The metric's sample windows as text: `2 × 30 s`.
     pub metric_window: String,
     /// Threads that wait for memory, the longest first: since when, and for how many bytes.
     pub waits: Vec<MemoryWait>,
     /// `max.block.ms`.
     pub max_block: SimSpan,
-    /// Records per second that get into the accumulator, and that the application tries.
+    /// The accepted and the attempted records per second.
     pub rates: Option<[f64; 2]>,
-    /// The present.
+    /// The current simulated time.
     pub now: SimTime,
-    /// Simulated time on the chart.
+    /// The chart's time range.
     pub window: TimeWindow,
     /// Marks on the time axis.
     pub marks: &'a [Mark],
-    /// Values with a line across the chart.
+    /// Thresholds, drawn as horizontal lines.
     thresholds: Vec<f64>,
-    /// The metric over the window, two samples a cell.
+    /// The reported ratio over the window, two samples per cell.
     pub metric_history: Vec<Option<Sample>>,
-    /// The truth over the window, likewise.
+    /// The actual ratio over the window, two samples per cell.
     pub truth_history: Vec<Option<Sample>>,
-    /// The top of the other branch's chart: both have one axis.
+    /// The axis maximum of the other branch's chart, so that both share one scale.
     pub top_beside: f64,
-    /// What each application thread does, where the pane has the whole screen.
+    /// Each application thread's state, if the pane is expanded.
     pub threads: Vec<Line<'static>>,
     first: u16,
     /// The actual ratio before a what-if.
@@ -77,13 +78,13 @@ pub struct Wait<'a> {
 /// A thread in `BufferPool.allocate`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct MemoryWait {
-    /// Since when.
+    /// The start of the wait.
     pub since: SimTime,
-    /// For how many bytes.
+    /// The bytes requested.
     pub bytes: u64,
 }
 
-/// The label of the chart's vertical axis.
+/// Formats a value for the chart's vertical axis.
 pub fn axis_label(value: f64) -> String {
     match value {
         ..10.0 => number::ratio(value),
@@ -105,7 +106,7 @@ pub fn axis_top(histories: [&[Option<Sample>]; 2]) -> f64 {
         .unwrap_or_else(|| nice_top(largest))
 }
 
-/// Where alerts fire over a share of waiting; without any, where the pane's title warns.
+/// The alert thresholds of a wait ratio; without any, the ratio at which the title warns.
 pub fn thresholds(scene: &Scene<'_>, metric: Metric) -> Vec<f64> {
     let alerts = scene.thresholds(metric);
     if alerts.is_empty() {
@@ -115,17 +116,17 @@ pub fn thresholds(scene: &Scene<'_>, metric: Metric) -> Vec<f64> {
     }
 }
 
-/// A share of waiting from which on the application is noticeably held up.
+/// The wait ratio from which the application is noticeably slowed.
 const SHARE_WARNED: f64 = 0.1;
-/// Time over which the truth's current value is taken.
+/// The span over which the actual ratio is averaged.
 pub(super) const TRUTH_SPAN: SimSpan = SimSpan::from_seconds(1);
-/// A wait that is shown by itself.
+/// A wait at least this long is shown individually.
 const LONG_WAIT: SimSpan = SimSpan::from_seconds(1);
-/// Cells of the vertical axis' labels: two digits behind the point.
+/// The width of the vertical axis' labels, which have two decimals.
 pub(super) const LABEL_CELLS: u16 = 4;
 
 impl<'a> Wait<'a> {
-    /// The pane now.
+    /// Reads the pane's current content.
     pub fn read(scene: &'a Scene<'a>, area: Rect) -> Self {
         const METRIC: ProducerFigure = ProducerFigure::Client(ProducerMetric::BufferpoolWaitRatio);
         const TRUTH: ProducerFigure = ProducerFigure::Own(OwnFigure::TrueWaitShare);
@@ -293,7 +294,8 @@ impl Wait<'_> {
         let (mut reported, mut actual) = (key(reported, self.metric), key(actual, self.truth));
         if area.height < 12 || area.width < 50 {
             reported.extend(actual);
-            // The flow view says who waits, so a flat chart keeps that line.
+            // The flow view shows the blocked threads too, so a low pane gives this line to the
+            // chart.
             let waiting = (!(4..8).contains(&area.height)).then(|| self.waiting(area.width));
             return [reported].into_iter().chain(waiting).collect();
         }
@@ -304,7 +306,7 @@ impl Wait<'_> {
         vec![reported, actual, self.waiting(area.width)]
     }
 
-    /// Who waits now: one line. Waits that come and go are summed up, or it would flicker.
+    /// One line on the waiting threads. Short waits are summarised, or the line would flicker.
     fn waiting(&self, width: u16) -> Line<'static> {
         let styles = self.theme.styles;
         if let Some(restart) = &self.restart {
@@ -339,7 +341,7 @@ impl Wait<'_> {
             ),
         ]);
         if usize::from(width) < line.width() {
-            // How long matters more than for what.
+            // Drop the byte count to keep the duration.
             line.spans.drain(1..3);
         }
         line

@@ -1,4 +1,5 @@
-//! What is going wrong, in whole sentences.
+//! The dashboard's warnings pane: the simulator's active and past warnings about the run, in full
+//! text.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -15,14 +16,14 @@ use crate::tui::state::view::selection::RowKey;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
 
-/// What the pane shows.
+/// The content of the warnings pane.
 #[derive(Debug)]
 pub struct Warnings<'a> {
-    /// Looks.
+    /// The colours and glyphs to draw with.
     pub theme: &'a Theme,
-    /// Warnings that hold now.
+    /// The number of active warnings.
     pub active: usize,
-    /// Warnings that held before.
+    /// The number of cleared warnings.
     pub past: usize,
     is_hidden: bool,
     lines: Vec<Line<'static>>,
@@ -81,7 +82,7 @@ impl<'a> Warnings<'a> {
 }
 
 impl<'a> Warnings<'a> {
-    /// What kdrill makes of the figures would tell the cause.
+    /// The pane in a blind rehearsal, where the warnings would reveal the cause.
     fn hidden(scene: &'a Scene<'a>, area: Rect) -> Self {
         let theme = scene.theme();
         let words = "hidden until the debrief";

@@ -1,4 +1,4 @@
-//! One line that compares a what-if with the previous run.
+//! The dashboard line that compares a what-if's outcomes with those of the previous run.
 
 use ratatui::text::{Line, Span};
 
@@ -8,7 +8,7 @@ use crate::insight::expect::judge::Outcome;
 use crate::tui::render::scene::Scene;
 use crate::tui::style::text;
 
-/// The line for this width; `None` without a what-if. What was changed gives way to its effects.
+/// The line for this width; `None` without a what-if. The label is truncated before the effects.
 pub(crate) fn line(scene: &Scene<'_>, width: u16) -> Option<Line<'static>> {
     let (what_if, before) = (scene.model.view().what_if.as_ref()?, scene.previous()?);
     let theme = scene.theme();
@@ -28,7 +28,7 @@ pub(crate) fn line(scene: &Scene<'_>, width: u16) -> Option<Line<'static>> {
         let mut harms = Measure::ALL
             .iter()
             .take_while(|it| **it <= Measure::Reordered);
-        // That nothing fails is the answer that the user may be looking for.
+        // State the absence of errors, which may be the result that the user wants.
         if harms.all(|&it| after.value(it) == Some(0.0)) {
             effects.insert(effects.len().min(2), vec![theme.dim("no errors")]);
         }

@@ -1,4 +1,5 @@
-//! Why: chains from what is seen back to what caused it.
+//! The dashboard's why sheet: causal chains from an observed symptom back to its root cause, and
+//! what-ifs that test them.
 
 use ratatui::text::{Line, Span};
 
@@ -8,9 +9,9 @@ use crate::sim::time::SimTime;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
 
-/// Cells of a number, a moment and the gap behind them.
+/// The width of an event's number and time, with the gap after them.
 const MOMENT_CELLS: usize = 12;
-/// Moments that have a digit to go to them.
+/// The number of events that get a digit key to seek to them.
 const DIGITS_MAX: usize = 9;
 /// Cells of the arrow and the gap behind it.
 const ARROW_CELLS: usize = 2;
@@ -48,7 +49,7 @@ pub(crate) fn with_offers(
     lines
 }
 
-/// Several to a line, as far as they fit.
+/// The what-if offers with their keys, as many per line as fit.
 fn offer_lines(theme: &Theme, offers: &[Offer], width: u16) -> Vec<Line<'static>> {
     let mut lines = vec![Line::from(theme.dim("Test it:"))];
     for (key, offer) in ('a'..).zip(offers) {
@@ -82,8 +83,8 @@ fn offer_lines(theme: &Theme, offers: &[Offer], width: u16) -> Vec<Line<'static>
     lines
 }
 
-/// One link: the number and the moment to go to, whether it is the cause of the line above, and
-/// what.
+/// One link of a chain: its digit key, its time, an arrow if it causes the line above, and its
+/// text.
 fn link_lines(
     theme: &Theme,
     place: usize,

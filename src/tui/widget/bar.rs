@@ -1,4 +1,4 @@
-//! Horizontal bars: one made of parts, and a thin one that fills by halves of a cell.
+//! Horizontal bar widgets of the terminal UI: a stacked bar, and a gauge with half-cell resolution.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -10,7 +10,7 @@ use crate::tui::style::theme::Theme;
 /// One part of a stacked bar.
 #[derive(Clone, Copy, Debug)]
 pub struct Part {
-    /// Its size.
+    /// The part's size, in the unit of the bar's `total`.
     pub value: u64,
     /// The glyph that tells it apart.
     pub glyph: &'static str,
@@ -18,14 +18,14 @@ pub struct Part {
     pub style: Style,
 }
 
-/// A bar of parts, `total` wide; what no part covers is left to `rest`.
+/// A bar divided into parts in proportion to `total`.
 #[derive(Debug)]
 pub struct StackedBar<'a> {
     /// The parts from left to right.
     pub parts: &'a [Part],
-    /// The whole.
+    /// The value that the full width represents.
     pub total: u64,
-    /// What fills the rest.
+    /// The glyph and style of the width that no part covers.
     pub rest: Part,
 }
 
@@ -56,7 +56,7 @@ fn paint(buffer: &mut Buffer, at: (u16, u16), part: &Part) {
     buffer[at].set_symbol(part.glyph).set_style(part.style);
 }
 
-/// Cells of each part, rounded so that their ends are right. A tiny part gets none.
+/// The cells of each part. Cumulative ends are rounded, so a tiny part may get none.
 fn shares(parts: &[Part], total: u64, width: u16) -> Vec<u16> {
     let place = |sum: u64| {
         let cells = (u128::from(sum) * u128::from(width) + u128::from(total) / 2)
@@ -78,7 +78,7 @@ fn shares(parts: &[Part], total: u64, width: u16) -> Vec<u16> {
 /// A thin bar that fills by halves of a cell.
 #[derive(Debug)]
 pub struct Gauge<'a> {
-    /// Looks.
+    /// The colours and glyphs to draw with.
     pub theme: &'a Theme,
     /// How full, from 0 to 1.
     pub share: f64,

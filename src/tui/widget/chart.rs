@@ -1,5 +1,5 @@
-//! A chart over simulated time: layers told apart by shape, thresholds, fault lines, both axes
-//! labelled.
+//! The terminal UI's time-series chart widget: lines and areas that differ by shape, with
+//! thresholds, fault lines and labelled axes.
 
 mod curve;
 mod stack;
@@ -22,10 +22,10 @@ pub(crate) use time_axis::TimeAxis;
 
 /// From this height on, tick labels have their own row.
 const TALL: u16 = 9;
-/// Cells of a plot for each line through it, at least.
+/// Fault lines are drawn only if the plot has this many cells for each.
 const FAULT_LINE_CELLS: usize = 12;
 
-/// What one column of dots shows: the smallest, mean and largest value of its time.
+/// The minimum, mean and maximum of a series over one dot column's time span.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Sample {
     /// Smallest.
@@ -37,7 +37,7 @@ pub struct Sample {
 }
 
 impl Sample {
-    /// One value.
+    /// A sample of a single value.
     pub const fn of(value: f64) -> Self {
         Self {
             min: value,
@@ -46,7 +46,7 @@ impl Sample {
         }
     }
 
-    /// What is taken when this much of `total` is left.
+    /// `total` minus this sample, which turns available bytes into used bytes.
     #[must_use]
     pub const fn taken_from(self, total: f64) -> Self {
         Self {
@@ -56,7 +56,7 @@ impl Sample {
         }
     }
 
-    /// Both together.
+    /// The sum of two samples.
     #[must_use]
     pub const fn plus(self, other: Self) -> Self {
         Self {
@@ -67,19 +67,19 @@ impl Sample {
     }
 }
 
-/// How a layer looks.
+/// The way that a layer is drawn.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Shape {
     /// A line through the values.
     Line,
-    /// Everything below the mean, lightly.
+    /// A lightly shaded area below the mean.
     Area,
-    /// Everything below the mean, densely.
+    /// A solid area below the mean.
     Solid,
 }
 
 impl Shape {
-    /// What stands for it in a legend, `cells` wide.
+    /// The shape's legend symbol, `cells` wide.
     pub fn key(self, theme: &Theme, cells: usize) -> String {
         let bits = match self {
             Self::Line => 0x36,
@@ -89,7 +89,7 @@ impl Shape {
         self.glyph(theme.marker, bits).to_string().repeat(cells)
     }
 
-    /// A cell of it with these dots.
+    /// The character for a cell with these braille bits.
     fn glyph(self, marker: Marker, bits: u8) -> char {
         match (marker, self) {
             (Marker::Braille, _) => raster::braille(bits),
@@ -106,10 +106,10 @@ impl Shape {
     }
 }
 
-/// One row of values over the window.
+/// One data series of a chart.
 #[derive(Clone, Debug)]
 pub struct Layer {
-    /// One sample a dot column (two in every cell); `None` where there is no value.
+    /// One sample per dot column (two per cell); `None` where there is no value.
     pub samples: Vec<Option<Sample>>,
     /// Its shape.
     pub shape: Shape,
@@ -117,16 +117,16 @@ pub struct Layer {
     pub style: Style,
 }
 
-/// A chart.
+/// A chart of values over simulated time.
 #[derive(Debug)]
 pub struct Chart<'a> {
-    /// Looks.
+    /// The colours and glyphs to draw with.
     pub theme: &'a Theme,
-    /// Simulated time from left to right.
+    /// The time range of the horizontal axis.
     pub window: TimeWindow,
     /// The value at the top; the bottom is 0.
     pub top: f64,
-    /// The label of a value on the vertical axis.
+    /// Formats a value for the vertical axis.
     pub label: fn(f64) -> String,
     /// Layers, the lower ones first.
     pub layers: &'a [Layer],
@@ -275,7 +275,7 @@ impl Chart<'_> {
         }
     }
 
-    /// Labels each threshold at the rightmost place where that hides nothing.
+    /// Labels each threshold at the rightmost position that hides no data.
     fn label_thresholds(&self, plot: Rect, buffer: &mut Buffer) {
         let style = self.theme.styles.chart.threshold;
         for (value, line) in self.threshold_lines(plot) {
@@ -297,7 +297,7 @@ impl Chart<'_> {
         let columns: Vec<u16> = faults
             .filter_map(|mark| self.window.column(mark.at, plot.width))
             .collect();
-        // Many lines would be a fence before the figures; the axis still has their marks.
+        // Too many lines would obscure the data. The axis still has their marks.
         if usize::from(plot.width) < columns.len() * FAULT_LINE_CELLS {
             return;
         }
@@ -338,7 +338,7 @@ impl Chart<'_> {
     }
 
     fn draw_layers(&self, plot: Rect, buffer: &mut Buffer) {
-        // The dots of areas so far, which areas on top complete.
+        // The dots of the areas so far, which later areas merge with.
         let mut areas = Raster::new(plot.width, plot.height);
         for layer in self.layers {
             let dots = self.trace_layer(layer, plot);
@@ -397,7 +397,7 @@ impl Chart<'_> {
     }
 }
 
-/// Every other dot up to `row`, and the row itself: an area that does not shout.
+/// Shades a column lightly: every other dot below `row`, and `row` itself.
 fn hatch(dots: &mut Raster, column: usize, row: usize) {
     for below in 0..row {
         if (column + below).is_multiple_of(2) {

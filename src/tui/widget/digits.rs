@@ -1,4 +1,5 @@
-//! Large digits: three cells wide and three lines high, as on a display of seven segments.
+//! Large seven-segment-style digits, three cells wide and three lines high, for the dashboard's
+//! presenter clock.
 
 use crate::tui::style::theme::{Charset, Theme};
 
@@ -18,7 +19,7 @@ const ASCII: [&str; 3] = [
 /// Cells of a digit and the gap behind it.
 const CELLS: usize = 4;
 
-/// The lines of a number; what is no digit, point or colon takes the room of a digit.
+/// The three lines of a number. Characters other than digits, `.` and `:` become digit-wide blanks.
 pub fn large(theme: &Theme, number: &str) -> [String; 3] {
     let (font, point) = match theme.charset {
         Charset::Unicode => (UNICODE, "▀ "),

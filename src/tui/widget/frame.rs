@@ -1,4 +1,5 @@
-//! Panes that share their lines: a grid drawn once, with proper joints, then titles on it.
+//! Pane borders and titles of the terminal UI. Adjacent panes share a border, so all borders are
+//! drawn as one grid with proper junctions, and titles on top.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -14,14 +15,14 @@ const RIGHT: u8 = 2;
 const DOWN: u8 = 4;
 const LEFT: u8 = 8;
 
-/// The lines around and between panes.
+/// The borders around and between panes.
 #[derive(Debug)]
 pub struct Grid<'a> {
-    /// Looks.
+    /// The colours and glyphs to draw with.
     pub theme: &'a Theme,
-    /// The panes with their lines; neighbours overlap by one cell.
+    /// The panes' areas, including borders; neighbours overlap by one cell.
     pub panes: &'a [Rect],
-    /// The pane whose lines stand out.
+    /// The pane whose border is highlighted.
     pub focused: Option<Rect>,
 }
 
@@ -83,12 +84,12 @@ fn trace(pane: Rect, mut each: impl FnMut(u16, u16, u8)) {
     }
 }
 
-/// What stands in a pane's upper line: its name on the left, its current value on the right.
+/// The title on a pane's top border: its name on the left, its current value on the right.
 #[derive(Debug)]
 pub struct Title<'a> {
-    /// Looks.
+    /// The colours and glyphs to draw with.
     pub theme: &'a Theme,
-    /// The digit that focuses the pane, its name, and what it is about.
+    /// The digit that focuses the pane, its name and its subject.
     pub name: Line<'a>,
     /// The current value with its unit.
     pub value: Line<'a>,
@@ -138,8 +139,8 @@ fn put_padded(buffer: &mut Buffer, at: (u16, u16), line: &Line<'_>, cells: u16) 
     }
 }
 
-/// The inside of a pane: its outline without the lines, and one blank column on each side where
-/// there is room.
+/// The inside of a pane: its outline less the borders and, if it is wide enough, one blank column
+/// on each side.
 pub fn inside(outline: Rect) -> Rect {
     let pad = if outline.width >= 24 { 2 } else { 1 };
     Rect {

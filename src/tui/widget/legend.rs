@@ -1,4 +1,5 @@
-//! What each glyph of a stacked bar stands for, and how much that is.
+//! Legends for the terminal UI's bars and charts: each glyph with its name and, optionally, its
+//! value.
 
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
@@ -6,12 +7,12 @@ use ratatui::text::{Line, Span};
 use crate::tui::style::theme::Theme;
 use crate::tui::widget::bar::Part;
 
-/// Cells of a figure, so that nothing moves while figures change.
+/// The fixed width of a value, so that the legend does not shift as values change.
 const FIGURE_CELLS: usize = 8;
-/// Lines at most; what finds no room is in the pane's title too.
+/// The maximum number of lines. A value that does not fit is also in the pane's title.
 const LINES_MAX: usize = 2;
 
-/// The named parts of a bar in lines of `width` cells, each with its figure; empty parts are dim.
+/// The named parts of a bar in lines of `width` cells, each with its value; empty parts are dim.
 pub fn legend(
     theme: &Theme,
     width: u16,

@@ -1,5 +1,5 @@
-//! Dots on a grid that is finer than cells: two columns and four rows of dots in every cell, as
-//! braille has them. ASCII charts use the same dots and show a cell by where its dots are.
+//! The sub-cell dot grid that charts are plotted on: two columns and four rows of dots per terminal
+//! cell, as in braille. ASCII and block charts pick a character from the same dots.
 
 /// Dots across one cell.
 pub const DOTS_X: usize = 2;
@@ -38,7 +38,7 @@ impl Raster {
         self.width * DOTS_X
     }
 
-    /// Sets the dot in `column` from the left and `row` from the bottom; beyond the grid, nothing.
+    /// Sets the dot in `column` from the left and `row` from the bottom. Ignored outside the grid.
     pub fn set(&mut self, column: usize, row: usize) {
         if column < self.columns() && row < self.rows() {
             let from_top = self.rows() - 1 - row;
@@ -54,7 +54,7 @@ impl Raster {
         }
     }
 
-    /// Adds braille bits to a cell; returns what it holds then.
+    /// Adds braille bits to a cell, and returns its new bits.
     pub fn add_bits(&mut self, x: usize, y: usize, bits: u8) -> u8 {
         self.cells.get_mut(y * self.width + x).map_or(bits, |cell| {
             *cell |= bits;
@@ -76,7 +76,7 @@ pub fn braille(bits: u8) -> char {
 /// Bits of the upper half of a cell.
 const UPPER: u8 = 0x01 | 0x02 | 0x08 | 0x10;
 
-/// How a line looks in ASCII: by whether its dots lie high or low in the cell.
+/// The ASCII character for a line, by whether its dots are in the cell's upper or lower half.
 pub const fn ascii(bits: u8) -> char {
     let (high, low) = (bits & UPPER != 0, bits & !UPPER != 0);
     match (high, low) {
@@ -87,7 +87,7 @@ pub const fn ascii(bits: u8) -> char {
     }
 }
 
-/// How a line looks in half blocks, likewise.
+/// The half-block character for a line, by whether its dots are in the upper or lower half.
 pub const fn block(bits: u8) -> char {
     match (bits & UPPER != 0, bits & !UPPER != 0) {
         (true, true) => '█',

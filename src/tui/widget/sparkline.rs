@@ -1,4 +1,4 @@
-//! A figure over time in one line.
+//! The terminal UI's sparkline widget: a metric's history as a row of small bars.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -6,10 +6,10 @@ use ratatui::widgets::Widget;
 
 use crate::tui::style::theme::Theme;
 
-/// A sparkline. It stays below the top of its line, so that several do not melt into one area.
+/// A sparkline. Its bars are lower than a full cell, so that stacked sparklines stay distinct.
 #[derive(Debug)]
 pub struct Sparkline<'a> {
-    /// Looks.
+    /// The colours and glyphs to draw with.
     pub theme: &'a Theme,
     /// One value a cell; `None` where there is none.
     pub values: &'a [Option<f64>],

@@ -1,4 +1,4 @@
-//! Rows of aligned cells under dim headings.
+//! The terminal UI's table widget: aligned columns of text and numbers under dim headings.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -9,12 +9,12 @@ use crate::tui::style::shorten::Shortener;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
 
-/// How a column's cells stand in it.
+/// A column's alignment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Align {
-    /// Words.
+    /// Left-aligned, for text.
     Left,
-    /// Numbers.
+    /// Right-aligned, for numbers.
     Right,
 }
 
@@ -25,12 +25,12 @@ pub struct Column {
     pub heading: &'static str,
     /// Its width in cells.
     pub cells: u16,
-    /// How its cells stand in it.
+    /// The alignment of its cells.
     pub align: Align,
 }
 
 impl Column {
-    /// A column of words.
+    /// A left-aligned text column.
     pub const fn words(heading: &'static str, cells: u16) -> Self {
         Self {
             heading,
@@ -52,7 +52,7 @@ impl Column {
 /// A table; rows and columns of numbers that do not fit are left out.
 #[derive(Debug)]
 pub struct Table<'a> {
-    /// Looks.
+    /// The colours and glyphs to draw with.
     pub theme: &'a Theme,
     /// Columns from left to right, one blank between them.
     pub columns: &'a [Column],
@@ -108,7 +108,7 @@ impl Widget for &Table<'_> {
     }
 }
 
-/// One cell, in the way of its column.
+/// Draws one cell, aligned and shortened as its column requires.
 fn put(buffer: &mut Buffer, room: Rect, dy: u16, align: Align, span: &Span<'_>, way: Shortener) {
     let shown = way.fit(&span.content, room.width);
     let start = match align {

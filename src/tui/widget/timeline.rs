@@ -1,5 +1,5 @@
-//! The run as one line: what has passed, what was seen before going back, what is ahead, where
-//! faults are.
+//! The timeline widget in the dashboard's header: the whole run on one line, with the elapsed part,
+//! the part simulated before a rewind, and marks for faults.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -10,21 +10,21 @@ use crate::sim::time::SimTime;
 use crate::tui::state::zoom::TimeWindow;
 use crate::tui::style::theme::Theme;
 
-/// A moment on a time axis.
+/// A marked event on a time axis.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Mark {
-    /// When.
+    /// The simulated time of the event.
     pub at: SimTime,
-    /// What.
+    /// The kind of event.
     pub kind: MarkKind,
 }
 
-/// What a mark stands for.
+/// The kind of event that a mark represents.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MarkKind {
     /// A fault, or another command.
     Fault,
-    /// Somebody lost something: a refusal, a failed batch.
+    /// An error that affects records, such as a refused send or a failed batch.
     Harm,
     /// An alert fired.
     Page,
@@ -44,16 +44,16 @@ impl MarkKind {
     }
 }
 
-/// A timeline.
+/// The whole run on one line, with a playhead and marks.
 #[derive(Debug)]
 pub struct Timeline<'a> {
-    /// Looks.
+    /// The colours and glyphs to draw with.
     pub theme: &'a Theme,
     /// The whole run.
     pub window: TimeWindow,
-    /// The present.
+    /// The current simulated time.
     pub now: SimTime,
-    /// The furthest moment that the run has been at.
+    /// The latest time that the run has reached, before any rewind.
     pub furthest: SimTime,
     /// Marks, past and to come.
     pub marks: &'a [Mark],

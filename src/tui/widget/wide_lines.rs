@@ -1,4 +1,5 @@
-//! Lines that scroll sideways inside a frame.
+//! Draws horizontally scrollable lines inside a pane's border, for the dashboard's console and
+//! sheets.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -9,7 +10,8 @@ use crate::tui::style::text::cut;
 use crate::tui::style::theme::Theme;
 use crate::tui::widget::frame::inside;
 
-/// Draws lines inside a frame from column `left` on, and marks on the frame where they go on.
+/// Draws lines inside a frame from column `left` on, with `<` and `>` on the border where they
+/// continue.
 pub(in crate::tui) fn draw(
     buffer: &mut Buffer,
     theme: &Theme,

@@ -1,4 +1,5 @@
-//! The columns of each table, and the words in their cells.
+//! Defines the columns of the operator-mode tables (buffer fill, wait ratio, partitions and
+//! transactions), and formats their cells.
 
 use super::BoardPane;
 use crate::insight::overview::board::{Figure, Table};
@@ -8,7 +9,7 @@ use crate::text::number;
 use crate::tui::panel::trend::unit;
 use crate::tui::style::text;
 
-/// Values from these on are flagged.
+/// Values at or above these are flagged.
 const FILL_FLAGGED: f64 = 0.8;
 const WAIT_RATIO_FLAGGED: f64 = 0.1;
 
@@ -26,9 +27,10 @@ pub(super) enum Cell {
 #[derive(Debug)]
 pub(super) struct Spec {
     pub(super) columns: &'static [(&'static str, Cell)],
-    /// So many columns come before the history; the others are shown where there is room.
+    /// The number of leading columns that take priority over the history. The rest show if they
+    /// fit.
     pub(super) essential: usize,
-    /// The figures that get charts. The first also has the sparklines.
+    /// The metrics that get charts. The first also has the sparklines.
     pub(super) charted: &'static [Figure],
     pub(super) about: &'static str,
 }
@@ -108,7 +110,7 @@ impl Spec {
     }
 }
 
-/// The labels of a figure's axis, and the top of an axis that reaches `peak`.
+/// The label formatter of a metric's axis, and the top of an axis that reaches `peak`.
 pub(super) fn axis(figure: Figure, peak: f64) -> (fn(f64) -> String, f64) {
     let (unit, least) = match figure {
         Figure::Fill => return (|it| format!("{:.0}%", it * 100.0), 1.0),
@@ -120,7 +122,7 @@ pub(super) fn axis(figure: Figure, peak: f64) -> (fn(f64) -> String, f64) {
 }
 
 impl BoardPane<'_> {
-    /// The words of a cell, and whether it is flagged; `None` if it does not apply to the row.
+    /// A cell's text, and whether it is flagged; `None` if it does not apply to the row.
     pub(super) fn cell(&self, cell: Cell, row: usize) -> Option<(String, bool)> {
         let open = || self.board.transactions().open.get(&row);
         let words = match cell {
@@ -158,13 +160,13 @@ impl BoardPane<'_> {
                 format!("{value}/{}", replicas()?),
                 board.is_under_replicated(row),
             ),
-            // As the tools print and accept them.
+            // No thousands separators, as Kafka's tools print and accept these.
             Figure::Leader | Figure::Lso => (value.to_string(), false),
             _ => (number::count(value as u64), false),
         })
     }
 
-    /// Why a row can have no history.
+    /// The reason that a row has no history, if it cannot have one.
     pub(super) fn note(&self, row: usize) -> Option<&'static str> {
         let is_librdkafka = || self.board.has_had(Figure::Messages, row);
         (self.table == Table::Wait && is_librdkafka()).then_some("not in librdkafka")

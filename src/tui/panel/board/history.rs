@@ -1,4 +1,5 @@
-//! Sparklines and charts of a board's figures. A scrape without a value leaves a gap.
+//! Sparklines and charts of the scraped metrics in the operator-mode tables. A scrape without a
+//! value leaves a gap.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -15,7 +16,7 @@ use crate::tui::widget::raster::DOTS_X;
 use crate::tui::widget::sparkline::Sparkline;
 
 const SPARKLINE_CELLS_MIN: u16 = 6;
-/// The least size of a chart with its heading.
+/// The minimum size of a chart with its heading.
 const CHART_MIN: (u16, u16) = (32, 4);
 
 impl BoardPane<'_> {

@@ -1,4 +1,5 @@
-//! The table of brokers.
+//! The broker table of the dashboard's cluster pane: state, leader count, pending requests, disk
+//! lag and write rate.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -41,15 +42,15 @@ pub(super) const SORT_KEYS: [SortKey<BrokerRow>; 4] = [
 pub struct BrokerRow {
     /// Kafka's node id.
     pub id: String,
-    /// Where it stands.
+    /// The broker's rack, if it has one.
     pub rack: Option<String>,
-    /// Process and registration.
+    /// The state of its process and of its registration with the controller.
     pub state: BrokerState,
     /// Partitions that it leads.
     pub leaders: u32,
-    /// Requests that are not answered.
+    /// Requests that await a response.
     pub requests: u32,
-    /// How far its disk is behind.
+    /// The time that its disk needs to finish the queued writes.
     pub backlog: SimSpan,
     /// Bytes appended per second.
     pub appended: Option<f64>,
@@ -112,7 +113,7 @@ impl Cluster<'_> {
     }
 }
 
-/// Columns of the brokers' table that fit into a width, with so many cells for a broker's name.
+/// The table's columns for this width, with `name_cells` for the broker's name.
 fn broker_columns(width: u16, name_cells: u16, pane: &Cluster<'_>) -> Vec<Column> {
     let mut columns = vec![
         Column::words("broker", name_cells),
@@ -122,7 +123,7 @@ fn broker_columns(width: u16, name_cells: u16, pane: &Cluster<'_>) -> Vec<Column
         Column::numbers("disk lag", 9),
         Column::numbers("write rate", 10),
     ];
-    // A disk that is behind tells more than the others.
+    // Abbreviate other columns to keep the disk lag visible.
     if width < total_cells(&columns[..5]) {
         columns[0] = Column::words("id", name_cells.saturating_sub(4));
         columns[2] = Column::numbers("ldrs", 4);
@@ -150,7 +151,7 @@ pub(super) fn read_broker(scene: &Scene<'_>, broker: BrokerIndex) -> BrokerRow {
     BrokerRow {
         id: names::broker(scene.config(), broker),
         rack: scene.config().brokers[broker.index()].rack.clone(),
-        // That it has to be started matters more than that the controller has noticed.
+        // Show a fenced broker that is not running as dead, since it needs to be started.
         state: match view.state {
             BrokerState::Fenced if simulation.check_answers(broker).is_err() => BrokerState::Dead,
             state => state,

@@ -1,4 +1,5 @@
-//! The table of one producer's batch latencies by stage.
+//! The latency table of the dashboard's cluster pane: percentiles of one producer's batch latency
+//! by stage.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -17,7 +18,7 @@ pub(super) const CELLS: u16 = 49;
 pub(super) fn read(scene: &Scene<'_>) -> Vec<(Stage, Percentiles)> {
     let latency = scene.session.insight().latency();
     let of = |stage: Stage| Some((stage, latency.percentiles(scene.producer()?, stage)?));
-    // Both include the time in the client.
+    // These two include time inside the client, which is unknown for real clients.
     let is_known = |stage: &Stage| {
         !scene.is_real_producer() || !matches!(stage, Stage::Accumulator | Stage::Total)
     };
@@ -29,7 +30,7 @@ pub(super) fn read(scene: &Scene<'_>) -> Vec<(Stage, Percentiles)> {
 }
 
 impl Cluster<'_> {
-    /// Where batches spend their time, in whatever room is left.
+    /// Draws as many stages as fit into `area`.
     pub(super) fn draw_latencies(&self, area: Rect, buffer: &mut Buffer) {
         const COLUMNS: [Column; 5] = [
             Column::words("batch latency", 13),

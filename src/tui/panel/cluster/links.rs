@@ -1,4 +1,5 @@
-//! The link and the connection from each producer to each broker.
+//! The link rows of the dashboard's cluster pane: the network link and connection state from each
+//! producer to each broker.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -19,17 +20,17 @@ use crate::tui::style::text;
 const NAME_CELLS: u16 = 12;
 /// A link to a broker with a one-digit id takes this many cells.
 const LINK_CELLS: u16 = 13;
-/// Its words alone take this many.
+/// The width of a link without its glyph.
 const LINK_WORDS_CELLS: u16 = 10;
 
-/// One producer's way to one broker.
+/// One producer's link and connection to one broker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LinkCell {
-    /// The link.
+    /// The state of the network link.
     pub link: LinkState,
     /// The connection on it, if there is one.
     pub connection: Option<ConnectionState>,
-    /// Requests without response.
+    /// The number of in-flight requests.
     pub in_flight: u32,
     /// Whether a broker's throttle time keeps the client from sending.
     pub is_throttled: bool,
@@ -80,7 +81,7 @@ impl Cluster<'_> {
         ]
     }
 
-    /// One producer: its name, and its way to each broker.
+    /// One producer's line: its name, and its link to each broker.
     fn producer_line(
         &self,
         name: &str,
@@ -97,7 +98,7 @@ impl Cluster<'_> {
         let id_cells = self.brokers.iter().map(|it| it.id.len()).max();
         let extra_digits = id_cells.unwrap_or(1).saturating_sub(1) as u16;
         let link_cells = LINK_CELLS + extra_digits;
-        // Where not all brokers fit, words do without their picture.
+        // Drop the link glyphs if not all brokers fit.
         let is_tight = usize::from(room / link_cells) < cells.len();
         let places = usize::from(
             room / if is_tight {
@@ -133,7 +134,7 @@ pub(super) fn read_link(scene: &Scene<'_>, view: &ProducerView, broker: BrokerIn
         .connections
         .iter()
         .find(|one| one.node == Node::Broker(broker));
-    // What a network does is not written on it: in a blind rehearsal only connections show.
+    // A blind rehearsal hides link faults, and shows only the connection state.
     let link = match connection {
         _ if scene.is_secret() => LinkState::Up,
         Some(connection) => connection.link,

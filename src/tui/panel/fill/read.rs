@@ -1,4 +1,5 @@
-//! Reading what the pane shows from the run.
+//! Reads the accumulator fill pane's data from the session: the buffer pool's history, the chart's
+//! scale, and the forecast of when `buffer.memory` runs out.
 
 use ratatui::layout::Rect;
 
@@ -34,7 +35,7 @@ const STATES: [OwnFigure; 4] = [
 ];
 
 impl<'a> Fill<'a> {
-    /// The pane now.
+    /// Reads the pane's current content.
     pub fn read(scene: &'a Scene<'a>, area: Rect) -> Self {
         let producer = scene.producer();
         let view = producer.map(|producer| scene.view(producer));
@@ -138,7 +139,7 @@ fn top(scene: &Scene<'_>, states: &[Vec<Option<Sample>>; 4], total: f64) -> f64 
     }
 }
 
-/// Where a producer's pool is heading.
+/// Forecasts when a producer's pool will be full.
 fn outlook(scene: &Scene<'_>, producer: ProducerIndex, buffer: &BufferView) -> Outlook {
     let insight = scene.session.insight();
     let Some(settings) = scene.settings(producer) else {
@@ -148,7 +149,7 @@ fn outlook(scene: &Scene<'_>, producer: ProducerIndex, buffer: &BufferView) -> O
         // No client: the process has not started, or is gone.
         return Outlook::Steady;
     }
-    // A full pool breathes: a response frees some batches, and the next records take them again.
+    // A full pool fluctuates: a response frees some batches, and new records take them again.
     let waited = scene.recent(Metric::own(producer, OwnFigure::TrueWaitShare), BREATH);
     let no_batch_fits = buffer.available_bytes < u64::from(settings.batch_size);
     if no_batch_fits || buffer.waiting_threads > 0 || waited.is_some_and(|share| share > 0.0) {
@@ -190,8 +191,7 @@ fn outlook(scene: &Scene<'_>, producer: ProducerIndex, buffer: &BufferView) -> O
     }
 }
 
-/// Since when the pool has been running full: since a thread had to wait after none did for a
-/// while.
+/// The start of the pool's latest period of exhaustion, from the event log.
 fn full_since(scene: &Scene<'_>, producer: ProducerIndex) -> Outlook {
     let exhausted = Fact::PoolExhausted { producer };
     let mut entries = scene.session.insight().log().entries().rev();

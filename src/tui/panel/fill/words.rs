@@ -1,4 +1,5 @@
-//! The pool in words and figures: legend, contents, and the two sums with what they foretell.
+//! The text lines of the accumulator fill pane: the legend, batch and thread counts, and allocated
+//! and written bytes with their time-to-full estimates.
 
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
@@ -30,7 +31,7 @@ impl Fill<'_> {
         let threads = self.threads_waiting(width);
         let gap = self.theme.dim("   ");
         let fits = |line: &Line<'_>| line.width() + 3 + threads.width() <= usize::from(width);
-        // Where the legend leaves room, threads stand beside it.
+        // Put the blocked threads beside the legend if they fit.
         let contents = match lines.last_mut().filter(|line| fits(line)) {
             Some(last) => {
                 last.extend([gap, threads]);
@@ -80,7 +81,8 @@ impl Fill<'_> {
         Span::styled(words, style)
     }
 
-    /// Batches, records, age, and threads where nothing else has room for them.
+    /// The batch count, the oldest batch's age, the record count and, if given, the blocked
+    /// threads.
     fn contents(&self, width: u16, threads: Option<Span<'static>>) -> Line<'static> {
         let dot = format!(" {} ", self.theme.glyphs.dot);
         let mut items = vec![self.counted(u64::from(self.buffer.batches), "batch", "batches")];
@@ -108,7 +110,7 @@ impl Fill<'_> {
         line
     }
 
-    /// Both sums, each with what it foretells.
+    /// The allocated and the written bytes, each with its time-to-full estimate.
     fn sums(&self, width: u16) -> Line<'static> {
         let styles = self.theme.styles;
         let used = self

@@ -1,5 +1,5 @@
-//! Fits a producer's queues into the rows of the flow view. The worst partitions are named, and
-//! the others of each leader share a row.
+//! Fits a producer's partition queues into the rows of the dashboard's flow view. The worst
+//! partitions get a row each, and the rest of each leader's share one.
 
 use std::cmp::Reverse;
 
@@ -129,7 +129,7 @@ pub(super) fn unit(longest: u64, cells: u16) -> u64 {
     nice_top(needed as f64).round() as u64
 }
 
-/// The cells of each count. Their ends are rounded, so no count gets a cell for being there.
+/// The cells for each count. Cumulative ends are rounded, so a tiny count may get none.
 pub(super) fn cells(counts: [u64; 4], unit: u64) -> [usize; 4] {
     let (mut sum, mut end) = (0, 0);
     counts.map(|count| {

@@ -1,4 +1,5 @@
-//! The text of the flow view: what the application does, and what the bottleneck is.
+//! The status text of the dashboard's flow view: the application's send rate and blocking, and a
+//! description of the producer's bottleneck.
 
 use ratatui::text::{Line, Span};
 
@@ -20,7 +21,7 @@ const LONG_WAIT: SimSpan = SimSpan::from_seconds(1);
 /// A smaller part of the buffer is not worth a mention.
 const SHARE_MIN: f64 = 0.02;
 
-/// What `send()` suffers from.
+/// A symptom that holds up `send()`, such as blocking or errors.
 struct Stall {
     /// One word.
     state: &'static str,
@@ -118,7 +119,7 @@ pub(super) fn line(scene: &Scene<'_>, pipeline: &Pipeline, width: u16) -> Option
     Some(Line::from(Span::styled(sentence, theme.styles.tone.warn)))
 }
 
-/// An obstacle in few words. `None` if the symptom says it all.
+/// A short description of an obstacle; `None` if the symptom already explains it.
 fn cause(scene: &Scene<'_>, pipeline: &Pipeline, bottleneck: &Bottleneck) -> Option<String> {
     let (view, brokers) = (&pipeline.view, &bottleneck.brokers);
     let (at, is, waits) = match brokers[..] {
@@ -167,7 +168,7 @@ fn cause(scene: &Scene<'_>, pipeline: &Pipeline, bottleneck: &Bottleneck) -> Opt
     (route.and_then(|it| holder(scene, pipeline, it, &cause))).or(Some(cause))
 }
 
-/// Who holds the buffer, if it is mostly one partition of a route, or several offline ones.
+/// Names what holds the buffer, if it is mostly one partition of a route, or several offline ones.
 fn holder(scene: &Scene<'_>, pipeline: &Pipeline, route: &Route, cause: &str) -> Option<String> {
     let used: f64 = pipeline.routes.iter().map(Route::share).sum();
     let longest = (route.queues.iter()).max_by(|a, b| a.share.total_cmp(&b.share))?;
@@ -184,7 +185,7 @@ fn holder(scene: &Scene<'_>, pipeline: &Pipeline, route: &Route, cause: &str) ->
     ))
 }
 
-/// At most nine cells.
+/// An obstacle's label, of at most nine cells.
 pub(super) const fn label(obstacle: Obstacle) -> &'static str {
     match obstacle {
         Obstacle::NoLeader(_) => "no leader",

@@ -1,12 +1,12 @@
-//! The end of a partition's log, drawn.
+//! Draws the tail of a partition's log as one lane of the transaction markers pane, by offset.
 //!
 //! ```text
 //! fares-2   ×4001/0 A4001/1 ●4001/2 C4001/3
 //!           40      41      42      43      ▲△44
 //! ```
 //!
-//! Every transaction by itself while there is room for its producer id and epoch, then with its
-//! epoch alone, then with nothing but its records: `●125 C ●125 C ○37`.
+//! Each transaction is labelled with its producer id and epoch if they fit, else with the epoch
+//! alone, else with only its record count: `●125 C ●125 C ○37`.
 
 use ratatui::style::{Modifier, Style};
 use ratatui::text::{Line, Span};
@@ -26,9 +26,9 @@ use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
 use crate::tui::widget::legend::keys;
 
-/// Cells of a partition's name at most.
+/// The maximum width of a partition's name.
 const NAME_CELLS_MAX: u16 = 18;
-/// Neighbours of one transaction that are drawn one by one at most.
+/// A run of more records than this is drawn as a count.
 const SINGLES_MAX: u64 = 3;
 
 /// How a producer is named beside its records.
@@ -42,7 +42,7 @@ enum Label {
     None,
 }
 
-/// A run as it is written, with its first offset.
+/// A run of records or a marker as drawn, with its offset range.
 struct Token {
     offset: u64,
     end_offset: u64,
@@ -63,7 +63,7 @@ impl Placed {
     }
 }
 
-/// A lane for each partition, with offsets below it or without.
+/// A lane for each partition, with an offset ruler below it if `detail` allows.
 pub fn lanes(
     scene: &Scene<'_>,
     partitions: &[PartitionIndex],
@@ -111,14 +111,13 @@ pub(super) fn legend(theme: &Theme, width: u16) -> Vec<Line<'static>> {
     keys(theme, width, symbols)
 }
 
-/// The runs that fit, as they are written: the most telling way in which all of them do, or the
-/// shortest one with the newest of them.
+/// The tokens that fit: all of them with the longest possible labels, or else the newest without.
 fn tokens(scene: &Scene<'_>, index: PartitionIndex, room: u16) -> Vec<Token> {
     let room = usize::from(room);
-    // A token and the blank behind it.
+    // A token takes at least two cells, including its trailing blank.
     let runs = scene.session.simulation().lane(index, room / 2 + 1);
     let cells = |tokens: &[Token]| -> usize { tokens.iter().map(cells_of).sum() };
-    // Below the end stands the caret with its offset.
+    // Reserve space for the caret and offset at the end of the ruler.
     let caret = 8;
     for label in [Label::Owner, Label::Epoch] {
         let tokens: Vec<_> = runs
@@ -221,14 +220,14 @@ fn row(
     Line::from(spans)
 }
 
-/// Offsets below the runs that they begin, with the carets of the last stable offset and of the
-/// high watermark; below the name, how much is held back.
+/// The ruler below a lane: each run's first offset, and carets at the last stable offset and the
+/// high watermark. Below the name is the distance between those two.
 fn ruler(theme: &Theme, column: u16, tokens: &[Token], view: &PartitionView) -> Line<'static> {
     let styles = theme.styles;
     let held = view.high_watermark.saturating_sub(view.last_stable_offset);
     let room = column.saturating_sub(1);
     let (words, style) = if held > 0 {
-        // A word that is cut says less than none.
+        // Drop the word rather than truncate it.
         let count = number::count(held);
         let whole = format!("{count} held");
         let fits = text::width(&whole) <= room;
@@ -245,7 +244,7 @@ fn ruler(theme: &Theme, column: u16, tokens: &[Token], view: &PartitionView) -> 
         let (text, style) = label_at(theme, offset, view);
         let is_caret = style != styles.text.dim;
         let is_free = labels.last().is_none_or(|last| last.end() < at);
-        // An offset makes room for a caret; the end has no offset of its own.
+        // A caret displaces a plain offset. The log's end is labelled only by a caret.
         if is_caret
             && !is_free
             && labels
@@ -270,7 +269,7 @@ fn ruler(theme: &Theme, column: u16, tokens: &[Token], view: &PartitionView) -> 
     Line::from(spans)
 }
 
-/// An offset, behind carets where the last stable offset or the high watermark stands.
+/// An offset's label, with carets if it is the last stable offset or the high watermark.
 fn label_at(theme: &Theme, offset: u64, view: &PartitionView) -> (String, Style) {
     let Theme { styles, glyphs, .. } = theme;
     let is_stable = offset == view.last_stable_offset;

@@ -1,5 +1,5 @@
-//! What is known of a transactional id: its state, who owns it, how old its transaction is, and
-//! what its coordinators wrote.
+//! The lines for one transactional id in the dashboard's transaction markers pane: its state, its
+//! owning producers, the age of its open transaction and its coordinator's log.
 
 use ratatui::style::{Modifier, Style};
 use ratatui::text::{Line, Span};
@@ -84,8 +84,7 @@ fn age(scene: &Scene<'_>, view: &TransactionView, width: u16) -> Vec<Span<'stati
     spans
 }
 
-/// Everybody among the clients who has this id, where there are several: those who lost it are
-/// struck out.
+/// The clients that share this id, if there are several. Fenced ones are struck out.
 pub fn owners(
     scene: &Scene<'_>,
     (view, clients): (&TransactionView, &[TransactionalClientView]),

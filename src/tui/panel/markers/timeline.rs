@@ -1,4 +1,5 @@
-//! Transactions on a time axis: lanes for producers, coordinators and partitions.
+//! The default view of the dashboard's transaction markers pane: transactions on a time axis, with
+//! a lane for each producer, coordinator and partition.
 //!
 //! ```text
 //! a           IB●╌╌╌╌ paused ╌╌╌╌AF╌╌╌╌╌╌✗··  fenced, epoch 0

@@ -1,4 +1,5 @@
-//! Beside the rows: each one's share of its topic, and its history.
+//! The bars and sparklines in the dashboard's per-partition load pane: each partition's share of
+//! its topic's records, and its rate over time.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -14,7 +15,7 @@ use crate::tui::widget::bar::Gauge;
 use crate::tui::widget::sparkline::Sparkline;
 
 const HEADING: &str = "share";
-/// Cells of a share's figure, where there is room for it.
+/// The width of a share's percentage, if it is shown.
 const FIGURE_CELLS: u16 = 7;
 
 /// A row's share of its topic.
@@ -22,12 +23,12 @@ const FIGURE_CELLS: u16 = 7;
 struct Share {
     /// From 0 to 1.
     of_topic: f64,
-    /// Times the mean share.
+    /// The ratio to the mean share.
     of_mean: f64,
 }
 
-/// The shares of a topic's rows in what comes in now, or since the start if not all are sampled.
-/// None while nothing comes in.
+/// Each row's share of its topic's current rate, or of its total if not all rates are sampled. All
+/// are `None` if the sum is zero.
 fn shares(rows: &[Row]) -> Vec<Option<Share>> {
     let rates: Option<Vec<f64>> = rows.iter().map(|row| row.records).collect();
     let totals = || rows.iter().map(|row| row.records_total as f64).collect();
@@ -43,7 +44,7 @@ fn shares(rows: &[Row]) -> Vec<Option<Share>> {
 }
 
 impl Partitions<'_> {
-    /// The share of its topic of each of the rows at these places.
+    /// Draws a share bar for each of the rows with these indexes.
     pub(super) fn draw_bars(
         &self,
         places: &[usize],

@@ -1,4 +1,5 @@
-//! Partitions rolled up by topic.
+//! The topics view of the dashboard's load pane: one row per topic, summing its partitions' rates,
+//! queues and lag.
 
 use ratatui::layout::Rect;
 use ratatui::text::Span;

@@ -1,13 +1,14 @@
-//! Which columns a width has room for, and how wide each is.
+//! Chooses the columns of the dashboard's per-partition load table, and their widths, for a given
+//! pane width.
 
 use crate::tui::widget::table::{Column, total_cells};
 
-/// The place of queued bytes among the cells of a row.
+/// The index of the queued bytes among a row's cells.
 pub(super) const QUEUED: usize = 5;
-/// Cells of queued bytes: with a blank before the unit, and at least.
+/// The width of the queued bytes, with and without a blank before the unit.
 const QUEUED_CELLS: u16 = 10;
 const QUEUED_CELLS_MIN: u16 = 8;
-/// Cells of a partition's name at least.
+/// The minimum width of a partition's name.
 pub(super) const NAME_CELLS_MIN: u16 = 9;
 /// From this width on, each row has a history.
 const HISTORY_WIDTH_MIN: u16 = 72;
@@ -19,7 +20,7 @@ pub(super) const fn has_totals(width: u16) -> bool {
     width >= OFFSETS_WIDTH_MIN
 }
 
-/// Columns that fit into a width, each with the place of its cell.
+/// The columns that fit into `width`, each with the index of its cell.
 pub(super) fn columns(width: u16, name: u16, has_readers: bool) -> Vec<(usize, Column)> {
     const BYTES: usize = 4;
     const ISR: usize = 2;
@@ -60,7 +61,7 @@ pub(super) fn columns(width: u16, name: u16, has_readers: bool) -> Vec<(usize, C
     if let Some((_, queued)) = columns.iter_mut().find(|(place, _)| *place == QUEUED) {
         queued.cells = queued.cells.saturating_sub(over).max(QUEUED_CELLS_MIN);
     }
-    // Figures are never cut for the sake of a name.
+    // Shrink the name column rather than cut a number.
     let over = total(&columns).saturating_sub(width);
     if let Some((_, name)) = columns.first_mut() {
         name.cells = name.cells.saturating_sub(over).max(NAME_CELLS_MIN);

@@ -1,4 +1,5 @@
-//! Records per second by partition and time, scaled to the visible rows.
+//! The heat map view of the dashboard's load pane: records per second by partition and time, scaled
+//! to the peak of the visible rows.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -24,7 +25,7 @@ use crate::tui::style::theme::Charset;
 const PANE: Pane = Pane::Partitions;
 /// Lines of the time axis and the legend.
 const MARGIN_LINES: u16 = 2;
-/// Cells between time labels at least.
+/// The minimum distance between time labels, in cells.
 const TICK_CELLS: u16 = 10;
 const SHADES: usize = 4;
 const SORT_KEYS: [SortKey<PartitionView>; 2] = [

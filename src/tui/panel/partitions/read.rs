@@ -1,4 +1,5 @@
-//! Reading what the pane shows from the run.
+//! Reads the per-partition load pane's data from the session: each partition's rates and queue, the
+//! cause of any skew, and the hottest keys.
 
 use ratatui::layout::Rect;
 
@@ -15,7 +16,7 @@ use crate::tui::state::pane::Pane;
 use crate::tui::state::view::selection::RowKey;
 use crate::tui::style::text;
 
-/// Hottest keys that are shown at most.
+/// The maximum number of hot keys shown.
 const KEYS_MAX: usize = 8;
 
 impl<'a> Partitions<'a> {

@@ -1,4 +1,5 @@
-//! Ranks partitions, in coarse steps so that rows rarely change places.
+//! Ranks partitions by severity (availability, queue, replication, skew, lag), so that the
+//! dashboard lists the worst first. The steps are coarse, so rows rarely swap.
 
 use super::QUEUE_BATCHES_MIN;
 use crate::insight::skew::FLAG_FACTOR;

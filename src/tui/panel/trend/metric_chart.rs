@@ -1,4 +1,4 @@
-//! Charts of the metrics that the `chart` command names.
+//! The dashboard's chart view: plots the metrics that the user names with the `chart` command.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;

@@ -1,4 +1,5 @@
-//! What each application thread of a producer does now.
+//! The thread list of the dashboard's expanded wait pane: whether each application thread of a
+//! producer is working or blocked, and on what.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;

@@ -1,4 +1,4 @@
-//! Lines that carry their names and differ without colour.
+//! Labelled curves of the chart widget, with strokes that can be told apart without colour.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -18,7 +18,7 @@ pub(crate) enum Stroke {
 }
 
 impl Stroke {
-    /// Two cells of it, for a legend.
+    /// The stroke's legend symbol, two cells wide.
     pub(crate) fn key(self, theme: &Theme) -> String {
         let bits = if self == Self::Thin { 0x24 } else { 0x36 };
         self.glyph(theme.marker, bits).to_string().repeat(2)
@@ -109,8 +109,8 @@ impl Chart<'_> {
             .collect()
     }
 
-    /// Writes the name after the end of the curve, or else at the latest free place along it where
-    /// it touches none of the others.
+    /// Writes the name after the end of the curve, or else at the rightmost free position along it
+    /// that touches no other curve.
     pub(super) fn label_curve(
         &self,
         curve: &Curve<'_>,

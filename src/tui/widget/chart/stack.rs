@@ -1,5 +1,6 @@
-//! Stacked areas, in the glyphs of the bar whose history they show. In colour they are solid, as
-//! the eighth blocks at their edges are: a second tone would look like another band.
+//! Stacked areas of the chart widget, drawn in the glyphs of the bar whose history they show. In
+//! colour they are solid, like the eighth blocks at their edges: a second tone would look like
+//! another band.
 //!
 //! Edges are rounded to an eighth of a row. Where a cell cannot show an edge between two bands, it
 //! goes to the thicker one, so a thin band never looks larger than it is.
@@ -52,7 +53,7 @@ impl Band {
     }
 }
 
-/// A band in one column: from and to which eighth of a row it reaches.
+/// A band in one column, with its lower and upper edge in eighths of a row.
 type Extent<'a> = (&'a Band, usize, usize);
 
 impl Chart<'_> {

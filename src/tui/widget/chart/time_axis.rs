@@ -1,4 +1,5 @@
-//! The horizontal axis. In a single row, labels make way for marks.
+//! The time axis of the chart widget: ticks, labels and event marks. In a single row, labels make
+//! way for marks.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -24,12 +25,12 @@ pub(crate) struct TimeAxis<'a> {
 }
 
 impl TimeAxis<'_> {
-    /// Draws it with simulated time.
+    /// Draws the axis with labels in simulated time.
     pub(crate) fn draw(&self, area: Rect, buffer: &mut Buffer) {
         self.draw_by(None, area, buffer);
     }
 
-    /// Round moments and their labels. With a `clock`, they are round times of day.
+    /// Round times and their labels. With a `clock`, they are round times of day.
     fn ticks(&self, clock: Option<u64>, width: u16) -> Vec<(SimTime, String)> {
         let Some(epoch_ms) = clock else {
             let ticks = self.window.ticks((width / TICK_CELLS).max(1)).into_iter();

@@ -1,4 +1,5 @@
-//! The rows of the time view: their names, order and current status.
+//! The rows of the transaction timeline on the dashboard, one per producer, coordinator and
+//! partition: their names, order and current status.
 
 use std::cmp::Reverse;
 

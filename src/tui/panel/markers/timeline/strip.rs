@@ -1,4 +1,5 @@
-//! Lays one lane out in cells: states as a background, events on top.
+//! Lays out one lane of the dashboard's transaction timeline in cells: states, such as open or
+//! paused, as a background, and events, such as commits, on top.
 
 use std::ops::RangeInclusive;
 
