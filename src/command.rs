@@ -1,9 +1,9 @@
-//! The one command grammar: the timeline's `do`, the `:` prompt, the journal and playbook hints.
+//! kdrill's command language (faults, deploys and Kafka's CLI tools), shared by the timeline's
+//! `do`, the `:` prompt, the journal and playbook hints.
 //!
-//! A line is split into words as a shell does, read by one clap definition, and resolved against
-//! the [`Names`] of a run into a [`Command`]. Completion and the reference walk that same
-//! definition. Invariants: [`render`] and [`parse`] are each other's inverse; a problem names the
-//! stretch of the line that it is about, so that a caret can point there.
+//! A line is split into shell words, parsed by one clap definition, and resolved against the run's
+//! [`Names`] into a [`Command`]. Completion and the reference use the same definition. Invariants:
+//! [`render`] and [`parse`] are inverses; every error carries its span in the line.
 
 mod compat;
 mod complete;

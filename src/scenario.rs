@@ -1,10 +1,9 @@
-//! Scenario files: from TOML to a validated [`Scenario`], or to all their problems at once.
+//! Loads scenario files: turns TOML into a validated [`Scenario`], or reports all errors at once.
 //!
-//! [`open`] reads a text and those it refers to, parses them into trees that know
-//! their places, merges what they extend, applies overrides, checks the shape against the
-//! declarative field tables, and lowers the result to [`Config`] and expectations. Invariants: a
-//! `Scenario` exists only if it is consistent; no text makes this module panic; nothing of a text
-//! reaches a terminal unescaped.
+//! [`open`] reads a file and those it refers to, parses them into trees with source spans, merges
+//! `extends` chains, applies overrides, checks the result against the declarative field tables, and
+//! lowers it to [`Config`] and expectations. Invariants: a `Scenario` exists only if it is
+//! consistent; no input makes this module panic; no input reaches a terminal unescaped.
 
 pub(crate) mod challenge;
 pub(crate) mod check;
@@ -69,32 +68,32 @@ use shape::{Completeness, Shape};
 use sources::{Location, Sources};
 use tree::Place;
 
-/// What a command line changes about a scenario.
+/// Command-line overrides of a scenario.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Overrides {
-    /// Another seed (`--seed`).
+    /// Replaces the random seed (`--seed`).
     pub seed: Option<u64>,
-    /// Another end of the run (`--until`), before or after the scenario's own.
+    /// Replaces the run's duration, with a shorter or a longer one (`--until`).
     pub until: Option<SimSpan>,
     /// `path=value`, in order (`--set`).
     pub set: Vec<String>,
-    /// Draws the numbers that a rehearsal varies (`[rehearsal] vary`) by this seed.
+    /// The seed for the values that a rehearsal randomizes (`[rehearsal] vary`).
     pub vary: Option<u64>,
 }
 
-/// How much Kafka it takes to follow a scenario (`[scenario] level`).
+/// The Kafka experience that a scenario assumes (`[scenario] level`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Level {
-    /// None.
+    /// No Kafka experience.
     Beginner,
-    /// Some.
+    /// Some Kafka experience.
     Intermediate,
-    /// Much.
+    /// Extensive Kafka experience.
     Advanced,
 }
 
 impl Level {
-    /// As a scenario file says it.
+    /// The level's keyword in a scenario file.
     pub const fn word(self) -> &'static str {
         match self {
             Self::Beginner => "beginner",
@@ -107,61 +106,61 @@ impl Level {
 /// A scenario that can be run.
 #[derive(Clone, Debug)]
 pub struct Scenario {
-    /// Its name: the file's stem, or that of the library.
+    /// The file's stem, or the name in the built-in library.
     pub name: String,
-    /// A few words.
+    /// A short title.
     pub title: String,
     /// The question that it answers: the leading comment of its file, or of the one it extends.
     pub question: String,
-    /// What there is to see; may be empty.
+    /// A paragraph on what the scenario demonstrates; may be empty.
     pub description: String,
-    /// How much Kafka it takes to follow.
+    /// The Kafka experience that the scenario assumes.
     pub level: Option<Level>,
-    /// What the engine runs.
+    /// The configuration of the simulation engine.
     pub config: Arc<Config>,
-    /// What must hold, in the order of the file.
+    /// The assertions about the run, in file order.
     pub expectations: Vec<Expectation>,
-    /// What makes it a rehearsal, if anything does.
+    /// The rehearsal plan, if the scenario is a rehearsal.
     pub plan: Option<Arc<Plan>>,
-    /// What is worth knowing: settings that silently change, keys without effect.
+    /// Warnings, such as settings that change silently and keys without effect.
     pub notes: Vec<Note>,
     /// The file's own text, without those that it refers to.
     pub text: String,
-    /// The file; `None` for the library and for texts that were handed over.
+    /// The file; `None` for built-in scenarios and in-memory text.
     pub path: Option<PathBuf>,
-    /// What it was loaded from, and what the command line changed about it.
+    /// The scenario's source and command-line overrides.
     pub origin: Origin,
 }
 
 /// Where a scenario came from.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Origin {
-    /// What was named.
+    /// The file, built-in name or text that was loaded.
     pub source: Source,
-    /// What the command line changed about it.
+    /// The command-line overrides that were applied.
     pub overrides: Overrides,
-    /// What a rehearsal drew by its seed, as `path=value`.
+    /// The values that a rehearsal randomized, as `path=value`.
     pub drawn: Vec<String>,
 }
 
-/// Something worth knowing about a scenario that is not wrong.
+/// A warning about a scenario that does not prevent it from loading.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Note {
-    /// In one line.
+    /// The one-line message.
     pub text: String,
-    /// Where it stands, if anywhere.
+    /// The source position, if there is one.
     pub position: Option<Position>,
-    /// With carets, as a terminal shows it (no colours).
+    /// The message with source lines and carets, without colours.
     pub rendered: String,
 }
 
 impl Scenario {
-    /// Its question alone, without the first answer that follows it.
+    /// The question up to its `?`, without the short answer that follows.
     pub fn asks(&self) -> &str {
         self.question.split_inclusive('?').next().unwrap_or("")
     }
 
-    /// Whether its cause is to be found out, and so is not told beforehand.
+    /// Whether this is a blind rehearsal, whose root cause is hidden until the debrief.
     pub fn is_blind(&self) -> bool {
         self.plan
             .as_ref()
@@ -298,7 +297,7 @@ fn read(
     Some((scenario, lowered))
 }
 
-/// What can still be said about a text that is not whole: not about the lines at fault.
+/// Checks the shape of a file with syntax errors, dropping errors on the lines already reported.
 fn shape_of_torn(whole: &extend::Whole, place: Place, sources: &Sources, findings: &mut Findings) {
     let mut rest = Findings::default();
     let mut shape = Shape {

@@ -1,7 +1,8 @@
-//! Accepts commands as runbooks write them, and reduces them to lines of the command grammar.
+//! The simulated shell: interprets runbook-style shell input (pipes, variables, loops, host tools)
+//! and reduces it to kdrill commands against the simulation.
 //!
-//! This is an adapter, not a shell. It starts no process, opens no socket and writes no file.
-//! [`files`] is its only reader. Whatever it does not support is an error, never empty output.
+//! It starts no process, opens no socket and writes no file. Only [`files`] reads real files.
+//! Anything unsupported is an error, never empty output.
 
 mod absent;
 mod builtins;
@@ -56,7 +57,7 @@ pub(crate) trait Backend {
     fn free_disk(&mut self, broker: BrokerIndex, line: &str) -> Result<(), Problem>;
     /// Reads a log: its lines, oldest first, and whether older ones are omitted.
     fn logs(&mut self, source: Peer) -> (Vec<Line>, bool);
-    /// Applies the commands that were given at this moment.
+    /// Applies the commands that were submitted at the current simulated time.
     fn settle(&mut self);
     /// The number of commands that have changed the run.
     fn changes(&self) -> usize;
@@ -92,7 +93,7 @@ pub(crate) struct Watch {
     pub(crate) follows_from: Option<SimTime>,
 }
 
-/// What an input that did not fail has assumed.
+/// Assumptions that were made to run an input without failing.
 #[derive(Clone, Default)]
 pub(crate) struct Caveats {
     /// A condition that kdrill could not test, or a host whose name is an unset variable.
@@ -101,7 +102,7 @@ pub(crate) struct Caveats {
     pub(crate) unknown_host: Option<String>,
 }
 
-/// What lasts from one input to the next. Rewinding does not change it.
+/// The shell state that persists between inputs. Rewinding the run does not change it.
 #[derive(Clone, Default)]
 pub(crate) struct State {
     hosts: Vec<(String, String)>,
@@ -109,7 +110,7 @@ pub(crate) struct State {
     variables: SortedMap<String, Arc<str>>,
     aliases: SortedMap<String, String>,
     functions: SortedMap<String, Arc<CompoundCommand>>,
-    /// Written by redirection.
+    /// In-memory files, written by redirection.
     files: SortedMap<String, Arc<str>>,
     /// Where real files may be read.
     pub(crate) folders: Vec<PathBuf>,
@@ -127,7 +128,7 @@ pub(crate) struct State {
     pub(crate) watch: Option<Watch>,
     /// What the last input printed, if it failed after printing something.
     pub(crate) partial_output: Option<String>,
-    /// Those of the last input.
+    /// The caveats of the last input.
     pub(crate) caveats: Caveats,
 }
 
@@ -141,7 +142,7 @@ impl fmt::Debug for State {
 impl State {
     pub(crate) fn new(profile: &Profile, scenario_file: Option<&Path>) -> Self {
         let mut secrets = Secrets::default();
-        // What cannot be masked stays unset.
+        // A variable whose secrets cannot be masked stays unset.
         let variables = profile.variables.iter().filter_map(|(name, value)| {
             secrets.learn_variable(name, value).ok()?;
             Some((name.clone(), value.as_str().into()))
@@ -167,7 +168,7 @@ impl State {
     pub(crate) fn run(&mut self, backend: &mut dyn Backend, text: &str) -> Result<String, Problem> {
         self.watch = None;
         self.caveats = Caveats::default();
-        // Work between inputs, such as reading a runbook, is not this input's.
+        // Do not charge this input for earlier work, such as reading a runbook.
         self.secrets.take_cost();
         self.secrets.set_public(&backend.names().all());
         Machine::new(self, backend, text).run(None)

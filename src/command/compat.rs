@@ -1,4 +1,4 @@
-//! Released entry points that the product no longer uses.
+//! Public `command::parse` entry point, kept for API compatibility; kdrill no longer calls it.
 
 use super::{Command, CommandProblem, Names, parse_action};
 

@@ -1,4 +1,4 @@
-//! What could come next in a line that is being typed.
+//! Tab completion for the command prompt: subcommands, flags and names from the current run.
 
 use std::ops::Range;
 
@@ -16,23 +16,23 @@ use super::setting::{self, ClientVersion};
 use super::tools::dump_log::LOG_DIR;
 use super::words;
 
-/// Completions offered at once at most.
+/// The maximum number of completions offered.
 pub const COMPLETIONS_MAX: usize = 200;
-/// What `kafka-configs.sh` can be about.
+/// The supported values of `kafka-configs.sh --entity-type`.
 const ENTITY_TYPES: [&str; 4] = ["topics", "brokers", "clients", "users"];
 
-/// One way to go on.
+/// One completion candidate.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Completion {
-    /// What to put there.
+    /// The text to insert.
     pub text: String,
-    /// What it means; may be empty.
+    /// A description of the candidate; may be empty.
     pub help: String,
-    /// The bytes of the line that it takes the place of.
+    /// The byte range of the line that `text` replaces.
     pub replace: Range<usize>,
 }
 
-/// What could stand at the cursor (a byte of the line), sorted as the grammar has it.
+/// The completions at `cursor`, a byte offset into the line, in grammar order.
 pub fn complete(line: &str, cursor: usize, names: &Names) -> Vec<Completion> {
     let cursor = (0..=cursor.min(line.len()))
         .rev()
@@ -61,7 +61,7 @@ pub fn complete(line: &str, cursor: usize, names: &Names) -> Vec<Completion> {
         .collect()
 }
 
-/// Everything that can follow some words, with help.
+/// Every word that can follow the words in `done`, with its help text.
 fn offers(done: &[&str], begun: &str, names: &Names) -> Vec<(String, String)> {
     let mut definition = Line::command();
     let mut rest = done;
@@ -129,7 +129,7 @@ fn help(text: Option<&clap::builder::StyledStr>) -> String {
     text.map(ToString::to_string).unwrap_or_default()
 }
 
-/// What an argument can be, by what its id says that it names.
+/// The candidate values of an argument, chosen by its clap id.
 fn values(
     arg: &Arg,
     (before, begun): (Option<&str>, &str),
@@ -216,7 +216,7 @@ fn to_be_set(key: &ConfigKey) -> (String, String) {
     (format!("{}=", key.name), key.help.to_owned())
 }
 
-/// The partitions that fit, each behind `before`.
+/// The partition names, each prefixed with `before`, that start with `begun`.
 fn partitions(before: &str, begun: &str, names: &Names) -> Vec<(String, String)> {
     let all = names.partitions().map(|name| format!("{before}{name}"));
     all.filter(|text| text.starts_with(begun))
@@ -225,7 +225,7 @@ fn partitions(before: &str, begun: &str, names: &Names) -> Vec<(String, String)>
         .collect()
 }
 
-/// The folders of partitions: of their leaders, or on each broker once a path is begun.
+/// Partition directories: bare names (the leader's replica), or per-broker paths after a `/`.
 fn folders(begun: &str, names: &Names) -> Vec<(String, String)> {
     if !begun.starts_with('/') {
         return partitions("", begun, names);

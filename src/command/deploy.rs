@@ -1,5 +1,5 @@
-//! `deploy NAME KEY=VALUE...` and `rollback NAME`: names and keys. The engine validates the
-//! settings together.
+//! Parses `deploy NAME KEY=VALUE...` and `rollback NAME`, which restart a client application with
+//! other settings. Only names and keys are checked here; the engine validates the combination.
 
 use crate::compact::{SortedMap, SortedSet};
 use crate::kafka::config::catalog::Component;
@@ -38,9 +38,9 @@ const GROUP_KEYS: [(&str, &str); 3] = [
         "Like `members`, but by itself it restarts no member that stays.",
     ),
 ];
-/// As in a scenario.
+/// The same limit as in a scenario file, in bytes.
 const RECORD_SIZE_MAX: u64 = 256 << 20;
-/// A longer callback is a typing error.
+/// A longer callback time is assumed to be a typo.
 const CALLBACK_TIME_MAX: SimSpan = SimSpan::from_seconds(3600);
 
 #[derive(Debug, clap::Args)]
@@ -258,7 +258,7 @@ pub(crate) fn producer_keys(
     keys(&Target::Producers(vec![producer]), names)
 }
 
-/// What `deploy NAME KEY=VALUE...` means.
+/// Resolves the arguments of `deploy NAME KEY=VALUE...`.
 pub(crate) fn parse_deploy<'a>(
     name: &str,
     changes: impl Iterator<Item = &'a (String, String)>,

@@ -1,4 +1,5 @@
-//! Resolves fault commands, with their rack targets and `--for`.
+//! Resolves fault-injection commands (`broker`, `link`, `disk`, `dns` and others) into simulation
+//! steps, expanding `rack:NAME` targets and applying `--for`.
 
 use crate::kafka::acl;
 use crate::sim::command::operation::{
@@ -34,7 +35,8 @@ type Resolved = Result<Parsed, Problem>;
 pub(super) const PERMANENT: Lasting = Lasting { duration: None };
 
 impl Resolver<'_> {
-    /// A released command where one says the same, and an operation otherwise.
+    /// Wraps `steps` as a plain `Command` if they are one command without `--for`, else an
+    /// operation.
     pub(super) fn operation(&self, steps: Vec<Step>, Lasting { duration }: Lasting) -> Resolved {
         if let ([Step::Command(command)], None) = (steps.as_slice(), duration) {
             return Ok(command.clone().into());

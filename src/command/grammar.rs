@@ -1,7 +1,7 @@
-//! The clap definition: what can be said, with its help.
+//! The clap definition of the command language: every verb and argument, with its help text.
 //!
-//! Names stay strings here; `parse` looks them up. An argument's id says what it names, which is
-//! how completion knows what to offer.
+//! Names stay strings here; `parse` resolves them. An argument's id identifies the kind of name
+//! that it takes, which tells completion what to offer.
 
 pub(super) mod access;
 
@@ -381,7 +381,7 @@ pub(super) enum SetVerb {
     },
 }
 
-/// How many times: at least once.
+/// Parses a count of at least 1.
 fn count(text: &str) -> Result<u32, &'static str> {
     match text.parse() {
         Ok(count) if count > 0 => Ok(count),
@@ -418,7 +418,7 @@ fn timeout(text: &str) -> Result<Timeout, units::QuantityError> {
     Ok(Timeout(Some(span).filter(|&span| span > SimSpan::ZERO)))
 }
 
-/// Also `700G`, which is binary, as `df -h` and `-Xmx` mean it.
+/// Parses a size. Also accepts `700G`, which is binary, as in `df -h` and `-Xmx`.
 fn size(text: &str) -> Result<u64, String> {
     let number = text.strip_suffix(['K', 'M', 'G', 'T', 'k', 'm', 'g', 't']);
     let is_short = number.is_some_and(|it| it.ends_with(|c: char| c.is_ascii_digit()));

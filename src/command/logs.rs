@@ -1,4 +1,5 @@
-//! The syntax of `logs [NAME] [--tail N] [--follow]`.
+//! Parses and completes `logs [NAME] [--tail N] [--follow]`, which prints a simulated process's
+//! log.
 
 use super::pipe::{self, Grep};
 use super::words::{self, Word};
@@ -6,7 +7,7 @@ use super::{COMPLETIONS_MAX, CommandProblem, Names};
 use crate::sim::config::Peer;
 use crate::text::strings::nearest;
 
-/// What stands for an empty log, and for its dropped lines.
+/// Placeholders for an empty log and for dropped lines.
 pub(crate) const NO_LINES: &str = "-- no lines --";
 pub(crate) const OMITTED: &str =
     "-- older lines are omitted; `kdrill run --logs DIR` writes all --";
@@ -103,7 +104,7 @@ fn sources(names: &Names) -> impl Iterator<Item = String> {
         .chain(names.members())
 }
 
-/// Where the last word of a `logs` line starts, and what it could become.
+/// The start offset of the last word of a `logs` line, and its completions.
 pub(crate) fn complete(line: &str, names: &Names) -> Option<(usize, Vec<String>)> {
     let start = line.rfind(' ')? + 1;
     let (before, begun) = line.split_at(start);

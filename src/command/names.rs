@@ -1,4 +1,5 @@
-//! The names that commands use, looked up both ways.
+//! Maps the names used in commands (producers, brokers, topics, groups, racks) to simulation
+//! indexes and back.
 
 use crate::compact::{Sort, SortedMap, SortedSet};
 use crate::kafka::transport;
@@ -12,7 +13,7 @@ use crate::sim::ids::{
 
 use super::setting::ClientVersion;
 
-/// Who and what a run has: producers, brokers and partitions by name.
+/// The names of a run's producers, brokers, topics, partitions and consumer groups.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Names {
     producers: Vec<ProducerNames>,
@@ -23,13 +24,12 @@ pub struct Names {
     groups: Vec<GroupNames>,
     /// Traced keys that are text.
     keys: Vec<String>,
-    /// Each once, sorted.
+    /// Sorted and deduplicated.
     transactional_ids: Vec<String>,
     /// The brokers and producers in each rack.
     racks: SortedMap<String, Vec<Peer>>,
 }
 
-/// One consumer group.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct GroupNames {
     name: String,
@@ -40,28 +40,26 @@ struct GroupNames {
 /// A member of a group, found by its name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct MemberName {
-    /// Whose member.
+    /// The member's consumer group.
     pub group: GroupIndex,
-    /// Its number there, from 1.
+    /// The member's number within the group, from 1.
     pub number: u16,
-    /// Its place over all groups.
+    /// The member's index among the consumers of all groups.
     pub consumer: ConsumerIndex,
 }
 
-/// One producer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct ProducerNames {
     name: String,
     client: ClientVersion,
-    /// Its client's configuration as it was given: what `set producer` changes.
+    /// The client properties as supplied, which `set producer` changes.
     given: Vec<(String, String)>,
 }
 
-/// One existing topic.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct TopicNames {
     name: String,
-    /// How many it has now.
+    /// The current partition count.
     partitions: u32,
 }
 
@@ -118,12 +116,12 @@ impl Names {
             .chain(members)
     }
 
-    /// Each `transactional.id` of a producer once, sorted.
+    /// The producers' `transactional.id` values, sorted and deduplicated.
     pub fn transactional_ids(&self) -> &[String] {
         &self.transactional_ids
     }
 
-    /// Keys whose records are traced, where they are text.
+    /// The traced record keys that are valid UTF-8.
     pub fn keys(&self) -> impl Iterator<Item = &str> {
         self.keys.iter().map(String::as_str)
     }
@@ -137,20 +135,20 @@ impl Names {
         names
     }
 
-    /// How many partitions a topic has by now; 0 where the cluster lacks it.
+    /// A topic's current partition count; 0 if the topic does not exist.
     pub fn partitions_of(&self, topic: TopicIndex) -> u32 {
         let topic = self.topics.get(topic.index());
         topic.map_or(0, |topic| topic.partitions)
     }
 
-    /// A topic has so many partitions by now.
+    /// Updates a topic's current partition count.
     pub fn set_partitions(&mut self, topic: TopicIndex, partitions: u32) {
         if let Some(topic) = self.topics.get_mut(topic.index()) {
             topic.partitions = partitions.min(PARTITIONS_MAX);
         }
     }
 
-    /// Names without a run.
+    /// Builds names without a run configuration.
     #[cfg(test)]
     pub(crate) fn for_tests(producers: &[&str], brokers: &[u32], topics: &[(&str, u32)]) -> Self {
         let mut names = Self {
@@ -173,14 +171,14 @@ impl Names {
         names
     }
 
-    /// The same names with transactional ids.
+    /// Sets the transactional ids.
     #[cfg(test)]
     pub(crate) fn with_transactional_ids(mut self, ids: &[&str]) -> Self {
         self.transactional_ids = ids.iter().map(|&id| id.to_owned()).collect();
         self
     }
 
-    /// The same names with consumer groups of so many members.
+    /// Adds consumer groups, each given as a name and a member count.
     #[cfg(test)]
     pub(crate) fn with_groups(mut self, groups: &[(&str, u16)]) -> Self {
         let mut first = 0;
@@ -228,7 +226,7 @@ impl Names {
         Some(TopicPartition { topic, number })
     }
 
-    /// One end of a link: a producer, a broker id, `controller` or `*`.
+    /// Resolves a link endpoint: a producer, broker id, group, group member, `controller` or `*`.
     pub fn peer(&self, name: &str) -> Option<Peer> {
         match name {
             "*" => Some(Peer::Any),
@@ -324,7 +322,7 @@ impl Names {
             .map_or("?", |producer| &producer.name)
     }
 
-    /// A producer's client, and its configuration as it was given.
+    /// A producer's client version, and its properties as supplied.
     pub fn client(&self, producer: ProducerIndex) -> Option<(ClientVersion, &[(String, String)])> {
         let producer = self.producers.get(producer.index())?;
         Some((producer.client, &producer.given))

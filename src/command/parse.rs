@@ -1,4 +1,4 @@
-//! From a line to a command.
+//! Parses a prompt or timeline line into a simulation command or query, resolving its names.
 
 use std::cell::RefCell;
 use std::error::Error as _;
@@ -31,9 +31,9 @@ use crate::secrets::Secrets;
 use crate::text::pattern::is_in;
 use crate::text::strings::{listed, nearest};
 
-/// The longest line that is read, in bytes.
+/// The maximum length of a line, in bytes.
 const LINE_BYTES_MAX: usize = 4096;
-/// The same for a line that holds the text of a file.
+/// The maximum length of a line with inlined file contents, in bytes.
 const INLINED_BYTES_MAX: usize = 1 << 20;
 
 /// Building the grammar costs far more than parsing a line with it.
@@ -45,7 +45,7 @@ thread_local! {
 
 /// A valid command line.
 pub(crate) enum Parsed {
-    /// With its output, if it is a tool that has its own.
+    /// A state change, with the tool's output function if it has one.
     Operation(Operation, Option<ToolOutput>),
     Query(Box<dyn Query>),
 }
@@ -81,7 +81,7 @@ pub(crate) fn parse_line(line: &str, names: &Names) -> Result<Parsed, Problem> {
     Ok(parse_invocation(line, names)?.0)
 }
 
-/// The same for a line that is about to run.
+/// Like `parse_line`, but also returns what the command bootstraps from.
 pub(crate) fn parse_invocation(line: &str, names: &Names) -> Result<(Parsed, Bootstrap), Problem> {
     resolve(line, names).map_err(|mut problem| {
         problem.detail.message = Secrets::default().mask_error(&problem.detail.message, line);
@@ -125,14 +125,14 @@ fn resolve(line: &str, names: &Names) -> Result<(Parsed, Bootstrap), Problem> {
     Ok((Resolver { names, place }.verb(parsed.verb)?, bootstrap))
 }
 
-/// The words of the line, to point at.
+/// The words of the line with their spans, for locating errors.
 pub(super) struct Places<'a> {
     pub(super) words: &'a [Word],
     pub(super) end: usize,
 }
 
 impl Places<'_> {
-    /// Where a word stands; the last one, since names follow verbs.
+    /// The span of the last word with this text; the last, because names follow verbs.
     pub(super) fn of(&self, text: &str) -> std::ops::Range<usize> {
         let same = |word: &&Word| {
             word.text == text
@@ -149,7 +149,7 @@ impl Places<'_> {
     }
 }
 
-/// The words that choose a command are known.
+/// Checks that the command and its subcommands exist.
 fn verb_exists(place: &Places<'_>) -> Result<(), Problem> {
     let mut definition = &*GRAMMAR;
     let mut words = place.words.iter();
@@ -189,7 +189,7 @@ fn is_misspelled_tool(written: &str, tool: &str) -> bool {
     tool.starts_with("kafka-") && strsim::damerau_levenshtein(written, tool) <= 1 + tool.len() / 20
 }
 
-/// The next word that chooses a command; flags of the command so far may stand before it.
+/// The next subcommand word, skipping any flags of `definition` that precede it.
 fn next_verb<'a>(
     words: &mut impl Iterator<Item = &'a Word>,
     definition: &clap::Command,
@@ -208,7 +208,7 @@ fn next_verb<'a>(
     }
 }
 
-/// Says in our words what clap found, and where.
+/// Converts a clap error into a kdrill message with a span.
 fn from_clap(error: &clap::Error, place: &Places<'_>) -> Problem {
     let text = |kind| match error.get(kind) {
         Some(ContextValue::String(text)) => text.clone(),
@@ -249,7 +249,7 @@ fn from_clap(error: &clap::Error, place: &Places<'_>) -> Problem {
     }
 }
 
-/// The usage of the command that the words chose.
+/// The usage line of the command that the words select.
 fn usage_of(place: &Places<'_>) -> String {
     let mut definition = &*GRAMMAR;
     let mut path = Vec::new();
@@ -265,7 +265,7 @@ fn usage_of(place: &Places<'_>) -> String {
     usage(&path, definition)
 }
 
-/// Looks names up.
+/// Resolves the names in a parsed line to simulation indexes.
 pub(super) struct Resolver<'a> {
     pub(super) names: &'a Names,
     pub(super) place: Places<'a>,

@@ -1,4 +1,4 @@
-//! `| grep` behind a command, as hands type it. Patterns are plain text, as with `grep -F`.
+//! Minimal `| grep` filtering of a command's output. Patterns are fixed strings, as with `grep -F`.
 
 use super::problem::CommandProblem;
 use super::words::{self, Word};
@@ -11,9 +11,9 @@ pub struct Grep {
     is_inverted: bool,
 }
 
-/// The command of a line, and what its output goes through.
+/// Splits a line into its command and the greps that filter the output.
 pub fn split(line: &str) -> Result<(&str, Vec<Grep>), CommandProblem> {
-    // The command's own reader speaks of a quote that is not closed.
+    // An unclosed quote is reported by the command's parser.
     let words = words::split(line).unwrap_or_default();
     let is_bar = |word: &Word| line.get(word.range.clone()) == Some("|");
     let end = words

@@ -1,18 +1,18 @@
-//! What is wrong with a line.
+//! Errors from parsing a command line, with a hint, a source span and a failure category.
 
 use std::fmt;
 use std::ops::Range;
 
 use crate::text::strings::escaped;
 
-/// A line that is no command, and why.
+/// An error in a command line.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CommandProblem {
-    /// What is wrong, in lower case and without a full stop.
+    /// The error message, in lower case and without a full stop.
     pub message: String,
-    /// What to do, when there is something to say.
+    /// A suggested fix, if there is one.
     pub hint: Option<String>,
-    /// The bytes of the line that it is about; empty at the end when something is missing.
+    /// The byte range of the error in the line; empty at the end if something is missing.
     pub range: Range<usize>,
 }
 
@@ -31,7 +31,7 @@ impl CommandProblem {
         self
     }
 
-    /// "did you mean …", or else what there is.
+    /// Adds a "did you mean …" hint for `nearest`, or else the hint from `otherwise`.
     #[must_use]
     pub(crate) fn maybe(self, nearest: Option<&str>, otherwise: impl FnOnce() -> String) -> Self {
         match nearest {
@@ -99,7 +99,7 @@ impl Problem {
         Self::from(detail).of_kind(Kind::Rejected)
     }
 
-    /// The same problem in the words of a tool. A limit of kdrill keeps its own.
+    /// Replaces the message with the real tool's, unless the error is a limitation of kdrill.
     #[must_use]
     pub(crate) fn saying(mut self, message: &str) -> Self {
         if self.kind != Kind::Unsupported {

@@ -1,11 +1,11 @@
-//! What can be said, for the help overlay.
+//! Builds the command reference (usage and description) for the dashboard's help overlay.
 
 use clap::{Arg, CommandFactory};
 
 use super::grammar::Line;
 
-/// How the commands begin that no operator has, for lines that are not complete enough to parse.
-/// A test compares this with the delays of their operations.
+/// Prefixes of the commands that a real operator could not run, for classifying incomplete lines. A
+/// test compares this with the delays of their operations.
 const SIMULATOR_ONLY: [(&str, &[&str]); 15] = [
     ("address", &[]),
     ("broker", &["fence", "pause", "resume", "slow"]),
@@ -24,7 +24,7 @@ const SIMULATOR_ONLY: [(&str, &[&str]); 15] = [
     ("responses", &[]),
 ];
 
-/// Whether these first words of a line can only become a command that no operator has.
+/// Whether these leading words can only begin a command that a real operator could not run.
 pub(crate) fn is_simulator_only(words: &[&str]) -> bool {
     let Some((_, verbs)) = SIMULATOR_ONLY
         .iter()
@@ -38,12 +38,12 @@ pub(crate) fn is_simulator_only(words: &[&str]) -> bool {
         || words.iter().any(is_fault)
 }
 
-/// Every command: how it is used, and what it does.
+/// The usage line and description of every command.
 pub fn reference() -> Vec<(String, String)> {
     reference_of(&[], &Line::command(), |_| true)
 }
 
-/// The commands that an operator has.
+/// The reference of the commands that a real operator could run.
 pub(crate) fn operator_reference() -> Vec<(String, String)> {
     reference_of(&[], &Line::command(), |path| !is_simulator_only(path))
 }
@@ -66,7 +66,7 @@ fn reference_of(
     lines.collect()
 }
 
-/// `broker kill BROKER [--lose-tail N]`
+/// A usage line, such as `broker kill BROKER [--lose-tail N]`.
 pub(super) fn usage(path: &[&str], definition: &clap::Command) -> String {
     let mut parts: Vec<String> = path.iter().map(|&it| it.to_owned()).collect();
     let shown = definition.get_arguments().filter(|arg| !arg.is_hide_set());

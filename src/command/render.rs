@@ -1,4 +1,4 @@
-//! From a command to its canonical line.
+//! Renders a simulation command as its canonical command line: the inverse of parsing.
 
 use crate::kafka::config::shown;
 use crate::sim::command::{
@@ -192,7 +192,7 @@ fn limit(rate: Option<u64>) -> String {
     rate.map_or_else(|| "none".to_owned(), show_byte_rate)
 }
 
-/// What looks like a flag is a key or an id all the same.
+/// Quotes a key or id, and precedes it with `--` if it looks like a flag.
 fn operand(word: &str) -> String {
     let dashes = if word.starts_with('-') { "-- " } else { "" };
     format!("{dashes}{}", shell_words::quote(word))

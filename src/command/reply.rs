@@ -1,20 +1,20 @@
-//! What a command prints.
+//! The output of a prompt command, split into standard output and standard error.
 
-/// A terminal shows both streams, in this order. A pipe gets only the first.
+/// A command's output. A terminal shows `stdout`, then `stderr`; a pipe gets only `stdout`.
 #[derive(Debug, Default)]
 pub(crate) struct Reply {
     pub(crate) stdout: String,
-    /// The closing remarks of the tool and of kdrill.
+    /// Trailing messages from the tool and from kdrill.
     pub(crate) stderr: String,
 }
 
 impl Reply {
-    /// What a terminal shows.
+    /// Both streams, as a terminal shows them.
     pub(crate) fn text(self) -> String {
         self.stdout + &self.stderr
     }
 
-    /// Adds to standard output. A remark that output follows keeps its place in it.
+    /// Appends to `stdout`, first moving pending `stderr` text there to preserve the order.
     pub(crate) fn print(&mut self, text: &str) {
         self.stdout.extend(self.stderr.drain(..));
         self.stdout.push_str(text);

@@ -1,7 +1,7 @@
-//! Commands of the screen: they move through the run, and nothing in the world changes.
+//! Parses the dashboard's own commands (`goto`, `save`, `fork`, `drop`, `help`), which navigate a
+//! run without changing the simulated cluster.
 //!
-//! They are typed at the prompt like all others, but never enter the journal, and a file that has
-//! them is told so: nobody watches a file.
+//! They are typed at the prompt, but never enter the journal, and are rejected in scenario files.
 
 use std::path::PathBuf;
 
@@ -12,7 +12,7 @@ use super::units;
 use super::{Names, words};
 use crate::text::strings::nearest;
 
-/// What can be typed, and what it does.
+/// The usage and description of each dashboard and shell command.
 pub const REFERENCE: &[(&str, &str)] = &[
     (
         "goto TIME|+TIME|-TIME|start|end",
@@ -78,7 +78,7 @@ pub const REFERENCE: &[(&str, &str)] = &[
     ),
 ];
 
-/// The words that commands of the screen begin with.
+/// The first words of dashboard commands.
 const VERBS: [&str; 12] = [
     "goto",
     "save",
@@ -94,17 +94,17 @@ const VERBS: [&str; 12] = [
     "what-if",
 ];
 
-/// One of the two branches of a run that was split.
+/// One of the two branches of a forked run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Branch {
-    /// The one that goes on as it was.
+    /// The branch that continues the original run.
     A,
-    /// The one for trying something else.
+    /// The branch for trying an alternative.
     B,
 }
 
 impl Branch {
-    /// Its letter.
+    /// The branch's letter.
     pub const fn name(self) -> &'static str {
         match self {
             Self::A => "A",
@@ -112,7 +112,7 @@ impl Branch {
         }
     }
 
-    /// The one beside it.
+    /// The other branch.
     #[must_use]
     pub const fn other(self) -> Self {
         match self {
@@ -122,29 +122,29 @@ impl Branch {
     }
 }
 
-/// A command of the screen.
+/// A dashboard command.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ScreenCommand {
-    /// Go to a moment of the run.
+    /// Seek to a time in the run.
     Goto(Moment),
-    /// Save the run as a scenario, in this file or in one that finds its own name.
+    /// Save the run as a scenario, to this file or under a generated name.
     Save(Option<PathBuf>),
     /// Split the run here into two branches.
     Fork,
-    /// Give up a branch.
+    /// Discard a branch.
     Drop(Branch),
-    /// Show the keys and commands that have these words.
+    /// Show the keys and commands that match this search text.
     Help(String),
 }
 
-/// A moment as people say it.
+/// The target of `goto`: an absolute or relative time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Moment {
-    /// This one.
+    /// An absolute time.
     At(SimTime),
-    /// So much later than now.
+    /// This long after the current time.
     Later(SimSpan),
-    /// So much earlier than now.
+    /// This long before the current time.
     Earlier(SimSpan),
     /// The end of the run.
     End,
@@ -154,7 +154,7 @@ impl Moment {
     /// The start of the run.
     pub const START: Self = Self::At(SimTime::ZERO);
 
-    /// The moment that is meant at `now` of a run that lasts until `end`.
+    /// Resolves to an absolute time, given the current time and the end of the run.
     pub fn from(self, now: SimTime, end: SimTime) -> SimTime {
         match self {
             Self::At(at) => at.min(end),
@@ -165,13 +165,13 @@ impl Moment {
     }
 }
 
-/// The word that a line begins with, if it is one of the screen's.
+/// The line's first word, if it is a dashboard command.
 pub fn verb(line: &str) -> Option<&'static str> {
     let first = line.split_whitespace().next()?;
     VERBS.into_iter().find(|verb| *verb == first)
 }
 
-/// Reads a command of the screen; `None` for other lines, and for commands that only open a view.
+/// Parses a dashboard command; `None` for other lines, and for commands that only open a view.
 pub fn parse(line: &str) -> Option<Result<ScreenCommand, CommandProblem>> {
     match verb(line)? {
         "goto" => Some(goto(line).map(ScreenCommand::Goto)),
@@ -251,7 +251,7 @@ fn dropped(line: &str) -> Result<Branch, CommandProblem> {
     }
 }
 
-/// What could stand at the end of a line: where its last word begins, and whole words.
+/// The start offset of the line's last word, and its completions.
 pub fn complete(line: &str) -> (usize, Vec<String>) {
     let start = line.rfind(char::is_whitespace).map_or(0, |at| at + 1);
     let (before, begun) = line.split_at(start);
@@ -265,7 +265,7 @@ pub fn complete(line: &str) -> (usize, Vec<String>) {
     (start, fitting.map(|&word| word.to_owned()).collect())
 }
 
-/// The command of the screen that a line was most likely meant to be, among all commands.
+/// The dashboard command that a misspelled line is nearest to, unless another command is nearer.
 pub fn meant(line: &str, names: &Names) -> Option<&'static str> {
     let first = line.split_whitespace().next()?;
     let others = super::complete("", 0, names);

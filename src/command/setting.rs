@@ -1,4 +1,5 @@
-//! `set producer NAME key=value`: the part that the client itself would check.
+//! Parses `set producer NAME key=value`, and validates the change as the Java client or librdkafka
+//! would.
 
 use std::ops::Range;
 
@@ -41,8 +42,8 @@ pub(super) fn split(setting: &str, range: Range<usize>) -> Result<(&str, &str), 
     }
 }
 
-/// Writes out `set [NAME] KEY=VALUE...`, so that the journal names the producer. Without a name, it
-/// is the only producer that has the keys. `None` for any other line.
+/// Expands `set [NAME] KEY=VALUE...` so that the journal names the producer, which defaults to the
+/// only one that has the keys. `None` for any other line.
 pub(crate) fn expand_set(line: &str, names: &Names) -> Result<Option<String>, Problem> {
     let words = words::split(line).unwrap_or_default();
     let words: Vec<&str> = words.iter().map(|word| word.text.as_str()).collect();
@@ -95,7 +96,7 @@ fn only_producer<'a>(
     let fitting = (0..).map(ProducerIndex).zip(&all).filter(has_keys);
     let fitting: Vec<_> = fitting.map(|it| *it.1).take(2).collect();
     match (&fitting[..], all.first()) {
-        // Where none has the keys, the command itself says which one is unknown.
+        // If no producer has the keys, the expanded command reports the unknown one.
         ([name], _) | ([], Some(name)) => Ok(name),
         ([first, ..], _) => Err(Problem::new("several producers have this setting", range)
             .hint(format!("name one: set {first} {}=…", keys[0]))),
@@ -103,10 +104,9 @@ fn only_producer<'a>(
     }
 }
 
-/// Splits `key=value`, and refuses what the client would refuse with this change.
+/// Splits `key=value`, and rejects the change if the client would.
 ///
-/// An unknown key, which a Java client would ignore, is refused too: whoever types it means
-/// another one.
+/// An unknown key, which a Java client would ignore, is rejected too, as a likely typo.
 pub(super) fn parse(
     setting: &str,
     client: Option<(ClientVersion, &[(String, String)])>,
@@ -138,7 +138,7 @@ pub(super) fn parse(
     }
 }
 
-/// What the client says against its configuration with this change.
+/// The client's validation errors for its configuration with this change applied.
 fn refused(
     client: ClientVersion,
     given: &[(String, String)],
@@ -154,7 +154,7 @@ fn refused(
     .unwrap_or_default()
 }
 
-/// A client's keys, with what they mean; a Java client's where the producer is not known.
+/// A client's configuration keys with their help; defaults to the Java client's.
 pub(super) fn keys(client: Option<ClientVersion>) -> Vec<(&'static str, String)> {
     match client {
         Some(ClientVersion::Rdkafka(_)) => rdkafka::names()

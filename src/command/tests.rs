@@ -1,4 +1,4 @@
-//! The grammar as people meet it.
+//! Tests of the command language: parsing, error messages, completion and render round trips.
 
 use proptest::prelude::*;
 

@@ -1,4 +1,5 @@
-//! Kafka's command-line tools. Each module has one tool's flags, parser, rendering and output.
+//! Simulated Kafka command-line tools (`kafka-topics.sh`, `kcat` and others). Each module has one
+//! tool's flags, parser, rendering and output.
 //!
 //! To add a tool, write its module and register it in [`Tool`]. A read-only tool resolves to a
 //! [`query::Query`]. A tool that changes state resolves to steps, with `Resolver::change`.
@@ -43,7 +44,7 @@ use super::reply::Reply;
 
 pub(crate) use writer::FOREGROUND_MAX;
 
-/// What a tool prints for a change that is about to be applied, or its error message.
+/// Computes a tool's output, or its error message, just before its change is applied.
 pub(crate) type ToolOutput = Box<dyn Fn(&Simulation) -> Result<Reply, String>>;
 
 /// The scripts of Kafka that are not in [`Tool`].

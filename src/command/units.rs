@@ -1,15 +1,15 @@
-//! Quantities as people write them: durations, sizes, byte rates, record rates and shares.
+//! Parses and formats quantities with units in commands and scenarios: durations, sizes, byte
+//! rates, record rates and fractions.
 //!
-//! Invariants: arithmetic is exact (decimal digits, no floats), a number without its unit is
-//! refused rather than guessed, and nothing overflows. What is written is shown again by the
-//! `show_*` functions in a form that reads back as the same quantity.
+//! Invariants: arithmetic is exact (decimal digits, no floats), a missing unit is an error, and
+//! nothing overflows. The output of the `show_*` functions parses back to the same quantity.
 
 use std::fmt;
 
 use crate::sim::config::RATE_MAX;
 use crate::sim::time::SimSpan;
 
-/// Millionths in one whole: rates and shares keep this many.
+/// Record rates and fractions are stored in millionths.
 const MILLION: u128 = 1_000_000;
 
 /// Each unit's spellings, separated by spaces, and its factor.
@@ -54,7 +54,7 @@ const RECORD_RATE_UNITS: &Units = &[
 
 const SHARE_UNITS: &Units = &[("", MILLION), ("%", MILLION / 100)];
 
-/// What a text was meant to be.
+/// The kind of quantity that is expected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Quantity {
     /// A length of time.
@@ -65,12 +65,12 @@ pub enum Quantity {
     ByteRate,
     /// Records per second.
     RecordRate,
-    /// A part of the whole.
+    /// A fraction from 0 to 1.
     Share,
 }
 
 impl Quantity {
-    /// What to write, with examples.
+    /// A description of the expected syntax, with examples.
     pub const fn expected(self) -> &'static str {
         match self {
             Self::Duration => {
@@ -84,27 +84,27 @@ impl Quantity {
     }
 }
 
-/// Why a text is not the quantity it was meant to be.
+/// The reason that a quantity failed to parse.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Flaw {
-    /// No number at its start.
+    /// The text does not start with a number.
     NotANumber,
     /// Below zero.
     Negative,
-    /// A number and nothing behind it.
+    /// The number has no unit.
     NoUnit,
-    /// Something behind the number that is no unit of this quantity.
+    /// The suffix is not a unit of this quantity.
     UnknownUnit,
     /// More than can be simulated.
     TooLarge,
 }
 
-/// A text that is not the quantity it was meant to be.
+/// An error from parsing a quantity.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct QuantityError {
-    /// What it was meant to be.
+    /// The expected kind of quantity.
     pub quantity: Quantity,
-    /// What is wrong.
+    /// The reason for the failure.
     pub flaw: Flaw,
 }
 
@@ -190,7 +190,7 @@ pub fn byte_rate(text: &str) -> Result<u64, QuantityError> {
     at_most(bytes?, u64::MAX, quantity)
 }
 
-/// Reads records per second, in millionths; `max` is the highest rate there is.
+/// Reads records per second, in millionths; `max` means the highest supported rate.
 pub fn record_rate(text: &str) -> Result<u64, QuantityError> {
     let (quantity, most) = (Quantity::RecordRate, RATE_MAX * MILLION as u64);
     if text.trim() == "max" {
@@ -200,7 +200,7 @@ pub fn record_rate(text: &str) -> Result<u64, QuantityError> {
     at_most(micro, most, quantity)
 }
 
-/// Reads a share of the whole in parts per million: `0.01` or `1%`, at most all of it.
+/// Reads a fraction of at most 1, such as `0.01` or `1%`, in parts per million.
 pub fn share(text: &str) -> Result<u32, QuantityError> {
     let ppm = one_number(text, Quantity::Share, SHARE_UNITS)?;
     Ok(at_most(ppm, MILLION as u64, Quantity::Share)? as u32)
@@ -216,7 +216,7 @@ pub fn show_duration(span: SimSpan) -> String {
     ];
     let small = [("ms", 1_000_000), ("us", 1_000), ("ns", 1)];
     for (name, factor) in unit.into_iter().chain(small) {
-        // Minutes and hours only where they are round, and never for nothing at all.
+        // Use a unit only if it divides the span exactly; zero is always `0s`.
         if nanos >= factor && nanos.is_multiple_of(factor) {
             return format!("{}{name}", nanos / factor);
         }
@@ -249,7 +249,7 @@ pub fn show_millionths(micro: u64) -> String {
     format!("{whole}.{}", digits.trim_end_matches('0'))
 }
 
-/// The text without surrounding blanks, unless it is negative.
+/// Trims the text; fails if it is empty or negative.
 fn positive(text: &str) -> Result<&str, Flaw> {
     let text = text.trim();
     match text.strip_prefix('-') {
@@ -259,7 +259,7 @@ fn positive(text: &str) -> Result<&str, Flaw> {
     }
 }
 
-/// The decimal number at the start, and what follows it without blanks.
+/// Splits off the leading decimal number, and trims the start of the rest.
 fn split_number(text: &str) -> Result<(&str, &str), Flaw> {
     let end = text
         .find(|c: char| !c.is_ascii_digit() && c != '.' && c != '_')

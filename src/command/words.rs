@@ -1,22 +1,22 @@
-//! A command line split into words as a shell splits it, each with its place in the line.
+//! Splits a command line into words by shell quoting rules, recording each word's source span.
 //!
-//! Invariant: the words are exactly those of `shell_words::split`; this module only adds places.
+//! Invariant: the words are exactly those of `shell_words::split`; this module only adds spans.
 
 use std::ops::Range;
 
-/// One word, quotes removed, and where it stands in the line, quotes included.
+/// One word and its span in the line.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Word {
-    /// What it says.
+    /// The word with quotes removed.
     pub text: String,
-    /// Bytes of the line that it was written with.
+    /// The word's byte range in the line, quotes included.
     pub range: Range<usize>,
 }
 
-/// A quote that nobody closed, from where it opens to the end of the line.
+/// The error for an unclosed quote.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OpenQuote {
-    /// From the start of the word with the quote.
+    /// The byte range from the start of the word with the quote to the end of the line.
     pub range: Range<usize>,
 }
 
@@ -38,7 +38,7 @@ pub fn split(line: &str) -> Result<Vec<Word>, OpenQuote> {
         .collect())
 }
 
-/// What the scan is inside of.
+/// The scanner's state.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Inside {
     Blank,
@@ -48,7 +48,7 @@ enum Inside {
     Comment,
 }
 
-/// The stretches of a line that shell rules see as words, an unclosed one included.
+/// The byte ranges of a line's shell words, including one with an unclosed quote.
 fn ranges(line: &str) -> Vec<Range<usize>> {
     let mut found = Vec::new();
     let mut start = 0;

@@ -1,4 +1,5 @@
-//! A challenge: a question about a scenario, and the rules for reaching its goals.
+//! The model of a `kdrill learn` challenge: a question about a scenario, and the rules on which
+//! settings and commands the learner may use to reach its goals.
 
 pub(crate) mod limit;
 
@@ -38,9 +39,9 @@ pub(crate) struct Challenge {
 #[derive(Debug)]
 pub(crate) struct Choice {
     pub(crate) answer: String,
-    /// What holds in the unchanged run if the answer is right.
+    /// The expectation that holds in the unchanged run if this answer is right.
     pub(crate) spec: Spec,
-    /// What the run shows in that case; empty if the observed value is to be shown.
+    /// The text shown as evidence in that case; if empty, the observed value is shown.
     pub(crate) evidence: String,
 }
 
@@ -63,7 +64,7 @@ pub(crate) struct Variant {
 }
 
 impl Control {
-    /// The largest variant that is wholly among these overrides.
+    /// The variant with the most overrides among those that `sets` fully contains.
     pub(crate) fn chosen(&self, sets: &[String]) -> Option<&Variant> {
         let is_applied = |it: &&Variant| it.sets.iter().all(|set| sets.contains(set));
         let applied = self.variants.iter().filter(is_applied);

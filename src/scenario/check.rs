@@ -1,4 +1,4 @@
-//! `kdrill check`: files and folders, each with its problems and notes.
+//! The `kdrill check` subcommand: validates scenario files and folders, and lists errors and notes.
 
 use std::path::PathBuf;
 
@@ -9,21 +9,21 @@ use super::select::scenarios_in;
 use super::sources::Source;
 use super::{Overrides, open};
 
-/// Whether something is fit to run.
+/// Whether all checked scenario files are valid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Verdict {
     /// Every file loads.
     Sound,
-    /// One at least does not.
+    /// At least one file fails to load.
     Faulty,
 }
 
-/// What a check found.
+/// The result of checking scenario files.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Checked {
     /// Text to print: problems, notes, and a line for each file.
     pub text: String,
-    /// The worst of all files.
+    /// The verdict over all files.
     pub verdict: Verdict,
 }
 

@@ -1,4 +1,5 @@
-//! Released conversions between [`Loaded`] and [`Scenario`], which holds only part of a file.
+//! Compatibility conversions between a fully [`Loaded`] scenario and the older public [`Scenario`]
+//! type, which holds only part of a scenario file.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -21,7 +22,7 @@ pub fn load(source: Source, overrides: &Overrides) -> Result<Scenario, Problems>
 }
 
 impl Loaded {
-    /// The released shape, with a note if that loses anything but the view and narration.
+    /// Converts to a `Scenario`, adding a note if that loses more than the view and narration.
     pub(crate) fn into_scenario(self) -> Scenario {
         let mut scenario = Arc::unwrap_or_clone(self.scenario);
         if self.setup != Setup::from(Arc::clone(&scenario.config))

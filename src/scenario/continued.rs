@@ -1,12 +1,12 @@
-//! A scenario and what was typed in its run, written as a scenario that gives the same run again.
+//! Saves a run: writes a scenario plus the commands typed during its run as a new scenario file
+//! that reproduces the run.
 //!
-//! It `extends` the original where it can, and repeats its text where it cannot. Its timeline takes
-//! the original's place, so it says both: the original's commands and those that were typed, each
-//! at its exact moment. Commands of one moment keep their order: the file's come first, as they
-//! did, and what was typed comes after everything else of its moment, as all commands do.
+//! The file `extends` the original where it can, and otherwise repeats its text. Its timeline
+//! replaces the original's, so it lists both the original and the typed commands, each at its exact
+//! time. Commands with the same time keep their order: the original's first, then the typed ones.
 //!
-//! Invariant: nothing is taken on trust. `continues` says whether a text that was read back means
-//! the same run; a text that does not is no continuation.
+//! Invariant: every candidate text is verified. `continues` checks that the reloaded text gives the
+//! same run.
 
 mod compat;
 
@@ -28,10 +28,10 @@ use super::{Loaded, Scenario, Source, library, secrets};
 pub use crate::os::output::folder_of;
 pub use compat::{Typed, is_same, texts};
 
-/// Texts that may give the run again when they become the file `path`, the best one first.
+/// Candidate texts for a file at `path` that reproduces the run, best first.
 pub(crate) fn candidates(scenario: &Loaded, typed: &[Scheduled], path: &Path) -> Vec<String> {
     let folder = folder_of(path);
-    // In its folder a name means the file of that name, and nothing extends itself.
+    // A bare name resolves to a file in the same folder, and a file cannot extend itself.
     let is_itself = |parent: &String| {
         [parent.clone(), format!("{parent}.toml")]
             .iter()
@@ -73,7 +73,7 @@ pub(crate) fn candidates(scenario: &Loaded, typed: &[Scheduled], path: &Path) ->
     texts
 }
 
-/// Whether `read` is the run of `original` with what was typed in it.
+/// Whether `read` gives the same run as `original` plus the `typed` commands.
 pub(crate) fn continues(read: &Setup, original: &Setup, typed: &[Scheduled]) -> bool {
     // Members that the timeline adds must keep their indexes.
     if !read
@@ -90,7 +90,7 @@ pub(crate) fn continues(read: &Setup, original: &Setup, typed: &[Scheduled]) -> 
             .map(|it| (it.at, Operation::clone(&it.operation))),
     );
     wanted.timeline.stable_sort_by_key(|(at, _)| *at);
-    // What comes after the end never happens.
+    // Commands after the end of the run never execute.
     let end = SimTime::ZERO + wanted.config.duration;
     let mut read = essence(read);
     for setup in [&mut wanted, &mut read] {
@@ -104,12 +104,12 @@ pub(crate) fn is_same_run(one: &Loaded, other: &Loaded) -> bool {
     continues(&one.setup, &other.setup, &[])
 }
 
-/// The configuration without what is only remembered to save time.
+/// The setup without cached or derived data, for comparison.
 fn essence(setup: &Setup) -> Setup {
     let mut setup = setup.clone();
     let config = Arc::make_mut(&mut setup.config);
     config.timeline.clear();
-    // The commands that bring them say their places.
+    // The commands that add topics and producers already carry their indexes.
     config.forget_added();
     for producer in &mut config.producers {
         producer.curves = [].into();
@@ -117,16 +117,16 @@ fn essence(setup: &Setup) -> Setup {
     setup
 }
 
-/// What becomes of the original's expectations.
+/// Whether the saved file keeps the original's expectations.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Expected {
-    /// They hold here too.
+    /// They are kept.
     Inherited,
-    /// The run ends before some of them: none is left.
+    /// They are all cleared, because the run ends before some of them.
     Nothing,
 }
 
-/// The original's timeline and what was typed, as tables.
+/// The original and the typed commands, each as `[[timeline]]` tables.
 #[derive(Default)]
 struct Timeline {
     original: String,
@@ -135,7 +135,7 @@ struct Timeline {
 
 impl Timeline {
     fn of(scenario: &Loaded, typed: &[Scheduled]) -> Self {
-        // What was added to topics may be spoken of.
+        // Commands may name partitions that other commands add.
         let mut names = scenario.names();
         let end = SimTime::ZERO + scenario.config.duration;
         let timeline = scenario.setup.timeline.iter();
@@ -159,7 +159,7 @@ impl Timeline {
         }
     }
 
-    /// Both as the value of a `--set`, which replaces any timeline.
+    /// Both timelines as a `--set` value, which replaces any existing timeline.
     fn as_override(&self) -> String {
         let tables = format!("{}{}", self.original, self.typed).parse::<toml::Table>();
         let entries = tables.ok().and_then(|mut tables| tables.remove("timeline"));
@@ -169,7 +169,7 @@ impl Timeline {
         )
     }
 
-    /// Both, each under its heading.
+    /// Both timelines, each under a heading comment.
     fn all(&self) -> String {
         let mut text = String::new();
         if !self.original.is_empty() {
@@ -189,13 +189,13 @@ impl Timeline {
     }
 }
 
-/// One command with its moment, to the nanosecond.
+/// One `[[timeline]]` table, with a time exact to the nanosecond.
 fn entry(at: SimTime, line: &str) -> String {
     let at = moment(at);
     format!("\n[[timeline]]\nat = \"{at}\"\ndo = {}\n", quoted(line))
 }
 
-/// A moment in seconds, with as many decimals as it needs.
+/// A time in seconds, with as many decimals as it needs.
 fn moment(at: SimTime) -> String {
     let (seconds, nanos) = (
         at.as_nanos() / NANOS_PER_SECOND,
@@ -208,7 +208,7 @@ fn moment(at: SimTime) -> String {
     format!("{seconds}.{}s", decimals.trim_end_matches('0'))
 }
 
-/// The ways in which a file in `folder` can name what it extends.
+/// The `extends` values by which a file in `folder` can refer to `source`.
 fn parents(source: &Source, folder: &Path) -> Vec<String> {
     match source {
         Source::Text { .. } => Vec::new(),
@@ -225,7 +225,7 @@ fn parents(source: &Source, folder: &Path) -> Vec<String> {
 fn extending(scenario: &Scenario, parent: &str, timeline: &Timeline, expected: Expected) -> String {
     let overrides = &scenario.origin.overrides;
     let mut text = format!("extends = {}\n", quoted(parent));
-    // What was drawn for the timeline stands in the one that is written here.
+    // Randomized timeline values are already in the timeline that is written here.
     let drawn = &scenario.origin.drawn;
     let changes = drawn.iter().filter(|set| !set.starts_with("timeline."));
     text.push_str(&sets(
@@ -265,7 +265,7 @@ fn extending(scenario: &Scenario, parent: &str, timeline: &Timeline, expected: E
     text
 }
 
-/// The original's text, changed and continued.
+/// The original's full text, with the overrides added and `timeline` appended.
 fn whole(scenario: &Scenario, timeline: &str) -> String {
     let overrides = &scenario.origin.overrides;
     let mut changes = [&scenario.origin.drawn[..], &overrides.set].concat();
@@ -278,7 +278,7 @@ fn whole(scenario: &Scenario, timeline: &str) -> String {
     if let Some(text) = with_more_sets(&text, &changes) {
         return format!("{text}\n{timeline}");
     }
-    // The question stays the first thing that is read; keys of the top come before all tables.
+    // The leading comment (the question) stays first; top-level keys must precede all tables.
     let is_opening = |line: &str| line.is_empty() || line.trim_start().starts_with('#');
     let opening = text.split_inclusive('\n');
     let opening: usize = opening

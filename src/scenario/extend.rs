@@ -1,8 +1,8 @@
-//! `extends`: a file that changes another one.
+//! Scenario inheritance: follows a file's `extends` chain and merges each file over its base.
 //!
-//! Tables merge by key, the child winning. Arrays of tables merge by the key that the field table
-//! names (`name`, `id`, `between`), or the child's takes the parent's place. Last of all come the
-//! child's `set` lines, which change single values as `--set` does.
+//! Tables merge by key, and the child wins. Arrays of tables merge by the key that the field table
+//! names (`name`, `id`, `between`), or else the child's array replaces the parent's. The child's
+//! `set` lines apply last, and change single values as `--set` does.
 
 use super::fields::{Kind, Merge, ROOT, TableSpec};
 use super::parse::{Parsed, parse};
@@ -14,13 +14,13 @@ use super::tree::{Entry, Node, Place, SourceId, Table, Value};
 use crate::compact::{Sort, SortedMap};
 use crate::os::input::FileKind;
 
-/// Files in one chain of `extends` at most.
+/// The maximum number of files in an `extends` chain.
 pub const EXTENDS_DEPTH_MAX: usize = 8;
 
 /// A tree with everything that it inherits.
 pub(crate) struct Whole {
     pub(crate) table: Table,
-    /// Where its files have syntax errors, or extend what cannot be had.
+    /// The spans of syntax errors, and of `extends` values that could not be resolved.
     pub(crate) torn: Vec<Place>,
 }
 
@@ -84,7 +84,7 @@ pub(crate) fn read(sources: &mut Sources, first: SourceId, findings: &mut Findin
     }
 }
 
-/// Keeps what problems of a file show free of secrets.
+/// Registers a file's secrets, so that diagnostics mask them.
 fn hide_secrets(sources: &mut Sources, source: SourceId, parsed: &Parsed) {
     let text = sources.text(source);
     let mut found = secrets::in_tree(&parsed.table, text);
@@ -94,7 +94,7 @@ fn hide_secrets(sources: &mut Sources, source: SourceId, parsed: &Parsed) {
     sources.hide(source, found);
 }
 
-/// The file that another one extends, unless that closes a circle or goes too deep.
+/// Opens the file that `from` extends; fails on a cycle or a chain that is too deep.
 fn parent(
     sources: &mut Sources,
     from: SourceId,
@@ -140,7 +140,7 @@ fn take_extends(table: &mut Table, findings: &mut Findings) -> Option<Entry> {
     top.or(inner)
 }
 
-/// Takes the `set` lines out of a tree. What is no list of texts stays, to be refused.
+/// Removes the `set` lines from a tree. Anything but a list of strings stays, to be rejected later.
 fn take_sets(table: &mut Table) -> Vec<String> {
     let texts = |node: &Node| -> Option<Vec<String>> {
         let items = node.as_array()?.iter();
@@ -155,7 +155,7 @@ fn take_sets(table: &mut Table) -> Vec<String> {
     sets.unwrap_or_default()
 }
 
-/// Puts a child over its parent.
+/// Merges a child table over its parent.
 pub(crate) fn merge(spec: &'static TableSpec, parent: &mut Table, child: Table) {
     for entry in child.entries {
         let kind = spec.field(&entry.key).map(|field| &field.kind);
@@ -218,7 +218,7 @@ fn merge_items(
     }
 }
 
-/// What makes an item of an array the same as another one; the ends of a link have no order.
+/// The identity by which array items are merged; a link's endpoints are unordered.
 fn identity(item: &Node, key: &str) -> Option<String> {
     match &item.as_table()?.get(key)?.value {
         Value::Text(text) => Some(text.clone()),
@@ -235,7 +235,7 @@ fn identity(item: &Node, key: &str) -> Option<String> {
     }
 }
 
-/// Items of one file that claim to be the same thing.
+/// Reports array items of one file that have the same identity.
 fn duplicates(table: &Table, findings: &mut Findings) {
     for field in ROOT.fields {
         let Kind::Tables(_, Merge::By(key)) = field.kind else {

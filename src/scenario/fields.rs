@@ -1,7 +1,7 @@
-//! The scenario format as data: one table of fields per table of the file.
+//! The declarative schema of scenario files: each TOML table's keys, types, defaults and help.
 //!
-//! The reader, the hints, `kdrill schema` and the reference text all come from here, so that they
-//! cannot disagree. Invariant: a default is written as a scenario would write it, and is valid.
+//! Validation, hints, `kdrill schema` and the reference text all come from here, so that they
+//! cannot disagree. Invariant: a default is valid, and written as it would be in a scenario.
 
 mod challenge;
 mod consumer;
@@ -28,10 +28,10 @@ pub(crate) use scenario::{CLUSTER, ROOT, SCENARIO};
 
 use crate::command::units::Quantity;
 
-/// One table of the file.
+/// The schema of one TOML table.
 #[derive(Debug)]
 pub(crate) struct TableSpec {
-    /// As a person writes it: `[[producer.load]]`, or `key = { … }`.
+    /// The table as written in a file: `[[producer.load]]`, or `key = { … }`.
     pub(crate) name: &'static str,
     pub(crate) help: &'static str,
     pub(crate) fields: &'static [Field],
@@ -48,7 +48,7 @@ impl TableSpec {
     }
 }
 
-/// One key.
+/// The schema of one key.
 #[derive(Debug)]
 pub(crate) struct Field {
     pub(crate) name: &'static str,
@@ -57,33 +57,33 @@ pub(crate) struct Field {
     pub(crate) help: &'static str,
 }
 
-/// Whether a key must stand there.
+/// Whether a key is required.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Presence {
     Required,
     Optional,
-    /// What holds when it is absent, as a scenario would write it (strings without quotes).
+    /// The default value, in scenario syntax (strings without quotes).
     Default(&'static str),
 }
 
-/// What a value can be.
+/// The type of a value.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Kind {
     /// Free text, of one line or more.
     Text,
     /// `[A-Za-z0-9._-]+`.
     Name,
-    /// Text that simulated records hold: anything goes, it is shown escaped.
+    /// Record content: any text, which is escaped for display.
     Payload,
     /// One of these words.
     Word(&'static [&'static str]),
     /// `true` or `false`.
     Flag,
-    /// A whole number within bounds, both included.
+    /// An integer within inclusive bounds.
     Whole(i128, i128),
     /// A number of bytes up to a bound, bare or with a unit.
     Bytes(u32),
-    /// Any number within bounds, both included.
+    /// A number within inclusive bounds.
     Number(f64, f64),
     /// A number with its unit.
     Quantity(Quantity),
@@ -91,13 +91,13 @@ pub(crate) enum Kind {
     Instant,
     /// A version of Kafka.
     Version,
-    /// A path, relative to the file that it stands in.
+    /// A path, relative to the file that contains it.
     Path,
     /// A command as typed at `:`.
     Command,
     /// A call of a scripted thread.
     Call,
-    /// Client or broker configuration by its real names.
+    /// A table of Kafka configuration properties, by their real names.
     Kafka,
     /// An array.
     List(&'static Kind),
@@ -105,10 +105,10 @@ pub(crate) enum Kind {
     Table(&'static TableSpec),
     /// `[[x]]`.
     Tables(&'static TableSpec, Merge),
-    /// A table with a number for each key: `{ 2 = 40 }`.
+    /// A table whose keys are numbers: `{ 2 = 40 }`.
     Numbered(&'static Kind),
-    /// The first of these that the value is one of; what is none of them is judged by the first
-    /// that has its TOML type.
+    /// The first of these kinds that the value fits. If it fits none, the error comes from the
+    /// first kind with the value's TOML type.
     Either(&'static [Kind]),
 }
 
@@ -126,12 +126,12 @@ impl Kind {
     }
 }
 
-/// What `extends` does with an array of tables that parent and child both have.
+/// How `extends` combines an array of tables that both parent and child have.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Merge {
-    /// The child's takes the parent's place.
+    /// The child's array replaces the parent's.
     Replace,
-    /// Tables with the same value of this key become one.
+    /// Tables with the same value of this key are merged.
     By(&'static str),
 }
 

@@ -1,4 +1,4 @@
-//! UTC timestamps as milliseconds since the Unix epoch.
+//! Parses the UTC timestamps of scenario files (RFC 3339) into milliseconds since the Unix epoch.
 
 use std::time::UNIX_EPOCH;
 
@@ -19,7 +19,7 @@ pub(crate) fn parse(text: &str) -> Option<i64> {
     i64::try_from(time.duration_since(UNIX_EPOCH).ok()?.as_millis()).ok()
 }
 
-/// Three numbers of decimal digits.
+/// Parses exactly three decimal numbers with `separator` between them.
 fn numbers(text: &str, separator: char) -> Option<[i64; 3]> {
     let parts: Vec<&str> = text.split(separator).collect();
     let [first, second, third] = parts[..] else {

@@ -1,4 +1,5 @@
-//! The extension point for [`Scenario`], which is exhaustive and never gains a field.
+//! `Loaded`: a scenario with everything that its files specify. New data goes here, because the
+//! public [`Scenario`] struct is exhaustive and cannot gain fields.
 
 use std::ops::Deref;
 use std::path::{Path, PathBuf};
@@ -27,7 +28,7 @@ pub struct Loaded {
     pub(crate) setup: Setup,
     /// All expectations. `scenario` has only those that `Expectation` can express.
     pub(crate) specs: Arc<[Spec]>,
-    /// What `scenario.plan` summarizes; empty without one.
+    /// The full playbook that `scenario.plan` summarizes; empty if there is no plan.
     pub(crate) playbook: Arc<Playbook>,
     pub(crate) view: View,
     pub(crate) shell: crate::shell::Profile,
@@ -45,7 +46,7 @@ pub struct Loaded {
 }
 
 impl Loaded {
-    /// What the engine is built from.
+    /// The setup from which the simulation is built.
     pub fn setup(&self) -> &Setup {
         &self.setup
     }
@@ -55,7 +56,7 @@ impl Loaded {
         &self.files
     }
 
-    /// Its file, or for a generated scenario the file that it extends.
+    /// The scenario's file, or for a generated scenario the file that it extends.
     pub(crate) fn home(&self) -> Option<&Path> {
         let is_generated = matches!(self.origin.source, Source::Text { .. });
         let extended = self.files.first().filter(|_| is_generated);
@@ -80,7 +81,7 @@ impl Loaded {
         let mut wider = self.clone();
         let overrides = &mut Arc::make_mut(&mut wider.scenario).origin.overrides;
         overrides.set.push(focus_override(&named));
-        // What the playbook needs stays exact without being named.
+        // Clients that the playbook needs stay exactly simulated without being named.
         let producers = focus.producers(&self.config).map(Peer::Producer);
         let groups = self
             .config

@@ -1,7 +1,8 @@
-//! From a checked tree to what the engine is built from: everything that values mean together.
+//! Lowers a schema-checked scenario tree to the simulation's configuration, resolving names and
+//! validating values against each other.
 //!
-//! Invariant: whatever comes out without a problem keeps the promises of [`crate::sim::config`].
-//! What is wrong is said and stands in as something harmless, so that the rest is still checked.
+//! Invariant: a result without errors satisfies the invariants of [`crate::sim::config`]. An
+//! invalid value is reported and replaced by a harmless one, so that the rest is still checked.
 
 pub(super) mod challenge;
 mod cluster;
@@ -63,14 +64,14 @@ use super::tree::{Place, SourceId};
 use super::view::View;
 use dialect::Dialect;
 
-/// Keys and sampled sizes of all producers together at most.
+/// The maximum total number of record keys and sampled value sizes over all producers.
 pub const LOAD_ENTRIES_MAX: usize = 4_000_000;
-/// Bytes of the keys of all loads together at most.
+/// The maximum total size of the keys of all loads, in bytes.
 const KEY_BYTES_MAX: usize = 256 << 20;
-/// The finest sampling of figures.
+/// The shortest metric sampling interval.
 pub const SAMPLE_MIN: SimSpan = SimSpan::from_millis(1);
 
-/// What a scenario lowers to.
+/// The result of lowering a scenario.
 pub(crate) struct Lowered {
     pub(crate) setup: Setup,
     pub(crate) expectations: Vec<Spec>,
@@ -84,7 +85,7 @@ pub(crate) struct Lowered {
     pub(crate) naming: Naming,
 }
 
-/// What the parts of a scenario share while they are lowered.
+/// The state shared by all lowering steps.
 struct World<'w> {
     findings: &'w mut Findings,
     sources: &'w mut Sources,
@@ -98,7 +99,7 @@ struct World<'w> {
     topics: Vec<TopicConfig>,
     initial_leaders: SortedMap<TopicIndex, Vec<BrokerIndex>>,
     environment: Environment,
-    /// Of `[cluster] link`.
+    /// The round-trip time of `[cluster] link`.
     round_trip: SimSpan,
     /// Whether the timeline adds any ACL.
     adds_acls: bool,
@@ -106,7 +107,7 @@ struct World<'w> {
     /// Consumer groups with the number of their members.
     groups: Vec<(String, u16)>,
     group_setup: GroupSetup,
-    /// Keys and sampled values that may still be used, of [`LOAD_ENTRIES_MAX`].
+    /// The remaining budget of keys and sampled values, out of [`LOAD_ENTRIES_MAX`].
     entries_left: usize,
     key_bytes_left: usize,
     /// Payload samples that were read: loads share them.
@@ -262,7 +263,7 @@ impl<'w> World<'w> {
         self.findings.problem(problem);
     }
 
-    /// Checks the run's length, and answers with the time between samples.
+    /// Validates the run's duration, and returns the sampling interval.
     fn times(&mut self, scenario: &Fields<'_>) -> SimSpan {
         self.duration = scenario.duration("duration").unwrap_or(DURATION_MAX);
         let place = scenario.place_of("duration");
@@ -286,7 +287,7 @@ impl<'w> World<'w> {
         sample
     }
 
-    /// A moment of the run; `None`, with a problem, when it comes after the end.
+    /// Reads a time in the run; reports an error and returns `None` if it is after the end.
     fn moment(&mut self, fields: &Fields<'_>, name: &str) -> Option<SimTime> {
         let span = fields.duration(name)?;
         if span > self.duration {
@@ -300,12 +301,12 @@ impl<'w> World<'w> {
         Some(SimTime::ZERO + span)
     }
 
-    /// The topic with this name; a name that the cluster does not have becomes an unknown topic.
+    /// The index of a topic. An undeclared name is added as a nonexistent topic, with a note.
     fn topic(&mut self, name: &str, place: Place, dialect: Dialect) -> TopicIndex {
         self.topic_that(name, place, dialect.of_unknown_topic())
     }
 
-    /// The same, where a topic that is missing means something else.
+    /// Like `topic`, with `waits` as the note's label for the effect of a missing topic.
     fn topic_that(&mut self, name: &str, place: Place, waits: &str) -> TopicIndex {
         if let Some(at) = self.topics.iter().position(|topic| topic.name == name) {
             return TopicIndex(at as u16);
@@ -331,7 +332,7 @@ impl<'w> World<'w> {
         TopicIndex((self.topics.len() - 1) as u16)
     }
 
-    /// Takes some of the keys and sizes that all loads share; `false` when they are used up.
+    /// Takes `count` from the shared budget of keys and sizes; `false` if it is exhausted.
     fn take_entries(&mut self, count: usize, place: Place) -> bool {
         if count <= self.entries_left {
             self.entries_left -= count;
@@ -365,7 +366,7 @@ impl<'w> World<'w> {
         Some(())
     }
 
-    /// The file that a value stands in, as the start of relative paths.
+    /// The file against which a value's relative paths are resolved.
     fn home(&self, place: Place) -> SourceId {
         if self.is_override(place) {
             self.main
@@ -380,24 +381,24 @@ impl<'w> World<'w> {
     }
 }
 
-/// Names that a producer cannot have: they mean something else in commands.
+/// Whether a name is reserved, because in commands it means the controller or a broker id.
 fn is_reserved(name: &str) -> bool {
     name == "controller" || name.bytes().all(|byte| byte.is_ascii_digit())
 }
 
-/// The problem of a key whose value is zero.
+/// The error for a key whose value is zero.
 fn zero(fields: &Fields<'_>, key: &str) -> Problem {
     Problem::new(format!("`{key}` is zero")).at(fields.place_of(key), "must be greater than 0")
 }
 
-/// The problem of a key that is set together with `at`.
+/// The error for a key that is set together with `at`.
 fn conflicts_with_at(fields: &Fields<'_>, key: &str) -> Problem {
     Problem::new(format!("`{key}` cannot be used with `at`"))
         .at(fields.place_of(key), "")
         .at(fields.place_of("at"), "")
 }
 
-/// A problem about a limit over all of something.
+/// The error for exceeding the maximum count of something.
 fn too_many(what: &str, most: usize, place: Place) -> Problem {
     Problem::new(format!("too many {what}")).at(place, format!("the maximum is {most}"))
 }

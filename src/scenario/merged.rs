@@ -1,4 +1,5 @@
-//! A scenario as one document, with what it extends and sets applied.
+//! Flattens a scenario into a single TOML document, with its `extends` chain and `set` entries
+//! applied.
 
 use toml::{Table, Value};
 
@@ -61,7 +62,7 @@ fn inline_config_file(table: &mut Table, scenario: &Loaded) {
     table.insert("config".into(), Value::Table(given.collect()));
 }
 
-/// A scenario that has loaded before, merged with those that it extends.
+/// A scenario that is known to load, merged with those that it extends.
 pub(super) fn document(source: &Source) -> Table {
     document_with(source, &[])
 }

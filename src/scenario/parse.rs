@@ -1,4 +1,5 @@
-//! From the text of a file to its tree, syntax errors included.
+//! Parses the TOML text of a scenario file into a tree with source spans, recovering from and
+//! reporting syntax errors.
 
 use toml::de::DeTable;
 
@@ -15,7 +16,7 @@ const RECOVER_BYTES_MAX: usize = 256 * 1024;
 /// A parsed file.
 pub(crate) struct Parsed {
     pub(crate) table: Table,
-    /// Lines with syntax errors, as places; empty when the file is well-formed.
+    /// The spans of syntax errors; empty when the file is well-formed.
     pub(crate) torn: Vec<Place>,
 }
 
@@ -37,7 +38,7 @@ pub(crate) fn parse(
         (Some(table), errors)
     };
     let mut torn = Vec::new();
-    // One mistake makes a few errors, and locating each takes a pass over the text.
+    // One mistake causes several errors, and locating each takes a pass over the text.
     for error in errors.into_iter().take(4 * PROBLEMS_MAX) {
         let range = error.span().unwrap_or(0..0);
         let range = range.start.min(text.len())..range.end.clamp(range.start, text.len());
@@ -81,13 +82,13 @@ fn syntax(message: &str, place: Place, text: &str) -> Problem {
     problem
 }
 
-/// The line that a place starts in, from 0.
+/// The zero-based line on which a span starts.
 pub(crate) fn line_of(text: &str, place: Place) -> usize {
     let before = text.get(..place.start as usize).unwrap_or(text);
     before.matches('\n').count()
 }
 
-/// Gives every Kafka configuration in a tree one entry a name: `linger.ms`, however it was nested.
+/// Flattens nested Kafka `config` tables to one entry per dotted name, such as `linger.ms`.
 fn flatten_in(spec: &'static TableSpec, table: &mut Table) {
     for entry in &mut table.entries {
         let Some(field) = spec.field(&entry.key) else {

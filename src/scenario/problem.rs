@@ -1,7 +1,7 @@
-//! What is wrong with a scenario, or worth knowing about it, with carets under the text.
+//! Diagnostics from loading a scenario: errors and warnings with source spans and hints.
 //!
-//! Invariants: a title says what and where, in lower case and without a full stop; hints say what
-//! to do, each on its own line; nothing that a terminal would obey is ever shown unescaped.
+//! Invariants: a title names the error and its subject, in lower case and without a full stop; each
+//! hint is one line that suggests a fix; terminal control characters are always escaped.
 
 use std::fmt;
 use std::sync::Arc;
@@ -16,12 +16,12 @@ use super::tree::Place;
 
 pub use crate::os::Paint;
 
-/// Problems of one scenario that are kept at most; the others are only counted.
+/// The maximum number of errors kept per scenario; further ones are only counted.
 pub const PROBLEMS_MAX: usize = 100;
 /// Validation may stop after this many further problems, because each suggestion costs time.
 const OMITTED_MAX: usize = 2_000;
 
-/// One thing that is wrong, or (in [`super::Scenario::notes`]) worth knowing.
+/// One error, or (in [`super::Scenario::notes`]) one warning.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Problem {
     title: String,
@@ -31,7 +31,7 @@ pub struct Problem {
     pub(crate) is_about_path: bool,
 }
 
-/// A stretch of text to underline. The first of a problem is where it stands.
+/// A labelled span to underline. A problem's first mark is its primary location.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Mark {
     pub(crate) place: Place,
@@ -61,7 +61,7 @@ impl Problem {
         }
     }
 
-    /// Underlines a place; the label may be empty.
+    /// Underlines a span; the label may be empty.
     #[must_use]
     pub(crate) fn at(mut self, place: Place, label: impl AsRef<str>) -> Self {
         self.marks.push(Mark {
@@ -71,14 +71,14 @@ impl Problem {
         self
     }
 
-    /// Adds a line that says what to do.
+    /// Adds a line that suggests a fix.
     #[must_use]
     pub(crate) fn hint(mut self, hint: impl AsRef<str>) -> Self {
         self.hints.push(escaped(hint.as_ref()));
         self
     }
 
-    /// Adds "did you mean …" when there is something near.
+    /// Adds a "did you mean …" hint if there is a similar name.
     #[must_use]
     pub(crate) fn maybe(self, nearest: Option<&str>) -> Self {
         match nearest {
@@ -87,21 +87,21 @@ impl Problem {
         }
     }
 
-    /// What is wrong, in one line.
+    /// The one-line message.
     pub fn title(&self) -> &str {
         &self.title
     }
 
-    /// What to do about it, a line each.
+    /// Suggested fixes, one line each.
     pub fn hints(&self) -> &[String] {
         &self.hints
     }
 }
 
-/// Where a problem stands, as people count: lines and columns from 1.
+/// The location of a problem, with lines and columns counted from 1.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Position {
-    /// The file, or what stands for it.
+    /// The file's path, or a label such as `--set`.
     pub path: String,
     /// Line.
     pub line: usize,
@@ -109,7 +109,7 @@ pub struct Position {
     pub column: usize,
 }
 
-/// Everything that is wrong with a scenario, in the order of its text.
+/// All errors of a scenario, in source order.
 #[derive(Clone)]
 pub struct Problems {
     list: Vec<Problem>,
@@ -123,7 +123,7 @@ impl Problems {
         self.list.iter()
     }
 
-    /// How many there are, the ones that are not kept included. Never zero.
+    /// The number of errors, including those that are not kept. Never zero.
     pub fn count(&self) -> usize {
         self.list.len() + self.uncounted
     }
@@ -133,7 +133,7 @@ impl Problems {
         self.sources.files()
     }
 
-    /// For a scenario that did not come about although nothing was said against it.
+    /// The fallback error for a load that failed without reporting any.
     pub(crate) fn unexplained(sources: &Arc<Sources>) -> Self {
         let problem = Problem::new("the scenario has no [scenario] table");
         Self {
@@ -143,13 +143,13 @@ impl Problems {
         }
     }
 
-    /// Where a problem stands; `None` when it has no place in a text (a file that is missing).
+    /// The location of a problem; `None` if it has no span, as for a missing file.
     pub fn position(&self, problem: &Problem) -> Option<Position> {
         let mark = problem.marks.first()?;
         Some(self.sources.position(mark.place))
     }
 
-    /// All of them with carets, as shown on a terminal; ends with a line feed.
+    /// Renders all errors with carets for a terminal; ends with a line feed.
     pub fn render(&self, paint: Paint) -> String {
         let mut text = String::new();
         for problem in &self.list {
@@ -187,7 +187,7 @@ impl fmt::Debug for Problems {
 
 impl std::error::Error for Problems {}
 
-/// Where readers put what they find.
+/// Collects errors and notes while a scenario loads.
 #[derive(Debug, Default)]
 pub(crate) struct Findings {
     problems: Vec<Problem>,
@@ -209,7 +209,7 @@ impl Findings {
     }
 
     pub(crate) fn note(&mut self, note: Problem) {
-        // The same file can be read twice (extends); the same note says nothing new.
+        // `extends` can read the same file twice, so drop duplicate notes.
         if let Some(place) = self.notes.iter().position(|it| *it == note) {
             self.note_producers[place].take_if(|it| Some(*it) != self.producer);
         } else if self.notes.len() < PROBLEMS_MAX {
@@ -231,7 +231,7 @@ impl Findings {
         self.problems
     }
 
-    /// The notes when nothing is wrong, else the problems in the order of their text.
+    /// The notes if there are no errors, else the errors in source order.
     pub(crate) fn finish(self, sources: &Arc<Sources>) -> Result<Vec<Problem>, Problems> {
         if self.problems.is_empty() {
             return Ok(self.notes);

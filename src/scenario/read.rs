@@ -1,7 +1,7 @@
-//! Typed access to a table that was checked against its field table.
+//! Typed accessors for a scenario's TOML table that has been checked against the schema.
 //!
-//! A reader never complains: what is wrong with a value by itself was said by `shape`, and reads
-//! as absent here. Absent values read as the field table's default.
+//! Accessors report no errors: `shape` has already reported invalid values, which read as absent
+//! here. Absent values read as the schema's default.
 
 use std::borrow::Cow;
 
@@ -14,17 +14,17 @@ use super::instant;
 use super::shape::{is_valid, number, written};
 use super::tree::{Node, Place, Table, Value};
 
-/// One table of the file, seen through its field table.
+/// A TOML table together with its schema.
 #[derive(Clone, Copy)]
 pub(crate) struct Fields<'a> {
     pub(crate) spec: &'static TableSpec,
     pub(crate) table: &'a Table,
-    /// Where the table itself is: its header, or its braces.
+    /// The span of the table's header or braces.
     pub(crate) place: Place,
 }
 
 impl<'a> Fields<'a> {
-    /// The value of a key, when the file has it, whatever it is.
+    /// The value of a key, if present, whether or not it is valid.
     pub(crate) fn node(&self, name: &str) -> Option<&'a Node> {
         assert!(
             self.spec.field(name).is_some(),
@@ -34,7 +34,7 @@ impl<'a> Fields<'a> {
         self.table.get(name)
     }
 
-    /// The value of a key, when it is one that the key can have.
+    /// The value of a key, if it is present and valid.
     fn valid(&self, name: &str) -> Option<&'a Node> {
         let kind = &self.spec.field(name)?.kind;
         self.node(name).filter(|node| is_valid(kind, node))
@@ -44,7 +44,7 @@ impl<'a> Fields<'a> {
         self.node(name).is_some()
     }
 
-    /// Where a value is, or where it would be.
+    /// The span of a value, or of the table if the key is absent.
     pub(crate) fn place_of(&self, name: &str) -> Place {
         self.node(name).map_or(self.place, |node| node.place)
     }
@@ -67,7 +67,7 @@ impl<'a> Fields<'a> {
         }
     }
 
-    /// A string: free text, a name, one of some words.
+    /// A string value: free text, a name or a keyword.
     pub(crate) fn text(&self, name: &str) -> Option<&'a str> {
         match self.valid(name) {
             Some(node) => self
@@ -131,7 +131,7 @@ impl<'a> Fields<'a> {
         instant::parse(&self.scalar(name)?)
     }
 
-    /// A table inside, of the kind that the field names.
+    /// A nested table, with its schema.
     pub(crate) fn table(&self, name: &str) -> Option<Fields<'a>> {
         let node = self.node(name)?;
         let spec = table_spec(&self.spec.field(name)?.kind)?;
@@ -142,7 +142,7 @@ impl<'a> Fields<'a> {
         })
     }
 
-    /// Tables inside an array, of the kind that the field names.
+    /// The tables of an array, each with its schema.
     pub(crate) fn tables(&self, name: &str) -> Vec<Fields<'a>> {
         let spec = self
             .spec

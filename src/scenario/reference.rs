@@ -1,4 +1,4 @@
-//! The scenario reference page, generated from the field tables.
+//! Generates the Markdown reference of the scenario file format from its schema.
 
 use crate::command::units::Quantity;
 use crate::text::strings::{append, listed};

@@ -1,4 +1,5 @@
-//! Paths in written scenarios. They are relative to the written file, so that its folder can move.
+//! Rewrites the file paths in a scenario that kdrill saves, making them relative to the saved file
+//! so that its folder can be moved.
 
 use std::ops::Range;
 use std::path::{Component, Path, PathBuf};
@@ -67,7 +68,7 @@ fn route(folder: &Path, file: &Path) -> Option<PathBuf> {
     Some(up.chain(file.components().skip(shared)).collect())
 }
 
-/// Rewrites the paths in scenario text so that they name the same files from another place.
+/// Rewrites the paths in scenario text so that they name the same files from another folder.
 /// Built-in names, pipes and missing files stay as written.
 pub(super) struct Relocation<'a> {
     /// The scenario file that the paths were written for, if there is one.
@@ -77,7 +78,7 @@ pub(super) struct Relocation<'a> {
 }
 
 impl Relocation<'_> {
-    /// A TOML document, with its layout and comments.
+    /// Rewrites the paths in a TOML document, preserving layout and comments.
     pub(super) fn document(&self, text: &str) -> String {
         let mut edits = Vec::new();
         if let Ok(table) = DeTable::parse(text) {
@@ -88,7 +89,7 @@ impl Relocation<'_> {
         tree::with_strings(text, edits)
     }
 
-    /// The `PATH=VALUE` of `--set` or of a `set` entry.
+    /// Rewrites the paths in the `PATH=VALUE` of `--set` or of a `set` entry.
     pub(super) fn set(&self, set: &str) -> String {
         let moved = set.split_once('=').and_then(|(path, value)| {
             let key = path.rsplit('.').next()?.trim_matches([' ', '"', '\'']);

@@ -1,4 +1,5 @@
-//! Draws one problem as a compiler would: title, the lines with carets, hints.
+//! Renders a scenario error or note like a compiler diagnostic: title, source lines with carets,
+//! and hints. Secrets are masked.
 
 use std::borrow::Cow;
 use std::ops::Range;
@@ -65,10 +66,11 @@ fn renderer(paint: Paint) -> Renderer {
     }
 }
 
-/// What is shown of a text.
+/// The source excerpt of a diagnostic.
 enum Excerpt<'a> {
     Lines(Snippet<'a, Annotation<'a>>),
-    /// A long line cut down: its place is written by hand, since the snippet counts from the cut.
+    /// Part of a long line. The origin is explicit, because the snippet counts columns from the
+    /// cut.
     PartOfLine(Origin<'a>, Snippet<'a, Annotation<'a>>),
 }
 
@@ -135,8 +137,8 @@ fn part_of_line<'a>(mark: &'a Mark, sources: &'a Sources, line: Range<usize>) ->
     Excerpt::PartOfLine(origin, snippet.annotation(annotation))
 }
 
-/// A stretch of a file as it may be shown: secrets masked, line by line, so that lines keep their
-/// numbers. What two neighbouring stretches show is what they show as one.
+/// A range of a file with secrets masked line by line, so that line numbers are preserved. Masking
+/// two adjacent ranges gives the same text as masking them as one.
 fn shown(sources: &Sources, source: SourceId, range: Range<usize>) -> Cow<'_, str> {
     let text = sources.text(source);
     let mut secrets = sources
@@ -167,8 +169,7 @@ fn shown(sources: &Sources, source: SourceId, range: Range<usize>) -> Cow<'_, st
     Cow::Owned(shown)
 }
 
-/// The renderer takes care of ASCII's control characters itself; here go the others that a
-/// terminal would obey, or not show.
+/// Replaces non-ASCII control and invisible characters; the renderer handles the ASCII ones.
 fn harmless(text: &str) -> Cow<'_, str> {
     let is_fine = |c: char| c.is_ascii() || is_harmless(c);
     if text.chars().all(is_fine) {

@@ -1,4 +1,4 @@
-//! A JSON schema of the format, for editors.
+//! Generates the JSON Schema of the scenario file format for editors (`kdrill schema`).
 
 use serde_json::{Map, Value, json};
 
@@ -16,7 +16,7 @@ pub fn schema() -> String {
     schema["title"] = "kdrill scenario".into();
     schema["definitions"] = Value::Object(definitions.into_iter().collect());
     if let Value::Object(object) = &mut schema {
-        // What is absent can come from the scenario that this one extends.
+        // Required keys can be inherited through `extends`.
         object.remove("required");
     }
     format!("{schema:#}\n")
@@ -119,7 +119,7 @@ fn quantity_schema(quantity: crate::command::units::Quantity, of: &Kind) -> Valu
 fn reference(spec: &'static TableSpec, definitions: &mut Definitions) -> Value {
     let name = definition_name(spec);
     if !definitions.contains_key(&name) {
-        // Holds the place, so that a table inside itself would end here.
+        // A placeholder, so that a recursive table definition terminates.
         definitions.insert(name.clone(), Value::Null);
         let schema = table(spec, definitions);
         definitions.insert(name.clone(), schema);

@@ -1,6 +1,6 @@
-//! From what was written on the command line to scenarios: files, folders, library names.
+//! Resolves command-line arguments (files, folders and built-in names) to scenario sources.
 //!
-//! An existing path wins over a name of the embedded library.
+//! An existing path wins over the name of a built-in scenario.
 
 mod compat;
 
@@ -18,17 +18,17 @@ use crate::text::strings::escaped;
 
 pub use compat::load_one;
 
-/// Folders within folders that are looked into at most.
+/// The maximum depth of nested folders that is searched.
 const FOLDER_DEPTH_MAX: usize = 16;
 
-/// Something that names no scenario.
+/// The error for an argument that names no scenario.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NothingThere {
-    /// What was written.
+    /// The argument as given.
     pub wanted: String,
-    /// What is wrong with it.
+    /// The error message.
     problem: String,
-    /// What to do.
+    /// The suggested fix.
     hint: String,
 }
 
@@ -40,12 +40,12 @@ impl fmt::Display for NothingThere {
 
 impl std::error::Error for NothingThere {}
 
-/// The scenarios that are meant, in order; files of a folder by their path.
+/// The scenarios that the arguments name, in order; a folder's files are sorted by path.
 pub fn select(wanted: &[PathBuf]) -> Vec<Result<Source, NothingThere>> {
     wanted.iter().flat_map(|path| select_one(path)).collect()
 }
 
-/// Loads the one scenario that is meant; the error is what to print.
+/// Loads the single scenario that `wanted` names. The error is ready to print.
 pub fn open_one(wanted: &Path, overrides: &Overrides) -> Result<Loaded, String> {
     let source = one(wanted)?;
     let paint = crate::os::paint_for(&std::io::stderr());
@@ -54,7 +54,7 @@ pub fn open_one(wanted: &Path, overrides: &Overrides) -> Result<Loaded, String> 
     loading(&name, &AtomicBool::new(false), load).unwrap_or_else(|| Err("interrupted".to_owned()))
 }
 
-/// The one scenario that is meant; the error is what to print.
+/// Resolves `wanted` to a single scenario. The error is ready to print.
 pub(crate) fn one(wanted: &Path) -> Result<Source, String> {
     let mut found = select_one(wanted);
     let source = match (found.pop(), found.len()) {
@@ -84,12 +84,12 @@ pub(crate) fn open_until(
     }
 }
 
-/// Whether several scenarios may be meant, so that there is no screen to show them on.
+/// Whether the arguments can name several scenarios, which the dashboard cannot show.
 pub fn is_several(wanted: &[PathBuf]) -> bool {
     1 < wanted.len() || wanted.iter().any(|path| path.is_dir())
 }
 
-/// How people know a source.
+/// The display name of a source.
 pub fn shown(source: &Source) -> String {
     match source {
         Source::Path(path) => escaped(&path.display().to_string()),

@@ -1,4 +1,5 @@
-//! A scenario in which real clients take the place of one producer.
+//! Adapts a scenario for `kdrill serve`, where real Kafka clients replace one simulated producer,
+//! and selects the expectations that can still be checked.
 
 use std::sync::Arc;
 
@@ -19,7 +20,7 @@ use crate::text::{
     strings::{escaped, listed},
 };
 
-/// The producer that real clients are without `--as`.
+/// The name of the producer that is added for real clients when `--as` is not given.
 pub(crate) const ADDED_PRODUCER: &str = "real-app";
 
 #[derive(Clone, Debug)]
@@ -35,7 +36,7 @@ pub(crate) struct Served {
 }
 
 impl Served {
-    /// Divides a scenario's expectations.
+    /// Sorts a scenario's expectations into those that apply to real clients and those that do not.
     fn new(all: &[Spec], real: ProducerIndex, config: &Config, is_open_ended: bool) -> Self {
         let mut served = Self {
             specs: Vec::new(),
@@ -123,7 +124,7 @@ impl Served {
 }
 
 impl Loaded {
-    /// Gives this producer's place to real clients. A service stands for its first instance.
+    /// Replaces this producer with real clients. A service name means its first instance.
     pub(crate) fn served(mut self, name: &str, is_open_ended: bool) -> Result<Self, String> {
         let producer = self.find_producer(name)?;
         if self
@@ -147,7 +148,7 @@ impl Loaded {
         self.specs = served.specs(SimTime::ZERO + DURATION_MAX, self.config.duration);
         self.served = Some(Arc::new(served));
         self.setup.external = Some(producer);
-        // A principal can follow from the security settings that are about to go.
+        // Keep the principal, which can derive from security settings that are about to be removed.
         let client = ClientIndex::Producer(producer);
         let principal = self.setup.environment.principal(&self.config, client);
         let host = self.setup.environment.clients.entry(client);
@@ -185,8 +186,8 @@ impl Loaded {
     }
 }
 
-/// Nothing of the producer's own settings holds for real clients. They may use transactions, for
-/// which the cluster needs a producer with a transactional id.
+/// Clears the producer's settings, none of which apply to real clients. It gets a transactional id,
+/// because the cluster needs one in case they use transactions.
 fn give_way(config: &mut Config, producer: ProducerIndex) {
     let own = &mut config.producers[producer.index()];
     let id = own
@@ -203,7 +204,7 @@ fn give_way(config: &mut Config, producer: ProducerIndex) {
     (own.given, own.loads, own.script, own.trace, own.monitor) = Default::default();
 }
 
-/// Whether brokers can see all that the expectation is about.
+/// Whether the expectation can be judged from what brokers observe.
 fn applies(spec: &Spec, real: ProducerIndex, config: &Config) -> bool {
     match &spec.expectation.check {
         Check::Metric(check) => pattern::expand(&check.path, config)

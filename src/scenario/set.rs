@@ -1,8 +1,8 @@
-//! `--set path=value`: one value of a scenario, changed from the command line.
+//! Applies `--set path=value`, a command-line override of one value in a scenario.
 //!
-//! The path is a TOML key (`producer.trips.config.linger.ms`); where the file has several tables
-//! of a kind, the next part is the name, id or number (from 1) of one. The value is read as TOML
-//! and, where it is none, as a string: `2MiB/s` needs no quotes.
+//! The path is a TOML key (`producer.trips.config.linger.ms`); where the file has several tables of
+//! a kind, the next part is the name, id or number (from 1) of one. The value is parsed as TOML, or
+//! else taken as a string: `2MiB/s` needs no quotes.
 
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
@@ -14,7 +14,7 @@ use super::secrets;
 use super::sources::Sources;
 use super::tree::{Entry, Node, Place, SourceId, Table, Value, node};
 
-/// What stands for a path in messages.
+/// The file name that diagnostics show for an override.
 pub(crate) const SHOWN_AS: &str = "--set";
 
 /// One part of a path.
@@ -23,7 +23,7 @@ pub(crate) struct Part {
     pub(crate) place: Place,
 }
 
-/// Changes a tree; what is wrong is pointed at in the option's text.
+/// Applies one override to a tree. Errors point into the override's text.
 pub(crate) fn apply(root: &mut Table, set: &str, sources: &mut Sources, findings: &mut Findings) {
     if let Err(problem) = sources.check_capacity() {
         return findings.problem(problem);
@@ -86,7 +86,7 @@ fn value_node(text: &str, offset: usize, source: SourceId) -> Node {
     Node { place, value }
 }
 
-/// A value whose parts all stand where the whole stands.
+/// Converts a TOML value, giving all its parts the span `place`.
 fn without_places(value: &Spanned<DeValue<'_>>, place: Place) -> Value {
     fn move_to(node: &mut Node, place: Place) {
         node.place = place;
@@ -156,7 +156,7 @@ pub(crate) fn put(
     }
 }
 
-/// The table behind a key, made when there is none.
+/// The table under a key, created if the key has none.
 fn table_inside<'a>(table: &'a mut Table, part: &Part) -> &'a mut Table {
     let is_table = table
         .get(&part.text)
@@ -179,12 +179,12 @@ fn table_inside<'a>(table: &'a mut Table, part: &Part) -> &'a mut Table {
         .unwrap_or(0);
     match &mut table.entries[at].node.value {
         Value::Table(inner) => inner,
-        // Made above.
+        // Created above.
         _ => unreachable!("a table stands behind `{}`", part.text),
     }
 }
 
-/// Goes on inside one of several tables.
+/// Continues the path inside one item of an array of tables.
 fn put_in_item(
     spec: &'static TableSpec,
     merge: Merge,

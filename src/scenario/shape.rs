@@ -1,7 +1,7 @@
-//! Checks a tree against the field tables: known keys, types, units, bounds, what is missing.
+//! Validates a parsed scenario against the schema: unknown and missing keys, types, units, bounds.
 //!
-//! Everything that can be said about a value by itself is said here; what it means together with
-//! others is `lower`'s business, which therefore reads values without complaining about them.
+//! Each value is checked in isolation here. `lower` checks values against each other, and so does
+//! not report these errors again.
 
 use crate::command::units::{self, Flaw, Quantity, QuantityError};
 use crate::import::unsupported::client_advice;
@@ -14,19 +14,19 @@ use super::instant;
 use super::problem::{Findings, Problem};
 use super::tree::{Node, Place, Table, Value};
 
-/// Keys in the configuration of one client, broker or topic at most.
+/// The maximum number of configuration keys of one client, broker or topic.
 pub(super) const CONFIG_KEYS_MAX: usize = 1_000;
-/// Characters of a name at most.
+/// The maximum length of a name, in characters.
 const NAME_CHARS_MAX: usize = 249;
 
-/// Whether absent keys are problems; they are not in a text that did not parse completely.
+/// Whether missing keys are errors; they are not in a file with syntax errors.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Completeness {
     Whole,
     Torn,
 }
 
-/// Goes through a whole tree.
+/// The schema validator, which walks a whole tree.
 pub(crate) struct Shape<'f> {
     pub(crate) findings: &'f mut Findings,
     pub(crate) completeness: Completeness,
@@ -122,7 +122,7 @@ impl Shape<'_> {
         }
     }
 
-    /// Names and values are the real component's to judge; only their types are TOML's.
+    /// Checks only the TOML types of Kafka properties; `kafka::config` validates names and values.
     fn kafka(&mut self, table: &Table) {
         if let Some(entry) = table.entries.get(CONFIG_KEYS_MAX) {
             let problem = Problem::new(format!(
@@ -198,7 +198,7 @@ fn wrong_type(field: &Field, kind: &Kind, node: &Node) -> Problem {
     Problem::new(format!("`{name}` cannot be {found}")).at(node.place, expected(kind))
 }
 
-/// The form that a value is written in: one that it is valid in, or else one that has its type.
+/// The alternative that a value is valid in, or else one that has its TOML type.
 fn one_of(kinds: &'static [Kind], node: &Node) -> Option<&'static Kind> {
     let is_valid = |kind: &&'static Kind| is_scalar(kind) && is_valid(kind, node);
     let is_near = |kind: &&Kind| match (kind, node.as_text()) {
@@ -230,7 +230,7 @@ fn fits(kind: &Kind, value: &Value) -> bool {
             matches!(value, Value::Integer(_) | Value::Float(_))
         }
 
-        // A bare number gets a better answer than its type: the unit is missing.
+        // Accept a bare number here, to report the missing unit rather than a wrong type.
         Kind::Quantity(_) => {
             matches!(value, Value::Text(_) | Value::Integer(_) | Value::Float(_))
         }
@@ -242,7 +242,7 @@ fn fits(kind: &Kind, value: &Value) -> bool {
     }
 }
 
-/// Whether a kind has nothing inside.
+/// Whether a kind has no nested values.
 fn is_scalar(kind: &Kind) -> bool {
     !matches!(
         kind,
@@ -255,8 +255,8 @@ fn is_scalar(kind: &Kind) -> bool {
     )
 }
 
-/// A value that has the right type: is it within what its kind allows? `whole` is what the key
-/// takes in all, of which `kind` may be one form.
+/// Checks a value of the right type against its kind's bounds. `whole` is the key's full kind, of
+/// which `kind` may be one alternative.
 fn scalar(name: &str, kind: &Kind, whole: &Kind, node: &Node) -> Result<(), Problem> {
     let bad = |why: String| Err(Problem::new(why).at(node.place, expected(whole)));
     match (kind, &node.value) {
@@ -355,7 +355,7 @@ fn measure(quantity: Quantity, text: &str) -> Result<(), QuantityError> {
     }
 }
 
-/// The most that a quantity can be.
+/// Describes the maximum of a quantity.
 fn most(quantity: Quantity) -> String {
     match quantity {
         Quantity::RecordRate => format!("at most {RATE_MAX} records per second"),
@@ -368,17 +368,17 @@ fn most(quantity: Quantity) -> String {
     }
 }
 
-/// Whether a value is what its kind allows, as far as that can be said without looking inside.
+/// Whether a value is valid for its kind, without checking nested values.
 pub(crate) fn is_valid(kind: &'static Kind, node: &Node) -> bool {
     match kind {
         Kind::Either(kinds) => kinds.iter().any(|kind| is_valid(kind, node)),
-        // A name that was refused still tells things apart: less noise after the first problem.
+        // An invalid name still identifies its table, which avoids follow-up errors.
         Kind::Name | Kind::Text => fits(kind, &node.value),
         _ => fits(kind, &node.value) && scalar("", kind, kind, node).is_ok(),
     }
 }
 
-/// A scalar as its writer wrote it.
+/// A scalar's text as written.
 pub(crate) fn written(value: &Value) -> String {
     match value {
         Value::Text(text) | Value::Float(text) | Value::Datetime(text) => text.clone(),
@@ -399,7 +399,7 @@ pub(crate) fn number(value: &Value) -> Option<f64> {
     number.filter(|number: &f64| number.is_finite())
 }
 
-/// What a kind looks like, in words.
+/// The "expected …" label for a kind.
 pub(crate) fn expected(kind: &Kind) -> String {
     format!("expected {}", described(kind))
 }

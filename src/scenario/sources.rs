@@ -1,8 +1,8 @@
-//! The texts that one scenario is made of, and where further ones are found.
+//! Reads and holds the source files of one scenario, and resolves the references between them.
 //!
-//! A file refers to others by paths relative to itself, a scenario of the embedded library to its
-//! neighbours there. Invariants: files come through the input reader, with its size
-//! limits; each text is read once; paths are escaped before anybody sees them.
+//! A file refers to others by paths relative to itself, and a built-in scenario to its neighbours
+//! in the library. Invariants: files come through the input reader, with its size limits; each is
+//! read once; paths are escaped before display.
 
 use std::fs::{self};
 use std::ops::Range;
@@ -20,7 +20,7 @@ use super::tree::{Place, SourceId};
 pub const FILE_BYTES_MAX: u64 = FileKind::Scenario.bytes_max();
 /// The size limit of all files of one scenario together, in bytes.
 const TOTAL_BYTES_MAX: usize = 256 << 20;
-/// Files and `set` entries of one scenario at most.
+/// The maximum number of files and `set` entries in one scenario.
 const SOURCES_MAX: usize = 10_000;
 
 /// Where a scenario comes from.
@@ -30,31 +30,32 @@ pub enum Source {
     Path(PathBuf),
     /// A scenario of the embedded library, by its name.
     Embedded(String),
-    /// A text, for instance out of a recording; it may refer to the embedded library only.
+    /// In-memory text, for instance from a recording. It may refer to the embedded library, and to
+    /// files only by absolute path.
     Text {
-        /// What stands for a path in messages.
+        /// The name that messages show in place of a path.
         name: String,
         /// The TOML text.
         text: String,
     },
 }
 
-/// Where a text lies, so that it is read once and its own references can be followed.
+/// The location of a source, used to read it only once and to resolve its references.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Location {
     File(PathBuf),
     /// By its path inside the library.
     Library(String),
-    /// Nowhere: a text that was handed over.
+    /// In-memory text without a location.
     Given,
 }
 
 struct Text {
     path: String,
-    /// The places of a tree are in it.
+    /// The text that spans refer to.
     content: String,
 
-    /// Stretches of `shown` that hold secrets, in order and apart from each other.
+    /// The byte ranges of `content` that hold secrets, sorted and disjoint.
     secrets: Vec<Range<usize>>,
     location: Location,
     /// The same for all paths that lead to one file.
@@ -117,7 +118,7 @@ impl Sources {
             .map_or(Location::Given, |text| text.location.clone())
     }
 
-    /// Where a place is, as people count.
+    /// The line and column of a span, counted from 1.
     pub(crate) fn position(&self, place: Place) -> Position {
         let before = &self.text(place.source)[..self.range(place).start];
         let line_start = before.rfind('\n').map_or(0, |at| at + 1);
@@ -128,7 +129,7 @@ impl Sources {
         }
     }
 
-    /// The bytes of a place, within its text and between characters whatever happens.
+    /// The byte range of a span, clamped to its text and to character boundaries.
     pub(crate) fn range(&self, place: Place) -> Range<usize> {
         let text = self.text(place.source);
         let boundary = |at: u32| {
@@ -142,7 +143,7 @@ impl Sources {
         start..boundary(place.end).max(start)
     }
 
-    /// Takes a text that was handed over.
+    /// Adds an in-memory text.
     pub(crate) fn give(&mut self, path: &str, text: String) -> SourceId {
         self.add(Text {
             path: escaped(path),
@@ -154,7 +155,7 @@ impl Sources {
         })
     }
 
-    /// Opens what a person named; the problem says why it cannot be read.
+    /// Opens the main scenario source.
     pub(crate) fn open(&mut self, source: Source) -> Result<SourceId, Problem> {
         match source {
             Source::Text { name, text } if text.len() as u64 > FILE_BYTES_MAX => {
@@ -169,7 +170,7 @@ impl Sources {
         }
     }
 
-    /// Reads what a text refers to: a neighbour of it, or a scenario of the library by its name.
+    /// Reads a source that `from` refers to: a neighbouring file, or a built-in scenario by name.
     pub(crate) fn follow(
         &mut self,
         from: SourceId,
@@ -183,7 +184,7 @@ impl Sources {
                 .unwrap_or_else(|| Location::File(start_of(&path).join(reference))),
             Location::Library(path) => in_library(library::folder(&path), reference)
                 .ok_or_else(|| unknown_name(reference))?,
-            // It stands nowhere, so only whole paths lead from it to files.
+            // In-memory text has no folder, so it can name files only by absolute path.
             Location::Given if Path::new(reference).is_absolute() => {
                 Location::File(PathBuf::from(reference))
             }
@@ -242,7 +243,7 @@ impl Sources {
         SourceId((self.list.len() - 1) as u16)
     }
 
-    /// Remembers where a text holds secrets; its places stay what they are.
+    /// Records the ranges of a source that hold secrets. The text and its spans do not change.
     pub(crate) fn hide(&mut self, source: SourceId, mut secrets: Vec<Range<usize>>) {
         let Some(text) = self.list.get_mut(usize::from(source.0)) else {
             return;
@@ -257,7 +258,7 @@ impl Sources {
         }
     }
 
-    /// The stretches of a text that hold secrets, in order.
+    /// The sorted byte ranges of a source that hold secrets.
     pub(crate) fn secrets(&self, source: SourceId) -> &[Range<usize>] {
         self.list
             .get(usize::from(source.0))

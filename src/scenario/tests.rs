@@ -1,4 +1,4 @@
-//! Stories of loading: what a file becomes, and what is said against a broken one.
+//! Test root and shared helpers for scenario loading: valid files, and the errors for invalid ones.
 
 mod extending;
 mod files;
@@ -11,7 +11,7 @@ mod secrets;
 
 use super::*;
 
-/// A scenario that has what it must have, and nothing else.
+/// A minimal valid scenario.
 const SMALL: &str = "\
 [scenario]
 title = \"Small\"
@@ -32,7 +32,7 @@ topic = \"events\"
 rate = 100
 ";
 
-/// [`SMALL`] with more text behind it.
+/// [`SMALL`] with more text appended.
 fn small_and(more: &str) -> String {
     format!("{SMALL}{more}")
 }
@@ -56,7 +56,7 @@ fn load_with(text: &str, set: &[&str]) -> Result<Scenario, Problems> {
     )
 }
 
-/// What is said against a text.
+/// The rendered errors of a scenario text.
 fn refused(text: &str) -> String {
     match load_text(text) {
         Ok(_) => "nothing is wrong".to_owned(),
@@ -75,7 +75,7 @@ fn noted(text: &str) -> String {
         .join("\n\n")
 }
 
-/// Compares with a reviewed text, kept in a file of this name.
+/// Compares with the snapshot file of this name.
 fn golden(name: &str, text: &str) {
     insta::with_settings!({
         omit_expression => true,

@@ -1,9 +1,9 @@
-//! Applies an incident to another scenario, the host.
+//! Applies a rehearsal's incident to another scenario, the host, for `--on` and `--variant`.
 //!
 //! The result is the text of an ordinary scenario that extends the host, or contains a generated
-//! one. It takes the incident's faults, alerts, playbook and victory conditions, in which the
-//! victims' names replace those of the incident.
-//! Whether it can be won is not known here: the caller plays it.
+//! one. It has the incident's faults, alerts, playbook and victory conditions, renamed for the
+//! victims: the host's affected clients, topic and brokers. The caller runs it to check that it can
+//! be won.
 
 mod focus;
 mod generated;
@@ -38,11 +38,11 @@ pub(super) use needs::NEED_NAMES;
 pub(crate) use roles::first_rate;
 pub(crate) use victims::{Host, PartitionLoad, Victims};
 
-/// The lists that the incident's replace.
+/// The host's lists that the incident's lists replace.
 const LISTS: [&str; 5] = ["timeline", "alert", "step", "victory", "escalation"];
 /// The host's lists that describe its own timeline.
 const CLEARED: [&str; 2] = ["expect", "narration"];
-/// Names of one kind in a briefing at most.
+/// The maximum number of producers, topics or groups that a briefing lists.
 const LISTED_MAX: usize = 6;
 
 /// Whether a value of `--set` changes the host, rather than the incident.
@@ -56,7 +56,7 @@ pub(crate) struct Incident {
     loaded: Loaded,
     document: Table,
     roles: Roles,
-    /// 0 keeps the incident's timing and rules.
+    /// The `--variant` number; 0 keeps the incident's timing and rules.
     variant: u64,
 }
 
@@ -160,7 +160,7 @@ impl Incident {
         Source::Text { name, text }
     }
 
-    /// What the incident takes along, still in its own names.
+    /// The tables that the incident carries to the host, still with the incident's names.
     fn portable_part(&self) -> Table {
         let portable = table(&self.document, "portable");
         let mut root = Table::new();

@@ -1,9 +1,9 @@
-//! A TOML document as a tree in which every key and value knows its place.
+//! The syntax tree of a scenario's TOML, in which every key and value has a source span.
 //!
-//! Own types instead of toml's: a tree outlives its text, can be merged with another file's tree
-//! (`extends`) and changed by `--set`, and each piece still points at the text it came from.
+//! It has its own types instead of toml's: a tree outlives its text, can be merged with another
+//! file's tree (`extends`) and changed by `--set`, and each node still points at its source.
 //!
-//! Invariant: entries keep the order they were written in; a key stands once in a table.
+//! Invariant: entries keep their written order; a key occurs once in a table.
 
 use std::ops::Range;
 
@@ -12,11 +12,11 @@ use toml::de::{DeArray, DeTable, DeValue};
 
 use crate::compact::Sort;
 
-/// Which text of [`super::sources::Sources`].
+/// The index of a text in [`super::sources::Sources`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct SourceId(pub(crate) u16);
 
-/// Where something is written: a stretch of bytes of one text.
+/// A source span: a byte range of one text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Place {
     pub(crate) source: SourceId,
@@ -39,7 +39,7 @@ impl Place {
     }
 }
 
-/// A value and its place.
+/// A value and its span.
 #[derive(Clone, Debug)]
 pub(crate) struct Node {
     pub(crate) place: Place,
@@ -61,7 +61,7 @@ pub(crate) enum Value {
 }
 
 impl Value {
-    /// What TOML calls this type of value.
+    /// The name of the value's TOML type, with an article.
     pub(crate) fn type_name(&self) -> &'static str {
         match self {
             Self::Text(_) => "a string",
@@ -135,7 +135,7 @@ impl Table {
             .map(|entry| &mut entry.node)
     }
 
-    /// Takes the place of the entry with the same key, or comes last.
+    /// Replaces the entry with the same key, or appends.
     pub(crate) fn put(&mut self, entry: Entry) {
         match self.entries.iter_mut().find(|old| old.key == entry.key) {
             Some(old) => *old = entry,
@@ -164,7 +164,7 @@ pub(crate) fn with_strings(text: &str, mut edits: Vec<(Range<usize>, String)>) -
     text
 }
 
-/// Takes over a document that toml has parsed.
+/// Converts a document that toml has parsed.
 pub(crate) fn from_toml(table: &DeTable<'_>, source: SourceId) -> Table {
     let mut entries: Vec<Entry> = table
         .iter()
@@ -178,7 +178,7 @@ pub(crate) fn from_toml(table: &DeTable<'_>, source: SourceId) -> Table {
     Table { entries }
 }
 
-/// Takes over one value. The parser limits how deep values nest, so this may recurse.
+/// Converts one value. The parser limits how deep values nest, so this may recurse.
 pub(crate) fn node(value: &Spanned<DeValue<'_>>, source: SourceId) -> Node {
     let place = Place::new(source, &value.span());
     let array = |items: &DeArray<'_>| items.iter().map(|item| node(item, source)).collect();

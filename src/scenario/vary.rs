@@ -1,7 +1,7 @@
-//! What a rehearsal draws anew by a seed (`[rehearsal] vary`), so that it cannot be learnt by
-//! heart: values are put into the tree as `--set` would, before it is checked.
+//! Randomizes scenario values by a seed (`[rehearsal] vary`), so that a rehearsal cannot be
+//! memorized. Values are applied as `--set` would, before validation.
 //!
-//! Invariant: every entry is tried out in every load, so that a wrong path is found without a draw.
+//! Invariant: every load tries every entry, so that a wrong path is found even without a seed.
 
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
@@ -14,10 +14,10 @@ use super::problem::{Findings, Problem};
 use super::set;
 use super::tree::{Node, Table, Value, quoted};
 
-/// Steps of a millisecond are fine enough for people.
+/// Durations are drawn in steps of one millisecond.
 const NANOS_PER_STEP: u64 = 1_000_000;
 
-/// Draws by `seed`; without one, only says what is wrong. Returns the draws as `path=value`.
+/// Applies values drawn with `seed` and returns them as `path=value`; without one, only validates.
 pub(crate) fn apply(root: &mut Table, seed: Option<u64>, findings: &mut Findings) -> Vec<String> {
     let entries = root
         .get("rehearsal")
@@ -32,7 +32,7 @@ pub(crate) fn apply(root: &mut Table, seed: Option<u64>, findings: &mut Findings
     let mut drawn = Vec::new();
     let mut trial = root.clone();
     for entry in &entries {
-        // What is wrong with the entry's shape is said with that of all others.
+        // Schema validation reports a malformed entry later.
         let Some(table) = entry.as_table() else {
             continue;
         };
@@ -106,12 +106,12 @@ fn written(value: &Value) -> String {
     }
 }
 
-/// Draws for one word, independent of those for others.
+/// A random stream for one label, independent of the streams of other labels.
 pub(super) struct Draws(ChaCha8Rng);
 
 impl Draws {
     pub(super) fn new(seed: u64, word: &str) -> Self {
-        // FNV-1a: an identity, no secret.
+        // FNV-1a; the hash need not be cryptographically strong.
         let hash = word.bytes().fold(0xcbf2_9ce4_8422_2325_u64, |hash, byte| {
             (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3)
         });
@@ -126,7 +126,7 @@ impl Draws {
     }
 }
 
-/// A value between two, both included: whole numbers, durations, or byte rates.
+/// Draws an integer, duration or byte rate from an inclusive range.
 fn drawn_between(between: &Node, stream: &mut Draws) -> Result<Node, Problem> {
     let problem = |text: &str| Problem::new(text).at(between.place, "expected [min, max]");
     let [low, high] = between.as_array().unwrap_or(&[]) else {

@@ -1,4 +1,4 @@
-//! `[view]`: how the dashboard opens a scenario.
+//! The initial dashboard view of a scenario (`[view]`): layout preset, focused pane and charts.
 
 /// The values of `preset`, as for `--preset`.
 pub(crate) const PRESETS: &[&str] = &[
@@ -25,7 +25,7 @@ pub(crate) const PANES: &[&str] = &[
     "ledger",
 ];
 
-/// Metrics in one chart at most.
+/// The maximum number of metrics in one chart.
 pub(crate) const CHARTED_MAX: usize = 12;
 
 /// The opening view of a scenario. All names have been validated.

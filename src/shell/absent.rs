@@ -1,4 +1,5 @@
-//! Commands that are not simulated: one line that names what to use instead.
+//! Error messages of the simulated shell for programs that it lacks (`tcpdump`, `jstack` and so
+//! on), each naming what to use instead.
 
 use super::builtins::OFFERED;
 use super::machine::{Machine, Stop, unsupported};
@@ -11,7 +12,7 @@ const HELP: &str = "`help shell` lists what works";
 pub(super) const STATIC_CHANGE: &str = "use `escalate platform` for a static setting, \
     `broker heap ID SIZE` for the heap, or `kafka-configs.sh --alter` for a dynamic setting";
 
-/// Programs that runbooks use, and what takes their place.
+/// Programs that runbooks use, each with a suggested alternative.
 const ABSENT: [(&str, &str); 14] = [
     (
         "conntrack iptables nft",
@@ -68,7 +69,7 @@ const ABSENT: [(&str, &str); 14] = [
     ),
 ];
 
-/// The refusal of a well-known program.
+/// The error for a well-known program that is not simulated.
 pub(super) fn refusal(name: &str) -> Option<Stop> {
     let (_, instead) = ABSENT.iter().find(|it| is_in(name, it.0))?;
     Some(unsupported(format!("`{name}` is not simulated; {instead}")))
@@ -80,7 +81,7 @@ fn word((usage, _): &(String, String), index: usize) -> Option<&str> {
 }
 
 impl Machine<'_> {
-    /// Shortens the grammar's answer to an unknown word, and offers an operator no fault.
+    /// Shortens the error for an unknown command; in operator mode, hints omit fault injection.
     pub(super) fn unknown(&self, stop: Stop, words: &[String]) -> Stop {
         let (name, is_operator) = (words[0].as_str(), self.backend.is_operator());
         let (Stop::Refused(problem) | Stop::Failed(problem)) = &stop else {

@@ -1,4 +1,5 @@
-//! Finds the command for a name, and implements the shell's own commands.
+//! Command dispatch of the simulated shell, and its builtins (`echo`, `export`, `alias`, `read`,
+//! `rm` and others).
 
 use std::mem;
 
@@ -16,12 +17,12 @@ use crate::text::strings::append;
 pub(super) const OFFERED: &str = "alias cat df dig docker du echo export iostat journalctl kubectl \
     nc nslookup openssl ping service sleep ssh sudo sysctl systemctl tail watch";
 const NUMBERS_MAX: i64 = 10_000;
-/// The cost of a byte of an argument that is parsed, or compared with known names.
+/// The work units per byte of an argument that is parsed, or compared with known names.
 const ARGUMENT_COST: usize = 300;
-/// The most variables of a command that are compared with its credentials.
+/// The maximum number of a command's variables that are checked for credentials.
 const REFERENCES_MAX: usize = 32;
 
-/// The adapter's commands that start with `line`, if that is one word.
+/// The shell's commands that start with `line`, if that is one word.
 pub(crate) fn complete(line: &str) -> impl Iterator<Item = String> {
     let offered = OFFERED.split_whitespace();
     offered

@@ -1,4 +1,5 @@
-//! Durations and times of day as host tools write them. The clock is simulated, and in UTC.
+//! Parses and formats durations and times for the simulated shell's tools, and implements `date`.
+//! The clock is simulated, and in UTC.
 
 use std::fmt::Write;
 use std::time::UNIX_EPOCH;
@@ -26,7 +27,7 @@ pub(super) fn duration(text: &str) -> Result<SimSpan, String> {
     Ok(SimSpan::from_millis((seconds * 1e3).round() as u64))
 }
 
-/// Milliseconds since 1970 of a time such as `10 min ago`, `-1h`, `5m`, `today` or `12:30`.
+/// Parses a time such as `10 min ago`, `-1h`, `5m`, `today` or `12:30` to Unix milliseconds.
 pub(super) fn instant(text: &str, simulation: &Simulation) -> Result<i64, Stop> {
     super::expand::check_set(&[text])?;
     let now = simulation.epoch_ms(simulation.now());
@@ -49,7 +50,7 @@ pub(super) fn instant(text: &str, simulation: &Simulation) -> Result<i64, Stop> 
     })
 }
 
-/// A date with an optional time of day.
+/// Parses a date with an optional time of day to Unix milliseconds.
 pub(super) fn absolute(text: &str) -> Option<i64> {
     let text = text.trim_end_matches(" UTC").replace(',', ".");
     let rest = "0000-00-00 00:00:00".get(text.len()..).unwrap_or_default();

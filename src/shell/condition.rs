@@ -1,4 +1,5 @@
-//! `test`, `[ … ]` and `[[ … ]]`. An unset variable is empty here.
+//! The simulated shell's conditions: `test`, `[ … ]` and `[[ … ]]`. An unset variable is empty
+//! here.
 
 use brush_parser::ast::ExtendedTestExpr;
 
@@ -23,7 +24,7 @@ pub(super) fn is_supported(expr: &ExtendedTestExpr) -> bool {
 
 impl Machine<'_> {
     pub(super) fn test(&mut self, words: &[String]) -> Status {
-        // An unset variable is empty, but if the test then fails, its value is what is missing.
+        // An unset variable is empty, but if that makes the test invalid, report the variable.
         let unset = expand::check_set(words).err();
         let words: Vec<_> = words.iter().map(|it| expand::emptied(it)).collect();
         let words: Vec<_> = words.iter().map(String::as_str).collect();
@@ -57,7 +58,7 @@ impl Machine<'_> {
         }
     }
 
-    /// A real host may have a file that kdrill does not.
+    /// Reads a tested file. A missing one is a caveat, because a real host may have it.
     fn tested_file(&mut self, path: &str) -> Result<Option<String>, Stop> {
         let text = self.stored(path)?;
         if text.is_none() {

@@ -1,4 +1,5 @@
-//! Expands words: quotes, variables, `$(…)`, `$((…))` and `{1..3}`. There is no globbing.
+//! Word expansion in the simulated shell: quotes, variables, `$(…)`, `$((…))` and `{1..3}`. There
+//! is no globbing.
 //!
 //! An unset variable expands to a marker. Where the value is ignored, as in an address or a tool's
 //! folder, so is the marker. Anywhere else, [`check_set`] makes it an error.
@@ -63,7 +64,7 @@ pub(super) fn check_set(words: &[impl AsRef<str>]) -> Result<(), Stop> {
     }))
 }
 
-/// The text with its markers as they were written.
+/// The text with its markers restored to `$NAME` and `<name>`.
 pub(super) fn shown(text: &str) -> String {
     let written = |found: &regex::Captures<'_>| match &found[2] {
         name if found[1].starts_with(UNSET) => format!("${name}"),
@@ -126,7 +127,7 @@ impl Fields {
             return self.push(text);
         }
         for (index, part) in text.split([' ', '\t', '\n']).enumerate() {
-            // The caller refuses so many.
+            // The caller reports this as too many arguments.
             if self.done.len() > FIELDS_MAX {
                 return;
             }

@@ -1,4 +1,5 @@
-//! Files: those written in this run, simulated logs, and real ones inside the allowed folders.
+//! The simulated shell's file system: in-memory files written in this run, simulated logs, and
+//! read-only access to real files inside the allowed folders.
 
 use std::path::{Component, Path, PathBuf};
 
@@ -44,7 +45,7 @@ pub(super) fn check_writable(path: &str) -> Result<(), Stop> {
     Ok(())
 }
 
-/// A limit of kdrill, because the real host may well have the file.
+/// The error for a missing file. It is `Unsupported`, because a real host may have the file.
 pub(super) fn no_such_file(path: &str) -> Problem {
     let text = format!(
         "{path}: no such file\nonly files written in this run, and those in the folder of the \
@@ -96,7 +97,7 @@ impl Machine<'_> {
         if let Some(text) = self.stored(path)? {
             return Ok(text);
         }
-        // Runbooks name folders of their own hosts.
+        // Runbooks use their own hosts' directories, so fall back to the file name.
         let name = base_name(path);
         if name == "server.properties" {
             match self.server_properties() {

@@ -1,4 +1,5 @@
-//! Text filters. Each is a function from its options and input to its output.
+//! Dispatches the simulated shell's text filters (`grep`, `awk`, `sed`, `jq`, `sort` and others).
+//! Each is a function from its options and input to its output.
 
 mod awk;
 mod grep;
@@ -37,7 +38,7 @@ fn check_size(text: &str) -> Result<(), String> {
     Ok(())
 }
 
-/// Lines as a text.
+/// Joins lines, ending each with a line feed.
 pub(super) fn unlines(lines: impl IntoIterator<Item = impl AsRef<str>>) -> String {
     let mut text = String::new();
     for line in lines {

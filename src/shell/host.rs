@@ -1,6 +1,8 @@
-//! Hosts, pods and containers: what their names stand for, and starting and stopping them.
+//! Maps the simulated shell's host, pod and container names to brokers and clients, and starts and
+//! stops them for `systemctl`, `docker` and `kubectl`.
 //!
-//! Output shows only what the real tool could know. A paused or isolated process is running.
+//! Output shows only what the real tool could know: a paused or isolated process appears as
+//! running.
 
 mod disk;
 mod docker;
@@ -49,7 +51,7 @@ enum Control {
 }
 
 impl Control {
-    /// What the signal of a `kill` command does.
+    /// The action for the signal of a `kill` command.
     fn of_signal(signal: &str) -> Result<Self, Stop> {
         match signal.to_uppercase().trim_start_matches("SIG") {
             "9" | "KILL" => Ok(Self::Kill),
@@ -71,7 +73,7 @@ enum Phase {
     Ended(Exit),
 }
 
-/// A process as its host sees it.
+/// A process's status as its host would report it.
 struct Seen {
     phase: Phase,
     /// When it entered this phase.
@@ -175,7 +177,7 @@ impl Machine<'_> {
         all
     }
 
-    /// The name that the grammar uses.
+    /// The process's name in kdrill commands.
     fn grammar_name(&self, process: Process) -> String {
         let config = self.backend.simulation().config();
         let peer = crate::logs::peer(config, process);
@@ -374,7 +376,7 @@ impl Machine<'_> {
             }
             _ => (None, SimTime::ZERO),
         };
-        // A client in the background runs from its start on.
+        // A background client (outside the focus) counts as running from its start time.
         let is_flow = !process.is_exact(simulation) && start <= self.now();
         let state = state.map(|it| if is_flow { ProcessState::Running } else { it });
         let is_down = state.map_or(life.is_down, |it| match process {
@@ -409,7 +411,7 @@ impl Machine<'_> {
         clock::age(self.now().since(at))
     }
 
-    /// Reports a look at the state of these processes, or of all.
+    /// Records that the operator inspected the status of these processes, or of all.
     fn inspected_status(&mut self, processes: Option<&[Process]>) {
         let Some(processes) = processes else {
             return self.backend.inspected("status", Verb::Status, None);
@@ -419,7 +421,7 @@ impl Machine<'_> {
         }
     }
 
-    /// The names of processes in the grammar. A whole group has one name.
+    /// The command target of each process. A consumer group that is fully listed is one target.
     fn hosts_of(&self, processes: &[Process]) -> Vec<(Process, Peer)> {
         let config = self.backend.simulation().config();
         let mut hosts: Vec<(Process, Peer)> = Vec::new();
@@ -439,7 +441,7 @@ impl Machine<'_> {
         hosts
     }
 
-    /// [`Machine::hosts_of`], by their names in the grammar.
+    /// [`Machine::hosts_of`], with each target as its name in kdrill commands.
     fn grammar_names(&self, processes: &[Process]) -> Vec<(Process, String)> {
         let named = |(process, host)| (process, self.backend.names().peer_name(host));
         self.hosts_of(processes).into_iter().map(named).collect()
@@ -464,7 +466,7 @@ impl Machine<'_> {
         }
     }
 
-    /// The grammar's verbs that do this to a process in its present state.
+    /// The kdrill command verbs that apply `control` to a process in its current state.
     fn verbs(&self, process: Process, control: Control) -> &'static [&'static str] {
         use Control::{Kill, Restart, Start, Stop};
         let seen = self.see(process);
@@ -489,7 +491,7 @@ impl Machine<'_> {
         }
     }
 
-    /// Starts or stops processes, and returns the grammar's replies.
+    /// Starts or stops processes, and returns the replies of the kdrill commands.
     fn control(&mut self, processes: &[Process], control: Control) -> Result<String, Stop> {
         if processes.contains(&Process::Controller) {
             return Err(unsupported(
@@ -548,7 +550,7 @@ impl Machine<'_> {
         self.reply_unless_captured(&reply)
     }
 
-    /// Lets time pass in steps of so many seconds, as a command that blocks does.
+    /// Advances simulated time in steps of `seconds` until `is_done`, like a blocking command.
     fn wait_for(
         &mut self,
         process: Process,

@@ -1,4 +1,5 @@
-//! Splits an input into complete commands, and recognizes lines that need no shell.
+//! Splits the simulated shell's input into complete commands, parses them within size limits, and
+//! recognizes plain kdrill commands that need no shell syntax.
 
 use std::mem;
 use std::sync::LazyLock;
@@ -15,15 +16,15 @@ use crate::text::pattern::{compiled, is_in, pattern};
 
 pub(crate) const BYTES_MAX: usize = 64 << 10;
 pub(crate) const LINES_MAX: usize = 500;
-/// Levels of blocks and substitutions. The parser recurses for each.
+/// The maximum nesting of blocks and substitutions. The parser recurses for each level.
 const DEPTH_MAX: usize = 24;
-/// Levels of parentheses, or of expansions in a word. Each can double the parser's time.
+/// The maximum nesting of parentheses, or of a word's expansions. Each can double the parse time.
 const PARENTHESES_MAX: usize = 8;
 /// These bound the tokenizer's recursion even if it and [`Nesting`] read a text differently.
 const SUBSTITUTIONS_MAX: usize = 500;
 /// The parser recurses for each operator of `[[ … ]]`.
 const TEST_TOKENS_MAX: usize = 200;
-/// The parser's costs.
+/// The parser's costs in work units.
 const BYTE_COST: usize = 1_000;
 const TOKEN_COST: usize = 8_000;
 const TOO_NESTED: &str = "the command is nested too deeply";
@@ -144,7 +145,7 @@ fn nested_parameters(text: &str) -> usize {
         .count()
 }
 
-/// Pays for parsing a word. It fails for one on which the parser would backtrack without end.
+/// Charges for parsing a word. Fails for one on which the parser would backtrack without end.
 pub(super) fn check_word(word: &str) -> Result<(), Stop> {
     let parameter =
         pattern!(r"^(?:[A-Za-z_][A-Za-z0-9_]*(?:\[[@*]\])?|[1-9][0-9]?|[0@*?])(?:\}|:?[-=+?])");

@@ -1,4 +1,5 @@
-//! The state of one input: its output, failures, nesting and limits.
+//! The simulated shell's interpreter state for one input: output capture, failures, subshells and
+//! resource limits.
 
 mod control;
 mod script;
@@ -13,19 +14,19 @@ use crate::secrets::TooMany;
 use crate::sim::time::SimTime;
 use crate::text::strings::escaped;
 
-/// Commands and loop iterations in one input.
+/// The maximum number of commands and loop iterations in one input.
 const STEPS_MAX: usize = 2_000;
-/// Levels of aliases, functions, wrappers and substitutions.
+/// The maximum nesting of aliases, functions, wrappers and substitutions.
 const DEPTH_MAX: usize = 16;
-/// Aliases, and functions, in one run.
+/// The maximum number of aliases, and of functions, in one run.
 pub(super) const DEFINITIONS_MAX: usize = 100;
-/// Stands for the whole input.
+/// The error span that means the whole input.
 pub(super) const WHOLE: Range<usize> = 0..usize::MAX;
 
 /// Why a command did not return an exit status.
 #[derive(Clone)]
 pub(super) enum Stop {
-    /// A command of the grammar failed. The next command runs, as in a shell.
+    /// A kdrill command failed. The next command still runs, as in a shell.
     Failed(Problem),
     /// Something is invalid or not supported. Nothing more runs.
     Refused(Problem),
@@ -36,7 +37,7 @@ pub(super) enum Stop {
 
 pub(super) type Status = Result<u8, Stop>;
 
-/// A bare message is a limit of kdrill. Only [`invalid`] and [`problem`] blame the command.
+/// A bare message means a limitation of kdrill. Use [`invalid`] or [`problem`] for a user error.
 impl From<String> for Stop {
     fn from(message: String) -> Self {
         unsupported(message)
@@ -76,7 +77,7 @@ pub(super) fn needs_value(text: &str) -> Stop {
     Stop::Refused(problem(text).of_kind(Kind::NeedsValue))
 }
 
-/// A message, with its hint after a line break.
+/// Builds an error from a message, with an optional hint after a line break.
 pub(super) fn problem(text: &str) -> Problem {
     let text = expand::shown(text);
     match text.split_once('\n') {
@@ -203,7 +204,7 @@ impl<'a> Machine<'a> {
         self.reply(text)
     }
 
-    /// Writes a line to the terminal, past any pipe or redirection.
+    /// Writes a line to the terminal, bypassing any pipe or redirection.
     pub(super) fn note(&mut self, text: &str) {
         let line = format!("{}\n", expand::shown(text));
         let is_paid = work::spend(self.transcript.len() + line.len(), 1).is_ok();
@@ -223,7 +224,7 @@ impl<'a> Machine<'a> {
         if self.steps > STEPS_MAX {
             return Err(format!("stopped after {STEPS_MAX} commands").into());
         }
-        // A command may copy the variables, or search the input for its place.
+        // A command may copy the variables, or search the input for its span.
         work::spend(self.state.variables.len(), work::ITEM)?;
         Ok(work::spend(self.input.len(), 1)?)
     }

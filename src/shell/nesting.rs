@@ -1,11 +1,12 @@
-//! Tracks the open quotes, substitutions, here-documents and blocks of a text, in one pass.
+//! A one-pass scanner that tells the simulated shell whether a command is complete, by tracking
+//! open quotes, substitutions, here-documents and blocks.
 //!
-//! It accepts any text, so the end of a block is known even if the parser refuses the block.
+//! It accepts any text, so the end of a block is known even if the parser rejects the block.
 
 use std::collections::VecDeque;
 use std::mem;
 
-/// Only so many levels are counted or searched, which keeps the pass linear.
+/// The maximum number of levels counted or searched, which keeps the pass linear.
 const LEVELS_MAX: usize = 64;
 /// Longer operators come first.
 const OPERATORS: [&str; 19] = [
@@ -37,7 +38,7 @@ enum Open {
     Quote(char, bool),
 }
 
-/// What the next word is. Reserved words count only in the place of a command.
+/// The syntactic position of the next word. Reserved words count only in command position.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 enum Place {
     #[default]
@@ -253,7 +254,7 @@ impl Nesting {
         };
         match (word, self.top()) {
             ("then" | "elif" | "else", Some(Open::If)) | ("!" | "time", _) => {}
-            // Without its first word, as after a typing error, it is a block all the same.
+            // `then` or `else` without `if`, as after a typo, still opens a block.
             ("if" | "then" | "elif" | "else", _) => self.push(Open::If),
             ("for" | "select" | "while" | "until", _) => self.push(Open::LoopHead),
             ("do", Some(Open::LoopHead)) => self.replace(Open::Loop),

@@ -1,4 +1,5 @@
-//! Reads the options of a command, as `getopt_long` does. An unknown option is an error.
+//! A `getopt_long`-style option parser for the simulated shell's tools. An unknown option is an
+//! error.
 
 use std::str::FromStr;
 

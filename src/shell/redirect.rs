@@ -1,4 +1,4 @@
-//! Redirections and here-documents.
+//! I/O redirections and here-documents in the simulated shell.
 
 use brush_parser::ast::{IoFileRedirectKind as Kind, IoFileRedirectTarget as Target, IoRedirect};
 

@@ -1,4 +1,5 @@
-//! Refuses a command with unsupported syntax anywhere in it, before any part of it runs.
+//! Checks a parsed command of the simulated shell for unsupported syntax, so that it is rejected
+//! before any part of it runs.
 
 use brush_parser::ast::{
     AndOr, Command, CommandPrefixOrSuffixItem as Item, CompoundCommand, CompoundList,

@@ -1,4 +1,5 @@
-//! Hands commands to the grammar, after inlining files and dropping client configuration.
+//! Passes commands from the simulated shell to kdrill's command parser, after inlining the files
+//! that Kafka tools name and dropping client configuration files.
 
 use std::ops::Range;
 
@@ -40,7 +41,7 @@ pub(super) fn is_tool(name: &str) -> bool {
     name.starts_with("kafka-") || name.starts_with("zookeeper-") || is_in(name, "kcat kafkacat")
 }
 
-/// A line that splits into these words.
+/// Quotes and joins words into a line that splits back into them.
 pub(super) fn join(words: &[impl AsRef<str>]) -> String {
     let is_safe = |c: char| c.is_alphanumeric() || "-_./:,=*@+%".contains(c);
     let quoted = words.iter().map(|word| match word.as_ref() {
@@ -89,7 +90,7 @@ impl Machine<'_> {
         self.reply(&reply.stdout)
     }
 
-    /// Moves a range from the line to the input.
+    /// Maps an error span in the executed line to a span in the shell's input.
     fn located(&self, range: Range<usize>, line: &str) -> Range<usize> {
         if let Some(at) = self.input.find(line) {
             return at + range.start..at + range.end;
@@ -106,7 +107,7 @@ impl Machine<'_> {
         is_tool(first) || first == "logs" || verbs.iter().any(|it| it.text == first)
     }
 
-    /// Runs any command that the adapter does not implement itself.
+    /// Runs any command that the shell does not implement itself.
     pub(super) fn grammar(&mut self, words: &[String]) -> Status {
         let name = base_name(&words[0]);
         let words = match name {
@@ -141,7 +142,7 @@ impl Machine<'_> {
         (is_script && problem.kind != Kind::Failed).then_some(Stop::Refused(problem))
     }
 
-    /// The start of the current command, if it says exactly these words.
+    /// The start of the current command as written, if it consists of exactly these words.
     fn as_written(&self, expanded: &[String]) -> Option<String> {
         let written = words::split(&self.source).ok()?;
         let texts = written.get(..expanded.len())?.iter().map(|it| &it.text);

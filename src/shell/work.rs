@@ -1,8 +1,9 @@
-//! The allowance of work that all commands, filters and expansions of one input share.
+//! The simulated shell's work budget, which all commands, filters and expansions of one input
+//! share.
 //!
 //! Work is counted, not timed, so a result does not depend on the machine. A unit is about a
 //! nanosecond of a release build. Memory is bounded too, because a stored byte costs at least a
-//! unit. The count belongs to the thread, because jaq calls back through plain function pointers.
+//! unit. The counter is thread-local, because jaq calls back through plain function pointers.
 
 use std::cell::Cell;
 
@@ -16,7 +17,7 @@ thread_local! {
     static LEFT: Cell<usize> = const { Cell::new(ALLOWANCE) };
 }
 
-/// Begins an input.
+/// Resets the budget for a new input.
 pub(super) fn renew() {
     LEFT.set(ALLOWANCE);
 }
@@ -25,14 +26,14 @@ pub(crate) fn left() -> usize {
     LEFT.get()
 }
 
-/// Pays for `count` things before they are done. A failure uses up the allowance.
+/// Charges `count` times `cost` before the work is done. A failure exhausts the budget.
 pub(crate) fn spend(count: usize, cost: usize) -> Result<(), String> {
     let left = LEFT.get().checked_sub(count.saturating_mul(cost));
     LEFT.set(left.unwrap_or(0));
     left.map(drop).ok_or_else(exhausted)
 }
 
-/// Pays for one pass over the lines of a text.
+/// Charges for one pass over the lines of a text.
 pub(super) fn spend_on(text: &str) -> Result<(), String> {
     spend(text.len(), BYTE)?;
     spend(memchr::memchr_iter(b'\n', text.as_bytes()).count(), ITEM)

@@ -1,4 +1,5 @@
-//! Commands that run another command: `sudo`, `ssh`, `bash -c`, `xargs`, `watch` and others.
+//! Commands of the simulated shell that run another command: `sudo`, `ssh`, `bash -c`, `xargs`,
+//! `watch` and others.
 
 use brush_parser::ast::CompoundList;
 

@@ -1,4 +1,4 @@
-//! Faults of requests, addresses, credentials and certificates.
+//! The clap grammar of the `request`, `address`, `dns`, `credentials` and `certificate` faults.
 
 use clap::Subcommand;
 use strum::VariantNames;

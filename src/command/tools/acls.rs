@@ -1,4 +1,4 @@
-//! `kafka-acls.sh` (`AclCommand`).
+//! Simulates `kafka-acls.sh` (`AclCommand`): lists, adds and removes ACLs.
 //!
 //! Simplifications: `--remove` does not ask for confirmation; ACLs are sorted, where the real tool
 //! prints them in hash order; only the host `*` is accepted.
@@ -329,7 +329,7 @@ impl Query for List {
     }
 }
 
-/// What `--add` prints before these ACLs are added.
+/// The output of `--add`, computed before these ACLs are added.
 fn added(acls: &[Acl], simulation: &Simulation) -> Result<String, String> {
     let known = &authorizer(simulation)?.acls;
     let (old, new): (SortedSet<&Acl>, SortedSet<&Acl>) =

@@ -1,4 +1,5 @@
-//! `kafka-broker-api-versions.sh` (`BrokerApiVersionsCommand`) and `kafka-cluster.sh cluster-id`.
+//! Simulates `kafka-broker-api-versions.sh` (`BrokerApiVersionsCommand`) and
+//! `kafka-cluster.sh cluster-id`.
 //!
 //! Simplification: every broker reports the version ranges of Kafka 4.3, from `api_versions.txt`.
 

@@ -1,4 +1,4 @@
-//! Argument lookups and formats that several tools share.
+//! Argument resolution and output formatting shared by the simulated Kafka CLI tools.
 
 use regex::Regex;
 
@@ -10,13 +10,13 @@ use crate::sim::command::operation::Address;
 use crate::sim::ids::{BrokerIndex, TopicIndex, TopicPartition};
 
 impl Resolver<'_> {
-    /// Something is missing at the end of the line.
+    /// An error for a missing argument, located at the end of the line.
     pub(crate) fn end(&self, message: &str, usage: &str) -> Problem {
         let end = self.place.end;
         Problem::new(message, end..end).hint(usage)
     }
 
-    /// `KEY=VALUE`.
+    /// Splits `KEY=VALUE`, masking a secret value.
     pub(crate) fn key_and_value(&self, setting: &str) -> Result<(String, String), Problem> {
         let wrong = || Problem::new("expected KEY=VALUE", self.place.of(setting));
         let (key, value) = setting.split_once('=').ok_or_else(wrong)?;
@@ -26,7 +26,7 @@ impl Resolver<'_> {
         ))
     }
 
-    /// A topic that the cluster has.
+    /// Resolves the name of an existing topic.
     pub(crate) fn some_topic(&self, name: &str) -> Result<TopicIndex, Problem> {
         let found = self.names.topic(name);
         let exists = |&topic: &TopicIndex| self.names.partitions_of(topic) > 0;
@@ -35,13 +35,13 @@ impl Resolver<'_> {
             .ok_or_else(|| self.unknown("topic", name, self.names.topics()))
     }
 
-    /// The same for the tools that also act on internal topics.
+    /// Like `some_topic`, but also accepts internal topics.
     pub(crate) fn admin_topic(&self, name: &str) -> Result<TopicIndex, Problem> {
         let internal = self.names.internal_topics().find(|it| it.1 == name);
         internal.map_or_else(|| self.some_topic(name), |it| Ok(it.0))
     }
 
-    /// It matches whole names, and a comma is an alternative, as in Kafka.
+    /// Compiles a topic regex. As in Kafka, it matches whole names and a comma means `|`.
     pub(crate) fn topic_pattern(&self, pattern: &str) -> Result<Regex, Problem> {
         let alternatives = pattern.replace(',', "|").replace(' ', "");
         Regex::new(&format!("^(?:{alternatives})$")).map_err(|_| {
@@ -59,7 +59,7 @@ impl Resolver<'_> {
         Ok(matching.map(|(it, _)| it).collect())
     }
 
-    /// Partitions of a topic by numbers between commas; all where there are none.
+    /// Resolves comma-separated partition numbers; an empty list selects all partitions.
     pub(crate) fn numbers(
         &self,
         topic: TopicIndex,
@@ -115,7 +115,7 @@ pub(super) fn broker_id(simulation: &Simulation, broker: BrokerIndex) -> u32 {
     simulation.config().brokers[broker.index()].id
 }
 
-/// `1,2,3`
+/// Comma-separated broker ids, such as `1,2,3`.
 pub(super) fn broker_ids(simulation: &Simulation, brokers: &[BrokerIndex]) -> String {
     joined(brokers.iter().map(|&it| broker_id(simulation, it)))
 }
@@ -140,10 +140,10 @@ pub(super) fn address(simulation: &Simulation, broker: BrokerIndex) -> String {
     format!("broker-{}:9092", broker_id(simulation, broker))
 }
 
-/// 128 bits in Kafka's form of a `Uuid`: base64 for addresses, without padding.
+/// A deterministic id in Kafka's `Uuid` format: 128 bits as URL-safe base64, without padding.
 pub(crate) fn uuid(name: &str, seed: u64) -> String {
     const DIGITS: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
-    // FNV-1a over the seed and the name: an identity, no secret.
+    // FNV-1a over the seed and the name; the id need not be cryptographically strong.
     let bytes = seed.to_le_bytes().into_iter().chain(name.bytes());
     let mut bits = bytes.fold(
         0x6c62_272e_07bb_0142_62b8_2175_6295_c58d_u128,

@@ -1,4 +1,5 @@
-//! `kafka-configs.sh`: flags, parser and rendering.
+//! Simulates `kafka-configs.sh`: parses its flags into configuration and quota changes or queries,
+//! and renders them back as command lines.
 
 pub(crate) mod brokers;
 mod listing;
@@ -19,9 +20,9 @@ use crate::command::names::Names;
 use crate::command::parse::{Parsed, Resolver};
 use crate::command::problem::Problem;
 
-/// What `kafka-configs.sh` puts before the words of an exception (`ConfigCommand`).
+/// The prefix that `ConfigCommand` puts before an exception's message.
 pub(crate) const ERROR: &str = "Error while executing config command: ";
-/// What it says to entities of several types.
+/// The tool's error for an invalid combination of entity types.
 pub(crate) const NOT_TOGETHER: &str =
     "Only 'users' and 'clients' entity types may be specified together";
 /// The quota that is simulated.
@@ -30,7 +31,7 @@ const USAGE: &str = "usage: kafka-configs.sh --alter|--describe --entity-type \
                      topics|brokers|clients|users --entity-name NAME [--add-config K=V,…] \
                      [--delete-config K,…]";
 
-/// Whose configuration it is about.
+/// The entity whose configuration is described or altered.
 enum Entity {
     Topic(TopicIndex),
     Quota(QuotaEntity),
@@ -126,7 +127,7 @@ impl Resolver<'_> {
         }
     }
 
-    /// `topic config`.
+    /// Resolves the `topic config` command.
     pub(crate) fn topic_config(&self, name: &str, setting: &str) -> Result<Command, Problem> {
         let topic = self.topic_of_configs(name)?;
         let (key, value) = self.key_and_value(setting)?;
@@ -185,7 +186,7 @@ impl Resolver<'_> {
         self.admin_topic(name).map_err(|it| it.saying(&message))
     }
 
-    /// What is to be set, and what is to be deleted.
+    /// The changes from `--add-config` (with a value) and `--delete-config` (`None`).
     pub(crate) fn changes(
         &self,
         tool: &KafkaConfigs,
@@ -247,7 +248,7 @@ fn named(name: Option<&String>, is_default: bool) -> Option<QuotaName> {
     }
 }
 
-/// The entries of a list with commas, but for those within brackets.
+/// Splits a list at the commas that are outside brackets.
 fn entries(list: &str) -> Vec<&str> {
     let (mut entries, mut start, mut depth) = (Vec::new(), 0, 0_u32);
     for (place, letter) in list.char_indices() {
@@ -286,7 +287,7 @@ pub(crate) fn topic_flag(topic: TopicIndex, names: &Names) -> String {
     format!(" --topic {}", names.topic_name(topic))
 }
 
-/// The flags that say whom a quota holds for, each with a blank before it.
+/// The flags that select a quota entity, each with a leading space.
 pub(crate) fn entity_flags(entity: &QuotaEntity) -> String {
     let flag = |kind: &str, name: Option<&QuotaName>| match name {
         Some(QuotaName::Of(name)) => format!(" --{kind} {}", shell_words::quote(name)),
@@ -296,7 +297,7 @@ pub(crate) fn entity_flags(entity: &QuotaEntity) -> String {
     flag("user", entity.user.as_ref()) + &flag("client", entity.client_id.as_ref())
 }
 
-/// `--add-config` and `--delete-config` with these changes, each with a blank before it.
+/// `--add-config` and `--delete-config` for these changes, each with a leading space.
 fn change_flags(changes: &[(String, Option<String>)]) -> String {
     let set = changes.iter().filter_map(|(key, value)| {
         let value = value.as_ref()?;

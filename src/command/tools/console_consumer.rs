@@ -1,4 +1,5 @@
-//! `kafka-console-consumer.sh` (`ConsoleConsumer`, `DefaultMessageFormatter`).
+//! Simulates `kafka-console-consumer.sh`: parses its flags and formats the records that it reads
+//! (`ConsoleConsumer`, `DefaultMessageFormatter`).
 
 use super::common::{bootstrap_broker, flag};
 use super::query::Query;
@@ -173,7 +174,7 @@ impl Resolver<'_> {
         }
     }
 
-    /// `KEY=VALUE` words; a later one wins.
+    /// Parses `KEY=VALUE` words; the last value of a key wins.
     pub(super) fn properties(
         &self,
         words: &[String],
@@ -266,7 +267,7 @@ impl Query for Consume {
 }
 
 impl Consume {
-    /// What the client keeps logging if it gets no metadata for the topic.
+    /// The warning that the client logs repeatedly if it gets no metadata for the topic.
     fn warning(&self, simulation: &Simulation) -> Option<String> {
         const CONTEXT: &str = "WARN [Consumer clientId=console-consumer]";
         if bootstrap_broker(simulation).is_none() {

@@ -1,4 +1,5 @@
-//! `kafka-console-producer.sh` (`ConsoleProducer`, `LineMessageReader`).
+//! Simulates `kafka-console-producer.sh`: sends lines of standard input as records, and reports
+//! failures (`ConsoleProducer`, `LineMessageReader`).
 
 use super::writer::{Records, Trial, described};
 use crate::command::parse::{Parsed, Resolver};
@@ -64,7 +65,7 @@ pub(crate) struct KafkaConsoleProducer {
 }
 
 impl KafkaConsoleProducer {
-    /// A flag wins over a property, and a property over the tool's own default.
+    /// Applies flags and defaults: a flag overrides a property, which overrides the tool's default.
     fn configure(&self, properties: &mut SortedMap<String, String>) {
         let flags = [
             ("acks", &self.request_required_acks, Some("-1")),
@@ -125,7 +126,7 @@ impl Resolver<'_> {
         )
     }
 
-    /// Standard input, which cannot be a terminal.
+    /// The piped standard input; interactive input is not supported.
     pub(super) fn input<'a>(&self, stdin: Option<&'a String>) -> Result<&'a str, Problem> {
         let hint = "pipe the records into the tool, as in `echo test | …`";
         let missing = || {
@@ -169,7 +170,7 @@ fn record(
     })
 }
 
-/// What `ErrorLoggingCallback` logs for each record that fails.
+/// The `ErrorLoggingCallback` message for each failed record.
 pub(super) fn report(tool: &ToolProducer, trial: &Trial) -> String {
     let size = |bytes: Option<&Vec<u8>>| {
         bytes.map_or("null".to_owned(), |it| format!("{} bytes", it.len()))

@@ -1,4 +1,5 @@
-//! `kafka-consumer-groups.sh`: flags, parser and rendering (`ConsumerGroupCommand`).
+//! Simulates `kafka-consumer-groups.sh` (`ConsumerGroupCommand`): parses its flags into commands
+//! and queries, and renders them back as command lines.
 
 pub(super) mod output;
 pub(super) mod several;

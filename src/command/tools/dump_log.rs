@@ -1,8 +1,9 @@
-//! `kafka-dump-log.sh` (`DumpLogSegments`). It reads disks, those of dead brokers too.
+//! Simulates `kafka-dump-log.sh` (`DumpLogSegments`): prints a replica's log segments, even if its
+//! broker is down.
 //!
-//! Simplifications: the timestamp of a batch whose records are not stored is that of
-//! its append; `crc` is made of the header alone; generated values have a
-//! size and no content. What is left out is said in a line that begins with `# kdrill:`.
+//! Simplifications: a batch whose records are not stored shows its append time; `crc` covers only
+//! the header; generated values have a size but no content. Omissions are noted in `# kdrill:`
+//! lines.
 
 use crate::kafka::settings::{CompressionType, TimestampType};
 use crate::sim::Simulation;
@@ -18,7 +19,7 @@ use crate::command::problem::Problem;
 use crate::command::reply::Reply;
 use crate::text::strings::{append, escaped};
 
-/// Lines of one replica's batches and records that are shown, the last ones; a batch is whole.
+/// Only about this many final lines of a replica's dump are shown; a batch is never split.
 const LINES_MAX: usize = 2_000;
 const FOLDED: &str = "# kdrill: earlier batches are not stored; history = \"batches\" keeps them\n";
 const NO_RECORDS: &str = "# kdrill: records are not stored; history = \"records\" keeps them\n";
@@ -55,7 +56,7 @@ impl Resolver<'_> {
         Ok(DumpLog { paths, depth })
     }
 
-    /// `[/tmp/kafka-logs-N/]TOPIC-N[/FILE]`; any other folder is taken to be the leader's.
+    /// Parses `[/tmp/kafka-logs-N/]TOPIC-N[/FILE]`; any other directory means the leader's replica.
     fn log_path(&self, path: &str) -> Result<LogPath, Problem> {
         let mut parts = path.trim_end_matches('/').rsplit('/').peekable();
         let file = parts.next_if(|last| path.contains('/') && !last.contains('-'));
@@ -121,7 +122,7 @@ fn written(path: &LogPath, names: &Names) -> String {
     format!("{disk}/{}/{file}.log", names.partition_name(path.partition))
 }
 
-/// Prints the files that a path names, or says why there are none.
+/// Prints the segment files that a path names; fails if there are none.
 fn dump(
     path: &LogPath,
     depth: DumpDepth,
@@ -172,7 +173,7 @@ fn dump(
     Ok(())
 }
 
-/// One partition, as deep as was asked for.
+/// A dump of one partition at the requested level of detail.
 struct Dump<'a> {
     simulation: &'a Simulation,
     index: PartitionIndex,
@@ -180,7 +181,7 @@ struct Dump<'a> {
 }
 
 impl Dump<'_> {
-    /// The offset from which on batches make [`LINES_MAX`] lines.
+    /// The offset of the first batch to show, so that about [`LINES_MAX`] lines follow.
     fn first_shown(&self, files: &[SegmentFile]) -> u64 {
         let mut lines = 0;
         let mut batches = files.iter().flat_map(|file| &file.batches).rev();
@@ -245,7 +246,7 @@ impl Dump<'_> {
         )
     }
 
-    /// The lines of a batch's records, as far as they are asked for and remembered.
+    /// One line per record of a batch, if records were requested and are stored.
     fn records(&self, batch: &LogBatch) -> Vec<String> {
         match (self.depth, batch.stamp.content) {
             (DumpDepth::Batches, _) => Vec::new(),
@@ -292,7 +293,7 @@ impl Dump<'_> {
     }
 }
 
-/// The sequence of a batch's record; they begin at 0 again behind the largest one.
+/// The sequence number of the record at index `place`; it wraps to 0 after `i32::MAX`.
 fn sequence(batch: &LogBatch, place: u32) -> i32 {
     match batch.stamp.base_sequence {
         ..0 => -1,

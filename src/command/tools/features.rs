@@ -1,8 +1,8 @@
-//! `kafka-features.sh describe` (`FeatureCommand`).
+//! Simulates `kafka-features.sh describe` (`FeatureCommand`), which lists feature levels.
 //!
-//! Simplifications: levels are those of a cluster that was formatted by its release, but for
-//! `transaction.version`, which the scenario says; features that a release only previews are left
-//! out; from 4.0 the columns are those of 4.3, and so are the levels of younger releases.
+//! Simplifications: levels are those of a cluster formatted by its own release, except for
+//! `transaction.version`, which the scenario sets; preview features are omitted; from 4.0 on, the
+//! columns are those of 4.3; releases after 4.3 report the levels of 4.3.
 
 use super::query::Query;
 use crate::command::names::Names;
@@ -14,7 +14,7 @@ use crate::sim::config::Config;
 
 /// The production `metadata.version` of 4.0, 4.1 and so on.
 const METADATA_VERSIONS: [&str; 4] = ["4.0-IV3", "4.1-IV1", "4.2-IV1", "4.3-IV0"];
-/// The same for 3.3, 3.4 and so on.
+/// The production `metadata.version` of 3.3, 3.4 and so on.
 const METADATA_VERSIONS_3: [&str; 7] = [
     "3.3-IV3", "3.4-IV0", "3.5-IV2", "3.6-IV2", "3.7-IV4", "3.8-IV0", "3.9-IV0",
 ];
@@ -54,7 +54,7 @@ impl Query for Describe {
     }
 }
 
-/// The features of a cluster whose metadata log has come to this offset.
+/// The feature table; `epoch` is the high watermark of the metadata log.
 fn describe(config: &Config, epoch: u64) -> String {
     if !config.kafka.at_least(4, 0) {
         return describe_3(config, epoch);

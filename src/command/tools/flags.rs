@@ -1,5 +1,5 @@
-//! Prepares a tool's words for the grammar: completes flag prefixes, drops the flags that only say
-//! how to reach a cluster, and explains those that are outdated or not simulated.
+//! Preprocesses a Kafka CLI tool's arguments before clap parses them: expands abbreviated flags,
+//! drops connection flags, and rejects those that are outdated or not simulated.
 
 mod table;
 
@@ -12,13 +12,13 @@ use crate::kafka::config::is_secret;
 use crate::text::strings::listed;
 use table::Treatment;
 
-/// A line that is ready for the grammar, or that only asks for help.
+/// The preprocessed words, or a request for help or the version.
 pub(in crate::command) enum Prepared {
     Words(Vec<Word>),
     Help(Help),
 }
 
-/// Lines of other commands pass unchanged.
+/// Preprocesses a tool's arguments. Lines of other commands pass unchanged.
 pub(in crate::command) fn prepare(
     mut words: Vec<Word>,
     grammar: &clap::Command,
@@ -103,7 +103,7 @@ impl Scan<'_> {
         }
     }
 
-    /// The full name of a flag and what becomes of it; `None` for any other word.
+    /// The full name of a flag and its treatment; `None` for any other word.
     fn flag(&self, word: &Word) -> Result<Option<(String, Treatment)>, Problem> {
         if !word.text.starts_with('-') && !self.current.has_subcommands() {
             return Ok(None);
@@ -129,7 +129,7 @@ impl Scan<'_> {
         Err(problem.hint(format!("did you mean {}?", listed(&names, "or"))))
     }
 
-    /// Each flag once. The table overrides the grammar, except for standard input.
+    /// The tool's flags, without duplicates. The table overrides the grammar, except for `--stdin`.
     fn known_flags(&self) -> Vec<(String, Treatment)> {
         let listed = table::flags(self.tool.get_name());
         let mut known: Vec<_> = listed.map(|(name, it)| (name.to_owned(), it)).collect();

@@ -1,8 +1,7 @@
-//! `kafka-get-offsets.sh`: flags, parser, rendering and output (`GetOffsetShell`).
+//! Simulates `kafka-get-offsets.sh` (`GetOffsetShell`), which prints partition offsets.
 //!
-//! Simplifications: a record's timestamp is when its client
-//! took it, in milliseconds since the run began, and is known only where a topic's records are
-//! remembered one by one; markers of transactions have none.
+//! Simplifications: a record's timestamp is the time at which its client accepted it, and is known
+//! only with `history = "records"`; transaction markers have none.
 
 use std::cmp::Reverse;
 
@@ -87,7 +86,7 @@ impl Resolver<'_> {
         matching.ok_or_else(|| unknown.saying(NO_MATCH))
     }
 
-    /// `T:0-3,U:1,V`: the end of a range is not in it.
+    /// Parses `--topic-partitions`, such as `T:0-3,U:1,V`. The end of a range is exclusive.
     fn ranges(&self, parts: &str) -> Result<Vec<TopicPartition>, Problem> {
         let mut partitions = Vec::new();
         let mut rules = Vec::new();
@@ -144,7 +143,7 @@ pub(crate) fn line(inquiry: &OffsetsInquiry, names: &Names) -> String {
     )
 }
 
-/// What the tool prints: `TOPIC:N:OFFSET`, by topic and number.
+/// The tool's output: `TOPIC:N:OFFSET` lines, sorted by topic and partition.
 pub(crate) fn answer(inquiry: &OffsetsInquiry, simulation: &Simulation) -> String {
     let wanted =
         |name: &TopicPartition| inquiry.partitions.is_empty() || inquiry.partitions.contains(name);
@@ -194,12 +193,12 @@ pub(crate) fn answer(inquiry: &OffsetsInquiry, simulation: &Simulation) -> Strin
     text
 }
 
-/// The first record with the latest timestamp, or the first that is not older than one.
+/// The offset of the first record with the highest timestamp, or at or after a given timestamp.
 fn timed(time: OffsetTime, partition: PartitionIndex, simulation: &Simulation) -> Option<u64> {
     let mut moments = simulation.record_moments(partition);
     let found = match time {
         OffsetTime::At(millis) => {
-            // A time after the scenario's `start` is a Unix timestamp.
+            // A value from the scenario's `start` on is a Unix timestamp; a lower one is run time.
             let start = simulation.epoch_ms(SimTime::ZERO) as u64;
             let millis = millis.checked_sub(start).unwrap_or(millis);
             moments.find(|(_, moment)| moment.as_millis() >= millis)

@@ -1,4 +1,4 @@
-//! `--help` and `--version` of every tool.
+//! Generates the `--help` and `--version` output of the simulated Kafka CLI tools.
 
 use super::query::Query;
 use crate::command::names::Names;

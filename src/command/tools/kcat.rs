@@ -1,4 +1,4 @@
-//! `kcat`, formerly `kafkacat`: flags, and producing.
+//! Simulates `kcat` (formerly `kafkacat`): parses its flags, selects the mode, and implements `-P`.
 
 mod consume;
 mod metadata;
@@ -159,7 +159,7 @@ impl Resolver<'_> {
 }
 
 impl Kcat {
-    /// -1 means any.
+    /// The partition from `-p`; -1 means any.
     fn partition(&self) -> Option<u32> {
         self.number.and_then(|it| it.try_into().ok())
     }

@@ -1,7 +1,6 @@
-//! `kafka-leader-election.sh`: flags, parser, rendering and output
-//! (`LeaderElectionCommand`).
+//! Simulates `kafka-leader-election.sh` (`LeaderElectionCommand`): preferred and unclean elections.
 //!
-//! Simplification: a failed election has no stack trace, and only its first failures have a line
+//! Simplification: a failed election has no stack trace, and only the first failures get a line
 //! each.
 
 use crate::compact::Sort;
@@ -153,7 +152,7 @@ impl Resolver<'_> {
     }
 }
 
-/// The line that asks for an election.
+/// The canonical command line of an election.
 pub(crate) fn line(
     election: ElectionType,
     partition: Option<TopicPartition>,
@@ -169,8 +168,7 @@ pub(crate) fn line(
     format!("kafka-leader-election.sh --election-type {word} {which}")
 }
 
-/// What the tool prints about elections that come now, and whether it fails. `None` stands for all
-/// partitions.
+/// The tool's output or error if the elections ran now. `None` stands for all partitions.
 pub(crate) fn outcome(
     election: ElectionType,
     partitions: &[Option<TopicPartition>],
@@ -235,7 +233,7 @@ pub(crate) fn outcome(
         lines.push(format!("{} replica(s) could not be elected", names.len()));
     }
     if text.is_empty() {
-        // A problem has one line.
+        // An error message must be a single line.
         return Err(lines.join("; "));
     }
     Ok(format!("{text}{}\n", lines.join("\n")))

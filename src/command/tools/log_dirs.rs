@@ -1,4 +1,4 @@
-//! `kafka-log-dirs.sh` (`LogDirsCommand`).
+//! Simulates `kafka-log-dirs.sh` (`LogDirsCommand`), which prints replica sizes per broker.
 //!
 //! Simplifications: a broker has one directory; internal topics are absent; partitions are in
 //! scenario order.

@@ -1,7 +1,7 @@
-//! `kafka-metadata-quorum.sh describe` (`MetadataQuorumCommand`).
+//! Simulates `kafka-metadata-quorum.sh describe` (`MetadataQuorumCommand`): KRaft quorum status.
 //!
-//! Simplifications: `ClusterId` is made of the seed; controllers that are machines of their own are
-//! three, with the ids behind those of brokers.
+//! Simplifications: `ClusterId` is derived from the seed; there are three dedicated controllers, if
+//! any, with ids that follow those of the brokers.
 
 use crate::compact::Sort;
 use crate::kafka::transactions_command::pretty_print_table;
@@ -17,7 +17,7 @@ use crate::command::problem::Problem;
 use crate::command::reply::Reply;
 use crate::sim::command::Inspection;
 
-/// A controller listens on this port and its id.
+/// A controller's port is this number plus its node id.
 const PORT_BASE: u64 = 49_090;
 /// The directory id of a voter in a static quorum.
 const NO_DIRECTORY: &str = "AAAAAAAAAAAAAAAAAAAAAA";
@@ -103,7 +103,7 @@ impl Query for Describe {
     }
 }
 
-/// A machine's part, by the tool's word for it.
+/// A node's role in the quorum, as the tool names it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Status {
     Leader,
@@ -111,7 +111,6 @@ enum Status {
     Observer,
 }
 
-/// One machine.
 struct Node {
     id: u64,
     status: Status,
@@ -119,7 +118,7 @@ struct Node {
     log: QuorumNode,
 }
 
-/// All machines: the leader, the other voters, the observers.
+/// All nodes, in order: the leader, the other voters, the observers.
 fn nodes(quorum: &QuorumView, simulation: &Simulation) -> Vec<Node> {
     let config = simulation.config();
     let node = |id: u64, status, log| Node {
@@ -155,7 +154,7 @@ fn nodes(quorum: &QuorumView, simulation: &Simulation) -> Vec<Node> {
     nodes
 }
 
-/// `--status`.
+/// The output of `--status`.
 fn status(quorum: &QuorumView, simulation: &Simulation) -> String {
     let nodes = nodes(quorum, simulation);
     let (observers, mut voters): (Vec<_>, Vec<_>) =
@@ -191,7 +190,7 @@ fn listed(nodes: &[&Node]) -> String {
     format!("[{}]", entries.collect::<Vec<_>>().join(", "))
 }
 
-/// `--replication`.
+/// The output of `--replication`.
 fn replication(quorum: &QuorumView, simulation: &Simulation) -> String {
     const HEADERS: [&str; 7] = [
         "NodeId",

@@ -1,4 +1,5 @@
-//! Tools that Kafka has removed, tools that are not simulated, and `kafka-run-class.sh`.
+//! Rejects CLI tools that Kafka has removed or kdrill does not simulate, and maps
+//! `kafka-run-class.sh CLASS` to the equivalent script.
 
 use super::NOT_SIMULATED;
 use crate::command::problem::{Kind, Problem};

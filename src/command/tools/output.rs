@@ -1,4 +1,5 @@
-//! Routes a [`Command`] to the tool that prints its output.
+//! Computes the output of a Kafka CLI invocation by dispatching its [`Command`] to the tool's
+//! module.
 
 mod compat;
 
@@ -34,7 +35,7 @@ fn command_outcome(
     Some(result.map_err(|text| failure(&text, line)))
 }
 
-/// The same for an operation that is about to be applied, with the output of its tool.
+/// The output or error of an operation that is about to be applied, if it has any.
 pub(crate) fn of_operation(
     operation: &Operation,
     output: Option<ToolOutput>,

@@ -1,7 +1,7 @@
-//! `kafka-producer-perf-test.sh` (`ProducerPerformance`).
+//! Simulates `kafka-producer-perf-test.sh` (`ProducerPerformance`): throughput and latency reports.
 //!
 //! Simplification: a record's latency starts when it enters its batch, so time that `send()` blocks
-//! is missing. The records of a batch are taken to enter it at the load's pace.
+//! is missing. The records of a batch are assumed to enter it at the load's rate.
 
 use std::sync::Arc;
 
@@ -23,7 +23,7 @@ const USAGE: &str = "usage: kafka-producer-perf-test.sh --topic TOPIC --num-reco
                      --record-size BYTES --throughput N|-1 [--command-property KEY=VALUE…]";
 /// The largest `--record-size`: a broker's default `socket.request.max.bytes`.
 const RECORD_BYTES_MAX: u32 = 100 << 20;
-/// Exceptions that are printed at most.
+/// The maximum number of exceptions printed.
 const ERRORS_MAX: u64 = 10;
 /// `ProducerPerformance` fills values with 26 letters: log2(26) of every 8 bits.
 const COMPRESSES_TO_PPM: u32 = 587_555;
@@ -136,12 +136,12 @@ fn load(tool: &KafkaProducerPerfTest, topic: TopicIndex, rate: Rate) -> LoadConf
     }
 }
 
-/// Records by their latency in milliseconds.
+/// A histogram: record count by latency in milliseconds.
 #[derive(Default)]
 struct Latencies(SortedMap<u64, u64>);
 
 impl Latencies {
-    /// `pace`: nanoseconds between two records.
+    /// Adds a batch's records; `pace` is the time between two records, in nanoseconds.
     fn add(&mut self, batch: &Acknowledged, pace: u64) {
         let (records, chunk) = (u64::from(batch.records), (NANOS_PER_MILLI / pace).max(1));
         for first in (0..records).step_by(chunk as usize) {

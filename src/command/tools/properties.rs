@@ -1,4 +1,5 @@
-//! A broker's `server.properties` and addresses, as every tool shows them.
+//! Derives a simulated broker's `server.properties`, listeners and IP address, so that all CLI
+//! tools and shell commands show the same values.
 
 use super::common::broker_id;
 use super::dump_log::LOG_DIR;
@@ -26,7 +27,7 @@ pub(crate) fn broker_ip(broker: BrokerIndex) -> String {
     format!("10.0.0.{}", broker.index() + 1)
 }
 
-/// The static configuration, without secrets.
+/// A broker's static configuration, with secrets masked.
 pub(crate) fn of(simulation: &Simulation, broker: BrokerIndex) -> Properties {
     let own = &simulation.config().brokers[broker.index()];
     let given = own.given.iter();

@@ -1,4 +1,5 @@
-//! Read-only tool invocations. They never reach the engine or the journal.
+//! The `Query` trait for read-only Kafka CLI invocations, which never reach the simulation engine
+//! or the journal.
 
 use std::any::TypeId;
 
@@ -21,7 +22,7 @@ pub(crate) trait Query: 'static {
     /// The tool's output, or its error message.
     fn output(&self, simulation: &Simulation) -> Result<Reply, String>;
 
-    /// What a playbook matches. By default, any invocation meets a step that requires this query.
+    /// The meaning that playbook steps match. By default, any invocation of this query matches.
     fn meaning(&self, _config: &Config) -> Meaning {
         Meaning::read(Verb::Tool(TypeId::of::<Self>()))
     }

@@ -1,7 +1,8 @@
-//! Reads records for the console consumer and `kcat -C`. It joins no group and loads no broker.
+//! Reads records from simulated logs for `kafka-console-consumer.sh` and `kcat -C`, without joining
+//! a group or putting load on a broker.
 //!
 //! A reader that starts at the end of the log runs a copy of the simulation for a few seconds, as
-//! an operator would watch for a moment before pressing Ctrl+C.
+//! an operator would watch briefly before pressing Ctrl+C.
 
 use crate::compact::SortedSet;
 use crate::os::interrupt::{self, Status};
@@ -14,12 +15,12 @@ use crate::sim::time::SimSpan;
 use crate::sim::{Progress, Simulation};
 use crate::text::strings::escaped;
 
-/// Records that one invocation prints at most.
+/// The maximum number of records that one invocation prints.
 const RECORDS_MAX: u64 = 10_000;
-/// How long a reader waits for new records at most.
+/// The longest that a reader waits for new records.
 pub(super) const WAIT_MAX: SimSpan = SimSpan::from_seconds(5);
 const POLL_INTERVAL: SimSpan = SimSpan::from_millis(100);
-/// Events of one poll interval at most.
+/// The maximum number of simulation events per poll interval.
 const POLL_EVENTS_MAX: u64 = 200_000;
 const NOT_STORED: &str = "<not stored>";
 
@@ -29,7 +30,7 @@ pub(super) enum Start {
     Earliest,
     Latest,
     Offset(u64),
-    /// So many offsets before the end.
+    /// This many offsets before the end.
     Tail(u64),
     /// Milliseconds since the Unix epoch.
     Time(i64),
@@ -157,12 +158,12 @@ impl Request {
         }
     }
 
-    /// Whether it got as many records as it asked for.
+    /// Whether the requested number of records was read.
     pub(super) fn is_satisfied(&self, read: &Read) -> bool {
         self.count == Some(read.records.len() as u64)
     }
 
-    /// What differs from the real tool. `would_wait`: the real tool is still running.
+    /// Notes on differences from the real tool. `would_wait`: the real tool would still be running.
     pub(super) fn notes(&self, read: &Read, would_wait: bool) -> String {
         let mut notes = String::new();
         if read.has_placeholders {
@@ -215,7 +216,8 @@ impl Read {
     }
 }
 
-/// The key and value of a record that is not stored, as far as the loads of its topic agree.
+/// Placeholders for an unstored record's key and value, using what the topic's loads have in
+/// common.
 fn placeholders(
     config: &Config,
     topic: TopicIndex,
@@ -252,7 +254,7 @@ impl Field {
     }
 }
 
-/// A separator that an operator typed: tabs and line feeds stay, other control characters do not.
+/// Escapes the control characters in a typed separator, except tabs and line feeds.
 pub(super) fn separator(text: &str) -> String {
     let shown = |c: char| match c {
         '\t' | '\n' => c.to_string(),

@@ -1,5 +1,5 @@
-//! `kafka-reassign-partitions.sh`: flags, parser, rendering and output
-//! (`ReassignPartitionsCommand`).
+//! Simulates `kafka-reassign-partitions.sh` (`ReassignPartitionsCommand`): executes, verifies,
+//! cancels and lists partition reassignments.
 //!
 //! The plan is inline JSON; the real tool takes a file name.
 
@@ -70,7 +70,7 @@ pub(crate) struct KafkaReassignPartitions {
     preserve_throttles: bool,
 }
 
-/// Bytes per second, as Kafka's tool takes them: bare.
+/// Parses bytes per second without a unit, as Kafka's tool does.
 fn count_bytes(text: &str) -> Result<u64, &'static str> {
     match text.parse() {
         Ok(bytes) if bytes > 0 => Ok(bytes),
@@ -247,14 +247,14 @@ fn partition_json(
     )
 }
 
-/// The same where its replicas are now.
+/// A partition's current assignment, as an entry of a printed plan.
 fn current_json(view: &PartitionView, simulation: &Simulation) -> String {
     let folder =
         |it| (simulation.is_listed(it)).then(|| format!("{LOG_DIR}{}", broker_id(simulation, it)));
     partition_json(view, &view.replicas, folder, simulation)
 }
 
-/// The tool's own checks. It knows only the brokers that are not fenced.
+/// The tool's client-side checks. It sees only unfenced brokers.
 pub(crate) fn check(reassign: &Reassign, simulation: &Simulation) -> Result<(), String> {
     let Reassign::Execute { plan, earlier, .. } = reassign else {
         return Ok(());
@@ -272,7 +272,7 @@ pub(crate) fn check(reassign: &Reassign, simulation: &Simulation) -> Result<(), 
     }
 }
 
-/// What the tool prints, and whether it refuses.
+/// The tool's output or error message.
 pub(crate) fn outcome(reassign: &Reassign, simulation: &Simulation) -> Result<String, String> {
     check(reassign, simulation)?;
     if let Some(failure) = simulation.reassign_failure(reassign) {
@@ -289,7 +289,7 @@ pub(crate) fn outcome(reassign: &Reassign, simulation: &Simulation) -> Result<St
     })
 }
 
-/// `--list`.
+/// The output of `--list`.
 pub(crate) fn list(simulation: &Simulation) -> String {
     let moving = simulation.moving_partitions();
     if moving.is_empty() {
@@ -401,7 +401,7 @@ fn cancelled(plan: &[Placement], throttles: Throttles, simulation: &Simulation) 
     text
 }
 
-/// Which throttles the tool lifts.
+/// The lines that report which throttles the tool removes.
 fn cleared(plan: &[Placement], simulation: &Simulation) -> String {
     let brokers = simulation.brokers_to_clear(plan).into_iter();
     let brokers: SortedSet<_> = brokers.map(|it| broker_id(simulation, it)).collect();

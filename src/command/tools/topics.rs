@@ -1,4 +1,5 @@
-//! `kafka-topics.sh`: flags, parser and rendering.
+//! Simulates `kafka-topics.sh`: parses its flags into topic commands and queries, and renders them
+//! back as command lines.
 
 pub(crate) mod create;
 mod matching;
@@ -107,7 +108,8 @@ impl Resolver<'_> {
         }
     }
 
-    /// `None` unless the flags select what is listed, or `--topic` is a pattern that matches.
+    /// Resolves a regex `--topic` or `--exclude-internal`; `None` if a plain command handles the
+    /// line.
     fn matching(&self, tool: &KafkaTopics) -> Result<Option<Matching>, Problem> {
         let excludes_internal = tool.exclude_internal;
         let pattern = match &tool.topic {
@@ -168,7 +170,7 @@ impl Resolver<'_> {
         }
     }
 
-    /// `1:2,2:3`: the brokers of all partitions, those that exist included.
+    /// Parses `--replica-assignment` (`1:2,2:3`), which covers existing partitions too.
     pub(crate) fn replica_assignment(
         &self,
         text: &str,
@@ -208,7 +210,7 @@ impl Resolver<'_> {
         Ok(assignment)
     }
 
-    /// Which partitions are described, where not all are.
+    /// The partition filter of `--describe`, if one is given.
     fn filter(&self, tool: &KafkaTopics) -> Result<Option<TopicFilter>, Problem> {
         let filters = [
             (tool.topics_with_overrides, TopicFilter::WithOverrides),
@@ -227,7 +229,7 @@ impl Resolver<'_> {
         }
     }
 
-    /// A topic that the cluster has.
+    /// Resolves an existing topic, or fails with `TopicCommand`'s message.
     pub(crate) fn topic(&self, name: &str) -> Result<TopicIndex, Problem> {
         self.some_topic(name).map_err(|unknown| {
             unknown.saying(&format!(

@@ -1,4 +1,4 @@
-//! `kafka-transactions.sh`: flags, parser, rendering and output (`TransactionsCommand`).
+//! Simulates `kafka-transactions.sh` (`TransactionsCommand`): inspects and aborts transactions.
 
 use crate::kafka::transactions_command::TransactionsAnswer;
 use crate::sim::Simulation;
@@ -207,7 +207,7 @@ impl Resolver<'_> {
                 let coordinator = flags.coordinator_epoch;
                 let coordinator = coordinator
                     .ok_or_else(|| missing("Missing required argument --coordinator-epoch"))?;
-                // One that `describe-producers` shows as -1 is taken for 0.
+                // A coordinator epoch of -1, as `describe-producers` can show, is treated as 0.
                 let coordinator = u32::try_from(coordinator).unwrap_or(0);
                 TransactionToAbort::Producer((producer_id, epoch), coordinator)
             }
@@ -266,7 +266,7 @@ fn flags(partition: TopicPartition, names: &Names) -> String {
     format!(" --topic {topic} --partition {}", partition.number)
 }
 
-/// The line that aborts this.
+/// The canonical command line of `abort`.
 pub(crate) fn abort_line(abort: &AbortTransaction, names: &Names) -> String {
     let which = match abort.which {
         TransactionToAbort::StartOffset(offset) => format!("--start-offset {offset}"),
@@ -278,14 +278,14 @@ pub(crate) fn abort_line(abort: &AbortTransaction, names: &Names) -> String {
     format!("kafka-transactions.sh abort{partition} {which}")
 }
 
-/// The line that takes this id from its owner.
+/// The canonical command line of `forceTerminateTransaction`.
 pub(crate) fn terminate_line(transactional_id: &str) -> String {
     let id = shell_words::quote(transactional_id);
-    // What looks like a flag is an id all the same.
+    // `=` keeps an id that starts with `-` from being read as a flag.
     format!("kafka-transactions.sh forceTerminateTransaction --transactionalId={id}")
 }
 
-/// What `forceTerminateTransaction` prints when it acts now: nothing when all went well.
+/// The output of `forceTerminateTransaction` if it ran now; empty on success.
 pub(crate) fn terminated(id: &str, simulation: &Simulation) -> Result<String, String> {
     let checked = simulation.check_termination(id);
     checked.map_or_else(|why| Err(why.into_owned()), |()| Ok(String::new()))
@@ -314,7 +314,7 @@ pub(crate) fn answer(
     Ok(answer.table())
 }
 
-/// What `abort` prints when it acts now: nothing when all went well.
+/// The output of `abort` if it ran now; empty on success.
 pub(crate) fn outcome(abort: &AbortTransaction, simulation: &Simulation) -> Result<String, String> {
     let checked = simulation.check_abort(abort);
     checked.map_or_else(|why| Err(why.into_owned()), |()| Ok(String::new()))

@@ -1,4 +1,5 @@
-//! What the tools that produce share: their client, and a trial run that gives their output.
+//! Shared code of the producing CLI tools (console producer, perf test, `kcat -P`): builds their
+//! client, and predicts their output with a trial run.
 //!
 //! A tool's producer runs in the simulation like any other. Because a command returns at once, its
 //! output comes from a copy of the simulation that runs until the producer exits.
@@ -30,17 +31,17 @@ use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::{Progress, Simulation};
 use crate::text::strings::escaped;
 
-/// Events that a trial run handles at most.
+/// The maximum number of simulation events in a trial run.
 const EVENTS_MAX: u64 = 2_000_000;
 const SLICE: SimSpan = SimSpan::from_millis(50);
 /// A trial run ends after this long: beyond librdkafka's default `message.timeout.ms`.
 const TRIAL_MAX: SimSpan = SimSpan::from_seconds(310);
-/// The same once records have been acknowledged.
+/// The time limit of a trial run once generated records have been acknowledged.
 const WORKING_TRIAL_MAX: SimSpan = SimSpan::from_seconds(60);
 /// A tool that runs longer than this goes on in the background.
 pub(crate) const FOREGROUND_MAX: SimSpan = SimSpan::from_seconds(1);
 
-/// What a tool sends.
+/// The records that a tool sends.
 pub(super) enum Records {
     Listed(Vec<ScriptRecord>),
     Generated(Box<LoadConfig>),
@@ -150,7 +151,7 @@ pub(super) struct Failure {
     pub(super) exception: Arc<Exception>,
 }
 
-/// What happens to a tool's producer if no further command is typed.
+/// The predicted outcome of a tool's producer, assuming that no further command is typed.
 pub(super) struct Trial {
     name: String,
     pub(super) started: SimTime,
@@ -160,7 +161,7 @@ pub(super) struct Trial {
     pub(super) failures: Vec<Failure>,
 }
 
-/// What the tool of this operation prints.
+/// The output of this operation's tool.
 pub(super) fn output(
     operation: &Operation,
     tool: &ToolProducer,
@@ -261,7 +262,7 @@ impl Trial {
                     call,
                     exception: Some(_),
                 } if *producer == me => {
-                    // It follows the refusal of its record.
+                    // This event follows the `RecordRefused` of the same record.
                     let refused = self.failures.last_mut().filter(|it| it.calls.is_empty());
                     if let Some(refused) = refused {
                         refused.calls.push(*call as usize);

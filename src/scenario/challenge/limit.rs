@@ -1,4 +1,5 @@
-//! A challenge's bounds on settings, and how the settings are read.
+//! Limits that a `kdrill learn` challenge puts on producer and topic settings, checked against the
+//! settings' effective values in the running simulation.
 
 use crate::insight::names;
 use crate::kafka::config::catalog::{Component, Pairs};
@@ -25,7 +26,7 @@ pub(crate) struct Limit {
     pub(crate) key: String,
     /// The producer or topic in its path, if the scenario has others.
     pub(crate) owner: Option<String>,
-    /// Each has its value in the unchanged scenario.
+    /// The affected producers or topic, each with its value in the unchanged scenario.
     pub(crate) subjects: Vec<(Subject, Reading)>,
     pub(crate) at_least: Option<f64>,
     pub(crate) at_most: Option<f64>,
@@ -182,7 +183,7 @@ fn read(subject: Subject, key: &str, simulation: &Simulation) -> Reading {
     Reading::Number(value.unwrap_or(0).into())
 }
 
-/// The value that a client runs with, which other settings can change.
+/// The effective value of a client setting, which may depend on other settings.
 fn of_client(key: &str, client: &ClientConfig, given: &Pairs) -> Reading {
     let version = client.java().map_or(KafkaVersion::DEFAULT, |it| it.version);
     let component = client.component();

@@ -1,4 +1,5 @@
-//! The released functions, which take a [`Scenario`] and only what [`Command`] can express.
+//! Compatibility API for saving a run as a scenario file, limited to a [`Scenario`] and the typed
+//! commands that [`Command`] can express.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -11,7 +12,7 @@ use crate::sim::time::SimTime;
 
 use super::{candidates, continues};
 
-/// A command that was typed: when, what, and its meaning.
+/// A typed command: its time, its text and its parsed form.
 pub type Typed<'a> = (SimTime, &'a str, &'a Command);
 
 fn as_actions(typed: &[Typed<'_>]) -> Vec<Scheduled> {
@@ -25,12 +26,12 @@ fn as_actions(typed: &[Typed<'_>]) -> Vec<Scheduled> {
         .collect()
 }
 
-/// Texts that may give the run again when they become the file `path`, the best one first.
+/// Candidate texts for a file at `path` that reproduces the run, best first.
 pub fn texts(scenario: &Scenario, typed: &[Typed<'_>], path: &Path) -> Vec<String> {
     candidates(&Arc::new(scenario.clone()).into(), &as_actions(typed), path)
 }
 
-/// Whether `read` is the run of `scenario` with what was typed in it.
+/// Whether `read` gives the same run as `scenario` plus the `typed` commands.
 pub fn is_same(read: &Scenario, scenario: &Scenario, typed: &[Typed<'_>]) -> bool {
     let [read, original] = [read, scenario].map(|it| Setup::from(Arc::clone(&it.config)));
     continues(&read, &original, &as_actions(typed))

@@ -1,4 +1,4 @@
-//! The keys of `[challenge]`.
+//! Scenario file schema of `[challenge]`: the question, rules and solution for `kdrill learn`.
 
 use super::expect::ANY;
 use super::{DURATION, EXPECT, Kind, Merge, TableSpec, default, optional, required, tables};

@@ -1,4 +1,4 @@
-//! The members of one consumer group.
+//! Scenario file schema of `[[consumer]]`: Java consumers in a consumer group.
 
 use super::Field;
 use super::host::{HOST_BANDWIDTH, PRINCIPAL};

@@ -1,4 +1,4 @@
-//! The keys of `[[expect]]`.
+//! Scenario file schema of `[[expect]]`: assertions on a run's metrics, events and logs.
 
 use strum::VariantNames;
 

@@ -1,4 +1,5 @@
-//! Keys for hosts and access control, which several tables share.
+//! Scenario file schema of `[[acl]]`, and of the host keys (bandwidth, disk, heap, principal) that
+//! several tables share.
 
 use super::{BYTE_RATE, DURATION, Field, Kind, TableSpec, default, optional, required};
 use crate::command::units::Quantity;

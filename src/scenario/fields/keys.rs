@@ -1,4 +1,5 @@
-//! Keys and values of generated load.
+//! Scenario file schema of a generated load's `key` and `value` tables: record key distributions
+//! and value sizes.
 
 use super::{Kind, TableSpec, default, optional, required};
 use crate::sim::config::KEYS_MAX;

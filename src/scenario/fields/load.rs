@@ -1,4 +1,5 @@
-//! Generated load.
+//! Scenario file schema of `[[producer.load]]`: a generated workload's rate, threads, transactions
+//! and error handling.
 
 use super::{
     DURATION, KEY, Kind, Merge, RECORD_RATE, TableSpec, VALUE, default, optional, required,

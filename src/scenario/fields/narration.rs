@@ -1,4 +1,4 @@
-//! The keys of `[view]` and `[[narration]]`.
+//! Scenario file schema of `[view]` (initial dashboard layout) and `[[narration]]` (captions).
 
 use super::rehearsal::CONDITION;
 use super::{DURATION, Kind, TableSpec, default, optional, required};

@@ -1,4 +1,5 @@
-//! The keys of `[portable]`, which `--on` and `--variant` read.
+//! Scenario file schema of `[portable]`: how `--on` and `--variant` apply an incident to another
+//! scenario.
 
 use super::scenario::TIMELINE;
 use super::{CLUSTER, Kind, TableSpec, VICTORY, optional, tables};

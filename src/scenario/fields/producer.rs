@@ -1,4 +1,4 @@
-//! One producer and its scripted thread.
+//! Scenario file schema of `[[producer]]`, with its `monitor` and `[[producer.script]]` tables.
 
 use super::host::{HOST_BANDWIDTH, PRINCIPAL};
 use super::{

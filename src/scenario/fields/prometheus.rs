@@ -1,4 +1,4 @@
-//! The keys of `[prometheus]`.
+//! Scenario file schema of `[prometheus]`: rule files, series naming and scrape intervals.
 
 use super::{DURATION, Kind, TableSpec, default, optional};
 use crate::insight::exposition::Profile;

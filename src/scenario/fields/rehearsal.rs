@@ -1,4 +1,5 @@
-//! What makes a scenario a rehearsal: alerts, the playbook, what has to be reached.
+//! Scenario file schema of an on-call rehearsal: `[rehearsal]`, alerts, playbook steps, escalations
+//! and recovery conditions.
 
 use super::expect::{ACROSS, ANY, COUNT, MESSAGE, PRODUCER};
 use super::{DURATION, Field, Kind, SHARE, TableSpec, default, optional, required, tables};

@@ -1,4 +1,5 @@
-//! The run, the cluster, its links and topics, the timeline.
+//! Scenario file schema of the top level, and of the run settings, cluster, brokers, links, topics,
+//! quotas and timeline.
 
 use super::challenge::CHALLENGE;
 use super::host::{
@@ -17,7 +18,7 @@ use crate::sim::config::{BROKERS_MAX, PARTITIONS_MAX};
 
 const BROKER_ID: Kind = Kind::Whole(0, i32::MAX as i128);
 
-/// What can stand at the top of a file.
+/// The top-level keys of a scenario file.
 pub(crate) static ROOT: TableSpec = TableSpec {
     name: "the scenario",
     help: "The top level of a scenario file",

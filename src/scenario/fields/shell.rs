@@ -1,4 +1,4 @@
-//! The keys of `[shell]`.
+//! Scenario file schema of `[shell]`: host names, variables and aliases of the simulated shell.
 
 use super::{Kind, TableSpec, optional};
 

@@ -1,4 +1,4 @@
-//! The consumer of a consume-transform-produce load.
+//! Scenario file schema of a load's `source`: the consumer of a consume-transform-produce loop.
 
 use super::consumer::{CONFIG, ISOLATION, RACK};
 use super::{

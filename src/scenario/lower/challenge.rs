@@ -1,4 +1,4 @@
-//! Lowers `[challenge]`.
+//! Validates a scenario's `[challenge]` table and converts it to a `kdrill learn` challenge.
 
 use super::{World, expect, playbook};
 use crate::command::Names;

@@ -1,4 +1,5 @@
-//! Brokers and links.
+//! Converts a scenario's `[cluster]`, `[[broker]]` and `[[link]]` tables to validated broker and
+//! network configuration.
 
 use crate::import::config::Selection;
 use crate::kafka::config;
@@ -74,7 +75,7 @@ pub(super) fn brokers(world: &mut World<'_>, root: Fields<'_>) {
         &Selection::of(Component::Broker),
         &mut shared,
     );
-    // One broker's file stands for all of them, but its rack does not.
+    // A cluster-level config file applies to every broker, except for its `broker.rack`.
     shared.list.retain(|setting| setting.key != "broker.rack");
     shared.put_table(&cluster);
     for id in ids {
@@ -257,7 +258,7 @@ fn link(world: &mut World<'_>, fields: Fields<'_>, default: LinkConfig) -> LinkC
     }
 }
 
-/// One end of a link; a producer with a `count` stands for all of them.
+/// Resolves a link endpoint; a producer with a `count` expands to all its instances.
 fn peers(world: &mut World<'_>, fields: Fields<'_>, name: &str) -> Vec<Peer> {
     let id = name.parse::<u32>().ok();
     let broker = id.and_then(|id| world.brokers.iter().position(|broker| broker.id == id));

@@ -1,6 +1,7 @@
-//! Compression: which codecs each producer's records will meet, in its client and at its brokers.
+//! Determines, while a scenario loads, which compression codecs each producer's records can go
+//! through: in the client, and on brokers that recompress.
 //!
-//! Payloads are compressed when a run first asks, by these codecs and by no others.
+//! Payloads are compressed lazily, when a run first needs the size, and only with these codecs.
 
 use std::sync::Arc;
 
@@ -16,7 +17,7 @@ use crate::sim::workload::payload::{self, KnownCurve};
 
 use super::World;
 
-/// Lists the curves of all producers. Those of one table differ in nothing but their name.
+/// Sets every producer's compression curves. Instances of one table share them.
 pub(super) fn curves(world: &mut World<'_>, root: Fields<'_>, config: &mut Config) {
     let mut first = 0;
     for fields in root.tables("producer") {
@@ -82,7 +83,7 @@ fn codecs_sent(config: &Config, me: ProducerIndex) -> Vec<Codec> {
     codecs
 }
 
-/// The codec of a topic that stores what it is sent in another way.
+/// The topic's own codec, if its brokers recompress what the producer sends.
 fn stored_anew(config: &Config, topic: TopicIndex, sent: &[Codec]) -> Option<Codec> {
     let existing = config.topics[topic.index()].existing.as_ref()?;
     let StoredCompression::With(compression) = existing.settings.compression else {
@@ -113,8 +114,7 @@ fn topics_of(producer: &ProducerConfig) -> Vec<TopicIndex> {
     topics
 }
 
-/// Values of which only the size is known do not shrink, which is not what their author had in
-/// mind.
+/// Warns that values with only a size are treated as incompressible, which is rarely intended.
 fn note_unknown(
     world: &mut World<'_>,
     fields: &Fields<'_>,

@@ -1,4 +1,5 @@
-//! `config-file`, and the same files on the command line of `lint` and `new`.
+//! Imports real client and broker configuration files, for a scenario's `config-file` key and for
+//! `kdrill lint` and `kdrill new`.
 //!
 //! Diagnostics never point into the file itself. They point into a copy that holds only the
 //! settings that were read, on their original lines and with secrets masked.
@@ -148,7 +149,7 @@ fn profile_file(path: &Path, profile: &str) -> Option<PathBuf> {
         .find(|path| path.is_file())
 }
 
-/// The places of a key and of its whole setting.
+/// The spans of a key and of its whole setting.
 type Places = Option<(Place, Place)>;
 
 fn add_masked_copy(sources: &mut Sources, file: SourceId, mut entries: Vec<(&Entry, &mut Places)>) {
@@ -188,7 +189,7 @@ fn add_masked_copy(sources: &mut Sources, file: SourceId, mut entries: Vec<(&Ent
 pub(crate) struct ProducerFile {
     pub(crate) imported: Imported,
     pub(crate) client: ClientConfig,
-    /// Ready to print.
+    /// Rendered warnings.
     pub(crate) notes: Vec<String>,
 }
 

@@ -1,4 +1,5 @@
-//! Consumer groups: the client's configuration, and the application around it.
+//! Converts a scenario's `[[consumer]]` and `source` tables to validated consumer groups, client
+//! settings and application behaviour.
 
 use std::ops::Range;
 
@@ -42,7 +43,7 @@ fn plans(root: Fields<'_>) -> Vec<Plan<'_>> {
     consumers.chain(sources).collect()
 }
 
-/// Names all groups.
+/// Registers the name and member count of every consumer group.
 pub(super) fn groups(world: &mut World<'_>, root: Fields<'_>) {
     for Plan { fields, .. } in plans(root) {
         let Some(name) = fields.text("group") else {
@@ -81,7 +82,7 @@ pub(super) fn groups(world: &mut World<'_>, root: Fields<'_>) {
     }
 }
 
-/// Lowers all consumers; the members of one group stand together.
+/// Lowers all consumers; the members of a group get consecutive indexes.
 pub(super) fn consumers<'a>(
     world: &mut World<'_>,
     root: Fields<'a>,
@@ -217,7 +218,7 @@ fn topics(world: &mut World<'_>, fields: &Fields<'_>) -> Vec<TopicIndex> {
     topics
 }
 
-/// The client's effective configuration, or what it says against it.
+/// The consumer's effective settings. Reports validation errors and falls back to the defaults.
 fn client(world: &mut World<'_>, fields: &Fields<'_>, settings: &mut Settings) -> ConsumerSettings {
     let version = fields.version("version").unwrap_or(world.java);
     let version = nearest_java(version, Some(fields.place_of("version")), world.findings);

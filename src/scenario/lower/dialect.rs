@@ -1,4 +1,5 @@
-//! Which client library a producer uses, and what follows from it for the application around it.
+//! Resolves a scenario producer's client version (Java or librdkafka), and supplies the diagnostics
+//! that differ between the two libraries.
 
 use crate::kafka::rdkafka_version::RdkafkaVersion;
 use crate::kafka::settings::DeliveryReports;
@@ -9,17 +10,17 @@ use crate::scenario::read::Fields;
 use super::World;
 use super::version::{nearest_java, nearest_rdkafka};
 
-/// A client library, as far as the parts of a producer differ by it.
+/// A producer's client library, which decides how its loads and scripts are validated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Dialect {
     /// Apache Kafka's Java client.
     Java,
-    /// librdkafka, whose application hears of these messages.
+    /// librdkafka, with the delivery reports that its application receives.
     Librdkafka(DeliveryReports),
 }
 
 impl Dialect {
-    /// What becomes of records for a topic that the cluster does not have.
+    /// Describes what happens to records for a nonexistent topic.
     pub(super) const fn of_unknown_topic(self) -> &'static str {
         match self {
             Self::Java => "send() blocks on metadata for up to max.block.ms",
@@ -27,7 +28,7 @@ impl Dialect {
         }
     }
 
-    /// What becomes of records for a partition that the topic does not have.
+    /// Describes what happens to records for a nonexistent partition.
     pub(super) const fn of_unknown_partition(self) -> &'static str {
         match self {
             Self::Java => "send() to this partition blocks for up to max.block.ms",
@@ -36,7 +37,7 @@ impl Dialect {
     }
 }
 
-/// The version of a Java client: its own, or the cluster's.
+/// A Java client's version: the table's `version`, or by default the cluster's.
 pub(super) fn java_version(world: &mut World<'_>, fields: &Fields<'_>) -> KafkaVersion {
     let Some(version) = fields.version("version") else {
         return world.java;
@@ -48,7 +49,7 @@ pub(super) fn java_version(world: &mut World<'_>, fields: &Fields<'_>) -> KafkaV
     version
 }
 
-/// The release of librdkafka: its own, or the youngest known; clusters have other numbers.
+/// The librdkafka release: the table's `version`, or the default; Kafka's version does not apply.
 pub(super) fn rdkafka_version(world: &mut World<'_>, fields: &Fields<'_>) -> RdkafkaVersion {
     let Some(version) = fields.version("version") else {
         return RdkafkaVersion::DEFAULT;

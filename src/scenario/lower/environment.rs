@@ -1,4 +1,5 @@
-//! Host limits, middleboxes, principals, callback times and ACLs.
+//! Converts a scenario's host limits (bandwidth, disk, heap), principals, callback times and ACLs
+//! to the simulation's environment, and validates them.
 
 use crate::compact::SortedMap;
 use crate::insight::events::symptom::client_name;
@@ -76,7 +77,7 @@ pub(super) fn client(world: &mut World<'_>, fields: &Fields<'_>) -> ClientHost {
     }
 }
 
-/// Keeps what differs from the defaults.
+/// Records a client's host settings, unless they are all defaults.
 pub(super) fn add_client(world: &mut World<'_>, client: ClientIndex, host: &ClientHost) {
     if *host != ClientHost::default() {
         world.environment.clients.insert(client, host.clone());
@@ -223,7 +224,7 @@ pub(super) fn check_protocols(world: &mut World<'_>, root: Fields<'_>, config: &
         .note(note.at(root.place_of("cluster"), "").hint(hint));
 }
 
-/// Why a timeline step cannot work, as far as that is known before the run.
+/// Fails if a timeline step cannot work, as far as that is known before the run.
 pub(super) fn check_step(
     world: &mut World<'_>,
     config: &Config,

@@ -1,4 +1,5 @@
-//! Lowers `[[expect]]`, and the keys that rehearsal conditions share with it.
+//! Validates a scenario's `[[expect]]` tables and converts them to assertions about the run.
+//! Rehearsal conditions reuse the metric and event keys.
 
 use crate::command::units::show_duration;
 use crate::insight::events::kind::FactKind;
@@ -21,7 +22,7 @@ use crate::text::strings::{append, listed, nearest};
 
 use super::{World, conflicts_with_at, metric};
 
-/// What each form of an expectation is made of, besides `name`.
+/// Each form of expectation, with the keys that it accepts besides `name`.
 const FORMS: [(&str, &[&str]); 4] = [
     (
         "metric",
@@ -148,7 +149,7 @@ fn metric_check(
     ))
 }
 
-/// Which samples, and that in words.
+/// The sample window and its description.
 fn window(world: &mut World<'_>, fields: &Fields<'_>) -> Option<(Window, String)> {
     let shown = |time: SimTime| show_duration(time.since(SimTime::ZERO));
     if fields.has("at") {
@@ -193,7 +194,7 @@ fn window(world: &mut World<'_>, fields: &Fields<'_>) -> Option<(Window, String)
     Some((Window::Reduced { from, to, reduce }, words))
 }
 
-/// The one bound, and that in words.
+/// The table's single bound and its description.
 pub(super) fn bound(world: &mut World<'_>, fields: &Fields<'_>) -> Option<(Bound, String)> {
     let forms = ["below", "above", "equals", "between"];
     let used: Vec<&str> = forms.into_iter().filter(|form| fields.has(form)).collect();

@@ -1,4 +1,5 @@
-//! Lowers `[scenario] focus`, and rejects expectations on what it leaves out.
+//! Resolves `[scenario] focus`, the clients that are simulated exactly, and rejects expectations
+//! about clients outside it.
 
 use crate::insight::events::kind::FactKind;
 use crate::insight::expect::expectation::{Check, EventKind};
@@ -76,7 +77,7 @@ fn resolve(name: &str, key: &str, setup: &Setup) -> Result<String, Problem> {
 /// A background service has no client metrics and no record outcomes, so an expectation on them
 /// could only hold by mistake.
 pub(super) fn check(world: &mut World<'_>, tables: &[Fields<'_>], specs: &[Spec], setup: &Setup) {
-    // A table without a spec has a problem already.
+    // A table without a spec has already been reported.
     if !setup.focus.is_partial() || tables.len() != specs.len() {
         return;
     }

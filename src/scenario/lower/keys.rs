@@ -1,4 +1,5 @@
-//! The keys of a load, as serialized bytes.
+//! Converts a scenario load's `key` setting (uniform, Zipf, cycle, weighted or file) to serialized
+//! record keys and their weights.
 
 mod file;
 mod partitions;
@@ -16,18 +17,18 @@ use crate::text::strings::escaped;
 
 use super::World;
 
-/// What in a format is replaced by a key's number.
+/// The placeholder for a key's number in a format.
 const NUMBER: &str = "{n}";
 
-/// Keys as people write them, before they are serialized.
+/// Keys as text, before serialization.
 struct Texts {
     keys: Vec<String>,
     choice: KeyChoice,
-    /// Where they stand in the scenario.
+    /// Their span in the scenario.
     place: Place,
 }
 
-/// No keys.
+/// The configuration for null keys.
 fn none() -> KeyConfig {
     KeyConfig {
         keys: Vec::new(),
@@ -85,7 +86,7 @@ fn from_table(world: &mut World<'_>, fields: &Fields<'_>) -> KeyConfig {
     serialized(world, texts, serializer)
 }
 
-/// The bytes of all keys.
+/// Serializes all keys.
 fn serialized(world: &mut World<'_>, texts: Option<Texts>, serializer: KeySerializer) -> KeyConfig {
     let Some(texts) = texts else { return none() };
     let mut keys = Vec::with_capacity(texts.keys.len());
@@ -104,7 +105,7 @@ fn serialized(world: &mut World<'_>, texts: Option<Texts>, serializer: KeySerial
     }
 }
 
-/// Keys of the table that mean nothing with this form.
+/// Reports `count` and `format` where they do not apply to this distribution.
 fn misplaced(world: &mut World<'_>, fields: &Fields<'_>, form: &str, serializer: KeySerializer) {
     if fields.has("count") && form != "zipf" {
         let problem = Problem::new(format!("`count` cannot be combined with `{form}`"));
@@ -124,12 +125,12 @@ fn misplaced(world: &mut World<'_>, fields: &Fields<'_>, form: &str, serializer:
     }
 }
 
-/// Whether a serializer takes numbers alone.
+/// Whether a serializer accepts only integers.
 const fn is_number(serializer: KeySerializer) -> bool {
     matches!(serializer, KeySerializer::Int32 | KeySerializer::Int64)
 }
 
-/// Keys from 1 to the number that `form` says.
+/// Generates keys numbered from 1 to the value of the `form` key.
 fn numbered(
     world: &mut World<'_>,
     fields: &Fields<'_>,
@@ -162,7 +163,7 @@ fn numbered(
     })
 }
 
-/// A format in which every key gets its number.
+/// The key template, checked to contain the key's number.
 fn format<'a>(world: &mut World<'_>, fields: &Fields<'a>, count: u32) -> &'a str {
     let format = fields.text("format").unwrap_or(NUMBER);
     let place = fields.place_of("format");
@@ -254,7 +255,7 @@ fn weighted(
     })
 }
 
-/// Keys by their weights; evenly where these are equal.
+/// A weighted choice, or a uniform one if all weights are equal.
 fn choice_by(world: &mut World<'_>, weights: Vec<f64>, place: Place) -> KeyChoice {
     if !weights.iter().any(|weight| *weight > 0.0) && !weights.is_empty() {
         let problem = Problem::new("all weights are zero");

@@ -1,4 +1,5 @@
-//! Generated load.
+//! Converts a scenario's `[[producer.load]]` table to a validated workload: rate, transactions,
+//! replay and error handling.
 
 use crate::kafka::metric_name::ProducerMetric;
 use crate::scenario::problem::Problem;
@@ -28,7 +29,7 @@ pub(super) fn load(
     let polling = rdkafka::polling(world, fields, dialect);
     let replay = source::topic(world, fields, topic).or_else(|| replay(world, fields, topic));
     let on_refused = match replay {
-        // Order is what a copy is for.
+        // A replay must preserve order, so it retries by default.
         Some(_) if !fields.has("on-refused") => OnRefused::Retry,
         _ => on_refused(fields),
     };
@@ -87,7 +88,7 @@ pub(super) fn failed_send(
     }
 }
 
-/// When transactions are committed, and what becomes of a fenced client.
+/// When transactions commit, and how the application handles being fenced.
 fn transaction(
     world: &mut World<'_>,
     fields: &Fields<'_>,
@@ -153,7 +154,7 @@ fn replay(world: &mut World<'_>, fields: &Fields<'_>, topic: TopicIndex) -> Opti
     Some(source)
 }
 
-/// A partition that a topic does not have is legal: the client waits for it.
+/// Warns about an out-of-range `partition`. It is legal: the Java client waits for the partition.
 fn explicit_partition(world: &mut World<'_>, fields: &Fields<'_>, topic: usize, dialect: Dialect) {
     let existing = world
         .topics

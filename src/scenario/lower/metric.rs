@@ -1,4 +1,5 @@
-//! The `metric` and `across` keys of expectations and conditions.
+//! Resolves the `metric` path (with wildcards) and `across` key of a scenario's expectations and
+//! conditions to metric ids.
 
 use crate::insight::expect::spec::Across;
 use crate::insight::metrics::{MetricId, pattern};

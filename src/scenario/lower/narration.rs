@@ -1,4 +1,4 @@
-//! Lowers `[view]` and `[[narration]]`.
+//! Converts a scenario's `[view]` and `[[narration]]` to the dashboard's initial view and captions.
 //!
 //! Neither affects the run, so an entry that `extends` or `--set` has invalidated is dropped
 //! instead of failing the load.
@@ -79,8 +79,8 @@ impl Filter {
         place: Place,
         lower: impl FnOnce(&mut World<'_>) -> Option<T>,
     ) -> Option<T> {
-        // What was written before a scenario became blind would reveal the cause. Base files are
-        // opened after the files that extend them.
+        // Entries inherited from before the scenario became blind would reveal the cause. Base
+        // files are opened after the files that extend them.
         let predates = |blind: Place| world.is_override(blind) || blind.source < place.source;
         if !world.is_override(place) && self.blind.is_some_and(predates) {
             return None;

@@ -1,4 +1,5 @@
-//! The playbook of a rehearsal: steps, escalations, the solution and the trap.
+//! Parses and validates a rehearsal's playbook from its scenario file: steps, escalations, the
+//! solution and the trap (a tempting but ineffective fix).
 
 use crate::command::{self, CommandProblem, Names, Parsed};
 use crate::rehearsal::playbook::{Escalation, Opening, PlaybookStep, Script, Task};
@@ -264,7 +265,7 @@ pub(super) fn commands(
     parsed
 }
 
-/// Parses `line`, which `node` holds, and reports a problem at its place in the file.
+/// Parses `line`, the text of `node`, and reports any error at its span in the file.
 fn reported<T>(
     world: &mut World<'_>,
     node: &Node,

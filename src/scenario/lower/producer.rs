@@ -1,4 +1,5 @@
-//! Producers: the client's configuration, and the application around it.
+//! Converts a scenario's `[[producer]]` tables to validated producers: client settings, loads,
+//! script and monitoring agent.
 
 use std::sync::Arc;
 
@@ -21,10 +22,10 @@ use super::dialect::{self, Dialect};
 use super::settings::Settings;
 use super::{World, config_file, environment, is_reserved, load, rdkafka, script, too_many};
 
-/// The shortest time between two looks of a monitoring agent.
+/// The shortest interval between two reads by a monitoring agent.
 const MONITOR_EVERY_MIN: SimSpan = SimSpan::from_millis(100);
 
-/// The producers to be of one table, by their final names: several when it has a `count`.
+/// The producers of one table, by final name; several if it has a `count`.
 pub(super) struct Plan<'a> {
     names: Vec<String>,
     /// The index of the first.
@@ -42,7 +43,7 @@ impl Plan<'_> {
     }
 }
 
-/// Names all producers.
+/// Assigns names and indexes to all producers, expanding `count`.
 pub(super) fn plan<'a>(world: &mut World<'_>, root: Fields<'a>) -> Vec<Plan<'a>> {
     let mut plans: Vec<Plan<'a>> = Vec::new();
     let mut first_at: SortedMap<String, Fields<'a>> = SortedMap::new();
@@ -62,7 +63,8 @@ pub(super) fn plan<'a>(world: &mut World<'_>, root: Fields<'a>) -> Vec<Plan<'a>>
             break;
         }
         for name in &names {
-            // Two tables with one name were told apart while reading; a count can collide too.
+            // Duplicate table names were reported while reading; expanded `count` names can collide
+            // too.
             let other = first_at.insert(name.clone(), fields);
             if let Some(other) = other.filter(|other| other.has("count") || fields.has("count")) {
                 world.problem(
@@ -164,7 +166,7 @@ pub(super) fn producers(world: &mut World<'_>, plan: &Plan<'_>) -> Vec<ProducerC
     plan.names.iter().map(named).collect()
 }
 
-/// `monitor`.
+/// Lowers a producer's `monitor` table.
 fn monitor(world: &mut World<'_>, fields: &Fields<'_>, dialect: Dialect) -> Option<Monitor> {
     let table = fields.table("monitor")?;
     if dialect != Dialect::Java {
@@ -188,10 +190,10 @@ fn monitor(world: &mut World<'_>, fields: &Fields<'_>, dialect: Dialect) -> Opti
     Some(Monitor { every, from })
 }
 
-/// What was given for a client, key by key.
+/// A client's properties as supplied.
 type Given = Vec<(String, String)>;
 
-/// The client with its effective configuration and what was given for it.
+/// A producer's effective client configuration, supplied properties, library and error tolerance.
 fn client(
     world: &mut World<'_>,
     fields: &Fields<'_>,
@@ -238,7 +240,7 @@ fn client(
     )
 }
 
-/// A Java client's effective configuration, or what it says against it.
+/// A Java client's effective settings. Reports validation errors and falls back to the defaults.
 fn java(
     world: &mut World<'_>,
     fields: &Fields<'_>,
@@ -257,7 +259,8 @@ fn java(
         .map_or_else(defaults, |effective| (effective, pairs))
 }
 
-/// Loads of a transactional producer say when their transactions end, and alike; others have none.
+/// Checks `transaction`: only a transactional producer has it, on one load (optional with a
+/// source).
 fn check_loads(world: &mut World<'_>, fields: &Fields<'_>, client: &ClientConfig) {
     let is_transactional = client.transactional_id().is_some();
     let tables = fields.tables("load");
@@ -286,7 +289,7 @@ fn check_loads(world: &mut World<'_>, fields: &Fields<'_>, client: &ClientConfig
     }
 }
 
-/// Says so where the first transaction would wait for `__transaction_state` for ever.
+/// Warns if there are too few brokers for `__transaction_state`, so that no transaction can start.
 fn check_state_log(world: &mut World<'_>, fields: &Fields<'_>, client: &ClientConfig) {
     let Some(first) = world.brokers.first() else {
         return;
@@ -325,7 +328,7 @@ fn stated_client(fields: &Fields<'_>, inline: &Settings) -> Option<Component> {
     is_java.then_some(Component::Producer)
 }
 
-/// `rack` is `client.rack`, for a client that knows it.
+/// Sets `client.rack` from `rack`, if the client version has that property.
 fn rack(
     world: &mut World<'_>,
     fields: &Fields<'_>,

@@ -1,4 +1,5 @@
-//! Lowers `[prometheus]`, its rule files, and the `[[alert]]` tables that have an `expr`.
+//! Configures the simulated Prometheus from a scenario's `[prometheus]` table, its rule files, and
+//! the `[[alert]]` tables that have an `expr`.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -24,9 +25,9 @@ const BUILTIN_RULES: &str = include_str!("../../../monitoring/producer-rules.yml
 struct RuleSet {
     groups: Vec<Group>,
     profile: Profile,
-    /// What reading them has cost.
+    /// The work spent on parsing the rules, which is limited.
     work: Work,
-    /// A file exceeded the allowance, which has been reported.
+    /// A file exceeded the work limit, which has been reported.
     is_refused: bool,
     /// The series of the scenario's own texts that have another name in `profile`.
     renamed: SortedMap<String, String>,
@@ -204,7 +205,7 @@ fn read(world: &mut World<'_>, node: &Node, work: &Work) -> Vec<Group> {
     })
 }
 
-/// It comes last, so that it sees the results of recording rules.
+/// The rule group of the `[[alert]]` tables. It runs last, so that it sees recorded series.
 fn inline(root: Fields<'_>, work: &Work) -> Option<Group> {
     let tables = root.tables("alert");
     let mut exprs = tables.iter().filter_map(|it| it.text("expr"));

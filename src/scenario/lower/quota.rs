@@ -1,4 +1,4 @@
-//! The `[[quota]]` tables.
+//! Converts a scenario's `[[quota]]` tables to validated producer byte-rate quotas.
 
 use crate::kafka::quota::{Quota, QuotaEntity, QuotaName};
 use crate::scenario::problem::Problem;
@@ -6,10 +6,10 @@ use crate::scenario::read::Fields;
 
 use super::{World, zero};
 
-/// What stands for everybody who has no quota by name.
+/// The name of the default quota entity.
 const DEFAULT: &str = "<default>";
 
-/// Quotas in the order of the file; of two for the same client the later one holds.
+/// The quotas in file order; of two for the same entity, the later one wins.
 pub(super) fn quotas(world: &mut World<'_>, root: Fields<'_>) -> Vec<Quota> {
     let mut quotas: Vec<Quota> = Vec::new();
     for fields in root.tables("quota") {

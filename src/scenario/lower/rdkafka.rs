@@ -1,5 +1,5 @@
-//! What only producers with librdkafka have: their configuration, and the application's part in
-//! serving delivery reports. Everything here is refused for a Java client, with the reason.
+//! Validates the librdkafka-only parts of a scenario's producer: its properties, and how the
+//! application polls for delivery reports. These keys are errors for a Java client.
 
 use crate::kafka::config::rdkafka;
 use crate::kafka::settings::{DeliveryReports, RdkafkaProducerSettings};
@@ -12,7 +12,7 @@ use super::World;
 use super::dialect::{Dialect, rdkafka_version};
 use super::settings::Settings;
 
-/// The client's effective configuration and what was given for it, or what it says against it.
+/// The effective settings and the supplied properties. Reports errors and falls back to defaults.
 pub(super) fn client(
     world: &mut World<'_>,
     fields: &Fields<'_>,
@@ -39,7 +39,7 @@ pub(super) fn client(
     (effective, pairs)
 }
 
-/// `delivery-report` of a client that has no such thing.
+/// Rejects `delivery-report` for a Java client.
 pub(super) fn no_delivery_report(world: &mut World<'_>, fields: &Fields<'_>) {
     if fields.has("delivery-report") {
         let problem = Problem::new("`delivery-report` is not supported by the Java client");
@@ -48,7 +48,7 @@ pub(super) fn no_delivery_report(world: &mut World<'_>, fields: &Fields<'_>) {
     }
 }
 
-/// Who serves a load's delivery reports, and when.
+/// When a load calls `poll()` to serve delivery reports.
 pub(super) fn polling(world: &mut World<'_>, fields: &Fields<'_>, dialect: Dialect) -> Polling {
     let place = fields.place_of("poll");
     if dialect == Dialect::Java {
@@ -75,8 +75,8 @@ pub(super) fn polling(world: &mut World<'_>, fields: &Fields<'_>, dialect: Diale
     }
 }
 
-/// Says what does not fit together in a load: waiting for reports that never come, or for a
-/// `send()` that waits by itself.
+/// Reports load settings that do not suit the client, such as waiting for disabled delivery
+/// reports, or `on-refused = "block"` with Java's `send()`, which already blocks.
 pub(super) fn check_load(
     world: &mut World<'_>,
     fields: &Fields<'_>,
@@ -120,7 +120,7 @@ pub(super) fn check_load(
         ("on-failed", "count", "would never be triggered"),
     ] {
         let is_asked = fields.has(name) && fields.text(name) != Some(harmless);
-        // A failed message is reported in any case, if there is somebody to hear it.
+        // Failed messages are always reported, provided that a callback is registered.
         let is_heard = match reports {
             DeliveryReports::All => true,
             DeliveryReports::OnlyErrors => name == "on-failed",
@@ -133,7 +133,7 @@ pub(super) fn check_load(
     }
 }
 
-/// What is wrong with waiting for a report that is not given.
+/// The error message for waiting on a delivery report that is disabled.
 pub(super) const fn unheard(reports: DeliveryReports) -> &'static str {
     match reports {
         DeliveryReports::None => "delivery reports are disabled: `delivery-report` is \"none\"",

@@ -1,4 +1,5 @@
-//! What makes a scenario a rehearsal.
+//! Converts a scenario's `[rehearsal]`, `[[alert]]` and `[[victory]]` tables to the playbook of an
+//! on-call rehearsal, and validates their conditions.
 
 use crate::command::units::show_duration;
 use crate::insight::expect::spec::{Across, Options};
@@ -14,7 +15,7 @@ use crate::text::strings::{append, nearest};
 
 use super::{World, challenge, expect, metric, playbook, prometheus};
 
-/// What each form of a condition is made of, besides `for`.
+/// Each form of condition, with the keys that it accepts besides `for`.
 const FORMS: [(&str, &[&str]); 5] = [
     (
         "metric",
@@ -32,11 +33,11 @@ const FORMS: [(&str, &[&str]); 5] = [
     ("warning", &[]),
     ("alert", &[]),
 ];
-/// Keys that are no part of a condition.
+/// Keys that are allowed with every form of condition.
 const BESIDE: [&str; 3] = ["name", "say", "for"];
 
-/// What makes the scenario a rehearsal; nothing where no table says so. `first` is the time of
-/// the first timeline entry.
+/// The rehearsal's playbook; `None` if the scenario is not a rehearsal. `first` is the time of the
+/// first timeline entry.
 pub(super) fn playbook(
     world: &mut World<'_>,
     root: Fields<'_>,

@@ -1,4 +1,5 @@
-//! A topic's explicit `replicas` and `initial-leaders`.
+//! Validates and applies a scenario topic's explicit replica assignment (`replicas`) and
+//! `initial-leaders`.
 
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;

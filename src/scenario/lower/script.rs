@@ -1,4 +1,5 @@
-//! The scripted application thread: exact calls.
+//! Parses a scenario's `[[producer.script]]` lines (`produce`, `flush`, transactional calls and so
+//! on) into the client calls of a scripted application thread.
 
 use crate::command::CommandProblem;
 use crate::command::units;
@@ -97,8 +98,7 @@ fn call(
     Ok(call)
 }
 
-/// A transactional call. librdkafka's can be given a time, as `timeout=5s`; the Java client's take
-/// `max.block.ms`.
+/// Parses a transactional call. librdkafka accepts `timeout=5s`; Java uses `max.block.ms`.
 fn transactional(
     world: &World<'_>,
     verb: &Word,
@@ -149,7 +149,7 @@ fn unknown(name: &str, verb: &Word) -> CommandProblem {
     })
 }
 
-/// The offsets that a group commits in a transaction: the next one to read of each partition.
+/// Parses `send_offsets_to_transaction`: a group, and the next offset to read per partition.
 fn offsets(world: &World<'_>, verb: &Word, rest: &[Word]) -> Result<Call, CommandProblem> {
     let usage = format!("usage: {OFFSETS_USAGE}");
     let Some((group, partitions)) = rest.split_first() else {
@@ -197,7 +197,7 @@ fn nothing_more(rest: &[Word]) -> Result<(), CommandProblem> {
     }
 }
 
-/// The one time that some calls take.
+/// Parses a call's optional timeout argument.
 fn timeout(rest: &[Word]) -> Result<Option<SimSpan>, CommandProblem> {
     let Some((first, more)) = rest.split_first() else {
         return Ok(None);

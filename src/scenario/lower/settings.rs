@@ -1,4 +1,5 @@
-//! Kafka's own configuration: its keys with their places, and what Kafka says about them.
+//! Collects Kafka configuration properties from a scenario with their source spans, so that Kafka's
+//! validation errors and warnings can point at the offending key.
 
 use crate::command::units;
 use crate::kafka::config::{ConfigProblem, Note, shown};
@@ -17,14 +18,14 @@ pub(super) struct Setting {
     pub(super) place: Place,
 }
 
-/// Configuration of one component, in the order in which later ones win.
+/// The properties of one client, broker or topic; a later value replaces an earlier one.
 #[derive(Clone, Default)]
 pub(super) struct Settings {
     pub(super) list: Vec<Setting>,
 }
 
 impl Settings {
-    /// The `config` of a table, put over what is already there.
+    /// Adds a table's `config`, overriding existing values.
     pub(super) fn put_table(&mut self, fields: &Fields<'_>) {
         let Some(table) = fields.node("config").and_then(Node::as_table) else {
             return;
@@ -66,7 +67,7 @@ impl Settings {
         }
     }
 
-    /// As the tables of `kafka::config` take them.
+    /// The key-value pairs, as the validators in `kafka::config` take them.
     pub(super) fn pairs(&self) -> Vec<(String, String)> {
         self.list
             .iter()
@@ -92,7 +93,7 @@ impl Settings {
         Some(effective)
     }
 
-    /// Says what Kafka refuses, at the keys at fault; `otherwise` is where nothing was set.
+    /// Reports Kafka's errors at the offending keys, or at `otherwise` if the key was not set.
     fn refused(&self, problems: Vec<ConfigProblem>, otherwise: Place, findings: &mut Findings) {
         for refused in problems {
             let (error, text) = (refused.error.name(), &refused.text);
@@ -118,7 +119,7 @@ impl Settings {
         }
     }
 
-    /// Passes on what Kafka silently changes or ignores.
+    /// Reports, as notes, the settings that Kafka silently changes or ignores.
     fn noted(&self, notes: Vec<Note>, otherwise: Place, findings: &mut Findings) {
         for note in notes {
             let place = self
@@ -130,7 +131,7 @@ impl Settings {
     }
 }
 
-/// What a value with a unit would be as Kafka takes it: bytes, or milliseconds.
+/// Converts a value with a unit to the plain bytes or milliseconds that Kafka expects.
 fn bare_number(setting: &Setting) -> Option<String> {
     if setting.key.rsplit('.').next() == Some("ms") {
         return units::duration(&setting.value)

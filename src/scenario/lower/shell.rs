@@ -1,4 +1,4 @@
-//! Lowers `[shell]`.
+//! Validates a scenario's `[shell]` table: the simulated shell's hosts, variables and aliases.
 
 use super::World;
 use crate::command::Names;

@@ -1,7 +1,7 @@
-//! Consume-transform-produce loads: `source = { … }`.
+//! Validates and converts a scenario's consume-transform-produce loads (`source = { … }`).
 //!
-//! A source lowers to a load whose `replay` is the source topic, a consumer, and a
-//! [`SourceConfig`] that joins the two.
+//! A source lowers to a load whose `replay` is the source topic, a consumer, and a [`SourceConfig`]
+//! that joins the two.
 
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;

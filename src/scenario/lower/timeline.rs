@@ -1,4 +1,4 @@
-//! The timeline: commands with their moments.
+//! Parses a scenario's `[[timeline]]` entries into validated, time-ordered faults and commands.
 
 use crate::command::{self, CommandProblem, Names, screen};
 use crate::compact::Sort;
@@ -15,7 +15,7 @@ use crate::sim::time::SimTime;
 
 use super::{World, environment};
 
-/// The `[[timeline]]` tables in the order of time; those of one moment keep their order.
+/// The `[[timeline]]` entries sorted by time; entries with the same time keep their order.
 pub(super) fn timeline(
     world: &mut World<'_>,
     root: Fields<'_>,
@@ -75,7 +75,7 @@ fn check(
             let title = "cannot clone a producer that a later timeline entry creates";
             Err(Problem::new(title).at(place, "move this entry after that one"))
         }
-        // What this tool shows becomes an event.
+        // This tool's output is recorded as an event, so it is allowed.
         Some(Command::Inquire(Inquiry::Transactions(_))) => Ok(()),
         Some(Command::Inquire(_) | Command::Follow { .. }) => {
             let problem = Problem::new("this read-only command cannot be used in the timeline");
@@ -127,8 +127,8 @@ fn check_deploys(
     }
 }
 
-/// Gives places to added clients and topics, in the order in which they are written; by line, the
-/// command that makes one.
+/// Assigns indexes to the clients and topics that the timeline adds, in file order. Returns, for
+/// each entry, its operation if it adds one.
 fn admit(root: Fields<'_>, config: &mut Config) -> Vec<Option<Operation>> {
     let mut names = Names::of(config);
     let of_line = |fields: &Fields<'_>| {
@@ -146,7 +146,7 @@ fn admit(root: Fields<'_>, config: &mut Config) -> Vec<Option<Operation>> {
     root.tables("timeline").iter().map(of_line).collect()
 }
 
-/// The names with the topics that the timeline makes, or that brokers may make by themselves.
+/// The run's names plus the topics that the timeline creates or that brokers may auto-create.
 fn made(config: &Config, newcomers: &[Option<Operation>]) -> Names {
     let mut names = Names::of(config);
     let brokers = &config.brokers[0].settings;
@@ -165,8 +165,8 @@ fn made(config: &Config, newcomers: &[Option<Operation>]) -> Names {
     names
 }
 
-/// The names with the partitions that the timeline adds: other lines may speak of them. One that
-/// comes too early for its partition is refused when its moment comes.
+/// Adds the partitions that the timeline creates, so that other entries can name them. An entry
+/// that runs before its partition exists is rejected at run time.
 fn grown(root: Fields<'_>, names: &Names) -> Names {
     let mut grown = names.clone();
     for fields in root.tables("timeline") {
@@ -183,7 +183,7 @@ fn grown(root: Fields<'_>, names: &Names) -> Names {
     grown
 }
 
-/// A problem of a line, with its caret at the word inside the string that holds the line.
+/// Converts a command error to a scenario error that points inside the TOML string.
 pub(super) fn pointed_at(
     problem: &CommandProblem,
     line: &str,
@@ -192,7 +192,7 @@ pub(super) fn pointed_at(
 ) -> Problem {
     let text = sources.text(place.source);
     let written = text.get(place.range()).unwrap_or("");
-    // With escapes inside, the line is not written as it reads: underline the whole string.
+    // If the string has escapes, offsets do not map to the file: underline the whole string.
     let place = match written.find(line) {
         Some(offset) if !line.is_empty() => {
             let start = place.start + offset as u32;

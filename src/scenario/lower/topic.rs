@@ -1,4 +1,5 @@
-//! Topics: partitions, their replicas, offsets and history.
+//! Converts a scenario's `[[topic]]` tables to validated topics: replica placement, start offsets,
+//! settings, and how much log history to keep.
 
 use crate::insight::expect::spec::Forbidden;
 use crate::insight::metrics::metric::{GroupFigure, TopicFigure};
@@ -118,7 +119,7 @@ fn replication_factor(world: &mut World<'_>, fields: &Fields<'_>) -> usize {
     copies.min(brokers)
 }
 
-/// The place of each partition's preferred leader among the brokers.
+/// The broker index of each partition's preferred leader.
 fn leaders(world: &mut World<'_>, fields: &Fields<'_>, partitions: u32) -> Vec<usize> {
     let brokers = world.brokers.len();
     let mut named = Vec::new();
@@ -190,8 +191,8 @@ fn settings(world: &mut World<'_>, fields: &Fields<'_>, settings: &Settings) -> 
         .unwrap_or(defaults)
 }
 
-/// Keeps every record where somebody will ask for it: scripts, traced keys, compaction, logs
-/// that an expectation names, and keys that one is about.
+/// Turns on per-record history for topics that need it: for scripts, traced keys, compaction, and
+/// expectations about logs or keys.
 pub(super) fn histories(world: &mut World<'_>, root: Fields<'_>, producers: &[ProducerConfig]) {
     let tables = root.tables("topic");
     let sources = super::source::tables(root);
@@ -281,7 +282,7 @@ fn key_patterns(root: Fields<'_>) -> Vec<&str> {
     patterns
 }
 
-/// Whether a producer's records are looked at one by one in this topic.
+/// Whether a producer scripts, traces or replays individual records of this topic.
 fn remembers(producer: &ProducerConfig, topic: usize) -> bool {
     let scripted = producer
         .script

@@ -1,4 +1,4 @@
-//! The values of a load: their sizes, and what they are made of.
+//! Converts a scenario load's `value` setting to record value sizes or sampled payloads.
 
 use std::sync::Arc;
 
@@ -16,7 +16,7 @@ use super::{LOAD_ENTRIES_MAX, World};
 
 /// `value`, in whichever form it is written.
 pub(super) fn values(world: &mut World<'_>, load: &Fields<'_>) -> ValueConfig {
-    /// What `fields::LOAD` says that a load has when it says nothing.
+    /// The default value size; must match `fields::LOAD`.
     const DEFAULT_BYTES: u32 = 1024;
     if load.has("value") && load.text("value") == Some("null") {
         return ValueConfig::Null;
@@ -66,13 +66,13 @@ fn uniform(world: &mut World<'_>, fields: &Fields<'_>) -> ValueConfig {
     ValueConfig::Uniform(least, most)
 }
 
-/// What values without content shrink to in compression, in parts per million.
+/// The compression ratio of generated values, in parts per million.
 pub(super) fn compresses_to_ppm(load: &Fields<'_>) -> Option<u32> {
     let share = load.table("value")?.number("compresses-to")?;
     Some((share * 1e6).round() as u32)
 }
 
-/// A sample says itself how it compresses, and nothing else has lines to decode.
+/// Rejects `compresses-to` with a `sample` (its ratio is measured), and `as` without one.
 fn fits(world: &mut World<'_>, fields: &Fields<'_>, name: &str) {
     let has_sample = fields.has("sample");
     let (is_misplaced, label) = match name {
@@ -88,7 +88,7 @@ fn fits(world: &mut World<'_>, fields: &Fields<'_>, name: &str) {
     }
 }
 
-/// How a line of a sample stands for its payload.
+/// The encoding of a sample file's lines.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Line {
     /// Indented JSON if it is that, and otherwise text.
@@ -97,14 +97,14 @@ enum Line {
     Base64,
 }
 
-/// A file of payloads.
+/// A cached payload sample file.
 pub(super) struct ReadSample {
     source: SourceId,
     line: Line,
     values: Arc<[Box<[u8]>]>,
 }
 
-/// Real payloads, one a line.
+/// Reads real payloads from a sample file, one per line.
 fn sample(world: &mut World<'_>, fields: &Fields<'_>) -> ValueConfig {
     let Some(source) = source(world, fields, "sample") else {
         return ValueConfig::Fixed(0);

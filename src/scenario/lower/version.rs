@@ -1,4 +1,5 @@
-//! Broker and client versions. One that is older than the models runs as the oldest, with a note.
+//! Validates a scenario's broker and client versions. A version older than the oldest simulated one
+//! runs as that one, with a note.
 
 use crate::kafka::rdkafka_version::RdkafkaVersion;
 use crate::kafka::version::KafkaVersion;

@@ -1,4 +1,5 @@
-//! The released loader that returns a [`Scenario`].
+//! Compatibility loader that resolves a path or built-in name to the older public [`Scenario`]
+//! type.
 
 use std::path::Path;
 

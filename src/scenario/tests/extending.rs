@@ -1,10 +1,10 @@
-//! `extends`, between files and within the library.
+//! Tests of scenario inheritance with `extends`, between files and from built-in scenarios.
 
 use std::fs;
 
 use super::*;
 
-/// A folder with files, and what loading the first of them gives.
+/// Writes files to a temporary folder and loads the first.
 fn load_files(files: &[(&str, &str)]) -> Result<Scenario, String> {
     let folder = tempfile::tempdir().unwrap();
     for (name, text) in files {

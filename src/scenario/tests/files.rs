@@ -1,4 +1,5 @@
-//! Files: missing, unreadable, huge, and those that a scenario refers to.
+//! Tests of scenario file handling: missing, unreadable and oversized files, and referenced config,
+//! key and sample files.
 
 use std::fs;
 use std::path::Path;

@@ -1,4 +1,4 @@
-//! Keys as bytes, salted, split, and read from files.
+//! Tests of a scenario's record keys: serialization, salting, sub-keys and key files.
 
 use super::*;
 use crate::sim::config::{KeyChoice, KeyConfig};
@@ -9,7 +9,7 @@ fn keys(key: &str) -> KeyConfig {
     KeyConfig::clone(&scenario.config.producers[0].loads[0].keys)
 }
 
-/// What is wrong with the keys of a load.
+/// The errors for a load's `key` value.
 fn problem(key: &str) -> String {
     refused(&small_and(&format!("key = {key}\n")))
 }

@@ -1,4 +1,4 @@
-//! What good files become.
+//! Tests that valid scenario files load to the expected simulation configuration.
 
 use super::*;
 use crate::insight::expect::expectation::{Bound, Check, Window};

@@ -1,8 +1,8 @@
-//! What is said against broken files, as a person sees it.
+//! Snapshot tests of the rendered error messages for invalid scenario files.
 
 use super::*;
 
-/// Several texts, each with what is said against it.
+/// The rendered errors of several scenario texts.
 fn all(texts: &[String]) -> String {
     texts
         .iter()

@@ -1,4 +1,5 @@
-//! Producers with librdkafka: what they can say, and what only they can.
+//! Tests of loading scenarios with librdkafka producers: their settings, their errors, and the keys
+//! that a Java client rejects.
 
 use std::sync::Arc;
 
@@ -17,7 +18,7 @@ fn small(producer: &str, load: &str) -> String {
     small_and(load).replacen("name = \"trips\"", &client, 1)
 }
 
-/// [`SMALL`] with a Java client, and the same.
+/// [`SMALL`] with a Java client, and more lines for the producer and its load.
 fn java(producer: &str, load: &str) -> String {
     let client = format!("name = \"trips\"\n{producer}");
     small_and(load).replacen("name = \"trips\"", &client, 1)

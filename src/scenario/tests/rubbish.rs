@@ -1,4 +1,4 @@
-//! No text makes the loader panic, hang, or flood the terminal.
+//! Property tests that no input makes the scenario loader panic, hang or flood the terminal.
 
 use proptest::prelude::*;
 
@@ -13,7 +13,7 @@ fn is_calm(text: &str) -> Result<(), TestCaseError> {
     Ok(())
 }
 
-/// Whatever loads is fit to run: the engine's own assertions hold for a while.
+/// Checks that a scenario that loads also runs briefly without failing an engine assertion.
 fn runs_if_it_loads(text: &str) {
     let Ok(scenario) = load_text(text) else {
         return;
@@ -22,7 +22,7 @@ fn runs_if_it_loads(text: &str) {
     let _ = simulation.advance_to(SimTime::from_seconds(6), 3_000);
 }
 
-/// Values that fit here and there, and never everywhere.
+/// Values that are valid for some keys and invalid for others.
 fn any_value() -> impl Strategy<Value = String> {
     prop::sample::select(vec![
         "0",
@@ -62,7 +62,7 @@ fn any_value() -> impl Strategy<Value = String> {
     .prop_map(str::to_owned)
 }
 
-/// Headers and keys that mean something somewhere.
+/// Real table headers and keys of the scenario format.
 const KEYS: &str = "\
     [scenario] [cluster] [[broker]] [[link]] [[topic]] [[producer]] [[producer.load]] \
     [[producer.script]] [[timeline]] [[expect]] title duration seed kafka sample brokers link \
@@ -71,7 +71,7 @@ const KEYS: &str = "\
     records partition at do metric event log no below between from to first-at extends \
     config-file version history";
 
-/// A good file with one key in each line, and nearly everything that there is.
+/// A valid file that uses nearly every feature, with one key per line.
 const RICH: &str = "\
 [scenario]
 title = \"Rich\"

@@ -1,4 +1,4 @@
-//! Secrets in scenario files: problems are shown where they stand, and what is secret is not.
+//! Tests that scenario diagnostics point at the right line without revealing secrets.
 
 use super::*;
 
@@ -8,7 +8,7 @@ fn with_client(lines: &str) -> String {
     SMALL.replace(name, &format!("{name}\n{lines}"))
 }
 
-/// What is said, which must not be the secret.
+/// Asserts that a message contains no secret, and returns it.
 fn without_secret(said: String) -> String {
     assert!(!said.contains("sesame"), "{said}");
     assert!(!said.contains("barley"), "{said}");

@@ -1,4 +1,5 @@
-//! The focus of an incident on a large host.
+//! Chooses which clients are simulated exactly (the focus) when an incident is applied to a large
+//! scenario: the victim and a few healthy bystanders.
 
 use toml::{Table, Value};
 

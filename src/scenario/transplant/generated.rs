@@ -1,4 +1,5 @@
-//! The cluster that a variant happens in: the same kind for every incident, with drawn names.
+//! Generates the cluster for `--variant` rehearsals: the same shape for every incident, with
+//! randomly chosen names.
 //!
 //! It meets every [`Need`](super::needs::Need), and its clients have their default timeouts. Few,
 //! large records fill a buffer visibly and keep the trial runs short.
@@ -51,7 +52,7 @@ evaluation-interval = "5s"
 const SASL: &str =
     "config.'security.protocol' = 'SASL_SSL'\nconfig.'sasl.mechanism' = 'SCRAM-SHA-512'\n";
 
-/// The services in the order that a variant draws.
+/// The services, shuffled by the variant number.
 fn services(variant: u64) -> Vec<Service> {
     let (mut draws, mut left) = (Draws::new(variant, "services"), SERVICES.to_vec());
     let counts = (1..=left.len() as u64).rev();

@@ -1,4 +1,5 @@
-//! What an incident can require of its victims.
+//! Requirements (`[portable] needs`) that a producer and partition of another scenario must meet
+//! for an incident to be applied to them, such as acks=all or SASL.
 
 use strum::VariantArray;
 

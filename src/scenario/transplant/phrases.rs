@@ -1,7 +1,8 @@
-//! Rewrites an incident's commands, metric paths and prose for its victims.
+//! Rewrites the names in an incident's commands, metric paths and prose to those of the scenario
+//! that it is applied to.
 //!
 //! Producers and groups are replaced wherever their name is a whole word. Topics, ids and numbers
-//! are replaced only after a word that says what they are, as in `--topic orders` or `logs 2`.
+//! are replaced only after a word that identifies them, as in `--topic orders` or `logs 2`.
 
 use toml::Value;
 
@@ -216,7 +217,7 @@ fn is_word(c: char) -> bool {
     c.is_ascii_alphanumeric() || c == '_' || c == '-'
 }
 
-/// Whether `phrase` stands at `at` without being part of a longer word.
+/// Whether `phrase` occurs at `at` without being part of a longer word.
 fn stands_at(text: &str, at: usize, phrase: &str) -> bool {
     let rest = text[at..].strip_prefix(phrase);
     rest.is_some_and(|it| !it.starts_with(is_word)) && !text[..at].ends_with(is_word)

@@ -1,4 +1,5 @@
-//! Which of an incident's names stand for victims: `[portable]`, with its defaults.
+//! Determines, from `[portable]` and its defaults, which of an incident's producer, topic, group
+//! and brokers are replaced when it is applied to another scenario.
 
 use toml::{Table, Value};
 

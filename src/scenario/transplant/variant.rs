@@ -1,4 +1,5 @@
-//! What `--variant` changes beside the victims: timing, names, the briefing and harmless changes.
+//! Randomizes a rehearsal for `--variant`: delays the incident, renames added producers, replaces
+//! the briefing, and adds harmless decoy changes.
 
 use toml::{Table, Value};
 
@@ -40,7 +41,7 @@ const TOPIC_CHANGES: [&str; 3] = [
     "segment.ms=86400000",
     "delete.retention.ms=43200000",
 ];
-/// Client ids that get a quota, and do not run tonight.
+/// Client ids that get a decoy quota, but never run.
 const ABSENT_CLIENTS: [&str; 4] = ["nightly-export", "reindex", "load-test", "migration"];
 
 /// Changes `root`, which has the incident's part of the scenario in the victims' names.
@@ -107,13 +108,13 @@ fn escalation_requests(root: &Table) -> Vec<(String, String)> {
     escalations.filter_map(request).flatten().collect()
 }
 
-/// What holds from time zero still does. A text that is not a duration stays.
+/// Adds `delay` to a time. Zero, and text that is not a duration, stay unchanged.
 fn postponed(time: &str, delay: SimSpan) -> String {
     let span = units::duration(time).ok().filter(|it| *it > SimSpan::ZERO);
     span.map_or_else(|| time.to_owned(), |it| show_duration(it + delay))
 }
 
-/// A script line; times that count from the page stay.
+/// Delays a script line, unless its time is relative to the first page.
 fn postponed_line(line: &str, delay: SimSpan) -> String {
     match line.splitn(3, ' ').collect::<Vec<_>>()[..] {
         ["at", time, command] => format!("at {} {command}", postponed(time, delay)),
@@ -121,7 +122,7 @@ fn postponed_line(line: &str, delay: SimSpan) -> String {
     }
 }
 
-/// Timeline entries before `begins`, in seconds. One of them looks like the cause by its timing.
+/// Decoy timeline entries before `begins` (seconds). One is timed to look like the cause.
 fn harmless_changes(host: &Host, begins: u64, draws: &mut Draws) -> Vec<Value> {
     let config = &host.loaded.config;
     let mut one_of = |all: &[&str]| {

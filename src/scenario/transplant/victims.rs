@@ -1,4 +1,5 @@
-//! Chooses the producer, partition, brokers and group that an incident happens to.
+//! Chooses the victims (producer, partition, brokers and consumer group) when an incident is
+//! applied to another scenario, using the load measured in a healthy run.
 
 use crate::scenario::Loaded;
 use crate::scenario::vary::Draws;
@@ -40,7 +41,7 @@ pub(crate) struct PartitionLoad {
     pub(crate) bytes: f64,
 }
 
-/// What takes an incident's roles in a host.
+/// The host's producer, partition, brokers and group that take the incident's roles.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Victims {
     pub(super) producer: ProducerIndex,
@@ -49,7 +50,7 @@ pub(crate) struct Victims {
     /// The partition's leader, its followers, then all other brokers.
     pub(super) brokers: Vec<BrokerIndex>,
     pub(super) group: Option<GroupIndex>,
-    /// The partition's last stable offset at the end of a run in which nobody responds.
+    /// The partition's last stable offset at the end of a run without operator action.
     pub(crate) stable_offset: u64,
     /// The records that use error budget in spite of the reference solution.
     pub(crate) unavoidable: u64,

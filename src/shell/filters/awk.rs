@@ -1,4 +1,5 @@
-//! awk without `getline`, `system`, redirection and functions of its own.
+//! The simulated shell's `awk` interpreter, without `getline`, `system`, redirection and
+//! user-defined functions.
 
 mod functions;
 mod syntax;
@@ -43,7 +44,7 @@ fn unsupported<T>(what: &str) -> Result<T, Jump> {
     Err(machine::unsupported(format!("awk: {what} is not supported")).into())
 }
 
-/// Pays for a step that copies so many bytes.
+/// Charges the work budget for a step that copies `bytes` bytes.
 fn spend(bytes: usize) -> Result<(), String> {
     work::spend(1, STEP + bytes * work::BYTE)
 }

@@ -1,4 +1,4 @@
-//! `grep`.
+//! The simulated shell's `grep`, with its pattern dialects, context lines and counts.
 
 use super::pattern::{Dialect, Pattern, translate};
 use crate::shell::machine::Stop;

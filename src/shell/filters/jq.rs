@@ -1,4 +1,5 @@
-//! `jq`, run by jaq. Every step of a program is metered, and nothing outside its input is visible.
+//! The simulated shell's `jq`, run by the jaq library. Every step is charged to the work budget,
+//! and a program can access only its input.
 
 mod search;
 
@@ -34,7 +35,7 @@ const LIBRARY: usize = 3_000;
 /// These do little with their input, apart from running their arguments.
 const LIGHT: &str = "select map map_values length has first last limit range not empty type \
     null true false error";
-/// The most elements in a value; 16 bytes of a string count as one.
+/// The maximum number of elements in a value; 16 bytes of a string count as one.
 const ELEMENTS_MAX: usize = 1_000_000;
 /// These could recurse without end, or would read the clock, the environment or files.
 const REFUSED: &str = "repeat while until combinations env now localtime strflocaltime strftime \
@@ -96,7 +97,7 @@ fn values(text: &str) -> Result<Vec<Val>, Stop> {
         .map_err(|error| invalid(format!("jq: {error}")))
 }
 
-/// Takes the elements of a value from `left`; `None` if it is too large or deep.
+/// Subtracts a value's element count from `left`; `None` if it is too large or deep.
 fn weigh(value: &Val, left: &mut usize, depth: usize) -> Option<()> {
     let depth = Some(depth + 1).filter(|it| *it <= NESTING_MAX)?;
     let weight = match value {
@@ -120,7 +121,7 @@ fn weight(value: &Val) -> Option<usize> {
     weigh(value, &mut left, 0).map(|()| ELEMENTS_MAX - left)
 }
 
-/// Pays for a step, and `cost` for each element of its value.
+/// Charges for a step, plus `cost` per element of its value; `false` if a limit is exceeded.
 fn fits(value: &Val, cost: usize) -> bool {
     weight(value).is_some_and(|it| work::spend(it, cost).and(work::spend(1, STEP)).is_ok())
 }
@@ -134,7 +135,7 @@ fn is_shallow(text: &[u8]) -> bool {
     depths.all(|it| it <= NESTING_MAX / 2)
 }
 
-/// These halt the program at a limit, which `try` cannot catch.
+/// Native filters that halt the program at a limit, which `try` cannot catch.
 fn guards() -> [native::Fun<Data>; 5] {
     fn verdict<'a>(passes: bool, value: Val) -> jaq_core::ValXs<'a, Val> {
         Box::new(std::iter::once(if passes {

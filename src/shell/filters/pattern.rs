@@ -1,4 +1,5 @@
-//! Regular expressions in the dialects of grep, sed and awk. Each search pays for its work first.
+//! Regular expressions for the simulated shell's `grep`, `sed` and `awk`: translates their
+//! dialects, and charges each search to the work budget before it runs.
 
 use std::cell::{OnceCell, RefCell};
 use std::ops::{Range, RangeInclusive};
@@ -12,7 +13,7 @@ use crate::text::pattern::cost::Shape;
 /// The costs of starting a search, and of backtracking once.
 const SEARCH: usize = 120;
 const BACKTRACK: usize = 100;
-/// A text of at most so many bytes is taken to be one run, unless the pattern backtracks.
+/// A text up to this many bytes is assumed to be one run of a loop, unless the pattern backtracks.
 const SHORT: usize = 512;
 const PATTERN_BYTES_MAX: usize = 4_096;
 const COMPILED_BYTES_MAX: usize = 2 << 20;
@@ -26,7 +27,7 @@ pub(super) enum Dialect {
     Perl,
 }
 
-/// A pattern in the syntax of `fancy_regex`.
+/// Translates a pattern to the syntax of `fancy_regex`.
 pub(super) fn translate(pattern: &str, dialect: Dialect) -> Result<String, Stop> {
     match dialect {
         Dialect::Fixed => return Ok(fancy_regex::escape(pattern).into_owned()),
@@ -133,8 +134,8 @@ fn invalid(error: impl std::fmt::Display) -> Stop {
 pub(super) struct Pattern {
     source: String,
     shape: Shape,
-    /// The engine does not say how often it backtracked, and its limit is fixed when it compiles.
-    /// So entry `n` may backtrack `4ⁿ` times, and a search moves up until one suffices.
+    /// The regex engine does not report how often it backtracked, and its limit is fixed at compile
+    /// time. So entry `n` may backtrack `4ⁿ` times, and a search moves up until one suffices.
     tiers: RefCell<Vec<Option<Regex>>>,
     names: Vec<Option<String>>,
     runs: OnceCell<Option<Regex>>,
@@ -142,7 +143,7 @@ pub(super) struct Pattern {
 
 pub(super) struct Match {
     pub(super) range: Range<usize>,
-    /// Where its search began.
+    /// The offset at which the search began.
     from: usize,
     reach: usize,
 }
@@ -172,7 +173,7 @@ impl Pattern {
         self.names.iter().map(Option::as_deref)
     }
 
-    /// Pays for reading a text once. Returns the most bytes that one attempt to match can read.
+    /// Charges for reading a text once. Returns the most bytes that one match attempt can read.
     fn reach(&self, text: &str) -> Result<usize, String> {
         let shape = &self.shape;
         work::spend(text.len(), shape.per_byte())?;
@@ -194,7 +195,7 @@ impl Pattern {
         Ok(looped.saturating_add(shape.length).min(text.len()))
     }
 
-    /// Pays for one search in `rest` bytes, and runs it.
+    /// Charges for one search in `rest` bytes, and runs it.
     fn search<T>(
         &self,
         (rest, reach): (usize, usize),

@@ -1,4 +1,4 @@
-//! Backslash escapes and `printf` formats, for the command and for awk.
+//! Backslash escapes and format strings for the simulated shell's `printf`, `echo -e` and `awk`.
 
 use awk_rs::Value;
 use awk_rs::value::format_number;

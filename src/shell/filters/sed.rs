@@ -1,4 +1,4 @@
-//! `sed`: addresses, blocks, and the commands `s`, `p`, `d`, `n` and `q`.
+//! The simulated shell's `sed`: addresses, blocks, and the commands `s`, `p`, `d`, `n` and `q`.
 
 use std::ops::RangeInclusive;
 

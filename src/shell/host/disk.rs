@@ -1,4 +1,4 @@
-//! `df`, `du`, `ls`, `find` and `iostat` for a broker's log directory.
+//! The simulated shell's `df`, `du`, `ls`, `find` and `iostat`, for a broker's log directory.
 
 use super::{row, table};
 use crate::command::tools::dump_log::LOG_DIR;
@@ -83,7 +83,7 @@ impl Machine<'_> {
         self.filler_bytes(broker).map(|_| broker)
     }
 
-    /// Removes the file that fills a disk, and says whether the path named it.
+    /// Removes the file that fills a disk, and returns whether the path named it.
     pub(in crate::shell) fn remove_filler(&mut self, path: &str) -> Result<bool, Stop> {
         let Some(broker) = self.filler_at(path) else {
             return Ok(false);
@@ -241,7 +241,7 @@ impl Machine<'_> {
         self.print(&table(&rows))
     }
 
-    /// Every path stands for the log directory, or for partitions in it.
+    /// `du`. Every path is taken to mean the log directory, or partitions in it.
     pub(super) fn du(&mut self, words: &[String]) -> Status {
         const OPTIONS: &str = "h,human-readable k m s,summarize a,all x d,max-depth=";
         let options = Options::parse(words, OPTIONS)?;

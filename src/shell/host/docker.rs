@@ -1,4 +1,4 @@
-//! `docker` and `docker compose`.
+//! The simulated shell's `docker` and `docker compose`, with brokers and clients as containers.
 
 use super::{Control, Phase, TOOL_HOST, exit_code, row, table};
 use crate::compact::Sort;

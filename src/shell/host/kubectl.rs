@@ -1,4 +1,5 @@
-//! `kubectl`. Brokers are the stateful set `kafka`, and each client is a deployment.
+//! The simulated shell's `kubectl`. Brokers are the stateful set `kafka`; each client is a
+//! deployment.
 
 mod describe;
 mod events;

@@ -1,4 +1,5 @@
-//! `journalctl`, container logs and log files, all read from the logs of the run.
+//! Serves the run's broker and client logs to the simulated shell, as `journalctl`, container logs
+//! and log files.
 
 use crate::command::logs::{NO_LINES, OMITTED};
 use crate::compact::Sort;
@@ -14,7 +15,7 @@ use crate::text::pattern::is_in;
 const JOURNALCTL: &str = "u,unit= n,lines= # S,since= U,until= f,follow p,priority= g,grep= \
     o,output= r,reverse no-pager x,catalog e,pager-end b,boot q,quiet l,full a,all utc no-hostname";
 
-/// Which lines to show.
+/// A filter on log lines.
 #[derive(Default)]
 pub(super) struct Selection {
     pub(super) tail: Option<usize>,
@@ -24,7 +25,7 @@ pub(super) struct Selection {
     pub(super) follows: bool,
     /// Whether `since` and `until` are the start and end of one process.
     pub(super) is_one_process: bool,
-    /// The least syslog severity, from 0 (emergency) to 7 (debug).
+    /// The lowest syslog severity shown, from 0 (emergency) to 7 (debug).
     pub(super) priority: Option<usize>,
     pub(super) logger: Option<&'static str>,
 }
@@ -90,7 +91,7 @@ impl Machine<'_> {
             lines.truncate(start_at(&lines, selection.until).unwrap_or(usize::MAX));
             lines.drain(..start_at(&lines, selection.since).unwrap_or(0));
         }
-        // What was written since following began is never cut.
+        // `--tail` never drops lines that were written since following began.
         let began = self.watching.as_ref().and_then(|it| it.follows_from);
         let began = began.map(|it| self.backend.simulation().epoch_ms(it));
         let earlier = lines.partition_point(|it| began.is_none_or(|began| it.epoch_ms <= began));
@@ -115,7 +116,7 @@ impl Machine<'_> {
         self.print(text)
     }
 
-    /// The end of `systemctl status`.
+    /// Prints the log lines at the end of `systemctl status`.
     pub(super) fn status_log(&mut self, process: Process, lines: usize) -> Status {
         if lines == 0 {
             return Ok(0);

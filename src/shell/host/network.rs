@@ -1,4 +1,5 @@
-//! `ping`, `nc`, name lookups and `openssl`. They print simulated state, and open no socket.
+//! The simulated shell's network tools: `ping`, `nc`, DNS lookups and `openssl`. They print
+//! simulated state, and open no socket.
 
 use super::is_broker_service;
 use crate::command::tools::properties::{self, broker_ip};
@@ -25,7 +26,7 @@ const S_CLIENT: &str = "connect= servername= CAfile= showcerts brief quiet tls1_
 const X509: &str = "in= noout dates startdate enddate subject text checkend=";
 const BEGIN: &str = "-----BEGIN CERTIFICATE-----";
 
-/// What a name stands for, seen from the current host.
+/// A host name, resolved from the current host.
 struct Destination {
     from: Option<Peer>,
     /// Empty for `localhost` on a host without a broker.
@@ -134,7 +135,7 @@ impl Machine<'_> {
         Ok(outcome)
     }
 
-    /// Prints only the summary. The loss is the expected one.
+    /// `ping`. Prints only the summary; packet loss is the expected value, not a random draw.
     pub(super) fn ping(&mut self, words: &[String]) -> Status {
         let mut options = Options::parse(words, "c= W= w= i= n q 4")?;
         let name = options.shift("a host")?;

@@ -1,4 +1,5 @@
-//! Scales a workload, and tells which of its processes have a pod or container.
+//! Scales workloads for the simulated `kubectl` and `docker compose`, and tracks which brokers and
+//! clients have a pod or container.
 
 use super::{Control, Phase, Seen};
 use crate::command::Kind;

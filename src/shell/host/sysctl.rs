@@ -1,4 +1,4 @@
-//! `sysctl`, for the one kernel parameter that has simulated state.
+//! The simulated shell's `sysctl`, which shows only the firewall's idle connection timeout.
 
 use crate::shell::machine::{Machine, Status, unsupported};
 use crate::shell::options::Options;

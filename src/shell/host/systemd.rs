@@ -1,4 +1,5 @@
-//! `systemctl`, `service`, Kafka's start and stop scripts, `ps` and `kill`.
+//! Process control in the simulated shell: `systemctl`, `service`, Kafka's start and stop scripts,
+//! `ps` and `kill`.
 
 use super::{Control, Phase, is_broker_service, number_in, pid};
 use crate::logs::processes::Exit;

@@ -1,4 +1,4 @@
-//! Evaluates lists, pipelines, conditions and loops.
+//! Control flow of the simulated shell: evaluates command lists, pipelines, conditions and loops.
 
 use std::sync::Arc;
 

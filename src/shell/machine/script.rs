@@ -1,4 +1,5 @@
-//! Splits a text into complete commands, and parses and runs each.
+//! Runs a script in the simulated shell: splits it into complete commands, and executes each as a
+//! kdrill command or as shell syntax.
 
 use std::mem;
 
@@ -109,7 +110,7 @@ impl Machine<'_> {
         let is_one_line = !command.replace("\\\n", "").contains('\n');
         let program = match input::parse(&text) {
             Ok(program) => program,
-            // The grammar may take it, as in `--topic (a|b)`, or else says what is wrong.
+            // kdrill's parser may accept it, as in `--topic (a|b)`, or else reports the error.
             Err(_) if is_one_line && !input::has_operator(command) && self.is_grammar(command) => {
                 return Ok(Parsed::Line(command.to_owned()));
             }

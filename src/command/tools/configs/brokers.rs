@@ -1,4 +1,5 @@
-//! `broker config`, and `kafka-configs.sh` of brokers: parser and rendering.
+//! Parses and renders dynamic broker configuration commands: `broker config`, and `kafka-configs.sh
+//! --entity-type brokers`.
 
 use crate::kafka::config::broker::dynamic;
 use crate::sim::command::{Command, Inquiry};
@@ -11,14 +12,14 @@ use crate::command::parse::Resolver;
 use crate::command::problem::Problem;
 
 impl Resolver<'_> {
-    /// `broker config`.
+    /// Resolves the `broker config` command.
     pub(crate) fn broker_config(&self, id: &str, setting: &str) -> Result<Command, Problem> {
         let broker = (id != "*").then(|| self.broker(id)).transpose()?;
         let (key, value) = self.key_and_value(setting)?;
         self.broker_changes(broker, vec![(key, Some(value))])
     }
 
-    /// `kafka-configs.sh` where some flag speaks of brokers.
+    /// Resolves a `kafka-configs.sh` line that selects broker entities.
     pub(crate) fn configs_of_brokers(&self, tool: &KafkaConfigs) -> Result<Command, Problem> {
         let named = [&tool.broker, &tool.topic, &tool.client, &tool.user].map(Option::is_some);
         let defaults = [

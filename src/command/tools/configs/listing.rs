@@ -1,4 +1,4 @@
-//! `kafka-configs.sh --describe` without an entity name, or with `--all`.
+//! Simulates `kafka-configs.sh --describe` for all entities of a type, or all keys (`--all`).
 
 use super::output::{describe_topic, entry, synonyms, topic_synonyms};
 use super::{ERROR, KafkaConfigs, NOT_TOGETHER, named, quotas};
@@ -41,11 +41,11 @@ pub(super) enum Listing {
     /// User and client id.
     Quotas(Part, Part),
     Groups,
-    /// An entity type that never has a configuration here.
+    /// An entity type that has no configuration in the simulation.
     Nothing(String),
 }
 
-/// What one half of a quota's entity must be.
+/// A filter on the user or the client id of a quota entity.
 pub(super) enum Part {
     Absent,
     Any,
@@ -204,7 +204,7 @@ fn topic_keys(topic: TopicIndex, simulation: &Simulation) -> String {
             DefaultValue::Text(text) => Some(text),
             _ => other.map(|it| it.1),
         };
-        // Brokers can give these two in hours or minutes.
+        // A broker can configure these two in hours or minutes.
         let converted = simulation
             .topic_settings(topic)
             .and_then(|it| match key.name {

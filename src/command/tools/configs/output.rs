@@ -1,7 +1,7 @@
-//! Output of `kafka-configs.sh` (`ConfigCommand`).
+//! Formats the output of the simulated `kafka-configs.sh` (`ConfigCommand`) for topics and brokers.
 //!
-//! Simplification: the synonyms of a topic's keys are those of the first broker, where the real
-//! tool asks any.
+//! Simplification: the synonyms of a topic's keys come from the first broker, where the real tool
+//! queries any broker.
 
 use crate::kafka::config::DefaultValue;
 use crate::kafka::config::MASK;
@@ -15,7 +15,7 @@ use crate::sim::ids::{BrokerIndex, TopicIndex};
 use super::ERROR;
 use crate::text::strings::append;
 
-/// What the tool prints when it has changed something; nothing for other commands.
+/// The tool's "Completed updating" message for a change; `None` for other commands.
 pub fn completed(command: &Command, config: &Config) -> Option<String> {
     let of = match command {
         Command::SetTopic { topic, .. } => {
@@ -41,7 +41,7 @@ pub fn completed(command: &Command, config: &Config) -> Option<String> {
     Some(format!("Completed updating {of}."))
 }
 
-/// `--alter` of a topic or of brokers: what is printed, or why it fails.
+/// The output or error of `--alter` for a topic or for brokers.
 pub(crate) fn altered(command: &Command, simulation: &Simulation) -> Result<String, String> {
     let checked = simulation.check_admin(command);
     checked.map_err(|text| format!("{ERROR}{text}"))?;
@@ -56,7 +56,7 @@ pub(crate) fn altered(command: &Command, simulation: &Simulation) -> Result<Stri
     Ok(text)
 }
 
-/// `--describe` of a topic.
+/// The output of `--describe` for a topic.
 pub(crate) fn describe_topic(topic: TopicIndex, simulation: &Simulation) -> String {
     let name = simulation.config().topic_name(topic);
     if simulation.partitions_of(topic) == 0 && topic.internal_name().is_none() {
@@ -70,8 +70,8 @@ pub(crate) fn describe_topic(topic: TopicIndex, simulation: &Simulation) -> Stri
     text
 }
 
-/// `--describe` of brokers and of their default. One that does not answer fails the tool where it
-/// is named, and is left out of all.
+/// The output of `--describe` for brokers and the cluster default. An unresponsive broker is an
+/// error if it is the only one requested, and is omitted otherwise.
 pub(crate) fn describe_brokers(
     brokers: &[Option<BrokerIndex>],
     simulation: &Simulation,
@@ -101,7 +101,7 @@ pub(crate) fn describe_brokers(
     Ok(text)
 }
 
-/// A source of a value, the key that it has there, and the value.
+/// A configuration synonym: source, key and value.
 pub(crate) type Synonym<'a> = (&'static str, &'a str, &'a str);
 
 pub(super) fn entry(text: &mut String, key: &str, value: &str, synonyms: &[Synonym<'_>]) {
@@ -116,7 +116,7 @@ pub(super) fn entry(text: &mut String, key: &str, value: &str, synonyms: &[Synon
     );
 }
 
-/// Everything that gives a key of a topic a value; what counts comes first.
+/// The synonyms of a topic configuration key, highest precedence first.
 pub(crate) fn topic_synonyms<'a>(
     key: &'a str,
     topic: TopicIndex,
@@ -130,7 +130,7 @@ pub(crate) fn topic_synonyms<'a>(
     all
 }
 
-/// Everything that gives a key of a broker a value; what counts comes first.
+/// The synonyms of a broker configuration key, highest precedence first.
 pub(crate) fn synonyms<'a>(
     key: &'a str,
     at: BrokerIndex,

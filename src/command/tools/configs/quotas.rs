@@ -1,4 +1,5 @@
-//! Client quotas in `kafka-configs.sh`. Only `producer_byte_rate` throttles; the others are stored.
+//! Alters and describes client quotas for the simulated `kafka-configs.sh`. Only
+//! `producer_byte_rate` throttles; other quotas are only stored.
 
 use super::{ERROR, PRODUCER_BYTE_RATE, output::completed};
 use crate::command::faults::PERMANENT;
@@ -12,7 +13,7 @@ use crate::sim::command::Command;
 use crate::sim::command::operation::Step;
 use crate::text::strings::{append, escaped, listed};
 
-/// In the order in which the tool prints them.
+/// The quota keys, in the order in which the tool prints them.
 const KEYS: [&str; 4] = [
     "consumer_byte_rate",
     "request_percentage",

@@ -39,7 +39,7 @@ impl Resolver<'_> {
         }
         let principal = acl::principal(&user);
         let credential = Credential::Sasl(Some(principal.clone()));
-        // The typed line has the password, so it is not stored.
+        // The typed line contains the password, so an equivalent command is stored instead.
         let operation = Operation {
             line: format!("credentials renew {}", shell_words::quote(&principal)),
             steps: vec![Step::Credential(credential, Validity::Valid)],

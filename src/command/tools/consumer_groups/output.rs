@@ -1,7 +1,7 @@
-//! `kafka-consumer-groups.sh`: output (`ConsumerGroupCommand`).
+//! Formats the output of the simulated `kafka-consumer-groups.sh` (`ConsumerGroupCommand`).
 //!
-//! Simplifications: groups come in the order of the scenario; all clients have one address; a
-//! member's id ends with its number.
+//! Simplifications: groups are listed in scenario order; all clients have the same address; a
+//! member id ends with the member's number.
 
 use crate::command::tools::common::{address, joined, topic_name};
 use crate::command::tools::properties::CLIENT_IP;
@@ -19,14 +19,14 @@ pub(super) const NO_ACTION: &str = "WARN: No action will be performed as the --e
                          be specified. You should add the --dry-run option explicitly if you are \
                          scripting this command and want to keep the current default behavior \
                          without prompting.\n";
-/// Cells of names and addresses at least.
+/// The minimum width of name and address columns.
 const NAME_CELLS: usize = 15;
 /// The column that `--members` adds if any member is static.
 const INSTANCE_HEADER: &str = "GROUP-INSTANCE-ID";
-/// Cells of assignments at least.
+/// The minimum width of the assignment column.
 const ASSIGNMENT_CELLS: usize = 20;
 
-/// What the tool shows, or why it does not.
+/// The output or error of a read-only invocation.
 pub(crate) fn answer(inquiry: &GroupsInquiry, simulation: &Simulation) -> Result<String, String> {
     let groups = simulation.config().group_indices();
     let known = groups.filter(|&group| simulation.is_group_known(group));
@@ -72,7 +72,7 @@ fn topic(simulation: &Simulation, partition: PartitionIndex) -> &str {
     topic_name(simulation, partition.name().topic)
 }
 
-/// The cells of a column of names.
+/// The width of a column that holds these names.
 pub(super) fn width(names: impl IntoIterator<Item: AsRef<str>>) -> usize {
     let lengths = names.into_iter().map(|it| it.as_ref().len());
     lengths.fold(NAME_CELLS, usize::max)

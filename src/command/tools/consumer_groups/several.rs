@@ -1,5 +1,5 @@
-//! The invocations of `kafka-consumer-groups.sh` that a released `Command` cannot express: several
-//! groups, resets to a time or from a file, `--export` and `--list --state`.
+//! Simulates the forms of `kafka-consumer-groups.sh` that the public `Command` type cannot express:
+//! several groups, resets to a time or from a file, `--export` and `--list --state`.
 
 use super::output::{NO_ACTION, answer, reset_table, width};
 use super::{KafkaConsumerGroups, USAGE, describe_line, scope_flags, target_flag};
@@ -20,7 +20,7 @@ use crate::sim::time::SimSpan;
 use crate::text::pattern::pattern;
 use crate::text::strings::append;
 
-/// Milliseconds since the Unix epoch; UTC unless the text has a zone.
+/// Parses a date and time to Unix milliseconds; UTC unless the text has a zone.
 fn epoch_ms(text: &str) -> Option<i64> {
     // A date and time, its fraction, and the sign, hours and minutes of its zone.
     let datetime =

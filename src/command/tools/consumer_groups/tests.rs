@@ -1,4 +1,5 @@
-//! `kafka-consumer-groups.sh` and `kafka-get-offsets.sh` as people meet them.
+//! Tests of parsing, errors and completion for `kafka-consumer-groups.sh` and
+//! `kafka-get-offsets.sh`.
 
 use proptest::prelude::*;
 

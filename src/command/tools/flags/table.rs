@@ -1,13 +1,14 @@
-//! The flags of the real tools that the grammar does not parse.
+//! Table of the real Kafka CLI tools' flags that kdrill does not parse, marking each as ignored,
+//! outdated or not simulated.
 
-/// What becomes of a flag.
+/// How a flag is handled.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Treatment {
-    /// The grammar has it. With `takes_text`, the next word is its value.
+    /// Passed to the grammar. With `takes_text`, the next word is its value.
     Parsed {
         takes_text: bool,
     },
-    /// It cannot change a simulated outcome.
+    /// Dropped, because it cannot change a simulated outcome.
     Ignored,
     IgnoredWithValue,
     NotSimulated,

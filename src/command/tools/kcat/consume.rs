@@ -1,4 +1,4 @@
-//! `kcat -C`.
+//! Simulates `kcat -C`: reads a topic's records and prints them with a format string or as JSON.
 
 use serde_json::Value;
 
@@ -27,7 +27,7 @@ pub(super) struct Consume {
     request: Request,
     /// `None` prints JSON.
     format: Option<String>,
-    /// What stands for null.
+    /// The text printed for a null key or value.
     null: &'static str,
     is_quiet: bool,
 }

@@ -1,7 +1,7 @@
-//! `kcat -L` and `kcat -Q`.
+//! Simulates `kcat -L` (list cluster metadata) and `kcat -Q` (query offsets by timestamp).
 //!
 //! Simplifications: the responding broker is named as the controller, where KRaft names a random
-//! one; internal topics are absent; asking for a topic does not create it.
+//! one; internal topics are absent; requesting a topic's metadata does not auto-create it.
 
 use serde_json::Value;
 

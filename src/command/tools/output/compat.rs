@@ -1,4 +1,5 @@
-//! Released entry points that the product no longer uses.
+//! Public `outcome` function for a Kafka CLI tool's output, kept for API compatibility; kdrill no
+//! longer calls it.
 
 use crate::command::{Bootstrap, Command, CommandProblem, Reply};
 use crate::sim::Simulation;

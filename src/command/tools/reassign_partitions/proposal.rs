@@ -1,10 +1,9 @@
-//! `kafka-reassign-partitions.sh --generate`: flags, parser, rendering and output.
+//! Simulates `kafka-reassign-partitions.sh --generate`, which proposes a replica assignment.
 //!
 //! Source: `ReassignPartitionsCommand.generateAssignment`, `AdminUtils.assignReplicasToBrokers`.
 //!
-//! Simplifications: a proposal begins with the first broker of the list, where a real one draws
-//! where it begins; racks are not looked at; the folder of a broker is `/tmp/kafka-logs-` with its
-//! id.
+//! Simplifications: a proposal starts at the first broker of the list, where Kafka picks a random
+//! one; racks are ignored; a broker's log directory is `/tmp/kafka-logs-ID`.
 
 use serde_json::Value;
 
@@ -120,7 +119,7 @@ pub(crate) fn answer(
     ))
 }
 
-/// Leaders go round the brokers; with each round the other replicas move on by one.
+/// The replicas of a partition: leaders are round-robin, and followers shift by one each round.
 fn spread(number: usize, factor: usize, brokers: &[BrokerIndex]) -> Vec<BrokerIndex> {
     let count = brokers.len();
     let shift = number / count;

@@ -1,4 +1,4 @@
-//! `kafka-topics.sh --create` and `--delete`: flags, lines, and what is printed.
+//! Simulates `kafka-topics.sh --create` and `--delete`: validation, command lines and output.
 //!
 //! Source: `TopicCommand`, `Topic.validate`. Simplification: `--topic` is a name, never a pattern.
 
@@ -16,9 +16,9 @@ use crate::command::names::Names;
 use crate::command::parse::Resolver;
 use crate::command::problem::{Kind, Problem};
 
-/// Characters of a topic's name at most.
+/// The maximum length of a topic name, in characters.
 const NAME_CHARS_MAX: usize = 249;
-/// Topics of the cluster itself.
+/// Kafka's internal topics.
 pub(crate) const INTERNAL: [&str; 3] = [
     "__consumer_offsets",
     "__transaction_state",
@@ -117,7 +117,7 @@ impl Resolver<'_> {
     }
 }
 
-/// What is wrong with a topic's name.
+/// Why a topic name is invalid; `None` if it is valid.
 pub(crate) fn flaw(name: &str) -> Option<String> {
     let is_legal = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '_' | '-');
     Some(match name {
@@ -153,7 +153,7 @@ pub(crate) fn outcome(command: &Command, simulation: &Simulation) -> Result<Stri
     Ok(warning.to_owned())
 }
 
-/// The line that makes a topic.
+/// The canonical command line that creates a topic.
 pub(crate) fn create_line(new: &NewTopic, names: &Names) -> String {
     let mut words = vec![topic_flag(&new.name)];
     match &new.layout {
@@ -175,7 +175,7 @@ pub(crate) fn create_line(new: &NewTopic, names: &Names) -> String {
     format!("kafka-topics.sh --create {}", words.join(" "))
 }
 
-/// The line that deletes one.
+/// The canonical command line that deletes a topic.
 pub(crate) fn delete_line(name: &str, if_needless: IfNeedless) -> String {
     let passes = match if_needless {
         IfNeedless::Fail => "",
@@ -184,7 +184,7 @@ pub(crate) fn delete_line(name: &str, if_needless: IfNeedless) -> String {
     format!("kafka-topics.sh --delete {}{passes}", topic_flag(name))
 }
 
-/// What looks like a flag is a name all the same.
+/// Uses `--topic=NAME` if the name would otherwise be taken for a flag.
 fn topic_flag(name: &str) -> String {
     let between = if name.starts_with('-') { '=' } else { ' ' };
     format!("--topic{between}{}", shell_words::quote(name))

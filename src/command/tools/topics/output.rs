@@ -1,7 +1,7 @@
-//! Output of `kafka-topics.sh --list` and `--describe`.
+//! Formats the output of the simulated `kafka-topics.sh --list` and `--describe`.
 //!
-//! Simplifications: topics are described in the order of the scenario, where the real tool walks a
-//! hash map; `TopicId` is made of the name and the seed; `Configs` has no hash order.
+//! Simplifications: topics are described in scenario order, where the real tool iterates a hash
+//! map; `TopicId` is derived from the name and the seed; `Configs` is not in hash order.
 
 use crate::command::problem::CommandProblem;
 use crate::command::reply::Reply;
@@ -16,7 +16,7 @@ use crate::sim::ids::{BrokerIndex, TopicIndex};
 use crate::sim::view::PartitionView;
 use crate::text::strings::escaped;
 
-/// The tool refused what the `line` asks for.
+/// Wraps an error text as a `kafka-topics.sh` failure that spans the whole `line`.
 pub fn refusal(text: &str, line: &str) -> CommandProblem {
     CommandProblem::new(
         format!("{TOPICS_COMMAND_ERROR}{text}"),
@@ -68,7 +68,7 @@ pub(crate) fn filter_all(filter: TopicFilter, simulation: &Simulation) -> Reply 
     reply
 }
 
-/// What of a topic a filter lets through.
+/// The lines of a topic's description that pass a filter.
 fn filtered(simulation: &Simulation, topic: TopicIndex, filter: TopicFilter) -> String {
     let views = simulation.described_partitions(topic);
     if filter == TopicFilter::WithOverrides {
@@ -128,7 +128,7 @@ fn summary(simulation: &Simulation, topic: TopicIndex, views: &[PartitionView]) 
     ))
 }
 
-/// Without the replicas that a reassignment adds.
+/// The replica count, excluding replicas that a reassignment is adding.
 fn replication_factor(view: &PartitionView) -> usize {
     view.replicas.len() - view.adding.len()
 }
@@ -156,8 +156,8 @@ fn describe_partition(simulation: &Simulation, view: &PartitionView) -> String {
     )
 }
 
-/// What differs from the defaults; `min.insync.replicas` always (it is set on every cluster with
-/// eligible leader replicas); then the topic's other overrides.
+/// The `Configs` column: non-default settings; always `min.insync.replicas` (it is set on every
+/// cluster with eligible leader replicas); then the topic's other overrides.
 fn configs(settings: &TopicSettings, overrides: &Level) -> String {
     let values = |it: &TopicSettings| {
         let policy = match it.cleanup_policy {

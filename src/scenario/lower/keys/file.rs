@@ -1,4 +1,4 @@
-//! `key = { file = … }`.
+//! Reads a scenario load's record keys and their weights from a file (`key = { file = … }`).
 
 use crate::import::keys::KeyReader;
 use crate::scenario::lower::values::source;

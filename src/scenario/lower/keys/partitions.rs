@@ -9,7 +9,7 @@ use crate::sim::ids::TopicIndex;
 
 use super::{World, choice_by};
 
-/// On average; a partition gets none with probability e^-32.
+/// The average number of keys generated per partition; one gets none with probability e^-32.
 const KEYS_PER_PARTITION: usize = 32;
 
 /// The load's keys, if it has partition weights that can be met.

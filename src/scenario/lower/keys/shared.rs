@@ -1,4 +1,5 @@
-//! Numbered keys that several loads describe alike are generated and stored once.
+//! Caches generated record keys while a scenario loads, so that loads with the same numbered key
+//! distribution share one copy.
 
 use std::sync::Arc;
 
@@ -37,7 +38,8 @@ pub(in crate::scenario::lower) fn keys(
     keys
 }
 
-/// All that the keys depend on, if they are plain numbered ones.
+/// The cache key: every setting that the keys depend on. `None` unless they are plain numbered
+/// keys.
 fn description(load: &Fields<'_>) -> Option<String> {
     let key = load.table("key")?;
     let format = key.text("format");

@@ -1,7 +1,7 @@
-//! One key made into several: salt for the hottest, and sub-keys.
+//! Splits a generated load's record keys into several each, for `salt` (hot keys) and `sub-keys`.
 //!
-//! Both divide a key's weight and nothing else, so a load asks for as many records as before. What
-//! a real application does with a random salt for each record is one draw from the divided weights.
+//! Both only divide a key's weight, so the load sends as many records as before. An application's
+//! random salt per record is modelled as one draw from the divided weights.
 
 use crate::compact::Sort;
 use crate::scenario::problem::Problem;
@@ -11,16 +11,16 @@ use crate::sim::config::{KEYS_MAX, KeyChoice};
 
 use super::{NUMBER, Texts, World, zipf_weights};
 
-/// What in a format is replaced by the whole key.
+/// The placeholder for the original key in a format.
 const KEY: &str = "{key}";
 
 /// How keys are divided.
 struct Division<'a> {
     /// The table's name.
     name: &'static str,
-    /// Keys that are divided at most, the heaviest first.
+    /// The maximum number of keys to split, highest weight first.
     hottest: usize,
-    /// What each part weighs, relative to the others.
+    /// The relative weight of each part.
     parts: Vec<f64>,
     /// The number of the first part.
     first: u32,
@@ -28,7 +28,7 @@ struct Division<'a> {
     place: Place,
 }
 
-/// Divides keys as `key` says, by sub-keys first, since salt is for what is still hot then.
+/// Applies `sub-keys` and then `salt`, which is for the keys that are still hot afterwards.
 pub(super) fn spread(
     world: &mut World<'_>,
     fields: &Fields<'_>,
@@ -125,7 +125,7 @@ fn divided(
     })
 }
 
-/// Why keys cannot be divided so.
+/// The error, if the keys cannot be split this way.
 fn refusal(fields: &Fields<'_>, division: &Division<'_>) -> Option<Problem> {
     let (name, format) = (division.name, division.format);
     let place = division.place;
@@ -146,7 +146,7 @@ fn refusal(fields: &Fields<'_>, division: &Division<'_>) -> Option<Problem> {
     None
 }
 
-/// Whether each key is among the `most` heaviest; of equals, the earlier are.
+/// Whether each key is among the `most` heaviest; ties go to the earlier key.
 fn heaviest(weights: &[f64], most: usize) -> Vec<bool> {
     let mut order: Vec<usize> = (0..weights.len()).collect();
     order.stable_sort_by(|&one, &other| weights[other].total_cmp(&weights[one]));

@@ -1,4 +1,5 @@
-//! The built-in functions of awk.
+//! Built-in functions (`length`, `substr`, `split`, `gsub` and others) of the simulated shell's
+//! `awk`.
 
 use awk_rs::Value;
 use awk_rs::ast::Expr;

@@ -1,4 +1,4 @@
-//! Parses a program, and refuses what the evaluator lacks.
+//! Parses `awk` programs for the simulated shell, and rejects features that its interpreter lacks.
 
 use crate::shell::machine::{self, Stop, unsupported};
 use crate::text::pattern::is_in;

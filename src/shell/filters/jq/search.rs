@@ -1,4 +1,5 @@
-//! The regular expressions of `jq`. They replace jaq's own, whose work cannot be counted.
+//! Regular-expression functions of the simulated shell's `jq`. They replace jaq's own, whose work
+//! cannot be charged to the shell's budget.
 
 use std::cell::RefCell;
 
@@ -12,7 +13,7 @@ use crate::shell::filters::pattern::Pattern;
 use crate::shell::machine::{Stop, invalid};
 use crate::shell::work;
 
-/// What jaq's library is built on, in terms of `split_matches`.
+/// The primitives of jaq's regex library, redefined in terms of `split_matches`.
 pub(super) const DEFINITIONS: &str = r"
     def matches($re; $flags): [split_matches($re; $flags)[] | select(. >= [])];
     def split_($re; $flags): [split_matches($re; $flags)[] | select(. < [])];

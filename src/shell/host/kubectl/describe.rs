@@ -1,4 +1,5 @@
-//! Pods and workloads in full: `kubectl describe`, and `get -o yaml` and `-o json`.
+//! Detailed pod and workload output of the simulated `kubectl`: `describe`, `get -o yaml` and `get
+//! -o json`.
 
 use serde_json::{Value, json};
 

@@ -1,4 +1,5 @@
-//! `kubectl get events`: what the platform and Kafka's audit log know. No fault is an event.
+//! The simulated `kubectl get events`: pod lifecycle, rollouts and audited Kafka changes. Injected
+//! faults themselves never appear as events.
 
 use crate::command::render;
 use crate::compact::{Sort, SortedMap};
@@ -123,7 +124,7 @@ impl Machine<'_> {
         self.print(&table(&rows[usize::from(options.has("no-headers"))..]))
     }
 
-    /// With a header.
+    /// Table rows for these events, with a header.
     pub(super) fn event_rows<'e>(
         &self,
         events: impl IntoIterator<Item = &'e Event>,
@@ -137,7 +138,7 @@ impl Machine<'_> {
         std::iter::once(row(&header)).chain(rows).collect()
     }
 
-    /// Oldest first.
+    /// All events up to now, oldest first.
     pub(super) fn events(&self) -> Result<Vec<Event>, Stop> {
         let (audit, mut events) = (&self.backend.processes().audit, Vec::new());
         for (name, pods) in self.workloads(&self.everything()) {
@@ -182,7 +183,7 @@ impl Machine<'_> {
         Ok(events)
     }
 
-    /// A workload's revisions, apart from one that is as old as the run.
+    /// Adds an event for each of a workload's revisions, except one from the start of the run.
     fn add_releases(&self, name: &str, pods: &[Process], events: &mut Vec<Event>) {
         for release in self.releases(pods) {
             let (number, image) = (release.number, &release.image);

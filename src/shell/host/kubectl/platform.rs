@@ -1,4 +1,4 @@
-//! What pods run on: nodes, and the brokers' volumes and heaps.
+//! Infrastructure in the simulated `kubectl`: nodes, and the brokers' volumes and heap settings.
 
 use crate::command::tools::properties::{CLIENT_IP, broker_ip};
 use crate::shell::absent::STATIC_CHANGE;

@@ -1,4 +1,5 @@
-//! A workload's revisions and environment: `rollout history`, `rollout undo` and `set env`.
+//! Deployment revisions and environment variables in the simulated `kubectl`: `rollout history`,
+//! `rollout undo` and `set env`.
 
 use crate::secrets::key_of_variable;
 use crate::shell::host::{row, table};
@@ -27,7 +28,7 @@ pub(super) struct Release {
     variables: Variables,
 }
 
-/// What a developer would call a change of the application's behavior.
+/// Commit-style descriptions of changes to an application's behavior.
 fn commit_subjects(changes: ApplicationChanges, client: ClientIndex) -> Vec<&'static str> {
     let subjects = [
         changes.callback_time.map(|it| match it {
@@ -130,7 +131,7 @@ impl Machine<'_> {
         }
     }
 
-    /// What `env` prints of the process on the current host.
+    /// The `env` output for the process on the current host.
     pub(in crate::shell) fn host_variables(&mut self) -> String {
         self.backend.settle();
         let here = self.state.host.as_ref().and_then(|it| self.find(it).ok());
