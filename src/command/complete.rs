@@ -206,7 +206,6 @@ fn racks(names: &Names) -> impl Iterator<Item = (String, String)> {
         .map(|name| (format!("{RACK}{name}"), "rack".to_owned()))
 }
 
-/// The client of the producer with this name.
 fn client(name: &str, names: &Names) -> Option<ClientVersion> {
     let (client, _) = names.client(names.producer(name)?)?;
     Some(client)

@@ -35,8 +35,7 @@ type Resolved = Result<Parsed, Problem>;
 pub(super) const PERMANENT: Lasting = Lasting { duration: None };
 
 impl Resolver<'_> {
-    /// Wraps `steps` as a plain `Command` if they are one command without `--for`, else an
-    /// operation.
+    /// Wraps `steps` in an operation, or in a plain `Command` if one suffices.
     pub(super) fn operation(&self, steps: Vec<Step>, Lasting { duration }: Lasting) -> Resolved {
         if let ([Step::Command(command)], None) = (steps.as_slice(), duration) {
             return Ok(command.clone().into());

@@ -393,7 +393,6 @@ pub(super) fn whole<T: std::str::FromStr>(text: &str) -> Result<T, &'static str>
     text.parse().map_err(|_| "expected a non-negative integer")
 }
 
-/// A byte rate, or none.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Limit(pub(super) Option<u64>);
 
@@ -405,7 +404,6 @@ fn limit(text: &str) -> Result<Limit, units::QuantityError> {
     }
 }
 
-/// A duration, or none.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Timeout(pub(super) Option<SimSpan>);
 

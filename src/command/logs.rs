@@ -1,5 +1,4 @@
-//! Parses and completes `logs [NAME] [--tail N] [--follow]`, which prints a simulated process's
-//! log.
+//! Parses `logs [NAME] [--tail N] [--follow]`, which prints a simulated process's log.
 
 use super::pipe::{self, Grep};
 use super::words::{self, Word};

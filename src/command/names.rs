@@ -1,5 +1,4 @@
-//! Maps the names used in commands (producers, brokers, topics, groups, racks) to simulation
-//! indexes and back.
+//! Maps the producer, broker, topic and group names in commands to simulation indexes and back.
 
 use crate::compact::{Sort, SortedMap, SortedSet};
 use crate::kafka::transport;
@@ -148,7 +147,6 @@ impl Names {
         }
     }
 
-    /// Builds names without a run configuration.
     #[cfg(test)]
     pub(crate) fn for_tests(producers: &[&str], brokers: &[u32], topics: &[(&str, u32)]) -> Self {
         let mut names = Self {
@@ -171,7 +169,6 @@ impl Names {
         names
     }
 
-    /// Sets the transactional ids.
     #[cfg(test)]
     pub(crate) fn with_transactional_ids(mut self, ids: &[&str]) -> Self {
         self.transactional_ids = ids.iter().map(|&id| id.to_owned()).collect();

@@ -1,5 +1,4 @@
-//! Parses `set producer NAME key=value`, and validates the change as the Java client or librdkafka
-//! would.
+//! Parses `set producer NAME key=value`, and validates the change as the real client would.
 
 use std::ops::Range;
 

@@ -38,7 +38,6 @@ pub fn split(line: &str) -> Result<Vec<Word>, OpenQuote> {
         .collect())
 }
 
-/// The scanner's state.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Inside {
     Blank,

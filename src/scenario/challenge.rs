@@ -73,7 +73,6 @@ impl Control {
 }
 
 impl Challenge {
-    /// Whether `allow` covers a path.
     pub(crate) fn allows_path(&self, path: &str) -> bool {
         self.allow.iter().any(|it| pattern::matches(it, path))
     }

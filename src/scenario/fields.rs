@@ -42,7 +42,6 @@ impl TableSpec {
         self.fields.iter().find(|field| field.name == name)
     }
 
-    /// The names of its keys.
     pub(crate) fn names(&self) -> impl Iterator<Item = &'static str> + use<> {
         self.fields.iter().map(|field| field.name)
     }
@@ -57,7 +56,6 @@ pub(crate) struct Field {
     pub(crate) help: &'static str,
 }
 
-/// Whether a key is required.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Presence {
     Required,
@@ -77,7 +75,6 @@ pub(crate) enum Kind {
     Payload,
     /// One of these words.
     Word(&'static [&'static str]),
-    /// `true` or `false`.
     Flag,
     /// An integer within inclusive bounds.
     Whole(i128, i128),
@@ -89,7 +86,6 @@ pub(crate) enum Kind {
     Quantity(Quantity),
     /// A date and time in UTC.
     Instant,
-    /// A version of Kafka.
     Version,
     /// A path, relative to the file that contains it.
     Path,
@@ -99,7 +95,6 @@ pub(crate) enum Kind {
     Call,
     /// A table of Kafka configuration properties, by their real names.
     Kafka,
-    /// An array.
     List(&'static Kind),
     /// `[x]` or `x = { … }`.
     Table(&'static TableSpec),

@@ -71,7 +71,6 @@ const KEY_BYTES_MAX: usize = 256 << 20;
 /// The shortest metric sampling interval.
 pub const SAMPLE_MIN: SimSpan = SimSpan::from_millis(1);
 
-/// The result of lowering a scenario.
 pub(crate) struct Lowered {
     pub(crate) setup: Setup,
     pub(crate) expectations: Vec<Spec>,
@@ -118,7 +117,6 @@ struct World<'w> {
     watched_clients: Vec<Peer>,
 }
 
-/// Lowers a whole tree.
 pub(crate) fn lower(
     root: Fields<'_>,
     overrides: &Overrides,
@@ -386,7 +384,6 @@ fn is_reserved(name: &str) -> bool {
     name == "controller" || name.bytes().all(|byte| byte.is_ascii_digit())
 }
 
-/// The error for a key whose value is zero.
 fn zero(fields: &Fields<'_>, key: &str) -> Problem {
     Problem::new(format!("`{key}` is zero")).at(fields.place_of(key), "must be greater than 0")
 }

@@ -1,5 +1,4 @@
-//! Flattens a scenario into a single TOML document, with its `extends` chain and `set` entries
-//! applied.
+//! Flattens a scenario into one TOML document, with `extends` and `set` entries applied.
 
 use toml::{Table, Value};
 

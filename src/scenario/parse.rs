@@ -1,5 +1,4 @@
-//! Parses the TOML text of a scenario file into a tree with source spans, recovering from and
-//! reporting syntax errors.
+//! Parses a scenario file's TOML into a tree with source spans, and reports syntax errors.
 
 use toml::de::DeTable;
 
@@ -13,7 +12,6 @@ use super::tree::{Entry, Node, Place, SourceId, Table, Value, from_toml};
 /// A text longer than this gets its first syntax error only: the parser keeps a copy of each.
 const RECOVER_BYTES_MAX: usize = 256 * 1024;
 
-/// A parsed file.
 pub(crate) struct Parsed {
     pub(crate) table: Table,
     /// The spans of syntax errors; empty when the file is well-formed.

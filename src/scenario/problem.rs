@@ -128,7 +128,6 @@ impl Problems {
         self.list.len() + self.uncounted
     }
 
-    /// The files that were read.
     pub(crate) fn files(&self) -> Vec<std::path::PathBuf> {
         self.sources.files()
     }

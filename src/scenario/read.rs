@@ -164,12 +164,10 @@ impl<'a> Fields<'a> {
             .collect()
     }
 
-    /// The items of an array.
     pub(crate) fn items(&self, name: &str) -> &'a [Node] {
         self.node(name).and_then(Node::as_array).unwrap_or(&[])
     }
 
-    /// The strings of an array.
     pub(crate) fn texts(&self, name: &str) -> Vec<&'a str> {
         self.items(name).iter().filter_map(Node::as_text).collect()
     }

@@ -12,7 +12,6 @@ use super::BUILTIN_RULES;
 use super::sources::neighbour;
 use super::tree::{self, Node, SourceId, Value};
 
-/// The keys whose values are paths.
 const PATH_KEYS: &[&str] = &[
     "extends",
     "config-file",

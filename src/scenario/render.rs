@@ -66,11 +66,9 @@ fn renderer(paint: Paint) -> Renderer {
     }
 }
 
-/// The source excerpt of a diagnostic.
 enum Excerpt<'a> {
     Lines(Snippet<'a, Annotation<'a>>),
-    /// Part of a long line. The origin is explicit, because the snippet counts columns from the
-    /// cut.
+    /// Part of a long line, with an explicit origin, as the snippet's columns start at the cut.
     PartOfLine(Origin<'a>, Snippet<'a, Annotation<'a>>),
 }
 

@@ -16,7 +16,6 @@ use crate::secrets::masked;
 use super::fields::{Kind, ROOT};
 use super::tree::{Node, SourceId, Table, Value, from_toml, with_strings};
 
-/// The fields that hold commands.
 const COMMAND_FIELDS: &[&str] = &["do", "solution", "trap", "require"];
 
 /// Field names under which YAML files often hold credentials.

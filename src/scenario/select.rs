@@ -26,9 +26,7 @@ const FOLDER_DEPTH_MAX: usize = 16;
 pub struct NothingThere {
     /// The argument as given.
     pub wanted: String,
-    /// The error message.
     problem: String,
-    /// The suggested fix.
     hint: String,
 }
 

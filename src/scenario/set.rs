@@ -17,7 +17,6 @@ use super::tree::{Entry, Node, Place, SourceId, Table, Value, node};
 /// The file name that diagnostics show for an override.
 pub(crate) const SHOWN_AS: &str = "--set";
 
-/// One part of a path.
 pub(crate) struct Part {
     pub(crate) text: String,
     pub(crate) place: Place,
@@ -179,7 +178,6 @@ fn table_inside<'a>(table: &'a mut Table, part: &Part) -> &'a mut Table {
         .unwrap_or(0);
     match &mut table.entries[at].node.value {
         Value::Table(inner) => inner,
-        // Created above.
         _ => unreachable!("a table stands behind `{}`", part.text),
     }
 }

@@ -84,7 +84,6 @@ fn vary(
     set::put(&ROOT, root, &parts, drawn).map(|()| Some(set))
 }
 
-/// A value as TOML.
 fn written(value: &Value) -> String {
     match value {
         Value::Text(text) => quoted(text),

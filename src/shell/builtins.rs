@@ -1,5 +1,4 @@
-//! Command dispatch of the simulated shell, and its builtins (`echo`, `export`, `alias`, `read`,
-//! `rm` and others).
+//! The simulated shell's command dispatch, and builtins such as `echo`, `export` and `alias`.
 
 use std::mem;
 

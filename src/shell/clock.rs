@@ -77,7 +77,6 @@ pub(super) fn age(span: SimSpan) -> String {
     }
 }
 
-/// The `date` command.
 pub(super) fn date(words: &[String], simulation: &Simulation) -> Result<String, Stop> {
     let options = Options::parse(words, "u,utc d,date=")?;
     let at = instant(options.value("d").unwrap_or("now"), simulation)?;

@@ -1,5 +1,4 @@
-//! The simulated shell's conditions: `test`, `[ … ]` and `[[ … ]]`. An unset variable is empty
-//! here.
+//! The simulated shell's `test`, `[ … ]` and `[[ … ]]`. An unset variable is empty here.
 
 use brush_parser::ast::ExtendedTestExpr;
 

@@ -78,7 +78,6 @@ pub(super) fn emptied(text: &str) -> String {
     MARKER.replace_all(text, "").into_owned()
 }
 
-/// A parsed word.
 pub(super) type Pieces = Rc<[WordPiece]>;
 
 pub(super) fn assigned_name(assignment: &ast::Assignment) -> Result<&str, Stop> {

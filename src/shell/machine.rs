@@ -1,5 +1,4 @@
-//! The simulated shell's interpreter state for one input: output capture, failures, subshells and
-//! resource limits.
+//! The simulated shell's interpreter state for one input: output, failures, nesting and limits.
 
 mod control;
 mod script;
@@ -97,7 +96,6 @@ pub(super) struct Machine<'a> {
     /// The arguments of the function or script that is running.
     pub(super) arguments: Vec<String>,
     pub(super) active_aliases: Vec<String>,
-    /// The watch that is running.
     pub(super) watching: Option<Watch>,
     /// The host on which the current pipeline has asked to follow a log.
     pub(super) followed: Option<Watch>,

@@ -1,5 +1,4 @@
-//! A `getopt_long`-style option parser for the simulated shell's tools. An unknown option is an
-//! error.
+//! The `getopt_long`-style option parser of the simulated shell. An unknown option is an error.
 
 use std::str::FromStr;
 

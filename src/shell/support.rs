@@ -1,5 +1,4 @@
-//! Checks a parsed command of the simulated shell for unsupported syntax, so that it is rejected
-//! before any part of it runs.
+//! Rejects unsupported syntax anywhere in a simulated shell command, before any part of it runs.
 
 use brush_parser::ast::{
     AndOr, Command, CommandPrefixOrSuffixItem as Item, CompoundCommand, CompoundList,

@@ -1,5 +1,4 @@
-//! Commands of the simulated shell that run another command: `sudo`, `ssh`, `bash -c`, `xargs`,
-//! `watch` and others.
+//! Simulated shell commands that run another one: `sudo`, `ssh`, `bash -c`, `xargs`, `watch`, etc.
 
 use brush_parser::ast::CompoundList;
 

@@ -126,7 +126,6 @@ pub(super) fn flag(name: &str, value: Option<impl ToString>) -> String {
     value.map_or_else(String::new, |it| written(it.to_string()))
 }
 
-/// Items with commas between them.
 pub(super) fn joined(items: impl IntoIterator<Item: ToString>) -> String {
     let texts: Vec<_> = items.into_iter().map(|it| it.to_string()).collect();
     texts.join(",")

@@ -1,5 +1,4 @@
-//! Simulates `kafka-configs.sh`: parses its flags into configuration and quota changes or queries,
-//! and renders them back as command lines.
+//! Simulates `kafka-configs.sh`: parses and renders its configuration and quota commands.
 
 pub(crate) mod brokers;
 mod listing;
@@ -25,7 +24,6 @@ pub(crate) const ERROR: &str = "Error while executing config command: ";
 /// The tool's error for an invalid combination of entity types.
 pub(crate) const NOT_TOGETHER: &str =
     "Only 'users' and 'clients' entity types may be specified together";
-/// The quota that is simulated.
 const PRODUCER_BYTE_RATE: &str = "producer_byte_rate";
 const USAGE: &str = "usage: kafka-configs.sh --alter|--describe --entity-type \
                      topics|brokers|clients|users --entity-name NAME [--add-config K=V,…] \
@@ -127,7 +125,6 @@ impl Resolver<'_> {
         }
     }
 
-    /// Resolves the `topic config` command.
     pub(crate) fn topic_config(&self, name: &str, setting: &str) -> Result<Command, Problem> {
         let topic = self.topic_of_configs(name)?;
         let (key, value) = self.key_and_value(setting)?;

@@ -233,7 +233,6 @@ impl Resolver<'_> {
         })
     }
 
-    /// The selected groups, each once.
     fn groups(&self, tool: &KafkaConsumerGroups) -> Result<Vec<GroupIndex>, Problem> {
         let count = self.names.groups().count() as u16;
         match (tool.all_groups, tool.group.is_empty()) {

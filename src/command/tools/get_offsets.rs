@@ -124,7 +124,6 @@ impl Resolver<'_> {
     }
 }
 
-/// The canonical command line.
 pub(crate) fn line(inquiry: &OffsetsInquiry, names: &Names) -> String {
     let time = match inquiry.time {
         OffsetTime::Latest => String::new(),

@@ -98,7 +98,6 @@ impl Resolver<'_> {
         .into())
     }
 
-    /// `--path-to-json-file`.
     fn elect_listed(&self, election: ElectionType, json: &str) -> Result<Parsed, Problem> {
         let invalid = |why: &str| {
             Problem::new(format!("invalid election data: {why}"), self.place.of(json))
@@ -152,7 +151,6 @@ impl Resolver<'_> {
     }
 }
 
-/// The canonical command line of an election.
 pub(crate) fn line(
     election: ElectionType,
     partition: Option<TopicPartition>,

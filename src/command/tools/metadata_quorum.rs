@@ -154,7 +154,6 @@ fn nodes(quorum: &QuorumView, simulation: &Simulation) -> Vec<Node> {
     nodes
 }
 
-/// The output of `--status`.
 fn status(quorum: &QuorumView, simulation: &Simulation) -> String {
     let nodes = nodes(quorum, simulation);
     let (observers, mut voters): (Vec<_>, Vec<_>) =
@@ -190,7 +189,6 @@ fn listed(nodes: &[&Node]) -> String {
     format!("[{}]", entries.collect::<Vec<_>>().join(", "))
 }
 
-/// The output of `--replication`.
 fn replication(quorum: &QuorumView, simulation: &Simulation) -> String {
     const HEADERS: [&str; 7] = [
         "NodeId",

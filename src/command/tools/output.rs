@@ -1,5 +1,4 @@
-//! Computes the output of a Kafka CLI invocation by dispatching its [`Command`] to the tool's
-//! module.
+//! Computes a Kafka CLI tool's output by dispatching its [`Command`] to the tool's module.
 
 mod compat;
 

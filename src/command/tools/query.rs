@@ -1,5 +1,4 @@
-//! The `Query` trait for read-only Kafka CLI invocations, which never reach the simulation engine
-//! or the journal.
+//! The trait of read-only Kafka CLI invocations, which never reach the engine or the journal.
 
 use std::any::TypeId;
 
@@ -16,7 +15,6 @@ use crate::command::reply::Reply;
 
 /// A read-only invocation of a tool, with its arguments resolved.
 pub(crate) trait Query: 'static {
-    /// The canonical command line.
     fn line(&self, names: &Names) -> String;
 
     /// The tool's output, or its error message.

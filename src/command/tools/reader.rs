@@ -216,8 +216,7 @@ impl Read {
     }
 }
 
-/// Placeholders for an unstored record's key and value, using what the topic's loads have in
-/// common.
+/// Placeholders for an unstored record's key and value, derived from the topic's loads.
 fn placeholders(
     config: &Config,
     topic: TopicIndex,

@@ -187,7 +187,6 @@ impl Resolver<'_> {
     }
 }
 
-/// The canonical command line.
 pub(crate) fn line(reassign: &Reassign, names: &Names) -> String {
     let preserved = |throttles: &Throttles| match throttles {
         Throttles::Lifted => "",
@@ -289,7 +288,6 @@ pub(crate) fn outcome(reassign: &Reassign, simulation: &Simulation) -> Result<St
     })
 }
 
-/// The output of `--list`.
 pub(crate) fn list(simulation: &Simulation) -> String {
     let moving = simulation.moving_partitions();
     if moving.is_empty() {

@@ -1,5 +1,4 @@
-//! Simulates `kafka-topics.sh`: parses its flags into topic commands and queries, and renders them
-//! back as command lines.
+//! Simulates `kafka-topics.sh`: parses its flags into topic commands, and renders them back.
 
 pub(crate) mod create;
 mod matching;
@@ -108,8 +107,7 @@ impl Resolver<'_> {
         }
     }
 
-    /// Resolves a regex `--topic` or `--exclude-internal`; `None` if a plain command handles the
-    /// line.
+    /// Resolves a regex `--topic` or `--exclude-internal`; `None` if neither applies.
     fn matching(&self, tool: &KafkaTopics) -> Result<Option<Matching>, Problem> {
         let excludes_internal = tool.exclude_internal;
         let pattern = match &tool.topic {

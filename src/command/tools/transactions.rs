@@ -220,7 +220,6 @@ impl Resolver<'_> {
     }
 }
 
-/// The canonical command line.
 pub(crate) fn line(inquiry: &TransactionsInquiry, names: &Names) -> String {
     let asked = match inquiry {
         TransactionsInquiry::List {
@@ -266,7 +265,6 @@ fn flags(partition: TopicPartition, names: &Names) -> String {
     format!(" --topic {topic} --partition {}", partition.number)
 }
 
-/// The canonical command line of `abort`.
 pub(crate) fn abort_line(abort: &AbortTransaction, names: &Names) -> String {
     let which = match abort.which {
         TransactionToAbort::StartOffset(offset) => format!("--start-offset {offset}"),
@@ -278,7 +276,6 @@ pub(crate) fn abort_line(abort: &AbortTransaction, names: &Names) -> String {
     format!("kafka-transactions.sh abort{partition} {which}")
 }
 
-/// The canonical command line of `forceTerminateTransaction`.
 pub(crate) fn terminate_line(transactional_id: &str) -> String {
     let id = shell_words::quote(transactional_id);
     // `=` keeps an id that starts with `-` from being read as a flag.
@@ -291,7 +288,6 @@ pub(crate) fn terminated(id: &str, simulation: &Simulation) -> Result<String, St
     checked.map_or_else(|why| Err(why.into_owned()), |()| Ok(String::new()))
 }
 
-/// The output or error message.
 pub(crate) fn answer(
     inquiry: &TransactionsInquiry,
     simulation: &Simulation,

@@ -41,7 +41,6 @@ const WORKING_TRIAL_MAX: SimSpan = SimSpan::from_seconds(60);
 /// A tool that runs longer than this goes on in the background.
 pub(crate) const FOREGROUND_MAX: SimSpan = SimSpan::from_seconds(1);
 
-/// The records that a tool sends.
 pub(super) enum Records {
     Listed(Vec<ScriptRecord>),
     Generated(Box<LoadConfig>),
@@ -161,7 +160,6 @@ pub(super) struct Trial {
     pub(super) failures: Vec<Failure>,
 }
 
-/// The output of this operation's tool.
 pub(super) fn output(
     operation: &Operation,
     tool: &ToolProducer,

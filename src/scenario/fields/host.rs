@@ -1,5 +1,4 @@
-//! Scenario file schema of `[[acl]]`, and of the host keys (bandwidth, disk, heap, principal) that
-//! several tables share.
+//! Scenario file schema of `[[acl]]` and the shared host keys: bandwidth, disk, heap, principal.
 
 use super::{BYTE_RATE, DURATION, Field, Kind, TableSpec, default, optional, required};
 use crate::command::units::Quantity;

@@ -1,5 +1,4 @@
-//! Scenario file schema of a generated load's `key` and `value` tables: record key distributions
-//! and value sizes.
+//! Scenario file schema of a generated load's record key distribution and value sizes.
 
 use super::{Kind, TableSpec, default, optional, required};
 use crate::sim::config::KEYS_MAX;

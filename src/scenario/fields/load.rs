@@ -1,5 +1,4 @@
-//! Scenario file schema of `[[producer.load]]`: a generated workload's rate, threads, transactions
-//! and error handling.
+//! Scenario file schema of `[[producer.load]]`: a generated workload's rate and error handling.
 
 use super::{
     DURATION, KEY, Kind, Merge, RECORD_RATE, TableSpec, VALUE, default, optional, required,

@@ -1,5 +1,4 @@
-//! Scenario file schema of `[portable]`: how `--on` and `--variant` apply an incident to another
-//! scenario.
+//! Scenario file schema of `[portable]`: how an incident is applied to another scenario.
 
 use super::scenario::TIMELINE;
 use super::{CLUSTER, Kind, TableSpec, VICTORY, optional, tables};

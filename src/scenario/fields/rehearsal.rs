@@ -1,5 +1,4 @@
-//! Scenario file schema of an on-call rehearsal: `[rehearsal]`, alerts, playbook steps, escalations
-//! and recovery conditions.
+//! Scenario file schema of an on-call rehearsal: alerts, playbook steps and recovery conditions.
 
 use super::expect::{ACROSS, ANY, COUNT, MESSAGE, PRODUCER};
 use super::{DURATION, Field, Kind, SHARE, TableSpec, default, optional, required, tables};

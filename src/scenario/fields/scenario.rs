@@ -1,5 +1,4 @@
-//! Scenario file schema of the top level, and of the run settings, cluster, brokers, links, topics,
-//! quotas and timeline.
+//! Scenario file schema of the run settings, cluster, brokers, links, topics, quotas and timeline.
 
 use super::challenge::CHALLENGE;
 use super::host::{

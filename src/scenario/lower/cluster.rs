@@ -1,5 +1,4 @@
-//! Converts a scenario's `[cluster]`, `[[broker]]` and `[[link]]` tables to validated broker and
-//! network configuration.
+//! Converts a scenario's cluster, broker and link tables to validated simulation settings.
 
 use crate::import::config::Selection;
 use crate::kafka::config;
@@ -122,7 +121,6 @@ fn broker(
     }
 }
 
-/// `[cluster] controllers`.
 pub(super) fn controllers(world: &mut World<'_>, root: Fields<'_>) -> Vec<BrokerIndex> {
     let Some(cluster) = root.table("cluster") else {
         return Vec::new();
@@ -153,7 +151,6 @@ pub(super) fn controllers(world: &mut World<'_>, root: Fields<'_>) -> Vec<Broker
     found
 }
 
-/// `[cluster] moved-leader`.
 pub(super) fn moved_leader(root: Fields<'_>, kafka: KafkaVersion) -> MovedLeader {
     let cluster = root.table("cluster");
     match cluster.and_then(|cluster| cluster.text("moved-leader")) {
@@ -178,7 +175,6 @@ pub(super) fn transactions(root: Fields<'_>, kafka: KafkaVersion) -> Transaction
     }
 }
 
-/// `[cluster] link`.
 pub(super) fn default_link(world: &mut World<'_>, root: Fields<'_>) -> LinkConfig {
     let default = LinkConfig {
         latency: SimSpan::from_micros(500),
@@ -199,7 +195,6 @@ pub(super) fn default_link(world: &mut World<'_>, root: Fields<'_>) -> LinkConfi
     link
 }
 
-/// The `[[link]]` tables.
 pub(super) fn links(
     world: &mut World<'_>,
     root: Fields<'_>,

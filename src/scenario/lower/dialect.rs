@@ -13,7 +13,6 @@ use super::version::{nearest_java, nearest_rdkafka};
 /// A producer's client library, which decides how its loads and scripts are validated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Dialect {
-    /// Apache Kafka's Java client.
     Java,
     /// librdkafka, with the delivery reports that its application receives.
     Librdkafka(DeliveryReports),

@@ -38,7 +38,6 @@ const FORMS: [(&str, &[&str]); 4] = [
     ("no", &[]),
 ];
 
-/// The `[[expect]]` tables.
 pub(super) fn expectations(world: &mut World<'_>, root: Fields<'_>, config: &Config) -> Vec<Spec> {
     let mut list = Vec::new();
     for fields in root.tables("expect") {
@@ -50,7 +49,6 @@ pub(super) fn expectations(world: &mut World<'_>, root: Fields<'_>, config: &Con
     list
 }
 
-/// One expectation.
 pub(super) fn spec(world: &mut World<'_>, fields: &Fields<'_>, config: &Config) -> Option<Spec> {
     let mut options = Options::default();
     let named = |(name, check)| Spec::new(Expectation { name, check });

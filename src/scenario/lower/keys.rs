@@ -86,7 +86,6 @@ fn from_table(world: &mut World<'_>, fields: &Fields<'_>) -> KeyConfig {
     serialized(world, texts, serializer)
 }
 
-/// Serializes all keys.
 fn serialized(world: &mut World<'_>, texts: Option<Texts>, serializer: KeySerializer) -> KeyConfig {
     let Some(texts) = texts else { return none() };
     let mut keys = Vec::with_capacity(texts.keys.len());

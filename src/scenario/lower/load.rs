@@ -1,5 +1,4 @@
-//! Converts a scenario's `[[producer.load]]` table to a validated workload: rate, transactions,
-//! replay and error handling.
+//! Converts a scenario's `[[producer.load]]` table to a validated generated workload.
 
 use crate::kafka::metric_name::ProducerMetric;
 use crate::scenario::problem::Problem;

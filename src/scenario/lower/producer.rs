@@ -1,5 +1,4 @@
-//! Converts a scenario's `[[producer]]` tables to validated producers: client settings, loads,
-//! script and monitoring agent.
+//! Converts a scenario's `[[producer]]` tables to validated client settings, loads and scripts.
 
 use std::sync::Arc;
 
@@ -63,8 +62,7 @@ pub(super) fn plan<'a>(world: &mut World<'_>, root: Fields<'a>) -> Vec<Plan<'a>>
             break;
         }
         for name in &names {
-            // Duplicate table names were reported while reading; expanded `count` names can collide
-            // too.
+            // Duplicate tables were reported earlier; names expanded from `count` can collide too.
             let other = first_at.insert(name.clone(), fields);
             if let Some(other) = other.filter(|other| other.has("count") || fields.has("count")) {
                 world.problem(
@@ -166,7 +164,6 @@ pub(super) fn producers(world: &mut World<'_>, plan: &Plan<'_>) -> Vec<ProducerC
     plan.names.iter().map(named).collect()
 }
 
-/// Lowers a producer's `monitor` table.
 fn monitor(world: &mut World<'_>, fields: &Fields<'_>, dialect: Dialect) -> Option<Monitor> {
     let table = fields.table("monitor")?;
     if dialect != Dialect::Java {
@@ -259,8 +256,7 @@ fn java(
         .map_or_else(defaults, |effective| (effective, pairs))
 }
 
-/// Checks `transaction`: only a transactional producer has it, on one load (optional with a
-/// source).
+/// Checks `transaction`: one load of a transactional producer has it, unless it has a source.
 fn check_loads(world: &mut World<'_>, fields: &Fields<'_>, client: &ClientConfig) {
     let is_transactional = client.transactional_id().is_some();
     let tables = fields.tables("load");

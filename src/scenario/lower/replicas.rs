@@ -1,5 +1,4 @@
-//! Validates and applies a scenario topic's explicit replica assignment (`replicas`) and
-//! `initial-leaders`.
+//! Validates and applies a scenario topic's explicit replica assignment and initial leaders.
 
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;

@@ -9,7 +9,6 @@ use crate::scenario::read::Fields;
 use crate::scenario::shape::{CONFIG_KEYS_MAX, written};
 use crate::scenario::tree::{Node, Place, Value};
 
-/// One configured key.
 #[derive(Clone)]
 pub(super) struct Setting {
     pub(super) key: String,

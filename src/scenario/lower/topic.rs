@@ -18,7 +18,6 @@ use crate::text::pattern;
 use super::settings::Settings;
 use super::{World, too_many};
 
-/// The `[[topic]]` tables.
 pub(super) fn topics(world: &mut World<'_>, root: Fields<'_>) {
     let mut partitions_left = PARTITIONS_MAX;
     for (at, fields) in root.tables("topic").into_iter().enumerate() {

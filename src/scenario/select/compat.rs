@@ -1,5 +1,4 @@
-//! Compatibility loader that resolves a path or built-in name to the older public [`Scenario`]
-//! type.
+//! Compatibility loader from a path or built-in name to the older public [`Scenario`] type.
 
 use std::path::Path;
 

@@ -1,5 +1,4 @@
-//! Tests of scenario file handling: missing, unreadable and oversized files, and referenced config,
-//! key and sample files.
+//! Tests of loading missing, unreadable and oversized scenario files, and files that they name.
 
 use std::fs;
 use std::path::Path;

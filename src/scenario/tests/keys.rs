@@ -3,7 +3,6 @@
 use super::*;
 use crate::sim::config::{KeyChoice, KeyConfig};
 
-/// The keys of a load.
 fn keys(key: &str) -> KeyConfig {
     let scenario = load_text(&small_and(&format!("key = {key}\n"))).unwrap();
     KeyConfig::clone(&scenario.config.producers[0].loads[0].keys)

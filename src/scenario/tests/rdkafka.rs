@@ -1,5 +1,4 @@
-//! Tests of loading scenarios with librdkafka producers: their settings, their errors, and the keys
-//! that a Java client rejects.
+//! Tests of loading scenarios with librdkafka producers, and of keys that only they accept.
 
 use std::sync::Arc;
 

@@ -1,5 +1,4 @@
-//! The simulated shell's `awk` interpreter, without `getline`, `system`, redirection and
-//! user-defined functions.
+//! The simulated shell's `awk`, without `getline`, `system`, redirection and user functions.
 
 mod functions;
 mod syntax;

@@ -1,5 +1,4 @@
-//! The simulated shell's `kubectl`. Brokers are the stateful set `kafka`; each client is a
-//! deployment.
+//! The simulated shell's `kubectl`: brokers are the stateful set `kafka`, clients are deployments.
 
 mod describe;
 mod events;

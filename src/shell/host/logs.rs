@@ -1,5 +1,4 @@
-//! Serves the run's broker and client logs to the simulated shell, as `journalctl`, container logs
-//! and log files.
+//! The simulated shell's `journalctl`, container logs and log files, read from the run's logs.
 
 use crate::command::logs::{NO_LINES, OMITTED};
 use crate::compact::Sort;
@@ -15,7 +14,6 @@ use crate::text::pattern::is_in;
 const JOURNALCTL: &str = "u,unit= n,lines= # S,since= U,until= f,follow p,priority= g,grep= \
     o,output= r,reverse no-pager x,catalog e,pager-end b,boot q,quiet l,full a,all utc no-hostname";
 
-/// A filter on log lines.
 #[derive(Default)]
 pub(super) struct Selection {
     pub(super) tail: Option<usize>,

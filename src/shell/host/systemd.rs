@@ -1,5 +1,4 @@
-//! Process control in the simulated shell: `systemctl`, `service`, Kafka's start and stop scripts,
-//! `ps` and `kill`.
+//! The simulated shell's `systemctl`, `service`, `ps`, `kill`, and Kafka's start and stop scripts.
 
 use super::{Control, Phase, is_broker_service, number_in, pid};
 use crate::logs::processes::Exit;

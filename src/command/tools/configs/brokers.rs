@@ -1,5 +1,4 @@
-//! Parses and renders dynamic broker configuration commands: `broker config`, and `kafka-configs.sh
-//! --entity-type brokers`.
+//! Parses and renders the dynamic broker settings of `broker config` and `kafka-configs.sh`.
 
 use crate::kafka::config::broker::dynamic;
 use crate::sim::command::{Command, Inquiry};
@@ -12,7 +11,6 @@ use crate::command::parse::Resolver;
 use crate::command::problem::Problem;
 
 impl Resolver<'_> {
-    /// Resolves the `broker config` command.
     pub(crate) fn broker_config(&self, id: &str, setting: &str) -> Result<Command, Problem> {
         let broker = (id != "*").then(|| self.broker(id)).transpose()?;
         let (key, value) = self.key_and_value(setting)?;

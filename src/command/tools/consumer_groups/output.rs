@@ -49,7 +49,6 @@ pub(crate) fn answer(inquiry: &GroupsInquiry, simulation: &Simulation) -> Result
     }
 }
 
-/// The output of `--delete`.
 pub(crate) fn deleted(group: GroupIndex, simulation: &Simulation) -> Result<String, String> {
     simulation.check_coordinator(group)?;
     let name = name(simulation, group);

@@ -1,5 +1,4 @@
-//! Tests of parsing, errors and completion for `kafka-consumer-groups.sh` and
-//! `kafka-get-offsets.sh`.
+//! Tests of parsing and completing `kafka-consumer-groups.sh` and `kafka-get-offsets.sh` lines.
 
 use proptest::prelude::*;
 

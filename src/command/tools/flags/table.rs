@@ -1,7 +1,5 @@
-//! Table of the real Kafka CLI tools' flags that kdrill does not parse, marking each as ignored,
-//! outdated or not simulated.
+//! Table of the real Kafka CLI tools' flags that kdrill ignores, or rejects with a reason.
 
-/// How a flag is handled.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Treatment {
     /// Passed to the grammar. With `takes_text`, the next word is its value.

@@ -1,5 +1,4 @@
-//! Public `outcome` function for a Kafka CLI tool's output, kept for API compatibility; kdrill no
-//! longer calls it.
+//! Public function for a Kafka CLI tool's output, kept only for API compatibility.
 
 use crate::command::{Bootstrap, Command, CommandProblem, Reply};
 use crate::sim::Simulation;

@@ -70,7 +70,6 @@ impl Resolver<'_> {
     }
 }
 
-/// The canonical command line.
 pub(crate) fn line(topics: &[TopicIndex], brokers: &[BrokerIndex], names: &Names) -> String {
     let topics = topics
         .iter()
@@ -84,7 +83,6 @@ pub(crate) fn line(topics: &[TopicIndex], brokers: &[BrokerIndex], names: &Names
     )
 }
 
-/// The output or error message.
 pub(crate) fn answer(
     topics: &[TopicIndex],
     brokers: &[BrokerIndex],

@@ -18,7 +18,6 @@ use crate::command::problem::{Kind, Problem};
 
 /// The maximum length of a topic name, in characters.
 const NAME_CHARS_MAX: usize = 249;
-/// Kafka's internal topics.
 pub(crate) const INTERNAL: [&str; 3] = [
     "__consumer_offsets",
     "__transaction_state",
@@ -135,7 +134,6 @@ pub(crate) fn flaw(name: &str) -> Option<String> {
     })
 }
 
-/// The output or error message.
 pub(crate) fn outcome(command: &Command, simulation: &Simulation) -> Result<String, String> {
     let checked = simulation.check_admin(command);
     checked.map_err(|text| format!("{TOPICS_COMMAND_ERROR}{text}"))?;
@@ -153,7 +151,6 @@ pub(crate) fn outcome(command: &Command, simulation: &Simulation) -> Result<Stri
     Ok(warning.to_owned())
 }
 
-/// The canonical command line that creates a topic.
 pub(crate) fn create_line(new: &NewTopic, names: &Names) -> String {
     let mut words = vec![topic_flag(&new.name)];
     match &new.layout {
@@ -175,7 +172,6 @@ pub(crate) fn create_line(new: &NewTopic, names: &Names) -> String {
     format!("kafka-topics.sh --create {}", words.join(" "))
 }
 
-/// The canonical command line that deletes a topic.
 pub(crate) fn delete_line(name: &str, if_needless: IfNeedless) -> String {
     let passes = match if_needless {
         IfNeedless::Fail => "",

@@ -8,7 +8,6 @@ use crate::sim::config::KEYS_MAX;
 
 use super::{Texts, World, choice_by};
 
-/// The largest weight of a key.
 const WEIGHT_MAX: f64 = 1e15;
 
 #[derive(Default)]

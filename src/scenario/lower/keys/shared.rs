@@ -38,8 +38,7 @@ pub(in crate::scenario::lower) fn keys(
     keys
 }
 
-/// The cache key: every setting that the keys depend on. `None` unless they are plain numbered
-/// keys.
+/// The cache key for plain numbered keys: every setting that they depend on.
 fn description(load: &Fields<'_>) -> Option<String> {
     let key = load.table("key")?;
     let format = key.text("format");

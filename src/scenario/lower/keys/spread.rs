@@ -14,7 +14,6 @@ use super::{NUMBER, Texts, World, zipf_weights};
 /// The placeholder for the original key in a format.
 const KEY: &str = "{key}";
 
-/// How keys are divided.
 struct Division<'a> {
     /// The table's name.
     name: &'static str,

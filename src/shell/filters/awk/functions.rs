@@ -1,5 +1,4 @@
-//! Built-in functions (`length`, `substr`, `split`, `gsub` and others) of the simulated shell's
-//! `awk`.
+//! Built-in functions of the simulated shell's `awk`, such as `length`, `split` and `gsub`.
 
 use awk_rs::Value;
 use awk_rs::ast::Expr;

@@ -1,5 +1,4 @@
-//! Detailed pod and workload output of the simulated `kubectl`: `describe`, `get -o yaml` and `get
-//! -o json`.
+//! The simulated `kubectl describe`, `get -o yaml` and `get -o json` of pods and workloads.
 
 use serde_json::{Value, json};
 

@@ -1,5 +1,4 @@
-//! Deployment revisions and environment variables in the simulated `kubectl`: `rollout history`,
-//! `rollout undo` and `set env`.
+//! The simulated `kubectl rollout history`, `rollout undo` and `set env` of deployments.
 
 use crate::secrets::key_of_variable;
 use crate::shell::host::{row, table};
