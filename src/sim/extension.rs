@@ -1,8 +1,8 @@
-//! Extension points for [`Config`], [`Command`](super::command::Command) and
-//! [`Fact`](super::fact::Fact).
+//! Extension points for new engine inputs and events, beside the released [`Config`],
+//! [`Command`](super::command::Command) and [`Fact`](super::fact::Fact).
 //!
-//! Those types are exhaustive and released, so they never gain a field or variant. New engine
-//! inputs go into [`Setup`], new commands into [`Operation`] and new events into [`Occurrence`].
+//! Those types are exhaustive, so they never gain a field or variant. New engine inputs go into
+//! [`Setup`], new commands into [`Operation`] and new events into [`Occurrence`].
 
 mod compat;
 pub(crate) mod groups;
@@ -61,9 +61,9 @@ pub enum Occurrence {
     ConfigNotSimulated(String),
     /// The [`Operation`] with this command line took effect.
     OperationApplied(String),
-    /// The time that its `--for` gave is over.
+    /// The operation was reverted at the end of its `--for` duration.
     OperationReverted(String),
-    /// It had no effect, for the reason in the second field.
+    /// The operation had no effect, for the reason in the second field.
     OperationRefused(String, String),
     /// A connection, login, disk or heap failed.
     Symptom(Symptom),
@@ -71,9 +71,9 @@ pub enum Occurrence {
     StaticMemberRejoined(ConsumerIndex),
     /// The Prometheus rule of this name began to fire, with the summary in the second field.
     AlertFiring(String, String),
-    /// None of its alerts fires any more.
+    /// The rule of this name has no firing alerts any more.
     AlertResolved(String),
-    /// It cannot be evaluated or finds no series, as the second field says.
+    /// The rule cannot be evaluated or finds no series, as the second field says.
     RuleProblem(String, String),
     /// A coordinator completed a transaction without a partition that had no leader.
     MarkerSkipped(SkippedMarker),

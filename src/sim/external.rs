@@ -1,4 +1,5 @@
-//! The types through which real clients use the engine. Sockets and record bytes stay outside.
+//! The engine types through which real Kafka clients (`kdrill serve`) send requests to the
+//! simulated cluster. Sockets and record bytes stay outside the engine.
 
 pub(crate) use super::protocol::consumer::{
     Commit, ConsumerRequest, ConsumerResponse, Fetch, FetchPart, Identity, Join, Leaving, MemberId,

@@ -1,10 +1,9 @@
-//! What happened, as closed enums.
+//! The events that the simulation engine outputs: facts and flows.
 //!
-//! A [`Fact`] is notable: it comes out in order of (time, rank of the entity that it happened to,
-//! that entity's own running number) and may be shown, counted and searched. A [`Flow`] is one
-//! batch's normal way through the system: there are millions, they are handed over in the order of
-//! each entity but not across entities, so folds over them must not depend on that order. Both
-//! enter the digest, entity by entity, which needs no order between entities either.
+//! A [`Fact`] is a notable event, which may be shown, counted and searched. Facts are ordered by
+//! time, entity rank and the entity's sequence number. A [`Flow`] is a routine step of one batch.
+//! There are millions, ordered only within each entity, so folds over them must not depend on the
+//! order across entities. Both enter the digest per entity, which needs no such order either.
 
 pub(crate) mod event_batch;
 pub(crate) mod exception;
@@ -31,165 +30,165 @@ pub use crate::sim::fact::exception::{ErrorClass, Exception, Remedy};
 pub use crate::sim::fact::flow::{Acknowledged, Appended, Consumed, Flow, UnassignedEnd};
 pub use crate::sim::log::segments::Retention;
 
-/// A fact with its place in the order of the run.
+/// A fact with its position in the run's event order.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Stamped {
-    /// When.
+    /// The simulated time.
     pub at: SimTime,
     /// Rank of the entity it happened to.
     pub rank: u32,
-    /// That entity's own running number.
+    /// That entity's sequence number.
     pub number: u64,
-    /// What.
+    /// The event.
     pub fact: Fact,
 }
 
-/// Something notable. New kinds come last: a kind's place is part of the digest of every run.
+/// A notable event. Add new variants last: a variant's index is part of every run's digest.
 #[derive(Clone, Debug, PartialEq, Hash)]
 pub enum Fact {
     /// A command took effect.
     CommandApplied(Arc<Command>),
-    /// A command had nothing to act on; why, in words.
+    /// A command had no effect.
     CommandRefused {
-        /// Which command.
+        /// The command.
         command: Arc<Command>,
-        /// Why not.
+        /// The reason, as a message.
         reason: Cow<'static, str>,
     },
 
-    /// A thread waits for memory, after none did for a second or more.
+    /// A thread waits for buffer memory, after none did for a second or more.
     PoolExhausted {
-        /// Whose.
+        /// The producer.
         producer: ProducerIndex,
     },
-    /// An application thread has waited for a second, or any time for metadata, inside
-    /// a client call or for the client; `waited` is how long so far.
+    /// An application thread has been blocked in or on the client for a second, or for any time on
+    /// metadata.
     ThreadBlocked {
-        /// Whose.
+        /// The producer.
         producer: ProducerIndex,
-        /// Which of its application threads.
+        /// The index of the application thread.
         thread: u32,
-        /// What for.
+        /// The resource that it waits for.
         on: BlockedOn,
-        /// How long, in simulated time.
+        /// The simulated time that it has waited so far.
         waited: SimSpan,
     },
-    /// It goes on; said only where [`Fact::ThreadBlocked`] was.
+    /// A blocked thread continues. Emitted only after a [`Fact::ThreadBlocked`].
     ThreadUnblocked {
-        /// Whose.
+        /// The producer.
         producer: ProducerIndex,
-        /// Which of its application threads.
+        /// The index of the application thread.
         thread: u32,
-        /// What for.
+        /// The resource that it waited for.
         on: BlockedOn,
-        /// How long, in simulated time.
+        /// The simulated time that it waited.
         waited: SimSpan,
     },
     /// `send()` ended in an exception: thrown, or in a future that is already failed.
     RecordRefused {
-        /// Whose.
+        /// The producer.
         producer: ProducerIndex,
-        /// Which of its application threads.
+        /// The index of the application thread.
         thread: u32,
-        /// To which topic.
+        /// The destination topic.
         topic: TopicIndex,
-        /// Which partition, where it was decided.
+        /// The partition, if one had been chosen.
         partition: Option<PartitionIndex>,
-        /// What the application got.
+        /// The exception that the application received.
         exception: Arc<Exception>,
     },
-    /// A batch failed for good: every callback of its records gets this exception.
+    /// A batch failed permanently: every callback of its records gets this exception.
     BatchFailed {
-        /// Whose.
+        /// The producer.
         producer: ProducerIndex,
-        /// Which partition, where it was decided.
+        /// The batch's partition.
         partition: PartitionIndex,
-        /// How many records.
+        /// The number of records in the batch.
         records: u32,
-        /// What the application got.
+        /// The exception that the application received.
         exception: Arc<Exception>,
     },
-    /// A batch went back into the accumulator.
+    /// A batch was re-enqueued for a retry.
     BatchRetried {
-        /// Whose.
+        /// The producer.
         producer: ProducerIndex,
-        /// Which partition, where it was decided.
+        /// The batch's partition.
         partition: PartitionIndex,
-        /// How many records.
+        /// The number of records in the batch.
         records: u32,
-        /// How often it went back by now.
+        /// The number of retries so far.
         attempts: u32,
-        /// Why.
+        /// The error that caused the retry.
         error: ErrorCode,
     },
     /// A batch was split after `MESSAGE_TOO_LARGE`.
     BatchSplit {
-        /// Whose.
+        /// The producer.
         producer: ProducerIndex,
-        /// Which partition, where it was decided.
+        /// The batch's partition.
         partition: PartitionIndex,
-        /// How many records.
+        /// The number of records in the batch.
         records: u32,
-        /// How many batches came of it.
+        /// The number of resulting batches.
         into: u32,
     },
-    /// The load's rate factor changed by its throttle, in parts per million.
+    /// A load's throttle changed its rate factor.
     LoadThrottled {
-        /// Whose.
+        /// The producer.
         producer: ProducerIndex,
-        /// Which of its loads.
+        /// The index of the load.
         load: u32,
         /// The factor, in parts per million.
         factor_ppm: u32,
     },
     /// A scripted call returned or threw.
     CallReturned {
-        /// Whose.
+        /// The producer.
         producer: ProducerIndex,
-        /// Which call of the script, from 0.
+        /// The index of the call in the script, from 0.
         call: u32,
-        /// What the application got.
+        /// The exception, if the call threw.
         exception: Option<Arc<Exception>>,
     },
     /// The application's process ended; records that its client still held are gone.
     ApplicationExited {
-        /// Whose.
+        /// The producer.
         producer: ProducerIndex,
         /// Records that were still in the client.
         records_lost: u64,
     },
     /// The client was constructed, or constructed again.
     ClientStarted {
-        /// Whose.
+        /// The producer.
         producer: ProducerIndex,
         /// `client.id`.
         client_id: Arc<str>,
     },
     /// The client was closed.
     ClientClosed {
-        /// Whose.
+        /// The producer.
         producer: ProducerIndex,
     },
 
     /// A client's connection is READY.
     Connected {
-        /// Whose.
+        /// The producer.
         producer: ProducerIndex,
-        /// With whom.
+        /// The node that it connected to.
         node: Node,
     },
-    /// A client's connection is gone, or could not be made.
+    /// A client's connection was lost, or could not be established.
     Disconnected {
-        /// Whose.
+        /// The producer.
         producer: ProducerIndex,
-        /// With whom.
+        /// The node at the other end.
         node: Node,
-        /// Why.
+        /// The cause.
         why: Disconnect,
     },
-    /// Metadata arrived and replaced what was known.
+    /// A producer's metadata was refreshed.
     MetadataUpdated {
-        /// Whose.
+        /// The producer.
         producer: ProducerIndex,
         /// Topics that the client knows now.
         topics: u32,
@@ -197,14 +196,14 @@ pub enum Fact {
     /// All known brokers were unusable: the client went back to `bootstrap.servers` and forgot its
     /// topics (KIP-899, KIP-1102).
     Rebootstrapped {
-        /// Whose.
+        /// The producer.
         producer: ProducerIndex,
     },
     /// The client has a producer id (first time, or a bumped epoch).
     ProducerIdAssigned {
-        /// Whose.
+        /// The producer.
         producer: ProducerIndex,
-        /// The id.
+        /// The assigned producer id.
         producer_id: i64,
         /// Its epoch.
         epoch: i16,
@@ -212,112 +211,112 @@ pub enum Fact {
 
     /// A consumer's process started.
     ConsumerStarted {
-        /// Which.
+        /// The consumer.
         consumer: ConsumerIndex,
     },
-    /// A consumer's process is gone.
+    /// A consumer's process ended.
     ConsumerExited {
-        /// Which.
+        /// The consumer.
         consumer: ConsumerIndex,
     },
     /// `poll()` threw something that ends the application.
     ConsumerFailed {
-        /// Which.
+        /// The consumer.
         consumer: ConsumerIndex,
-        /// What the application got.
+        /// The exception that the application received.
         exception: Arc<Exception>,
     },
     /// A member is no longer in its group.
     MemberLeft {
-        /// Which.
+        /// The consumer.
         consumer: ConsumerIndex,
-        /// Why.
+        /// The cause.
         why: MemberLoss,
     },
-    /// Everybody in a group has to join again.
+    /// A rebalance started: all members must rejoin.
     GroupRebalancing {
-        /// Which group.
+        /// The consumer group.
         group: GroupIndex,
-        /// Members that it has, newcomers included.
+        /// The number of members, including new ones.
         members: u32,
     },
-    /// A group knows who reads what.
+    /// A rebalance completed, and the group has its assignment.
     GroupStable {
-        /// Which group.
+        /// The consumer group.
         group: GroupIndex,
-        /// Which generation.
+        /// The new generation.
         generation: i32,
-        /// Its members.
+        /// The number of members.
         members: u32,
-        /// Members that read nothing.
+        /// The number of members without partitions.
         idle: u32,
-        /// Who decided.
+        /// The assignor that was used.
         assignor: Assignor,
     },
     /// A group has no members any more.
     GroupEmpty {
-        /// Which group.
+        /// The consumer group.
         group: GroupIndex,
     },
-    /// A consumer's metadata says that a topic has another number of partitions than before.
+    /// A consumer's metadata shows a changed partition count for a topic.
     PartitionsDiscovered {
-        /// Whose.
+        /// The consumer.
         consumer: ConsumerIndex,
-        /// Which topic.
+        /// The topic.
         topic: TopicIndex,
-        /// How many now.
+        /// The new partition count.
         partitions: u32,
     },
-    /// A consumer without committed offset begins where `auto.offset.reset` says.
+    /// A consumer without a valid offset was positioned by `auto.offset.reset`.
     OffsetReset {
-        /// Which.
+        /// The consumer.
         consumer: ConsumerIndex,
-        /// Where.
+        /// The partition.
         partition: PartitionIndex,
         /// The first offset that it will read.
         offset: u64,
     },
-    /// The coordinator refused a commit: what was read since the last one will be read again.
+    /// The coordinator rejected a commit, so records since the last one may be read again.
     CommitFailed {
-        /// Whose.
+        /// The consumer.
         consumer: ConsumerIndex,
-        /// Why.
+        /// The coordinator's error.
         error: ErrorCode,
     },
 
     /// A broker's process or registration changed.
     BrokerChanged {
-        /// Which broker.
+        /// The broker.
         broker: BrokerIndex,
-        /// What it is now.
+        /// Its new state.
         state: BrokerState,
     },
     /// A partition has another leader, or none.
     LeaderChanged {
-        /// Which partition, where it was decided.
+        /// The partition.
         partition: PartitionIndex,
-        /// Who leads now.
+        /// The new leader, if any.
         leader: Option<BrokerIndex>,
-        /// Its epoch.
+        /// The new leader epoch.
         epoch: u32,
-        /// Whether records may be lost by it.
+        /// Whether the election was unclean, and so may lose records.
         unclean: bool,
     },
     /// A partition's in-sync replicas changed.
     IsrChanged {
-        /// Which partition, where it was decided.
+        /// The partition.
         partition: PartitionIndex,
-        /// The members now.
+        /// The new ISR.
         isr: Vec<BrokerIndex>,
     },
-    /// Records that the partition does not have any more: its new leader lacks them, or a tail was
-    /// lost with the machine that held it.
+    /// A partition lost records: its new leader lacks them, or a crashed broker lost its log's
+    /// tail.
     RecordsTruncated {
-        /// Which partition, where it was decided.
+        /// The partition.
         partition: PartitionIndex,
         /// The first offset that is gone.
         from_offset: u64,
-        /// How many records.
+        /// The number of records.
         records: u64,
     },
     /// A link's state changed.
@@ -326,13 +325,13 @@ pub enum Fact {
         a: Peer,
         /// The other end.
         b: Peer,
-        /// What it is now.
+        /// The link's new state.
         state: LinkState,
     },
 
     /// A named limit of the engine was hit.
     LimitReached {
-        /// Which limit.
+        /// The limit.
         limit: Limit,
     },
     /// The run is over.
@@ -340,68 +339,68 @@ pub enum Fact {
 
     /// A topic has more partitions (`kafka-topics.sh --alter`).
     PartitionsAdded {
-        /// Which topic.
+        /// The topic.
         topic: TopicIndex,
-        /// How many it had.
+        /// The previous partition count.
         from: u32,
-        /// How many it has now.
+        /// The new partition count.
         to: u32,
     },
-    /// A client's metadata shows more partitions of a topic that it knew: from now on its records
-    /// are spread over all of them, and keys are mapped anew.
+    /// A producer's metadata shows more partitions for a known topic. It now uses all of them,
+    /// which remaps its keys.
     PartitionsLearned {
-        /// Whose.
+        /// The producer.
         producer: ProducerIndex,
-        /// Of which topic.
+        /// The topic.
         topic: TopicIndex,
-        /// How many it knew.
+        /// The partition count that it knew before.
         from: u32,
-        /// How many it knows now.
+        /// The new partition count.
         to: u32,
     },
-    /// The cleaner went over a compacted partition.
+    /// The log cleaner compacted a partition.
     LogCleaned {
-        /// Which partition.
+        /// The partition.
         partition: PartitionIndex,
-        /// Everything before this offset was looked at.
+        /// The offset up to which the log was cleaned.
         end_offset: u64,
-        /// Records that are gone.
+        /// The number of records removed.
         removed: u64,
-        /// Records that stay before that offset.
+        /// The number of records that remain before that offset.
         kept: u64,
     },
-    /// A key has records on one more partition than before, and not on its first: nobody reads
-    /// them in the order in which they were written. Said of topics whose records are remembered.
+    /// A key that already had records was written to a further partition, so its order is no longer
+    /// guaranteed. Emitted only for topics whose records are tracked.
     KeySplit {
-        /// In which topic.
+        /// The topic.
         topic: TopicIndex,
         /// The serialized key.
         key: Arc<[u8]>,
-        /// All partitions with records of it, in the order in which it came to them.
+        /// All partitions with records of the key, in order of first use.
         partitions: Vec<u32>,
     },
-    /// The client can do nothing more: a fatal error of an idempotent producer.
+    /// An idempotent producer had a fatal error, and can no longer send.
     ClientFailed {
-        /// Whose.
+        /// The producer.
         producer: ProducerIndex,
         /// The error, with its reason.
         exception: Arc<Exception>,
     },
     /// Messages that had no partition yet failed (librdkafka only).
     UnassignedFailed {
-        /// Whose.
+        /// The producer.
         producer: ProducerIndex,
-        /// To which topic.
+        /// The destination topic.
         topic: TopicIndex,
-        /// How many.
+        /// The number of records.
         records: u32,
-        /// What the application got.
+        /// The exception that the application received.
         exception: Arc<Exception>,
     },
-    /// A group is given a record that was written before another one of its key which it has read
-    /// already, on another partition. Said once of each key, where records are remembered.
+    /// A group read a record after a later record of the same key from another partition. Emitted
+    /// once per key, for topics whose records are tracked.
     OutOfOrderRead {
-        /// Who was given it.
+        /// The consumer that read it.
         consumer: ConsumerIndex,
         /// The serialized key.
         key: Arc<[u8]>,
@@ -409,46 +408,46 @@ pub enum Fact {
         partition: PartitionIndex,
         /// The record's offset.
         offset: u64,
-        /// Where the later record is.
+        /// The partition of the later record.
         overtaken_on: PartitionIndex,
         /// How much later that one was written.
         by: SimSpan,
     },
-    /// Old segments of a partition are deleted: its log begins later.
+    /// Retention deleted old segments of a partition.
     SegmentsDeleted {
-        /// Which partition.
+        /// The partition.
         partition: PartitionIndex,
-        /// The first offset that is left.
+        /// The new log start offset.
         log_start_offset: u64,
-        /// How many records are gone.
+        /// The number of records deleted.
         records: u64,
-        /// Which limit they were over.
+        /// The retention limit that was exceeded.
         limit: Retention,
     },
-    /// A partition's leader forgets a producer that has not written for
-    /// `producer.id.expiration.ms`: it would take any sequence of it now, and repetitions, too.
+    /// A leader expired the state of a producer that has not written for
+    /// `producer.id.expiration.ms`. It now accepts any sequence from it, including duplicates.
     ProducerForgotten {
-        /// Which partition.
+        /// The partition.
         partition: PartitionIndex,
-        /// Whom.
+        /// The producer whose state expired.
         producer: ProducerIndex,
     },
-    /// A replica cut off the end of its log that its leader does not have.
+    /// A follower truncated the tail of its log that diverged from the leader's.
     TailCut {
-        /// Which partition.
+        /// The partition.
         partition: PartitionIndex,
-        /// Whose replica.
+        /// The follower.
         broker: BrokerIndex,
-        /// The first offset that it cut off.
+        /// The first truncated offset.
         from_offset: u64,
-        /// How many records.
+        /// The number of records.
         records: u64,
     },
-    /// A step of a transactional id is in its coordinator's log.
+    /// A transactional id's new state was written to its coordinator's log.
     TransactionChanged {
-        /// Which id.
+        /// The transactional id.
         transactional_id: Arc<str>,
-        /// What it is now.
+        /// Its new state.
         state: TransactionState,
         /// Its producer id.
         producer_id: i64,
@@ -459,11 +458,11 @@ pub enum Fact {
     },
     /// A control record ends a transaction in one partition.
     MarkerWritten {
-        /// Where.
+        /// The partition.
         partition: PartitionIndex,
-        /// At which offset.
+        /// The marker's offset.
         offset: u64,
-        /// Whose.
+        /// The transaction's producer id.
         producer_id: i64,
         /// The epoch that it carries.
         epoch: i16,
@@ -472,30 +471,30 @@ pub enum Fact {
     },
     /// A transactional call of a generated load threw.
     TransactionCallFailed {
-        /// Whose.
+        /// The producer.
         producer: ProducerIndex,
-        /// Which call.
+        /// The call that threw.
         operation: AwaitedOperation,
-        /// What the application got.
+        /// The exception that the application received.
         exception: Arc<Exception>,
     },
-    /// `kafka-transactions.sh` of the timeline showed something.
+    /// A `kafka-transactions.sh` query in the timeline returned a result.
     TransactionsShown {
-        /// What was asked.
+        /// The query.
         inquiry: TransactionsInquiry,
-        /// What it showed.
+        /// Its result.
         answer: Arc<TransactionsAnswer>,
     },
     /// A transaction of a librdkafka client can only be aborted.
     TransactionFailed {
-        /// Whose.
+        /// The producer.
         producer: ProducerIndex,
-        /// Why.
+        /// The abortable error.
         exception: Arc<Exception>,
     },
-    /// Another broker is the active controller, or none is.
+    /// The active controller changed, or none is active any more.
     ControllerChanged {
-        /// Who decides now.
+        /// The new active controller, if any.
         broker: Option<BrokerIndex>,
         /// The epoch of the quorum.
         epoch: u32,
@@ -507,25 +506,25 @@ pub enum Fact {
 pub enum MemberLoss {
     /// It left (`close()`).
     Left,
-    /// It did not say for `session.timeout.ms` that it lives.
+    /// It sent no heartbeat for `session.timeout.ms`.
     SessionTimeout,
     /// It did not call `poll()` for `max.poll.interval.ms`, and left by itself.
     PollInterval,
-    /// It did not come back to a rebalance within `max.poll.interval.ms`.
+    /// It did not rejoin or sync in a rebalance within `max.poll.interval.ms`.
     RebalanceTimeout,
 }
 
-/// What an application thread waits for.
+/// The resource that a blocked application thread waits for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum BlockedOn {
     /// `BufferPool.allocate`: this many bytes.
     Memory {
-        /// How many bytes.
+        /// The size of the allocation.
         bytes: u32,
     },
     /// `KafkaProducer.waitOnMetadata`: this topic.
     Metadata {
-        /// To which topic.
+        /// The topic.
         topic: TopicIndex,
     },
     /// Acknowledgement of its own records (`.get()`).
@@ -534,11 +533,11 @@ pub enum BlockedOn {
     Flush,
     /// `close()`.
     Close,
-    /// `rd_kafka_produce()` with `RD_KAFKA_MSG_F_BLOCK`: room in the queue.
+    /// `rd_kafka_produce()` with `RD_KAFKA_MSG_F_BLOCK`: free capacity in the queue.
     Room,
     /// `rd_kafka_poll()`: a delivery report.
     Reports,
-    /// A transactional call: its coordinator, and for a commit all records before.
+    /// A transactional call: its coordinator and, for a commit, all earlier records.
     Transaction(AwaitedOperation),
 }
 
@@ -568,14 +567,14 @@ pub enum Disconnect {
     Local,
 }
 
-/// A broker's life, process and registration together.
+/// A broker's combined process and registration state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum BrokerState {
     /// Serving.
     Running,
     /// Process hangs.
     Paused,
-    /// Controlled shutdown under way.
+    /// Controlled shutdown in progress.
     ShuttingDown,
     /// Process gone; the controller has not noticed yet.
     Dead,
@@ -601,14 +600,14 @@ pub enum LinkState {
 /// A named limit of the engine.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Limit {
-    /// Records of an open load waiting outside (see `OUTSIDE_RECORDS_MAX`).
+    /// Records of an open-loop load queued in front of `send()` (see `OUTSIDE_RECORDS_MAX`).
     OutsideQueue,
     /// Records in an application's spill queue.
     SpillQueue,
-    /// Batches remembered of one partition.
+    /// Batches tracked for one partition.
     History,
-    /// Events at one moment: the model does not move on.
+    /// Events at one instant, which indicate that simulated time is stuck.
     EventsAtOneMoment,
-    /// Records remembered one by one.
+    /// Individually tracked records.
     Records,
 }

@@ -1,4 +1,5 @@
-//! Dense identities: each indexes a `Vec`, so no order ever comes from a hash.
+//! The engine's index types for brokers, producers, consumers, groups, topics and partitions. Each
+//! indexes a `Vec`, so no order depends on a hash.
 
 use std::fmt;
 use std::hash::{Hash, Hasher};
@@ -27,24 +28,24 @@ macro_rules! dense_id {
 }
 
 dense_id! {
-    /// A broker by its place in [`crate::sim::config::Config::brokers`] (not its Kafka node id).
+    /// An index into [`crate::sim::config::Config::brokers`] (not the Kafka node id).
     BrokerIndex(u16)
 }
 dense_id! {
-    /// A producer by its place in [`crate::sim::config::Config::producers`].
+    /// An index into [`crate::sim::config::Config::producers`].
     ProducerIndex(u16)
 }
 impl ProducerIndex {
-    /// Nobody's: what brokers write into a log by themselves.
+    /// Marks records that no simulated producer owns, such as those that brokers write.
     pub const NOBODY: Self = Self(u16::MAX);
 }
 dense_id! {
-    /// A topic name by its place in [`crate::sim::config::Config::topics`], existing or not.
+    /// An index into [`crate::sim::config::Config::topics`], whether or not the topic exists.
     TopicIndex(u16)
 }
 
 impl TopicIndex {
-    /// `__transaction_state`: behind all topics, however many are made.
+    /// `__transaction_state`, which sorts after all other topics.
     pub const TRANSACTION_STATE: Self = Self(u16::MAX);
     /// `__consumer_offsets`, which has replicas and leaders but no log.
     pub(crate) const CONSUMER_OFFSETS: Self = Self(u16::MAX - 1);
@@ -70,9 +71,8 @@ pub struct TopicPartition {
     pub number: u32,
 }
 
-/// A partition of a run: its place among all partitions in the order in which they came to be,
-/// and its name. The places of the first ones follow topics and then numbers; partitions that are
-/// added later come behind them, whatever their topic. The order of values is that of places.
+/// A partition's index among all partitions of a run, with its name. The initial ones are ordered
+/// by topic and number; later ones follow in order of creation. Values compare by index.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct PartitionIndex {
     place: u32,
@@ -80,7 +80,7 @@ pub struct PartitionIndex {
 }
 
 impl PartitionIndex {
-    /// The partition at a place. Only the cluster gives places away.
+    /// The partition at index `place`. Only the cluster allocates indices.
     pub const fn new(place: u32, name: TopicPartition) -> Self {
         Self { place, name }
     }
@@ -90,7 +90,7 @@ impl PartitionIndex {
         self.place as usize
     }
 
-    /// Its name.
+    /// Its topic and partition number.
     pub const fn name(self) -> TopicPartition {
         self.name
     }
@@ -103,18 +103,17 @@ impl PartitionIndex {
     }
 }
 
-/// The place says everything: the name never changes.
+/// Hashes only the index, since the name at an index never changes.
 impl Hash for PartitionIndex {
     fn hash<H: Hasher>(&self, state: &mut H) {
         self.place.hash(state);
     }
 }
 dense_id! {
-    /// A consumer group by its place in [`crate::sim::config::Config::groups`].
+    /// An index into [`crate::sim::config::Config::groups`].
     GroupIndex(u16)
 }
 dense_id! {
-    /// A consumer, one member of a group, by its place in
-    /// [`crate::sim::config::Config::consumers`].
+    /// A group member's index into [`crate::sim::config::Config::consumers`].
     ConsumerIndex(u16)
 }

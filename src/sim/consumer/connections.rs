@@ -1,8 +1,8 @@
-//! A consumer's connections and the calls on them: connecting, sending, disconnects, timeouts.
+//! A simulated consumer's connections to brokers: connecting, sending, disconnects and timeouts.
 //!
-//! Two connections to a broker at most: one for records and metadata, and one for its group's
-//! coordinator, which Kafka treats as a node of its own, so that a waiting fetch does not hold up
-//! a heartbeat.
+//! It has at most two connections to a broker: one for fetches and metadata, and one for the group
+//! coordinator, which Kafka treats as a separate node so that a waiting fetch cannot block
+//! heartbeats.
 //!
 //! Simplifications: a bootstrap connection is also used for records, unless the broker's advertised
 //! address is broken; only the broker closes idle connections.
@@ -26,7 +26,7 @@ use crate::sim::view::ConnectionState;
 
 /// Bytes of a TCP segment without payload.
 const SEGMENT_BYTES: u32 = 40;
-/// How much longer than `max.poll.interval.ms` an answer to `JoinGroup` is waited for
+/// The `JoinGroup` timeout's margin above `max.poll.interval.ms`
 /// (`AbstractCoordinator.JOIN_GROUP_TIMEOUT_LAPSE`).
 const JOIN_TIMEOUT_LAPSE: SimSpan = SimSpan::from_seconds(5);
 
@@ -40,9 +40,9 @@ pub(super) struct Connection {
     generation: u32,
     /// Disconnects since it was last ready.
     failed_attempts: u32,
-    /// When it may be made again.
+    /// The end of the reconnect backoff.
     retry_at: SimTime,
-    /// When the attempt to make it is given up.
+    /// When the connection attempt times out.
     setup_deadline: SimTime,
     handshake: Handshake,
 }
@@ -61,12 +61,12 @@ impl Connection {
 }
 
 impl Consumer {
-    /// Whether a call of this kind is under way.
+    /// Whether a request of this kind is in flight.
     pub(super) fn is_asking(&self, about: About) -> bool {
         self.sent.has(about)
     }
 
-    /// Whether a call of this kind is under way to this broker.
+    /// Whether a request of this kind is in flight to this broker.
     pub(super) fn is_asking_at(&self, about: About, broker: BrokerIndex) -> bool {
         let is_it = |sent: &Sent| sent.about == about && sent.broker == broker;
         self.sent.has(about) && self.sent.iter().any(is_it)
@@ -77,7 +77,7 @@ impl Consumer {
         ConnectionId::new(self.me, (broker, lane), generation)
     }
 
-    /// Whether a connection is ready; begins to make it if it may be made, or remembers when.
+    /// Whether a connection is ready. If not, starts connecting, or wakes up after the backoff.
     pub(super) fn approach(
         &mut self,
         ctx: &mut Context<'_>,
@@ -136,8 +136,8 @@ impl Consumer {
         }
     }
 
-    /// The first metadata has arrived: from now on brokers are reached by their advertised
-    /// addresses.
+    /// Closes, after the first metadata, the connections to brokers whose advertised address is
+    /// broken.
     pub(super) fn end_bootstrap(&mut self, ctx: &mut Context<'_>) {
         for broker in ctx.config.broker_indices() {
             let fault =
@@ -150,7 +150,7 @@ impl Consumer {
         }
     }
 
-    /// Puts a call on the wire.
+    /// Sends a request.
     pub(super) fn call(
         &mut self,
         ctx: &mut Context<'_>,
@@ -213,7 +213,7 @@ impl Consumer {
         SimSpan::from_millis(self.settings.request_timeout_ms)
     }
 
-    /// Moves a connection's setup or re-authentication on. `poll()` throws a failure.
+    /// Advances a connection's handshake or re-authentication. `poll()` throws a failure.
     pub(super) fn shake_hands(&mut self, ctx: &mut Context<'_>, broker: BrokerIndex, lane: Lane) {
         let me = ClientIndex::Consumer(self.me);
         let transport = ctx.access.transport(me);
@@ -251,7 +251,7 @@ impl Consumer {
         }
     }
 
-    /// A connection is gone, or could not be made: its calls fail.
+    /// Handles a lost or failed connection: starts the backoff and fails its requests.
     pub(super) fn disconnect(&mut self, ctx: &mut Context<'_>, broker: BrokerIndex, lane: Lane) {
         let draw = self.draws.bits32();
         let connection = &mut self.connections[place(broker, lane)];
@@ -279,13 +279,13 @@ impl Consumer {
         self.metadata.request_update();
     }
 
-    /// The consumer closes a connection by itself.
+    /// Sends the consumer's close of a connection.
     pub(super) fn hang_up(&self, ctx: &mut Context<'_>, broker: BrokerIndex, lane: Lane) {
         let closed = Message::ConsumerClosed(self.wire(broker, lane));
         self.emit(ctx, (broker, lane), (closed, SEGMENT_BYTES), SimSpan::ZERO);
     }
 
-    /// The process is gone: its sockets close, and nothing is waited for.
+    /// Closes all connections and forgets their requests, when the process ends.
     pub(super) fn hang_up_all(&mut self, ctx: &mut Context<'_>) {
         for broker in 0..self.connections.len() / 2 {
             let broker = BrokerIndex(broker as u16);
@@ -303,7 +303,7 @@ impl Consumer {
         self.sent = InFlight::new(self.connections.len() / 2);
     }
 
-    /// Calls, and attempts to connect, that took too long end their connection.
+    /// Disconnects every connection whose request or setup has timed out.
     pub(super) fn time_out(&mut self, ctx: &mut Context<'_>) {
         while self.sent.first_deadline() <= ctx.now {
             let late = self.sent.iter().filter(|sent| sent.deadline <= ctx.now);
@@ -320,13 +320,12 @@ impl Consumer {
         }
     }
 
-    /// Whether an answer came on the connection that it was asked on.
+    /// Whether this is the current connection, and not one that has been replaced.
     pub(super) fn is_current(&self, wire: ConnectionId) -> bool {
         self.connections[place(wire.broker(), wire.lane())].generation == wire.generation
     }
 
-    /// A broker to ask that is not busy: one that is connected, or else one to connect to, from a
-    /// random start (`leastLoadedNode`).
+    /// The least loaded broker, preferring connected ones, from a random start (`leastLoadedNode`).
     pub(super) fn least_loaded(&mut self) -> Option<BrokerIndex> {
         let count = self.connections.len() / 2;
         let known = |broker: &usize| {

@@ -1,4 +1,5 @@
-//! Replaces a consumer's process with one that has the run's current configuration.
+//! The consumer's side of `deploy` and scaling: stops its process, and starts one with the run's
+//! current configuration.
 
 use std::sync::Arc;
 

@@ -1,7 +1,8 @@
-//! Fetching: one request to a broker at a time, for every partition without buffered records.
+//! A simulated consumer's fetcher: keeps one Fetch request in flight per leader, for every
+//! partition without buffered records, and buffers the responses.
 //!
-//! Source: `AbstractFetch`, `FetchCollector`. Requests go out from `poll()` only, so while the
-//! application is busy nothing is asked for beyond what is on its way.
+//! Source: `AbstractFetch`, `FetchCollector`. Requests are sent only from `poll()`, so no new one
+//! starts while the application is processing.
 
 use crate::kafka::error::ErrorCode;
 use crate::sim::consumer::Consumer;
@@ -18,7 +19,7 @@ use crate::sim::time::{SimSpan, SimTime};
 const FETCH_REQUEST_BYTES: u32 = 110;
 const FETCH_REQUEST_PARTITION_BYTES: u32 = 33;
 
-/// Offsets of one partition from one answer.
+/// A buffered offset range of one partition, from one response.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Buffered {
     pub(super) partition: PartitionIndex,
@@ -31,12 +32,12 @@ pub(super) struct Buffered {
     pub(super) high_watermark: u64,
 }
 
-/// What offsets hold for the application.
+/// The contents of an offset range.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Content {
     /// Records.
     Records,
-    /// Control records or aborted ones: the position moves over them.
+    /// Control or aborted records, which the position skips.
     Hidden,
 }
 
@@ -59,7 +60,7 @@ impl Consumer {
         }
     }
 
-    /// A fetch was answered.
+    /// Handles a Fetch response.
     pub(super) fn on_fetched(&mut self, ctx: &mut Context<'_>, fetch: &Fetch, sent: Sent) {
         let (mut records, mut bytes) = (0, 0);
         for part in &fetch.parts {
@@ -94,7 +95,7 @@ impl Consumer {
         ctx.now + SimSpan::from_millis(self.settings.retry_backoff.initial_ms)
     }
 
-    /// Keeps what came of a partition for `poll()`; says how many records it can return.
+    /// Buffers a partition's fetched range, and returns the number of records visible to `poll()`.
     fn buffer(&mut self, part: &FetchPart, hidden: &[(PartitionIndex, u64, u64)]) -> u64 {
         let (mut from, mut records) = (part.from, 0);
         let own = hidden
@@ -131,8 +132,8 @@ impl Consumer {
         to - from
     }
 
-    /// `poll()` has passed a partition's offsets up to `offset`. Once none are buffered, it is
-    /// fetched again.
+    /// Moves a partition's position to `offset` after `poll()`. Once nothing is buffered for it, it
+    /// is fetched again.
     pub(super) fn advance_position(&mut self, partition: PartitionIndex, offset: u64) {
         let Some(index) = self.subscription.find(partition) else {
             return;

@@ -1,4 +1,4 @@
-//! A consumer's requests without a response.
+//! A simulated consumer's requests in flight, with their kinds and timeouts.
 
 use crate::sim::ids::BrokerIndex;
 use crate::sim::protocol::consumer::{CallId, Identity};
@@ -34,7 +34,7 @@ pub(super) enum About {
     Fetch,
 }
 
-/// One request without a response.
+/// One request in flight.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Sent {
     /// Its number among all requests; [`InFlight::push`] sets it.
@@ -44,7 +44,7 @@ pub(super) struct Sent {
     pub(super) broker: BrokerIndex,
     pub(super) lane: Lane,
     pub(super) at: SimTime,
-    /// As which member of which generation.
+    /// The member id and generation at the time of sending.
     pub(super) identity: Identity,
     pub(super) deadline: SimTime,
 }

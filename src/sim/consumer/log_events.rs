@@ -1,4 +1,4 @@
-//! What a consumer writes to its log.
+//! The events that a simulated Java consumer writes to its client log, such as disconnects.
 
 use crate::sim::command::operation::{Address, AddressFault};
 use crate::sim::config::environment::ClientIndex;
@@ -31,7 +31,7 @@ impl Consumer {
         }
     }
 
-    /// A connection ends because of what happened to `sent`.
+    /// Logs a disconnect caused by the failure of `sent`.
     pub(super) fn log_disconnect(&self, ctx: &mut Context<'_>, sent: Sent, why: Disconnect) {
         let to = self.endpoint(sent.broker, sent.lane);
         let address = match to {
@@ -49,7 +49,7 @@ impl Consumer {
         self.log_network(ctx, event);
     }
 
-    /// An offset at the leader that answered.
+    /// A fetch position for the log, at the leader that responded.
     pub(super) fn position(
         &self,
         partition: PartitionIndex,

@@ -1,8 +1,8 @@
-//! Being a member of a group: finding its coordinator, joining, heartbeats, leaving.
+//! A simulated consumer's group membership: finding the coordinator, joining, heartbeats, leaving.
 //!
 //! Source: `AbstractCoordinator`, `ConsumerCoordinator.onJoinPrepare` and `onJoinComplete`. Joining
-//! happens inside `poll()`; heartbeats come from a thread of their own, which also notices that
-//! `poll()` has not been called for `max.poll.interval.ms` and leaves the group.
+//! happens inside `poll()`. A separate thread sends heartbeats, and leaves the group if `poll()`
+//! has not been called for `max.poll.interval.ms`.
 
 use std::sync::Arc;
 
@@ -30,7 +30,7 @@ const GROUP_BYTES: u32 = 120;
 const GROUP_MEMBER_BYTES: u32 = 60;
 const GROUP_PARTITION_BYTES: u32 = 4;
 
-/// A consumer as a member.
+/// A consumer's membership state.
 #[derive(Clone, Debug)]
 pub(super) struct Membership {
     pub(super) coordinator: Option<BrokerIndex>,
@@ -39,9 +39,9 @@ pub(super) struct Membership {
     generation: i32,
     rejoin: Rejoin,
     held: Held,
-    /// What the leader assigned by: partitions of each topic.
+    /// The partition count of each topic when this member, as leader, made the assignment.
     snapshot: Option<Vec<(TopicIndex, u32)>>,
-    /// What it was assigned last: what sticky assignors remember over an eager rebalance.
+    /// Its last assignment, which the sticky assignor remembers across an eager rebalance.
     last_assignment: Vec<PartitionIndex>,
     heartbeat_at: SimTime,
     pub(super) last_heartbeat: SimTime,
@@ -64,11 +64,11 @@ enum Rejoin {
     Wanted,
 }
 
-/// Whether what is assigned still belongs to the member.
+/// Whether the member still owns its assigned partitions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Held {
     Kept,
-    /// The group has gone on without it.
+    /// The group has removed the member, or moved to a newer generation.
     Lost,
 }
 
@@ -120,7 +120,7 @@ impl Membership {
 }
 
 impl Consumer {
-    /// As the coordinator knows it.
+    /// The group, member id and generation that its requests carry.
     pub(super) fn identity(&self) -> Identity {
         Identity {
             group: self.group,
@@ -148,7 +148,7 @@ impl Consumer {
         self.membership.is_fenced
     }
 
-    /// Does what keeps the consumer in its group.
+    /// Runs the due membership work: coordinator lookup, heartbeats and joining.
     pub(super) fn keep_membership(&mut self, ctx: &mut Context<'_>) {
         if self.membership.is_fenced {
             return;
@@ -196,7 +196,7 @@ impl Consumer {
         }
     }
 
-    /// Partitions that the group has given to others are forgotten (`onPartitionsLost`).
+    /// Drops the assignment after the member was removed from the group (`onPartitionsLost`).
     fn drop_lost(&mut self, ctx: &mut Context<'_>) {
         if self.membership.held == Held::Lost {
             self.membership.held = Held::Kept;
@@ -227,7 +227,7 @@ impl Consumer {
         }
     }
 
-    /// The commit before joining is through, or failed.
+    /// Continues a join once the commit before it has succeeded or failed.
     pub(super) fn go_on_joining(&mut self, ctx: &mut Context<'_>) {
         if self.membership.stage == MemberStage::Preparing {
             self.give_up_assignment(ctx);
@@ -292,7 +292,7 @@ impl Consumer {
         }
     }
 
-    /// Without a heartbeat response for `session.timeout.ms`, it looks for the coordinator again.
+    /// Drops the coordinator, and returns true, after `session.timeout.ms` without a response.
     fn gives_up_on(&mut self, ctx: &mut Context<'_>, coordinator: BrokerIndex) -> bool {
         let session = SimSpan::from_millis(self.settings.session_timeout_ms);
         let deadline = self.membership.last_response + session;
@@ -313,7 +313,7 @@ impl Consumer {
         self.membership.heartbeat_at = ctx.now + interval;
     }
 
-    /// The heartbeat's thread sees that `poll()` has not been called for too long, and leaves.
+    /// Leaves the group, as the heartbeat thread does, if `max.poll.interval.ms` is exceeded.
     fn watch_poll_interval(&mut self, ctx: &mut Context<'_>) {
         let is_busy = matches!(self.application.stage, Loop::Processing { .. });
         if !is_busy || self.membership.generation < 0 {
@@ -351,7 +351,7 @@ impl Consumer {
         }
     }
 
-    /// The leader sees that a topic has another number of partitions than it assigned.
+    /// Makes the group leader rejoin if a topic's partition count has changed since it assigned.
     pub(super) fn notice_partitions(&mut self) {
         let Some(image) = &self.metadata.image else {
             return;
@@ -367,7 +367,7 @@ impl Consumer {
         }
     }
 
-    /// The coordinator answered.
+    /// Handles the response to a group request.
     pub(super) fn on_group_answer(
         &mut self,
         ctx: &mut Context<'_>,
@@ -420,8 +420,8 @@ impl Consumer {
         }
     }
 
-    /// The coordinator refused something. What it says about a member that this consumer no longer
-    /// is does not count (`generationUnchanged`).
+    /// Handles a group error. Membership errors for an earlier member id or generation are ignored
+    /// (`generationUnchanged`).
     pub(super) fn on_group_error(&mut self, ctx: &mut Context<'_>, sent: Sent, error: ErrorCode) {
         let is_current = sent.identity == self.identity();
         match error {
@@ -456,7 +456,7 @@ impl Consumer {
         }
     }
 
-    /// The connection to the coordinator is gone: it has to be found again.
+    /// Forgets the coordinator after a disconnect, so that it is looked up again.
     pub(super) fn on_coordinator_lost(&mut self, ctx: &mut Context<'_>, about: About) {
         self.forget_coordinator(ctx, None);
         self.back_off_group(ctx);
@@ -494,7 +494,7 @@ impl Consumer {
         self.wake_by(at);
     }
 
-    /// A generation begins: the leader decides who reads what.
+    /// Sends `SyncGroup` after a join. The group leader computes the assignment first.
     fn send_sync(&mut self, ctx: &mut Context<'_>, joined: &Joined) {
         self.membership.member = joined.member;
         self.membership.generation = joined.generation;
@@ -528,7 +528,7 @@ impl Consumer {
         self.call(ctx, (coordinator, Lane::Bootstrap), ask, bytes);
     }
 
-    /// `onJoinComplete`: what this member reads from now on.
+    /// `onJoinComplete`: applies the member's new assignment.
     fn on_assigned(&mut self, ctx: &mut Context<'_>, partitions: Vec<PartitionIndex>) {
         let is_cooperative = self.membership.eagerness == Eagerness::Cooperative;
         let before = self.subscription.partitions();
@@ -545,7 +545,7 @@ impl Consumer {
         );
         if is_cooperative && !revoked.is_empty() {
             self.log_given_up(ctx, ConsumerEvent::Revoked, revoked);
-            // What was given up can be given to others in one more rebalance.
+            // A second rebalance assigns the revoked partitions to other members.
             self.membership.rejoin = Rejoin::Wanted;
         }
         self.log(ctx, ConsumerEvent::Assigned(added));

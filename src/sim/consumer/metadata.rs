@@ -1,7 +1,7 @@
-//! What a consumer knows of its topics, and when it asks again.
+//! A simulated consumer's metadata cache, and the rules for refreshing it.
 //!
-//! Source: `Metadata`, `ConsumerMetadata`. A consumer sees new partitions of a topic only when it
-//! asks: by age, after an error, or while a topic it wants is unknown.
+//! Source: `Metadata`, `ConsumerMetadata`. A consumer sees new partitions only on a refresh: by
+//! age, after an error, or while a subscribed topic is unknown or has a leaderless partition.
 
 use std::sync::Arc;
 
@@ -19,7 +19,7 @@ use crate::sim::time::{SimSpan, SimTime};
 /// A consumer's metadata.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Metadata {
-    /// The latest that it was told.
+    /// The metadata in the latest response.
     pub(super) image: Option<Arc<Image>>,
     wanted: Wanted,
     last_success: SimTime,
@@ -37,18 +37,18 @@ enum Wanted {
 }
 
 impl Metadata {
-    /// Something does not fit any more: ask again, within the backoff.
+    /// Requests a refresh as soon as the backoff allows.
     pub(super) fn request_update(&mut self) {
         self.wanted = Wanted::Now;
     }
 
-    /// Who leads a partition, as far as it knows.
+    /// A partition's leader according to the cached metadata.
     pub(super) fn leader(&self, partition: PartitionIndex) -> Option<BrokerIndex> {
         let image = self.image.as_ref()?;
         image.partitions.get(partition.index())?.leader
     }
 
-    /// When it asks again.
+    /// The time of the next refresh.
     fn due(&self, max_age: SimSpan) -> SimTime {
         match self.wanted {
             Wanted::Now => self.not_before,
@@ -58,7 +58,7 @@ impl Metadata {
 }
 
 impl Consumer {
-    /// When metadata is asked for next.
+    /// The time of the next refresh; never while one is in flight.
     pub(super) fn metadata_due(&self) -> SimTime {
         if self.is_asking(About::Metadata) {
             return SimTime::NEVER;
@@ -67,7 +67,7 @@ impl Consumer {
         self.metadata.due(max_age)
     }
 
-    /// Asks for metadata, if that is due and somebody can be asked.
+    /// Sends a Metadata request, if one is due and a connection is ready.
     pub(super) fn refresh_metadata(&mut self, ctx: &mut Context<'_>) {
         if self.metadata_due() > ctx.now {
             return;
@@ -88,7 +88,7 @@ impl Consumer {
         self.call(ctx, (broker, Lane::Regular), (About::Metadata, ask), bytes);
     }
 
-    /// Metadata arrived.
+    /// Handles a Metadata response.
     pub(super) fn on_metadata(&mut self, ctx: &mut Context<'_>, image: &Arc<Image>) {
         let before = self.metadata.image.replace(Arc::clone(image));
         if before.as_ref().is_none_or(|it| !Arc::ptr_eq(it, image)) {
@@ -131,7 +131,7 @@ impl Consumer {
         }
     }
 
-    /// The request failed.
+    /// Backs off after a failed Metadata request.
     pub(super) fn on_metadata_failed(&mut self, ctx: &mut Context<'_>) {
         self.metadata.wanted = Wanted::Now;
         self.metadata.failed_attempts = self.metadata.failed_attempts.saturating_add(1);

@@ -60,7 +60,7 @@ impl Metrics {
         }
     }
 
-    /// `poll()` returned records of a partition, and left some unread there.
+    /// Records what `poll()` returned from one partition, and the remaining lag.
     pub(super) fn consumed(&mut self, records: u64, bytes: u64, lag: u64, now: SimTime) {
         let now_ms = now.as_millis();
         self.records.record(records as f64, now_ms);
@@ -68,7 +68,7 @@ impl Metrics {
         self.lag.record(lag as f64, now_ms);
     }
 
-    /// A fetch was answered.
+    /// Records a Fetch response.
     pub(super) fn fetched(&mut self, records: u64, bytes: u64, took: SimSpan, now: SimTime) {
         let now_ms = now.as_millis();
         self.fetch_latency.record(millis(took), now_ms);
@@ -76,32 +76,32 @@ impl Metrics {
         self.fetch_bytes.record(bytes as f64, now_ms);
     }
 
-    /// A commit was answered.
+    /// Records a commit's latency.
     pub(super) fn committed(&mut self, took: SimSpan, now: SimTime) {
         self.commit.record(millis(took), now.as_millis());
     }
 
-    /// A heartbeat was answered.
+    /// Records a heartbeat's latency.
     pub(super) fn heartbeat(&mut self, took: SimSpan, now: SimTime) {
         self.heartbeat.record(millis(took), now.as_millis());
     }
 
-    /// `JoinGroup` was answered.
+    /// Records the latency of `JoinGroup`.
     pub(super) fn joined(&mut self, took: SimSpan, now: SimTime) {
         self.join.record(millis(took), now.as_millis());
     }
 
-    /// A rebalance is over for this member.
+    /// Records the duration of a rebalance for this member.
     pub(super) fn rebalanced(&mut self, took: SimSpan, now: SimTime) {
         self.rebalance.record(millis(took), now.as_millis());
     }
 
-    /// The application called `poll()` again.
+    /// Records the time between two `poll()` calls.
     pub(super) fn polled(&mut self, between: SimSpan, now: SimTime) {
         self.poll.record(millis(between), now.as_millis());
     }
 
-    /// A metric that a sensor holds.
+    /// The value of a metric, if a sensor provides it.
     pub(super) fn read(&self, metric: ConsumerMetric, now: SimTime) -> Option<f64> {
         use ConsumerMetric as M;
         let now_ms = now.as_millis();

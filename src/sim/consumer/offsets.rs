@@ -1,8 +1,9 @@
-//! Where to read on: committed offsets, `auto.offset.reset`, and commits.
+//! A simulated consumer's offsets: finding its start positions from committed offsets or
+//! `auto.offset.reset`, and committing.
 //!
 //! Source: `ConsumerCoordinator` (`refreshCommittedOffsets`, `maybeAutoCommitOffsetsAsync`),
-//! `OffsetFetcher`. A commit says up to where the application has *been given* records: everything
-//! that an earlier `poll()` returned, because the next call says that they are done with.
+//! `OffsetFetcher`. A commit covers all records that earlier `poll()` calls returned, since the
+//! next call implies that they have been processed.
 
 use crate::kafka::error::ErrorCode;
 use crate::kafka::exception::ExceptionClass;
@@ -26,7 +27,7 @@ const OFFSETS_PARTITION_BYTES: u32 = 20;
 type Results<T> = [(PartitionIndex, Result<T, ErrorCode>)];
 
 impl Consumer {
-    /// Asks for the positions that are still unknown.
+    /// Requests the positions that are still unknown.
     pub(super) fn find_positions(&mut self, ctx: &mut Context<'_>) {
         if self.membership.offsets_not_before > ctx.now {
             let at = self.membership.offsets_not_before;
@@ -96,7 +97,7 @@ impl Consumer {
         self.fail(ctx, Exception::shared(class, text));
     }
 
-    /// The group's committed offsets.
+    /// Handles an `OffsetFetch` response.
     pub(super) fn on_committed(
         &mut self,
         ctx: &mut Context<'_>,
@@ -123,7 +124,7 @@ impl Consumer {
         }
     }
 
-    /// Where a partition begins, or ends.
+    /// Handles a `ListOffsets` response, which completes an offset reset.
     pub(super) fn on_list_offsets(
         &mut self,
         ctx: &mut Context<'_>,
@@ -184,8 +185,7 @@ impl Consumer {
         self.wake_by(at);
     }
 
-    /// Commits what `poll()` returned so far, if that is wanted and possible; says whether it was
-    /// sent.
+    /// Commits the current positions if auto commit is on. Returns whether a request was sent.
     pub(super) fn commit_positions(&mut self, ctx: &mut Context<'_>) -> bool {
         self.settings.auto_commit_interval_ms.is_some() && self.send_commit(ctx)
     }
@@ -222,7 +222,7 @@ impl Consumer {
         true
     }
 
-    /// A commit was answered.
+    /// Handles an `OffsetCommit` response.
     pub(super) fn on_commit_answer(
         &mut self,
         ctx: &mut Context<'_>,

@@ -1,4 +1,5 @@
-//! What a consumer reads for each response; see `simulation::prefetch`.
+//! CPU cache prefetching of the consumer state that each response will read. It affects only the
+//! simulator's speed; see `simulation::prefetch`.
 
 use std::mem::offset_of;
 

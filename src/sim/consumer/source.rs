@@ -1,4 +1,5 @@
-//! The consumer of a `source` load: it hands each `poll()` to a producer and waits for the result.
+//! The consumer half of a consume-transform-produce application (a `source` load): it hands the
+//! records of each `poll()` to a producer and waits for the result.
 //!
 //! Source: `ExactlyOnceMessageProcessor` in Kafka's examples. This side decides when a transaction
 //! ends, because it must end before the member rejoins its group.

@@ -1,4 +1,4 @@
-//! The assigned partitions, their positions, and the consumer's side of its fetch sessions.
+//! A simulated consumer's assigned partitions, their positions, and its side of the fetch sessions.
 //!
 //! Source: `SubscriptionState`, `FetchSessionHandler`. A `poll()` visits only the partitions that
 //! join or leave a session. Rarer changes, such as new metadata, start over from all of them.
@@ -142,7 +142,7 @@ impl Subscription {
         self.version
     }
 
-    /// The process has ended, and its fetches with it.
+    /// Clears all state when the process ends.
     pub(super) fn reset(&mut self) {
         *self = Self {
             version: self.version + 1,
@@ -324,7 +324,7 @@ impl Subscription {
         Some(index as usize)
     }
 
-    /// The same after the session has ended. Any fetch in flight from this offset will do.
+    /// Like `take_fetched`, after the session has ended. Any fetch in flight from this offset fits.
     fn take_late(&mut self, partition: PartitionIndex, from: u64) -> Option<usize> {
         let index = self.find(partition)?;
         if self.assigned[index].next_offset() != Some(from) {
@@ -338,7 +338,7 @@ impl Subscription {
         matches!(self.assigned[index].fetch, FetchState::InFlight(_)).then_some(index)
     }
 
-    /// All partitions of a response have been taken.
+    /// Ends a fetch, after all partitions of its response have been taken.
     pub(super) fn end_fetch(&mut self, broker: BrokerIndex) {
         self.in_flight &= !(1 << broker.0);
         if self.sessions[broker.index()].slots.is_empty() {
@@ -385,7 +385,7 @@ impl Subscription {
         }
     }
 
-    /// Leaders or the assignment change.
+    /// Ends all sessions, because leaders or the assignment have changed.
     pub(super) fn end_sessions(&mut self) {
         for broker in 0..self.sessions.len() {
             self.end_session(BrokerIndex(broker as u16));

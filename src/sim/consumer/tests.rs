@@ -1,4 +1,5 @@
-//! Stories: what a consumer group does, a few lines each.
+//! Engine tests of consumer groups: joining, lag, commits, rebalances and member or broker
+//! failures.
 
 use proptest::prelude::*;
 
@@ -17,7 +18,7 @@ use crate::sim::view::{GroupPartitionView, GroupState, GroupView};
 const GROUP: GroupIndex = GroupIndex(0);
 const EARLIEST: (&str, &str) = ("auto.offset.reset", "earliest");
 
-/// A producer of so many records per second and a group of so many members.
+/// A cluster with a producer of `rate` records per second and a group of `members`.
 fn read(rate: u64, members: u16, given: &[(&str, &str)]) -> Config {
     let mut config = world();
     config.producers[0].loads.push(load(rate));

@@ -1,4 +1,5 @@
-//! A position that the leader's log does not have: it was truncated (KIP-320), or is out of range.
+//! A simulated consumer's handling of a fetch position that is not in the leader's log, because the
+//! log was truncated (KIP-320) or the offset is out of range.
 //!
 //! Source: `SubscriptionState.maybeCompleteValidation`, `FetchCollector.handleInitializeErrors`.
 

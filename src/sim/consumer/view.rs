@@ -1,4 +1,4 @@
-//! What a consumer looks like from outside. Nothing here changes anything.
+//! Read-only snapshots and metrics of a simulated consumer, for the dashboard and reports.
 
 use crate::kafka::metric_name::ConsumerMetric;
 use crate::sim::consumer::Consumer;
@@ -7,7 +7,7 @@ use crate::sim::time::SimTime;
 use crate::sim::view::{AssignedView, ConsumerView, LoopState, ProcessState};
 
 impl Consumer {
-    /// Everything at once.
+    /// A full snapshot of the consumer.
     pub fn view(&self, now: SimTime) -> ConsumerView {
         self.view_with(self.assigned_views().collect(), now)
     }
@@ -17,7 +17,7 @@ impl Consumer {
         self.subscription.version()
     }
 
-    /// The same, where the views of its partitions are at hand.
+    /// Like [`Consumer::view`], with the views of its partitions already built.
     pub fn view_with(&self, assigned: Vec<AssignedView>, now: SimTime) -> ConsumerView {
         let until = match self.application.stage {
             Stage::Polling => LoopState::Polling,

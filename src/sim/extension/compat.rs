@@ -1,11 +1,12 @@
-//! Released forms of a command, which become an [`Operation`] on entry.
+//! The public [`Action`] type, through which library users schedule a released `Command` or any
+//! [`Operation`] in the engine.
 
 use crate::sim::Simulation;
 use crate::sim::command::Command;
 use crate::sim::command::operation::Operation;
 use crate::sim::time::SimTime;
 
-/// What a program gives to the engine.
+/// A command or operation that a program gives to the engine.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Action {

@@ -1,4 +1,5 @@
-//! What one drain of the engine yields.
+//! [`EventBatch`], the output of one drain of the simulation engine: the facts, flows, traces and
+//! log entries since the previous drain.
 
 use std::sync::Arc;
 

@@ -1,4 +1,5 @@
-//! Errors as applications see them, from either client.
+//! The errors that applications see from a simulated client: Java exceptions and librdkafka error
+//! codes.
 
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
@@ -9,11 +10,11 @@ use crate::kafka::rdkafka_error::RdkafkaError;
 /// An exception as the application sees it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Exception {
-    /// What it is called.
+    /// The exception class or error code.
     pub class: ErrorClass,
     /// The client's own text.
     pub text: String,
-    /// What librdkafka says that helps; the Java client says it by the class.
+    /// The recovery that librdkafka's error flags call for. Java implies it by the class.
     pub remedy: Remedy,
 }
 
@@ -33,7 +34,7 @@ pub(crate) const SUBCLASSES: [(&str, ExceptionClass); 4] = [
 ];
 
 impl Exception {
-    /// One without a remedy.
+    /// A shared exception without a remedy.
     pub(crate) fn shared(class: impl Into<ErrorClass>, text: impl Into<String>) -> Arc<Self> {
         Arc::new(Self {
             class: class.into(),
@@ -59,8 +60,7 @@ impl Exception {
 }
 
 impl Hash for Exception {
-    /// One without a remedy hashes as class and text: digests are those of runs without
-    /// librdkafka's transactions.
+    /// Omits an absent remedy, so that runs without librdkafka transactions keep their digests.
     fn hash<H: Hasher>(&self, state: &mut H) {
         self.class.hash(state);
         self.text.hash(state);
@@ -70,21 +70,21 @@ impl Hash for Exception {
     }
 }
 
-/// What helps after an error of librdkafka's transactional calls (`rd_kafka_error_t`).
+/// The recovery after an error of librdkafka's transactional calls (`rd_kafka_error_t`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Remedy {
-    /// Nothing is said.
+    /// No flag is set.
     None,
-    /// The same call again (`rd_kafka_error_is_retriable`).
+    /// Retry the call (`rd_kafka_error_is_retriable`).
     Retry,
     /// `abort_transaction()` (`rd_kafka_error_txn_requires_abort`).
     Abort,
-    /// Another client (`rd_kafka_error_is_fatal`).
+    /// Create a new client (`rd_kafka_error_is_fatal`).
     NewClient,
 }
 
 impl Remedy {
-    /// The flag's name, in words; nothing where none is set.
+    /// The flag's name; empty if none is set.
     pub const fn words(self) -> &'static str {
         match self {
             Self::None => "",
@@ -95,7 +95,7 @@ impl Remedy {
     }
 }
 
-/// What an error is called by the client that reports it.
+/// An error's class or code in the client that reports it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ErrorClass {
     /// A class of the Java client.
@@ -105,7 +105,7 @@ pub enum ErrorClass {
 }
 
 impl Hash for ErrorClass {
-    /// A Java class hashes as itself: digests are those of runs without librdkafka.
+    /// Omits the variant, so that runs without librdkafka keep their digests.
     fn hash<H: Hasher>(&self, state: &mut H) {
         match self {
             Self::Java(class) => class.hash(state),
@@ -115,7 +115,7 @@ impl Hash for ErrorClass {
 }
 
 impl ErrorClass {
-    /// `TimeoutException`, `_QUEUE_FULL`.
+    /// The short name, such as `TimeoutException` or `_QUEUE_FULL`.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Java(class) => class.simple_name(),
@@ -129,7 +129,7 @@ impl ErrorClass {
         java.or_else(|| RdkafkaError::from_name(name).map(Self::Rdkafka))
     }
 
-    /// Every name there is.
+    /// The names of all Java classes and librdkafka codes.
     pub fn names() -> impl Iterator<Item = &'static str> + Clone {
         let java = ExceptionClass::ALL.iter().map(|class| class.simple_name());
         java.chain(RdkafkaError::ALL.iter().map(|error| error.name()))

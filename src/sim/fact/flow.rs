@@ -1,9 +1,10 @@
-//! What batches do, as a closed enum: their normal way through the system.
+//! [`Flow`], the engine's high-volume events: batches being appended, acknowledged, failed,
+//! truncated and consumed.
 
 use crate::sim::ids::{ConsumerIndex, GroupIndex, PartitionIndex, ProducerIndex, TopicIndex};
 use crate::sim::time::SimTime;
 
-/// One batch's normal way through the system.
+/// One routine step of a batch or a range of records.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Flow {
     /// A leader appended a batch. A duplicate that it recognises is not appended.
@@ -12,57 +13,58 @@ pub enum Flow {
     Acknowledged(Acknowledged),
     /// A client failed a batch (a [`Fact::BatchFailed`] says why).
     Failed {
-        /// Whose.
+        /// The producer of the records.
         producer: ProducerIndex,
-        /// Which partition, where it was decided.
+        /// The partition of the records.
         partition: PartitionIndex,
         /// Ordinal of the first record.
         first_ordinal: u64,
-        /// How many records.
+        /// The number of records.
         records: u32,
     },
-    /// Records left the last log that held them.
+    /// Records were truncated from the partition's log.
     Truncated {
-        /// Whose.
+        /// The producer of the records.
         producer: ProducerIndex,
-        /// Which partition, where it was decided.
+        /// The partition of the records.
         partition: PartitionIndex,
         /// Ordinal of the first record.
         first_ordinal: u64,
-        /// How many records.
+        /// The number of records.
         records: u32,
     },
     /// The application gave up records that never got an ordinal (refused and dropped).
     Refused {
-        /// Whose.
+        /// The producer of the records.
         producer: ProducerIndex,
-        /// To which topic.
+        /// The destination topic.
         topic: TopicIndex,
-        /// How many records.
+        /// The number of records.
         records: u32,
     },
     /// `poll()` returned records of one partition to an application.
     Consumed(Consumed),
-    /// A process ended while its client held these.
+    /// A process ended while its client still held these records.
     Abandoned {
-        /// Whose.
+        /// The producer of the records.
         producer: ProducerIndex,
-        /// Which partition, where it was decided.
+        /// The partition of the records.
         partition: PartitionIndex,
         /// Ordinal of the first record.
         first_ordinal: u64,
-        /// How many records.
+        /// The number of records.
         records: u32,
     },
-    /// Records that a client took and that ended before they had a partition (librdkafka only).
+    /// Records that a client accepted, but that ended before it chose a partition (librdkafka
+    /// only).
     Unassigned {
-        /// Whose.
+        /// The producer of the records.
         producer: ProducerIndex,
-        /// To which topic.
+        /// The destination topic.
         topic: TopicIndex,
-        /// How many records.
+        /// The number of records.
         records: u32,
-        /// How they ended.
+        /// Their outcome.
         end: UnassignedEnd,
     },
 }
@@ -76,13 +78,13 @@ pub enum UnassignedEnd {
     Abandoned,
 }
 
-/// A batch at the leader. A record's identity is (producer, partition, ordinal there); ordinals
-/// count the records that this producer's accumulator took for this partition, from 0.
+/// A batch appended at the leader. A record is identified by (producer, partition, ordinal), where
+/// the ordinal counts the records that the producer accepted for that partition, from 0.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Appended {
-    /// Whose.
+    /// The producer of the records.
     pub producer: ProducerIndex,
-    /// Where.
+    /// The batch's partition.
     pub partition: PartitionIndex,
     /// Ordinal of its first record.
     pub first_ordinal: u64,
@@ -92,18 +94,18 @@ pub struct Appended {
     pub bytes: u32,
     /// Offset of its first record.
     pub base_offset: u64,
-    /// When.
+    /// The time of the append.
     pub at: SimTime,
 }
 
-/// A run of records of one partition that a consumer's application was given.
+/// A range of one partition's records that `poll()` returned to an application.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Consumed {
-    /// By whom.
+    /// The consumer.
     pub consumer: ConsumerIndex,
-    /// In which group.
+    /// Its consumer group.
     pub group: GroupIndex,
-    /// Where.
+    /// The partition of the records.
     pub partition: PartitionIndex,
     /// Offset of the first record.
     pub from_offset: u64,
@@ -111,16 +113,16 @@ pub struct Consumed {
     pub to_offset: u64,
     /// When `poll()` returned them.
     pub at: SimTime,
-    /// When the application is done with all that this `poll()` returned, unless it is stopped.
+    /// When the application finishes processing this `poll()`'s records, unless it is paused.
     pub processed: SimTime,
 }
 
-/// A batch completed at the client, with the moments of its life.
+/// A batch that completed at the client, with the time of each stage.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Acknowledged {
-    /// Whose.
+    /// The producer of the records.
     pub producer: ProducerIndex,
-    /// Where.
+    /// The batch's partition.
     pub partition: PartitionIndex,
     /// Ordinal of its first record.
     pub first_ordinal: u64,
@@ -136,7 +138,7 @@ pub struct Acknowledged {
     pub arrived: SimTime,
     /// Leader's append was done.
     pub appended: SimTime,
-    /// Broker answered (for acks=all: replication done).
+    /// Broker responded (for `acks=all`, after replication).
     pub answered: SimTime,
     /// Response handled by the sender: callbacks ran.
     pub at: SimTime,

@@ -1,4 +1,5 @@
-//! What a process would write to its log, with the values that it knows at that moment.
+//! Structured events for the simulated logs of brokers, the controller and clients, with the values
+//! that the process knows at the time.
 //!
 //! Log events do not enter the digest or affect the run. `logs` turns them into text.
 
@@ -35,7 +36,7 @@ pub(crate) enum Process {
 }
 
 impl Process {
-    /// Whether it is not a client in the background.
+    /// Whether the process is simulated exactly, and not as a background flow.
     pub(crate) fn is_exact(self, simulation: &Simulation) -> bool {
         match self {
             Self::Producer(it) => simulation.focus().has_producer(it),
@@ -57,7 +58,7 @@ impl Process {
 pub(crate) struct LogEntry {
     pub(crate) at: SimTime,
     pub(crate) process: Process,
-    /// How a producer's client names itself, which `set producer` can change.
+    /// The producer's client name, which `set producer` can change.
     pub(crate) client: Option<Arc<str>>,
     pub(crate) event: LogEvent,
 }
@@ -75,11 +76,11 @@ pub(crate) enum LogEvent {
     Rdkafka(RdkafkaEvent),
     /// An error that reached the application.
     Application(Failure, Arc<Exception>),
-    /// With a drawn number.
+    /// With a random number that varies the text.
     Routine(Routine, u32),
 }
 
-/// Something harmless that a process logs in a variant.
+/// Harmless noise that a process logs in an incident variant.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Routine {
     /// A client that is not simulated closed its connection before the response.
@@ -104,7 +105,7 @@ pub(crate) enum ControllerEvent {
         timeout_ms: u64,
     },
     SessionExpired(BrokerIndex),
-    /// The periodic summary, with a drawn number.
+    /// The periodic summary, with a random number that varies its values.
     Performance(u32),
     /// A change of a broker's registration, and the number of partitions that it affects.
     Registration(BrokerIndex, Registration, u32),
@@ -275,7 +276,7 @@ pub(crate) enum ConsumerEvent {
     CoordinatorFound(BrokerIndex),
     /// With the error, unless the connection ended.
     CoordinatorLost(BrokerIndex, Option<ErrorCode>),
-    /// No heartbeat was answered for a whole session.
+    /// No heartbeat response arrived for a whole session timeout.
     CoordinatorSilent(BrokerIndex),
     Rebalancing,
     Joining,
@@ -358,7 +359,7 @@ pub(crate) enum Lost {
     Mismatch(Disagreement),
 }
 
-/// What failed for the application.
+/// The operation that failed for the application.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Failure {
     Records(TopicIndex, Option<u32>, u32),

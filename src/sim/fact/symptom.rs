@@ -1,5 +1,5 @@
-//! What clients and brokers would log about connections, security, disks and memory, and how busy
-//! their threads and sockets are. None of it enters the digest or affects the run.
+//! Symptoms: the connection, security, disk and memory problems that clients and brokers would log,
+//! and the utilization of threads and sockets. None of it enters the digest or affects the run.
 
 use std::sync::Arc;
 
@@ -35,9 +35,9 @@ pub(crate) enum Detail {
     ConnectFailed(Address, AddressFault),
     AuthenticationFailed {
         credential: Credential,
-        /// What the client reports.
+        /// The exception that the client reports.
         exception: Arc<Exception>,
-        /// What the broker logs.
+        /// The reason that the broker logs.
         reason: Arc<str>,
     },
     ProtocolMismatch(Mismatch),
@@ -90,7 +90,7 @@ pub(crate) struct Seen {
 pub(crate) struct Symptoms(SortedMap<(SymptomKind, Option<ClientIndex>, BrokerIndex), Seen>);
 
 impl Symptoms {
-    /// Records a symptom, and says whether it should also become an event.
+    /// Records a symptom, and returns whether it should also become an event.
     pub(crate) fn record(&mut self, now: SimTime, symptom: &Symptom) -> bool {
         let key = (symptom.kind, symptom.client, symptom.broker);
         let earlier = self.0.get(&key);

@@ -1,8 +1,8 @@
-//! A partition's log: one history, whatever the number of replicas.
+//! A partition's log of record batches, stored once for all replicas.
 //!
-//! Batches are remembered while some replica may still lack them, and for a while longer so that a
-//! crash can lose a tail; older ones are folded into sums. A topic with `history = "batches"` or
-//! `"records"` keeps all of them, up to [`BATCHES_KEPT_MAX`].
+//! Batches are kept while a replica may lack them, plus a tail that a crash can lose; older ones
+//! are folded into byte and record sums. A topic with `history = "batches"` or `"records"` keeps
+//! all of them, up to [`BATCHES_KEPT_MAX`].
 
 mod list;
 mod packed;
@@ -17,10 +17,10 @@ use crate::sim::time::SimTime;
 
 use list::BatchList;
 
-/// Batches that a log with sums remembers beyond what replicas need: what `--lose-tail` can reach,
-/// and what a new leader's memory of producers is made of.
+/// Fully replicated batches that a log with sums still keeps. They bound `--lose-tail`, and a new
+/// leader rebuilds producer state from them.
 pub const TAIL_BATCHES: usize = 64;
-/// Batches that a log with full history remembers at most, oldest folded first.
+/// The most batches that a log with full history keeps; the oldest are folded first.
 pub const BATCHES_KEPT_MAX: usize = 200_000;
 
 /// The batches of one partition, in offset order.
@@ -50,25 +50,25 @@ pub(crate) struct RealRecords {
 pub struct LogBatch {
     /// Offset of its first record.
     pub base_offset: u64,
-    /// Records.
+    /// The number of records.
     pub records: u32,
     /// Bytes with header.
     pub bytes: u32,
-    /// Whose records.
+    /// The producer of its records.
     pub producer: ProducerIndex,
     /// Ordinal of the first one.
     pub first_ordinal: u64,
     /// Leader epoch under which it was appended.
     pub leader_epoch: u32,
-    /// Its place in its producer's sequence.
+    /// Its producer id, epoch and sequence.
     pub stamp: Stamp,
-    /// What it is stored with.
+    /// The codec in which it is stored.
     pub codec: CompressionType,
     /// When its leader appended it.
     pub appended: SimTime,
 }
 
-/// What a batch's header says of its producer.
+/// The producer fields of a batch header.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Stamp {
     /// Producer id, -1 without idempotence.
@@ -77,18 +77,18 @@ pub struct Stamp {
     pub epoch: i16,
     /// Sequence of the first record, -1 without idempotence.
     pub base_sequence: i32,
-    /// What its attributes say.
+    /// The transactional and control flags of its attributes.
     pub content: Content,
 }
 
-/// What is in a batch.
+/// The kind of records in a batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Content {
     /// Records outside of transactions.
     Plain,
     /// Records of a transaction.
     Transactional,
-    /// The marker that ends a transaction, and the epoch of the coordinator that wanted it.
+    /// The marker that ends a transaction, with its coordinator epoch.
     Marker(TransactionResult, u32),
 }
 
@@ -102,17 +102,17 @@ impl Stamp {
     };
 }
 
-/// What a fetch gets of a log whose next batch is larger than its limit.
+/// The result of a fetch whose next batch exceeds its byte limit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FetchMinimum {
-    /// That batch (`minOneMessage`); within what is folded, one record.
+    /// That batch (`minOneMessage`), or one record where batches are folded into sums.
     OneBatch,
-    /// Nothing: another log was first.
+    /// No records, because an earlier partition has already returned some.
     Nothing,
 }
 
 impl LogBatch {
-    /// A record that a broker writes for itself.
+    /// A one-record batch that a broker writes itself.
     pub fn of_broker(bytes: u32, stamp: Stamp) -> Self {
         Self {
             base_offset: 0,
@@ -132,7 +132,7 @@ impl LogBatch {
         self.base_offset + u64::from(self.records)
     }
 
-    /// Its records before an offset within it, and those from there on; bytes in proportion.
+    /// Splits the batch at an offset within it, dividing its bytes in proportion.
     pub fn split(&self, offset: u64) -> (Self, Self) {
         let kept = (offset - self.base_offset) as u32;
         let kept_bytes = u64::from(self.bytes) * u64::from(kept) / u64::from(self.records.max(1));
@@ -237,7 +237,7 @@ impl Log {
         self.sums.prefetch_tail();
     }
 
-    /// First offset kept.
+    /// The log start offset.
     pub fn start_offset(&self) -> u64 {
         self.start_offset
     }
@@ -267,13 +267,13 @@ impl Log {
         self.batches.iter_from(0)
     }
 
-    /// The same as references, which takes more memory while a replica is far behind.
+    /// The batches by reference, which takes more memory while a replica is far behind.
     pub fn batches_by_reference(&self) -> impl Iterator<Item = &LogBatch> {
         self.batches.by_reference()
     }
 
-    /// Appends at the end; gives the offset of the first record. Whatever every replica has below
-    /// `replicated` may be folded.
+    /// Appends a batch, and returns its base offset. Batches below `replicated`, which every
+    /// replica has, may be folded.
     pub fn append(&mut self, mut batch: LogBatch, replicated: u64) -> u64 {
         batch.base_offset = self.end_offset;
         self.end_offset += u64::from(batch.records);
@@ -292,13 +292,13 @@ impl Log {
         batch.base_offset
     }
 
-    /// The batches still remembered that end behind an offset, oldest first.
+    /// The kept batches that end after an offset, oldest first.
     pub fn batches_from(&self, offset: u64) -> impl Iterator<Item = LogBatch> {
         self.batches.iter_from(self.batches.count_up_to(offset))
     }
 
-    /// The index of the first batch that ends behind an offset; `None` if the offset is before all
-    /// that are remembered.
+    /// The index of the first batch that ends after an offset; `None` if the offset precedes all
+    /// kept batches.
     #[inline]
     fn first_behind(&self, offset: u64) -> Option<usize> {
         if offset >= self.end_offset {
@@ -308,8 +308,7 @@ impl Log {
         (index > 0 || offset >= self.oldest_remembered()).then_some(index)
     }
 
-    /// Takes the batches before `offset`, which lies between two of them: the cleaner looks at
-    /// their records one by one.
+    /// Removes and returns the batches before `offset`, a batch boundary, for the log cleaner.
     pub fn take_below(&mut self, offset: u64) -> Vec<LogBatch> {
         let count = self.batches.count_up_to(offset);
         let taken = self.batches().take(count).collect();
@@ -317,8 +316,7 @@ impl Log {
         taken
     }
 
-    /// Deletes everything before an offset, which lies between two batches; says how many records
-    /// are gone.
+    /// Deletes everything before `offset`, a batch boundary, and returns the number of records.
     pub fn delete_before(&mut self, offset: u64) -> u64 {
         let gone = offset.saturating_sub(self.start_offset);
         self.start_offset = self.start_offset.max(offset);
@@ -326,13 +324,13 @@ impl Log {
         gone
     }
 
-    /// The cleaner left these records, each an offset and its bytes, of all before `end_offset`.
+    /// Records the offset and bytes of each record that the cleaner kept before `end_offset`.
     pub fn note_cleaned(&mut self, end_offset: u64, kept: &[(u64, u64)]) {
         self.sums.clean(end_offset, kept);
     }
 
-    /// The offset up to which `limit_bytes` reach from `from` in the batch with index `first`, at
-    /// least one batch, and the bytes.
+    /// Reads up to `limit_bytes`, but at least one batch, from offset `from` in batch `first`.
+    /// Returns the end offset and the bytes.
     fn reach(&self, (from, first): (u64, usize), limit_bytes: u64) -> (u64, u64) {
         match self.batches.recent_from(first) {
             Some(recent) => reach(recent, from, limit_bytes),
@@ -340,8 +338,8 @@ impl Log {
         }
     }
 
-    /// What a consumer's fetch takes from `from` on, below `to`: the offset that it ends before,
-    /// and the bytes.
+    /// Reads the offsets `from..to` for a consumer's fetch, within its limit. Returns the end
+    /// offset and the bytes.
     pub fn read(
         &self,
         (from, to): (u64, u64),
@@ -365,8 +363,8 @@ impl Log {
         }
     }
 
-    /// Removes everything from `offset` on; gives the batches that are gone, in offset order. A
-    /// batch across the cut loses its later records only, and bytes in proportion.
+    /// Removes everything from `offset` on, and returns the removed batches in offset order. A
+    /// batch that spans the offset loses only its later records, and bytes in proportion.
     pub fn truncate(&mut self, offset: u64) -> Vec<LogBatch> {
         let (mut gone, mut gone_bytes) = (Vec::new(), 0);
         while let Some(&last) = self.batches.back() {
@@ -391,7 +389,7 @@ impl Log {
         gone
     }
 
-    /// Batches that once stood here stand here again: a replica that has them leads again.
+    /// Re-appends truncated batches, when a replica that has them becomes leader again.
     pub fn restore(&mut self, batches: &[LogBatch]) {
         for batch in batches {
             self.end_offset = batch.end_offset();
@@ -400,8 +398,8 @@ impl Log {
         }
     }
 
-    /// Bytes from an offset up to the oldest batch that is remembered: exact from the first offset
-    /// that the log ever had, else as near as the sums say.
+    /// Bytes from an offset to the oldest kept batch: exact from the log's first offset, and
+    /// otherwise estimated from the sums.
     pub fn folded_bytes_from(&self, offset: u64) -> u64 {
         if offset >= self.oldest_remembered() {
             return 0;
@@ -421,8 +419,8 @@ impl Log {
             HistoryDetail::Sums => TAIL_BATCHES,
             HistoryDetail::Batches | HistoryDetail::Records => BATCHES_KEPT_MAX,
         };
-        // As many stay below the end that all replicas have: whoever cuts back to there finds what
-        // producers wrote last.
+        // Keep that many below the replicated offset, so that producer state can be rebuilt after a
+        // truncation to there.
         self.batches.trim(keep, replicated);
         if self.detail == HistoryDetail::Sums {
             self.batches.pack();

@@ -1,7 +1,8 @@
-//! The batches that a log remembers, in offset order.
+//! The in-memory list of a partition log's batches, in offset order.
 //!
-//! While a replica is down, everything that it lacks is kept, because an unclean election must say
-//! which records it loses. The older part of such a backlog is packed, and shared between clones.
+//! While a replica is down, everything that it lacks is kept, because an unclean election must
+//! report which records it loses. The older part of such a backlog is packed, and shared between
+//! clones.
 
 use std::collections::VecDeque;
 use std::sync::Arc;

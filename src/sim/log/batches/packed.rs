@@ -1,7 +1,7 @@
-//! Batches that are seldom read, at about eight bytes each.
+//! A compact in-memory encoding of a partition log's older batches, at about eight bytes each.
 //!
-//! Every field is stored as its difference from a prediction: the same producer's previous batch,
-//! continued. A mask says which differences are not zero.
+//! Every field is stored as its difference from a prediction, which continues the same producer's
+//! previous batch. A mask marks the non-zero differences.
 
 use std::sync::OnceLock;
 
