@@ -1,4 +1,5 @@
-//! Runbooks in ordinary Markdown: their text in reading order, and the commands in it.
+//! Loads a team's Markdown runbook: its text in reading order, and the shell commands in it that
+//! can be played against a simulation.
 
 mod code;
 mod markdown;
@@ -20,7 +21,7 @@ const ENTRIES_MAX: usize = 10_000;
 pub(crate) struct Runbook {
     pub(crate) path: PathBuf,
     pub(crate) entries: Vec<Entry>,
-    /// Variables that were given and that no command has.
+    /// The names of `--var` variables that no command uses.
     pub(crate) unused: Vec<String>,
     variables: Vec<Variable>,
 }
@@ -28,11 +29,11 @@ pub(crate) struct Runbook {
 /// A heading, paragraph, list item, command, or one line of any other code.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Entry {
-    /// Its first line in the file, from 1.
+    /// The entry's first line in the file, from 1.
     pub(crate) line: usize,
-    /// The number of lists around it.
+    /// The list nesting depth.
     pub(crate) depth: usize,
-    /// What is shown, after [`Runbook::mask`].
+    /// The text to display, once [`Runbook::mask`] has been applied.
     pub(crate) text: String,
     pub(crate) kind: Kind,
     /// Its lines that look like commands but are not marked as code, and so are not played.
@@ -41,11 +42,11 @@ pub(crate) struct Entry {
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) enum Kind {
-    /// With its level.
+    /// A heading, with its level.
     Heading(usize),
     #[default]
     Text,
-    /// With its number in an ordered list.
+    /// A list item, with its number if the list is ordered.
     Item(Option<u64>),
     /// Sample output, or code in another language.
     Listing,
@@ -60,7 +61,7 @@ pub(crate) struct Command {
     pub(crate) step: usize,
     /// The names of its placeholders that have no value.
     pub(crate) missing: Vec<String>,
-    /// Why it must not be played.
+    /// The reason not to play the command, if any.
     pub(crate) skip: Option<&'static str>,
 }
 
@@ -96,7 +97,7 @@ impl Runbook {
         Self::parse(path, &text, variables, sections)
     }
 
-    /// As [`Self::open`], for the text of that file.
+    /// Like [`Self::open`], but for text that has already been read from `path`.
     pub(crate) fn parse(
         path: &Path,
         text: &str,
@@ -157,8 +158,8 @@ impl Runbook {
         Ok(())
     }
 
-    /// Teaches `secrets`, and masks what they know in the text of every entry. If there are too
-    /// many values to mask, nothing is shown or played.
+    /// Adds the runbook's credentials to `secrets`, and masks all known ones in every entry. If
+    /// there are too many values to mask, nothing is shown or played.
     pub(crate) fn mask(&mut self, secrets: &mut Secrets) -> Result<(), TooMany> {
         let learned = self.teach(secrets);
         for entry in &mut self.entries {
@@ -174,7 +175,7 @@ impl Runbook {
         learned
     }
 
-    /// Where the files that its commands name are.
+    /// The folder of the files that the runbook's commands name; `None` if it came from a pipe.
     pub(crate) fn folder(&self) -> Option<&Path> {
         let folder = self.path.parent().filter(|it| !it.as_os_str().is_empty());
         (!input::is_inherited(&self.path)).then(|| folder.unwrap_or(Path::new(".")))

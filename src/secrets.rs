@@ -30,7 +30,7 @@ const PART_BYTES: usize = 64;
 const DISTINCTIVE_BYTES: usize = 6;
 /// While a known value is being typed, it is masked from this length on.
 const TYPED_BYTES: usize = 3;
-/// The work of scanning a byte, of judging a name, and of learning a value.
+/// The cost of scanning a byte, of classifying a name, and of learning a value.
 const BYTE_COST: usize = 20;
 const NAME_COST: usize = 1_000;
 const VALUE_COST: usize = 5_000;
@@ -38,13 +38,13 @@ const VALUE_COST: usize = 5_000;
 /// The credentials that a run has seen. A clone is cheap.
 #[derive(Clone, Default, PartialEq)]
 pub(crate) struct Secrets {
-    /// By their bytes, in ASCII lower case.
+    /// Keyed by the value's bytes, in ASCII lower case.
     known: Arc<SortedMap<Vec<u8>, Known>>,
     /// The names of topics, groups and clients, which are never credentials.
     public: Arc<SortedSet<String>>,
-    /// The same in the order given, to see whether they have changed.
+    /// The public names in the order given, to detect changes.
     listed: Arc<[String]>,
-    /// The names of a challenge's controls, such as `key`, whose values are no credentials.
+    /// The names of a challenge's controls, such as `key`, whose values are not credentials.
     controls: Arc<[String]>,
     /// The work of learning since [`Secrets::take_cost`], in about nanoseconds of a release build.
     cost: usize,
@@ -67,7 +67,7 @@ struct Known {
     is_data: bool,
 }
 
-/// A run has more than [`KNOWN_MAX`] secret values.
+/// The error that a run has more than [`KNOWN_MAX`] secret values.
 #[derive(Debug)]
 pub(crate) struct TooMany;
 
@@ -259,12 +259,12 @@ impl Secrets {
         found
     }
 
-    /// A command without its [`Secrets::spans`].
+    /// Masks a command's [`Secrets::spans`].
     pub(crate) fn mask_command(&self, command: &str) -> String {
         replaced(command, self.spans(command))
     }
 
-    /// The text without the values that have been learned.
+    /// Masks all learned values in `text`.
     pub(crate) fn mask(&self, text: &str) -> String {
         replaced(text, self.occurrences(text, &|_, _| true))
     }
@@ -297,8 +297,8 @@ impl Secrets {
         replaced(&message, merged(&message, ranges))
     }
 
-    /// A command for the engine, which stores it, without the values of variables and files. A
-    /// value that is an ordinary word, such as `kafka`, is masked only as a whole argument.
+    /// Masks secrets from variables and files in a command that the engine will store. A value that
+    /// is an ordinary word, such as `kafka`, is masked only as a whole argument.
     pub(crate) fn mask_arguments(&self, line: &str) -> String {
         let first = line.match_indices(' ').nth(1).map_or(line.len(), |it| it.0);
         let is_argument = |range: Range<usize>| {
@@ -326,8 +326,8 @@ impl Secrets {
         replaced(command, merged(command, ranges))
     }
 
-    /// Where a command has known values. An ordinary word, such as the password `password`, does
-    /// not count inside a key, a flag or a name that starts with `kafka-`.
+    /// The ranges of known values in a command. An ordinary word, such as the password `password`,
+    /// does not count inside a key, a flag or a name that starts with `kafka-`.
     pub(crate) fn disclosures(&self, command: &str) -> Vec<Range<usize>> {
         let is_name = |c: char| c.is_ascii_alphanumeric() || "-_.".contains(c);
         let is_vocabulary = |range: Range<usize>| {
@@ -343,7 +343,7 @@ impl Secrets {
         self.occurrences(command, &|_, range| is_vocabulary(range) != Some(true))
     }
 
-    /// Where a command has credentials: known ones, and those that its own text gives away.
+    /// The ranges of credentials in a command: known ones, and those detected from its text.
     pub(crate) fn spans(&self, command: &str) -> Vec<Range<usize>> {
         // The argument of `follow` is a record key.
         let is_key = command.trim_start().starts_with("follow ") && !command.contains('\n');
@@ -379,7 +379,7 @@ impl Secrets {
         command.char_indices().map(star).collect()
     }
 
-    /// The longest known value at each position of a text, among those that are wanted.
+    /// The ranges of the longest known value at each position that `is_wanted` accepts.
     fn occurrences(
         &self,
         text: &str,
@@ -416,12 +416,12 @@ impl Secrets {
     }
 }
 
-/// A command without the credentials that its own text gives away. Its quotes stay balanced.
+/// Masks the credentials that can be detected from a command's text alone. Quotes stay balanced.
 pub(crate) fn masked(command: &str) -> String {
     replaced(command, spans(command))
 }
 
-/// Where [`masked`] finds credentials.
+/// The ranges that [`masked`] masks.
 pub(crate) fn spans(command: &str) -> Vec<Range<usize>> {
     Secrets::default().spans(command)
 }
@@ -431,7 +431,7 @@ pub(crate) fn is_credential(name: &str, value: &str) -> bool {
     names::suggests_credential(&name.replace(' ', "-")) && !is_reference(value)
 }
 
-/// Where a value is written. [`Secrets`] learn the value of a variable in each of these forms.
+/// The quoting context of a value. [`Secrets`] learns a variable's value in each of these forms.
 #[derive(Clone, Copy, VariantArray)]
 pub(crate) enum Quoting {
     None,
@@ -505,7 +505,7 @@ fn merged(text: &str, mut ranges: Vec<Range<usize>>) -> Vec<Range<usize>> {
     joined
 }
 
-/// The text with a mask for each of these merged ranges.
+/// Replaces each of these merged ranges with the mask.
 fn replaced(text: &str, ranges: Vec<Range<usize>>) -> String {
     let (mut safe, mut done) = (String::new(), 0);
     for range in ranges {

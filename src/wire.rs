@@ -1,7 +1,8 @@
-//! Kafka's wire protocol in front of the simulated brokers.
+//! The server of `kdrill serve`: speaks Kafka's wire protocol to real clients on behalf of the
+//! simulated brokers.
 //!
 //! A thread reads and writes the sockets. The owner of the [`Session`] calls [`Server::serve_for`],
-//! which lets the run follow the wall clock, turns each frame into a request to the engine, and
+//! which advances the run with the wall clock, turns each frame into a request to the engine, and
 //! writes the response once the engine has delivered it.
 
 #![expect(clippy::disallowed_methods, reason = "real clients live in real time")]
@@ -51,13 +52,13 @@ use sockets::{Frame, Inbound, Sockets, Writer};
 pub(crate) use apis::check_frame;
 pub(crate) use sockets::Listen;
 
-/// The engine's events between two looks at the sockets, at most.
+/// The most engine events between two polls of the sockets.
 const EVENTS_PER_STEP: u64 = 20_000;
-/// Frames between two steps of the engine, at most.
+/// The most frames handled between two steps of the engine.
 const FRAMES_PER_STEP: usize = 64;
 /// The shortest sleep, so that busy simulated clients do not keep a core spinning.
 const SLEEP_MIN: Duration = Duration::from_micros(50);
-/// How long the sockets of an application that has ended are read, at most.
+/// The length and number of the steps in which sockets are drained after the application exits.
 const DRAIN_STEP: Duration = Duration::from_millis(20);
 const DRAIN_STEPS: u32 = 25;
 
@@ -65,11 +66,11 @@ const DRAIN_STEPS: u32 = 25;
 pub(crate) struct Server {
     sockets: Sockets,
     shared: Shared,
-    /// By the number that [`Sockets`] gave them.
+    /// By the connection number that [`Sockets`] assigned.
     connections: BTreeMap<u64, Connection>,
-    /// Those numbers, by the generation of their channel.
+    /// Connection numbers, by the generation of their channel.
     numbers: BTreeMap<u32, u64>,
-    /// The wall-clock time of a simulated time.
+    /// A wall-clock time and its simulated time, which anchor the two clocks.
     clock: (Instant, SimTime),
 }
 
@@ -153,8 +154,8 @@ impl Server {
         }
     }
 
-    /// The application has ended. Reads what it left in the sockets, and closes its connections.
-    /// Returns whether any was still open.
+    /// After the application has exited, drains its sockets and closes its connections. Returns
+    /// whether any was still open.
     pub(crate) fn disconnect(&mut self, session: &mut Session) -> bool {
         for _ in 0..DRAIN_STEPS {
             self.serve_for(session, DRAIN_STEP);
@@ -294,7 +295,7 @@ impl Server {
     }
 }
 
-/// Any broker can serve metadata, so only leaders and coordinators count.
+/// Records the partitions and broker that a request uses. Only leaders and coordinators count.
 fn note_usage(usage: &mut Usage, request: &ExternalRequest, broker: BrokerIndex) {
     match request {
         ExternalRequest::Produce { parts, .. } => {

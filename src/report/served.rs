@@ -1,4 +1,5 @@
-//! What a report says about real clients. Brokers see no failed or refused sends.
+//! The report section on the real Kafka clients of `kdrill serve`: record counts as the brokers saw
+//! them. Sends that failed or were refused inside a client are unknown.
 
 use std::collections::BTreeMap;
 
@@ -29,13 +30,13 @@ const CLIENT_COUNTS: [&str; 10] = [
 
 #[derive(Clone, Debug, Serialize)]
 pub(crate) struct RealClients {
-    /// The producer that stands for them.
+    /// The name of the producer that represents all real clients.
     pub(super) producer: String,
-    /// When the first record came; `None` if none did.
+    /// When the first real record arrived; `None` if none did.
     pub(super) timeline_start_seconds: Option<f64>,
-    /// Without retries.
+    /// Excludes retries.
     pub(super) records_received: u64,
-    /// With duplicates, and with those that were truncated later.
+    /// Includes duplicates, and records that were truncated later.
     pub(super) records_appended: u64,
     pub(super) records_acked: u64,
     pub(super) records_lost_acknowledged: u64,
@@ -99,7 +100,7 @@ impl RealClients {
         })
     }
 
-    /// Adds itself to the JSON object of a report, and removes what brokers cannot know.
+    /// Adds this section to a report's JSON object, and nulls the fields that brokers cannot know.
     pub(super) fn extend(&self, report: &mut Value) {
         report["real_clients"] = json!(self);
         for group in &self.groups {

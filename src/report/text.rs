@@ -1,4 +1,4 @@
-//! The text report: 80 columns, no colour.
+//! The human-readable text format of a run's report: 80 columns, no colour.
 
 use std::fmt::Write as _;
 
@@ -11,11 +11,11 @@ use crate::session::replay::Symptom;
 use crate::text::number;
 use crate::text::strings::escaped;
 
-/// Columns of a line at most.
+/// The maximum line width.
 pub(super) const COLUMNS: usize = 80;
-/// Records of a traced key whose trouble is told at most; the other formats tell more.
+/// The most problem records shown per traced key; JSON has more.
 const STORIES_MAX: usize = 3;
-/// Moments that are told at most; beyond, the first and the last half of them.
+/// The most events listed. Beyond this, only the earliest and latest are shown, half each.
 const HAPPENINGS_MAX: usize = 24;
 
 /// All outcomes, with a summary line when there are several.
@@ -86,7 +86,7 @@ fn of_run(text: &mut String, report: &Report, details: &Details) {
     consumers(text, report, details);
 }
 
-/// Where traced keys are, for topics that have any.
+/// Lists the partitions and offsets of traced keys, for topics that have any.
 fn keys(text: &mut String, report: &Report) {
     for (topic, keys) in report
         .keys
@@ -122,7 +122,7 @@ fn keys(text: &mut String, report: &Report) {
     }
 }
 
-/// What happened to one record that had trouble.
+/// Writes the trace of one record that had a problem.
 fn record_story(text: &mut String, story: &RecordStory) {
     let head = format!(
         "record {}, from {} to {}: {}",
@@ -141,7 +141,7 @@ fn record_story(text: &mut String, story: &RecordStory) {
     }
 }
 
-/// Consumer groups: members, what they were given, and how far behind they are.
+/// Lists the consumer groups, with their members, records consumed and lag.
 fn consumers(text: &mut String, report: &Report, details: &Details) {
     if report.consumers.is_empty() {
         return;
@@ -180,7 +180,7 @@ fn consumers(text: &mut String, report: &Report, details: &Details) {
     }
 }
 
-/// Topics that are spread unevenly.
+/// Lists the topics with partition skew.
 fn skew(text: &mut String, report: &Report) {
     let skewed = report.topics.iter().filter_map(|(name, topic)| {
         let skew = topic.skew.as_ref()?;
@@ -411,7 +411,7 @@ fn summary(text: &mut String, outcomes: &[Outcome]) {
     );
 }
 
-/// `words` behind `head`, wrapped; later lines are indented as far as `head` is wide.
+/// Appends `head` and the wrapped `words`. Continuation lines are indented to the width of `head`.
 pub(super) fn line(text: &mut String, head: &str, words: &str) {
     let indent = " ".repeat(head.chars().count());
     let options = textwrap::Options::new(COLUMNS)

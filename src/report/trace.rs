@@ -1,7 +1,7 @@
-//! Facts as JSON lines, in their order.
+//! Streams the events (facts) of a run as a trace of JSON lines, filtered by kind, entity and time.
 //!
-//! Invariants: the run does not notice; memory is that of one line; a trace that its limit cut
-//! short says so in its last line.
+//! Invariants: tracing does not affect the run; only one line is held in memory; a trace that its
+//! limit truncated says so in its last line.
 
 mod compat;
 pub mod entity;
@@ -22,17 +22,17 @@ use crate::sim::fact::Fact;
 use crate::sim::fact::event_batch::{Emitted, EventBatch};
 use crate::sim::time::SimTime;
 
-/// Facts in a trace at most, unless another limit is asked for.
+/// The default limit on the number of facts in a trace.
 pub const FACTS_MAX: u64 = 100_000;
 
-/// Which facts are wanted: those that pass all three.
+/// Selects the facts to trace: those that meet all three criteria.
 #[derive(Clone, Debug)]
 pub struct Filter {
-    /// Of one of these kinds; of any where there are none.
+    /// The kinds to include; empty for all.
     pub kinds: Vec<FactKind>,
-    /// About one of these (see [`entity`]); about anything where there are none.
+    /// The entities (see [`entity`]) of which a fact must name one; empty for any.
     pub entities: Vec<String>,
-    /// At one of these moments.
+    /// The time range to include.
     pub time: RangeInclusive<SimTime>,
 }
 
@@ -42,9 +42,9 @@ pub struct Trace<W> {
     out: W,
     filter: Filter,
     facts_max: u64,
-    /// Facts that passed the filter, written or not.
+    /// The number of facts that passed the filter, written or not.
     wanted: u64,
-    /// The time of the current run's last rule events that were taken.
+    /// The time of the last alert rule events written for the current run.
     rules_taken: Option<SimTime>,
 }
 
@@ -60,13 +60,13 @@ impl<W: Write> Trace<W> {
         }
     }
 
-    /// Takes the events of one step.
+    /// Writes the events of one step.
     pub(crate) fn observe(&mut self, batch: &EventBatch, session: &Session) -> io::Result<()> {
         self.push_rule_events(session)?;
         self.write_all(&batch.events, session)
     }
 
-    /// Takes the events of the latest rule evaluation, which follows a step, unless it has them.
+    /// Writes the events of the latest rule evaluation, which follows a step, unless already done.
     pub(crate) fn push_rule_events(&mut self, session: &Session) -> io::Result<()> {
         let events = session.insight().monitor().latest_events();
         let latest = events.first().map(Emitted::at);
@@ -117,17 +117,17 @@ impl<W: Write> Trace<W> {
         writeln!(self.out, "{}", line.json())
     }
 
-    /// Hands on what is written so far.
+    /// Flushes the underlying writer.
     pub fn flush(&mut self) -> io::Result<()> {
         self.out.flush()
     }
 
-    /// Wanted facts that the limit left out.
+    /// The number of matching facts omitted because of the limit.
     pub fn omitted(&self) -> u64 {
         self.wanted.saturating_sub(self.facts_max)
     }
 
-    /// No more facts come.
+    /// Ends the trace, with a last line if it was truncated, and returns the writer.
     pub fn finish(mut self) -> io::Result<W> {
         let (limit, omitted) = (self.facts_max, self.omitted());
         if 0 < omitted {

@@ -1,4 +1,5 @@
-//! The warnings of a report: each time with the text of that moment, and the fix.
+//! The Warnings section of a report: the periods in which each warning held, its message at those
+//! times, its cause and its fix.
 
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -15,7 +16,7 @@ use crate::session::replay::Symptom;
 use crate::session::replay::findings::Findings;
 use crate::text::strings::escaped;
 
-/// What the released [`Warned`] has no field for.
+/// The data on a warning that the public [`Warned`] has no field for.
 #[derive(Clone, Debug, Serialize)]
 pub(super) struct WarningDetails {
     /// The earliest periods and the latest.
@@ -23,7 +24,7 @@ pub(super) struct WarningDetails {
     times_raised: usize,
     total_seconds: f64,
     pub(super) fix: &'static str,
-    /// The command or the setting at the end of its chain.
+    /// The command or setting at the end of the warning's causal chain.
     cause: Option<String>,
     replay: Status,
     #[serde(skip)]
@@ -81,7 +82,7 @@ pub(super) fn extend_json(report: &mut Value, details: &[WarningDetails]) {
     }
 }
 
-/// The section of the text report, grouped by cause.
+/// Writes the text report's Warnings section, grouped by cause.
 pub(super) fn write(text: &mut String, warnings: &[Warned], all: &Details) {
     if !warnings.is_empty() {
         text.push_str("\nWarnings\n");

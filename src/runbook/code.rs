@@ -1,4 +1,5 @@
-//! Tells commands from sample output, comments and other code.
+//! Splits the code blocks of a Markdown runbook into shell commands and everything else: sample
+//! output, comments and code in other languages.
 
 use std::sync::LazyLock;
 
@@ -28,7 +29,7 @@ const TRANSCRIPTS: [&str; 6] = [
 ];
 const UNLABELLED: [&str; 6] = ["", "text", "txt", "plain", "plaintext", "none"];
 
-/// What makes code a command where no language or prompt says so.
+/// Matches code that looks like a command, for use without a language label or prompt.
 static COMMAND: LazyLock<Regex> = LazyLock::new(|| {
     compiled(
         r#"(?x) ^ (?: [A-Z_][A-Z0-9_]*=\S* \s+ )* (?:
@@ -49,7 +50,7 @@ static COMMAND: LazyLock<Regex> = LazyLock::new(|| {
         )"#,
     )
 });
-/// What is a command too when it has a line of a block to itself.
+/// Matches further commands, but only as a whole line of a code block.
 static STATEMENT: LazyLock<Regex> = LazyLock::new(|| {
     compiled(
         r"(?x) ^ (?: \S+\.sh$ | \./\S | cd \s | (?: df|iostat|logs|exit )$ | [A-Z_][A-Z0-9_]*=
@@ -63,7 +64,7 @@ static PROMPT: LazyLock<Regex> = LazyLock::new(|| {
         | [\w.-]+@[\w.-]+ (?: [:\x20] \S* )? \x20? [$\#%] | [\w.:~/-]+\$ ) (?: \s+|$ )",
     )
 });
-/// No program's name looks like this: `Topic:`, `GROUP`, `[2026-…`, `{"version"`, `orders:0:17`.
+/// Matches the start of output: `Topic:`, `GROUP`, `[2026-…`, `{"version"`, `orders:0:17`.
 static OUTPUT: LazyLock<Regex> = LazyLock::new(|| {
     compiled(r#"^(?:[A-Z][A-Za-z-]*(?:\s|$)|[\w.-]+:|\[?[0-9]|[\[{]"|\.\.\.|…|[-=]{3})"#)
 });
@@ -102,7 +103,7 @@ pub(super) fn is_command(code: &str) -> bool {
     COMMAND.is_match(&placeholder::replaced(code, "x"))
 }
 
-/// Whether a line of a block is a command by its looks, given the line after it.
+/// Whether a line of a block looks like a command, given the line after it.
 fn is_statement(line: &str, next: &str) -> bool {
     let is_one = |line| is_command(line) || STATEMENT.is_match(line) || OPENING.is_match(line);
     let next = next.trim();
@@ -126,7 +127,7 @@ pub(super) fn plain_spaces(text: &str) -> String {
     visible.map(plain).collect()
 }
 
-/// The command that inline code is, if any.
+/// The command in an inline code span, if it holds one.
 pub(super) fn inline(code: &str) -> Option<&str> {
     let code = code.trim();
     let is_whole = !code.contains(" ...") && !code.contains('…');
@@ -141,13 +142,13 @@ pub(super) fn is_unfenced(line: &str) -> bool {
     inline(line).is_some() && !sentence.is_match(line)
 }
 
-/// Whether it only sets a variable.
+/// Whether `input` only sets a variable.
 pub(crate) fn is_assignment(input: &str) -> bool {
     let assignment = pattern!(r#"^(export\s+)?[A-Za-z0-9_]+=("[^"]*"|'[^']*'|\S*)\s*(#.*)?$"#);
     assignment.is_match(input)
 }
 
-/// Where a comment after the last line begins, or else the end.
+/// The offset of a trailing comment on the last line, or else the length of `input`.
 pub(super) fn comment_start(input: &str) -> usize {
     let last = input.rfind('\n').unwrap_or(0);
     let is_unquoted =
@@ -175,7 +176,7 @@ pub(super) fn words(input: &str) -> Vec<String> {
     words
 }
 
-/// Splits a block in this language, which is in lower case.
+/// Splits a code block into commands and other lines. `language` is in lower case.
 pub(super) fn split(language: &str, block: &str) -> Vec<Part> {
     let block = plain_spaces(block);
     let lines: Vec<_> = block.lines().collect();
@@ -236,8 +237,8 @@ pub(super) fn split(language: &str, block: &str) -> Vec<Part> {
     parts
 }
 
-/// Makes one input of the commands from `start` on. An end such as `fi` that has no beginning shows
-/// that they were meant to be in a block, so they are refused with it.
+/// Joins the commands from `start` on into one input. An unmatched terminator such as `fi` shows
+/// that they belong to a shell block, so they must be refused together with it.
 fn join(parts: &mut Vec<Part>, start: usize) {
     for part in parts.split_off(start + 1) {
         if let (Part::Command(_, input), Part::Command(_, later)) = (&mut parts[start], part) {

@@ -1,4 +1,5 @@
-//! Markdown to entries, with the line of each.
+//! Parses a runbook's Markdown into entries (headings, text and commands) with line numbers, and
+//! marks the commands that must be skipped.
 
 use std::borrow::Cow;
 use std::ops::Range;
@@ -17,7 +18,7 @@ const WARNED: &str = "the text warns against it";
 const STRUCK: &str = "struck through";
 
 static MARKER: LazyLock<Regex> = LazyLock::new(|| compiled(r"(<!--|#)\s*kdrill:\s*skip(?-u:\b)"));
-/// The end of a text that forbids what follows it.
+/// Matches text that ends by forbidding the command after it, such as "do not run".
 static WARNING: LazyLock<Regex> = LazyLock::new(|| {
     compiled(
         r"(?ix) (?-u:\b) (?: do\ not | don['’]t | never | must\ not | should\ not | avoid
@@ -78,14 +79,14 @@ struct Prose {
     is_struck: bool,
 }
 
-/// What a `kdrill: skip` comment covers.
+/// The extent that a `kdrill: skip` comment covers.
 #[derive(Clone, Copy, Default, PartialEq)]
 enum Skipping {
     #[default]
     Nothing,
     NextBlock,
     UpToLine(usize),
-    /// With the level of its heading.
+    /// A whole section, with the level of its heading.
     Section(usize),
 }
 
@@ -198,7 +199,7 @@ impl Reader {
         self.prose.line_start = self.prose.text.len();
     }
 
-    /// Looks at a line of text that begins with `rest`, as a whole and after its first colon.
+    /// Records a prose line that looks like a command, either whole or after its first colon.
     fn note_unfenced(&mut self, line: usize, rest: &str) {
         let prose = &self.prose;
         let is_heading = matches!(prose.kind, Kind::Heading(_));

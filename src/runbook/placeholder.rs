@@ -1,4 +1,5 @@
-//! Placeholders such as `<topic>` and `{{ topic }}`, and the values of `--var`.
+//! Replaces placeholders in runbook commands, such as `<topic>` and `{{ topic }}`, with the values
+//! of `--var`.
 
 use std::str::FromStr;
 use std::sync::LazyLock;
@@ -18,7 +19,7 @@ static HOLE: LazyLock<Regex> = LazyLock::new(|| {
         | \$\{ [A-Za-z_] [A-Za-z0-9_]* (?: :?[-?=] (?: [^{}] | \{ [^{}]* \} )* )? \}",
     )
 });
-/// The names of such values.
+/// The names of placeholders that need no value, because kdrill ignores it.
 const IGNORED_NAMES: [&str; 4] = ["namespace", "ns", "kafkahome", "bootstrapserver"];
 /// Bytes before a placeholder that are searched for its flag.
 const LOOK_BACK: usize = 100;
@@ -49,8 +50,9 @@ impl FromStr for Variable {
 }
 
 impl Variable {
-    /// What replaces a placeholder that follows `before`. A credential is quoted, because the shell
-    /// would otherwise run parts of it, and name them in errors. Any other value is shell text.
+    /// The replacement for a placeholder that follows `before`. A credential is quoted, because the
+    /// shell would otherwise run parts of it, and name them in errors. Any other value is shell
+    /// text.
     fn text_after(&self, before: &str) -> String {
         let document = pattern!(r#"<<-?\s*(['"]?)\w+.*\n"#);
         let value = &self.value;
@@ -93,7 +95,7 @@ fn variable(hole: &str) -> Option<&str> {
     rest.split([':', '-', '?', '=', '}']).next()
 }
 
-/// The input with what `value` returns for the offset and text of each match of [`HOLE`].
+/// Replaces each match of [`HOLE`] with the result of `value` for its offset and text, if any.
 fn substituted(input: &str, mut value: impl FnMut(usize, &str) -> Option<String>) -> String {
     let (mut text, mut done) = (String::new(), 0);
     for hole in HOLE.find_iter(input) {
@@ -105,8 +107,8 @@ fn substituted(input: &str, mut value: impl FnMut(usize, &str) -> Option<String>
     text + &input[done..]
 }
 
-/// The input with its values, and the names of the placeholders that remain. Shell variables
-/// without a value are left to the shell adapter.
+/// Substitutes `variables` in `input`, and also returns the names of the unfilled placeholders.
+/// Shell variables without a value are left to the simulated shell.
 pub(super) fn fill(
     input: &str,
     variables: &[Variable],
@@ -137,7 +139,7 @@ pub(super) fn fill(
     (filled, missing)
 }
 
-/// The input with this text for each placeholder.
+/// Replaces every placeholder with `text`.
 pub(super) fn replaced(input: &str, text: &str) -> String {
     substituted(input, |_, hole| placeholder(hole).map(|_| text.to_owned()))
 }

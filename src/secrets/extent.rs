@@ -1,4 +1,5 @@
-//! Finds where a value ends in the text that starts with it.
+//! Secret masking: finds where a credential's value ends in shell or configuration text, allowing
+//! for quotes, escapes and command substitutions.
 
 use std::ops::Range;
 
@@ -7,14 +8,14 @@ use super::rules::{QUOTES, WINDOW};
 use crate::kafka::config::is_secret;
 use crate::text::pattern::{is_in, pattern};
 
-/// The position of the first such character within the window, or else the end of the window.
+/// The position of the first character that meets `is_end`, or else the end of the window.
 pub(super) fn bounded(text: &str, is_end: impl Fn(char) -> bool) -> usize {
     let mut chars = text.char_indices();
     let end = chars.find(|(at, c)| is_end(*c) || WINDOW < *at);
     end.map_or(text.len(), |it| it.0)
 }
 
-/// The position of the first such character that no backslash escapes, or else the length.
+/// The position of the first unescaped character that meets `is_end`, or else the length.
 pub(super) fn unescaped(text: &str, is_end: impl Fn(char) -> bool) -> usize {
     let mut is_escaped = false;
     let end = text.find(|c| {

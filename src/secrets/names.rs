@@ -1,21 +1,22 @@
-//! Decides from the name of a variable, flag or key whether its value is a credential.
+//! Secret masking: decides from the name of a variable, flag or key whether its value is a
+//! credential.
 
 use crate::kafka::config::is_secret;
 use crate::text::pattern::is_in;
 
-/// Anywhere in a name.
+/// Substrings that suggest a credential anywhere in a name.
 const PARTS: &str = "passw passphrase secret credential token jaas";
-/// At the end of a name, ignoring punctuation.
+/// Suffixes that name a credential, ignoring punctuation.
 const ENDINGS: &str = "accesskey accountkey apikey authorization clientkey connectionstring \
     encryptionkey hmac keypass keystorekey licensekey masterkey passin passout privatekey \
     signingkey sshpass sslkey storepass tlskey userinfo";
-/// As the last word.
+/// Words that name a credential if they come last.
 const WORDS: &str = "auth bearer cookie creds pass pin pw pwd";
 /// A last word that describes a credential without being one, as in `PASSWORD_FILE`.
 const DESCRIPTIONS: &str = "class count dir enabled endpoint file folder group length location \
     mechanism ms name path ref seconds stdin topic type";
 
-/// In lower case. Words end at punctuation, and where `camelCase` changes to a capital.
+/// A name's last word, in lower case. Words are split at punctuation and `camelCase` capitals.
 fn last_word(name: &str) -> String {
     let word = name.rsplit(['_', '-', '.']).next().unwrap_or_default();
     let is_hump = |pair: &[u8]| pair[0].is_ascii_lowercase() && pair[1].is_ascii_uppercase();

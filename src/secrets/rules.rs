@@ -1,4 +1,5 @@
-//! Finds credentials in text, which may be incomplete or invalid. The work is linear in its length.
+//! Secret masking: the rules that locate credentials in shell commands, output and files, which may
+//! be incomplete or invalid. The work is linear in the length of the text.
 
 use std::ops::Range;
 use std::sync::LazyLock;
@@ -19,11 +20,11 @@ pub(super) const WINDOW: usize = 400;
 const PROSE_BYTES_MAX: usize = 8;
 pub(super) const QUOTES: [char; 2] = ['"', '\''];
 
-/// What a text is. That decides where an unquoted value ends, and which keys are settings.
+/// The kind of text, which decides where an unquoted value ends and which keys are settings.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Syntax {
     Command,
-    /// What a command prints on the terminal.
+    /// A command's terminal output.
     Output,
     /// The content of a file, variable or pipe.
     Data,
@@ -32,7 +33,7 @@ pub(crate) enum Syntax {
 }
 
 pub(super) struct Found {
-    /// Where the name or flag that gives it away starts.
+    /// The start of the name or flag that identifies the credential.
     pub(super) label: usize,
     pub(super) value: Range<usize>,
     /// `false` for the value of a setting that is merely not known to be harmless.
@@ -180,7 +181,7 @@ impl<'a> Scan<'a> {
         self.quote.1
     }
 
-    /// Values that follow their name.
+    /// Finds the values that follow a credential's name.
     fn named(&mut self) {
         let is_name = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '_' | '-');
         let mut at = 0;
@@ -463,7 +464,7 @@ pub(super) fn is_single_quoted(text: &str, at: usize) -> bool {
     quote_after(None, before(text, at)) == Some('\'')
 }
 
-/// What stands between a name and its value, with its length: `=`, `:`, a space after a flag or
+/// The separator between a name and its value, with its length: `=`, `:`, a space after a flag or
 /// key, or the comma in `put("key", "value")`. The `>` of an XML element counts as `=`.
 fn separator(name: &str, rest: &str) -> Option<(char, usize)> {
     let unquoted = rest.trim_start_matches(['\\', '"', '\'', ']']);

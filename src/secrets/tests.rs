@@ -1,4 +1,4 @@
-//! Where a value ends, and what is not a credential.
+//! Tests of secret masking: how much of a command is masked, and which values are not credentials.
 
 use proptest::prelude::*;
 

@@ -1,4 +1,5 @@
-//! Creating, growing and deleting topics. Changes are the commands of the prompt.
+//! Handles the `CreateTopics`, `CreatePartitions` and `DeleteTopics` requests of real clients, by
+//! applying the same engine commands as the prompt.
 
 use kafka_protocol::ResponseError;
 use kafka_protocol::messages::create_partitions_request::CreatePartitionsTopic;

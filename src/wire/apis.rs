@@ -1,4 +1,5 @@
-//! The APIs that brokers advertise, and the way from a frame to its handler and back.
+//! The Kafka APIs and versions that `kdrill serve` advertises, and the dispatch of each request
+//! frame to its handler, including encoding the response.
 
 use std::ops::RangeInclusive;
 
@@ -18,7 +19,7 @@ use crate::kafka::error::ErrorCode;
 use crate::kafka::transaction::TransactionVersion;
 use crate::sim::external::{ExternalRequest, Request};
 
-/// An encoded response; `None` if it does not fit its version.
+/// An encoded response; `None` if it cannot be encoded in the request's version.
 type Body = Option<BytesMut>;
 /// Decodes a request and handles it. Without a context, it only decodes.
 type Handler = fn(Option<&mut Context<'_>>, Bytes, i16, Lengths) -> Option<Plan<Body>>;
@@ -91,7 +92,7 @@ fn encoded<R: Encodable + 'static>(plan: Plan<R>) -> Plan<Body> {
     })
 }
 
-/// A request that the engine has been given.
+/// A request that has been passed to the engine, and awaits its response.
 pub(super) struct Accepted {
     key: ApiKey,
     header: RequestHeader,
@@ -133,7 +134,7 @@ pub(crate) fn check_frame(frame: &[u8]) {
     }
 }
 
-/// The error says why the connection is to be closed.
+/// Decodes a frame and runs its handler. An error is the reason to close the connection.
 pub(super) fn accept(
     context: &mut Context<'_>,
     mut frame: Bytes,
@@ -159,7 +160,7 @@ pub(super) fn accept(
 }
 
 impl Accepted {
-    /// The frame to write; none for `acks=0`.
+    /// The response frame to write; `None` for `acks=0`.
     pub(super) fn respond(
         self,
         context: &mut Context<'_>,

@@ -1,4 +1,5 @@
-//! Record batches of format 2. Only the header is read, so any codec passes.
+//! Parses, validates and writes Kafka record batches (message format v2) for real clients. Only the
+//! batch header is parsed here, so any compression codec passes through.
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 
@@ -10,7 +11,7 @@ use crate::kafka::transaction::TransactionResult;
 use crate::sim::log::batches::{LogBatch, Stamp};
 
 const HEADER_BYTES: usize = 61;
-/// The base offset and the length, which the length does not count.
+/// The size of the base offset and length fields, which the length does not include.
 const PREFIX_BYTES: usize = 12;
 /// Where the leader epoch ends, and where the part under the checksum begins.
 const EPOCH_END: usize = 16;
@@ -111,7 +112,7 @@ impl Batch {
         &self.bytes[HEADER_BYTES..]
     }
 
-    /// Gives all its records this timestamp.
+    /// Sets the `LogAppendTime` timestamp of all records.
     pub(super) fn set_append_time(&mut self, timestamp: i64) {
         self.rewrite(LOG_APPEND_TIME, timestamp);
         self.append_time = Some(timestamp);
@@ -152,7 +153,7 @@ impl Batch {
         }
     }
 
-    /// Writes it as it stands in a log. Offset and leader epoch are outside the checksum.
+    /// Writes the batch with its log offset and leader epoch, which the checksum does not cover.
     pub(super) fn write(&self, at: &LogBatch, out: &mut BytesMut) {
         out.put_u64(at.base_offset);
         out.put_u32((self.bytes.len() - PREFIX_BYTES) as u32);
@@ -191,7 +192,7 @@ pub(super) fn write_gap(from: u64, to: u64, leader_epoch: u32, out: &mut BytesMu
     write_own(&at, 0, -1, &[], out);
 }
 
-/// `record` is one record, or empty.
+/// Writes a batch that the broker generates. `record` is one record, or empty.
 fn write_own(at: &LogBatch, attributes: i16, timestamp: i64, record: &[u8], out: &mut BytesMut) {
     let mut checked = Vec::new();
     checked.put_i16(attributes);
@@ -206,7 +207,7 @@ fn write_own(at: &LogBatch, attributes: i16, timestamp: i64, record: &[u8], out:
     write_checked((at.base_offset, at.leader_epoch), &checked, out);
 }
 
-/// `checked` is all that follows the checksum.
+/// Writes a batch's prefix and checksum, followed by `checked`.
 fn write_checked((base_offset, leader_epoch): (u64, u32), checked: &[u8], out: &mut BytesMut) {
     out.put_u64(base_offset);
     out.put_u32((CHECKED_FROM - PREFIX_BYTES + checked.len()) as u32);

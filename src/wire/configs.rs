@@ -1,4 +1,5 @@
-//! Describing configurations, and altering those of topics.
+//! Handles the `DescribeConfigs` (topics and brokers) and `IncrementalAlterConfigs` (topics only)
+//! requests of real clients.
 
 use kafka_protocol::ResponseError;
 use kafka_protocol::messages::create_topics_response::CreatableTopicConfigs;
@@ -39,7 +40,7 @@ const TYPES: [&str; 9] = [
 const SET: i8 = 0;
 const DELETE: i8 = 1;
 
-/// A key with all the values that it is given, the effective one first.
+/// A key with its values from all sources, the effective one first.
 type Entry<'a> = (&'static ConfigKey, Vec<Synonym<'a>>);
 
 fn source(name: &str) -> i8 {
@@ -64,7 +65,7 @@ fn topic_entries<'a>(
         let mut values = Vec::from_iter(own(key.name).map(|it| (SOURCES[0], key.name, it)));
         let of_broker = config::broker::dynamic::synonym(key.name).into_iter();
         values.extend(of_broker.flat_map(|it| synonyms(it.name, context.broker, simulation)));
-        // A broker key with another name can have another unit, so the topic's default stands.
+        // A broker synonym may have another unit, so the topic key's default is used.
         values.retain(|it| it.0 != SOURCES[4]);
         if let DefaultValue::Text(default) = key.default(simulation.config().kafka) {
             values.push((SOURCES[4], key.name, default));

@@ -1,7 +1,8 @@
-//! Compares the records of real clients by topic, key and value, once, at the end of a run.
+//! Audits the records of real clients at the end of a `kdrill serve` run: compares them by topic,
+//! key and value to count those that were never written, left open, aborted or repeated.
 //!
 //! A record that was rejected or left in a transaction is not missing if the application sent it
-//! again successfully, and only its content can tell.
+//! again successfully, and only its content can show that.
 
 use std::collections::BTreeMap;
 
@@ -22,7 +23,7 @@ const NOT_KEPT: &str = "some records were deleted, unreadable or beyond --max-st
 const AMBIGUOUS: &str = "a missing record has the same key and value as several others";
 const CONNECTED: &str = "clients were still connected when the run ended";
 
-/// The records of real clients by their fate. A topic that they delete is added before that.
+/// The records of real clients by outcome. A topic's records are added before a client deletes it.
 #[derive(Clone, Default)]
 #[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub(super) struct Census {
@@ -42,7 +43,7 @@ pub(super) struct Census {
     lacks_unwritten: bool,
 }
 
-/// `is_connected` says that a client may still retry its records, or end its transaction.
+/// Runs the audit. If `is_connected`, a client may still retry records or end its transaction.
 pub(super) fn compare(session: &Session, shared: &Shared, is_connected: bool) -> Contents {
     let (simulation, store) = (session.simulation(), &shared.store);
     let (Some(producer), Some(real)) = (simulation.external_producer(), session.real_clients())
@@ -79,7 +80,7 @@ pub(super) fn compare(session: &Session, shared: &Shared, is_connected: bool) ->
 }
 
 impl Census {
-    /// Adds what is in the logs of one topic, or of all.
+    /// Adds the records in the logs of one topic, or of all.
     pub(super) fn add_logs(&mut self, session: &Session, store: &Store, only: Option<TopicIndex>) {
         let producer = session.simulation().external_producer();
         let (Some(producer), Some(real)) = (producer, session.real_clients()) else {
@@ -130,7 +131,7 @@ impl Census {
         }
     }
 
-    /// Adds what a partition received and never wrote, and notes if its log was incomplete.
+    /// Adds the records that a partition received but never wrote, and flags an incomplete log.
     fn add_missing(
         &mut self,
         session: &Session,
@@ -163,7 +164,7 @@ impl Census {
         self.lacks_unwritten |= seen.intervals().len() > 1 || seen.count_within(0, 1) == 0;
     }
 
-    /// Those of `records` that no readable record replaces.
+    /// Counts those of `records` that have no readable copy.
     fn without_copy(&self, records: &[ContentId], is_connected: bool) -> Count {
         let mut count = Count::default();
         for record in records {

@@ -1,4 +1,5 @@
-//! What a request handler works with, and the translation between names and indexes.
+//! The context shared by the Kafka request handlers of `kdrill serve`: server state, error codes,
+//! and the translation between wire names or ids and the engine's indexes.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -21,7 +22,7 @@ use crate::sim::time::SimTime;
 /// The upper half of every topic id: "kdrill" and two zero bytes.
 const TOPIC_ID_PREFIX: u64 = 0x6b64_7269_6c6c_0000;
 
-/// Notes that are kept for the user, at most.
+/// The most notes kept for the user.
 const NOTES_MAX: usize = 100;
 
 /// An error code on the wire.
@@ -40,7 +41,7 @@ impl From<ResponseError> for Code {
     }
 }
 
-/// 0 for success.
+/// The wire error code of a result: 0 for success.
 pub(super) fn code<T>(result: &Result<T, Code>) -> i16 {
     result.as_ref().map_or_else(|error| error.0, |_| 0)
 }
@@ -60,7 +61,7 @@ pub(super) fn repeated<T: Ord>(items: impl Iterator<Item = T>) -> BTreeSet<T> {
     items.filter_map(|it| seen.replace(it)).collect()
 }
 
-/// The clock that real records are stamped by, unlike the scenario's.
+/// The real time since the Unix epoch, which real records use instead of the scenario's clock.
 pub(super) fn unix_time() -> Duration {
     (SystemTime::now().duration_since(UNIX_EPOCH)).unwrap_or_default()
 }
@@ -68,7 +69,7 @@ pub(super) fn unix_time() -> Duration {
 /// Builds a response from the request that the engine has completed.
 pub(super) type Finish<R> = Box<dyn FnOnce(&mut Context<'_>, Request) -> R>;
 
-/// What a handler makes of a request: the engine's work, and the response to it.
+/// A handler's result: the request for the engine, and the function that builds the response.
 pub(super) struct Plan<R> {
     pub(super) request: ExternalRequest,
     pub(super) finish: Finish<R>,
@@ -102,18 +103,18 @@ impl<R> Plan<R> {
     }
 }
 
-/// What the user should know about the real clients.
+/// A message for the user about the real clients.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Note {
     pub(crate) text: String,
-    /// False if the dashboard's events already say it.
+    /// False if the dashboard's events already show it.
     pub(crate) is_problem: bool,
 }
 
-/// What all connections share.
+/// The state that all connections share.
 pub(super) struct Shared {
     host: String,
-    /// By broker.
+    /// The listening port of each broker, by index.
     ports: Vec<u16>,
     topics: BTreeMap<String, TopicIndex>,
     pub(super) store: Store,
@@ -121,7 +122,7 @@ pub(super) struct Shared {
     pub(super) start_ms: i64,
     /// The records of the topics that clients have deleted.
     pub(super) deleted: Census,
-    /// Each note once, and how many of them were taken.
+    /// The distinct notes, and how many of them have been taken.
     notes: (Vec<Note>, usize),
 }
 
@@ -167,7 +168,7 @@ impl Shared {
     }
 }
 
-/// One request at one broker.
+/// The context of one request at one broker.
 pub(super) struct Context<'a> {
     pub(super) session: &'a mut Session,
     pub(super) shared: &'a mut Shared,
@@ -201,7 +202,7 @@ impl<'a> Context<'a> {
         self.session.simulation()
     }
 
-    /// Records have arrived from the client or are on their way to it, or it ends a transaction.
+    /// Records client activity: records were produced or fetched, or a transaction is ending.
     pub(super) fn note_records(&mut self) {
         let now = self.session.now();
         if let Some(real) = self.session.real_clients_mut() {
@@ -229,7 +230,7 @@ impl<'a> Context<'a> {
         rack.as_deref().map(text)
     }
 
-    /// The index of a name that the run knows. The topic need not exist.
+    /// The index of a known topic name. The topic need not currently exist.
     pub(super) fn topic(&mut self, name: &str) -> Option<TopicIndex> {
         let (config, known) = (self.session.simulation().config(), &mut self.shared.topics);
         let added = config.topic_indices().zip(&config.topics).skip(known.len());

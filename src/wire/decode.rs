@@ -1,8 +1,8 @@
-//! Decodes untrusted messages.
+//! Decodes untrusted Kafka protocol messages with bounded memory.
 //!
 //! `kafka-protocol` reserves memory for the declared length of an array before it reads an element,
-//! so four bytes could abort the process. It therefore reads from a [`Guard`], which lowers every
-//! number that can be a length to [`FIELDS_MAX`], and ends before that many fields were read. An
+//! so four bytes could abort the process. It therefore reads from a [`Guard`], which caps every
+//! number that can be a length at [`FIELDS_MAX`], and ends before that many fields were read. An
 //! array that is too long thus fails after a bounded allocation, whatever the schema. Only strings
 //! and bytes get their real length back.
 
@@ -12,7 +12,7 @@ use bytes::{Buf, Bytes, TryGetError};
 use kafka_protocol::protocol::Decodable;
 use kafka_protocol::protocol::buf::{ByteBuf, NotEnoughBytesError};
 
-/// Fields in one message. A Fetch has about seven for each partition.
+/// The most fields in one message. A Fetch has about seven for each partition.
 const FIELDS_MAX: u32 = 1 << 18;
 /// [`FIELDS_MAX`] as a varint.
 const FIELDS_MAX_VARINT: [u8; 3] = [0x80, 0x80, 0x10];
@@ -38,7 +38,7 @@ pub(super) fn decode<T: Decodable>(bytes: &mut Bytes, version: i16, lengths: Len
     };
     let message = T::decode(&mut guard, version).ok()?;
     match lengths {
-        // Other integers were lowered too, but the lengths are now known to be safe.
+        // The guard capped other integers too. The lengths are safe, so decode again without it.
         Lengths::Int32 => T::decode(bytes, version).ok(),
         Lengths::Varint => {
             *bytes = guard.bytes;
@@ -51,7 +51,7 @@ struct Guard {
     bytes: Bytes,
     lengths: Lengths,
     fields_left: u32,
-    /// By how much the last field was lowered.
+    /// The amount by which the last field exceeded the cap.
     excess: usize,
     /// The unread bytes of the last varint.
     varint: Bytes,

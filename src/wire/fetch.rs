@@ -1,7 +1,7 @@
-//! Fetch, `ListOffsets` and `OffsetForLeaderEpoch`.
+//! Handles the Fetch, `ListOffsets` and `OffsetForLeaderEpoch` requests of real consumers.
 //!
-//! The engine decides which offsets a fetch gets, and when. Their bytes come from the store, by the
-//! batches that the log has now, so truncated records are never served.
+//! The engine decides which offsets a fetch gets, and when. The bytes are looked up in the store
+//! for the batches currently in the log, so truncated records are never served.
 
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
@@ -35,13 +35,13 @@ use crate::sim::ids::PartitionIndex;
 use crate::sim::log::batches::{Content, LogBatch};
 use crate::sim::log::partition::Partition;
 
-/// Below the default `fetch.max.bytes`, to limit the memory of responses that nobody reads.
+/// Below the default `fetch.max.bytes`, to limit the memory of unread responses.
 const RESPONSE_BYTES_MAX: u32 = 8 << 20;
 /// The timestamps of `ListOffsets` that stand for the ends of a log.
 const LATEST: i64 = -1;
 const EARLIEST: i64 = -2;
 const EARLIEST_LOCAL: i64 = -4;
-/// Asks for the first record with the highest timestamp.
+/// Requests the first record with the highest timestamp.
 const MAX_TIMESTAMP: i64 = -3;
 
 const fn isolation(level: i8) -> IsolationLevel {
@@ -51,7 +51,7 @@ const fn isolation(level: i8) -> IsolationLevel {
     }
 }
 
-/// A partition that this broker leads, in the epoch that the client believes.
+/// A partition that this broker leads, in the leader epoch that the client expects.
 struct Led<'a> {
     context: &'a Context<'a>,
     index: PartitionIndex,
@@ -101,8 +101,8 @@ impl<'a> Led<'a> {
         end.unwrap_or(0)
     }
 
-    /// The batches from the one with `from` up to `to`. Simulated records have no bytes, so they
-    /// become gaps.
+    /// Reads from the batch that contains offset `from` up to `to`. Simulated records have no
+    /// bytes, so they become gaps.
     fn read(&self, from: u64, to: u64, isolation: IsolationLevel) -> Result<PartitionData, Code> {
         let (log, to) = (&self.partition.log, to.min(self.end_offset(isolation)));
         if from < log.first_fetchable() {

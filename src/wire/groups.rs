@@ -1,6 +1,8 @@
-//! Membership in classic consumer groups.
+//! Handles the classic consumer group protocol for real clients: `JoinGroup`, `SyncGroup`,
+//! `Heartbeat` and `LeaveGroup`.
 //!
-//! Subscriptions and assignments pass unchanged. Those of consumers are also read, for the panes.
+//! Subscriptions and assignments pass through unchanged. Those of consumers are also decoded, for
+//! the dashboard.
 
 use std::ops::RangeInclusive;
 use std::sync::Arc;
@@ -39,7 +41,7 @@ fn member_name(member: MemberId) -> StrBytes {
     format!("{MEMBER_PREFIX}{member}").into()
 }
 
-/// A name that kdrill did not give matches no member.
+/// Parses a member id. One that kdrill did not assign matches no member.
 fn member_id(name: &str) -> MemberId {
     let number = name
         .strip_prefix(MEMBER_PREFIX)
@@ -162,7 +164,7 @@ pub(super) fn join(
             .with_protocol_name(Some(text(&generation.protocol)))
             .with_member_id(member_name(joined.member));
         match generation.replaced_leader {
-            // It does not assign, because it takes another member for the leader.
+            // Naming the old member id as leader keeps the client from assigning.
             Some(old) if context.version < SKIPS_ASSIGNMENT => {
                 response.with_leader(member_name(old))
             }
@@ -226,7 +228,7 @@ pub(super) fn heartbeat(
     })
 }
 
-/// A member leaves by itself. Only admin tools list several, of which the others are refused.
+/// Removes the first member listed. Only admin tools list several, and the others are refused.
 pub(super) fn leave(
     context: &mut Context<'_>,
     request: LeaveGroupRequest,

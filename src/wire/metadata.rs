@@ -1,4 +1,5 @@
-//! Metadata and `DescribeCluster`.
+//! Handles the Metadata and `DescribeCluster` requests of real clients, including automatic topic
+//! creation.
 
 use std::collections::BTreeSet;
 
@@ -111,7 +112,7 @@ fn find(
     }
 }
 
-/// Such a topic is often a misspelled one, which the scenario's faults may miss.
+/// Notes an auto-created topic: it is often a misspelling, which the scenario's faults may miss.
 fn note_if_created(context: &mut Context<'_>, topic: TopicIndex) {
     let simulation = context.simulation();
     let first = simulation.metadata().partitions_of(topic).next();
@@ -145,7 +146,7 @@ fn unfenced(image: &Image) -> impl Iterator<Item = BrokerIndex> {
     brokers.filter(|it| *it.1).map(|it| it.0)
 }
 
-/// KRaft names any live broker, which forwards admin requests.
+/// The controller id to report. KRaft names any live broker, which forwards admin requests.
 fn controller(context: &Context<'_>, image: &Image) -> BrokerId {
     let own = unfenced(image).find(|it| *it == context.broker);
     let broker = own.or_else(|| unfenced(image).next());

@@ -1,4 +1,4 @@
-//! `OffsetCommit` and `OffsetFetch`.
+//! Handles the `OffsetCommit` and `OffsetFetch` requests of real consumers.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,5 @@
-//! Produce.
+//! Handles the Produce requests of real clients: validates and stores their batches, passes them to
+//! the simulated broker, and builds the response.
 
 use std::ops::Range;
 
@@ -27,9 +28,9 @@ const TRANSACTIONS_V2: i16 = 12;
 /// The engine numbers the batches of a request in 16 bits.
 const PARTS_MAX: usize = u16::MAX as usize;
 
-/// A batch that has gone to the engine.
+/// A batch that has been passed to the engine.
 struct Sent {
-    /// Its parts in the request.
+    /// The indexes of the batch's parts in the engine's request.
     parts: Range<usize>,
     append_time: Option<i64>,
     invalid: Option<Invalid>,
@@ -146,13 +147,13 @@ fn note_rejected(context: &mut Context<'_>, topic: &str, code: i16) {
     }
 }
 
-/// One part, unless the store has cut the batch. The parts then share its size.
+/// Stores a batch, and returns its engine parts: one, or several that share its size if split.
 fn store(
     context: &mut Context<'_>,
     partition: PartitionIndex,
     mut batch: Batch,
 ) -> Vec<(Part, Fingerprint)> {
-    // A copy, so that dropping it frees its memory whatever becomes of the frame's other batches.
+    // Copy, so that dropping this batch frees its memory regardless of the frame's other batches.
     batch.bytes = Bytes::copy_from_slice(&batch.bytes);
     let origin = Origin {
         connection: context.connection,

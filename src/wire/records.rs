@@ -1,5 +1,5 @@
-//! The records inside a batch. They are read only for a rebatched retry, a search by time, a
-//! topic's rules, and the comparison at the end of a run.
+//! Decompresses and parses the records inside a real client's batch. This is needed only for a
+//! rebatched retry, a search by timestamp, record validation, and the audit at the end of a run.
 
 use std::io::Read;
 
@@ -11,7 +11,7 @@ use crate::kafka::settings::CompressionType;
 
 /// A batch that decompresses to more is not read.
 const PLAIN_BYTES_MAX: usize = 16 << 20;
-/// How snappy-java begins a stream. Two versions of four bytes follow.
+/// The magic bytes of a snappy-java stream. Two four-byte versions follow.
 const SNAPPY_MAGIC: &[u8] = b"\x82SNAPPY\0";
 
 /// A record's timestamp, and the checksum of its key, value and headers.
@@ -20,7 +20,7 @@ pub(super) type RecordId = (i64, u32);
 /// Equal for records with the same topic, key and value.
 pub(super) type ContentId = u64;
 
-/// What a topic's rules look at in a record.
+/// The fields of a record that validation checks.
 pub(super) struct Summary {
     pub(super) timestamp: i64,
     pub(super) has_key: bool,
@@ -91,7 +91,7 @@ fn read<T>(batch: &Batch, each: impl Fn(&Record<'_>) -> T) -> Option<Vec<T>> {
     Some(records.iter().map(each).collect())
 }
 
-/// Cuts a batch into uncompressed ones with these numbers of records.
+/// Splits a batch into uncompressed ones with these numbers of records.
 pub(super) fn cut(batch: &Batch, counts: impl Iterator<Item = u32>) -> Option<Vec<Batch>> {
     let plain = decompress(batch.codec, batch.records_bytes())?;
     let mut records = split(&plain)?.into_iter();

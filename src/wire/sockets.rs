@@ -1,4 +1,5 @@
-//! The listeners and connections, on a thread of their own.
+//! The TCP listeners and connections of `kdrill serve`, which read and write Kafka frames on a
+//! separate thread.
 //!
 //! A frame holds a share of its connection's buffer until its response is written. When the broker
 //! makes no progress, the connection is therefore not read, and the client's own buffer fills.
@@ -22,28 +23,28 @@ const FRAME_BYTES_MIN: u32 = 8;
 /// Memory that is reserved for a frame before its bytes have arrived.
 const RESERVED_BYTES_MAX: u32 = 2 << 20;
 const CONNECTIONS_MAX: usize = 1_000;
-/// A small request counts as this share of the buffer, which limits the responses that can wait.
+/// A small request takes at least 1/N of the buffer, which limits the pending responses.
 const REQUESTS_MAX: u32 = 64;
 /// How long a closed connection may take to write its last responses.
 const LINGER: Duration = Duration::from_secs(1);
 /// The pause after `accept` or `listen` has failed, as for lack of file descriptors.
 const RETRY: Duration = Duration::from_millis(50);
 
-/// Where brokers listen.
+/// The addresses on which brokers listen.
 #[derive(Clone, Debug)]
 pub(crate) struct Listen {
     pub(crate) address: IpAddr,
-    /// That of the first broker, which the others follow. `None` takes free ports.
+    /// The first broker's port; the others follow consecutively. `None` picks free ports.
     pub(crate) port: Option<u16>,
-    /// The host in metadata.
+    /// The host advertised in metadata.
     pub(crate) advertised: String,
 }
 
-/// What happened on the connection with this number.
+/// An event on the connection with this number.
 pub(super) enum Inbound {
     Opened(u64, BrokerIndex, Writer),
     Frame(u64, Frame),
-    /// With the reason, if kdrill closed it.
+    /// The connection closed, with the reason if kdrill closed it.
     Closed(u64, Option<String>),
 }
 
@@ -53,14 +54,14 @@ pub(super) struct Frame {
 }
 
 impl Frame {
-    /// The response, which keeps the request's share.
+    /// Turns the request frame into its response, which keeps the same buffer share.
     pub(super) fn with(mut self, bytes: Bytes) -> Self {
         self.bytes = bytes;
         self
     }
 }
 
-/// Dropping it closes the connection.
+/// The write side of a connection. Dropping it closes the connection.
 pub(super) struct Writer {
     frames: mpsc::UnboundedSender<Frame>,
     _open: oneshot::Sender<()>,
@@ -68,12 +69,12 @@ pub(super) struct Writer {
 
 impl Writer {
     pub(super) fn write(&self, frame: Frame) {
-        // A connection that is gone reports that itself.
+        // A closed connection is reported separately, as `Inbound::Closed`.
         let _gone = self.frames.send(frame);
     }
 }
 
-/// Dropping it ends the thread.
+/// The handle of the socket thread. Dropping it ends the thread.
 pub(super) struct Sockets {
     inbound: blocking::Receiver<Inbound>,
     /// By broker: its port, and whether it accepts connections.
@@ -138,13 +139,13 @@ impl Sockets {
         switch.send_if_modified(|it| std::mem::replace(it, is_listening) != is_listening);
     }
 
-    /// Waits at most this long.
+    /// The next socket event, waiting at most `wait`.
     pub(super) fn next(&self, wait: Duration) -> Option<Inbound> {
         self.inbound.recv_timeout(wait).ok()
     }
 }
 
-/// A socket that has its port, and refuses connections.
+/// A socket that is bound but not listening, and so holds its port and refuses connections.
 fn reserve(address: SocketAddr, window: u32) -> io::Result<TcpSocket> {
     let socket = match address {
         SocketAddr::V4(_) => TcpSocket::new_v4(),

@@ -1,7 +1,8 @@
-//! The bytes of real batches, under the identity that the engine's logs and ledger know them by.
+//! Stores the record batches of real clients for later fetches, since the engine's logs hold no
+//! bytes, and recognizes retries.
 //!
-//! A batch is a range of ordinals in its partition. A retried record keeps the ordinal of its first
-//! attempt, so the ledger sees a duplicate if both are appended.
+//! The engine identifies a batch by a range of record ordinals in its partition. A retried record
+//! keeps the ordinal of its first attempt, so the ledger sees a duplicate if both are appended.
 
 mod unacknowledged;
 
@@ -18,15 +19,15 @@ use crate::sim::time::SimTime;
 
 use unacknowledged::Unacknowledged;
 
-/// What a stored batch takes beside its bytes: an estimate.
+/// The estimated memory overhead of a stored batch.
 const OVERHEAD_BYTES: u64 = 300;
-/// A retry is recognized until so many newer batches have come.
+/// A retry is recognized until this many newer batches have arrived.
 const ATTEMPTS_MAX: usize = 100_000;
-/// The equal batches among which an idempotent retry is sought: more than a client has in flight.
+/// The most equal batches searched for an idempotent retry: more than a client has in flight.
 const EQUAL_BATCHES_MAX: usize = 32;
-/// The records that are remembered although no partition got them.
+/// The most records remembered that were refused before they reached a partition.
 const REFUSED_MAX: usize = 1_000_000;
-/// A batch is stored in at most so many pieces. One that would need more counts as new records.
+/// The most pieces into which a batch is split. One that would need more counts as new records.
 pub(super) const RUNS_MAX: usize = 64;
 
 /// The connection on which a batch came, and when.
@@ -36,14 +37,14 @@ pub(super) struct Origin {
     pub(super) at: SimTime,
 }
 
-/// What attempts to send a batch have in common, unless the client stamps each anew. An epoch bump
-/// changes the sequence.
+/// The identity that all attempts to send a batch share, unless the client renews its timestamp. It
+/// omits the sequence, which an epoch bump changes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Fingerprint {
     checksum: u32,
     partition: usize,
     producer_id: i64,
-    /// Only for transactions: what a new epoch sends is new.
+    /// Set only for transactions, where a batch in a new epoch is never a retry.
     epoch: Option<i16>,
     records: u32,
     /// Last, so that batches which differ only in this are neighbours.
@@ -85,7 +86,7 @@ struct Partition {
 
 pub(super) struct Store {
     batches: BTreeMap<Key, Batch>,
-    /// Their keys, oldest first.
+    /// The keys of `batches`, oldest first.
     order: VecDeque<Key>,
     bytes: u64,
     bytes_max: u64,
@@ -100,13 +101,13 @@ pub(super) struct Store {
     pub(super) has_unread: bool,
 }
 
-/// What the store made of a batch.
+/// A stored batch, or one piece of a split batch.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Stored {
     pub(super) ordinal: u64,
     pub(super) records: u32,
     pub(super) base_sequence: i32,
-    /// Those that no earlier batch had.
+    /// The number of records that are not retries.
     pub(super) new_records: u64,
     pub(super) fingerprint: Fingerprint,
 }
@@ -127,8 +128,8 @@ impl Store {
         }
     }
 
-    /// Drops the oldest batches if that exceeds the limit. A retry that mixes the records of
-    /// several attempts is stored as one batch for each run of consecutive ordinals.
+    /// Stores a batch, evicting the oldest ones beyond the size limit. A retry that mixes the
+    /// records of several attempts is stored as one batch for each run of consecutive ordinals.
     pub(super) fn insert(
         &mut self,
         partition: PartitionIndex,
@@ -242,7 +243,7 @@ impl Store {
         }
     }
 
-    /// The client was told the result, and may send a failed batch again.
+    /// Records a batch's produce result. The client may send a failed batch again.
     pub(super) fn settle(&mut self, part: &Part, fingerprint: &Fingerprint) {
         let own = &mut self.partitions[part.partition.index()].unacknowledged;
         let range = (part.first_ordinal, part.records);
@@ -262,7 +263,7 @@ impl Store {
         }
     }
 
-    /// `None` if it was dropped.
+    /// The stored bytes of a log batch; `None` if they were evicted.
     pub(super) fn get(&self, partition: PartitionIndex, batch: &LogBatch) -> Option<&Batch> {
         let key = (partition.index(), batch.first_ordinal, batch.records);
         self.batches.get(&key)
@@ -289,7 +290,7 @@ impl Store {
         self.batches.range(keys).map(|(key, batch)| (key.1, batch))
     }
 
-    /// Whether any batch of the partition was dropped.
+    /// Whether any batch of the partition was evicted.
     pub(super) fn has_dropped(&self, partition: PartitionIndex) -> bool {
         let own = self.partitions.get(partition.index());
         own.is_some_and(|it| it.has_dropped)

@@ -1,7 +1,8 @@
-//! Client metrics (KIP-714), and the estimate for clients that have none.
+//! Collects buffer metrics from real producers through client telemetry (KIP-714), and estimates
+//! the queue time from record timestamps for clients without it.
 //!
-//! The body is OpenTelemetry's `MetricsData`. Five fields of it are needed, so it is read without
-//! a protobuf crate.
+//! The body is OpenTelemetry's `MetricsData`. Only five of its fields are needed, so it is read
+//! without a protobuf crate.
 //!
 //! `record.queue.time.avg` is not requested. In librdkafka it is the time that a request spends in
 //! the output buffer, which stays flat while messages wait.
@@ -23,7 +24,7 @@ const TOTAL: &str = "buffer.total.bytes";
 const WAIT_RATIO: &str = "bufferpool.wait.ratio";
 /// The default of `telemetry.max.bytes`.
 const PUSH_BYTES_MAX: i32 = 1 << 20;
-/// An older timestamp is taken to be the application's own.
+/// An older timestamp is assumed to be set by the application, and is ignored.
 const QUEUE_SECONDS_MAX: f64 = 600.0;
 
 pub(super) fn subscriptions(

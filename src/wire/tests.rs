@@ -1,4 +1,5 @@
-//! The server as a client sees it. Error codes are Kafka's numbers.
+//! Tests of the `kdrill serve` wire protocol over loopback sockets: API versions, produce, fetch,
+//! groups, transactions and admin requests. Error codes are Kafka's numbers.
 
 mod client;
 mod coordinators;

@@ -1,4 +1,5 @@
-//! `FindCoordinator`, `InitProducerId` and the requests of transactional producers.
+//! Handles the `FindCoordinator`, `InitProducerId`, `AddPartitionsToTxn`, `AddOffsetsToTxn`,
+//! `EndTxn` and `TxnOffsetCommit` requests of real clients.
 
 use kafka_protocol::ResponseError;
 use kafka_protocol::messages::add_partitions_to_txn_response::{

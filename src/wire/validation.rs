@@ -1,4 +1,5 @@
-//! The topic's rules for each record of a batch, as in Kafka's `LogValidator`.
+//! Validates the keys and timestamps of a real client's records against the topic's configuration,
+//! as Kafka's `LogValidator` does.
 
 use std::ops::RangeInclusive;
 
@@ -10,14 +11,14 @@ use super::records::{Summary, summarize};
 use crate::kafka::error::ErrorCode;
 use crate::kafka::settings::{TimestampType, TopicSettings};
 
-/// The invalid records that one response names, at most.
+/// The most invalid records that one response names.
 const NAMED_MAX: usize = 10_000;
 const NO_TIMESTAMP: i64 = -1;
 
 /// Why a whole batch is rejected.
 pub(super) struct Invalid {
     pub(super) error: ErrorCode,
-    /// Clients give these records another exception than the rest of the batch.
+    /// The invalid records, for which clients raise a different exception than for the rest.
     pub(super) records: Vec<BatchIndexAndErrorMessage>,
 }
 
@@ -36,7 +37,7 @@ impl Validator {
         }
     }
 
-    /// Reads the records only if the topic or the batch's header gives a reason.
+    /// Validates a batch. Records are parsed only if the topic or the batch header requires it.
     pub(super) fn check(
         &mut self,
         batch: &Batch,

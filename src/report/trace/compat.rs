@@ -1,4 +1,4 @@
-//! The released way to trace one fact at a time.
+//! `Trace::push`, which writes one fact to a JSON event trace. Kept for API compatibility.
 
 use std::io::{self, Write};
 
@@ -9,7 +9,7 @@ use crate::scenario::Scenario;
 use crate::sim::fact::Stamped;
 
 impl<W: Write> Trace<W> {
-    /// Takes the next fact of a run.
+    /// Writes the next fact of a run, if it passes the filter.
     pub fn push(
         &mut self,
         stamped: &Stamped,

@@ -1,5 +1,6 @@
-//! What a fact can be about, named as the paths of metrics begin: `producer.trips`,
-//! `consumer.timelines`, `broker.2`, `topic.events`, `topic.events.3`, `txn.payouts`.
+//! Validates the entity names by which an event trace is filtered. They are the prefixes of metric
+//! paths: `producer.trips`, `consumer.timelines`, `broker.2`, `topic.events`, `topic.events.3`,
+//! `txn.payouts`.
 
 use crate::insight::metrics::inventory;
 use crate::insight::names;
@@ -7,10 +8,10 @@ use crate::sim::Simulation;
 use crate::sim::config::{Config, ProducerConfig};
 use crate::text::strings::{escaped, nearest};
 
-/// Entities that a message lists at most.
+/// The most entities that an error message lists.
 const LISTED_MAX: usize = 12;
 
-/// Whether a run has this entity; in words what may be meant where it has not.
+/// Checks that a run has this entity. The error message suggests alternatives.
 pub fn check(entity: &str, config: &Config) -> Result<(), String> {
     let known = all(config);
     if known.iter().any(|name| name == entity) {

@@ -1,5 +1,5 @@
-//! One line of a trace while it is put together: indices become names, and are noted as what the
-//! line is about.
+//! Builds one JSON line of an event trace: converts indexes to names, and collects the entities
+//! that the event is about.
 
 use std::fmt::Debug;
 
@@ -35,7 +35,7 @@ impl<'a> Line<'a> {
         entities.iter().any(|entity| self.about.contains(entity))
     }
 
-    /// With sorted keys, and with an escape for whatever a terminal would obey.
+    /// Renders the line with sorted keys, and with terminal control characters escaped.
     pub(super) fn json(mut self) -> String {
         self.fields
             .insert("about".to_owned(), self.about.into_iter().collect());
@@ -47,7 +47,7 @@ impl<'a> Line<'a> {
         self
     }
 
-    /// Adds what not every fact of a kind has.
+    /// Adds an optional field with `add`, if it has a value.
     pub(super) fn maybe<T>(self, value: Option<T>, add: fn(Self, T) -> Self) -> Self {
         match value {
             Some(value) => add(self, value),
@@ -55,7 +55,7 @@ impl<'a> Line<'a> {
         }
     }
 
-    /// The name of a variant: `SetupTimeout` is `setup-timeout`.
+    /// Adds an enum variant's name in kebab case: `SetupTimeout` becomes `setup-timeout`.
     pub(super) fn word(self, key: &str, variant: impl Debug) -> Self {
         let name = format!("{variant:?}");
         let mut word = String::new();
@@ -152,7 +152,7 @@ impl<'a> Line<'a> {
         });
     }
 
-    /// Its id.
+    /// Records the broker as an entity of the line, and returns its node id.
     fn note_broker(&mut self, broker: BrokerIndex) -> Option<u32> {
         self.note(Peer::Broker(broker));
         Some(self.config.brokers.get(broker.index())?.id)

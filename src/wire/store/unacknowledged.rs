@@ -1,5 +1,6 @@
-//! Recognizes a retry whose records were batched anew, as librdkafka does without idempotence,
-//! and with it under a new epoch or producer id.
+//! Tracks a real producer's unacknowledged batches, to recognize retried records that were put into
+//! a new batch. librdkafka does that without idempotence, and with it under a new epoch or producer
+//! id.
 
 use std::cell::OnceCell;
 use std::collections::{BTreeSet, VecDeque};
@@ -9,10 +10,10 @@ use crate::sim::time::{SimSpan, SimTime};
 use crate::wire::batch::Batch;
 use crate::wire::records::{RecordId, identify};
 
-/// Bytes of one partition's batches that are remembered; the oldest are forgotten first.
+/// The limits on one partition's remembered batches; the oldest are dropped first.
 const BYTES_MAX: usize = 4 << 20;
 const BATCHES_MAX: usize = 1_000;
-/// Equal records that come sooner on another connection are taken for those of another client.
+/// Equal records that arrive sooner on another connection are assumed to be another client's.
 const RETRY_DELAY_MIN: SimSpan = SimSpan::from_millis(20);
 
 /// A first ordinal, and a number of records.
@@ -27,7 +28,7 @@ struct Sent {
 }
 
 impl Sent {
-    /// Whether its client can have given up on it when a batch comes from `origin`.
+    /// Whether the client may have given up on this batch by the time one arrives from `origin`.
     fn is_given_up(&self, origin: Origin) -> bool {
         self.origin.is_none_or(|first| {
             first.connection != origin.connection && first.at + RETRY_DELAY_MIN <= origin.at

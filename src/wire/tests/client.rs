@@ -1,4 +1,5 @@
-//! A server on loopback, and a client that lets it run while it waits.
+//! The harness of the wire protocol tests: a server on loopback, and a minimal Kafka client that
+//! advances the server while it waits.
 
 use std::io::{ErrorKind, Read, Write};
 use std::net::{Ipv4Addr, TcpStream};
@@ -116,7 +117,7 @@ impl Cluster {
         serde_json::from_str(&text).unwrap()
     }
 
-    /// Ends the run as after a command.
+    /// Ends the run as `kdrill serve` does after its command exits.
     pub(super) fn settled(mut self) -> Session {
         self.server.disconnect(&mut self.session);
         self.session.settle_cluster().unwrap();
@@ -191,7 +192,7 @@ impl Cluster {
         self.receive::<Q>(stream, version)
     }
 
-    /// The error code and the base offset.
+    /// Sends a Produce request, and returns the error code and the base offset.
     pub(super) fn produce(
         &mut self,
         stream: &mut TcpStream,
@@ -211,7 +212,7 @@ impl Cluster {
         (found.offset, found.timestamp)
     }
 
-    /// What a broker has of `t` from an offset on.
+    /// Fetches `t` from a broker, starting at `offset`.
     pub(super) fn fetch(&mut self, broker: i32, offset: i64, isolation: i8) -> PartitionData {
         let mut stream = self.connect(broker);
         let request = fetch_request(offset).with_isolation_level(isolation);

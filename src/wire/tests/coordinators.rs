@@ -1,4 +1,5 @@
-//! A group whose coordinator changes.
+//! Wire protocol test of group coordinator failover: the coordinator moves only with a leader
+//! election, and a pending `JoinGroup` then gets its response.
 
 use kafka_protocol::messages::join_group_request::JoinGroupRequestProtocol;
 use kafka_protocol::messages::{FindCoordinatorRequest, JoinGroupRequest};

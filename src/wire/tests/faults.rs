@@ -1,4 +1,5 @@
-//! Faults reach the socket.
+//! Tests that simulated faults (dead or paused brokers, quotas, truncation, lost responses) affect
+//! real clients' sockets as they would with Kafka.
 
 use std::io::Write;
 

@@ -1,4 +1,5 @@
-//! Bad input closes its own connection, and nothing else.
+//! Tests that the wire server survives malformed frames and batches: bad input affects only its own
+//! connection.
 
 use bytes::Bytes;
 use kafka_protocol::messages::{ApiVersionsRequest, MetadataRequest};

@@ -1,4 +1,5 @@
-//! What a run says about real clients, and what it leaves unknown.
+//! Tests of the report of a `kdrill serve` run: the counts for real clients, and the values that it
+//! leaves unknown.
 
 use serde_json::json;
 

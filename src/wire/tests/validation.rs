@@ -1,4 +1,5 @@
-//! A topic's rules for records. Error codes are Kafka's numbers.
+//! Tests of the wire server's record validation: null keys in compacted topics, and timestamp
+//! rules. Error codes are Kafka's numbers.
 
 use kafka_protocol::messages::produce_response::PartitionProduceResponse;
 use kafka_protocol::records::{RecordBatchDecoder, TimestampType};
@@ -31,7 +32,7 @@ fn send(cluster: &mut Cluster, records: &[(Option<&str>, i64)]) -> PartitionProd
     response.responses.remove(0).partition_responses.remove(0)
 }
 
-/// The error code, and the places of the records that the response names.
+/// The error code, and the indexes of the records that the response names.
 fn verdict(cluster: &mut Cluster, records: &[(Option<&str>, i64)]) -> (i16, Vec<i32>) {
     let response = send(cluster, records);
     let named = response.record_errors.iter().map(|it| it.batch_index);

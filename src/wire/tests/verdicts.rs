@@ -1,4 +1,5 @@
-//! The verdicts on real clients once the cluster has settled, however long they linger.
+//! Tests of how expectations such as no loss or no duplicates are judged for real clients once the
+//! cluster has settled, however long the clients stay connected.
 
 use std::net::TcpStream;
 
@@ -21,7 +22,7 @@ const OUTCOMES: [&str; 7] = [
     "repeat",
 ];
 
-/// What an application does, and which outcomes then fail.
+/// Runs `application`, and asserts which outcome expectations fail.
 fn assert_fails(expected: &[&str], application: impl Fn(&mut Cluster)) {
     let expect = OUTCOMES
         .map(|it| format!("[[expect]]\nno = ['{it}']\n"))
