@@ -1,5 +1,4 @@
-//! Operating system access: input and output files, XDG directories, exit codes, standard error,
-//! progress bars and interruption.
+//! Operating system access: files, directories, exit codes, standard error, progress and signals.
 
 mod console;
 mod destination;

@@ -1,5 +1,4 @@
-//! Loads a team's Markdown runbook: its text in reading order, and the shell commands in it that
-//! can be played against a simulation.
+//! Loads a Markdown runbook: its text, and the shell commands to play against a simulation.
 
 mod code;
 mod markdown;

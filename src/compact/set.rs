@@ -1,5 +1,4 @@
-//! `SortedSet`: a replacement for `BTreeSet`, with the same interface and iteration order, that
-//! keeps the binary small.
+//! `SortedSet`: a replacement for `BTreeSet` with the same interface and order, but less code.
 
 use std::borrow::Borrow;
 use std::fmt;

@@ -1,5 +1,4 @@
-//! Scans a message, stack trace or log for the Kafka errors that `kdrill explain` knows, in time
-//! linear in the length of the text.
+//! Scans a message, stack trace or log for the errors that `kdrill explain` knows, in linear time.
 
 use std::cmp::Reverse;
 use std::ops::Range;

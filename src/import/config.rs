@@ -1,5 +1,4 @@
-//! Imports one Kafka client's or broker's settings from a configuration file, and reports the keys
-//! that it ignored.
+//! Imports one client's or broker's settings from a configuration file, and reports ignored keys.
 
 mod binder;
 mod connect;
@@ -381,8 +380,7 @@ impl Imported {
             );
         }
         let variables = placeholders::Variables::of(entries);
-        // Unknown keys of a plain file go to the client's validation, unless librdkafka was
-        // detected.
+        // Clients validate a plain file's unknown keys, unless librdkafka was only detected.
         let passes_unknown = section.layout == Layout::Plain
             && syntax != Syntax::Log
             && (selection.client.is_some()

@@ -1,5 +1,4 @@
-//! Formats a simulated log entry as text lines, in the layout of Kafka's `log4j2.yaml` or of
-//! librdkafka.
+//! Formats a simulated log entry as lines, in the layout of Kafka's `log4j2.yaml` or librdkafka.
 
 mod client;
 mod routine;

@@ -1,5 +1,4 @@
-//! Reads all of the user's input files, pipes and standard input, with size limits, encoding
-//! detection and normalized line ends.
+//! Reads the user's input files and pipes, with size limits, encodings and normalized line ends.
 
 use std::fs::File;
 use std::io::{self, Cursor, ErrorKind, Read};

@@ -1,5 +1,4 @@
-//! Evaluates Prometheus recording and alerting rule groups at their intervals, and tracks each
-//! alert's pending and firing state.
+//! Evaluates Prometheus rule groups at their intervals, and tracks pending and firing alerts.
 
 use std::sync::Arc;
 

@@ -1,5 +1,4 @@
-//! Expands the labels and annotations of Prometheus alerting rules, using the subset of Go
-//! templates that they usually need.
+//! Expands the labels and annotations of Prometheus alerting rules, in a subset of Go templates.
 
 mod format;
 mod functions;

@@ -1,5 +1,4 @@
-//! Tests of the `PromQL` store and queries, for behaviour that promtool's test format cannot
-//! express.
+//! Tests of the `PromQL` store and queries that promtool's test format cannot express.
 
 mod alerts;
 mod files;

@@ -1,5 +1,4 @@
-//! The deterministic work allowance that bounds the time and memory of parsing and evaluating
-//! `PromQL` queries and Prometheus rules.
+//! The work allowance that bounds the time and memory of `PromQL` queries and Prometheus rules.
 
 use std::cell::Cell;
 

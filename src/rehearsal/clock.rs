@@ -1,5 +1,4 @@
-//! Formats simulated times in a rehearsal, either as the time of day that logs and tools show or as
-//! seconds since the start of the run.
+//! Formats a rehearsal's times as the time of day, like logs, or as seconds since the start.
 
 use crate::sim::time::SimTime;
 use crate::text::number;

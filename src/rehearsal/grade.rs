@@ -1,5 +1,4 @@
-//! Scores an operator's rehearsal attempt from its command log: skipped steps, forbidden actions,
-//! needless disruptions and the diagnosis.
+//! Scores a rehearsal attempt from its commands: steps, forbidden actions, disruption, diagnosis.
 
 use crate::sim::command::operation::Verb;
 use crate::sim::command::operation::meaning::Meaning;

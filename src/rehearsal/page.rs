@@ -1,5 +1,4 @@
-//! Finds the producer, group, topic or broker that a rehearsal's firing alert (a page) is about, so
-//! that its cause can be traced.
+//! Finds the producer, group, topic or broker that a rehearsal's firing alert (a page) is about.
 
 use super::playbook::Predicate;
 use super::watch::Watch;

@@ -1,5 +1,4 @@
-//! Resolves the subject of a rehearsal's `escalate` command from free text to a broker, rack,
-//! client or principal.
+//! Resolves the subject of a rehearsal's `escalate` command: a broker, rack, client or principal.
 
 use crate::command::{self, CommandProblem, Names};
 use crate::sim::config::environment::{ClientIndex, Environment};

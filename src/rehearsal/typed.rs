@@ -1,5 +1,4 @@
-//! [`Deed`]: the public API's record of one timed operator action in a rehearsal, such as a
-//! command, a hint or an acknowledgement.
+//! [`Deed`]: the public record of an operator's action in a rehearsal, such as a command or hint.
 
 use crate::sim::command::Command;
 use crate::sim::time::SimTime;

@@ -1,5 +1,4 @@
-//! The summary at the top of a run's report: the scenario's question, the result, its cause, the
-//! replay evidence and the best fix.
+//! The summary at the top of a run's report: question, result, cause, replay evidence and best fix.
 
 use serde_json::{Value, json};
 

@@ -1,5 +1,4 @@
-//! Builds the [`Report`] of a session: record totals, producers, partitions, consumer groups,
-//! expectations and events.
+//! Builds a session's [`Report`]: record totals, producers, partitions, groups and expectations.
 
 mod ledger;
 mod stories;

@@ -1,5 +1,4 @@
-//! The Diagnosis section of a report: the chain of causes for each kind of harm to records, such as
-//! loss or duplication.
+//! A report's Diagnosis section: the causal chain for each kind of harm to records, such as loss.
 
 use std::cmp::Reverse;
 use std::fmt::Write as _;

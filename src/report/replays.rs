@@ -1,5 +1,4 @@
-//! Formats the results of root-cause and fix replays for each problem in a run's report, as
-//! sentences and as JSON.
+//! Formats the results of root-cause and fix replays for a run's report, as text and as JSON.
 
 use serde_json::{Value, json};
 
@@ -210,8 +209,7 @@ impl Replays<'_> {
         })
     }
 
-    /// The conclusion, and then the evidence that it does not state. Empty if there is no fault to
-    /// omit.
+    /// The conclusion, then the evidence that it does not state. Empty without a suspect fault.
     pub(super) fn causes(self) -> Vec<String> {
         let causes = &self.problem.causes;
         let (conclusion, stated) = self.conclusion().unzip();

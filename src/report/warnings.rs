@@ -1,5 +1,4 @@
-//! The Warnings section of a report: the periods in which each warning held, its message at those
-//! times, its cause and its fix.
+//! A report's Warnings section: each warning's periods, messages, cause and fix.
 
 use serde::Serialize;
 use serde_json::{Value, json};

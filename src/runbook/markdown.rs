@@ -1,5 +1,4 @@
-//! Parses a runbook's Markdown into entries (headings, text and commands) with line numbers, and
-//! marks the commands that must be skipped.
+//! Parses a runbook's Markdown into headings, text and commands, and marks the commands to skip.
 
 use std::borrow::Cow;
 use std::ops::Range;

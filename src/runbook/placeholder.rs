@@ -1,5 +1,4 @@
-//! Replaces placeholders in runbook commands, such as `<topic>` and `{{ topic }}`, with the values
-//! of `--var`.
+//! Fills placeholders in runbook commands, such as `<topic>` and `{{ topic }}`, from `--var`.
 
 use std::str::FromStr;
 use std::sync::LazyLock;

@@ -1,5 +1,4 @@
-//! Secret masking: decides from the name of a variable, flag or key whether its value is a
-//! credential.
+//! Secret masking: decides from a variable, flag or key name whether its value is a credential.
 
 use crate::kafka::config::is_secret;
 use crate::text::pattern::is_in;

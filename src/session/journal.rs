@@ -1,5 +1,4 @@
-//! A session's command journal: records the user's commands, and submits their scheduled operations
-//! to the engine when they are due.
+//! A session's command journal: records commands, and submits them to the engine when they are due.
 
 use std::sync::{Arc, OnceLock};
 

@@ -1,5 +1,4 @@
-//! Session methods for `kdrill serve`: a live run with real Kafka clients, which follows the wall
-//! clock and cannot rewind.
+//! A `kdrill serve` session: has real Kafka clients, follows the wall clock and cannot rewind.
 
 pub(crate) mod faults;
 

@@ -1,5 +1,4 @@
-//! Session methods for incident rehearsals: the input transcript, hints, pages, verdict and
-//! debrief.
+//! Session methods for incident rehearsals: input transcript, hints, pages, verdict and debrief.
 
 use std::sync::Arc;
 

@@ -284,8 +284,7 @@ impl<'a> Replayer<'a> {
         Ok(earlier.unwrap_or(&self.snapshots[0]).clone())
     }
 
-    /// Advances a replay and charges its events. It stops at the limit, because a replay can be far
-    /// busier than the run.
+    /// Advances a replay and charges its events. A replay busier than the run stops at the limit.
     fn advance(&mut self, session: &mut Session, to: SimTime) -> Result<(), Skipped> {
         let start = events(session);
         let most = start.saturating_add(self.limit.saturating_sub(self.spent));

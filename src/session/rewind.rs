@@ -1,5 +1,4 @@
-//! Rewinds, seeks and steps back in a session, by restoring a snapshot and replaying the command
-//! journal from there.
+//! Rewinds and seeks in a session, by restoring a snapshot and replaying the command journal.
 
 use crate::rehearsal::Mode;
 use crate::sim::time::{SimSpan, SimTime};

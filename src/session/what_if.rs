@@ -1,5 +1,4 @@
-//! The `what-if` command: restarts a run with changed settings or without a fault, and replays the
-//! same typed commands.
+//! The `what-if` command: replays a run and its commands with other settings or without a fault.
 
 use std::sync::Arc;
 

@@ -1,5 +1,4 @@
-//! Handles the Metadata and `DescribeCluster` requests of real clients, including automatic topic
-//! creation.
+//! Handles real clients' Metadata and `DescribeCluster` requests, and automatic topic creation.
 
 use std::collections::BTreeSet;
 

@@ -1,5 +1,4 @@
-//! Validates the keys and timestamps of a real client's records against the topic's configuration,
-//! as Kafka's `LogValidator` does.
+//! Validates the keys and timestamps of real clients' records, as Kafka's `LogValidator` does.
 
 use std::ops::RangeInclusive;
 

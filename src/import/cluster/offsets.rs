@@ -1,5 +1,4 @@
-//! Derives a real cluster's traffic per partition from the difference between two outputs of
-//! `kafka-get-offsets.sh`.
+//! Derives a real cluster's traffic per partition from two outputs of `kafka-get-offsets.sh`.
 
 use crate::compact::SortedMap;
 use crate::import::{abridged, pattern};

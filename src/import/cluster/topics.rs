@@ -1,5 +1,4 @@
-//! Imports topics, partition assignments and ISRs from the output of `kafka-topics.sh --describe`
-//! (any version) and `kcat -L`.
+//! Imports topics, replicas and ISRs from `kafka-topics.sh --describe` (any version) and `kcat -L`.
 
 use crate::compact::SortedMap;
 use crate::import::pattern;

@@ -1,5 +1,4 @@
-//! Configuration import: determines the active Spring Boot or Quarkus profiles, and keeps only the
-//! entries that apply to them.
+//! Configuration import: keeps the entries of the active Spring Boot or Quarkus profiles.
 
 use crate::compact::{Sort, SortedMap, SortedSet};
 use crate::import::document::Entry;

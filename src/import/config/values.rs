@@ -149,8 +149,7 @@ impl Imported {
             }));
     }
 
-    /// Drops logged defaults, which the client validates more strictly when they are set
-    /// explicitly.
+    /// Drops logged defaults, which the client validates more strictly when set explicitly.
     pub(super) fn drop_logged_defaults(&mut self) {
         if let Some(old) = self.version.filter(|it| !it.is_supported_client()) {
             let nearest = old.clamp(KafkaVersion::OLDEST_CLIENT, KafkaVersion::NEWEST);

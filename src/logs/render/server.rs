@@ -1,5 +1,4 @@
-//! Formats the simulated log lines of the controller, brokers, and group and transaction
-//! coordinators.
+//! Formats the simulated log lines of the controller, brokers and their coordinators.
 
 use super::{PORT, Writer, ip, list};
 use crate::command::tools::properties::CLIENT_IP;

@@ -1,5 +1,4 @@
-//! Tests of Prometheus rule evaluation: group intervals, failed evaluations, limits, cloned
-//! evaluators and faulty templates.
+//! Tests of Prometheus rule evaluation: intervals, failures, limits, clones and faulty templates.
 
 use super::{labels, parse, scrape, show};
 use crate::promql::rules::{self, Rule};

@@ -1,5 +1,4 @@
-//! Tests that the time and memory limits stop runaway Prometheus rules, and that mutated rule files
-//! are either refused or evaluated.
+//! Tests of the time and memory limits on Prometheus rules, with runaway and mutated rule files.
 
 use std::fmt::Write;
 

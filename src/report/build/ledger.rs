@@ -1,5 +1,4 @@
-//! Builds the ledger section of a report: record counts by delivery outcome, and the causes of
-//! duplicates.
+//! Builds a report's ledger: record counts by delivery outcome, and the causes of duplicates.
 
 use crate::insight::ledger::{Account, Audit, DuplicateCause};
 use crate::insight::names;

@@ -1,5 +1,4 @@
-//! Builds the record traces of a report: the step-by-step history of individual records of traced
-//! keys.
+//! Builds a report's record traces: the history of individual records of traced keys.
 
 use std::collections::BTreeMap;
 

@@ -1,5 +1,4 @@
-//! Builds one JSON line of an event trace: converts indexes to names, and collects the entities
-//! that the event is about.
+//! Builds one JSON line of an event trace: resolves names, and collects the event's entities.
 
 use std::fmt::Debug;
 

@@ -1,5 +1,4 @@
-//! Tells the on-call operator of a rehearsal why the incident is still open after the alerts have
-//! resolved, without revealing its cause.
+//! Tells a rehearsal's operator why a quiet incident is still open, without revealing its cause.
 
 use crate::insight::expect::expectation::Bound;
 use crate::insight::metrics::subject::Subject;

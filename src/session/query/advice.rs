@@ -1,5 +1,4 @@
-//! Hints for the `query` command: suggestions for unknown Prometheus series names, and notes on
-//! results that are easy to misread.
+//! Hints for the `query` command: suggests Prometheus series names, and flags misleading results.
 
 use crate::compact::Sort;
 use crate::insight::exposition::{Family, Profile};

@@ -1,5 +1,4 @@
-//! Identifies a run's faults, the timeline and typed commands that can cause harm, so that a
-//! root-cause replay can leave them out.
+//! Identifies a run's faults, the harmful commands that a root-cause replay can leave out.
 
 use std::sync::Arc;
 

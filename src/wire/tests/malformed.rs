@@ -1,5 +1,4 @@
-//! Tests that the wire server survives malformed frames and batches: bad input affects only its own
-//! connection.
+//! Tests that a malformed frame or batch affects only its own connection to the wire server.
 
 use bytes::Bytes;
 use kafka_protocol::messages::{ApiVersionsRequest, MetadataRequest};

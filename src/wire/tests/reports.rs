@@ -1,5 +1,4 @@
-//! Tests of the report of a `kdrill serve` run: the counts for real clients, and the values that it
-//! leaves unknown.
+//! Tests of a `kdrill serve` report: the counts for real clients, and the values left unknown.
 
 use serde_json::json;
 
