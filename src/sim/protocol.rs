@@ -1,4 +1,5 @@
-//! Requests, responses and metadata that actors exchange.
+//! The simulated Kafka protocol: the requests, responses and metadata that clients and brokers
+//! exchange.
 
 pub(super) mod consumer;
 pub(super) mod external;
@@ -7,7 +8,7 @@ pub(super) mod request;
 pub mod source;
 pub mod transaction;
 
-/// A call's place in the slab, and how often that place was used.
+/// An inter-broker call's slot in its pool, and the slot's use count, which detects stale ids.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct PeerCallId {
     pub slot: u32,

@@ -1,4 +1,5 @@
-//! The event queue, random numbers, network and output that all actors share.
+//! The simulation engine's runtime: the event queue, random numbers, network and output that all
+//! simulated brokers and clients share.
 
 pub(super) mod access;
 pub(crate) mod cache;

@@ -1,14 +1,14 @@
-//! The log cleaner: of each key, a compacted partition keeps the latest record.
+//! Log compaction: the cleaner's algorithm, which keeps the latest record of each key in a
+//! partition.
 //!
-//! Source: `LogCleanerManager.grabFilthiestCompactedLog`, `Cleaner.clean`. The last segment of a
-//! log is active and never touched. What lies between the first dirty offset and the first one that
-//! may not be cleaned yet is mapped, key by key, and of everything before that end only the latest
-//! record of each key stays. Every partition is cleaned by itself: a key on two partitions keeps
-//! two records.
+//! Source: `LogCleanerManager.grabFilthiestCompactedLog`, `Cleaner.clean`. The active segment is
+//! never cleaned. The keys between the first dirty and the first uncleanable offset are mapped, and
+//! earlier records of those keys are removed. Partitions are cleaned separately, so a key on two
+//! partitions keeps two records.
 //!
-//! Simplifications: cleaning takes no time, and happens on all replicas together, up to where all
-//! of them have the log; segments are as old as their appends; a batch's bytes are shared evenly
-//! among its records.
+//! Simplifications: cleaning takes no time, and happens on all replicas together, up to the offset
+//! that all of them have; a segment's age follows its append times; a batch's bytes are shared
+//! evenly among its records.
 
 use std::sync::Arc;
 
@@ -23,36 +23,36 @@ use crate::sim::tracking::records::{KeyId, NotedValue, RecordBook};
 /// Segments and clean records of one compacted partition.
 #[derive(Clone, Debug, Default)]
 pub struct Compaction {
-    /// Those that were not cleaned yet; the last one is active.
+    /// The dirty segments; the last one is active.
     segments: Segments,
     /// Records below the first dirty offset that are kept, in order of offsets.
     clean: Arc<Vec<CleanRecord>>,
     clean_bytes: u64,
 }
 
-/// A record that was looked at by the cleaner and stayed.
+/// A record that survived cleaning.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CleanRecord {
     /// Its offset.
     pub offset: u64,
-    /// Whose.
+    /// Its producer.
     pub producer: ProducerIndex,
     /// Its ordinal.
     pub ordinal: u64,
     /// Its share of its batch's bytes.
     pub bytes: u64,
-    /// A tombstone goes with the first cleaning after this moment.
+    /// A tombstone is removed by the first cleaning from this time on.
     delete_horizon: Option<SimTime>,
 }
 
-/// What one cleaning did.
+/// The result of one cleaning.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Cleaned {
-    /// Everything before this offset was looked at.
+    /// The offset up to which the log was cleaned.
     pub end_offset: u64,
-    /// Records that are gone.
+    /// The number of records removed.
     pub removed: u64,
-    /// Records that stay below that offset.
+    /// The number of records that remain below that offset.
     pub kept: u64,
 }
 
@@ -67,7 +67,7 @@ impl Compaction {
         &self.segments
     }
 
-    /// The leader appended a batch: to the active segment, or to a new one.
+    /// Adds an appended batch to the active segment, or rolls a new one.
     pub fn note_append(
         &mut self,
         settings: &TopicSettings,
@@ -78,7 +78,7 @@ impl Compaction {
             .note_append(settings, (base_offset, bytes), now);
     }
 
-    /// The log was cut at an offset.
+    /// Follows a truncation of the log at `offset`.
     pub fn truncate(&mut self, offset: u64) {
         self.segments.truncate(offset);
         if self.clean.last().is_some_and(|last| last.offset >= offset) {
@@ -86,12 +86,12 @@ impl Compaction {
         }
     }
 
-    /// The records that were cleaned and stayed.
+    /// The records that survived cleaning.
     pub fn clean_records(&self) -> &[CleanRecord] {
         &self.clean
     }
 
-    /// Up to where the log should be cleaned now, if it is dirty enough. `stable_end` is the offset
+    /// The offset up to which to clean now, if the log is dirty enough. `stable_end` is the offset
     /// that all replicas have and consumers may read.
     pub fn is_due(&self, settings: &TopicSettings, stable_end: u64, now: SimTime) -> Option<u64> {
         let lag = SimSpan::from_millis(settings.min_compaction_lag_ms);
@@ -145,7 +145,7 @@ impl Compaction {
         }
         let before = (self.clean.len() + dirty.len()) as u64;
         let stays = |mut record: CleanRecord| {
-            // A record that nobody remembers cannot be judged, and stays.
+            // An untracked record has no known key, so it stays.
             let Some(noted) = find(record.producer, record.ordinal) else {
                 return Some(record);
             };

@@ -34,7 +34,7 @@ impl LeaderEpochs {
         }])
     }
 
-    /// A leader becomes leader: its epoch begins here. Epochs that got no record are forgotten.
+    /// Starts a new leader epoch at this offset. Epochs without records are dropped.
     pub fn begin(&mut self, epoch: u32, start_offset: u64) {
         self.0
             .retain(|start| start.start_offset < start_offset && start.epoch < epoch);
@@ -44,7 +44,7 @@ impl LeaderEpochs {
         });
     }
 
-    /// The log ends before this offset now; gives the epochs that began there or later.
+    /// Truncates to `end_offset`, and returns the epochs that began there or later.
     pub fn truncate(&mut self, end_offset: u64) -> Vec<EpochStart> {
         let kept = self
             .0
@@ -52,12 +52,12 @@ impl LeaderEpochs {
         self.0.split_off(kept)
     }
 
-    /// Goes on with the epochs of another log.
+    /// Appends the epochs of another log.
     pub fn extend(&mut self, starts: impl IntoIterator<Item = EpochStart>) {
         self.0.extend(starts);
     }
 
-    /// Those that have a record before `end_offset`.
+    /// The epochs that have a record before `end_offset`.
     pub fn before(&self, end_offset: u64) -> impl DoubleEndedIterator<Item = EpochStart> + '_ {
         let kept = self
             .0
@@ -70,8 +70,8 @@ impl LeaderEpochs {
         self.0.last().copied()
     }
 
-    /// The largest epoch up to this one, and where it ends in a log that ends at `log_end`; of an
-    /// epoch before all of them, where the first begins.
+    /// The largest epoch up to `epoch`, with its end offset in a log that ends at `log_end`. An
+    /// epoch older than all known ones ends where the first begins.
     pub fn end_of(&self, epoch: u32, log_end: u64) -> Option<EpochEnd> {
         let after = self.0.partition_point(|start| start.epoch <= epoch);
         let end_offset = self.0.get(after).map_or(log_end, |next| next.start_offset);

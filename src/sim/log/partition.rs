@@ -1,8 +1,9 @@
-//! One partition: its log, how far each replica is, and what its leader remembers of producers.
+//! The state of one partition: its log, each replica's progress, the high watermark and the
+//! leader's producer state.
 //!
-//! The log is one history, that of the broker which became leader last. What other replicas hold
-//! beyond the point where they left it is a line of its own (`lines`); a leader that has lost its
-//! leadership without knowing it goes on there (`stale`).
+//! The log is stored once, as the latest leader has it. Records that other replicas hold beyond the
+//! point where they diverge are kept as divergent tails (`lines`). A replaced leader that does not
+//! know it yet appends to such a tail (`stale`).
 
 mod lines;
 mod memory;
@@ -55,13 +56,13 @@ pub struct Partition {
     pub topic: TopicIndex,
     /// Transactional producers, once there is one.
     pub(crate) transactions: Option<Box<ProducerStates>>,
-    /// Brokers that were deposed and have not heard of it.
+    /// Replaced leaders that have not yet applied the change.
     pub stale: Vec<StaleLeader>,
-    /// In-sync replicas as the leader knows them committed.
+    /// The committed ISR, as the leader knows it.
     pub isr: Vec<BrokerIndex>,
-    /// In-sync replicas that the leader asked the controller for, while it waits for the response.
+    /// The ISR that the leader has proposed to the controller, until the response arrives.
     pub pending_isr: Option<Vec<BrokerIndex>>,
-    /// Brokers that hold a replica no more and have not heard of it.
+    /// Brokers that were removed from the assignment, but have not yet deleted their replica.
     leaving: Vec<BrokerIndex>,
     /// acks=all requests that wait for the high watermark.
     pub purgatory: Purgatory,
@@ -71,14 +72,14 @@ pub struct Partition {
     pub log: Log,
     /// Topic configuration.
     pub settings: TopicSettings,
-    /// How long decompressing takes of what was appended so far.
+    /// The decompression cost of all batches appended so far.
     decompression: Decompression,
     /// Its segments, where the topic is not compacted.
     pub segments: Segments,
     /// Its segments, and what the cleaner left, where the topic is compacted.
     pub compaction: Option<Box<Compaction>>,
     producers: Producers,
-    /// Errors that commands want answered next.
+    /// Injected errors to return for the next batches.
     pub injected: VecDeque<ErrorCode>,
     /// Its number in the topic.
     pub number: u32,
@@ -88,7 +89,7 @@ pub struct Partition {
     pub(crate) throttled: [u128; 2],
     /// Where each leader epoch began in it.
     pub epochs: LeaderEpochs,
-    /// What replicas hold that this log lacks.
+    /// Divergent tails: records that replicas hold but this log lacks.
     lines: Vec<Line>,
     lines_made: u32,
     /// Producer ids whose state is only counted: when they last wrote, to a second, and how many.
@@ -115,9 +116,9 @@ pub type Purgatory = SmallVec<[Waiting; 2]>;
 /// A request waiting for replicas.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Waiting {
-    /// Which request.
+    /// The waiting request.
     pub request: RequestId,
-    /// Which of its batches.
+    /// The index of its batch for this partition.
     pub part: u16,
     /// The high watermark that it needs.
     pub required_offset: u64,
@@ -173,7 +174,7 @@ impl Partition {
         }
     }
 
-    /// Whether it went with its topic.
+    /// Whether the partition was deleted with its topic.
     pub fn is_deleted(&self) -> bool {
         self.replicas.is_empty()
     }
@@ -200,7 +201,7 @@ impl Partition {
             .find(|replica| replica.broker == broker)
     }
 
-    /// How far the replica on a broker is.
+    /// The log end offset of a broker's replica.
     #[inline]
     pub fn replica_end(&self, broker: BrokerIndex) -> u64 {
         self.replica(broker).map_or(0, |replica| replica.end_offset)
@@ -231,7 +232,7 @@ impl Partition {
         (self.settings.min_insync_replicas as usize).min(replicas)
     }
 
-    /// What the leader says to a batch by its size.
+    /// The error for a batch that exceeds `max.message.bytes` or `segment.bytes`.
     pub(crate) fn judge_size(&self, part: &Part) -> Option<ErrorCode> {
         if part.bytes.max(part.stored_bytes) > self.settings.max_message_bytes {
             Some(ErrorCode::MessageTooLarge)
@@ -242,7 +243,7 @@ impl Partition {
         }
     }
 
-    /// What the leader says to this batch, before it appends anything.
+    /// Validates a batch's size, epoch and sequence before the leader appends it.
     pub fn judge(&self, producer: ProducerIndex, part: &Part) -> Verdict {
         self.judge_with(&self.producers, producer, part)
     }
@@ -263,7 +264,7 @@ impl Partition {
         state.map_or(Verdict::Append, |state| state.judge(part))
     }
 
-    /// Appends a batch at the leader; gives the offset of its first record.
+    /// Appends a batch at the leader, and returns its base offset.
     pub fn append(&mut self, producer: ProducerIndex, part: &Part, now: SimTime) -> u64 {
         let batch = batch_of(producer, part, Content::Plain);
         let base_offset = self.extend_log(batch, now);
@@ -275,12 +276,12 @@ impl Partition {
         base_offset
     }
 
-    /// A batch was appended, which consumers will decompress.
+    /// Adds an appended batch to the consumers' decompression cost.
     pub(crate) fn note_compression(&mut self, part: &Part) {
         self.decompression.add(self.settings.compression, part);
     }
 
-    /// A batch more at the leader, whatever is in it; the log gives it its offset and epoch.
+    /// Appends any kind of batch at the leader, assigning its offset and leader epoch.
     pub(crate) fn extend_log(&mut self, batch: LogBatch, now: SimTime) -> u64 {
         let (leader, leader_epoch) = self.serving.unwrap_or((BrokerIndex(u16::MAX), 0));
         let replicated = match self.replicas.as_slice() {
@@ -325,8 +326,8 @@ impl Partition {
         SimSpan::from_nanos(u64::try_from(nanos).unwrap_or(u64::MAX))
     }
 
-    /// Deletes the segments that are over a limit: the log begins later. Gives how many records
-    /// are gone, if any.
+    /// Deletes the segments that exceed a retention limit. Returns the number of deleted records,
+    /// if any.
     ///
     /// Source: `UnifiedLog.deleteOldSegments`.
     pub fn delete_old_segments(&mut self, limit: Retention, now: SimTime) -> Option<u64> {
@@ -339,7 +340,7 @@ impl Partition {
         Some(self.log.delete_before(start))
     }
 
-    /// Producers without transactions that its leader knows.
+    /// The states of the non-transactional producers.
     pub fn plain_producers(&self) -> impl Iterator<Item = &ProducerState> + '_ {
         self.producers
             .values()
@@ -347,7 +348,7 @@ impl Partition {
             .flat_map(ProducerState::with_predecessors)
     }
 
-    /// Forgets producers that have not written for so long (`producer.id.expiration.ms`).
+    /// Removes the producers that have not written for `age` (`producer.id.expiration.ms`).
     pub fn expire_producers(&mut self, age: SimSpan, now: SimTime) -> Vec<ProducerIndex> {
         let mut expired = Vec::new();
         self.retired
@@ -362,7 +363,7 @@ impl Partition {
         expired
     }
 
-    /// What the cleaner left of the beginning of the log.
+    /// The records that survived compaction, at the start of the log.
     pub fn clean_records(&self) -> &[CleanRecord] {
         self.compaction
             .as_ref()
@@ -399,9 +400,9 @@ impl Partition {
         }
     }
 
-    /// Raises the high watermark as far as the in-sync replicas allow, those among them that the
-    /// controller has still to confirm; says whether it moved. Below `min.insync.replicas` it does
-    /// not move (strict min ISR).
+    /// Raises the high watermark as far as the ISR, including pending members, allows. Returns
+    /// whether it moved. With strict min ISR, it stays while the ISR is below
+    /// `min.insync.replicas`.
     pub fn advance_high_watermark(&mut self) -> bool {
         if self.has_strict_min_isr && self.isr.len() < self.effective_min_isr() {
             return false;
@@ -426,12 +427,12 @@ impl Partition {
             && Some(self.high_watermark) < self.committed_end()
     }
 
-    /// Up to where all replicas have the log that the leader waits for, as it knows them.
+    /// The lowest end offset that the leader knows of in the ISR, including pending members.
     fn committed_end(&self) -> Option<u64> {
         if let [only] = self.replicas.as_slice()
             && self.isr.first() == Some(&only.broker)
         {
-            // It waits for nobody.
+            // The leader is the only replica.
             return only.known_end_offset;
         }
         let pending = self.pending_isr.as_deref().unwrap_or_default();
@@ -447,15 +448,14 @@ impl Partition {
         lowest
     }
 
-    /// In-sync replicas, those among them that the controller has still to confirm (the maximal
-    /// ISR).
+    /// The size of the maximal ISR, which includes members that the controller has yet to confirm.
     pub fn maximal_isr(&self) -> usize {
         let pending = self.pending_isr.as_deref().unwrap_or_default();
         let joining = pending.iter().filter(|member| !self.isr.contains(member));
         self.isr.len() + joining.count()
     }
 
-    /// Cuts the log and everything that remembers more than it holds; gives the batches gone.
+    /// Truncates the log and all state derived from it, and returns the removed batches.
     pub fn truncate(&mut self, offset: u64) -> Vec<LogBatch> {
         let gone = self.log.truncate(offset);
         self.epochs.truncate(self.log.end_offset());
@@ -464,7 +464,7 @@ impl Partition {
         gone
     }
 
-    /// The log ends earlier than before, or goes on differently.
+    /// Updates segments, replicas and producer state after the log was truncated or replaced.
     fn forget_beyond_end(&mut self) {
         let end_offset = self.log.end_offset();
         match &mut self.compaction {

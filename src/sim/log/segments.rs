@@ -1,7 +1,7 @@
-//! Segment rolling and deletion.
+//! A partition log's segments: rolling by size and age, and deletion by retention.
 //!
-//! Source: `LogSegment.shouldRoll`, `UnifiedLog.deleteOldSegments`. Simplifications: segments are
-//! as old as their appends; `segment.jitter.ms` is 0; no index is ever full.
+//! Source: `LogSegment.shouldRoll`, `UnifiedLog.deleteOldSegments`. Simplifications: a segment's
+//! age follows its append times; `segment.jitter.ms` is 0; no index is ever full.
 
 use std::collections::VecDeque;
 
@@ -14,7 +14,7 @@ pub struct Segments {
     list: VecDeque<Segment>,
 }
 
-/// A stretch of a log in one file.
+/// One segment file of a log.
 #[derive(Clone, Copy, Debug)]
 pub struct Segment {
     /// Offset of its first record.
@@ -27,7 +27,7 @@ pub struct Segment {
     pub last_at: SimTime,
 }
 
-/// Which limit old segments are over.
+/// A retention limit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Retention {
     /// `retention.bytes`.
@@ -42,7 +42,7 @@ impl Segments {
         &self.list
     }
 
-    /// The leader appended a batch: to the active segment, or to a new one.
+    /// Adds an appended batch to the active segment, or rolls a new one.
     pub fn note_append(
         &mut self,
         settings: &TopicSettings,
@@ -67,7 +67,7 @@ impl Segments {
         });
     }
 
-    /// The log was cut at an offset.
+    /// Follows a truncation of the log at `offset`.
     pub fn truncate(&mut self, offset: u64) {
         while self
             .list
@@ -83,9 +83,8 @@ impl Segments {
         self.list.retain(|segment| segment.base_offset >= offset);
     }
 
-    /// The offset that the log begins with once everything over this limit is gone, if anything
-    /// is. Segments go whole, from the oldest on, and only where consumers may read all of them;
-    /// the active one goes, too.
+    /// The new log start offset, if any segments exceed this limit. Whole segments are deleted,
+    /// oldest first and only below the high watermark. That includes the active one.
     pub fn too_much(
         &self,
         limit: Retention,

@@ -1,17 +1,17 @@
-//! A sparse index from offsets to byte positions, for batches that are no longer kept.
+//! A sparse index from a partition log's offsets to byte positions, for batches no longer kept.
 //!
-//! A long log remembers its tail only. Readers that are far behind still have to be told how many
-//! bytes lie between two offsets, so a log keeps a bounded number of marks, pairs of an offset and
-//! the bytes before it, at the ends of batches. Between two marks bytes are spread evenly over
-//! records.
+//! A long log keeps only its last batches, but lagging readers still need the bytes between two
+//! offsets. So it keeps a bounded number of marks at batch boundaries, each an offset and the bytes
+//! before it. Between two marks, bytes are spread evenly over records.
 //!
-//! Simplification: answers about folded batches may end within a batch, where Kafka's end at one.
+//! Simplification: a read of folded batches may end within a batch, where Kafka's ends at a
+//! boundary.
 
 mod marks;
 
 use marks::{Mark, Marks};
 
-/// Marks of one log at most; then every second one is given up and marks stand twice as far apart.
+/// The most marks per log. Beyond it, every second mark is dropped and the spacing doubles.
 const MARKS_MAX: usize = 2048;
 
 /// Sums over one log.
@@ -19,7 +19,7 @@ const MARKS_MAX: usize = 2048;
 pub struct LogSums {
     marks: Marks,
     end: Mark,
-    /// Records between two marks at least.
+    /// The minimum number of records between two marks.
     spacing: u64,
 }
 
@@ -41,12 +41,12 @@ impl LogSums {
         self.marks.prefetch_tail();
     }
 
-    /// A batch was appended.
+    /// Adds an appended batch.
     pub fn append(&mut self, records: u32, bytes: u32) {
         self.extend(self.end.offset + u64::from(records), u64::from(bytes));
     }
 
-    /// The log goes on to an offset, with so many bytes more.
+    /// Extends the log to `to_offset`, adding `bytes`.
     fn extend(&mut self, to_offset: u64, bytes: u64) {
         self.end.offset = to_offset.max(self.end.offset);
         self.end.bytes += bytes;
@@ -72,7 +72,7 @@ impl LogSums {
         }
     }
 
-    /// Everything from here on is gone, so many bytes.
+    /// Truncates at `offset`, which removes `gone_bytes`.
     pub fn truncate(&mut self, offset: u64, gone_bytes: u64) {
         if offset >= self.end.offset {
             return;
@@ -84,8 +84,8 @@ impl LogSums {
         self.end = Mark { offset, bytes };
     }
 
-    /// Of everything before an offset, these records are left, each an offset and its bytes, in
-    /// order.
+    /// Applies a compaction up to `end_offset`. `kept` has each surviving record's offset and
+    /// bytes, in order.
     pub fn clean(&mut self, end_offset: u64, kept: &[(u64, u64)]) {
         let marks = self.marks.to_vec();
         let mut cleaned = Self {
@@ -144,8 +144,8 @@ impl LogSums {
         low.offset + scaled(high.offset - low.offset, into, span)
     }
 
-    /// The offset that `limit_bytes` reach to from `from`, at least one record, at most `to`; and
-    /// the bytes.
+    /// The end offset and bytes of a read of `limit_bytes` from `from`: at least one record, and
+    /// ending no later than `to`.
     pub fn reach(&self, from: u64, to: u64, limit_bytes: u64) -> (u64, u64) {
         if from >= to {
             return (from, 0);

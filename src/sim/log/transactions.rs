@@ -1,9 +1,8 @@
 //! A partition's transaction state.
 //!
-//! `ask` has the requests of transactional producers and their responses, `producer_states` what
-//! the leader of a partition knows of each producer id, its open transaction and its markers, and
-//! `partition` what that means for one log, which `lane` tells in runs. Coordinators are in
-//! `cluster::transaction`, clients in `producer::transaction`.
+//! `producer_states` has the leader's state for each producer id, with its open transaction and
+//! markers; `partition` applies that to the log; and `lane` summarises the log as runs of offsets.
+//! Coordinators are in `cluster::transaction`, clients in `producer::transaction`.
 
 pub mod lane;
 mod partition;

@@ -1,8 +1,9 @@
-//! Consumer requests and responses in flight.
+//! The requests and responses between simulated consumers and brokers, and the pool of those in
+//! flight.
 //!
-//! A call belongs to the world: link, broker, coordinator. It is freed when its response is handed
-//! over, or when it is lost with its connection; a consumer keeps only its name and recognises
-//! answers that it no longer waits for.
+//! A call is one request with its response, and is owned by the network or broker that has it. It
+//! is freed when its response is delivered or its connection is lost. The consumer keeps only its
+//! id, and ignores responses that it no longer waits for.
 
 use std::sync::Arc;
 
@@ -22,7 +23,7 @@ use crate::sim::runtime::pool::Pool;
 use crate::sim::runtime::queue::Timer;
 use crate::sim::time::SimSpan;
 
-/// A call's place in the slab, and how often that place was used.
+/// A call's slot in its pool, and the slot's use count, which detects stale ids.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CallId {
     slot: u32,
@@ -38,11 +39,11 @@ impl CallId {
 /// One TCP connection of a consumer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ConnectionId {
-    /// Whose.
+    /// The consumer.
     pub consumer: ConsumerIndex,
-    /// Broker and lane in one number: events are small.
+    /// Broker and lane packed into one number, to keep events small.
     slot: u16,
-    /// How often this one was made: what belongs to an earlier one is recognised.
+    /// Counts reconnects, so that messages of an earlier connection are recognised.
     pub generation: u32,
 }
 
@@ -60,7 +61,7 @@ impl ConnectionId {
         }
     }
 
-    /// To whom.
+    /// The broker at the other end.
     pub fn broker(self) -> BrokerIndex {
         BrokerIndex(self.slot / 2)
     }
@@ -75,36 +76,36 @@ impl ConnectionId {
     }
 }
 
-/// A group's name for one member's life (`member.id`); 0 is none.
+/// A group's `member.id`; 0 is none.
 pub type MemberId = u32;
 
 /// A member in one generation of its group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Identity {
-    /// Whose member.
+    /// The consumer group.
     pub group: GroupIndex,
-    /// Which.
+    /// The member id.
     pub member: MemberId,
-    /// Which generation.
+    /// The group generation.
     pub generation: i32,
 }
 
 /// One request and, later, its response.
 #[derive(Clone, Debug)]
 pub struct Call {
-    /// On which connection.
+    /// The connection that carries it.
     pub wire: ConnectionId,
-    /// What is asked.
+    /// The request.
     pub ask: ConsumerRequest,
-    /// What is answered.
+    /// The response.
     pub answer: ConsumerResponse,
-    /// Bytes of that on the wire.
+    /// The response's size on the wire.
     pub response_bytes: u32,
-    /// The request of a real client that it came in, and that takes the response back.
+    /// The real client's request that carried it, and that takes the response back.
     pub origin: Option<RequestId>,
 }
 
-/// What a consumer asks.
+/// A consumer's request to a broker.
 #[derive(Clone, Debug)]
 pub enum ConsumerRequest {
     /// TCP SYN.
@@ -117,7 +118,7 @@ pub enum ConsumerRequest {
     FindCoordinator(GroupIndex),
     /// `JoinGroup`.
     Join(Box<Join>),
-    /// `SyncGroup`; the leader's brings what everybody gets.
+    /// `SyncGroup`; the group leader's carries every member's assignment.
     Sync(Identity, Vec<(MemberId, Vec<PartitionIndex>)>),
     /// `Heartbeat`.
     Heartbeat(Identity),
@@ -188,9 +189,9 @@ pub enum Leaving {
 /// A `JoinGroup` request.
 #[derive(Clone, Debug)]
 pub struct Join {
-    /// Which group.
+    /// The group to join.
     pub group: GroupIndex,
-    /// Who, 0 for a new member.
+    /// The member id; 0 for a new member.
     pub member: MemberId,
     /// `group.instance.id`.
     pub instance: Option<Arc<str>>,
@@ -198,7 +199,7 @@ pub struct Join {
     pub topics: Vec<TopicIndex>,
     /// Assignors that it supports, in order of preference.
     pub assignors: Vec<Assignor>,
-    /// What it owns.
+    /// The partitions that it owns.
     pub owned: Vec<PartitionIndex>,
     /// `session.timeout.ms`.
     pub session: SimSpan,
@@ -222,13 +223,13 @@ pub struct Fetch {
     pub session: Option<u32>,
     /// In the request, the partitions that join; in the response, those that leave.
     pub parts: SmallVec<[FetchPart; 1]>,
-    /// Offsets within the response that the application is not given: control records, and of
-    /// committed consumers aborted ones. Stretches in order, partition after partition.
+    /// Offset ranges in the response that the application must not see: control records and, with
+    /// `read_committed`, aborted ones. They are ordered by partition, then by offset.
     pub hidden: Vec<(PartitionIndex, u64, u64)>,
 }
 
 impl Fetch {
-    /// A real client's, which lists all its partitions every time.
+    /// A real client's fetch, which lists all its partitions every time.
     pub(crate) fn without_session() -> Self {
         Self {
             is_full: true,
@@ -243,7 +244,7 @@ impl Fetch {
 /// One partition of a fetch.
 #[derive(Clone, Copy, Debug)]
 pub struct FetchPart {
-    /// Which.
+    /// The partition.
     pub partition: PartitionIndex,
     /// Its index in the session, which it keeps when it leaves.
     pub slot: u32,
@@ -263,7 +264,7 @@ pub struct FetchPart {
     /// The first offset that this consumer may not read yet: the leader's high watermark, or its
     /// last stable offset.
     pub high_watermark: u64,
-    /// What went wrong.
+    /// The partition's error, if any.
     pub error: Option<ErrorCode>,
 }
 
@@ -285,30 +286,30 @@ impl FetchPart {
     }
 }
 
-/// What a broker answers.
+/// A broker's response to a consumer.
 #[derive(Clone, Debug)]
 pub enum ConsumerResponse {
-    /// Not yet, or nothing but that it arrived.
+    /// No response yet, or a success without a body.
     Nothing,
-    /// The connection stands.
+    /// The connection was accepted.
     Accepted,
-    /// Nobody listens.
+    /// The connection was refused.
     Refused,
     /// Metadata.
     Metadata(Arc<Image>),
-    /// Who coordinates the group.
+    /// The group's coordinator, if there is one.
     Coordinator(Option<BrokerIndex>),
-    /// `MEMBER_ID_REQUIRED`: join again as this one (KIP-394).
+    /// `MEMBER_ID_REQUIRED`: rejoin with this id (KIP-394).
     MemberIdRequired(MemberId),
-    /// A generation begins.
+    /// The result of `JoinGroup`.
     Joined(Box<Joined>),
-    /// What this member reads from now on.
+    /// The result of `SyncGroup`: the member's assignment.
     Assigned(Vec<PartitionIndex>),
     /// The result of `ListOffsets`.
     Offsets(Vec<(PartitionIndex, Result<u64, ErrorCode>)>),
     /// The result of `OffsetFetch`.
     Committed(Vec<(PartitionIndex, Result<Option<Commit>, ErrorCode>)>),
-    /// It failed.
+    /// The request failed with this error.
     Error(ErrorCode),
     /// The client is not authorized, and `poll()` throws this.
     Denied(Arc<Exception>),
@@ -317,28 +318,28 @@ pub enum ConsumerResponse {
 /// The response to `JoinGroup`.
 #[derive(Clone, Debug)]
 pub struct Joined {
-    /// Who.
+    /// The member's id.
     pub member: MemberId,
-    /// Which generation.
+    /// The new generation.
     pub generation: i32,
-    /// The assignor that everybody supports and most prefer.
+    /// The assignor that all members support and most prefer.
     pub assignor: Assignor,
-    /// For the leader: everybody, in order. Nobody for followers.
+    /// All members, in order, for the group leader; empty for the others.
     pub members: Vec<MemberInfo>,
 }
 
-/// What the leader learns of a member.
+/// A member's subscription, as the group leader receives it.
 #[derive(Clone, Debug)]
 pub struct MemberInfo {
-    /// Who.
+    /// The member's id.
     pub member: MemberId,
     /// `group.instance.id`: assignors take static members first, in this order.
     pub instance: Option<Arc<str>>,
-    /// The consumer's place: other members are taken in this order.
+    /// The consumer's index, by which dynamic members are ordered.
     pub consumer: ConsumerIndex,
     /// Topics that it subscribes to.
     pub topics: Vec<TopicIndex>,
-    /// What it owned when it joined.
+    /// The partitions that it owned when it joined.
     pub owned: Vec<PartitionIndex>,
 }
 
@@ -389,7 +390,7 @@ impl Calls {
         call.as_mut().filter(|_| *uses == id.uses)
     }
 
-    /// Ends a call: gives it back if it was in flight.
+    /// Ends a call, and returns it if it was in flight.
     pub fn take(&mut self, id: CallId) -> Option<Call> {
         let Slot { uses, call } = &mut self.slots[id.slot];
         if *uses != id.uses {
@@ -402,7 +403,7 @@ impl Calls {
         taken
     }
 
-    /// Calls in flight: a leak shows here.
+    /// The number of calls in flight, for detecting leaks.
     #[cfg(test)]
     pub fn live(&self) -> usize {
         self.slots.in_use()

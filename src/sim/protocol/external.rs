@@ -38,8 +38,8 @@ pub(crate) enum ExternalRequest {
     Consumer(ConsumerRequest, Details),
 }
 
-/// What a broker takes from the configuration of a simulated client, and from the request of a real
-/// one.
+/// Request parameters that a broker reads from a real client's request, but from a simulated
+/// client's configuration.
 #[derive(Clone, Debug, Default)]
 pub(crate) enum Details {
     #[default]
@@ -101,7 +101,7 @@ impl Protocols {
     }
 }
 
-/// What a real member learns from `JoinGroup`.
+/// The opaque parts of a real member's `JoinGroup` response.
 #[derive(Clone, Debug)]
 pub(crate) struct Generation {
     pub(crate) protocol: Arc<str>,
@@ -112,7 +112,7 @@ pub(crate) struct Generation {
     pub(crate) members: Vec<(MemberId, Option<Arc<str>>, Opaque)>,
 }
 
-/// What reaches a real client's end of a connection.
+/// An event at a real client's end of a connection.
 #[derive(Clone, Debug)]
 pub(crate) enum ExternalEvent {
     /// For `acks=0` it says that the broker has read the request.

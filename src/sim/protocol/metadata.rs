@@ -3,7 +3,7 @@
 use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex};
 use std::sync::{Arc, LazyLock};
 
-/// What one metadata version says.
+/// One version of the cluster metadata.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Image {
     /// Grows by one with every change.
@@ -12,7 +12,7 @@ pub struct Image {
     pub partitions: Vec<PartitionImage>,
     /// By [`BrokerIndex`]: registered and not fenced.
     pub unfenced: Vec<bool>,
-    /// By topic: whether the cluster has it.
+    /// By [`TopicIndex`].
     pub topics: Vec<TopicImage>,
 }
 
@@ -21,7 +21,7 @@ pub struct Image {
 pub struct TopicImage {
     /// Its partitions by number; none while the cluster does not have the topic.
     pub partitions: Arc<[PartitionIndex]>,
-    /// How often a topic of its name was deleted: it stands for Kafka's topic id.
+    /// The number of times a topic of this name was deleted. It replaces Kafka's topic id.
     pub deletions: u32,
 }
 
@@ -38,18 +38,18 @@ pub struct PartitionImage {
     pub isr: Vec<BrokerIndex>,
     /// Replicas that left the ISR while too few remained, and may lead when it is empty.
     pub elr: Vec<BrokerIndex>,
-    /// Who led last, while nobody does.
+    /// The last leader, while the partition has none.
     pub last_known_leader: Option<BrokerIndex>,
     /// Whether its leader was elected without being in sync.
     pub recovery: Recovery,
-    /// Whether it went with its topic.
+    /// Whether the partition was deleted with its topic.
     pub is_deleted: bool,
 }
 
 /// A leader's recovery state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Recovery {
-    /// It had everything that was committed, or has written back that it goes on.
+    /// It was elected cleanly, or has changed the ISR since an unclean election.
     Recovered,
     /// It was elected uncleanly, and its ISR has not changed since.
     Recovering,

@@ -1,8 +1,8 @@
-//! Producer requests and responses in flight.
+//! The requests and responses between producers and brokers, and the pool of those in flight.
 //!
-//! A request has two holders: the client, until it is completed or given up, and the world (link,
-//! broker), until its response is handed over or lost. It is freed when neither holds it, so a
-//! broker may still append what a client has given up.
+//! A request has two holders: the client, until it completes or abandons it, and the network or
+//! broker, until the response is delivered or lost. It is freed when neither holds it, so a broker
+//! may still append a request that the client has abandoned.
 
 use std::sync::Arc;
 
@@ -20,7 +20,7 @@ use crate::sim::runtime::pool::Pool;
 use crate::sim::runtime::queue::Timer;
 use crate::sim::time::SimTime;
 
-/// A request's place in the slab, and how often that place was used.
+/// A request's slot in its pool, and the slot's use count, which detects stale ids.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RequestId {
     slot: u32,
@@ -33,7 +33,7 @@ impl RequestId {
     }
 }
 
-/// Which API.
+/// The kind of a producer's request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ApiKey {
     /// First on every connection; also stands for each TLS and SASL round trip.
@@ -44,7 +44,7 @@ pub enum ApiKey {
     InitProducerId,
     /// Records.
     Produce,
-    /// What only transactional producers ask.
+    /// Any request that only transactional producers send.
     Transactional,
 }
 
@@ -54,15 +54,15 @@ pub enum ApiKey {
 pub struct Request {
     uses: u32,
     holders: u8,
-    /// Which API.
+    /// The kind of request.
     pub api: ApiKey,
     /// Produce: `acks` as on the wire, 0, 1 or -1.
     pub acks: i8,
-    /// To whom.
+    /// The destination broker.
     pub broker: BrokerIndex,
     /// Produce with acks=all: batches that still wait for replicas.
     pub waiting: u16,
-    /// On which connection.
+    /// The connection that carries it.
     pub channel: Channel,
     /// Bytes of the request on the wire.
     pub bytes: u32,
@@ -72,27 +72,27 @@ pub struct Request {
     pub throttle_ms: u32,
     /// Produce: how long the broker may wait for replicas, in milliseconds.
     pub timeout_ms: u32,
-    /// Produce: one batch a partition.
+    /// Produce: one batch per partition.
     pub parts: Vec<Part>,
     /// Bytes written to its connection up to its end.
     pub stream_end: u64,
     /// When the client handed it to its socket.
     pub sent: SimTime,
-    /// When the broker had it whole.
+    /// When the broker had received all of it.
     pub arrived: SimTime,
     /// When the leader's appends were done.
     pub appended: SimTime,
-    /// When the broker answered.
+    /// When the broker responded.
     pub answered: SimTime,
-    /// Metadata: the topics asked for.
+    /// Metadata: the requested topics.
     pub topics: Vec<TopicIndex>,
     /// Metadata: those of them that the client may not describe.
     pub denied_topics: Vec<TopicIndex>,
-    /// Metadata: what the broker knew.
+    /// Metadata: the broker's image at the time of the response.
     pub image: Option<Arc<Image>>,
     /// `InitProducerId`: the id and epoch given, unless the client is not authorized.
     pub producer_id: Option<(i64, i16)>,
-    /// What a transactional producer asks with it, and is answered.
+    /// The transactional part of the request and its response.
     pub transaction: Option<Box<Transact>>,
     /// Set if a real client sent it.
     pub(crate) external: Option<Box<Exchange>>,
@@ -115,7 +115,7 @@ impl Request {
         self.api == ApiKey::Produce && self.acks == 0
     }
 
-    /// What a real client requests as a consumer.
+    /// The consumer request that a real client sent in it, if any.
     pub(crate) fn consumer_request(&self) -> Option<&ConsumerRequest> {
         Some(&self.external.as_ref()?.call.as_ref()?.1)
     }
@@ -148,9 +148,9 @@ impl Request {
 /// One batch of a produce request and its response.
 #[derive(Clone, Copy, Debug)]
 pub struct Part {
-    /// Where to.
+    /// The destination partition.
     pub partition: PartitionIndex,
-    /// The client's name for the batch.
+    /// The client's id for the batch.
     pub batch: u32,
     /// Producer id, -1 without idempotence.
     pub producer_id: i64,
@@ -158,21 +158,21 @@ pub struct Part {
     pub epoch: i16,
     /// Sequence of the first record, -1 without idempotence.
     pub base_sequence: i32,
-    /// Records.
+    /// The number of records.
     pub records: u32,
     /// Bytes with header, as they are sent.
     pub bytes: u32,
-    /// The same before compression.
+    /// Bytes with header, before compression.
     pub plain_bytes: u32,
-    /// The same in the log: the broker may compress anew.
+    /// Bytes with header in the log, after any recompression by the broker.
     pub stored_bytes: u32,
     /// How the batch is compressed.
     pub codec: CompressionType,
     /// Ordinal of the first record.
     pub first_ordinal: u64,
-    /// The response: nothing is success.
+    /// The error in the response; `None` is success.
     pub error: Option<ErrorCode>,
-    /// Whom a broker that does not lead names as leader, and since which epoch (KIP-951).
+    /// The current leader and its epoch, as a former leader reports them (KIP-951).
     pub current_leader: Option<(BrokerIndex, u32)>,
     /// Offset of the first record, once appended.
     pub base_offset: Option<u64>,
@@ -225,18 +225,18 @@ impl Requests {
         &mut self.slots[id.slot]
     }
 
-    /// Whether somebody still holds this very request.
+    /// Whether this request still has a holder, and its slot has not been reused.
     pub fn is_live(&self, id: RequestId) -> bool {
         let request = self.get(id);
         request.uses == id.uses && request.holders > 0
     }
 
-    /// Whether the world has let go of a request that its client still waits for.
+    /// Whether the network or broker has dropped a request that its client still waits for.
     pub fn is_lost(&self, id: RequestId) -> bool {
         self.get(id).holders == 1
     }
 
-    /// One holder lets go.
+    /// Releases one holder's reference.
     pub fn release(&mut self, id: RequestId) {
         let request = self.get_mut(id);
         assert!(
@@ -258,7 +258,7 @@ impl Requests {
         self.slots.capacity()
     }
 
-    /// Requests that somebody holds: a leak shows here.
+    /// The number of requests that have a holder, for detecting leaks.
     #[cfg(test)]
     pub fn live(&self) -> usize {
         self.slots.in_use()

@@ -1,4 +1,5 @@
-//! What the consumer and the producer of a `source` load tell each other.
+//! The messages between the consumer and the producer of a consume-transform-produce application (a
+//! `source` load).
 //!
 //! They share one application thread. The consumer's `poll()` creates [`Work`], and is not called
 //! again until the producer reports [`Signal::Done`].

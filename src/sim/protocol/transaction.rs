@@ -1,4 +1,5 @@
-//! Transactional requests and responses.
+//! The requests and responses between transactional producers and brokers, such as
+//! `InitProducerId`, `AddPartitionsToTxn` and `EndTxn`.
 
 use std::sync::Arc;
 
@@ -10,37 +11,37 @@ use crate::sim::ids::{BrokerIndex, GroupIndex, PartitionIndex, TopicPartition};
 /// Bytes of a transactional request without the strings in it: an estimate.
 const REQUEST_BYTES: u32 = 40;
 
-/// The transactional part of one request: all of it but for Produce.
+/// The transactional part of a request. Except for Produce, that is the whole request.
 #[derive(Clone, Debug)]
 pub struct Transact {
-    /// What is asked.
+    /// The request.
     pub ask: TxnAsk,
-    /// What is answered.
+    /// The response.
     pub answer: TxnAnswer,
 }
 
 impl Transact {
-    /// What is not answered yet.
+    /// A request that has no response yet.
     pub(crate) fn asking(ask: TxnAsk) -> Self {
         let answer = TxnAnswer::Done;
         Self { ask, answer }
     }
 }
 
-/// What a transactional producer asks.
+/// A transactional producer's request.
 #[derive(Clone, Debug)]
 pub enum TxnAsk {
-    /// Records of a transaction: whose, and under which version.
+    /// A transactional Produce, with the transactional id and the transaction version.
     Produce(Arc<str>, TransactionVersion),
     /// `FindCoordinator`.
     FindCoordinator(CoordinatorKey),
     /// `InitProducerId`.
     InitProducerId {
-        /// Whose.
+        /// The transactional id to initialize.
         transactional_id: Arc<str>,
         /// `transaction.timeout.ms`.
         timeout_ms: u64,
-        /// The producer id and epoch that the client has, when it only wants another epoch.
+        /// The client's current producer id and epoch, if it only wants an epoch bump.
         current: Option<ProducerIdAndEpoch>,
     },
     /// `AddPartitionsToTxn` of version 3 or before: the client adds them.
@@ -49,9 +50,9 @@ pub enum TxnAsk {
     AddOffsets(Owner, GroupIndex),
     /// `TxnOffsetCommit`.
     CommitOffsets {
-        /// Whose transaction.
+        /// The transaction's owner.
         owner: Owner,
-        /// Whose offsets.
+        /// The group whose offsets are committed.
         group: GroupIndex,
         /// The next offset to read of each partition.
         offsets: Vec<(TopicPartition, u64)>,
@@ -60,11 +61,11 @@ pub enum TxnAsk {
     },
     /// `EndTxn`.
     EndTxn {
-        /// Whose transaction.
+        /// The transaction's owner.
         owner: Owner,
-        /// How it ends.
+        /// Commit or abort.
         result: TransactionResult,
-        /// Under which version it ran.
+        /// The transaction version under which it ran.
         version: TransactionVersion,
     },
 }
@@ -80,32 +81,32 @@ impl TxnAsk {
     }
 }
 
-/// Who says that it owns a transactional id.
+/// A producer's claim to a transactional id, as sent in its requests.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Owner {
-    /// Which id.
+    /// The transactional id.
     pub transactional_id: Arc<str>,
     /// Its producer id and epoch.
     pub producer: ProducerIdAndEpoch,
 }
 
-/// Whose coordinator is looked for.
+/// The key of a `FindCoordinator` request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum CoordinatorKey {
-    /// That of a transactional id.
+    /// A transactional id.
     Transaction(Arc<str>),
-    /// That of a consumer group.
+    /// A consumer group.
     Group(GroupIndex),
 }
 
-/// What a broker answers.
+/// A broker's response to a transactional request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum TxnAnswer {
-    /// Done, or nothing yet.
+    /// Success, or no response yet.
     Done,
-    /// It failed.
+    /// The request failed with this error.
     Error(ErrorCode),
-    /// Who coordinates.
+    /// The coordinator that was found.
     Coordinator(BrokerIndex),
     /// The producer id and epoch to use from now on.
     Producer(ProducerIdAndEpoch),

@@ -1,4 +1,5 @@
-//! Whether a client can reach a broker, log in and use a resource.
+//! The simulated cluster's addresses, credentials and ACLs: whether a client can reach a broker,
+//! log in and use a resource.
 //!
 //! Only commands change this state, and no producer runs past a command, so clients may read it
 //! while they run ahead.

@@ -1,4 +1,4 @@
-//! Asks the processor to load memory that is needed soon. It never changes a result.
+//! CPU cache prefetch helpers, which speed up the simulation engine and never change a result.
 //!
 //! A large cluster's state is far bigger than any cache, and each event reads another part of it.
 
@@ -6,19 +6,19 @@ use prefetch_index::prefetch_index;
 
 const LINE: usize = 64;
 
-/// The cache line in which a value begins.
+/// Prefetches the cache line in which a value begins.
 #[inline]
 pub(crate) fn prefetch<T>(value: &T) {
     prefetch_index(std::slice::from_ref(value), 0);
 }
 
-/// The same for an element, which need not exist.
+/// Prefetches the first cache line of an element, which need not exist.
 #[inline]
 pub(crate) fn prefetch_at<T>(slice: &[T], index: usize) {
     prefetch_index(slice, index);
 }
 
-/// So many bytes from a small field on. `#[repr(C)]` decides what follows it.
+/// Prefetches `bytes` starting at a small field. `#[repr(C)]` decides what follows it.
 #[inline]
 pub(crate) fn prefetch_from<T>(first: &T, bytes: usize) {
     for line in 0..bytes.div_ceil(LINE) {
@@ -29,7 +29,7 @@ pub(crate) fn prefetch_from<T>(first: &T, bytes: usize) {
     }
 }
 
-/// The first lines of a slice of small elements.
+/// Prefetches the first cache lines of a slice of small elements.
 #[inline]
 pub(crate) fn prefetch_start<T>(slice: &[T]) {
     const LINES_MAX: usize = 8;

@@ -1,7 +1,7 @@
-//! The current time, queue, network and output that an actor gets with each event.
+//! [`Context`]: the current time, event queue, network and output that the engine passes to a
+//! simulated broker or client (an actor) with each event.
 //!
-//! Actors never call each other: they send messages over links, schedule events and say what
-//! happened.
+//! Actors never call each other: they send messages over links, schedule events and emit facts.
 
 use std::sync::Arc;
 
@@ -26,9 +26,9 @@ use crate::sim::tracking::read_order::ReadOrder;
 use crate::sim::tracking::records::RecordBook;
 use crate::sim::workload::{KeyTables, KeyTallies};
 
-/// The moment and the world around an actor.
+/// The current time and the shared state that an actor may use.
 pub struct Context<'a> {
-    /// The moment that the actor lives in: the event's, or later when it runs ahead.
+    /// The actor's current time: the event's, or later when it runs ahead.
     pub now: SimTime,
     /// Whether the run is large enough to gain from prefetching.
     pub prefetches: bool,
@@ -42,36 +42,36 @@ pub struct Context<'a> {
     pub requests: &'a mut Requests,
     /// Requests of consumers in flight.
     pub calls: &'a mut Calls,
-    /// What will happen.
+    /// The scheduled events.
     pub queue: &'a mut EventQueue<Event>,
-    /// What did happen.
+    /// The output that has not been drained yet.
     pub outbox: &'a mut Outbox,
     /// How often each key was sent.
     pub key_tallies: &'a mut KeyTallies,
     /// The keys of loads with their partitions.
     pub key_tables: &'a mut KeyTables,
-    /// Records that are remembered one by one.
+    /// Individually tracked records.
     pub records: &'a mut RecordBook,
-    /// Where each remembered key's records are.
+    /// The positions of each tracked key's records.
     pub key_places: &'a mut KeyPlaces,
-    /// In which order groups read each key's records.
+    /// The order in which groups read each key's records.
     pub read_order: &'a mut ReadOrder,
     /// Which offsets groups have consumed.
     pub coverage: &'a mut Coverage,
 }
 
 impl Context<'_> {
-    /// Something notable happened now.
+    /// Emits a fact at the current time.
     pub fn fact(&mut self, rank: Rank, fact: Fact) {
         self.outbox.fact(self.now, rank, fact);
     }
 
-    /// Somebody who looks closely sees something now: no part of the run, so not in its digest.
+    /// Emits a fact that depends on optional tracking, and so does not enter the digest.
     pub fn note(&mut self, rank: Rank, fact: Fact) {
         self.outbox.note(self.now, rank, fact);
     }
 
-    /// Something failed between a client and a broker.
+    /// Reports a failure between a client and a broker.
     pub(crate) fn symptom(&mut self, (client, broker): (ClientIndex, BrokerIndex), detail: Detail) {
         let rank = match client {
             ClientIndex::Producer(producer) => Rank::producer(self.config, producer),
@@ -81,13 +81,13 @@ impl Context<'_> {
         self.outbox.symptom(self.now, rank, symptom);
     }
 
-    /// Something failed at a broker.
+    /// Reports a failure at a broker.
     pub(crate) fn broker_symptom(&mut self, broker: BrokerIndex, detail: Detail) {
         let symptom = Symptom::new(None, broker, detail);
         self.outbox.symptom(self.now, Rank::broker(broker), symptom);
     }
 
-    /// A process writes to its log.
+    /// Writes an event to a process's simulated log.
     pub(crate) fn log(&mut self, process: Process, client: Option<Arc<str>>, event: LogEvent) {
         self.outbox.log(LogEntry {
             at: self.now,
@@ -101,12 +101,12 @@ impl Context<'_> {
         self.log(Process::Broker(broker), None, LogEvent::Broker(event));
     }
 
-    /// A step of records that somebody may follow.
+    /// Emits a step for record traces.
     pub fn trace(&mut self, trace: Trace) {
         self.outbox.trace(trace);
     }
 
-    /// The same for so many records from an ordinal on, which take the step now.
+    /// Emits a trace step at the current time, for `records` records from `first_ordinal` on.
     pub(crate) fn trace_now(
         &mut self,
         producer: ProducerIndex,
@@ -125,7 +125,7 @@ impl Context<'_> {
         });
     }
 
-    /// A batch passed now.
+    /// Emits a flow.
     #[inline]
     pub fn flow(&mut self, rank: Rank, flow: Flow) {
         self.outbox.flow(rank, flow);
@@ -135,7 +135,7 @@ impl Context<'_> {
 /// Ranks of entities: the controller, then brokers, producers and consumers. Added producers and
 /// added consumers follow in alternation, so that neither kind's ranks depend on the other.
 impl Rank {
-    /// The controller, and the world at large.
+    /// The controller, and events that belong to no entity.
     pub const CONTROLLER: Self = Self(0);
 
     /// A broker.
@@ -170,7 +170,7 @@ impl Rank {
         1 + config.brokers.len() + config.first_producers().len() + config.first_consumers().len()
     }
 
-    /// How many there are.
+    /// The number of ranks in a run.
     pub fn count(config: &Config) -> usize {
         let consumers = config.consumers.len() - config.first_consumers().len();
         Self::first_added(config) + 2 * config.added.producers.max(consumers)

@@ -1,8 +1,8 @@
-//! Divergent log tails: records that a replica holds but the latest leader does not.
+//! Divergent log tails: records that a partition's replica holds but the latest leader does not.
 //!
-//! A replica's log is the partition's up to its line's fork, and the line from there on. Replicas
-//! that hold the same share a line. A follower finds the fork by leader epochs, cuts its tail and
-//! comes back; a replica that is elected with its line makes it the partition's own.
+//! A replica's log is the partition's log up to a fork offset, followed by its tail (a `Line`).
+//! Replicas with the same records share one. A follower finds the fork by leader epochs and
+//! truncates to it; a replica that is elected makes its tail part of the partition's log.
 //!
 //! Source: `Partition.makeLeader`, `AbstractFetcherThread.getOffsetTruncationState`.
 
@@ -14,11 +14,11 @@ use crate::sim::log::leader_epochs::{EpochStart, LeaderEpochs};
 
 use super::{Partition, Replica};
 
-/// A line, by how many the partition made before it.
+/// Identifies a divergent tail within its partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LineId(u32);
 
-/// What some replicas hold from an offset on.
+/// A divergent tail: the batches that some replicas hold from offset `fork` on.
 #[derive(Clone, Debug)]
 pub(super) struct Line {
     id: LineId,
@@ -27,12 +27,12 @@ pub(super) struct Line {
     epochs: Vec<EpochStart>,
 }
 
-/// What a change of leader did to the partition's log.
+/// The effect of a leader change on the partition's log.
 #[derive(Clone, Debug, Default)]
 pub struct Switch {
-    /// Batches that are no longer in it, in order of offsets.
+    /// Truncated batches, in offset order.
     pub gone: Vec<LogBatch>,
-    /// Batches that are in it again.
+    /// Batches restored from the new leader's tail.
     pub back: Vec<LogBatch>,
 }
 
@@ -41,7 +41,7 @@ impl Line {
         self.batches.back().map_or(self.fork, LogBatch::end_offset)
     }
 
-    /// Cuts what nobody holds any more.
+    /// Drops everything from `offset` on.
     fn cut(&mut self, offset: u64) {
         while let Some(last) = self.batches.back_mut() {
             if last.end_offset() <= offset {
@@ -66,7 +66,7 @@ impl Partition {
         up_to(&held, replica.end_offset).into()
     }
 
-    /// How far a replica's log is the partition's own.
+    /// The offset up to which a replica's log matches the partition's.
     pub fn shared_end(&self, replica: &Replica) -> u64 {
         match self.line(replica) {
             Some(line) => replica.end_offset.min(line.fork),
@@ -74,7 +74,7 @@ impl Partition {
         }
     }
 
-    /// The log of this broker becomes the partition's: it becomes leader.
+    /// Makes a new leader's replica the partition's log.
     pub fn switch_to(&mut self, broker: BrokerIndex) -> Switch {
         let Some(replica) = self.replica(broker).copied() else {
             return Switch::default();
@@ -93,7 +93,7 @@ impl Partition {
         Switch { gone, back }
     }
 
-    /// Whoever holds what the log has just lost keeps it on a line.
+    /// Moves just-truncated batches to the tails of the replicas that still hold them.
     fn keep_apart(&mut self, fork: u64, gone: &[LogBatch], epochs: &[EpochStart]) {
         for line in self.lines.iter_mut().filter(|line| line.fork > fork) {
             let mut batches = up_to(gone, line.fork);
@@ -123,7 +123,7 @@ impl Partition {
         }
     }
 
-    /// The log goes on with a line, up to `end`.
+    /// Appends a tail to the log up to `end`, and returns those batches.
     fn take_over(&mut self, id: LineId, end: u64) -> Vec<LogBatch> {
         let Some(line) = self.lines.iter_mut().find(|line| line.id == id) else {
             return Vec::new();
@@ -145,7 +145,7 @@ impl Partition {
         back
     }
 
-    /// A leader that lost its leadership appends to its own line.
+    /// Appends a stale leader's batch to its own tail.
     pub(super) fn append_apart(&mut self, broker: BrokerIndex, mut batch: LogBatch) -> u64 {
         let Some(replica) = self.replica(broker).copied() else {
             return 0;
@@ -161,7 +161,7 @@ impl Partition {
         batch.base_offset
     }
 
-    /// The line on which a replica can go on alone: its own if it holds all of it, or a new one.
+    /// The tail to which a replica can append: its own if it holds all of it, or else a new one.
     fn line_to_append(&mut self, replica: &Replica) -> LineId {
         let end = replica.end_offset;
         let (fork, batches, epochs) = match self.line(replica) {
@@ -181,7 +181,7 @@ impl Partition {
         id
     }
 
-    /// The offset up to which a fetch from this leader gets, and the bytes.
+    /// The end offset and bytes of a follower's fetch from this leader.
     pub fn reach_at(&self, leader: BrokerIndex, offset: u64, limit_bytes: u64) -> (u64, u64) {
         let Some(replica) = self.replica(leader) else {
             return (offset, 0);
@@ -209,7 +209,7 @@ impl Partition {
         (end.min(replica.end_offset.max(offset)), bytes)
     }
 
-    /// A follower wrote what it fetched from this leader.
+    /// Advances a follower's log by what it fetched from this leader.
     pub fn extend(&mut self, follower: BrokerIndex, leader: BrokerIndex, end_offset: u64) {
         let Some(of_leader) = self.replica(leader).copied() else {
             return;
@@ -223,8 +223,8 @@ impl Partition {
         }
     }
 
-    /// Where a follower has to cut its log before it can go on from this leader; nothing if it is
-    /// a beginning of the leader's.
+    /// The offset to which a follower must truncate before it fetches from this leader; `None` if
+    /// its log is a prefix of the leader's.
     pub fn divergence(&self, leader: BrokerIndex, follower: BrokerIndex) -> Option<u64> {
         let (of_leader, own) = (self.replica(leader)?, self.replica(follower)?);
         let common = self.common_end(of_leader, own);
@@ -245,7 +245,7 @@ impl Partition {
             None => said.end_offset,
         };
         let target = target.min(own.end_offset);
-        // Every round cuts something.
+        // Every round must truncate something.
         let target = if target < own.end_offset {
             target
         } else {
@@ -254,7 +254,7 @@ impl Partition {
         (target < own.end_offset).then_some(target)
     }
 
-    /// How far two replicas hold the same.
+    /// The offset up to which two replicas hold the same records.
     fn common_end(&self, one: &Replica, other: &Replica) -> u64 {
         let ends = one.end_offset.min(other.end_offset);
         match (self.line(one), self.line(other)) {
@@ -263,7 +263,7 @@ impl Partition {
         }
     }
 
-    /// A replica cuts its log, or lost its end; how many records that are.
+    /// Truncates one replica at `offset`, and returns the number of records removed.
     pub fn cut_replica(&mut self, broker: BrokerIndex, offset: u64) -> u64 {
         let Some(replica) = self.replica_mut(broker) else {
             return 0;
@@ -276,7 +276,7 @@ impl Partition {
         records
     }
 
-    /// The furthest that any replica holds of the partition's own log.
+    /// The highest offset up to which any replica holds the partition's log.
     pub fn longest_shared_end(&self) -> u64 {
         let ends = self.replicas.iter().map(|replica| self.shared_end(replica));
         ends.max().unwrap_or(0)
@@ -299,8 +299,8 @@ impl Partition {
         id
     }
 
-    /// The epochs that a replica knows: those of its records. Whoever leads the partition's own
-    /// log knows that its leadership began, too.
+    /// A replica's leader epoch cache: the epochs of its records and, for the current leader, its
+    /// own epoch.
     fn epochs_of(&self, replica: &Replica) -> LeaderEpochs {
         if self.is_led_by(replica.broker) {
             return self.epochs.clone();
@@ -337,7 +337,7 @@ impl Partition {
     }
 }
 
-/// The batches before an offset, one across it in part.
+/// The batches before an offset, splitting one that spans it.
 fn up_to(batches: &[LogBatch], offset: u64) -> VecDeque<LogBatch> {
     let before = batches.iter().filter(|batch| batch.base_offset < offset);
     let part = |batch: &LogBatch| {
@@ -350,7 +350,7 @@ fn up_to(batches: &[LogBatch], offset: u64) -> VecDeque<LogBatch> {
     before.map(part).collect()
 }
 
-/// The batches from an offset on, one across it in part.
+/// The batches from an offset on, splitting one that spans it.
 fn from(batches: &[LogBatch], offset: u64) -> VecDeque<LogBatch> {
     let after = batches.iter().filter(|batch| batch.end_offset() > offset);
     let part = |batch: &LogBatch| {

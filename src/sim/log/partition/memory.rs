@@ -1,7 +1,7 @@
-//! Rebuilds producer state from the log.
+//! Rebuilds a partition's producer and transaction state from its log, after a truncation or a
+//! leader change.
 //!
-//! Simplification: a log does not say when its batches were appended; a leader that makes its
-//! memory of one takes the moment of each producer's last batch from before.
+//! Simplification: each producer keeps its previous last-write time, whichever batches remain.
 
 use crate::compact::SortedMap;
 use crate::kafka::settings::CompressionType;
@@ -14,8 +14,8 @@ use crate::sim::time::SimTime;
 use super::{Partition, ProducerState, Producers};
 
 impl Partition {
-    /// What a leader knows of producers is made of its log: of what the last batches in it say, and
-    /// of what it remembered of batches before those.
+    /// Rebuilds the producer states from the log's kept batches, on top of the state known from
+    /// earlier ones.
     pub(super) fn recall_producers(&mut self) {
         let (oldest, end_offset) = (self.log.oldest_remembered(), self.log.end_offset());
         let mut producers = std::mem::take(&mut self.producers);
@@ -40,8 +40,7 @@ impl Partition {
         self.producers = producers;
     }
 
-    /// What is known of transactions goes as far as the log did up to `fork`, and on with what came
-    /// back behind it.
+    /// Truncates the transaction state to `fork`, then replays the restored batches in `back`.
     pub(super) fn recall_transactions(&mut self, fork: u64, back: &[LogBatch]) {
         let is_transactional = |batch: &LogBatch| batch.stamp.content != Content::Plain;
         if self.transactions.is_none() && !back.iter().any(is_transactional) {
@@ -72,8 +71,7 @@ impl Partition {
     }
 }
 
-/// The batch that a leader makes of a part of a request; the log gives it its offset
-/// and epoch.
+/// The log batch for a request's batch. The log assigns its offset and leader epoch.
 pub(crate) fn batch_of(producer: ProducerIndex, part: &Part, content: Content) -> LogBatch {
     LogBatch {
         base_offset: 0,
@@ -93,7 +91,7 @@ pub(crate) fn batch_of(producer: ProducerIndex, part: &Part, content: Content) -
     }
 }
 
-/// The part of a request that a batch came from.
+/// Reconstructs the request's batch from a log batch.
 fn part_of(partition: &Partition, batch: &LogBatch) -> Part {
     let name = TopicPartition {
         topic: partition.topic,
@@ -118,7 +116,7 @@ fn part_of(partition: &Partition, batch: &LogBatch) -> Part {
     }
 }
 
-/// A leader remembers a batch that it appended.
+/// Records an appended batch in its producer's state.
 pub(super) fn remember(
     producers: &mut Producers,
     producer: ProducerIndex,
@@ -128,7 +126,7 @@ pub(super) fn remember(
     let new = || ProducerState::new((part.producer_id, part.epoch));
     let mut state = producers.get_or_insert_with(producer.index(), new);
     if state.producer_id() == part.producer_id {
-        // Nearly every batch.
+        // The common case.
     } else if let Ok(index) = state.search(part.producer_id) {
         state = &mut state.predecessors[index];
     } else {

@@ -1,4 +1,5 @@
-//! The parts of a partition that requests read; see `simulation::prefetch`.
+//! CPU cache prefetching of the partition fields that requests read. It affects only the
+//! simulator's speed; see `simulation::prefetch`.
 
 use std::mem::offset_of;
 
@@ -7,19 +8,19 @@ use crate::sim::cache::{prefetch, prefetch_at, prefetch_from};
 use crate::sim::ids::ProducerIndex;
 
 impl Partition {
-    /// What replication and fetches read.
+    /// Prefetches the fields that replication and fetches read.
     #[inline]
     pub(crate) fn prefetch_replicas(&self) {
         prefetch_from(&self.high_watermark, offset_of!(Self, decompression) + 1);
     }
 
-    /// What an append or a view reads.
+    /// Prefetches the fields that an append or a view reads.
     #[inline]
     pub(crate) fn prefetch_all(&self) {
         prefetch_from(&self.high_watermark, offset_of!(Self, reassignment) + 1);
     }
 
-    /// What an append reads through pointers.
+    /// Prefetches the heap data that an append reads.
     #[inline]
     pub(crate) fn prefetch_tail(&self, producer: ProducerIndex) {
         prefetch_at(&self.isr, 0);

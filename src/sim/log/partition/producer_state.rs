@@ -1,4 +1,5 @@
-//! One producer's epoch and sequence numbers, and the validation of its next batch.
+//! A partition leader's state for one idempotent producer: its epoch and last sequence numbers,
+//! which detect duplicate and out-of-order batches.
 //!
 //! Source: `ProducerStateEntry`, `ProducerAppendInfo`.
 
@@ -10,7 +11,7 @@ use crate::sim::time::SimTime;
 /// Batches that a broker remembers of each producer (`ProducerStateEntry.NUM_BATCHES_TO_RETAIN`).
 const BATCHES_RETAINED: usize = 5;
 
-/// What the leader remembers of one producer (`ProducerStateEntry`).
+/// The leader's state for one producer id (`ProducerStateEntry`).
 #[derive(Clone, Debug)]
 #[repr(C, align(64))]
 pub struct ProducerState {
@@ -18,7 +19,7 @@ pub struct ProducerState {
     /// When its last batch was appended.
     last_at: SimTime,
     epoch: i16,
-    /// How many batches are remembered, and the place of the last of them in the ring.
+    /// The number of retained batches, and the ring index of the last one.
     count: u8,
     last: u8,
     batches: [Remembered; BATCHES_RETAINED],
@@ -33,14 +34,14 @@ struct Remembered {
     base_offset: u64,
 }
 
-/// What a leader says to a batch, by the rules of `ProducerAppendInfo`.
+/// The result of validating a batch, by the rules of `ProducerAppendInfo`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Verdict {
-    /// New: append.
+    /// The batch is new, and is appended.
     Append,
     /// Seen before, at this offset: success without appending.
     Duplicate(u64),
-    /// Refused.
+    /// The batch is rejected with this error.
     Refuse(ErrorCode),
 }
 
@@ -91,7 +92,7 @@ impl ProducerState {
         self.last_at
     }
 
-    /// A batch was appended now.
+    /// Records the time of an append.
     pub fn note_write(&mut self, now: SimTime) {
         self.last_at = now;
     }
@@ -111,14 +112,14 @@ impl ProducerState {
         self.count == 0
     }
 
-    /// Another epoch begins, unless it is the same: batches of the earlier one are forgotten.
+    /// Switches to `epoch`. If it differs, the retained batches are dropped.
     pub fn move_to(&mut self, epoch: i16) {
         if self.epoch != epoch {
             (self.epoch, self.count) = (epoch, 0);
         }
     }
 
-    /// A batch was appended.
+    /// Records an appended batch.
     pub fn append(&mut self, part: &Part, base_offset: u64) {
         self.move_to(part.epoch);
         self.push(Remembered {
@@ -138,13 +139,13 @@ impl ProducerState {
             .map(|seen| seen.base_offset)
     }
 
-    /// What the leader says to a batch by its epoch and sequence.
+    /// Validates a batch's epoch and sequence.
     pub fn judge(&self, part: &Part) -> Verdict {
         let next = self
             .last()
             .map(|batch| next_sequence(batch.last_sequence, 1));
         if part.epoch == self.epoch && next == Some(part.base_sequence) {
-            // Nearly every batch. None of the few before the last begins with that sequence.
+            // The common case. No retained batch can begin with this sequence.
             return Verdict::Append;
         }
         if let Some(base_offset) = self.duplicate(part) {

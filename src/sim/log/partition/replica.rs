@@ -1,4 +1,5 @@
-//! Replicas: how far each is and from whom it fetches, and which brokers hold one.
+//! A partition's replicas and assignment: each replica's offsets and the leader that it fetches
+//! from.
 
 use crate::compact::Sort;
 use crate::sim::ids::BrokerIndex;
@@ -10,23 +11,23 @@ use super::lines::LineId;
 /// One replica of a partition.
 #[derive(Clone, Copy, Debug)]
 pub struct Replica {
-    /// On which broker.
+    /// The broker that hosts it.
     pub broker: BrokerIndex,
     /// Its log end offset.
     pub end_offset: u64,
-    /// Where it goes on after it left the partition's own log.
+    /// Its divergent tail, if it has records that the partition's log lacks.
     pub(super) line: Option<LineId>,
     /// The high watermark that it knows as a follower.
     pub high_watermark: u64,
-    /// The log end offset that the leader knows from its fetches; nothing before the first one.
+    /// Its log end offset as the leader knows it; `None` before its first fetch.
     pub known_end_offset: Option<u64>,
-    /// When it last had everything (`lastCaughtUpTime`).
+    /// When it was last caught up with the leader (`lastCaughtUpTime`).
     pub caught_up: SimTime,
     /// Log end offset of the leader at its previous fetch, and when that was.
     pub previous_fetch: (u64, SimTime),
-    /// Whether its fetcher was told that there is something to fetch.
+    /// Whether the partition is in its fetcher's list of those with new records.
     pub fetch_pending: bool,
-    /// From whom it fetches.
+    /// The leader that it fetches from.
     pub source: Source,
 }
 
@@ -57,14 +58,14 @@ impl From<Vec<BrokerIndex>> for Assignment {
     }
 }
 
-/// From whom a replica fetches, under which leader epoch.
+/// The leader and leader epoch from which a replica fetches.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Source {
-    /// It leads, or knows nobody.
+    /// It is the leader, or knows of none.
     Nobody,
-    /// The fetcher's next request brings it in.
+    /// The fetcher's next request adds the partition.
     Joining(BrokerIndex, u32),
-    /// The leader knows it.
+    /// The leader has accepted its first fetch.
     Fetching(BrokerIndex, u32),
 }
 
@@ -82,7 +83,7 @@ impl Source {
 }
 
 impl Replica {
-    /// A replica that holds nothing yet and fetches from nobody.
+    /// An empty replica that is not fetching yet.
     pub fn new(broker: BrokerIndex, start_offset: u64) -> Self {
         Self {
             broker,
@@ -99,13 +100,13 @@ impl Replica {
 }
 
 impl Partition {
-    /// Who holds it by the controller's word, in assignment order; the first is preferred.
+    /// The assigned brokers, in order; the first is the preferred leader.
     pub fn assignment(&self) -> impl Iterator<Item = BrokerIndex> {
         let replicas = self.replicas.iter().map(|replica| replica.broker);
         replicas.filter(|broker| !self.leaving.contains(broker))
     }
 
-    /// Whether a broker holds a replica only until it hears that it shall not.
+    /// Whether a broker was removed from the assignment, but has not yet deleted its replica.
     pub fn is_leaving(&self, broker: BrokerIndex) -> bool {
         self.leaving.contains(&broker)
     }
@@ -137,7 +138,7 @@ impl Partition {
         self.reassignment.as_ref().map_or(&[], |it| &it.removing)
     }
 
-    /// A broker deleted its log.
+    /// Removes the replica that a broker has deleted.
     pub fn delete_replica(&mut self, broker: BrokerIndex) {
         self.replicas.retain(|replica| replica.broker != broker);
         self.leaving.retain(|&other| other != broker);

@@ -1,11 +1,11 @@
-//! A stale leader that has not seen the new leader epoch, because it is partitioned or paused.
+//! A stale partition leader, which has not seen the new leader epoch because it is partitioned or
+//! paused.
 //!
-//! It goes on as before: takes records with acks=0 and acks=1, and with acks=all what the in-sync
-//! replicas that it knows of confirm, which is nobody but itself once the others follow somebody
-//! else. It learns the truth with the metadata, answers `NOT_LEADER_OR_FOLLOWER` to all who wait,
-//! and cuts off what its successor does not have.
+//! It keeps accepting `acks=0` and `acks=1` writes. `acks=all` writes wait for its old ISR, which
+//! stops confirming once it follows the new leader. When the stale leader applies the new metadata,
+//! it fails waiting requests with `NOT_LEADER_OR_FOLLOWER` and truncates its divergent tail.
 //!
-//! Simplification: consumers that still read from it do not get what it took after its fall.
+//! Simplification: consumers that still read from it do not get the records appended since then.
 
 use crate::sim::ids::{BrokerIndex, ProducerIndex};
 use crate::sim::log::batches::{Content, LogBatch};
@@ -15,22 +15,22 @@ use crate::sim::time::SimTime;
 use super::memory::{batch_of, remember};
 use super::{Partition, Producers, Purgatory, Replica, Verdict};
 
-/// What such a leader knows.
+/// The state of a stale leader.
 #[derive(Clone, Debug)]
 pub struct StaleLeader {
-    /// Who.
+    /// The broker.
     pub broker: BrokerIndex,
-    /// The epoch that it thinks it leads in.
+    /// Its outdated leader epoch.
     pub epoch: u32,
     /// Its high watermark.
     pub high_watermark: u64,
     /// The in-sync replicas that it knows of.
     pub isr: Vec<BrokerIndex>,
-    /// The ISR that it had asked for when it fell, and may have got: it waits for these too.
+    /// The ISR that it had proposed, which may have been accepted, so it waits for these too.
     pending_isr: Vec<BrokerIndex>,
     /// acks=all requests that wait at it.
     pub purgatory: Purgatory,
-    /// By replica: the end of its log as its fetches said.
+    /// Each replica's log end offset, as known from its fetches.
     known_ends: Vec<(BrokerIndex, Option<u64>)>,
     producers: Producers,
 }
@@ -56,7 +56,7 @@ impl StaleLeader {
 }
 
 impl Partition {
-    /// The leader leaves its leadership: as a follower it knows its own high watermark.
+    /// Ends the current leadership. The broker keeps its high watermark as a follower.
     pub fn vacate(&mut self) {
         let Some((broker, _)) = self.serving.take() else {
             return;
@@ -68,7 +68,7 @@ impl Partition {
         self.pending_isr = None;
     }
 
-    /// The leader has a successor and does not know it: it keeps what it knows.
+    /// Turns the current leader into a stale leader, with a copy of its state.
     pub fn depose(&mut self) {
         let Some((broker, epoch)) = self.serving else {
             return;
@@ -88,7 +88,7 @@ impl Partition {
         self.vacate();
     }
 
-    /// A deposed leader hears of it, or dies.
+    /// Removes and returns a stale leader that has learnt of its successor, or died.
     pub fn step_down(&mut self, broker: BrokerIndex) -> Option<StaleLeader> {
         let place = self
             .stale
@@ -101,12 +101,12 @@ impl Partition {
         Some(leader)
     }
 
-    /// Whether this broker takes records, rightly or not.
+    /// Whether this broker acts as leader, current or stale.
     pub fn leads(&self, broker: BrokerIndex) -> bool {
         self.is_led_by(broker) || self.stale_leader(broker).is_some()
     }
 
-    /// The epoch in which this broker serves as leader, rightly or not.
+    /// The epoch in which this broker acts as leader, current or stale.
     pub fn leadership_of(&self, broker: BrokerIndex) -> Option<u32> {
         match self.serving {
             Some((leader, epoch)) if leader == broker => Some(epoch),
@@ -114,12 +114,12 @@ impl Partition {
         }
     }
 
-    /// This broker as a leader that does not know that it was deposed.
+    /// This broker's state as a stale leader, if it is one.
     pub fn stale_leader(&self, broker: BrokerIndex) -> Option<&StaleLeader> {
         self.stale.iter().find(|leader| leader.broker == broker)
     }
 
-    /// How far consumers may read at this broker; nothing if it does not lead.
+    /// The offset up to which consumers may read at this broker; `None` if it does not lead.
     pub fn readable_end(&self, broker: BrokerIndex) -> Option<u64> {
         if self.is_led_by(broker) {
             return Some(self.high_watermark);
@@ -129,13 +129,13 @@ impl Partition {
         Some(leader.high_watermark.min(shared.unwrap_or(0)))
     }
 
-    /// The high watermark that this leader, rightly so or not, knows.
+    /// The high watermark at this leader, current or stale.
     pub fn high_watermark_at(&self, broker: BrokerIndex) -> u64 {
         let stale = self.stale_leader(broker);
         stale.map_or(self.high_watermark, |leader| leader.high_watermark)
     }
 
-    /// The acks=all requests that wait at this leader, rightly so or not.
+    /// The `acks=all` requests that wait at this leader, current or stale.
     pub fn purgatory_at(&mut self, broker: BrokerIndex) -> &mut Purgatory {
         let stale = self.stale.iter_mut().find(|leader| leader.broker == broker);
         match stale {
@@ -153,7 +153,7 @@ impl Partition {
         }
     }
 
-    /// What a deposed leader says to a batch.
+    /// Validates a batch at a stale leader; `None` if the broker is not one.
     pub fn judge_stale(
         &self,
         broker: BrokerIndex,
@@ -164,7 +164,7 @@ impl Partition {
         Some(self.judge_with(&leader.producers, producer, part))
     }
 
-    /// A deposed leader appends a batch; gives the offset of its first record.
+    /// Appends a batch at a stale leader, and returns its base offset.
     pub fn append_stale(
         &mut self,
         (at, now): (BrokerIndex, SimTime),
@@ -190,8 +190,7 @@ impl Partition {
         base_offset
     }
 
-    /// A replica that has not heard of the fall either fetched from a deposed leader; whether its
-    /// high watermark moved.
+    /// Records a follower's fetch at a stale leader. Returns whether its high watermark moved.
     pub fn note_stale_fetch(&mut self, leader: BrokerIndex, follower: BrokerIndex) -> bool {
         let end_offset = self.replica_end(follower);
         if let Some(stale) = self.stale.iter_mut().find(|stale| stale.broker == leader) {

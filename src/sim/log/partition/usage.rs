@@ -1,4 +1,4 @@
-//! What a partition takes of a broker's disk and heap.
+//! A partition's use of broker resources: replica bytes on disk, and producer ids on the heap.
 
 use super::Partition;
 use crate::sim::ids::{BrokerIndex, ProducerIndex};

@@ -1,4 +1,4 @@
-//! A growing list of offsets and byte positions, at about three bytes each.
+//! Compact storage for the marks of a log's sparse offset index, at about three bytes each.
 //!
 //! A large cluster holds millions of marks. They are stored as varint differences, which are
 //! decoded backwards from the last mark or from one of the few that are also kept whole.
@@ -6,7 +6,7 @@
 /// Every so many marks, one is kept whole.
 const ANCHOR_SPACING: usize = 64;
 
-/// So many bytes lie before an offset.
+/// An offset, and the bytes before it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Mark {
     pub(super) offset: u64,

@@ -1,27 +1,28 @@
-//! One partition's log as a row of runs: what belongs together, from the newest backwards.
+//! Summarises the end of a partition's log for display, as runs of offsets: plain records, a
+//! transaction's records with their outcome, and markers.
 
 use crate::kafka::transaction::{ProducerIdAndEpoch, TransactionResult};
 use crate::sim::log::partition::Partition;
 use crate::sim::log::transactions::producer_states::{Fate, ProducerStates};
 use crate::sim::view::EntryKind;
 
-/// Neighbouring offsets with the same story.
+/// Consecutive offsets of the same kind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Run {
     /// Its first offset.
     pub offset: u64,
-    /// How many offsets.
+    /// The number of offsets.
     pub offsets: u64,
-    /// What stands there.
+    /// Their contents.
     pub what: RunKind,
 }
 
-/// What stands at some offsets.
+/// The contents of a run of offsets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RunKind {
     /// Records outside of transactions, or too old to be told apart.
     Plain,
-    /// Records of a transaction, and what became of it.
+    /// Records of a transaction, with its outcome.
     Records(ProducerIdAndEpoch, Fate),
     /// The control record that ends one, with the epoch that it carries.
     Marker(ProducerIdAndEpoch, TransactionResult),
@@ -70,7 +71,7 @@ impl Partition {
     }
 }
 
-/// A run before all others; one with the same story becomes longer. Every marker stands alone.
+/// Adds an earlier run, merging it with its neighbour of the same kind. Markers never merge.
 fn push(runs: &mut Vec<Run>, offset: u64, offsets: u64, what: RunKind) {
     match runs.last_mut() {
         Some(last) if last.what == what && !matches!(what, RunKind::Marker(..)) => {

@@ -1,4 +1,5 @@
-//! One partition's log with transactions in it.
+//! A partition's transactional operations: validating and appending transactional batches and
+//! markers, and the last stable offset.
 
 use crate::kafka::settings::IsolationLevel;
 use crate::kafka::size::CONTROL_BATCH_BYTES;
@@ -13,7 +14,7 @@ use crate::sim::protocol::request::Part;
 use crate::sim::time::SimTime;
 
 impl Partition {
-    /// What it knows of transactional producers.
+    /// The state of its transactional producers, if there are any.
     pub fn transactions(&self) -> Option<&ProducerStates> {
         self.transactions.as_deref()
     }
@@ -29,17 +30,17 @@ impl Partition {
         self.transactions.get_or_insert_default()
     }
 
-    /// Whether a transactional batch needs the coordinator's word.
+    /// Whether a transactional batch needs verification by the coordinator.
     pub fn begin_verification(&mut self, part: &Part, version: TransactionVersion) -> Need {
         self.transactions_mut().begin_verification(part, version)
     }
 
-    /// The coordinator agreed.
+    /// Records a successful verification.
     pub fn end_verification(&mut self, producer_id: i64, guard: u64) {
         self.transactions_mut().end_verification(producer_id, guard);
     }
 
-    /// What the leader says to a transactional batch.
+    /// Validates a transactional batch at the leader.
     pub fn judge_in_transaction(&mut self, part: &Part, verifying: Verifying) -> Verdict {
         if let Some(error) = self.judge_size(part) {
             return Verdict::Refuse(error);
@@ -47,7 +48,7 @@ impl Partition {
         self.transactions_mut().judge(part, verifying)
     }
 
-    /// Appends a transactional batch at the leader; gives the offset of its first record.
+    /// Appends a transactional batch at the leader, and returns its base offset.
     pub fn append_in_transaction(
         &mut self,
         producer: ProducerIndex,
@@ -61,7 +62,7 @@ impl Partition {
         base_offset
     }
 
-    /// Appends a marker at the leader; gives its offset.
+    /// Appends a marker at the leader, and returns its offset.
     pub fn append_marker(
         &mut self,
         marker: Marker,
@@ -100,7 +101,8 @@ impl Partition {
         unstable.map_or(self.high_watermark, |first| first.min(self.high_watermark))
     }
 
-    /// How far consumers of this isolation may read at a broker; nothing if it does not lead.
+    /// The offset up to which this isolation level may read at a broker; `None` if it does not
+    /// lead.
     pub fn readable_by(&self, broker: BrokerIndex, isolation: IsolationLevel) -> Option<u64> {
         let end = self.readable_end(broker)?;
         Some(match isolation {
@@ -109,7 +111,7 @@ impl Partition {
         })
     }
 
-    /// Stretches of offsets that a consumer is not given.
+    /// The offset ranges that a consumer must skip.
     pub fn hidden(&self, from: u64, to: u64, hide: Hide) -> Vec<(u64, u64)> {
         self.transactions
             .as_ref()

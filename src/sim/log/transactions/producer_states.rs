@@ -1,13 +1,12 @@
-//! What the leader of a partition knows of transactional producers: epochs, sequences, the open
-//! transaction of each, and what was aborted.
+//! A partition leader's state for transactional producers: epochs, sequences, open transactions and
+//! aborted ones.
 //!
 //! Source: `ProducerStateManager`, `ProducerAppendInfo`, `TransactionIndex`,
-//! `VerificationStateEntry`. Everything follows from what stands in the log, so it is kept as the
-//! transactional batches and markers of the log in their order, and what they amount to; a
-//! truncation takes the last ones away and counts anew.
+//! `VerificationStateEntry`. All state derives from the log, so the transactional batches and
+//! markers are kept in order beside it; a truncation removes the last ones and replays the rest.
 //!
-//! Simplification: what is known belongs to the log of the broker that became leader last. A leader
-//! that does not know that it was deposed takes nothing of transactions.
+//! Simplification: the state belongs to the latest leader's log. A stale leader rejects
+//! transactional batches.
 
 use std::collections::VecDeque;
 
@@ -39,7 +38,7 @@ pub struct ProducerStates {
     verifications: u64,
 }
 
-/// What stands in the log.
+/// A transactional batch or marker in the log.
 #[derive(Clone, Copy, Debug)]
 enum Entry {
     Data(DataBatch),
@@ -59,11 +58,11 @@ struct DataBatch {
 pub struct Marker {
     /// Its offset.
     pub offset: u64,
-    /// Whose, with the epoch that it carries.
+    /// The transaction's producer id, and the epoch that the marker carries.
     pub producer: ProducerIdAndEpoch,
     /// How the transaction ended.
     pub result: TransactionResult,
-    /// The epoch of the coordinator that wanted it.
+    /// The epoch of the coordinator that sent it.
     pub coordinator_epoch: u32,
     /// When it was written.
     pub at: SimTime,
@@ -91,7 +90,7 @@ struct Ended {
     marker_offset: u64,
 }
 
-/// A leader asks the coordinator whether a transaction is what a batch says (KIP-890).
+/// A leader's check with the coordinator that a batch belongs to a transaction (KIP-890).
 #[derive(Clone, Copy, Debug)]
 struct Verification {
     guard: u64,
@@ -107,18 +106,18 @@ enum Stage {
     Verified,
 }
 
-/// What a batch needs before it is appended.
+/// The precondition for appending a transactional batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Need {
-    /// Nothing: its transaction is open here.
+    /// None: its transaction is already open in this partition.
     Nothing,
-    /// It comes from an old epoch, whatever the coordinator says.
+    /// It must be rejected, because its epoch is old.
     Refusal,
-    /// The coordinator's word; the response is taken under this guard.
+    /// Verification by the coordinator, whose response must match this guard.
     Verification(u64),
 }
 
-/// What became of a record.
+/// The outcome of a record's transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fate {
     /// Its transaction is open.
@@ -134,7 +133,7 @@ pub enum Fate {
 pub enum Verifying {
     /// `transaction.partition.verification.enable`, and always in version 2.
     On,
-    /// Off.
+    /// Verification is disabled.
     Off,
 }
 
@@ -143,7 +142,7 @@ impl ProducerStates {
         self.now.producers.len()
     }
 
-    /// Whether a batch needs the coordinator's word, which is then being asked for.
+    /// Starts a verification if the batch needs one, and returns its precondition.
     pub fn begin_verification(&mut self, part: &Part, version: TransactionVersion) -> Need {
         let (producer_id, epoch) = (part.producer_id, part.epoch);
         if self.is_open(producer_id, epoch) {
@@ -172,7 +171,7 @@ impl ProducerStates {
         Need::Verification(guard)
     }
 
-    /// The coordinator agreed, unless a marker came in between.
+    /// Records a successful verification, unless a marker has invalidated its guard.
     pub fn end_verification(&mut self, producer_id: i64, guard: u64) {
         if let Some(verification) = self.verifying.get_mut(&producer_id)
             && verification.guard == guard
@@ -181,7 +180,7 @@ impl ProducerStates {
         }
     }
 
-    /// What the leader says to a batch, by the rules of `ProducerAppendInfo` in their order.
+    /// Validates a batch, with the checks of `ProducerAppendInfo` in their order.
     pub fn judge(&self, part: &Part, verifying: Verifying) -> Verdict {
         let state = self.now.producers.get(&part.producer_id);
         if let Some(state) = state
@@ -222,7 +221,7 @@ impl ProducerStates {
         }
     }
 
-    /// A batch was appended at its offset, then.
+    /// Records an appended batch, with its offset and time.
     pub fn append(&mut self, part: &Part, (base_offset, at): (u64, SimTime)) {
         self.verifying.remove(&part.producer_id);
         let part = *part;
@@ -265,10 +264,10 @@ impl ProducerStates {
         }
     }
 
-    /// A marker was appended.
+    /// Records an appended marker.
     pub fn append_marker(&mut self, marker: Marker, version: TransactionVersion) {
         let (producer_id, epoch) = marker.producer;
-        // The next transaction's first batch may be asked about already: it has the marker's epoch.
+        // Keep a verification for the next transaction, whose batches have the marker's epoch.
         let is_next = |known: &Verification| {
             version == TransactionVersion::Two
                 && known.version == TransactionVersion::Two
@@ -280,7 +279,7 @@ impl ProducerStates {
         self.recall_marker(marker);
     }
 
-    /// A marker is in the log again.
+    /// Replays a marker that was restored to the log.
     pub fn recall_marker(&mut self, marker: Marker) {
         self.enter(Entry::Marker(marker));
     }
@@ -306,13 +305,13 @@ impl ProducerStates {
         }
     }
 
-    /// Retention deleted the records before `log_start_offset`.
+    /// Follows retention's deletion of the records before `log_start_offset`.
     pub(crate) fn remove_before(&mut self, log_start_offset: u64) {
         self.index
             .remove_before(log_start_offset.min(self.base_end_offset));
     }
 
-    /// Everything from an offset on is gone.
+    /// Removes everything from `offset` on, and rebuilds the state.
     pub fn truncate(&mut self, offset: u64) {
         let kept = self
             .entries
@@ -330,7 +329,7 @@ impl ProducerStates {
         }
     }
 
-    /// Markers below the high watermark cannot be taken back.
+    /// Forgets the ended transactions whose markers are below the high watermark.
     pub fn settle(&mut self, high_watermark: u64) {
         let is_unstable = |ended: &Ended| ended.marker_offset >= high_watermark;
         self.now.ended.retain(is_unstable);
@@ -376,8 +375,8 @@ impl ProducerStates {
         }
     }
 
-    /// What became of the record at an offset, and whose it is; nothing where it is in no
-    /// transaction.
+    /// The producer and transaction outcome of the record at an offset; `None` if it is not
+    /// transactional.
     pub fn fate(&self, offset: u64) -> Option<(ProducerIdAndEpoch, Fate)> {
         let Span::Records(_, producer) = *self.span_at(offset)? else {
             return None;
@@ -401,7 +400,7 @@ impl ProducerStates {
         self.entries.iter().map(Entry::view)
     }
 
-    /// The same, the newest first.
+    /// The kept transactional batches and markers, newest first.
     pub fn entries_from_last(&self) -> impl Iterator<Item = TransactionalEntry> + '_ {
         self.entries.iter().rev().map(Entry::view)
     }
@@ -415,8 +414,8 @@ impl ProducerStates {
         self.index.aborted_from(producer_id, offset)
     }
 
-    /// Stretches of offsets that a consumer is not given: markers, and with `aborted` the records
-    /// of aborted transactions, too. In order.
+    /// The offset ranges that a consumer must skip, in order: markers and, depending on `aborted`,
+    /// the records of aborted transactions.
     pub fn hidden(&self, from: u64, to: u64, aborted: Hide) -> Vec<(u64, u64)> {
         let mut hidden: Vec<(u64, u64)> = Vec::new();
         for span in self.index.spans(from..to) {
@@ -441,7 +440,7 @@ impl ProducerStates {
     }
 }
 
-/// What consumers are not given.
+/// The records that a consumer must skip.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Hide {
     /// Markers (`read_uncommitted`).

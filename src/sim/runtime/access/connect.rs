@@ -1,4 +1,5 @@
-//! What a connection attempt meets before it reaches a broker.
+//! Address faults that a simulated client's connection attempt meets before it reaches a broker,
+//! such as an unresolvable host name or a wrong advertised address.
 
 use crate::kafka::exception::ExceptionClass;
 use crate::sim::command::operation::{Address, AddressFault, Validity};
@@ -49,7 +50,7 @@ impl Context<'_> {
         Some(fault)
     }
 
-    /// What the constructor of a Java client throws if no bootstrap name resolves.
+    /// Fails as a Java client's constructor does if no bootstrap name resolves.
     pub(crate) fn construct_java_client(
         &mut self,
         client: ClientIndex,

@@ -1,4 +1,5 @@
-//! TLS and SASL round trips, their outcome, and each client's words for a failure.
+//! A simulated connection's TLS and SASL handshake: its round trips, their outcome, and each
+//! client's error message for a failure.
 //!
 //! Source: `SaslClientAuthenticator`, `SslTransportLayer`, `rd_kafka_broker_connect_auth`.
 
@@ -23,7 +24,7 @@ use crate::sim::time::{SimSpan, SimTime};
 /// uses this value; Java draws one between 85 and 95.
 const RENEWAL_PERCENT: u64 = 90;
 
-/// How far one connection's setup or re-authentication is.
+/// The progress of one connection's setup or re-authentication.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Handshake {
     steps_done: u8,
@@ -36,13 +37,13 @@ pub struct Handshake {
     renew_at: Option<SimTime>,
 }
 
-/// What a connection does next.
+/// A connection's next step in the handshake.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Progress {
     /// Another round trip, whose response the broker delays by this much.
     Exchange(SimSpan),
     Ready,
-    /// What the application or its error callback gets.
+    /// It failed, and the application or its error callback gets this exception.
     Failed(Arc<Exception>),
     /// The broker closed the connection without an explanation.
     Closed(Disagreement),
@@ -56,7 +57,7 @@ enum Rejection {
 }
 
 impl Handshake {
-    /// Starts a re-authentication if the session is about to expire, and says whether it did.
+    /// Starts a re-authentication if the session is about to expire, and returns whether it did.
     pub(crate) fn begin_renewal(&mut self, now: SimTime) -> bool {
         let is_due = self.renew_at.is_some_and(|at| at <= now);
         if is_due {
@@ -77,7 +78,7 @@ impl Handshake {
         !self.is_renewal && usize::from(self.steps_done) == transport.handshake().count()
     }
 
-    /// Moves on, at the start and after each response.
+    /// Advances the handshake, at its start and after each response.
     pub(crate) fn advance(
         &mut self,
         ctx: &mut Context<'_>,

@@ -32,7 +32,7 @@ fn active(state: &State) -> ActiveProducer {
 }
 
 impl ProducerState {
-    /// As one that has no transaction.
+    /// Describes the state as a producer without a transaction.
     pub fn active(&self) -> ActiveProducer {
         ActiveProducer {
             producer: (self.producer_id(), self.epoch()),

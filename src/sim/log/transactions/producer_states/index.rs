@@ -1,6 +1,7 @@
-//! Which offsets of a log hold transactional records and markers, and which were aborted.
+//! A partition's transaction index: the offsets that hold transactional records and markers, and
+//! the aborted transactions.
 //!
-//! Like Kafka's transaction index, it covers the whole log and shrinks only with it.
+//! Like Kafka's, it covers the whole log and shrinks only with it.
 
 use std::collections::VecDeque;
 use std::ops::Range;

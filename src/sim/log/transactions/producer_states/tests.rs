@@ -1,4 +1,5 @@
-//! What a partition remembers of transactional producers, one fact at a time.
+//! Unit tests of a partition's transactional producer state: epochs, verification, markers, aborted
+//! records, truncation and retention.
 
 use super::*;
 use crate::kafka::settings::CompressionType;
