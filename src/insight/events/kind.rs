@@ -1,7 +1,9 @@
-//! Event kinds and severities: the names that filters, expectations and the events pane use.
+//! The table of event kinds: the name, severity, entities and description of each [`Fact`].
+//! Filters, expectations, traces, the events pane and the reference page all read it.
 
 use crate::kafka::transaction::TransactionState;
-use crate::sim::fact::{BrokerState, Disconnect, Fact, LinkState, MemberLoss};
+use crate::sim::fact::MemberLoss::{PollInterval, RebalanceTimeout, SessionTimeout};
+use crate::sim::fact::{BrokerState, Disconnect, Fact, LinkState};
 
 /// The severity of an event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -28,12 +30,30 @@ impl Severity {
     }
 }
 
+/// A type of entity that a trace filter can select, as in `producer.NAME`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
+#[strum(serialize_all = "lowercase")]
+pub(super) enum Entity {
+    Producer,
+    Consumer,
+    Broker,
+    Topic,
+    Txn,
+}
+
+/// Defines [`FactKind`] from a table. A row has the variant, its name, the facts that it covers,
+/// their default severity, the entities and the description. Any further patterns override the
+/// severity, each with its condition as the reference page words it.
 macro_rules! fact_kinds {
-    ($($variant:ident = $name:literal, $pattern:pat,)+) => {
+    ($(
+        $variant:ident = $name:literal, $pattern:pat => $severity:ident,
+        [$($entity:ident),*], $description:literal
+        $(, $case:pat => $case_severity:ident $condition:literal)*;
+    )+) => {
         /// The kind of a fact.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
         pub enum FactKind {
-            $(#[doc = concat!("`", $name, "`")] $variant,)+
+            $(#[doc = concat!("`", $name, "`: ", $description)] $variant,)+
         }
 
         impl FactKind {
@@ -50,217 +70,177 @@ macro_rules! fact_kinds {
                 match self { $(Self::$variant => $name,)+ }
             }
 
-            /// The kind of this name.
-            pub fn from_name(name: &str) -> Option<Self> {
-                Self::ALL.iter().copied().find(|kind| kind.name() == name)
+            /// The severity of `fact`, which is of this kind.
+            pub fn severity(self, fact: &Fact) -> Severity {
+                match fact {
+                    $($($case => Severity::$case_severity,)* $pattern => Severity::$severity,)+
+                }
+            }
+
+            /// The types of entity whose trace filters can match facts of this kind.
+            pub(super) const fn entities(self) -> &'static [Entity] {
+                match self { $(Self::$variant => &[$(Entity::$entity),*],)+ }
+            }
+
+            /// The kind's severities and description, as the reference page words them.
+            #[cfg(test)]
+            pub(super) fn documentation(self) -> (String, &'static str) {
+                match self {
+                    $(Self::$variant => {
+                        let severities = [
+                            Severity::$severity.word(),
+                            $("; ", Severity::$case_severity.word(), " ", $condition,)*
+                        ];
+                        (severities.concat(), $description)
+                    })+
+                }
             }
         }
     };
 }
 
 fact_kinds! {
-    CommandApplied = "command-applied", Fact::CommandApplied(_),
-    CommandRefused = "command-refused", Fact::CommandRefused { .. },
-    PoolExhausted = "pool-exhausted", Fact::PoolExhausted { .. },
-    ThreadBlocked = "thread-blocked", Fact::ThreadBlocked { .. },
-    ThreadUnblocked = "thread-unblocked", Fact::ThreadUnblocked { .. },
-    RecordRefused = "record-refused", Fact::RecordRefused { .. },
-    BatchFailed = "batch-failed", Fact::BatchFailed { .. },
-    BatchRetried = "batch-retried", Fact::BatchRetried { .. },
-    BatchSplit = "batch-split", Fact::BatchSplit { .. },
-    LoadThrottled = "load-throttled", Fact::LoadThrottled { .. },
-    CallReturned = "call-returned", Fact::CallReturned { .. },
-    ApplicationExited = "application-exited", Fact::ApplicationExited { .. },
-    ClientStarted = "client-started", Fact::ClientStarted { .. },
-    ClientClosed = "client-closed", Fact::ClientClosed { .. },
-    Connected = "connected", Fact::Connected { .. },
-    Disconnected = "disconnected", Fact::Disconnected { .. },
-    MetadataUpdated = "metadata-updated", Fact::MetadataUpdated { .. },
-    Rebootstrapped = "rebootstrapped", Fact::Rebootstrapped { .. },
-    ProducerIdAssigned = "producer-id-assigned", Fact::ProducerIdAssigned { .. },
-    ConsumerStarted = "consumer-started", Fact::ConsumerStarted { .. },
-    ConsumerExited = "consumer-exited", Fact::ConsumerExited { .. },
-    ConsumerFailed = "consumer-failed", Fact::ConsumerFailed { .. },
-    MemberLeft = "member-left", Fact::MemberLeft { .. },
-    GroupRebalancing = "group-rebalancing", Fact::GroupRebalancing { .. },
-    GroupStable = "group-stable", Fact::GroupStable { .. },
-    GroupEmpty = "group-empty", Fact::GroupEmpty { .. },
-    PartitionsDiscovered = "partitions-discovered", Fact::PartitionsDiscovered { .. },
-    OffsetReset = "offset-reset", Fact::OffsetReset { .. },
-    CommitFailed = "commit-failed", Fact::CommitFailed { .. },
-    BrokerChanged = "broker-changed", Fact::BrokerChanged { .. },
-    PartitionsAdded = "partitions-added", Fact::PartitionsAdded { .. },
-    PartitionsLearned = "partitions-learned", Fact::PartitionsLearned { .. },
-    LeaderChanged = "leader-changed", Fact::LeaderChanged { .. },
-    IsrChanged = "isr-changed", Fact::IsrChanged { .. },
-    RecordsTruncated = "records-truncated", Fact::RecordsTruncated { .. },
-    LogCleaned = "log-cleaned", Fact::LogCleaned { .. },
-    SplitKey = "split-key", Fact::KeySplit { .. },
-    OutOfOrderRead = "out-of-order-read", Fact::OutOfOrderRead { .. },
-    LinkChanged = "link-changed", Fact::LinkChanged { .. },
-    LimitReached = "limit-reached", Fact::LimitReached { .. },
-    Ended = "ended", Fact::Ended,
-    ClientFailed = "client-failed", Fact::ClientFailed { .. },
-    UnassignedFailed = "unassigned-failed", Fact::UnassignedFailed { .. },
-    SegmentsDeleted = "segments-deleted", Fact::SegmentsDeleted { .. },
-    ProducerForgotten = "producer-forgotten", Fact::ProducerForgotten { .. },
-    TailCut = "tail-cut", Fact::TailCut { .. },
-    TransactionChanged = "transaction-changed", Fact::TransactionChanged { .. },
-    MarkerWritten = "marker-written", Fact::MarkerWritten { .. },
-    TransactionCallFailed = "transaction-call-failed", Fact::TransactionCallFailed { .. },
-    TransactionsShown = "transactions-shown", Fact::TransactionsShown { .. },
-    TransactionFailed = "transaction-failed", Fact::TransactionFailed { .. },
-    ControllerChanged = "controller-changed", Fact::ControllerChanged { .. },
+    CommandApplied = "command-applied", Fact::CommandApplied(_) => Notice,
+        [], "A fault or operator command was applied.";
+    CommandRefused = "command-refused", Fact::CommandRefused { .. } => Warning,
+        [], "A command was rejected and had no effect.";
+    PoolExhausted = "pool-exhausted", Fact::PoolExhausted { .. } => Warning,
+        [Producer], "`buffer.memory` is exhausted, so `send()` blocks.";
+    ThreadBlocked = "thread-blocked", Fact::ThreadBlocked { .. } => Warning,
+        [Producer], "An application thread is blocked in a client call.";
+    ThreadUnblocked = "thread-unblocked", Fact::ThreadUnblocked { .. } => Info,
+        [Producer], "A blocked application thread resumed.";
+    RecordRefused = "record-refused", Fact::RecordRefused { .. } => Error,
+        [Producer, Topic], "The client rejected a record before buffering it.";
+    BatchFailed = "batch-failed", Fact::BatchFailed { .. } => Error,
+        [Producer, Topic], "A batch failed permanently.";
+    BatchRetried = "batch-retried", Fact::BatchRetried { .. } => Warning,
+        [Producer, Topic], "A batch got a retriable error and will be retried.";
+    BatchSplit = "batch-split", Fact::BatchSplit { .. } => Warning,
+        [Producer, Topic], "An oversized batch was split.";
+    LoadThrottled = "load-throttled", Fact::LoadThrottled { .. } => Notice,
+        [Producer], "The application throttled or restored its send rate.";
+    CallReturned = "call-returned", Fact::CallReturned { .. } => Info,
+        [Producer], "A scripted call completed.",
+        Fact::CallReturned { exception: Some(_), .. } => Error "with an exception";
+    ApplicationExited = "application-exited", Fact::ApplicationExited { .. } => Notice,
+        [Producer], "A producer process exited.",
+        Fact::ApplicationExited { records_lost: 1.., .. } => Error "if records were abandoned";
+    ClientStarted = "client-started", Fact::ClientStarted { .. } => Info,
+        [Producer], "A producer client was created.";
+    ClientClosed = "client-closed", Fact::ClientClosed { .. } => Info,
+        [Producer], "A producer client was closed.";
+    Connected = "connected", Fact::Connected { .. } => Info,
+        [Producer, Broker], "A producer connected to a broker.";
+    Disconnected = "disconnected", Fact::Disconnected { .. } => Warning,
+        [Producer, Broker], "A connection failed or was closed.",
+        Fact::Disconnected { why: Disconnect::Idle | Disconnect::Local, .. }
+            => Info "if idle or closed by the client";
+    MetadataUpdated = "metadata-updated", Fact::MetadataUpdated { .. } => Info,
+        [Producer], "A producer received metadata.";
+    Rebootstrapped = "rebootstrapped", Fact::Rebootstrapped { .. } => Warning,
+        [Producer], "A producer returned to `bootstrap.servers`.";
+    ProducerIdAssigned = "producer-id-assigned", Fact::ProducerIdAssigned { .. } => Info,
+        [Producer], "A producer got a producer id or a new epoch.";
+    ConsumerStarted = "consumer-started", Fact::ConsumerStarted { .. } => Info,
+        [Consumer], "A consumer started.";
+    ConsumerExited = "consumer-exited", Fact::ConsumerExited { .. } => Notice,
+        [Consumer], "A consumer exited.";
+    ConsumerFailed = "consumer-failed", Fact::ConsumerFailed { .. } => Error,
+        [Consumer], "`poll()` threw an exception.";
+    MemberLeft = "member-left", Fact::MemberLeft { .. } => Notice,
+        [Consumer], "A consumer left its group or was removed.",
+        Fact::MemberLeft { why: SessionTimeout | PollInterval | RebalanceTimeout, .. }
+            => Warning "after a timeout";
+    GroupRebalancing = "group-rebalancing", Fact::GroupRebalancing { .. } => Notice,
+        [Consumer], "A rebalance started.";
+    GroupStable = "group-stable", Fact::GroupStable { .. } => Notice,
+        [Consumer], "A rebalance completed.",
+        Fact::GroupStable { idle: 1.., .. } => Warning "with idle members";
+    GroupEmpty = "group-empty", Fact::GroupEmpty { .. } => Warning,
+        [Consumer], "A group lost its last member.";
+    PartitionsDiscovered = "partitions-discovered", Fact::PartitionsDiscovered { .. } => Notice,
+        [Consumer, Topic], "A consumer saw a new partition count.";
+    OffsetReset = "offset-reset", Fact::OffsetReset { .. } => Info,
+        [Consumer, Topic], "A consumer applied `auto.offset.reset`.";
+    CommitFailed = "commit-failed", Fact::CommitFailed { .. } => Warning,
+        [Consumer], "An offset commit failed.";
+    BrokerChanged = "broker-changed", Fact::BrokerChanged { .. } => Warning,
+        [Broker], "A broker changed state.",
+        Fact::BrokerChanged { state: BrokerState::Running, .. } => Notice "if running",
+        Fact::BrokerChanged { state: BrokerState::Dead | BrokerState::Fenced, .. }
+            => Error "if down or fenced";
+    PartitionsAdded = "partitions-added", Fact::PartitionsAdded { .. } => Notice,
+        [Topic], "A topic was created or gained partitions.";
+    PartitionsLearned = "partitions-learned", Fact::PartitionsLearned { .. } => Notice,
+        [Producer, Topic], "A producer saw a new partition count, which remaps keys.";
+    LeaderChanged = "leader-changed", Fact::LeaderChanged { .. } => Warning,
+        [Broker, Topic], "A partition changed or lost its leader.",
+        Fact::LeaderChanged { leader: None, .. } | Fact::LeaderChanged { unclean: true, .. }
+            => Error "if offline or unclean";
+    IsrChanged = "isr-changed", Fact::IsrChanged { .. } => Notice,
+        [Broker, Topic], "The ISR shrank or expanded.";
+    RecordsTruncated = "records-truncated", Fact::RecordsTruncated { .. } => Error,
+        [Topic], "Truncation removed records from a partition.";
+    LogCleaned = "log-cleaned", Fact::LogCleaned { .. } => Info,
+        [Topic], "The log cleaner compacted a partition.";
+    SplitKey = "split-key", Fact::KeySplit { .. } => Warning,
+        [Topic], "A key has records on several partitions.";
+    OutOfOrderRead = "out-of-order-read", Fact::OutOfOrderRead { .. } => Warning,
+        [Consumer, Topic], "A group consumed a record after a newer one with the same key.";
+    LinkChanged = "link-changed", Fact::LinkChanged { .. } => Error,
+        [Producer, Consumer, Broker], "A network link changed state.",
+        Fact::LinkChanged { state: LinkState::Degraded, .. } => Warning "if degraded",
+        Fact::LinkChanged { state: LinkState::Up, .. } => Notice "if up";
+    LimitReached = "limit-reached", Fact::LimitReached { .. } => Error,
+        [], "A simulation limit was reached.";
+    Ended = "ended", Fact::Ended => Notice,
+        [], "The run ended.";
+    ClientFailed = "client-failed", Fact::ClientFailed { .. } => Error,
+        [Producer], "A producer client hit a fatal error.";
+    UnassignedFailed = "unassigned-failed", Fact::UnassignedFailed { .. } => Error,
+        [Producer, Topic], "Records failed before librdkafka assigned them a partition.";
+    SegmentsDeleted = "segments-deleted", Fact::SegmentsDeleted { .. } => Notice,
+        [Topic], "Retention deleted log segments.";
+    ProducerForgotten = "producer-forgotten", Fact::ProducerForgotten { .. } => Info,
+        [Producer, Topic], "Producer state expired after `producer.id.expiration.ms`.";
+    TailCut = "tail-cut", Fact::TailCut { .. } => Warning,
+        [Broker, Topic], "A follower truncated its divergent log tail.";
+    TransactionChanged = "transaction-changed", Fact::TransactionChanged { .. } => Info,
+        [Topic, Txn], "A transaction changed state at its coordinator.",
+        Fact::TransactionChanged { state: TransactionState::PrepareAbort, .. }
+            => Warning "for `PrepareAbort`";
+    MarkerWritten = "marker-written", Fact::MarkerWritten { .. } => Info,
+        [Topic], "A commit or abort marker was appended.";
+    TransactionCallFailed = "transaction-call-failed", Fact::TransactionCallFailed { .. } => Error,
+        [Producer], "A transactional call failed.";
+    TransactionsShown = "transactions-shown", Fact::TransactionsShown { .. } => Notice,
+        [], "`kafka-transactions.sh` returned a result.";
+    TransactionFailed = "transaction-failed", Fact::TransactionFailed { .. } => Error,
+        [Producer], "The current transaction failed in the client.";
+    ControllerChanged = "controller-changed", Fact::ControllerChanged { .. } => Warning,
+        [Broker], "The active controller changed.",
+        Fact::ControllerChanged { broker: None, .. } => Error "if none is active";
 }
 
 impl FactKind {
-    /// Whether facts of this kind come from a producer, its records or its transactions.
-    pub(crate) fn is_about_producers(self) -> bool {
-        matches!(
-            self,
-            Self::PoolExhausted
-                | Self::ThreadBlocked
-                | Self::ThreadUnblocked
-                | Self::RecordRefused
-                | Self::BatchFailed
-                | Self::BatchRetried
-                | Self::BatchSplit
-                | Self::LoadThrottled
-                | Self::CallReturned
-                | Self::ApplicationExited
-                | Self::ClientStarted
-                | Self::ClientClosed
-                | Self::Connected
-                | Self::Disconnected
-                | Self::MetadataUpdated
-                | Self::Rebootstrapped
-                | Self::ProducerIdAssigned
-                | Self::PartitionsLearned
-                | Self::SplitKey
-                | Self::ClientFailed
-                | Self::UnassignedFailed
-                | Self::ProducerForgotten
-                | Self::TransactionChanged
-                | Self::MarkerWritten
-                | Self::TransactionCallFailed
-                | Self::TransactionFailed
-        )
+    /// The kind with this name.
+    pub fn from_name(name: &str) -> Option<Self> {
+        Self::ALL.iter().copied().find(|kind| kind.name() == name)
     }
 
-    /// Whether facts of this kind name a producer.
-    pub(crate) fn has_producer(self) -> bool {
-        self.is_about_producers()
-            && !matches!(
+    /// Whether facts of this kind come from a producer, its records or its transactions.
+    pub(crate) fn is_about_producers(self) -> bool {
+        self.has_producer()
+            || matches!(
                 self,
                 Self::SplitKey | Self::TransactionChanged | Self::MarkerWritten
             )
     }
 
-    /// How much `fact`, which is of this kind, matters.
-    #[expect(clippy::too_many_lines, reason = "one list of all facts")]
-    pub fn severity(self, fact: &Fact) -> Severity {
-        match fact {
-            Fact::RecordRefused { .. }
-            | Fact::BatchFailed { .. }
-            | Fact::ClientFailed { .. }
-            | Fact::UnassignedFailed { .. }
-            | Fact::TransactionCallFailed { .. }
-            | Fact::TransactionFailed { .. }
-            | Fact::RecordsTruncated { .. }
-            | Fact::LimitReached { .. }
-            | Fact::ConsumerFailed { .. }
-            | Fact::LeaderChanged { leader: None, .. }
-            | Fact::ControllerChanged { broker: None, .. }
-            | Fact::LeaderChanged { unclean: true, .. }
-            | Fact::BrokerChanged {
-                state: BrokerState::Dead | BrokerState::Fenced,
-                ..
-            }
-            | Fact::LinkChanged {
-                state: LinkState::Cut | LinkState::Refusing,
-                ..
-            }
-            | Fact::CallReturned {
-                exception: Some(_), ..
-            } => Severity::Error,
-            Fact::ApplicationExited { records_lost, .. } if 0 < *records_lost => Severity::Error,
-            Fact::MemberLeft { why, .. } if *why != MemberLoss::Left => Severity::Warning,
-            Fact::PoolExhausted { .. }
-            | Fact::ThreadBlocked { .. }
-            | Fact::BatchRetried { .. }
-            | Fact::BatchSplit { .. }
-            | Fact::Rebootstrapped { .. }
-            | Fact::CommandRefused { .. }
-            | Fact::KeySplit { .. }
-            | Fact::OutOfOrderRead { .. }
-            | Fact::CommitFailed { .. }
-            | Fact::GroupEmpty { .. }
-            | Fact::TailCut { .. }
-            | Fact::TransactionChanged {
-                state: TransactionState::PrepareAbort,
-                ..
-            }
-            | Fact::GroupStable { idle: 1.., .. }
-            | Fact::LeaderChanged { .. }
-            | Fact::ControllerChanged { .. }
-            | Fact::LinkChanged {
-                state: LinkState::Degraded,
-                ..
-            }
-            | Fact::BrokerChanged {
-                state: BrokerState::Paused | BrokerState::ShuttingDown | BrokerState::Starting,
-                ..
-            }
-            | Fact::Disconnected {
-                why:
-                    Disconnect::Reset
-                    | Disconnect::Refused
-                    | Disconnect::SetupTimeout
-                    | Disconnect::RequestTimeout,
-                ..
-            } => Severity::Warning,
-            Fact::CommandApplied(_)
-            | Fact::TransactionsShown { .. }
-            | Fact::LoadThrottled { .. }
-            | Fact::ApplicationExited { .. }
-            | Fact::BrokerChanged {
-                state: BrokerState::Running,
-                ..
-            }
-            | Fact::LinkChanged {
-                state: LinkState::Up,
-                ..
-            }
-            | Fact::IsrChanged { .. }
-            | Fact::PartitionsAdded { .. }
-            | Fact::SegmentsDeleted { .. }
-            | Fact::PartitionsLearned { .. }
-            | Fact::GroupRebalancing { .. }
-            | Fact::GroupStable { .. }
-            | Fact::MemberLeft { .. }
-            | Fact::PartitionsDiscovered { .. }
-            | Fact::ConsumerExited { .. }
-            | Fact::Ended => Severity::Notice,
-            Fact::ThreadUnblocked { .. }
-            | Fact::Disconnected {
-                why: Disconnect::Idle | Disconnect::Local,
-                ..
-            }
-            | Fact::CallReturned {
-                exception: None, ..
-            }
-            | Fact::ConsumerStarted { .. }
-            | Fact::OffsetReset { .. }
-            | Fact::ClientStarted { .. }
-            | Fact::ClientClosed { .. }
-            | Fact::Connected { .. }
-            | Fact::MetadataUpdated { .. }
-            | Fact::LogCleaned { .. }
-            | Fact::ProducerForgotten { .. }
-            | Fact::TransactionChanged { .. }
-            | Fact::MarkerWritten { .. }
-            | Fact::ProducerIdAssigned { .. } => Severity::Info,
-        }
+    /// Whether every fact of this kind names a producer. A link need not have one at either end.
+    pub(crate) fn has_producer(self) -> bool {
+        self != Self::LinkChanged && self.entities().contains(&Entity::Producer)
     }
 }
 

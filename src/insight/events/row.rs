@@ -19,18 +19,59 @@ pub(crate) enum Event<'a> {
     Occurrence(&'a Occurrence),
 }
 
-#[derive(Clone, Copy, Debug, strum::IntoStaticStr, strum::VariantArray)]
-#[strum(serialize_all = "kebab-case")]
-pub(crate) enum OccurrenceKind {
-    AlertFiring,
-    AlertResolved,
-    ConfigNotSimulated,
-    FaultEnded,
-    MarkerSkipped,
-    RuleProblem,
-    StaticMemberRejoined,
-    TopicAutoCreated,
-    TruncationDetected,
+/// Defines [`OccurrenceKind`] from a table. A row has the variant, the occurrences that it covers,
+/// their severity, the entities and the description.
+macro_rules! occurrence_kinds {
+    ($(
+        $variant:ident, $pattern:pat => $severity:ident, [$($entity:ident),*], $description:literal;
+    )+) => {
+        #[derive(Clone, Copy, Debug, strum::IntoStaticStr, strum::VariantArray)]
+        #[strum(serialize_all = "kebab-case")]
+        pub(crate) enum OccurrenceKind {
+            $($variant,)+
+        }
+
+        /// The rows of the table, for the reference page.
+        #[cfg(test)]
+        pub(super) const OCCURRENCES: &[(OccurrenceKind, Severity, &[kind::Entity], &str)] = &[$((
+            OccurrenceKind::$variant,
+            Severity::$severity,
+            &[$(kind::Entity::$entity),*],
+            $description,
+        ),)+];
+
+        /// The kind name and severity of an occurrence. Operations are reported as commands.
+        fn classify(occurrence: &Occurrence) -> (&'static str, Severity) {
+            use Occurrence::{OperationApplied, OperationRefused, Symptom};
+            match occurrence {
+                $($pattern => (OccurrenceKind::$variant.into(), Severity::$severity),)+
+                OperationApplied(_) => (FactKind::CommandApplied.name(), Severity::Notice),
+                OperationRefused(..) => (FactKind::CommandRefused.name(), Severity::Warning),
+                Symptom(symptom) => (symptom.kind.into(), symptom.kind.definition().0),
+            }
+        }
+    };
+}
+
+occurrence_kinds! {
+    AlertFiring, Occurrence::AlertFiring(..) => Error, [],
+        "A Prometheus rule began to fire. Not in traces.";
+    AlertResolved, Occurrence::AlertResolved(_) => Notice, [],
+        "It stopped firing. Not in traces.";
+    ConfigNotSimulated, Occurrence::ConfigNotSimulated(_) => Notice, [],
+        "A configuration key was accepted but is not simulated.";
+    FaultEnded, Occurrence::OperationReverted(_) => Notice, [],
+        "The `--for` of a fault is over.";
+    MarkerSkipped, Occurrence::MarkerSkipped(_) => Warning, [Topic],
+        "A coordinator sent no marker to a partition without a leader (from Kafka 4.3).";
+    RuleProblem, Occurrence::RuleProblem(..) => Warning, [],
+        "A Prometheus rule cannot be evaluated or finds no series. Not in traces.";
+    StaticMemberRejoined, Occurrence::StaticMemberRejoined(_) => Notice, [Consumer],
+        "A static member took its assignment back without a rebalance.";
+    TopicAutoCreated, Occurrence::TopicAutoCreated(_) => Notice, [Topic],
+        "Brokers created a topic because a client asked for its metadata.";
+    TruncationDetected, Occurrence::TruncationDetected(_) => Warning, [Consumer, Topic],
+        "A consumer went back to where a new leader's log diverges from what it had read.";
 }
 
 /// An event and its immediate repetitions.
@@ -45,48 +86,14 @@ impl Event<'_> {
     pub(crate) fn kind(self) -> &'static str {
         match self {
             Self::Fact(fact) => kind::kind_name(fact),
-            Self::Occurrence(Occurrence::ConfigNotSimulated(_)) => {
-                OccurrenceKind::ConfigNotSimulated.into()
-            }
-            Self::Occurrence(Occurrence::OperationApplied(_)) => FactKind::CommandApplied.name(),
-            Self::Occurrence(Occurrence::OperationRefused(..)) => FactKind::CommandRefused.name(),
-            Self::Occurrence(Occurrence::OperationReverted(_)) => OccurrenceKind::FaultEnded.into(),
-            Self::Occurrence(Occurrence::Symptom(symptom)) => symptom.kind.into(),
-            Self::Occurrence(Occurrence::StaticMemberRejoined(_)) => {
-                OccurrenceKind::StaticMemberRejoined.into()
-            }
-            Self::Occurrence(Occurrence::AlertFiring(..)) => OccurrenceKind::AlertFiring.into(),
-            Self::Occurrence(Occurrence::AlertResolved(_)) => OccurrenceKind::AlertResolved.into(),
-            Self::Occurrence(Occurrence::RuleProblem(..)) => OccurrenceKind::RuleProblem.into(),
-            Self::Occurrence(Occurrence::MarkerSkipped(_)) => OccurrenceKind::MarkerSkipped.into(),
-            Self::Occurrence(Occurrence::TopicAutoCreated(_)) => {
-                OccurrenceKind::TopicAutoCreated.into()
-            }
-            Self::Occurrence(Occurrence::TruncationDetected(_)) => {
-                OccurrenceKind::TruncationDetected.into()
-            }
+            Self::Occurrence(occurrence) => classify(occurrence).0,
         }
     }
 
     pub(crate) fn severity(self) -> Severity {
         match self {
             Self::Fact(fact) => kind::severity(fact),
-            Self::Occurrence(
-                Occurrence::ConfigNotSimulated(_)
-                | Occurrence::OperationApplied(_)
-                | Occurrence::OperationReverted(_)
-                | Occurrence::StaticMemberRejoined(_)
-                | Occurrence::TopicAutoCreated(_)
-                | Occurrence::AlertResolved(_),
-            ) => Severity::Notice,
-            Self::Occurrence(
-                Occurrence::OperationRefused(..)
-                | Occurrence::RuleProblem(..)
-                | Occurrence::MarkerSkipped(_)
-                | Occurrence::TruncationDetected(_),
-            ) => Severity::Warning,
-            Self::Occurrence(Occurrence::AlertFiring(..)) => Severity::Error,
-            Self::Occurrence(Occurrence::Symptom(symptom)) => symptom.kind.definition().0,
+            Self::Occurrence(occurrence) => classify(occurrence).1,
         }
     }
 
