@@ -7,6 +7,8 @@
 
 #[path = "tidy/compat.rs"]
 mod compat;
+#[path = "tidy/cycles.rs"]
+mod cycles;
 #[path = "tidy/tui.rs"]
 mod tui;
 
