@@ -1,12 +1,27 @@
-//! Folds over facts, flows and samples: series, histograms, warnings, expectations, the ledger.
+//! Analysis of a run: derives metrics, the event log, the record ledger, warnings, diagnoses and
+//! expectation results from the engine's output.
 //!
-//! [`Insight`] owns them all. The session hands it what the engine said (`observe_batch`) and
-//! lets it look at every multiple of the sample time ([`Insight::sample`]).
+//! [`Insight`] holds their state. The session passes it each batch of engine output
+//! (`observe_batch`), and calls [`Insight::sample`] at every multiple of the sample interval.
 //!
 //! Invariants:
-//! - Looking never changes the engine: nothing here enters the digest of a run.
-//! - Memory is bounded for any run length, by named limits of each fold.
-//! - What is concluded depends on facts, flows and samples, not on how a run was sliced.
+//! - Analysis never changes the engine: nothing here enters the digest of a run.
+//! - Memory is bounded for any run length, by each part's named limits.
+//! - Results depend on facts, flows and samples, not on how a run was sliced.
+//!
+//! The parts, from the bottom. Each imports only earlier rows; `tests/tidy/cycles.rs` rejects
+//! cycles.
+//!
+//! 1. `interval`, `measure`, `names`, `placing`
+//! 2. `events`, `ledger`, `record_trace`
+//! 3. `finding`, `metrics`
+//! 4. `exposition`, `obstacle`, `real_clients`, `transaction_history`
+//! 5. `monitor`, `pipeline`, `skew`
+//! 6. `expect`, `overview`, `warning`
+//! 7. `why`
+//! 8. `comparison`, `compat`, `fix`
+//!
+//! Only `why`, `comparison` and `compat` use the whole [`Insight`].
 
 pub(crate) mod comparison;
 mod compat;
@@ -17,6 +32,7 @@ pub(crate) mod finding;
 pub(crate) mod fix;
 pub mod interval;
 pub mod ledger;
+pub(crate) mod measure;
 pub(crate) mod metrics;
 pub(crate) mod monitor;
 pub mod names;
@@ -54,6 +70,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crate::kafka::metric_name::ProducerMetric;
+use crate::promql::Labels;
 use crate::sim::Simulation;
 use crate::sim::config::Config;
 use crate::sim::config::focus::Focus;
@@ -81,6 +98,8 @@ use metrics::reading::Reading;
 use metrics::sampler::{Sampler, SeriesId, TooManySeries, Watched};
 use metrics::series::Series;
 use metrics::transactions::Transactions;
+use monitor::Monitor;
+use overview::Overview;
 use real_clients::Contents;
 use record_trace::batch_history::Diary;
 use transaction_history::TransactionHistory;
@@ -111,8 +130,8 @@ pub struct Insight {
     errors: Vec<BTreeMap<ErrorClass, u64>>,
     /// Of the last sample.
     views: Views,
-    monitor: monitor::Monitor,
-    overview: Option<overview::Overview>,
+    monitor: Monitor,
+    overview: Option<Overview>,
 }
 
 impl Insight {
@@ -144,7 +163,7 @@ impl Insight {
             judge,
             errors: vec![BTreeMap::new(); producers],
             views: Views::default(),
-            monitor: monitor::Monitor::new(&Arc::default(), config.start_epoch_ms),
+            monitor: Monitor::new(&Arc::default(), config.start_epoch_ms),
             overview: None,
         }
     }
@@ -240,9 +259,26 @@ impl Insight {
             self.check_up(simulation);
         }
         self.diagnose(simulation);
-        self.sample_monitor(simulation);
-        self.sample_overview(simulation);
+        self.sample_monitoring(simulation);
         self.judge.sample(&self.sampler, now);
+    }
+
+    /// Runs the simulated Prometheus, and then the overview, which reads its series.
+    fn sample_monitoring(&mut self, simulation: &Simulation) {
+        let run = Reading::new(
+            simulation,
+            &self.views,
+            &self.ledger,
+            &self.latency,
+            &self.transactions,
+        );
+        let events = self.monitor.sample(&run);
+        if let Some(overview) = &mut self.overview {
+            overview.sample(&run, &self.monitor);
+        }
+        if !events.is_empty() {
+            self.observe_events(&events);
+        }
     }
 
     /// The run goes no further: looks a last time and decides every expectation that is open.
@@ -311,6 +347,19 @@ impl Insight {
         self.sampler.watch(metrics, &self.config)
     }
 
+    /// Records the overview and scrapes the metrics that `other` does, from now on.
+    pub(crate) fn watch_like(&mut self, other: &Self) {
+        self.monitor.want(other.monitor.wanted().cloned());
+        if other.overview.is_some() {
+            self.start_overview();
+        }
+    }
+
+    /// Records the overview from now on.
+    pub(crate) fn start_overview(&mut self) {
+        self.overview = Some(Overview::new(&mut self.monitor));
+    }
+
     /// Bytes that a clone of this does not share with it, roughly.
     pub fn bytes_copied(&self) -> usize {
         self.sampler.bytes_copied()
@@ -318,7 +367,7 @@ impl Insight {
             + self.ledger.bytes_copied()
             + self.latency.bytes()
             + self.transaction_history.bytes_copied()
-            + self.log.entries().len() * size_of::<event_log::Entry>()
+            + self.log.entries().len() * size_of::<events::log::Entry>()
     }
 
     // === What can be read ===
@@ -366,6 +415,28 @@ impl Insight {
         &self.transaction_history
     }
 
+    pub(crate) const fn monitor(&self) -> &Monitor {
+        &self.monitor
+    }
+
+    pub(crate) const fn monitor_mut(&mut self) -> &mut Monitor {
+        &mut self.monitor
+    }
+
+    /// The current series of the metrics whose name is wanted, in the scenario's naming profile.
+    pub(crate) fn scrape(
+        &self,
+        simulation: &Simulation,
+        wanted: &dyn Fn(&str) -> bool,
+    ) -> Vec<(Labels, f64)> {
+        let naming = &self.monitor.setup().naming;
+        naming.scrape(&self.reading(simulation), wanted)
+    }
+
+    pub(crate) const fn overview(&self) -> Option<&Overview> {
+        self.overview.as_ref()
+    }
+
     /// Latencies by stage.
     pub fn latency(&self) -> &Latency {
         &self.latency
@@ -402,7 +473,7 @@ impl Insight {
         key: &str,
         record: Option<u32>,
     ) -> Result<String, String> {
-        story::follow(&self.diary, simulation, (key, record))
+        record_trace::record::follow(&self.diary, simulation, (key, record))
     }
 
     /// What a comparison of the ledger with the logs came to, when the run was finished.

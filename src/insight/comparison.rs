@@ -3,16 +3,16 @@
 //! A [`Summary`] holds each [`Measure`] for the whole run and for each producer, topic or group.
 //! Subjects are matched by name, so the runs can be of different scenarios.
 
-mod measure;
 mod summary;
 
 use serde::Serialize;
 
-use super::Outcome;
+use super::expect::judge::Outcome;
+use super::measure::Pair;
 use crate::compact::SortedMap;
 use crate::text::strings::escaped;
 
-pub(crate) use measure::Measure;
+pub(crate) use super::measure::Measure;
 pub(crate) use summary::Summary;
 
 /// One difference between two runs.
@@ -130,9 +130,6 @@ impl Change {
         Some(measure.is_more_better()? == (measure.increase(pair) > 0.0))
     }
 }
-
-/// A value before and after.
-type Pair = [Option<f64>; 2];
 
 /// The differences that matter. Expectations follow the measures that can explain them.
 pub(crate) fn changes(before: &Summary, after: &Summary) -> Vec<Change> {

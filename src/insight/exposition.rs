@@ -11,7 +11,8 @@ use std::str::FromStr;
 
 use strum::VariantNames;
 
-use super::Insight;
+use super::metrics::reading::Reading;
+use crate::promql::Labels;
 use crate::sim::Simulation;
 use crate::text::strings::{escaped, listed};
 
@@ -113,7 +114,7 @@ pub(crate) struct Naming {
 }
 
 /// Receives a series' name, its labels in no particular order, and its value.
-pub(crate) type Sink<'a> = dyn FnMut(&str, &[(&str, &str)], f64) + 'a;
+type Sink<'a> = dyn FnMut(&str, &[(&str, &str)], f64) + 'a;
 
 impl Naming {
     /// Adds `[TARGET:]NAME=VALUE`, replacing an earlier label with the same name.
@@ -133,19 +134,26 @@ impl Naming {
         families.map(|it| it.name.as_str()).chain([UP])
     }
 
-    /// Passes on every current series whose name is wanted, with its target's labels.
+    /// The current value of every series whose name is wanted, with its target's labels.
     pub(crate) fn scrape(
         &self,
-        insight: &Insight,
-        simulation: &Simulation,
+        run: &Reading<'_>,
         wanted: &dyn Fn(&str) -> bool,
-        out: &mut Sink<'_>,
-    ) {
-        let run = insight.reading(simulation);
+    ) -> Vec<(Labels, f64)> {
+        let mut series = Vec::new();
+        self.each_series(run, wanted, &mut |name, labels, value| {
+            let labels = labels.iter().copied().chain([("__name__", name)]);
+            series.push((Labels::new(labels), value));
+        });
+        series
+    }
+
+    fn each_series(&self, run: &Reading<'_>, wanted: &dyn Fn(&str) -> bool, out: &mut Sink<'_>) {
+        let simulation = run.simulation;
         let catalog = self.profile.catalog().iter();
         let families: Vec<_> = catalog.filter(|it| wanted(&it.name)).collect();
         let wants_up = wanted(UP);
-        for (target, is_up) in Target::all(self.profile, &run) {
+        for (target, is_up) in Target::all(self.profile, run) {
             if !wants_up && !families.iter().any(|it| it.role == target.role()) {
                 continue;
             }
@@ -159,7 +167,7 @@ impl Naming {
                 own.push((JOB, job));
             }
             if is_up {
-                for (family, subject, value) in target.read(self.profile, &families, &run) {
+                for (family, subject, value) in target.read(self.profile, &families, run) {
                     let more = family.labels(self.profile, subject, simulation.config());
                     let mut all = Vec::with_capacity(own.len() + more.len());
                     all.extend_from_slice(&own);
@@ -255,6 +263,7 @@ mod tests {
     use strum::VariantArray;
 
     use super::*;
+    use crate::insight::Insight;
     use crate::sim::tests::support::{rdkafka, world};
     use crate::sim::time::SimTime;
 
@@ -276,15 +285,19 @@ mod tests {
             let names: BTreeSet<_> = naming.metric_names().collect();
             let mut seen = BTreeSet::new();
             let wanted = |name: &str| !name.starts_with("kafka_log");
-            naming.scrape(&insight, &simulation, &wanted, &mut |name, labels, _| {
-                let keys: BTreeSet<_> = labels.iter().map(|it| it.0).collect();
-                assert!(keys.len() == labels.len() && labels.contains(&("env", "ours")));
-                assert!(wanted(name) && names.contains(name), "{name}");
-                assert!(
-                    seen.insert(format!("{name} {labels:?}")),
-                    "{profile}: {name}"
-                );
-            });
+            naming.each_series(
+                &insight.reading(&simulation),
+                &wanted,
+                &mut |name, labels, _| {
+                    let keys: BTreeSet<_> = labels.iter().map(|it| it.0).collect();
+                    assert!(keys.len() == labels.len() && labels.contains(&("env", "ours")));
+                    assert!(wanted(name) && names.contains(name), "{name}");
+                    assert!(
+                        seen.insert(format!("{name} {labels:?}")),
+                        "{profile}: {name}"
+                    );
+                },
+            );
             for name in [
                 "up ",
                 "kafka_brokers ",

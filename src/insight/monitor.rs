@@ -8,13 +8,11 @@ mod setup;
 
 use std::sync::Arc;
 
-use super::Insight;
-use super::exposition::Naming;
 use super::ledger::Tally;
+use super::metrics::reading::Reading;
 use crate::compact::{SortedMap, SortedSet};
 use crate::promql::rules::Rule;
 use crate::promql::{Evaluator, Labels, Query, State, Store, Transition};
-use crate::sim::Simulation;
 use crate::sim::extension::Occurrence;
 use crate::sim::fact::event_batch::{Emitted, Occurred};
 use crate::sim::time::{SimSpan, SimTime};
@@ -287,68 +285,35 @@ impl Monitor {
         }
         events
     }
-}
 
-impl Insight {
-    pub(crate) const fn monitor(&self) -> &Monitor {
-        &self.monitor
-    }
-
-    pub(crate) const fn monitor_mut(&mut self) -> &mut Monitor {
-        &mut self.monitor
-    }
-
-    /// The current series of the metrics whose name is wanted.
-    pub(crate) fn scrape(
-        &self,
-        simulation: &Simulation,
-        wanted: &dyn Fn(&str) -> bool,
-    ) -> Vec<(Labels, f64)> {
-        self.scrape_as(&self.monitor.setup.naming, simulation, wanted)
-    }
-
-    /// [`Insight::scrape`] with other names than the scenario's.
-    pub(super) fn scrape_as(
-        &self,
-        naming: &Naming,
-        simulation: &Simulation,
-        wanted: &dyn Fn(&str) -> bool,
-    ) -> Vec<(Labels, f64)> {
-        let mut series = Vec::new();
-        naming.scrape(self, simulation, wanted, &mut |name, labels, value| {
-            let labels = labels.iter().copied().chain([("__name__", name)]);
-            series.push((Labels::new(labels), value));
-        });
-        series
-    }
-
-    pub(super) fn sample_monitor(&mut self, simulation: &Simulation) {
-        let now = simulation.now();
-        if self.monitor.next_scrape <= now {
-            let interval = self.monitor.setup.scrape_interval;
-            self.monitor.next_scrape =
+    /// Scrapes and evaluates the rules, if either is due. Returns the resulting events.
+    pub(super) fn sample(&mut self, run: &Reading<'_>) -> Vec<Emitted> {
+        let now = run.simulation.now();
+        if self.next_scrape <= now {
+            let interval = self.setup.scrape_interval;
+            self.next_scrape =
                 SimTime::ZERO + interval.times(now.as_nanos() / interval.as_nanos() + 1);
-            if !self.monitor.wanted.is_empty() {
-                let series =
-                    self.scrape(simulation, &|name| self.monitor.wanted.contains_key(name));
-                self.monitor.ingest(now, series);
+            if !self.wanted.is_empty() {
+                let wanted = |name: &str| self.wanted.contains_key(name);
+                self.ingest(now, self.setup.naming.scrape(run, &wanted));
             }
         }
-        if !self.monitor.setup.groups.is_empty() {
-            let events = self.monitor.evaluate(now, &self.ledger.total());
-            let emitted = |occurrence| {
-                Emitted::Occurrence(Box::new(Occurred {
-                    at: now,
-                    occurrence,
-                    operation: None,
-                }))
-            };
-            let events: Vec<_> = events.into_iter().map(emitted).collect();
-            self.observe_events(&events);
-            if !events.is_empty() {
-                self.monitor.latest_events = events;
-            }
+        if self.setup.groups.is_empty() {
+            return Vec::new();
         }
+        let emitted = |occurrence| {
+            Emitted::Occurrence(Box::new(Occurred {
+                at: now,
+                occurrence,
+                operation: None,
+            }))
+        };
+        let occurrences = self.evaluate(now, &run.ledger.total());
+        let events: Vec<_> = occurrences.into_iter().map(emitted).collect();
+        if !events.is_empty() {
+            self.latest_events.clone_from(&events);
+        }
+        events
     }
 }
 

@@ -17,6 +17,11 @@ pub fn producer(config: &Config, producer: ProducerIndex) -> &str {
         .map_or("?", |producer| &producer.name)
 }
 
+pub(super) fn transactional_id(config: &Config, producer: ProducerIndex) -> Option<&str> {
+    let producer = config.producers.get(producer.index())?;
+    producer.client.transactional_id()
+}
+
 /// `worker` for `worker-3`.
 pub(crate) fn service(producer: &str) -> &str {
     match producer.rsplit_once('-') {

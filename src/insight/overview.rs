@@ -4,15 +4,14 @@ pub(crate) mod board;
 
 use std::sync::LazyLock;
 
-use super::Insight;
 use super::exposition::Naming;
-use super::monitor::Setup;
+use super::metrics::reading::Reading;
+use super::monitor::{Monitor, Setup};
 use crate::compact::SortedSet;
 use crate::kafka::metric_name::MetricUnit::{
     self, Bytes, BytesPerSecond, Count, Milliseconds, PerSecond, Records,
 };
 use crate::promql::{Labels, Query, Store, Value};
-use crate::sim::Simulation;
 use crate::sim::time::{SimSpan, SimTime};
 use board::{Board, Tool};
 
@@ -155,6 +154,31 @@ impl Signal {
 }
 
 impl Overview {
+    /// An empty overview. Makes `monitor` scrape the metrics that the board needs.
+    pub(super) fn new(monitor: &mut Monitor) -> Self {
+        let signal = |&(title, unit, ..): &(_, _, _, _)| Signal {
+            title,
+            unit,
+            values: Vec::new(),
+            largest: None,
+        };
+        Self {
+            board: Board::new(monitor),
+            store: Store::default(),
+            next_scrape: SimTime::ZERO,
+            signals: SIGNALS.iter().map(signal).collect(),
+        }
+    }
+
+    pub(super) fn sample(&mut self, run: &Reading<'_>, monitor: &Monitor) {
+        let now = run.simulation.now();
+        self.board.sample(now, monitor, Tool::new(run.simulation));
+        if self.next_scrape <= now {
+            let wanted = |name: &str| QUERIES.1.contains(name);
+            self.record(now, Naming::default().scrape(run, &wanted));
+        }
+    }
+
     /// The signals that have had a value.
     pub(crate) fn signals(&self) -> impl Iterator<Item = &Signal> {
         self.signals
@@ -192,48 +216,4 @@ fn name(labels: &Labels) -> Option<String> {
         .or_else(|| labels.get("producer"));
     let host = || Some(labels.get("instance")?.rsplit_once(':')?.0);
     own.or_else(host).map(str::to_owned)
-}
-
-impl Insight {
-    /// Records the overview and scrapes the metrics that `other` does, from now on.
-    pub(crate) fn watch_like(&mut self, other: &Self) {
-        self.monitor.want(other.monitor.wanted().cloned());
-        if other.overview.is_some() {
-            self.start_overview();
-        }
-    }
-
-    /// Records the overview from now on.
-    pub(crate) fn start_overview(&mut self) {
-        let signal = |&(title, unit, ..): &(_, _, _, _)| Signal {
-            title,
-            unit,
-            values: Vec::new(),
-            largest: None,
-        };
-        self.overview = Some(Overview {
-            board: Board::new(&mut self.monitor),
-            store: Store::default(),
-            next_scrape: SimTime::ZERO,
-            signals: SIGNALS.iter().map(signal).collect(),
-        });
-    }
-
-    pub(crate) const fn overview(&self) -> Option<&Overview> {
-        self.overview.as_ref()
-    }
-
-    pub(super) fn sample_overview(&mut self, simulation: &Simulation) {
-        let now = simulation.now();
-        if let Some(overview) = &mut self.overview {
-            overview
-                .board
-                .sample(now, &self.monitor, Tool::new(simulation));
-        }
-        if let Some(mut overview) = self.overview.take_if(|it| it.next_scrape <= now) {
-            let wanted = |name: &str| QUERIES.1.contains(name);
-            overview.record(now, self.scrape_as(&Naming::default(), simulation, &wanted));
-            self.overview = Some(overview);
-        }
-    }
 }

@@ -10,7 +10,7 @@ use strum::{EnumCount, VariantArray};
 
 use super::events::log::{exception_of, producer_of};
 use super::metrics::series::Series;
-use super::metrics::subject::transactional_id;
+use super::names::transactional_id;
 use crate::compact::SortedMap;
 use crate::kafka::exception::ExceptionClass;
 use crate::kafka::rdkafka_error::RdkafkaError;

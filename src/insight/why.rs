@@ -27,7 +27,7 @@ mod warnings;
 use std::sync::Arc;
 
 use super::Insight;
-use super::metrics::subject::transactional_id;
+use super::names::transactional_id;
 use super::obstacle::Obstacle;
 use super::warning::{Subject, WarningKind};
 use crate::sim::Simulation;

@@ -2,14 +2,15 @@
 
 use std::sync::Arc;
 
-use super::{Measure, Pair};
 use crate::compact::SortedMap;
+use crate::insight::expect::judge::Outcome;
+use crate::insight::measure::{Measure, Pair};
 use crate::insight::metrics::latency::{PRODUCERS_MAX, Stage};
 use crate::insight::metrics::metric::{GroupFigure, Metric};
 use crate::insight::metrics::reading::{Spread, of_topic};
 use crate::insight::metrics::registry::consumer::consumed;
 use crate::insight::metrics::series::Series;
-use crate::insight::{Insight, Outcome, names};
+use crate::insight::{Insight, names};
 use crate::sim::Simulation;
 use crate::sim::config::Config;
 use crate::sim::fact::Fact;

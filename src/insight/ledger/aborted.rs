@@ -6,7 +6,7 @@ use std::collections::VecDeque;
 
 use crate::compact::SortedMap;
 use crate::insight::interval::IntervalSet;
-use crate::insight::metrics::subject::transactional_id;
+use crate::insight::names::transactional_id;
 use crate::kafka::transaction::TransactionResult;
 use crate::sim::config::Config;
 use crate::sim::fact::event_batch::EventBatch;

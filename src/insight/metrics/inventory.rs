@@ -5,8 +5,9 @@ mod compat;
 use strum::VariantArray;
 
 use super::registry::{Definition, MetricId, Scope};
-use super::subject::{Statistics, Subject, transactional_id};
+use super::subject::{Statistics, Subject};
 use crate::compact::SortedSet;
+use crate::insight::names::transactional_id;
 use crate::sim::config::Config;
 use crate::sim::fact::Node;
 use crate::sim::ids::{ConsumerIndex, GroupIndex, ProducerIndex, TopicIndex, TopicPartition};

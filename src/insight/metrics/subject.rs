@@ -1,6 +1,6 @@
 //! What a metric measures, and how paths and Prometheus labels name it.
 
-use crate::insight::names;
+use crate::insight::names::{self, transactional_id};
 use crate::sim::Simulation;
 use crate::sim::config::{Config, Peer};
 use crate::sim::fact::Node;
@@ -172,15 +172,4 @@ impl Subject {
 fn joined<T>(mut first: Vec<T>, more: impl IntoIterator<Item = T>) -> Vec<T> {
     first.extend(more);
     first
-}
-
-pub(in crate::insight) fn transactional_id(
-    config: &Config,
-    producer: ProducerIndex,
-) -> Option<&str> {
-    config
-        .producers
-        .get(producer.index())?
-        .client
-        .transactional_id()
 }

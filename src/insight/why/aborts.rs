@@ -2,8 +2,8 @@
 
 use super::clues::Clues;
 use super::{Case, Cause, Explanation, Link};
-use crate::insight::metrics::subject::transactional_id;
 use crate::insight::names;
+use crate::insight::names::transactional_id;
 use crate::insight::transaction_history::Activity;
 use crate::sim::command::Command;
 use crate::sim::fact::Fact;

@@ -3,7 +3,7 @@
 use super::actions::{blame, joins};
 use super::{Case, Cause, Effect, Link};
 use crate::insight::events::message::count;
-use crate::insight::metrics::subject::transactional_id;
+use crate::insight::names::transactional_id;
 use crate::insight::warning::Subject;
 use crate::insight::{names, obstacle};
 use crate::kafka::settings::IsolationLevel;

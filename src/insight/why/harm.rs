@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use super::clues::{Clues, Interruption};
 use super::{Case, Cause, Effect, Explanation, Link};
-use crate::insight::comparison::Measure;
 use crate::insight::events::log::{exception_of, producer_of};
 use crate::insight::events::message::{count, sentence};
 use crate::insight::ledger::DuplicateCause;
+use crate::insight::measure::Measure;
 use crate::insight::names;
 use crate::kafka::error::ErrorCode;
 use crate::kafka::exception::ExceptionClass as Java;

@@ -4,7 +4,7 @@ use super::history::Applied;
 use super::{Case, Cause, Chain, Effect, Explanation, Link};
 use crate::compact::Sort;
 use crate::insight::metrics::reading::of_topic;
-use crate::insight::metrics::subject::transactional_id;
+use crate::insight::names::transactional_id;
 use crate::insight::transaction_history::Activity;
 use crate::insight::warning::Subject;
 use crate::insight::{Insight, names};

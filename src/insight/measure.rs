@@ -1,7 +1,9 @@
 //! What runs are compared by, and when a difference matters.
 
-use super::Pair;
 use crate::text::number;
+
+/// A value before and after.
+pub(super) type Pair = [Option<f64>; 2];
 
 /// Values that differ by a smaller share of the larger one count as equal.
 const NOISE: f64 = 0.02;
