@@ -81,8 +81,8 @@ use crate::sim::simulation::sample::Views;
 use crate::sim::time::SimTime;
 use crate::sim::view::{ConsumerView, GroupView, PartitionView, ProducerView};
 
-/// Flows that all folds take before any goes on to the next: so few that they stay in the
-/// processor's cache meanwhile, where those between two samples are megabytes.
+/// The chunk size in which flows pass through all observers. A chunk stays in the CPU cache,
+/// whereas the flows between two samples can take megabytes.
 const FLOWS_AT_ONCE: usize = 128;
 
 pub use expect::judge::{Judgement, Outcome};
@@ -105,7 +105,7 @@ use record_trace::batch_history::Diary;
 use transaction_history::TransactionHistory;
 use warning::{Checkup, Evidence, Warnings};
 
-/// Everything that is concluded from a run.
+/// The state of all analyses of a run.
 #[derive(Clone, Debug)]
 pub struct Insight {
     config: Arc<Config>,
@@ -115,9 +115,9 @@ pub struct Insight {
     transaction_history: TransactionHistory,
     ledger: Ledger,
     aborted: Aborted,
-    /// What happened to records that are remembered one by one.
+    /// The batch history of individually tracked records.
     diary: Diary,
-    /// What the logs themselves said, at the end of the run.
+    /// The comparison of the ledger with the partition logs at the end of the run.
     audit: Audit,
     log: EventLog,
     history: why::History,
@@ -126,16 +126,16 @@ pub struct Insight {
     warnings: Warnings,
     evidence: Evidence,
     judge: Judge,
-    /// By producer: records that brought the application an exception, by its class.
+    /// By producer: the records for which the application got an exception, by error class.
     errors: Vec<BTreeMap<ErrorClass, u64>>,
-    /// Of the last sample.
+    /// The engine's state at the last sample.
     views: Views,
     monitor: Monitor,
     overview: Option<Overview>,
 }
 
 impl Insight {
-    /// Nothing concluded yet.
+    /// The initial state, before any engine output.
     pub(crate) fn from_specs(
         config: &Arc<Config>,
         focus: &Focus,
@@ -168,14 +168,15 @@ impl Insight {
         }
     }
 
-    /// Judges these expectations from now on, in place of the earlier ones.
+    /// Replaces the expectations. The new ones are evaluated from now on.
     pub(crate) fn expect(&mut self, expectations: &Arc<[Spec]>) {
         self.judge = Judge::new(expectations, &mut self.sampler, &self.config);
     }
 
-    // === What the world did ===
+    // === Input ===
 
-    /// Commands have named more producers or topics; their figures are sampled from `start` on.
+    /// Adopts the configuration after commands added producers or topics. The new producers'
+    /// metrics are sampled from `start` on.
     pub fn follow_config(&mut self, simulation: &Simulation, start: SimTime) {
         let known = self.config.producers.len();
         self.config = Arc::clone(simulation.shared_config());
@@ -193,7 +194,7 @@ impl Insight {
         }
     }
 
-    /// Takes what the engine said since the last time.
+    /// Processes the engine's output since the last call.
     pub(crate) fn observe_batch(&mut self, batch: &EventBatch) {
         self.ledger.begin_batch(batch);
         self.diary.observe_batch(batch);
@@ -231,7 +232,7 @@ impl Insight {
         self.judge.observe(events, &self.config);
     }
 
-    /// Looks at the engine. The session calls this at every multiple of the sample time, once.
+    /// Samples the engine. The session calls this once at every multiple of the sample interval.
     pub fn sample(&mut self, simulation: &Simulation) {
         let now = simulation.now();
         let partitions = self.views.partitions.len();
@@ -281,12 +282,12 @@ impl Insight {
         }
     }
 
-    /// The run goes no further: looks a last time and decides every expectation that is open.
+    /// Ends the run: reads the engine a last time and decides every pending expectation.
     pub fn finish(&mut self, simulation: &Simulation) {
         self.finish_with(simulation, None);
     }
 
-    /// [`Insight::finish`] with what is known of the records of real clients.
+    /// [`Insight::finish`], with the comparison of real clients' records.
     pub(crate) fn finish_with(&mut self, simulation: &Simulation, contents: Option<&Contents>) {
         self.views.update(simulation);
         self.check_up(simulation);
@@ -306,7 +307,7 @@ impl Insight {
         self.judge.finish(records, &self.monitor);
     }
 
-    /// A run can end between two samples. What needs no interval is then read once more.
+    /// If the run ends between two samples, reads the instantaneous metrics once more.
     fn read_end(&mut self, simulation: &Simulation) {
         let now = simulation.now();
         if now != simulation.end() || now.as_nanos().is_multiple_of(self.config.sample.as_nanos()) {
@@ -328,7 +329,7 @@ impl Insight {
         self.judge.note_traffic(&self.sampler, now, may_end);
     }
 
-    /// Samples `metric` from `start` on, a multiple of the sample time. The run does not notice.
+    /// Samples `metric` from `start` on, a multiple of the sample interval. The run is unaffected.
     pub(crate) fn track(
         &mut self,
         metric: MetricId,
@@ -355,12 +356,11 @@ impl Insight {
         }
     }
 
-    /// Records the overview from now on.
     pub(crate) fn start_overview(&mut self) {
         self.overview = Some(Overview::new(&mut self.monitor));
     }
 
-    /// Bytes that a clone of this does not share with it, roughly.
+    /// The approximate bytes that a clone copies instead of sharing.
     pub fn bytes_copied(&self) -> usize {
         self.sampler.bytes_copied()
             + self.views.heap_bytes()
@@ -370,9 +370,9 @@ impl Insight {
             + self.log.entries().len() * size_of::<events::log::Entry>()
     }
 
-    // === What can be read ===
+    // === Queries ===
 
-    /// The series of a figure, if it is sampled.
+    /// The series of a metric, if it is sampled.
     pub fn series(&self, metric: Metric) -> Option<&Series> {
         self.sampler.find(metric)
     }
@@ -401,7 +401,7 @@ impl Insight {
         self.series(Metric::client(producer, metric))
     }
 
-    /// The series of what the engine knows of a producer, if it is sampled.
+    /// The series of one of kdrill's own producer metrics, if it is sampled.
     pub fn own_series(&self, producer: ProducerIndex, figure: OwnFigure) -> Option<&Series> {
         self.series(Metric::own(producer, figure))
     }
@@ -442,7 +442,7 @@ impl Insight {
         &self.latency
     }
 
-    /// What became of every record.
+    /// The ledger of record outcomes.
     pub fn ledger(&self) -> &Ledger {
         &self.ledger
     }
@@ -461,12 +461,12 @@ impl Insight {
         &self.diagnoses
     }
 
-    /// What happened to records that are remembered one by one.
+    /// The batch history of individually tracked records.
     pub fn diary(&self) -> &Diary {
         &self.diary
     }
 
-    /// The story of a key's records, or of one of them, as text; or why there is none.
+    /// The record trace of a key's records, or of one of them. The error says why there is none.
     pub fn follow(
         &self,
         simulation: &Simulation,
@@ -476,27 +476,27 @@ impl Insight {
         record_trace::record::follow(&self.diary, simulation, (key, record))
     }
 
-    /// What a comparison of the ledger with the logs came to, when the run was finished.
+    /// The result of comparing the ledger with the partition logs when the run finished.
     pub fn audit(&self) -> &Audit {
         &self.audit
     }
 
-    /// What became of every record that was sent, now.
+    /// The current outcome counts of all records sent.
     pub fn account(&self, simulation: &Simulation) -> Account {
         (self.ledger).checked_account(simulation, self.config.producer_indices())
     }
 
-    /// The latest facts, and marks for the time axis.
+    /// The latest events, and the markers for the time axis.
     pub fn log(&self) -> &EventLog {
         &self.log
     }
 
-    /// What is going wrong.
+    /// The warnings raised so far.
     pub fn warnings(&self) -> &Warnings {
         &self.warnings
     }
 
-    /// The expectations and how they stand.
+    /// The expectations and their current outcomes.
     pub fn judgements(&self) -> &[Judgement] {
         self.judge.judgements()
     }
@@ -516,7 +516,7 @@ impl Insight {
         self.judge.log_diff(index)
     }
 
-    /// Records of a producer that brought its application an exception, by class.
+    /// The records for which a producer's application got an exception, by error class.
     pub fn errors(&self, producer: ProducerIndex) -> &BTreeMap<ErrorClass, u64> {
         const NONE: &BTreeMap<ErrorClass, u64> = &BTreeMap::new();
         self.errors.get(producer.index()).unwrap_or(NONE)
@@ -556,7 +556,7 @@ impl Insight {
         self.warnings.check(&checkup);
     }
 
-    /// Saves the time that diagnoses take, in a run of which only the totals matter.
+    /// Turns diagnoses off, to speed up a run of which only the totals matter.
     pub(crate) const fn stop_diagnosing(&mut self) {
         self.is_diagnosing = false;
     }

@@ -1,4 +1,5 @@
-//! The house stays in order: layers, lengths, banned words, scenarios that ask a question.
+//! Checks the repository's conventions: module layers and import cycles, file and line lengths,
+//! banned words, module headers, and the opening question of each scenario.
 
 #![expect(
     clippy::unwrap_used,
@@ -16,7 +17,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// What engine and arithmetic must not know.
+/// Items that the `sim` and `kafka` layers must not use.
 const FENCED: &[&str] = &[
     "std::fs",
     "std::thread",
@@ -31,11 +32,11 @@ const FENCED: &[&str] = &[
     "serde",
     "toml::",
 ];
-/// Lines of a source file at most. A file with two subjects is longer.
+/// The maximum lines of a source file.
 const FILE_LINES_MAX: usize = 620;
-/// Characters of a line at most; only literal messages may be longer, since they do not break.
+/// The maximum characters of a line. Lines with a string literal are exempt.
 const LINE_CHARS_MAX: usize = 100;
-/// Words with their replacements.
+/// Banned words, each with the advice to print.
 const BANNED: &[(&str, &str)] = &[
     (
         "todo!",

@@ -65,7 +65,7 @@ impl Change {
         }
     }
 
-    /// What changed, escaped: `lost`, `lag (billing)` or an expectation's name in quotes.
+    /// The escaped label: `lost`, `lag (billing)` or an expectation's name in quotes.
     pub(crate) fn label(&self) -> String {
         match (self.values, self.subject.as_deref().map(escaped)) {
             (Values::Measured { measure, .. }, Some(name)) => {
@@ -105,7 +105,7 @@ impl Change {
         self.label() + &self.parts(arrow).concat()
     }
 
-    /// What follows the label in [`Change::text`]: up to the second value, and that value.
+    /// [`Change::text`] after the label: the text before the second value, and that value.
     pub(crate) fn parts(&self, arrow: &str) -> [String; 2] {
         let [before, after] = self.shown();
         let at = match self.measured() {
@@ -181,7 +181,8 @@ pub(crate) fn brief_changes(before: &Summary, after: &Summary) -> Vec<Change> {
     brief
 }
 
-/// The only subject that changed, or else the total and the subject that it hides most.
+/// The only subject that changed. If several did: for each direction of change, the total, or the
+/// subject that changed most if the total hides that direction.
 fn of_measure(measure: Measure, before: &Summary, after: &Summary) -> Vec<Change> {
     let total = [before.value(measure), after.value(measure)];
     let mut changed = before.paired_with(after, measure);

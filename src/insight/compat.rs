@@ -1,4 +1,5 @@
-//! The methods that take a released [`Output`], [`Expectation`] or [`Metric`].
+//! Adapters that keep released methods of `Insight`, `Ledger` and `Diary` working: those that take
+//! an [`Output`], an [`Expectation`] or a [`Metric`].
 
 use std::sync::Arc;
 
@@ -14,7 +15,7 @@ use crate::sim::time::SimTime;
 use crate::sim::{Output, Simulation};
 
 impl Insight {
-    /// Nothing concluded yet.
+    /// The initial state, before any engine output.
     pub fn new(config: &Arc<Config>, expectations: &Arc<[Expectation]>) -> Self {
         Self::from_specs(
             config,
@@ -28,13 +29,12 @@ impl Insight {
         self.observe_batch(&output.to_batch());
     }
 
-    /// Samples `metric` from `start` on, a multiple of the sample time. Panes ask for what they
-    /// show; the run does not notice.
+    /// Samples `metric` from `start` on, a multiple of the sample interval. The run is unaffected.
     pub fn ask(&mut self, metric: Metric, start: SimTime) -> Result<SeriesId, TooManySeries> {
         self.sampler.ask(metric, start, &self.config)
     }
 
-    /// The last sample of a figure; of one that is not sampled, what can be read of it now.
+    /// The last sample of a metric, or its current value if it is not sampled.
     pub fn latest(&self, metric: Metric, simulation: &Simulation) -> Option<f64> {
         self.value(metric.into(), simulation)
     }

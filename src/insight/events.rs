@@ -1,4 +1,4 @@
-//! Event kinds, their messages and the event log.
+//! The events of a run, such as a leader change or a failed batch: kinds, messages and the log.
 
 pub mod action;
 pub mod kind;

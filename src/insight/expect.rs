@@ -1,4 +1,4 @@
-//! `[[expect]]` specifications and their evaluation.
+//! A scenario's `[[expect]]` assertions: their specifications and their evaluation during a run.
 
 pub mod expectation;
 pub mod judge;

@@ -1,4 +1,5 @@
-//! The metrics as a monitoring stack's Prometheus would store them.
+//! Exposes a run's metrics with the names and labels that a real monitoring stack, such as Strimzi
+//! or the JMX exporter, would give them in Prometheus.
 //!
 //! A [`Profile`] selects a catalog of [`Family`]s. Each [`Target`] is one scraped process, which
 //! reports the families of its role. Scraping only reads, and needs no sampled series.
@@ -21,7 +22,7 @@ pub(crate) use target::Target;
 
 /// Prometheus' own series for each target.
 pub(crate) const UP: &str = "up";
-/// The start of the names of series that only a simulator can report.
+/// The name prefix of series that only a simulator can report.
 pub(crate) const SIMULATOR_PREFIX: &str = "kdrill_";
 
 /// The label that tells the kinds of target apart.
@@ -72,7 +73,7 @@ pub(crate) enum Profile {
 }
 
 impl Profile {
-    /// Every name that a profile can be given by.
+    /// The accepted profile names, including aliases.
     pub(crate) const NAMES: &[&str] = &{
         let (mut names, mut index) = ([""; PROFILES.len()], 0);
         while index < names.len() {
@@ -193,7 +194,7 @@ impl Naming {
             .collect()
     }
 
-    /// The labels that the user sets on a target. One that names its kind wins over a plain one.
+    /// The user's labels for a target. One scoped to the target's kind overrides an unscoped one.
     fn labels_of(&self, target: Target) -> Vec<(&str, &str)> {
         let scoped = self.labels.iter().filter_map(|(key, value)| {
             let name = key.strip_prefix(target.kind())?.strip_prefix(':')?;
@@ -228,7 +229,7 @@ impl Naming {
     }
 }
 
-/// Checks the name of a label that the user adds, which a kind of target and `:` may precede.
+/// Validates the `[TARGET:]NAME` of a label that the user adds.
 fn check_label(key: &str) -> Result<(), String> {
     let name = match key.split_once(':') {
         None => key,

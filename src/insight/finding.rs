@@ -1,4 +1,5 @@
-//! Problems with sockets, hosts, addresses, logins, threads, disks and heaps.
+//! Detects infrastructure problems of clients and brokers: failed authentication, unreachable
+//! addresses, TCP windows, and saturated threads, networks, disks and heaps.
 //!
 //! Each finding is a warning, and also a link in `why` chains.
 
@@ -16,20 +17,20 @@ use crate::text::number::{bytes, count, percent};
 pub(super) const RECENT: SimSpan = SimSpan::from_seconds(10);
 /// The same for symptoms that a client notices only after a default timeout.
 const TIMEOUT: SimSpan = SimSpan::from_seconds(30);
-/// The share of time from which a closed TCP window is the limit.
+/// A connection is window-bound if its TCP window is closed for this share of the time.
 const WINDOW_BOUND: f64 = 0.5;
-/// The share from which a thread or an interface is saturated, or a disk or heap nearly full.
+/// The utilization at which a thread or interface is saturated, or a disk or heap nearly full.
 pub(crate) const SATURATED: f64 = 0.85;
-/// A wait for a request handler that is worth a warning.
+/// The request queue time that raises a warning.
 const QUEUE_TIME_LONG: SimSpan = SimSpan::from_millis(20);
-/// Clients of one application from which it churns.
+/// The number of clients created by one application that counts as churn.
 const CLIENTS_MANY: u64 = 100;
 
 /// A finding that holds now.
 pub(crate) struct Observed {
     pub(crate) at: Option<SimTime>,
     pub(crate) text: String,
-    /// The symptom that it rests on, if any.
+    /// The symptom on which the finding is based, if any.
     pub(crate) seen: Option<Seen>,
 }
 

@@ -1,6 +1,6 @@
-//! Proposes changes of settings that may prevent a harm or a warning.
+//! Proposes configuration changes that may prevent a warning, or harm to records such as loss.
 //!
-//! A proposal is a guess until a replay has tried it.
+//! A proposal is a guess until a replay has tested it.
 
 mod remedies;
 
@@ -22,7 +22,7 @@ use crate::sim::time::SimSpan;
 use crate::text::strings::listed;
 use remedies as to;
 
-/// Services, and topics, that one fix changes at most.
+/// The maximum number of services, and of topics, that one fix changes.
 const SUBJECTS_MAX: usize = 16;
 
 /// Changes to a scenario that are tried together.
@@ -64,7 +64,7 @@ impl Fix {
         }
     }
 
-    /// The values of `--set` that apply it.
+    /// The `--set` arguments that apply the fix.
     pub(crate) fn overrides(&self) -> Vec<String> {
         let changes = self.changes.iter();
         changes
@@ -76,7 +76,7 @@ impl Fix {
 /// Adds the settings of one remedy to a draft, unless they are in effect or do not apply.
 type Remedy = fn(&mut Draft<'_>);
 
-/// A fix under construction, and the subjects that it is for, as they are at the start of the run.
+/// A fix under construction, with its subjects as configured at the start of the run.
 #[derive(Clone)]
 struct Draft<'a> {
     setup: &'a Setup,
@@ -86,14 +86,13 @@ struct Draft<'a> {
     groups: Vec<GroupIndex>,
     /// From the start of the problem, or of its fault, to its last occurrence.
     duration: SimSpan,
-    /// Whether a transaction has timed out.
     has_timed_out: bool,
     /// Whether the cause lies in the clients or their links.
     is_client_fault: bool,
     fix: Fix,
 }
 
-/// The fixes for these diagnoses, each with the records that it aims at; the largest aim first.
+/// The fixes for these diagnoses, each with the number of records that it targets, largest first.
 /// Producers that suffer the same harm get the same fix.
 pub(crate) fn for_harm<'a>(
     diagnoses: impl Iterator<Item = &'a Diagnosis>,
@@ -160,7 +159,7 @@ fn is_at_client(step: &Step) -> bool {
     }
 }
 
-/// The most likely first.
+/// The candidate fixes for a harm, the most likely first.
 fn remedies(harm: Harm) -> &'static [&'static [Remedy]] {
     let is_refused = matches!(harm, Harm::Refused(_));
     match (harm, harm.error().map(Family::of)) {

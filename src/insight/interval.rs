@@ -1,6 +1,7 @@
-//! Sets and counts of ordinals as intervals: a healthy run of any length is one interval.
+//! Interval-encoded sets and counters of record ordinals (sequence positions), used by the ledger.
+//! A healthy run of any length takes one interval.
 //!
-//! Invariants: intervals are sorted, disjoint and not empty; neighbours that could be one are one.
+//! Invariants: intervals are sorted, disjoint and non-empty, and equal neighbours are merged.
 
 use crate::compact::Sort;
 
@@ -51,7 +52,7 @@ impl IntervalSet {
         }
     }
 
-    /// Ordinals of `start..end` that are in the set.
+    /// The number of ordinals of `start..end` in the set.
     pub fn count_within(&self, start: u64, end: u64) -> u64 {
         let first = self
             .intervals
@@ -69,7 +70,7 @@ impl IntervalSet {
     }
 }
 
-/// A whole number for every ordinal, 0 almost everywhere.
+/// A signed count for every ordinal, run-length encoded. The default is 0.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CountMap {
     /// `(start, end, number)`, end excluded, number never 0.
@@ -109,24 +110,24 @@ impl CountMap {
         }
     }
 
-    /// Ordinals of `start..end` whose number is above 0.
+    /// The number of ordinals in `start..end` with a positive count.
     pub fn count_positive_within(&self, start: u64, end: u64) -> u64 {
         self.above(0, start, end).map(|run| run.1 - run.0).sum()
     }
 
-    /// The runs within `start..end` whose number is above 0, cut to it.
+    /// The runs with a positive count, clipped to `start..end`.
     pub fn positive_within(&self, start: u64, end: u64) -> Vec<(u64, u64, i32)> {
         self.above(0, start, end).collect()
     }
 
-    /// The sum of all numbers above 0 in `start..end`.
+    /// The sum of the positive counts in `start..end`.
     pub fn sum_within(&self, start: u64, end: u64) -> u64 {
         self.above(0, start, end)
             .map(|run| (run.1 - run.0) * u64::from(run.2.unsigned_abs()))
             .sum()
     }
 
-    /// The runs within `start..end` whose number is above `number`, cut to it.
+    /// The runs with a count above `number`, clipped to `start..end`.
     fn above(&self, number: i32, start: u64, end: u64) -> impl Iterator<Item = (u64, u64, i32)> {
         let first = self.runs.partition_point(|run| run.1 <= start);
         self.runs[first..]
@@ -136,14 +137,14 @@ impl CountMap {
             .map(move |run| (run.0.max(start), run.1.min(end), run.2))
     }
 
-    /// The number of one ordinal.
+    /// The count of one ordinal.
     pub fn number_of(&self, ordinal: u64) -> i32 {
         let place = self.runs.partition_point(|run| run.1 <= ordinal);
         let run = self.runs.get(place).filter(|run| run.0 <= ordinal);
         run.map_or(0, |run| run.2)
     }
 
-    /// The end of the last run whose number is above 0, or 0.
+    /// The end of the last run with a positive count, or 0.
     pub fn end_positive(&self) -> u64 {
         self.runs
             .iter()
@@ -152,7 +153,7 @@ impl CountMap {
             .map_or(0, |run| run.1)
     }
 
-    /// How often ordinals of `start..end` stand beyond the first time.
+    /// The total of the counts in excess of 1 in `start..end`: the number of duplicates.
     pub fn surplus_within(&self, start: u64, end: u64) -> u64 {
         self.above(1, start, end)
             .map(|run| (run.1 - run.0) * u64::from(run.2.unsigned_abs() - 1))

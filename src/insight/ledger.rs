@@ -1,18 +1,18 @@
-//! What became of every record.
+//! The record ledger: tracks whether each produced record was acknowledged, failed or abandoned,
+//! and whether it was lost, duplicated or reordered in the partition log.
 //!
-//! A record is (producer, partition, ordinal there). Acknowledged, failed and abandoned ordinals
-//! are interval sets; how often an ordinal stands in the log is a signed count per ordinal, so that
-//! the appends and truncations of different brokers add up in whatever order they are handed over.
+//! A record is identified by producer, partition and ordinal (its position among that pair's
+//! records). Acknowledged, failed and abandoned ordinals are interval sets. Copies in the log are a
+//! signed count, so appends and truncations from different brokers can arrive in any order.
 //!
 //! Invariants:
-//! - A healthy run of any length is two counters per (producer, partition).
-//! - `sent = acknowledged + failed + abandoned + pending`, see [`Account::imbalance`].
-//! - An entry that grows beyond [`RUNS_MAX`] settles its older half into plain numbers; what comes
-//!   later about settled ordinals is counted as what it says, and in [`Tally::late`].
+//! - A healthy run of any length takes two counters per producer and partition.
+//! - `sent = acknowledged + failed + abandoned + pending`; see [`Account::imbalance`].
+//! - An entry that exceeds [`RUNS_MAX`] intervals settles its older half: it keeps only totals. A
+//!   later result for a settled ordinal is taken at face value, and counted in [`Tally::late`].
 //!
-//! Simplification: with `acks=0` nobody confirms. An acknowledged record that no log holds counts
-//! as lost once a later record of the same producer stands in the partition, and as unconfirmed
-//! before: it may still be on the wire.
+//! Simplification: with `acks=0`, an acknowledged record that is in no log may still be in flight.
+//! It counts as unconfirmed until the log has a later record of its producer, and then as lost.
 
 mod aborted;
 mod audit;
@@ -56,9 +56,9 @@ const PREFETCH_PRODUCERS_MIN: usize = 128;
 /// The records of one producer in one partition.
 #[derive(Clone, Copy, Debug)]
 enum Records {
-    /// Nothing has gone wrong so far.
+    /// All records were appended and acknowledged in order, so two counters suffice.
     InOrder(Prefix),
-    /// The index of their entry.
+    /// The index of their [`Entry`].
     Entered(u32),
 }
 
@@ -68,27 +68,26 @@ impl Default for Records {
     }
 }
 
-/// What became of every record of a run.
+/// The outcome of every record of a run.
 #[derive(Clone, Debug)]
 pub struct Ledger {
     entries: Vec<Entry>,
-    /// What came for each entry since the last count.
+    /// By entry: the updates since the last count.
     pending: Vec<Pending>,
-    /// By partition: when the latest append happened.
+    /// By partition: the time of the latest append.
     last_appends: Vec<SimTime>,
     /// By partition and producer.
     records: Vec<Sparse<Records, 0>>,
     /// Entries that changed since they were last counted.
     changed: Vec<u32>,
-    /// By producer: whether somebody confirms.
+    /// By producer: whether a leader confirms its records.
     confirmation: Vec<Confirmation>,
-    /// By producer: what leaders know it by.
+    /// By producer: its idempotence and epoch bumps.
     identities: Vec<Identity>,
-    /// What applications sent again.
+    /// The records that applications resent.
     resent: Resent,
     /// By producer: the sum over its entries, and its refused records.
     tallies: Vec<Tally>,
-    /// Over all producers.
     total: Tally,
     /// For the partitions that real clients write to: whether every batch had a producer id.
     sequenced: BTreeMap<(ProducerIndex, PartitionIndex), bool>,
@@ -116,7 +115,7 @@ impl Ledger {
         ledger
     }
 
-    /// One more producer, with this client.
+    /// Adds a producer with this client configuration.
     pub fn add_producer(&mut self, client: &ClientConfig) {
         self.confirmation.push(confirmation(client));
         self.identities.push(Identity::new(client.is_idempotent()));
@@ -133,14 +132,13 @@ impl Ledger {
         *self.sequenced.entry(key).or_insert(true) &= has_producer_id;
     }
 
-    /// Takes a whole batch.
     pub(crate) fn observe_batch(&mut self, batch: &EventBatch) {
         self.begin_batch(batch);
         self.take(&batch.flows);
         self.count();
     }
 
-    /// Takes a batch without its flows, which [`Ledger::take`] and [`Ledger::count`] then handle.
+    /// Processes a batch except for its flows, which go to [`Ledger::take`] and [`Ledger::count`].
     pub(super) fn begin_batch(&mut self, batch: &EventBatch) {
         for stamped in batch.facts() {
             if let Fact::ProducerIdAssigned {
@@ -159,7 +157,7 @@ impl Ledger {
         }
     }
 
-    /// Flows alone, whether logs were cut or not.
+    /// Processes flows alone, including any truncations.
     #[cfg(test)]
     fn fold(&mut self, flows: &[Flow]) {
         self.cut(flows);
@@ -167,7 +165,7 @@ impl Ledger {
         self.count();
     }
 
-    /// Truncations among flows come before everything else that was handed over with them.
+    /// Applies truncations, which must precede the other flows of their batch.
     fn cut(&mut self, flows: &[Flow]) {
         for flow in flows {
             if let Flow::Truncated {
@@ -185,8 +183,8 @@ impl Ledger {
         }
     }
 
-    /// Takes some of what was handed over. The order between entities does not matter: appends are
-    /// taken in order of time.
+    /// Processes some or all flows of a batch. Their order across entities does not matter: appends
+    /// are applied in time order.
     pub fn take(&mut self, flows: &[Flow]) {
         self.prefetch(flows);
         let is_in_order = self.is_in_order(flows);
@@ -201,7 +199,7 @@ impl Ledger {
         }
     }
 
-    /// Requests the records of many batches at once, instead of waiting for each in turn.
+    /// Prefetches the state of all these batches into the CPU cache, so that the misses overlap.
     fn prefetch(&self, flows: &[Flow]) {
         if self.tallies.len() < PREFETCH_PRODUCERS_MIN {
             return;
@@ -217,7 +215,7 @@ impl Ledger {
             .for_each(cache::prefetch);
     }
 
-    /// One producer's sums.
+    /// One producer's totals.
     pub fn of(&self, producer: ProducerIndex) -> Tally {
         self.tallies
             .get(producer.index())
@@ -225,7 +223,7 @@ impl Ledger {
             .unwrap_or_default()
     }
 
-    /// The sums of all producers in one partition. Refused records have no partition.
+    /// The totals of all producers in one partition. Refused records have no partition.
     pub fn of_partition(&self, partition: PartitionIndex) -> Tally {
         let mut sum = Tally::default();
         for (producer, records) in self.records_of(partition) {
@@ -249,7 +247,6 @@ impl Ledger {
         all.map(|(producer, records)| (ProducerIndex(producer as u16), *records))
     }
 
-    /// Bytes that a clone copies, roughly.
     pub(crate) fn bytes_copied(&self) -> usize {
         let records = self
             .records
@@ -258,12 +255,12 @@ impl Ledger {
         records.sum::<usize>() + self.entries.len() * size_of::<Entry>() * 3 / 2
     }
 
-    /// The sums over everything.
+    /// The totals over all producers.
     pub fn total(&self) -> Tally {
         self.total
     }
 
-    /// The whole account, given how many records the accumulators took.
+    /// The account of all producers, given how many records their accumulators accepted.
     pub fn account(&self, records_sent: u64) -> Account {
         Account::new(self.total, records_sent)
     }
@@ -287,7 +284,7 @@ impl Ledger {
         Account::new(tally, counted.map(sent).sum())
     }
 
-    /// One producer's account, given how many records its accumulator took.
+    /// One producer's account, given how many records its accumulator accepted.
     pub fn account_of(&self, producer: ProducerIndex, records_sent: u64) -> Account {
         Account::new(self.of(producer), records_sent)
     }
@@ -319,7 +316,7 @@ impl Ledger {
         }
     }
 
-    /// Whether each partition's appends stand in order of time.
+    /// Whether each partition's appends are in time order.
     fn is_in_order(&mut self, flows: &[Flow]) -> bool {
         let mut in_order = true;
         for appended in appends(flows) {
@@ -429,7 +426,7 @@ impl Ledger {
         }
     }
 
-    /// Counts records that no entry knows: they never had a partition.
+    /// Counts records that never had a partition, and so have no entry.
     fn count_apart(&mut self, producer: ProducerIndex, count: impl Fn(&mut Tally)) {
         if let Some(tally) = self.tallies.get_mut(producer.index()) {
             count(tally);
@@ -437,8 +434,7 @@ impl Ledger {
         }
     }
 
-    /// The entry of a producer in a partition, made when it is first asked for, and marked as
-    /// changed.
+    /// The entry of a producer in a partition. Creates it if necessary, and marks it as changed.
     fn entry(
         &mut self,
         producer: ProducerIndex,
@@ -465,8 +461,7 @@ impl Ledger {
         &mut self.records[partition.index()][producer.index()]
     }
 
-    /// Counts a batch without an entry, if it continues records that are in order. Returns whether
-    /// it does.
+    /// Counts a batch without an entry if it continues an in-order prefix. Returns whether it did.
     #[inline]
     fn extend(
         &mut self,
@@ -488,7 +483,7 @@ impl Ledger {
         true
     }
 
-    /// The place of that entry.
+    /// Like [`Ledger::entry`], but returns the entry's index.
     fn place(&mut self, producer: ProducerIndex, partition: PartitionIndex) -> u32 {
         let next = self.entries.len() as u32;
         let place = match *self.records_mut(producer, partition) {
@@ -509,7 +504,7 @@ impl Ledger {
         place
     }
 
-    /// Counts the entries that changed anew; the sums are right from then on.
+    /// Recounts the changed entries, which brings the totals up to date.
     pub fn count(&mut self) {
         for &place in &self.changed {
             self.pending[place as usize].enter(&mut self.entries[place as usize]);

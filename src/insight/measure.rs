@@ -1,4 +1,5 @@
-//! What runs are compared by, and when a difference matters.
+//! The measures by which two runs are compared, such as records lost or p99 latency, each with its
+//! unit, its better direction and the smallest difference that matters.
 
 use crate::text::number;
 

@@ -1,4 +1,4 @@
-//! Metric definitions, paths, sampling and series.
+//! The metrics of a run: their definitions, path syntax, sampling and time series.
 //!
 //! `registry` defines every metric. A `MetricId` is one definition applied to one `Subject`; paths,
 //! sampling, expectations and exports all work on that. [`metric::Metric`] is its released subset.

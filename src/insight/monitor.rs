@@ -1,4 +1,4 @@
-//! A Prometheus in simulated time: it scrapes the run and evaluates rules.
+//! A simulated Prometheus server: scrapes the run and evaluates alerting and recording rules.
 //!
 //! Only the metrics that a rule or query selects are scraped. Scrapes and evaluations happen at
 //! samples, so they do not depend on how time is sliced, and snapshots include them.
@@ -22,9 +22,8 @@ pub(crate) use setup::{INLINE, RuleId, Setup, detect_profile};
 
 /// Samples are kept at least this long, for queries.
 pub(crate) const RETENTION_MS: i64 = 3_600_000;
-/// Firings that are remembered at most.
 const FIRINGS_MAX: usize = 4_096;
-/// The memory of their labels and summaries.
+/// The maximum bytes of the firings' labels and summaries.
 const FIRINGS_BYTES_MAX: usize = 64 << 20;
 /// A rule whose series have not appeared by then is reported.
 const MATCHED_BY: SimSpan = SimSpan::from_seconds(15);
@@ -154,7 +153,6 @@ impl Monitor {
         missing.map(ToString::to_string)
     }
 
-    /// The metrics that are scraped.
     pub(crate) fn wanted(&self) -> impl Iterator<Item = &String> {
         self.wanted.keys()
     }
@@ -254,7 +252,7 @@ impl Monitor {
         self.active = all;
     }
 
-    /// No rule stays quiet without a reason being given.
+    /// Reports rules that are skipped, fail or match no series, so that none is silent unexplained.
     fn new_problems(&mut self, now: SimTime) -> Vec<Occurrence> {
         let problem = |rule: &Rule, text| Occurrence::RuleProblem(rule.name.clone(), text);
         let mut events = Vec::new();
@@ -317,7 +315,7 @@ impl Monitor {
     }
 }
 
-/// What a page says: the first of the usual annotations, or else the labels.
+/// An alert's text: the first of the usual annotations, or else its labels.
 fn summary(alert: &Transition) -> String {
     let annotation = |key| alert.annotations.iter().find(|it| it.0 == key);
     let text = ["description", "summary", "message"]
@@ -327,7 +325,7 @@ fn summary(alert: &Transition) -> String {
     text.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
-/// The summary of one alert, as it stands for `count`.
+/// The summary of one alert, with a suffix for the others if it represents `count` alerts.
 pub(crate) fn and_more(text: &str, count: usize) -> String {
     match count {
         0 | 1 => text.to_owned(),

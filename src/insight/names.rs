@@ -1,4 +1,5 @@
-//! Names of things as people know them, from the configuration of a run.
+//! Display names for the engine's indices of producers, groups, topics, partitions and brokers,
+//! looked up in a run's configuration, and the escaping of keys for a terminal.
 
 use crate::kafka::transaction_message::AwaitedOperation;
 use crate::sim::config::{ClientConfig, Config, Peer};
@@ -51,7 +52,7 @@ pub fn consumer(config: &Config, consumer: ConsumerIndex) -> String {
     }
 }
 
-/// A transactional call as a producer's client names it.
+/// The name of a transactional call in the producer's client library.
 pub fn transactional_call(
     config: &Config,
     producer: ProducerIndex,
@@ -69,7 +70,7 @@ pub fn topic(config: &Config, topic: TopicIndex) -> &str {
     config.topic_name(topic)
 }
 
-/// A broker by its Kafka node id.
+/// A broker's Kafka node id.
 pub fn broker(config: &Config, broker: BrokerIndex) -> String {
     config
         .brokers
@@ -87,12 +88,12 @@ pub fn topic_partition(config: &Config, name: TopicPartition) -> String {
     config.partition_name(name)
 }
 
-/// A serialized key as text that a terminal shows and does not obey.
+/// A serialized key as text, escaped for a terminal.
 pub fn key(key: &[u8]) -> String {
     shown(&String::from_utf8_lossy(key))
 }
 
-/// Text with everything that a terminal might obey, or hide, written as an escape.
+/// Escapes control and invisible characters, so that the text is safe to print to a terminal.
 pub fn shown(text: &str) -> String {
     let mut shown = String::with_capacity(text.len());
     for c in text.chars() {
@@ -105,7 +106,7 @@ pub fn shown(text: &str) -> String {
     shown
 }
 
-/// Numbers of partitions in a row: `1, 2 and 5`.
+/// Partition numbers as a list: `1, 2 and 5`.
 pub fn numbers(numbers: &[u32]) -> String {
     let numbers: Vec<String> = numbers.iter().map(u32::to_string).collect();
     let numbers: Vec<&str> = numbers.iter().map(String::as_str).collect();
@@ -120,7 +121,7 @@ pub fn node(config: &Config, node: Node) -> String {
     }
 }
 
-/// One end of a link, in words.
+/// The display name of one end of a link.
 pub fn peer(config: &Config, peer: Peer) -> String {
     match peer {
         Peer::Producer(index) => format!("producer {}", producer(config, index)),

@@ -1,4 +1,5 @@
-//! What holds a producer up: the one ranking behind the flow view, warnings and `why`.
+//! Finds and ranks the obstacles that delay a producer's records, such as a dead leader, a slow
+//! disk or a quota. The flow view, warnings and `why` all use this ranking.
 //!
 //! It reads only the engine's present state. `why` adds the commands that led to that state.
 
@@ -26,22 +27,22 @@ use crate::sim::view::{
 
 /// A queue is backed up when its oldest record has waited this much longer than `linger.ms`.
 const BACKED_UP: SimSpan = SimSpan::from_millis(100);
-/// The share of a buffer or queue from which even a short delay is a bottleneck.
+/// The buffer or queue fill at which even a short delay is a bottleneck.
 const CROWDED: f64 = 0.5;
 /// The share of librdkafka's queue from which unpolled delivery reports are a bottleneck.
 const UNPOLLED_MIN: f64 = 0.02;
-/// A record that the followers lack for this long keeps `acks=all` waiting.
+/// The replication delay at which `acks=all` counts as waiting for followers.
 const REPLICATION_SLOW: SimSpan = SimSpan::from_millis(10);
-/// The time per request from which a broker's handlers are slow.
+/// The time per request at which a broker's handlers count as slow.
 const REQUEST_SLOW: SimSpan = SimSpan::from_millis(5);
-/// The write backlog from which a disk delays requests.
+/// The write backlog at which a disk delays requests.
 pub(super) const DISK_DELAYS: SimSpan = SimSpan::from_millis(20);
-/// The write backlog from which a disk can skew a sticky partitioner.
+/// The write backlog at which a disk can skew a sticky partitioner.
 pub(super) const DISK_SKEWS: SimSpan = SimSpan::from_millis(100);
-/// The write backlog from which a broker is disk-bound.
+/// The write backlog at which a broker is disk-bound.
 pub(crate) const DISK_BOUND: SimSpan = SimSpan::from_seconds(1);
 
-/// Why a producer's records are not acknowledged in time. From `Broker` on, it is at a broker.
+/// Why a producer's records are delayed. `Broker` and later variants are obstacles at a broker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Obstacle {
     /// A finding about the producer, such as a failed login or slow callbacks.
@@ -87,12 +88,12 @@ pub(crate) enum Awaited {
 /// An obstacle, and the brokers that share it.
 #[derive(Clone, Debug)]
 pub(crate) struct Bottleneck {
-    /// As it is at the first broker.
+    /// The obstacle at the first of `brokers`.
     pub(crate) obstacle: Obstacle,
     /// The worst first; empty if the obstacle is not at a broker.
     pub(crate) brokers: Vec<BrokerIndex>,
     pub(crate) awaited: Awaited,
-    /// Whether it is serious enough to be shown without a question.
+    /// Whether it is serious enough to be shown unprompted.
     pub(crate) is_flagged: bool,
 }
 
@@ -104,7 +105,7 @@ pub(crate) struct Route {
     pub(crate) queues: Vec<PartitionQueue>,
     pub(crate) obstacle: Option<Obstacle>,
     pub(super) urgency: Urgency,
-    /// The obstacle is a cause, and not only a sign of load or of an earlier fault.
+    /// Whether the obstacle is a cause, and not only a sign of load or of an earlier fault.
     is_fault: bool,
 }
 
@@ -155,7 +156,7 @@ impl Bottleneck {
 }
 
 impl Route {
-    /// The part of the buffer that its queues hold.
+    /// The share of the buffer that the route's queues hold.
     pub(crate) fn share(&self) -> f64 {
         self.queues.iter().map(|queue| queue.share).sum()
     }
@@ -210,9 +211,9 @@ pub(super) fn first(view: &ProducerView, simulation: &Simulation) -> Option<Bott
     all.into_iter().next()
 }
 
-/// A producer's obstacles: what stops the whole client, then offline partitions, faults that back
-/// queues up, signs of load, and whatever has not caused a delay yet. The share of the buffer
-/// decides between equals.
+/// A producer's obstacles, in this order: those that stop the whole client, offline partitions,
+/// faults that back queues up, signs of load, and those that have caused no delay yet. The share of
+/// the buffer breaks ties.
 pub(super) fn ranked(
     view: &ProducerView,
     routes: &[Route],
@@ -242,7 +243,7 @@ pub(super) fn ranked(
     all
 }
 
-/// What holds up all partitions of a producer.
+/// The obstacle that delays all partitions of a producer.
 fn of_client(view: &ProducerView, simulation: &Simulation) -> Option<Bottleneck> {
     let own = |obstacle| Bottleneck::new(obstacle, None, Awaited::Produce);
     if finding::holding_up(view.index, simulation).is_some() {
@@ -294,7 +295,7 @@ pub(super) fn of_metadata(producer: ProducerIndex, simulation: &Simulation) -> B
     }
 }
 
-/// What keeps a producer's transaction coordinator from responding, or from writing markers.
+/// The obstacle that keeps a producer's transaction coordinator from responding or writing markers.
 pub(super) fn of_coordinator(
     producer: ProducerIndex,
     simulation: &Simulation,
@@ -330,7 +331,7 @@ pub(super) fn of_coordinator(
     Some(Bottleneck::new(obstacle, broker, Awaited::Transaction))
 }
 
-/// What holds a producer up although its leaders are healthy: a request to a former leader or for a
+/// The obstacle of a producer whose leaders are healthy: a request to a former leader or for a
 /// producer id, or its transaction coordinator.
 pub(super) fn indirect(view: &ProducerView, simulation: &Simulation) -> Option<Bottleneck> {
     let mut busy = view.connections.iter().filter(|it| it.in_flight > 0);
@@ -380,7 +381,7 @@ pub(super) fn at_leader(
         })
 }
 
-/// What limits a queue whose leader has no fault.
+/// The limit on a queue whose leader has no fault.
 fn sign_of_load(
     view: &ProducerView,
     queue: &PartitionQueue,
@@ -402,7 +403,7 @@ fn sign_of_load(
     })
 }
 
-/// What keeps a peer from reaching a broker at all.
+/// The obstacle that keeps a peer from reaching a broker at all.
 fn unreachable(peer: Peer, broker: BrokerIndex, simulation: &Simulation) -> Option<Obstacle> {
     let state = simulation.broker(broker).state;
     (link(peer, broker, simulation))
@@ -421,7 +422,7 @@ fn under_min_isr(partitions: &[PartitionView]) -> Option<Obstacle> {
     Some(Obstacle::MinIsr(partition.index))
 }
 
-/// What slows a running broker down.
+/// The obstacle that slows a running broker down.
 pub(super) fn slow_broker(broker: BrokerIndex, simulation: &Simulation) -> Option<Obstacle> {
     let view = simulation.broker(broker);
     let is_disk_behind = DISK_DELAYS <= view.disk_backlog;
@@ -439,7 +440,7 @@ fn is_disk_slowed(broker: BrokerIndex, simulation: &Simulation) -> bool {
     simulation.disk_rate(broker) != simulation.config().brokers[broker.index()].append_rate
 }
 
-/// What keeps a follower from replicating; the obstacle is at the follower.
+/// The obstacle, at the follower, that keeps it from replicating.
 pub(super) fn of_follower(
     follower: BrokerIndex,
     leader: BrokerIndex,
@@ -505,7 +506,7 @@ fn is_throttled(view: &ProducerView, broker: BrokerIndex, simulation: &Simulatio
     is_muted || throttle_ms.is_some_and(|it| it > 0.0)
 }
 
-/// What the thread that has waited longest waits for, and since when.
+/// The cause and start time of the longest wait among the application's threads.
 pub(crate) fn longest_wait(view: &ProducerView) -> Option<(BlockedOn, SimTime)> {
     let waits = view.threads.iter().filter_map(|thread| match thread.state {
         ThreadState::Blocked { on, since } => Some((on, since)),

@@ -1,4 +1,5 @@
-//! The overview that an operator has on call: a few queries over exported metrics, with history.
+//! The overview shown during an on-call drill: the history of a few fixed `PromQL` queries over
+//! exported metrics, such as send errors, consumer lag and brokers down.
 
 pub(crate) mod board;
 

@@ -1,4 +1,5 @@
-//! The path of one producer's records, from `send()` to the leaders, and what holds them up.
+//! The data of the dashboard's flow view: the path of one producer's records from `send()` to the
+//! partition leaders, and the obstacles that delay them.
 
 use super::obstacle::{self, Bottleneck, Route, Urgency};
 use crate::sim::Simulation;
@@ -14,7 +15,7 @@ pub(crate) struct Pipeline {
     pub(crate) routes: Vec<Route>,
     /// The worst first.
     pub(crate) bottlenecks: Vec<Bottleneck>,
-    /// Requests per connection.
+    /// The maximum in-flight requests per connection.
     pub(crate) in_flight_max: u32,
     /// A queue whose oldest record is older than this is backed up.
     pub(crate) overdue: SimTime,
@@ -40,7 +41,7 @@ impl Pipeline {
     }
 }
 
-/// What a producer's restart with new settings waits for, if one is pending.
+/// Describes what a producer's pending restart waits for, if it has one.
 pub(crate) fn restart_text(simulation: &Simulation, view: &ProducerView) -> Option<String> {
     simulation.restart(view.index)?;
     let records = view.queue.map_or(view.buffer.records, |it| it.messages);

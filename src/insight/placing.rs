@@ -1,28 +1,28 @@
-//! How the loads of a topic find partitions for their records: whether a key decides, and what does
-//! where it does not.
+//! Predicts how each load (a stream of produced records) is partitioned: by key, by an explicit
+//! partition, or freely by the Java or librdkafka partitioner. Skew analysis builds on this.
 
 use crate::kafka::rdkafka_partitioner::{Choice, RdkafkaPartitioner};
 use crate::kafka::settings::PartitionerSettings;
 use crate::sim::config::{ClientConfig, Config, KeyConfig, LoadConfig, ProducerConfig};
 use crate::sim::ids::{ProducerIndex, TopicIndex};
 
-/// Keys of a load that are looked at to say whether keys decide, at most: of a partitioner that
-/// spreads some keys, others follow.
+/// The maximum number of a load's keys that are tested to see whether keys decide the partition.
+/// One is not enough, because a partitioner may spread some keys and hash others.
 const KEYS_LOOKED_AT_MAX: usize = 64;
 
-/// How a load finds the partition of a record.
+/// How a load chooses the partition of a record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Placing<'a> {
-    /// As the Java client's partitioner does.
+    /// The Java client's partitioner.
     Java(&'a PartitionerSettings),
-    /// As librdkafka's does.
+    /// librdkafka's partitioner.
     Librdkafka(RdkafkaPartitioner),
-    /// The application names it.
+    /// The application sets this partition explicitly.
     Named(u32),
 }
 
 impl<'a> Placing<'a> {
-    /// How a load of this producer does.
+    /// The partitioning of one load of this producer.
     pub fn of(producer: &'a ProducerConfig, load: &LoadConfig) -> Self {
         if let Some(number) = load.keys.explicit_partition {
             return Self::Named(number);
@@ -37,12 +37,12 @@ impl<'a> Placing<'a> {
         }
     }
 
-    /// The partition of every record with this key, of which none is a null key; nothing where they
-    /// go to several.
+    /// The partition of all records with this key, where `None` is the null key. Returns `None` if
+    /// they are spread over several.
     pub fn place(self, key: Option<&[u8]>, partitions: u32) -> Option<u32> {
         match (self, key) {
             (Self::Java(settings), Some(key)) => settings.partition_of(key, partitions),
-            // No class of the Java client has one place for all records without a key.
+            // No Java partitioner sends all records without a key to one partition.
             (Self::Java(_), None) => None,
             (Self::Librdkafka(partitioner), key) => match partitioner.choice(key, partitions) {
                 Choice::Partition(number) => Some(number),
@@ -52,7 +52,7 @@ impl<'a> Placing<'a> {
         }
     }
 
-    /// Where records with this key go, in words: `puts it on partition 4`.
+    /// Describes where records with this key go: `maps it to partition 4`.
     pub fn words(self, key: &[u8], partitions: u32) -> String {
         match (self, self.place(Some(key), partitions)) {
             (Self::Named(number), _) => format!("sets partition {number} explicitly"),
@@ -61,7 +61,7 @@ impl<'a> Placing<'a> {
         }
     }
 
-    /// Whether keys decide about records with these keys.
+    /// Whether any of these keys determines its records' partition.
     fn is_decided_by(self, keys: &KeyConfig, partitions: u32) -> bool {
         let mut looked_at = keys.keys.iter().take(KEYS_LOOKED_AT_MAX);
         match self {
@@ -72,24 +72,24 @@ impl<'a> Placing<'a> {
     }
 }
 
-/// A load of a topic.
+/// A load that writes to a topic, with its partitioning.
 #[derive(Clone, Copy, Debug)]
 pub struct Placer<'a> {
-    /// Whose it is.
+    /// The producer that runs the load.
     pub producer: ProducerIndex,
-    /// How its records find partitions.
+    /// How the load's records are partitioned.
     pub placing: Placing<'a>,
-    /// What it is.
+    /// The load's configuration.
     pub load: &'a LoadConfig,
 }
 
 impl Placer<'_> {
-    /// Whether keys decide about its records, of a topic with so many partitions.
+    /// Whether keys determine the partition, in a topic with this many partitions.
     pub fn is_keyed(&self, partitions: u32) -> bool {
         self.placing.is_decided_by(&self.load.keys, partitions)
     }
 
-    /// Whether neither a key nor the application decides about its records.
+    /// Whether neither a key nor the application determines the partition.
     pub fn is_free(&self, partitions: u32) -> bool {
         !matches!(self.placing, Placing::Named(_)) && !self.is_keyed(partitions)
     }

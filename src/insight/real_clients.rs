@@ -1,4 +1,5 @@
-//! What is known of real clients: their buffers, their records, and what they use of the cluster.
+//! Observations of the real Kafka clients connected to `kdrill serve`: their buffer metrics, the
+//! outcomes of their records, and the partitions and brokers that they use.
 
 use strum::{EnumCount, VariantArray};
 
@@ -156,7 +157,7 @@ impl RealClients {
         values.map(|it| it.1).reduce(f64::max)
     }
 
-    /// When the last value came; `None` if none ever did.
+    /// The time of the last value; `None` if there never was one.
     pub(crate) const fn last_at(&self, gauge: Gauge) -> Option<SimTime> {
         self.tracks[gauge as usize].last_at
     }

@@ -1,9 +1,8 @@
-//! How a topic's records are spread over its partitions, and why one has far more than the others.
+//! Detects partition skew, where one partition has far more records than the others, and its cause.
 //!
-//! A cause is looked for in the order in which people can do something about it. Where keys decide:
-//! the application names the partition, there are fewer keys than partitions, one key is hot, or
-//! keys hash unluckily. Where they do not, it is what the partitioners follow: racks, and brokers
-//! or links that are slow.
+//! Causes are tried in order of how actionable they are: an explicit partition, a null key, fewer
+//! keys than partitions, a hot key, then hash collisions. If keys do not decide the partition, the
+//! causes are those that partitioners react to: racks, and slow brokers or links.
 
 use std::collections::BTreeSet;
 
@@ -20,73 +19,73 @@ use super::names;
 use super::obstacle::{DISK_SKEWS, of_follower};
 use super::placing::{Placer, Placing, placers};
 
-/// A partition with more than so many times the mean of its topic is flagged.
+/// A partition with more than this many times its topic's mean records is flagged.
 pub const FLAG_FACTOR: f64 = 2.0;
-/// Records per partition before a spread means anything.
+/// The minimum mean records per partition for judging the skew of keyed records.
 const SPREAD_RECORDS: u64 = 100;
-/// Bytes per partition before the spread of records without keys means anything: a partition is
-/// kept for a whole batch at a time.
+/// The minimum mean bytes per partition for judging the skew of keyless records, which stick to one
+/// partition for a whole batch.
 const SPREAD_BYTES: u64 = 1024 * 1024;
-/// Share of a partition's records from which a key is the cause.
+/// The share of a partition's records that makes one key the cause.
 const CAUSE_SHARE: f64 = 0.5;
-/// Keys that are looked at, the hottest.
+/// How many of the hottest keys are examined.
 const HOTTEST_MAX: usize = 64;
-/// A broker whose handlers need so much longer for a request than the quickest one's is slow.
+/// A broker is slow if its time per request exceeds the fastest broker's by this much.
 const REQUEST_TIME_BEHIND: SimSpan = SimSpan::from_millis(5);
-/// Requests in hand, over the mean of all brokers, from which a broker is slow.
+/// A broker is slow if its pending requests exceed this multiple of the mean of all brokers.
 const REQUESTS_OVER_MEAN: f64 = 2.0;
-/// So few requests in hand are daily business.
+/// Fewer pending requests than this never make a broker slow.
 const REQUESTS_MIN: u32 = 4;
-/// Characters of a key in a sentence at most.
+/// The maximum characters of a key in a message.
 const KEY_CHARS_MAX: usize = 40;
 
-/// Why a partition has far more than the others.
+/// Why a partition has far more records than the others.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Cause {
-    /// The application names it.
+    /// The application sets the partition explicitly.
     Named,
     /// There are fewer keys than partitions.
     FewKeys(u64),
     /// One key has most of its records.
     HotKey {
-        /// The key, harmless to show.
+        /// The key, escaped for a terminal.
         key: String,
         /// Its share of the topic's records.
         share: f64,
     },
     /// Many keys hash there.
     Hashing,
-    /// A partitioner takes records without a key for records of one key.
+    /// The partitioner hashes the null key like any other key.
     NullKey,
-    /// Producers prefer leaders in this rack, and its leader stands there.
+    /// Producers prefer leaders in this rack, which is the rack of the partition's leader.
     Rack(String),
     /// Its leader is slow, and records without a deciding key stick to it.
     SlowBroker(BrokerIndex),
-    /// The way to its leader is slow, likewise.
+    /// The link to its leader is slow, with the same effect.
     SlowLink(BrokerIndex),
-    /// Leaders of other partitions are slow or gone, and producers go round them.
+    /// The leaders of other partitions are slow or unavailable, and producers avoid them.
     SlowOthers,
-    /// No key decides, and it was chosen more often.
+    /// Keys do not decide, and the partitioner happened to choose it more often.
     Chance,
 }
 
 /// A topic that is spread unevenly.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Skew {
-    /// How unevenly.
+    /// The degree of skew.
     pub spread: Spread,
-    /// Why.
+    /// The cause of the skew.
     pub cause: Cause,
 }
 
-/// What can be said of a topic's spread.
+/// The result of a topic's skew analysis.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Finding {
-    /// There are too few records to say anything.
+    /// There are too few records to judge.
     TooFew,
     /// No partition has more than [`FLAG_FACTOR`] times the mean.
     Even,
-    /// One has.
+    /// A partition exceeds that factor.
     Skewed(Skew),
 }
 
@@ -102,14 +101,14 @@ impl Skew {
         (self.cause).words_for(self.spread.fullest.name().topic, simulation)
     }
 
-    /// [`Cause::brief`], likewise.
+    /// [`Cause::brief`], as far as the cause is known.
     pub(crate) fn brief(&self, simulation: &Simulation) -> String {
         let known = self.known_cause(simulation);
         let unknown = || "real client's choice".to_owned();
         known.map_or_else(unknown, |it| it.brief(simulation.config()))
     }
 
-    /// [`Cause::name`], likewise.
+    /// [`Cause::name`], as far as the cause is known.
     pub(crate) fn name(&self, simulation: &Simulation) -> &'static str {
         self.known_cause(simulation).map_or("unknown", Cause::name)
     }
@@ -124,7 +123,7 @@ impl Cause {
         self.words(simulation.config())
     }
 
-    /// It in a few words: `key tenant-1 has 15.8 % of the records`.
+    /// A description of the cause: `key tenant-1 has 15.8% of the records`.
     pub fn words(&self, config: &Config) -> String {
         match self {
             Self::Named => "the application sets the partition explicitly".to_owned(),
@@ -153,7 +152,7 @@ impl Cause {
         }
     }
 
-    /// It in as few words as a pane has room for: `hot key tenant-1 15.8 %`.
+    /// A short description for a pane: `hot key tenant-1 15.8%`.
     pub fn brief(&self, config: &Config) -> String {
         match self {
             Self::Named => "explicit partition".to_owned(),
@@ -168,7 +167,7 @@ impl Cause {
         }
     }
 
-    /// Its name for programs.
+    /// The machine-readable name.
     pub const fn name(&self) -> &'static str {
         match self {
             Self::Named => "named-partition",
@@ -185,9 +184,9 @@ impl Cause {
     }
 }
 
-/// How a topic is spread, whose partitions these are.
+/// Analyses the skew of a topic, given the views of its partitions.
 pub fn find(simulation: &Simulation, topic: TopicIndex, partitions: &[PartitionView]) -> Finding {
-    // Nobody counts the keys of a background flow, so its skew has no known cause.
+    // The keys of a background flow are not counted, so its skew has no known cause.
     let is_exact = simulation.focus().has_topic(topic);
     let Some(spread) = is_exact.then(|| Spread::of(partitions)).flatten() else {
         return Finding::TooFew;
@@ -239,7 +238,7 @@ pub fn cause(
     }
 }
 
-/// The cause where keys decide.
+/// The cause if keys determine the partition.
 fn cause_among_keys(
     simulation: &Simulation,
     partitions: &[PartitionView],
@@ -265,7 +264,7 @@ fn cause_among_keys(
     }
 }
 
-/// The cause where none does.
+/// The cause if keys do not determine the partition.
 fn cause_without_keys(
     simulation: &Simulation,
     loads: &[Placer<'_>],
@@ -304,7 +303,7 @@ fn cause_without_keys(
     Cause::Chance
 }
 
-/// The rack of a broker, where one of these loads prefers leaders there.
+/// The rack of a broker, if one of these loads prefers leaders there.
 fn preferred_rack<'a>(
     config: &'a Config,
     loads: &[Placer<'_>],
@@ -318,7 +317,7 @@ fn preferred_rack<'a>(
     loads.iter().any(prefers).then_some(rack)
 }
 
-/// Whether the way of any of these loads to a broker is worse than configured.
+/// Whether the link from any of these loads' producers to a broker is degraded or down.
 fn is_link_slow(simulation: &Simulation, loads: &[Placer<'_>], broker: BrokerIndex) -> bool {
     loads.iter().any(|load| {
         let connections = simulation.producer(load.producer).connections;
@@ -329,7 +328,7 @@ fn is_link_slow(simulation: &Simulation, loads: &[Placer<'_>], broker: BrokerInd
     })
 }
 
-/// Brokers that take less than what comes.
+/// The slow brokers: those with a write backlog, many pending requests or slow request handlers.
 pub fn slow_brokers(simulation: &Simulation) -> BTreeSet<BrokerIndex> {
     let brokers = simulation.config().broker_indices();
     let views: Vec<BrokerView> = brokers.map(|index| simulation.broker(index)).collect();
@@ -350,13 +349,12 @@ pub fn slow_brokers(simulation: &Simulation) -> BTreeSet<BrokerIndex> {
         .collect()
 }
 
-/// Whether records of a topic with so many partitions choose their partition one by one, by key or
-/// by number.
+/// Whether any load chooses the partition per record, by key or explicitly.
 fn is_keyed(config: &Config, topic: TopicIndex, partitions: u32) -> bool {
     placers(config, topic).any(|load| !load.is_free(partitions))
 }
 
-/// A key, harmless to show and not too long.
+/// A key, escaped for a terminal and truncated.
 pub fn shown(key: &[u8]) -> String {
     let text = names::key(key);
     match text.char_indices().nth(KEY_CHARS_MAX) {

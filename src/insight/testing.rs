@@ -1,4 +1,4 @@
-//! A small run for the tests of this folder: two producers, two topics, two brokers.
+//! The configuration fixture of `insight`'s unit tests: two producers, two topics and two brokers.
 
 use std::sync::Arc;
 
@@ -14,7 +14,7 @@ use crate::sim::tests::support;
 use crate::sim::time::SimSpan;
 
 /// Producers `trips` and `trips.eu`; topics `events` (3 partitions), `events.3` (2) and `ghost`,
-/// which does not exist; brokers 1 and 2. Nobody sends anything.
+/// which does not exist; brokers 1 and 2. No records are sent.
 pub(crate) fn config() -> Arc<Config> {
     let world = support::world();
     Arc::new(Config {

@@ -1,4 +1,5 @@
-//! Transactions over time, in one lane per producer, transactional ID and partition.
+//! Records the timeline of transactions for the dashboard, in one lane per producer, transactional
+//! ID and partition.
 //!
 //! Events have their exact times. Process states and offsets are sampled.
 
@@ -25,7 +26,7 @@ use crate::sim::view::{PartitionView, ProcessState, ProducerView};
 pub(crate) use track::Run;
 use track::Track;
 
-/// Lanes of each of the three kinds at most.
+/// The maximum number of lanes of each of the three kinds.
 pub(crate) const LANES_MAX: usize = 512;
 const LAG_BUCKETS_MAX: usize = 512;
 /// A last stable offset that stays in place behind the high watermark for this long is stalled.

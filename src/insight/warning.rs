@@ -1,7 +1,8 @@
-//! Warnings: named checks that run once per simulated second.
+//! Warnings about a run, such as `buffer-bound`: named checks that run once per simulated second.
 //!
-//! A check looks at one subject and raises its warning, clears it, or leaves it unchanged
-//! for lack of data. A healthy run raises none. A cleared warning keeps its history.
+//! A check examines one producer, broker, topic or group, and raises its warning, clears it, or
+//! leaves it unchanged for lack of data. A healthy run raises none. A cleared warning keeps its
+//! history.
 
 mod aborts;
 mod batching;
@@ -49,10 +50,10 @@ pub(crate) use history::History;
 pub(crate) use kind::reference;
 pub(crate) use table::WarningKind;
 
-/// Warnings remembered at most.
+/// The maximum number of warnings kept.
 pub const WARNINGS_MAX: usize = 1_024;
 
-/// What a warning is about.
+/// The entity that a warning is about.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Subject {
     /// One producer.
@@ -70,24 +71,24 @@ pub enum Subject {
 /// Whether a warning holds now.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Standing {
-    /// It holds.
+    /// The condition holds now.
     Active,
-    /// It held before.
+    /// The condition held earlier.
     Past,
 }
 
-/// A diagnosis that was made.
+/// A warning that has been raised for one subject.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Warning {
-    /// The diagnosis, such as `buffer-bound`.
+    /// The warning's name, such as `buffer-bound`.
     pub name: &'static str,
-    /// What fits behind a count: "producers are buffer-bound".
+    /// A plural phrase to follow a count: "producers are buffer-bound".
     pub summary: &'static str,
-    /// What it is about.
+    /// The entity that it is about.
     pub subject: Subject,
-    /// The latest sentence, without a full stop.
+    /// The latest message, without a full stop.
     pub text: String,
-    /// When it was first made.
+    /// When it was first raised.
     pub first: SimTime,
     /// When it last held.
     pub last: SimTime,
@@ -118,7 +119,7 @@ impl Warning {
     }
 }
 
-/// Which subjects a diagnosis looks at.
+/// The subjects that a warning's check examines.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Scope {
     /// Every producer.
@@ -133,18 +134,18 @@ pub enum Scope {
     Run,
 }
 
-/// What a diagnosis says of a subject.
+/// The result of one check for one subject.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Verdict {
     /// Nothing is wrong.
     Quiet,
-    /// Too little is known: what was said before stands.
+    /// There is too little data, so the previous result stands.
     Unsure,
-    /// This is wrong: a sentence without a full stop.
+    /// The warning is raised with this message, which has no full stop.
     Raised(String),
 }
 
-/// Everything that diagnoses look at.
+/// The inputs of all warning checks.
 pub struct Checkup<'a> {
     pub(super) simulation: &'a Simulation,
     pub(super) producers: &'a [ProducerView],
@@ -168,12 +169,10 @@ impl<'a> Checkup<'a> {
         self.simulation.client_settings(producer)
     }
 
-    /// The partitions of one topic.
     fn partitions_of(&self, topic: TopicIndex) -> impl Iterator<Item = &'a PartitionView> {
         of_topic(self.partitions, topic).iter()
     }
 
-    /// View, evidence and name of a producer.
     fn producer(
         &self,
         producer: ProducerIndex,
@@ -193,14 +192,14 @@ pub struct Warnings {
     made: Vec<Warning>,
     /// In the order of `made`.
     histories: Vec<History>,
-    /// Warnings that found no room.
+    /// Times that a warning was dropped because [`WARNINGS_MAX`] was reached.
     unlisted: u64,
     /// The whole second of the last checkup.
     checked: Option<u64>,
 }
 
 impl Warnings {
-    /// All warnings, in order of their first moment.
+    /// All warnings, in the order in which they were first raised.
     pub fn all(&self) -> &[Warning] {
         &self.made
     }
@@ -209,29 +208,29 @@ impl Warnings {
         self.made.iter().zip(&self.histories)
     }
 
-    /// `index` is the warning's place in [`Self::all`].
+    /// The history of the warning at `index` in [`Self::all`].
     pub(crate) fn history(&self, index: usize) -> &History {
         &self.histories[index]
     }
 
-    /// Those that hold now.
+    /// The warnings that hold now.
     pub fn active(&self) -> impl Iterator<Item = &Warning> {
         self.made
             .iter()
             .filter(|warning| warning.standing == Standing::Active)
     }
 
-    /// Warnings that found no room.
+    /// How often a warning was dropped because [`WARNINGS_MAX`] was reached.
     pub fn unlisted(&self) -> u64 {
         self.unlisted
     }
 
-    /// Whether `now` is the first sample of a second that was not looked at.
+    /// Whether the checks have not yet run in the second of `now`.
     pub(super) fn is_due(&self, now: SimTime) -> bool {
         self.checked != Some(now.as_nanos() / NANOS_PER_SECOND)
     }
 
-    /// Lets every diagnosis look.
+    /// Runs every check on each of its subjects.
     pub(super) fn check(&mut self, checkup: &Checkup<'_>) {
         self.checked = Some(checkup.now().as_nanos() / NANOS_PER_SECOND);
         for &kind in WarningKind::VARIANTS {
@@ -309,7 +308,6 @@ fn records_per_second(rate: f64) -> String {
     }
 }
 
-/// The names of all warnings.
 pub(crate) fn warning_names() -> Vec<&'static str> {
     WarningKind::VARIANTS.iter().map(|&it| it.name()).collect()
 }

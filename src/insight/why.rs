@@ -1,10 +1,10 @@
-//! Why: from what is seen back to what the outside did, link by link.
+//! Root-cause analysis for the `why` command: builds causal chains from a symptom, such as a
+//! blocked producer, back to the fault, setting or excessive load behind it.
 //!
-//! A chain begins with a symptom and ends with a command, or with a load that is too high. Each
-//! link is one [`Effect`]; explaining it names the next. Everything is read from views, facts and
-//! configuration of this moment, so a chain explains what holds now.
+//! Each link is one [`Effect`], and explaining it yields the next. Chains are built from the
+//! current views, facts and configuration, so they explain the present state.
 //!
-//! Invariants: asking changes nothing; a chain never names an effect twice, so it ends.
+//! Invariants: a query changes nothing; a chain never names an effect twice, so it ends.
 
 mod aborts;
 mod actions;
@@ -42,25 +42,25 @@ pub(crate) use harm::{Family, Harm};
 use history::Applied;
 pub(super) use history::History;
 
-/// Links of a chain at most.
+/// The maximum number of effects in a chain.
 pub const LINKS_MAX: usize = 12;
-/// Chains of an answer at most.
+/// The maximum number of chains in a result.
 pub const CHAINS_MAX: usize = 6;
 
-/// What somebody wants to know the cause of.
+/// The subject of a `why` query.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Question {
-    /// What holds this producer up.
+    /// The cause of this producer's delay.
     Producer(ProducerIndex),
-    /// Why records wait, or partitions are in danger.
+    /// Why records wait, or partitions are at risk.
     Partitions,
-    /// Why transactions and those who read them do not get on.
+    /// Why transactions or their consumers make no progress.
     Transactions,
-    /// What is wrong in the cluster.
+    /// The causes of problems in the cluster.
     Cluster,
-    /// What the warnings of now come from.
+    /// The causes of the active warnings.
     Warnings,
-    /// What the latest event came from that has a cause.
+    /// The cause of the latest event that has one.
     Events,
 }
 
@@ -73,16 +73,16 @@ impl Question {
     }
 }
 
-/// One link of a chain: what holds, or happened.
+/// One link of a causal chain: a state or an event.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Link {
-    /// Since when, or when; nothing where that is not known.
+    /// The start of the state or the time of the event, if known.
     pub at: Option<SimTime>,
-    /// A sentence without a full stop.
+    /// The description, without a full stop.
     pub text: String,
 }
 
-/// The moments that an answer names, in the order in which it does: what can be gone to by number.
+/// The distinct times in these chains, in order of appearance. The user can jump to them by number.
 pub fn moments(chains: &[Chain]) -> Vec<SimTime> {
     let mut moments: Vec<SimTime> = Vec::new();
     for at in chains.iter().flatten().filter_map(|link| link.at) {
@@ -93,31 +93,31 @@ pub fn moments(chains: &[Chain]) -> Vec<SimTime> {
     moments
 }
 
-/// From what is seen, first, to where it comes from, last. Never empty.
+/// A causal chain, from the symptom to the root cause. Never empty.
 pub type Chain = Vec<Link>;
 
-/// Something that has a cause.
+/// A state or event that has a cause.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Effect {
     /// Threads of a producer wait.
     Waits(ProducerIndex),
     /// A producer's new client waits for the old one to close.
     Restarting(ProducerIndex),
-    /// A producer's pool or queue has no room.
+    /// A producer's buffer pool or queue is full.
     Full(ProducerIndex),
-    /// A producer's records are on their way and do not come to an end.
+    /// A producer's records stay unacknowledged.
     Unfinished(ProducerIndex),
-    /// A producer's requests to a broker get no answer, or may not be sent.
+    /// A producer's requests to a broker get no response, or cannot be sent.
     Unanswered(ProducerIndex, BrokerIndex, Obstacle),
     /// A producer exceeds its quota.
     Throttled(ProducerIndex),
-    /// A client does not know its topics.
+    /// A client lacks the metadata of its topics.
     NoMetadata(ProducerIndex),
     /// A client's calls wait for the coordinator of its transactions.
     Coordinator(ProducerIndex),
-    /// More comes than goes.
+    /// A producer's send rate exceeds its throughput.
     Load(ProducerIndex),
-    /// Nobody leads a partition.
+    /// A partition has no leader.
     Leaderless(PartitionIndex),
     /// A broker has lost the leadership of a partition.
     Deposed(PartitionIndex, BrokerIndex),
@@ -129,23 +129,23 @@ enum Effect {
     Favored(PartitionIndex),
     /// A replica is not in the ISR.
     OutOfSync(PartitionIndex, BrokerIndex),
-    /// A partition has fewer replicas in sync than acks=all needs.
+    /// A partition's ISR is smaller than `min.insync.replicas`.
     TooFewInSync(PartitionIndex),
     /// A request still waits although `min.insync.replicas` has been lowered.
     Stalled(PartitionIndex),
-    /// A leader waits for a follower before it answers acks=all.
+    /// A leader waits for a follower before it responds to an `acks=all` request.
     FollowerBehind(PartitionIndex, Option<BrokerIndex>),
-    /// A broker does not serve.
+    /// A broker is not running normally.
     Away(BrokerIndex),
     /// A broker halted by itself, or had to recover its logs.
     Halted(BrokerIndex, SymptomKind),
-    /// A broker's disk is behind.
+    /// A broker's disk has a write backlog.
     DiskBehind(BrokerIndex),
     /// A broker's handlers take long for each request.
     SlowRequests(BrokerIndex),
-    /// Nothing, or little, passes between two ends.
+    /// A network link is down or degraded.
     LinkBroken(Peer, Peer),
-    /// A group is behind.
+    /// A consumer group lags.
     GroupBehind(GroupIndex),
     /// A group processes less than is produced.
     SlowConsumers(GroupIndex),
@@ -157,7 +157,7 @@ enum Effect {
     SourceDuplicates(GroupIndex),
     /// A group's source loads returned to the committed offsets.
     SourceRewound(GroupIndex),
-    /// A transaction is open in a partition, and holds readers up.
+    /// An open transaction blocks the `read_committed` consumers of a partition.
     OpenTransaction(PartitionIndex),
     /// No coordinator tracks a partition's open transaction.
     Hanging(PartitionIndex),
@@ -173,9 +173,9 @@ enum Effect {
     Warned(WarningKind, Subject),
 }
 
-/// What an effect comes from.
+/// The cause of an effect.
 enum Cause {
-    /// Something that has a cause itself.
+    /// Another effect, which has a cause in turn.
     Effect(Effect),
     /// The command at which the chain ends.
     Command(Applied),
@@ -183,7 +183,7 @@ enum Cause {
     Root(Link),
     /// One more link, and the command behind it. That command is not a fault in force.
     Via(Link, Box<Self>),
-    /// Nothing more that is known.
+    /// No further cause is known.
     Unknown,
 }
 
@@ -200,13 +200,13 @@ impl Cause {
 #[derive(Clone, Debug)]
 pub(crate) struct Explanation {
     chain: Arc<[Link]>,
-    /// It ends at a command that broke something; otherwise at the load, a setting, or nothing.
+    /// Whether it ends at a command that injected a fault, not at the load, a setting or nothing.
     is_fault: bool,
     /// The command that the last link describes, if it is one.
     command: Option<Arc<Applied>>,
 }
 
-/// What is looked at.
+/// The context of an analysis: the engine's state and the run's history.
 #[derive(Clone, Copy)]
 struct Case<'a> {
     simulation: &'a Simulation,
@@ -222,8 +222,8 @@ pub fn why(question: Question, simulation: &Simulation, insight: &Insight) -> Ve
     case.chains(case.asked(question))
 }
 
-/// The same, followed by the diagnoses of the harm so far. Without either, the warnings, or
-/// else the partitions.
+/// [`why`], followed by the diagnoses of the harm so far. If both are empty, explains the warnings,
+/// or else the partitions.
 pub(crate) fn with_diagnoses(
     question: Question,
     simulation: &Simulation,
@@ -252,7 +252,7 @@ pub(crate) fn with_diagnoses(
     chains
 }
 
-/// What holds a producer up now.
+/// The cause of a producer's current delay.
 pub(crate) fn holdup(
     producer: ProducerIndex,
     simulation: &Simulation,
@@ -310,7 +310,7 @@ impl<'a> Case<'a> {
         self.simulation.config()
     }
 
-    /// Where the chains of an answer begin.
+    /// The effects at which a question's chains begin.
     fn asked(self, question: Question) -> Vec<Effect> {
         match question {
             Question::Producer(producer) => self.of_producer(producer),
@@ -359,7 +359,7 @@ impl<'a> Case<'a> {
         self.trace(cause).0
     }
 
-    /// Also says whether the chain ends at a setting that is a problem by itself.
+    /// Follows a cause to its root, and returns whether that is a setting that is itself a problem.
     fn trace(self, mut cause: Cause) -> (Explanation, bool) {
         let (mut chain, mut explained) = (Vec::new(), Vec::new());
         while let Cause::Effect(effect) = cause {

@@ -1,4 +1,4 @@
-//! The values of one run that a comparison needs.
+//! A run's value of every comparison measure, by producer, topic, group or transactional id.
 
 use std::sync::Arc;
 
@@ -17,7 +17,7 @@ use crate::sim::fact::Fact;
 use crate::sim::ids::{GroupIndex, ProducerIndex, TopicIndex};
 use crate::sim::time::SimTime;
 
-/// A topic's skew counts from this many records per partition on.
+/// The minimum mean records per partition for a topic's skew to count.
 const SKEW_RECORDS_MIN: u64 = 10;
 
 #[derive(Clone, Debug)]
@@ -31,7 +31,7 @@ enum Subject {
     TransactionalId(Arc<str>),
 }
 
-/// A run so far. Partitions and groups are as of the last sample.
+/// The measures of a run so far. Partitions and groups are as of the last sample.
 #[derive(Clone, Debug)]
 pub(crate) struct Summary {
     config: Arc<Config>,
@@ -111,7 +111,7 @@ impl Summary {
     }
 
     fn add_producers(&mut self, simulation: &Simulation, insight: &Insight) {
-        // A sample dates a full buffer only if its event is no longer known.
+        // Prefer the exact time of the `pool-exhausted` event to that of the sample.
         let mut exhausted = SortedMap::new();
         for marker in insight.log().markers() {
             if let Fact::PoolExhausted { producer } = marker.fact {

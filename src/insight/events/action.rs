@@ -1,4 +1,4 @@
-//! Descriptions of injected faults and operator actions.
+//! The event messages for injected faults and operator commands, such as `broker 1 killed`.
 
 use super::message;
 use crate::insight::names;

@@ -249,7 +249,7 @@ pub const fn kind_name(fact: &Fact) -> &'static str {
     FactKind::of(fact).name()
 }
 
-/// How much a fact matters.
+/// The severity of a fact.
 pub fn severity(fact: &Fact) -> Severity {
     FactKind::of(fact).severity(fact)
 }

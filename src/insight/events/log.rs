@@ -1,11 +1,11 @@
-//! The most recent events, and the markers on the time axis.
+//! The event log: a run's most recent events, and the markers for the dashboard's time axis.
 //!
 //! Invariants:
-//! - At most [`ENTRIES_MAX`] entries and [`MARKERS_MAX`] markers are kept, whatever the run does;
-//!   what fell out is counted.
-//! - A fact that only repeats the entry before it (same kind, same producer, same exception)
-//!   is counted there, so a storm of refusals does not wash the log away. A mark that only
-//!   repeats one of the last marks is counted there, until it has paused for [`MARK_PAUSE`].
+//! - At most [`ENTRIES_MAX`] entries and [`MARKERS_MAX`] markers are kept. Dropped ones are
+//!   counted.
+//! - A fact that repeats the previous entry (same kind, producer and exception) increments its
+//!   count, so a flood of refusals does not evict the log. Likewise for a recent marker, unless
+//!   more than [`MARK_PAUSE`] has passed since its last repeat.
 
 mod bursts;
 
@@ -21,37 +21,37 @@ use super::row::{Event, Row};
 
 pub(crate) use bursts::Burst;
 
-/// Entries of the log at most.
+/// The maximum number of log entries.
 pub const ENTRIES_MAX: usize = 4_096;
-/// Markers on the time axis at most.
+/// The maximum number of markers on the time axis.
 pub const MARKERS_MAX: usize = 1_024;
 
-/// What repeats within this time is one mark.
+/// Repeats that are at most this far apart share one marker.
 pub const MARK_PAUSE: SimSpan = SimSpan::from_seconds(30);
-/// Marks among which a repetition is looked for.
+/// How many of the latest markers are searched for a repeat.
 const MARKS_SEARCHED: usize = 8;
 
-/// One line of the log.
+/// One log entry: a fact and its immediate repeats.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Entry {
-    /// The first fact of this line.
+    /// The first fact of the entry.
     pub first: Stamped,
-    /// Facts in this line, at least 1.
+    /// The number of facts, at least 1.
     pub count: u64,
-    /// When the last of them happened.
+    /// The time of the last fact.
     pub last_at: SimTime,
 }
 
-/// A moment worth a mark on the time axis.
+/// A notable event, marked on the time axis.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Marker {
-    /// When, the first time.
+    /// The time of the first occurrence.
     pub at: SimTime,
-    /// What.
+    /// The first fact.
     pub fact: Fact,
-    /// How often, at least 1.
+    /// The number of occurrences, at least 1.
     pub count: u64,
-    /// When, the last time.
+    /// The time of the last occurrence.
     pub last_at: SimTime,
 }
 
@@ -63,16 +63,15 @@ pub struct EventLog {
     markers: Vec<Marker>,
     occurrences: VecDeque<(SimTime, Occurrence)>,
     occurrences_seen: usize,
-    /// Facts so far.
     seen: u64,
     /// Facts that are no longer in `entries`.
     forgotten: u64,
-    /// Marks that found no room.
+    /// Markers dropped because [`MARKERS_MAX`] was reached.
     unmarked: u64,
 }
 
 impl EventLog {
-    /// Takes one more fact; facts come in their order.
+    /// Appends a fact. Facts must arrive in order.
     pub fn push(&mut self, stamped: &Stamped) {
         self.seen += 1;
         self.mark(stamped);
@@ -143,27 +142,27 @@ impl EventLog {
         self.bursts.iter()
     }
 
-    /// The lines kept, oldest first.
+    /// The retained entries, oldest first.
     pub fn entries(&self) -> impl DoubleEndedIterator<Item = &Entry> + ExactSizeIterator {
         self.entries.iter()
     }
 
-    /// The moments worth a mark, oldest first.
+    /// The markers, oldest first.
     pub fn markers(&self) -> &[Marker] {
         &self.markers
     }
 
-    /// Facts so far, kept or not.
+    /// The number of facts so far, retained or not.
     pub fn seen(&self) -> u64 {
         self.seen
     }
 
-    /// Facts that fell out of the log.
+    /// The number of facts evicted from the log.
     pub fn forgotten(&self) -> u64 {
         self.forgotten
     }
 
-    /// Marks that found no room.
+    /// The number of markers dropped because [`MARKERS_MAX`] was reached.
     pub fn unmarked(&self) -> u64 {
         self.unmarked
     }
@@ -192,8 +191,8 @@ impl EventLog {
     }
 }
 
-/// What is worth a mark: what the outside did, what the controller made of it, and what hurts.
-/// The direct effect of a command is not marked beside the command.
+/// Whether a fact gets a marker: commands, the cluster's reactions to them, and errors do. The
+/// direct effect of a command does not, since the command has one.
 fn deserves_mark(fact: &Fact) -> bool {
     match fact {
         Fact::CommandApplied(_)
@@ -213,7 +212,7 @@ fn deserves_mark(fact: &Fact) -> bool {
     }
 }
 
-/// Whether `next` only repeats `fact`: the same happened to the same producer.
+/// Whether `next` has the same kind, producer and details as `fact`.
 fn repeats(fact: &Fact, next: &Fact) -> bool {
     FactKind::of(fact) == FactKind::of(next)
         && producer_of(fact) == producer_of(next)

@@ -1,4 +1,5 @@
-//! Event messages. Each leads with the exception or state change, which survives a narrow pane.
+//! The one-line message of each event (`Fact`), as shown in the events pane and in traces. Each
+//! starts with the exception or state change, so that a narrow pane does not cut it off.
 
 use super::action;
 use crate::insight::names;

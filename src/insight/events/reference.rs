@@ -1,4 +1,4 @@
-//! The generated reference page for events.
+//! Generates `docs/reference/events.md`, the list of event kinds, from their tables.
 
 use strum::VariantArray;
 

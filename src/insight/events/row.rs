@@ -1,4 +1,5 @@
-//! One view of facts and occurrences, for everything that lists events.
+//! A common view of the engine's two event types, `Fact` and `Occurrence`, for code that lists
+//! events. Also holds the table of occurrence kinds, and their messages.
 
 use crate::insight::names;
 use crate::sim::config::Config;
@@ -97,7 +98,6 @@ impl Event<'_> {
         }
     }
 
-    /// The producer that it is about.
     pub(crate) fn producer(self) -> Option<ProducerIndex> {
         match self {
             Self::Fact(fact) => super::log::producer_of(fact),

@@ -1,4 +1,5 @@
-//! The text, severity and description of each symptom.
+//! The message, severity and description of each symptom: an event caused by the environment, such
+//! as a failed TLS handshake, a denied ACL or a full disk.
 
 use std::fmt;
 
@@ -13,7 +14,6 @@ use crate::text::strings::escaped;
 const NO_SPACE: &str = "java.io.IOException: No space left on device";
 
 impl SymptomKind {
-    /// Severity and meaning.
     pub(crate) const fn definition(self) -> (Severity, &'static str) {
         match self {
             Self::RequestDelayed => (
@@ -60,7 +60,7 @@ impl SymptomKind {
         }
     }
 
-    /// Whether a client or broker would log it. The others happen unseen, in the network.
+    /// Whether a client or broker would log the symptom. The others occur silently in the network.
     pub(crate) const fn is_logged(self) -> bool {
         !matches!(
             self,

@@ -1,24 +1,24 @@
-//! What must hold (`[[expect]]`): the specification that a scenario lowers to.
+//! The public types of a scenario's `[[expect]]` assertions on metrics, events, logs and records.
 
 use crate::sim::fact::ErrorClass;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
 
-/// One `[[expect]]`.
+/// One `[[expect]]` table.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Expectation {
-    /// Its `name`, or a sentence made from its parts.
+    /// The table's `name`, or a description generated from its fields.
     pub name: String,
-    /// What is looked at.
+    /// The condition to check.
     pub check: Check,
 }
 
-/// What is looked at.
+/// The condition of an expectation.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Check {
     /// A sampled metric against bounds.
     Metric(MetricCheck),
-    /// How often and when something happened.
+    /// The count and timing of an event.
     Event(EventCheck),
     /// The exact content of a partition's log, one line a record: `40 trip-9001`.
     Log {
@@ -27,7 +27,7 @@ pub enum Check {
         /// The lines, in offset order.
         offsets: Vec<String>,
     },
-    /// What must not be in the ledger.
+    /// Record outcomes that must not occur.
     No(Vec<Harm>),
 }
 
@@ -36,24 +36,24 @@ pub enum Check {
 pub struct MetricCheck {
     /// A metric path such as `ledger.records-acked`. With `*`, every match must satisfy the bound.
     pub path: String,
-    /// Which samples.
+    /// The samples to check.
     pub window: Window,
-    /// What they must satisfy.
+    /// The bound that the value must satisfy.
     pub bound: Bound,
 }
 
-/// Which samples an expectation looks at.
+/// The samples that an expectation checks.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Window {
     /// The last sample at or before this time.
     At(SimTime),
     /// Samples from one time to another (both included), reduced to one value.
     Reduced {
-        /// First time.
+        /// The start of the window.
         from: SimTime,
-        /// Last time.
+        /// The end of the window.
         to: SimTime,
-        /// How.
+        /// The function that reduces the samples.
         reduce: Reduce,
     },
 }
@@ -75,7 +75,7 @@ pub enum Reduce {
     Sum,
 }
 
-/// What a value must satisfy.
+/// A condition on a metric's value.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Bound {
     /// Strictly below.
@@ -89,7 +89,7 @@ pub enum Bound {
 }
 
 impl Bound {
-    /// Whether `value` satisfies it.
+    /// Whether `value` satisfies the bound.
     pub fn holds(self, value: f64) -> bool {
         match self {
             Self::Below(limit) => value < limit,
@@ -125,43 +125,44 @@ fn half_of_digit(places: i64) -> f64 {
     0.5 * libm::pow(10.0, -places as f64) * (1.0 + 1e-9)
 }
 
-/// How often and when something happened.
+/// A check on the count and timing of an event.
 #[derive(Clone, Debug, PartialEq)]
 pub struct EventCheck {
-    /// What.
+    /// The event to count.
     pub event: EventKind,
-    /// Only at this producer.
+    /// If set, only this producer's events count.
     pub producer: Option<ProducerIndex>,
-    /// When the first must come, and how far from it at most.
+    /// The expected time of the first event, and the tolerance.
     pub first_at: Option<(SimTime, SimSpan)>,
-    /// Fewest, in all.
+    /// The minimum count over the run.
     pub at_least: u64,
-    /// Most, in all; `None` is any number.
+    /// The maximum count over the run; `None` is unlimited.
     pub at_most: Option<u64>,
 }
 
 /// A kind of fact, or an exception that the application received.
 #[derive(Clone, Debug, PartialEq)]
 pub enum EventKind {
-    /// Thrown or in a callback; a superclass matches its subclasses. One count a `send()` or batch.
+    /// An exception, thrown or passed to a callback. A superclass matches its subclasses. It counts
+    /// once per `send()` or batch.
     Exception(ErrorClass),
     /// A kind of fact by its name, as `kdrill`'s event pane shows it: `leader-changed`.
     Fact(String),
 }
 
-/// What must not be in the ledger.
+/// A record outcome that a `no` list forbids.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Harm {
     /// A record was acknowledged and no log holds it.
     AcknowledgedLoss,
-    /// A record stands more than once in a log.
+    /// A record appears more than once in a log.
     Duplicate,
-    /// Records of one producer and partition stand in another order than they were sent in.
+    /// A producer's records are in a partition's log in a different order than they were sent.
     Reorder,
     /// A key has records on more than one partition.
     SplitKey,
     /// A group reads a record after a later one of its key.
     OutOfOrderRead,
-    /// A record's callback brought an error, and a log holds it all the same.
+    /// A record's callback reported an error, but the record is in a log.
     FailedPresent,
 }

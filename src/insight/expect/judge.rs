@@ -1,7 +1,7 @@
-//! Evaluates expectations.
+//! Evaluates a scenario's `[[expect]]` assertions against the samples and events of a run.
 //!
-//! An outcome is decided as early as possible and never changes, but the observed value keeps being
-//! updated. Both depend only on samples and events, not on how a run was sliced.
+//! An outcome is decided as early as possible, and only the end of the run can withdraw it; the
+//! observed value keeps being updated. Neither depends on how a run was sliced.
 //!
 //! An expectation holds or fails only on what was observed. Otherwise it is inconclusive, and its
 //! observed value gives the reason.
@@ -37,16 +37,16 @@ pub(crate) use forbidden::Records;
 use metric::MetricState;
 pub(crate) use wording::quantity;
 
-/// How an expectation stands.
+/// The result of an expectation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Outcome {
     /// Not decided yet.
     Pending,
-    /// It holds.
+    /// The expectation holds.
     Held,
-    /// It does not.
+    /// The expectation does not hold.
     Failed,
-    /// The run ended first, or did not observe what it is about.
+    /// The run ended too early, or did not track what the expectation is about.
     Inconclusive,
 }
 
@@ -62,7 +62,7 @@ impl Outcome {
         }
     }
 
-    /// One word for people.
+    /// The label shown in reports.
     pub const fn word(self) -> &'static str {
         match self {
             Self::Pending => "pending",
@@ -73,20 +73,20 @@ impl Outcome {
     }
 }
 
-/// An expectation and how it stands.
+/// An expectation's name, outcome and observed value.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Judgement {
-    /// What must hold, by name.
+    /// The expectation's name.
     pub name: String,
-    /// How it stands.
+    /// The current outcome.
     pub outcome: Outcome,
-    /// What was seen so far, in words.
+    /// A description of the value observed so far.
     pub observed: String,
-    /// When it was decided.
+    /// The time at which the outcome was decided.
     pub decided_at: Option<SimTime>,
 }
 
-/// All expectations of a run.
+/// The evaluator of all expectations of a run.
 #[derive(Clone, Debug)]
 pub struct Judge {
     expectations: Arc<[Spec]>,
@@ -102,7 +102,7 @@ pub struct Judge {
     limit: Option<(SimTime, Limit)>,
 }
 
-/// What an expectation has seen so far.
+/// The observations of one expectation so far.
 #[derive(Clone, Debug)]
 enum State {
     Metric(MetricState),
@@ -135,7 +135,7 @@ impl Judgement {
 }
 
 impl Judge {
-    /// Opens all expectations, and asks for the series that they need.
+    /// Starts all expectations as pending, and has `sampler` sample the metrics that they need.
     pub(crate) fn new(expectations: &Arc<[Spec]>, sampler: &mut Sampler, config: &Config) -> Self {
         let mut judge = Self {
             states: Vec::with_capacity(expectations.len()),
@@ -177,7 +177,7 @@ impl Judge {
         &self.judgements
     }
 
-    /// How many stand at `outcome`.
+    /// The number of expectations with this outcome.
     pub fn count(&self, outcome: Outcome) -> usize {
         self.judgements
             .iter()
@@ -259,7 +259,6 @@ impl Judge {
         }
     }
 
-    /// Takes the samples of `now`.
     pub(crate) fn sample(&mut self, sampler: &Sampler, now: SimTime) {
         for ((spec, state), judgement) in self.each() {
             let is_pending = judgement.outcome == Outcome::Pending;
@@ -321,7 +320,7 @@ impl Judge {
         (self.diffs, self.plain) = (diffs, plain);
     }
 
-    /// Makes the outcomes inconclusive that may be due to a limit of kdrill.
+    /// Makes an outcome inconclusive if it may be due to a limit of kdrill.
     fn withdraw_unfounded(
         &mut self,
         simulation: &Simulation,
@@ -338,7 +337,7 @@ impl Judge {
             let reason = limit.map(|(at, limit)| {
                 format!("kdrill reached its limit on {} at {at}", limit_name(limit))
             });
-            // What has been seen did happen, whatever else was not tracked.
+            // Gaps in tracking matter only if nothing was observed.
             let gap = || match state {
                 State::Metric(state) if !state.has_seen_any() => {
                     keys::gap(simulation, topics.iter().copied())

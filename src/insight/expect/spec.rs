@@ -1,4 +1,5 @@
-//! The extension point for [`Expectation`], which is exhaustive and never gains a field.
+//! The internal form of a scenario's `[[expect]]` table. It wraps the released [`Expectation`],
+//! which cannot gain a field, and adds the newer keys.
 
 use std::sync::Arc;
 
@@ -21,9 +22,9 @@ pub(crate) struct Spec {
     pub(crate) forbidden: Vec<Forbidden>,
     /// The only producer whose records the `no` list is about.
     pub(crate) only: Option<ProducerIndex>,
-    /// It has `from` but no `reduce`, so only the last sample of its window counts.
+    /// Whether the table has `from` but no `reduce`, so that only the window's last sample counts.
     pub(crate) ignores_from: bool,
-    /// It is part of a library scenario, and describes that scenario's own clients.
+    /// Whether the table belongs to a library scenario, and describes that scenario's own clients.
     pub(crate) is_lesson: bool,
 }
 

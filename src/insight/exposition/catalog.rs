@@ -1,4 +1,5 @@
-//! The series names of each profile, derived from the metric registry.
+//! The Prometheus series names and labels of each naming profile (kdrill, Strimzi, JMX exporter,
+//! Wikimedia), derived from the metric registry.
 
 use std::sync::LazyLock;
 
@@ -104,7 +105,7 @@ pub(crate) enum Role {
     Burrow,
     /// The kubelet or the node exporter.
     Disk,
-    /// kdrill, for what no real process knows.
+    /// kdrill itself, for metrics that no real process has.
     Simulator,
 }
 
@@ -173,7 +174,7 @@ impl Family {
 }
 
 impl Profile {
-    /// Its families, ordered by role and scope.
+    /// The profile's families, ordered by role and scope.
     pub(crate) fn catalog(self) -> &'static [Family] {
         static ALL: LazyLock<Vec<Vec<Family>>> =
             LazyLock::new(|| Profile::VARIANTS.iter().map(|it| it.build()).collect());
@@ -244,7 +245,7 @@ impl Profile {
         families
     }
 
-    /// Who reports a metric. Nobody does if another metric has its name in this profile.
+    /// The process that reports a metric; `None` if another metric has its name in this profile.
     pub(crate) fn role(self, scope: Scope, definition: &Definition) -> Option<Role> {
         let is_own = definition.prometheus.starts_with(super::SIMULATOR_PREFIX);
         Some(match (scope, definition.origin) {

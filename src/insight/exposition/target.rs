@@ -1,4 +1,5 @@
-//! The processes that Prometheus scrapes: whether they are up, their labels and their subjects.
+//! The scrape targets of the simulated Prometheus (brokers, controllers, clients and exporters):
+//! whether each is up, its target labels, and the subjects that it reports.
 
 use super::{Family, Profile, Role};
 use crate::insight::metrics::inventory;
@@ -39,7 +40,7 @@ pub(crate) enum Target {
 }
 
 impl Target {
-    /// What a label of the user's can be limited to. It is also the default `job`.
+    /// The `TARGET` to which a user's label can be scoped. It is also the default `job`.
     pub(super) fn kind(self) -> &'static str {
         self.into()
     }
@@ -165,7 +166,6 @@ impl Target {
         }
     }
 
-    /// The profile's default labels.
     pub(super) fn labels(
         self,
         profile: Profile,
@@ -209,7 +209,7 @@ impl Target {
             }
         }
         match self {
-            // These are labels of each series there.
+            // In kdrill's profile, these are labels of each series, not of the target.
             _ if profile == Profile::Kdrill => {}
             Self::Producer(it) => {
                 add("producer", names::producer(config, it));
@@ -246,7 +246,7 @@ impl Target {
         add("container", "kafka");
     }
 
-    /// Its host and port. Dedicated controllers have the ids after the brokers'.
+    /// The target's host and port. Dedicated controllers have the ids after the brokers'.
     fn address(self, config: &Config) -> (String, u16) {
         let broker = |it| format!("kafka-{}", names::broker(config, it));
         match self {

@@ -1,4 +1,5 @@
-//! The settings of each remedy, in the spelling of each client.
+//! The remedies from which proposed fixes are built, such as `acks=all` or a longer delivery
+//! timeout. Each sets the corresponding keys of the Java client, librdkafka, topics or brokers.
 
 use std::fmt::Display;
 
@@ -139,7 +140,7 @@ pub(super) fn flush(draft: &mut Draft<'_>) {
 
 // === Duplicates and order ===
 
-/// With the settings that idempotence requires.
+/// Enables idempotence, with the settings that it requires.
 pub(super) fn idempotence(draft: &mut Draft<'_>) {
     (draft.services).retain(|(_, producer)| !producer.client.is_idempotent());
     acks_all(draft);
@@ -167,7 +168,7 @@ pub(super) fn retry(draft: &mut Draft<'_>) {
     draft.clients(|client| setting(retries(client) < RETRIES, "retries", RETRIES));
 }
 
-/// A transaction must be allowed to last as long as its records.
+/// Raises the delivery timeout, and `transaction.timeout.ms` to match.
 pub(super) fn longer_delivery(draft: &mut Draft<'_>) {
     let outlasting = draft.outlasting();
     // The first failure ends a transactional producer, so the outage may be longer than it seems.
@@ -223,7 +224,8 @@ pub(super) fn longer_transactions(draft: &mut Draft<'_>) {
     });
 }
 
-/// Not if a command stops a producer: fencing its old instance is the purpose of a shared id.
+/// Gives each service its own `transactional.id`. Skipped if the timeline has a producer fault: a
+/// shared id is then meant to fence the old instance.
 pub(super) fn own_transactional_id(draft: &mut Draft<'_>) {
     let setup = draft.setup;
     let mut steps = setup
@@ -351,7 +353,7 @@ pub(super) fn socket_buffers(draft: &mut Draft<'_>) {
     draft.brokers("socket.receive.buffer.bytes", -1);
 }
 
-/// Twice as many.
+/// Doubles each group's members.
 pub(super) fn more_members(draft: &mut Draft<'_>) {
     let setup = draft.setup;
     for group in draft.groups.clone() {
@@ -367,7 +369,7 @@ pub(super) fn more_members(draft: &mut Draft<'_>) {
 
 // === Records and keys ===
 
-/// Limits with room for the largest value: the next multiple of 1 MiB, or 4 MiB for a script.
+/// Raises size limits to fit the largest value: the next whole MiB, or 4 MiB for a script.
 pub(super) fn larger_records(draft: &mut Draft<'_>) {
     const MIB: u32 = 1 << 20;
     let loads = draft

@@ -1,6 +1,6 @@
-//! Counts acknowledged records whose transaction was aborted.
+//! The ledger's count of acknowledged records whose transaction was aborted.
 //!
-//! An acknowledgement can arrive before or after the marker, so whichever comes second counts.
+//! An acknowledgement can arrive before or after the abort marker; the later of the two counts.
 
 use std::collections::VecDeque;
 
@@ -13,7 +13,7 @@ use crate::sim::fact::event_batch::EventBatch;
 use crate::sim::fact::{Fact, Flow};
 use crate::sim::ids::{PartitionIndex, ProducerIndex};
 
-/// Intervals of one set at most. Beyond that, the older half is forgotten.
+/// The maximum intervals per set. Beyond that, the older half is dropped.
 const INTERVALS_MAX: usize = 1_024;
 
 #[derive(Clone, Debug, Default)]

@@ -1,4 +1,4 @@
-//! Compares the ledger with the clients' own counts, and with the logs that are still complete.
+//! Audits the record ledger against the clients' own counts and the complete partition logs.
 
 use super::{Ledger, Records};
 use crate::compact::SortedMap;
@@ -6,20 +6,20 @@ use crate::insight::interval::CountMap;
 use crate::sim::Simulation;
 use crate::sim::ids::{PartitionIndex, ProducerIndex};
 
-/// What a comparison with the logs came to.
+/// The result of comparing the ledger with the partition logs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Audit {
-    /// No log can be seen whole: older batches are folded into sums, cleaned, or past retention.
+    /// No log is complete: older batches were summarised, compacted or deleted by retention.
     NothingSeen,
-    /// So many logs hold what the ledger says.
+    /// This many logs were compared, and all match the ledger.
     Agrees(u32),
-    /// They do not; where, in words.
+    /// A description of the first mismatch.
     Differs(String),
 }
 
 impl Ledger {
-    /// Compares what stands in the logs with what the ledger says of it. Logs of topics with
-    /// `history = "records"` or `"batches"` can be seen whole, as long as nothing was cleaned away.
+    /// Compares the partition logs with the ledger. Only logs of topics with `history = "records"`
+    /// or `"batches"` can be compared, and only while nothing has been removed from them.
     pub fn audit(&self, simulation: &Simulation) -> Audit {
         for producer in simulation.exact_producers() {
             let account = self.checked_account(simulation, std::iter::once(producer));
@@ -80,7 +80,7 @@ impl Ledger {
     }
 }
 
-/// Whether every record that was ever kept in a partition can still be seen.
+/// Whether a partition's log still lists every record since its start offset.
 fn is_whole(simulation: &Simulation, partition: PartitionIndex) -> bool {
     let view = simulation.partition_state(partition);
     let name = partition.name();

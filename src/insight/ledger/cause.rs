@@ -1,39 +1,38 @@
-//! Why a record stands in a log twice.
+//! Determines for the record ledger why a record was duplicated in a partition log.
 //!
-//! Whoever sends a record again was told something, or heard nothing: the last such answer before
-//! the copy was appended is its cause. A leader that knows an idempotent producer's batch does not
-//! append it again; where it did, either the client had bumped its epoch in between, or the leader
-//! had forgotten the producer.
+//! The cause is the error of the last retry before the copy was appended. A leader deduplicates an
+//! idempotent producer's batches, so there a copy means that the client bumped its epoch in
+//! between, or that the leader's producer state expired.
 
 use crate::kafka::error::ErrorCode;
 use crate::sim::time::SimTime;
 
-/// Retries that one entry remembers; of older ones the cause is not known any more.
+/// The maximum retries kept per entry. Duplicates from older ones have an unknown cause.
 const RETRIES_MAX: usize = 1_024;
-/// Epoch bumps that are remembered of one producer.
+/// The maximum epoch bumps kept per producer.
 const BUMPS_MAX: usize = 1_024;
 
-/// Why a record stands in a log twice.
+/// The cause of a duplicate record in a log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum DuplicateCause {
-    /// It was sent again after a request timed out, at the client or in purgatory.
+    /// A retry after a request timed out, at the client or in purgatory.
     Timeout,
-    /// It was sent again after its connection was lost.
+    /// A retry after a lost connection.
     Disconnect,
-    /// It was sent again after another error of the broker's.
+    /// A retry after another broker error.
     BrokerError,
-    /// It was sent again under a bumped epoch, where nothing is known of the one before.
+    /// A retry under a bumped epoch, which the leader cannot match with the first copy.
     EpochBump,
-    /// Its leader had forgotten the idempotent producer.
+    /// The leader had lost the idempotent producer's state.
     StateExpired,
-    /// Its application sent it again, as another record, after its callback brought an error.
+    /// The application resent it as a new record after its callback reported an error.
     Application,
-    /// Nothing is known of a retry.
+    /// No retry is on record.
     Unknown,
 }
 
 impl DuplicateCause {
-    /// All of them.
+    /// All causes.
     pub const ALL: [Self; 7] = [
         Self::Timeout,
         Self::Disconnect,
@@ -43,15 +42,15 @@ impl DuplicateCause {
         Self::Application,
         Self::Unknown,
     ];
-    /// How many there are.
+    /// The number of causes.
     pub const COUNT: usize = Self::ALL.len();
 
-    /// Its place among all.
+    /// The index in [`DuplicateCause::ALL`].
     pub const fn index(self) -> usize {
         self as usize
     }
 
-    /// Its name in reports, and behind `records-duplicated-` in paths.
+    /// The name in reports, and after `records-duplicated-` in metric paths.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Timeout => "by-timeout",
@@ -64,7 +63,7 @@ impl DuplicateCause {
         }
     }
 
-    /// In a few words, behind "sent again".
+    /// A phrase that follows "sent again".
     pub const fn words(self) -> &'static str {
         match self {
             Self::Timeout => "after a timeout",
@@ -86,17 +85,16 @@ impl DuplicateCause {
     }
 }
 
-/// What is known of one producer as a whole.
+/// The idempotence state of one producer.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Identity {
-    /// Whether leaders recognise its batches.
+    /// Whether leaders deduplicate the producer's batches.
     pub(super) is_idempotent: bool,
-    /// When its client bumped its epoch.
+    /// The times of the client's epoch bumps.
     bumps: Vec<SimTime>,
 }
 
 impl Identity {
-    /// A producer whose client did not bump its epoch yet.
     pub(super) fn new(is_idempotent: bool) -> Self {
         Self {
             is_idempotent,
@@ -104,7 +102,6 @@ impl Identity {
         }
     }
 
-    /// Its client bumped its epoch.
     pub(super) fn bump(&mut self, at: SimTime) {
         if self.bumps.len() >= BUMPS_MAX {
             self.bumps.remove(0);
@@ -120,7 +117,7 @@ impl Identity {
 /// The retries of one producer in one partition.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Retries {
-    /// In order of time.
+    /// In time order.
     all: Vec<Retry>,
 }
 
@@ -133,7 +130,7 @@ struct Retry {
 }
 
 impl Retries {
-    /// The client has records back, and will send them again.
+    /// Records that the client will retry the ordinals `start..end` after `error`.
     pub(super) fn note(&mut self, at: SimTime, (start, end): (u64, u64), error: ErrorCode) {
         if self.all.len() >= RETRIES_MAX {
             self.all.drain(..RETRIES_MAX / 2);
@@ -146,7 +143,7 @@ impl Retries {
         });
     }
 
-    /// Why a record was appended once more at `at`.
+    /// The cause of the copy of `ordinal` that was appended at `at`.
     pub(super) fn cause(&self, ordinal: u64, at: SimTime, identity: &Identity) -> DuplicateCause {
         let of_record =
             |retry: &&Retry| retry.at <= at && retry.start <= ordinal && ordinal < retry.end;

@@ -1,4 +1,5 @@
-//! The records of one producer in one partition.
+//! One entry of the record ledger: the delivery results and log copies of one producer's records in
+//! one partition, as intervals of ordinals.
 
 use std::ops::Range;
 
@@ -8,15 +9,15 @@ use crate::insight::interval::{CountMap, IntervalSet};
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimTime;
 
-/// Intervals that one entry keeps apart at most, over all its sets.
+/// The maximum intervals of one entry, over all its sets.
 pub const RUNS_MAX: usize = 2_048;
 
 /// Whether an acknowledgement means that a log holds the record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Confirmation {
-    /// `acks=1` or `all`: a leader had it.
+    /// `acks=1` or `all`: a leader appended it.
     ByLeader,
-    /// `acks=0`: it left the client.
+    /// `acks=0`: the client only wrote it to the socket.
     ByNobody,
 }
 
@@ -28,14 +29,12 @@ pub(super) struct Entry {
     acknowledged: IntervalSet,
     failed: IntervalSet,
     abandoned: IntervalSet,
-    /// How often each ordinal stands in the log.
+    /// The number of copies of each ordinal in the log.
     present: CountMap,
     /// By cause: copies beyond the first.
     again: [CountMap; DuplicateCause::COUNT],
-    /// What the client sent again.
     pub(super) retries: Retries,
-    /// Records here that stand in a log as other records too, since the application sent them
-    /// again.
+    /// Duplicates that arose because the application resent records under new ordinals.
     pub(super) resent: u64,
     /// Records that were appended after a later one.
     reordered: u64,
@@ -44,7 +43,7 @@ pub(super) struct Entry {
     /// Ordinals below this one are only counted, in `settled`.
     floor: u64,
     settled: Tally,
-    /// The last count.
+    /// The totals at the last recount.
     tally: Tally,
 }
 
@@ -68,7 +67,6 @@ impl Entry {
         }
     }
 
-    /// The last count.
     pub(super) fn tally(&self) -> &Tally {
         &self.tally
     }
@@ -80,14 +78,14 @@ impl Entry {
 
     fn put(&mut self, start: u64, end: u64) {
         if !self.is_sequenced && end < self.present.end_positive() {
-            // A later record already stands in the log. Those that stand there themselves are
-            // duplicates, the others come out of order.
+            // A later record is already in the log. Records that are also there are duplicates; the
+            // others are reordered.
             self.reordered += (end - start) - self.present.count_positive_within(start, end);
         }
         self.present.add(start, end, 1);
     }
 
-    /// Records are appended at `at`, of which the log may hold some already.
+    /// Appends records at `at`, some of which the log may already hold.
     pub(super) fn append_again(
         &mut self,
         (first, records): (u64, u64),
@@ -107,12 +105,12 @@ impl Entry {
         self.present.number_of(ordinal) > 0
     }
 
-    /// Whether nothing can be said any more of a single record.
+    /// Whether an ordinal is below the floor, where only totals are kept.
     pub(super) fn is_settled(&self, ordinal: u64) -> bool {
         ordinal < self.floor
     }
 
-    /// How often each record stands in the log, from the first that is not settled on.
+    /// The number of copies of each unsettled record in the log, and the floor.
     pub(super) fn present(&self) -> (&CountMap, u64) {
         (&self.present, self.floor)
     }
@@ -131,7 +129,7 @@ impl Entry {
         known
     }
 
-    /// The end of what stands in the log.
+    /// One past the highest ordinal in the log.
     pub(super) fn log_end(&self) -> u64 {
         self.present.end_positive()
     }
@@ -146,7 +144,7 @@ impl Entry {
         self.present.add(start, end, -1);
     }
 
-    /// One copy of some records is gone, and with it one of its causes.
+    /// Removes one truncated copy of each record in `start..end` from the counts by cause.
     fn forget_copy(&mut self, start: u64, end: u64) {
         let mut at = start;
         while at < end {
@@ -183,7 +181,7 @@ impl Entry {
         self.settled.abandoned_absent += late;
     }
 
-    /// Counts everything anew, and settles the older half when there is too much to keep apart.
+    /// Recomputes the totals, after settling the older half if there are too many intervals.
     pub(super) fn recount(&mut self) {
         if RUNS_MAX < self.runs() {
             self.settle();
@@ -195,7 +193,7 @@ impl Entry {
         self.tally.duplicated_by[DuplicateCause::Application.index()] += self.resent;
     }
 
-    /// The part of some records that is not settled, and how many of them are.
+    /// The start and end of a range's unsettled part, and the number of its settled records.
     fn above_floor(&mut self, first: u64, records: u64) -> (u64, u64, u64) {
         let end = first.saturating_add(records);
         let late = end.min(self.floor).saturating_sub(first);
@@ -215,7 +213,7 @@ impl Entry {
                 .sum::<usize>()
     }
 
-    /// Turns the older half into numbers.
+    /// Replaces the older half of the intervals with their totals.
     fn settle(&mut self) {
         let sets = [&self.acknowledged, &self.failed, &self.abandoned];
         let starts = sets.map(|set| set.intervals().iter().map(|interval| interval.0).collect());
@@ -238,7 +236,7 @@ impl Entry {
         }
     }
 
-    /// What became of the ordinals `start..end`, which must not be settled.
+    /// The outcomes of the ordinals `start..end`, which must not be settled.
     fn counted(&self, start: u64, end: u64) -> Tally {
         let split = |set: &IntervalSet| {
             let mut present = 0;

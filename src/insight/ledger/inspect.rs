@@ -1,4 +1,5 @@
-//! What the verdicts at the end of a run need to know beyond the ledger's sums.
+//! Ledger queries for the checks at the end of a run that need more than totals: acknowledged
+//! records at risk, gaps in a log, and records that the application resent.
 
 use super::entry::Entry;
 use super::{Ledger, Records};

@@ -1,5 +1,5 @@
-//! What came lately for one entry, not yet entered: batches that follow each other are one range,
-//! so a healthy partition costs one entry a look, however many batches it takes.
+//! Buffers the appends and acknowledgements of one ledger entry. Consecutive batches merge into one
+//! range, so a healthy partition costs one update per recount, however many batches it gets.
 
 use super::cause::Identity;
 use super::entry::Entry;
@@ -10,15 +10,15 @@ use crate::sim::time::SimTime;
 pub(super) struct Pending {
     appended: (u64, u64),
     acknowledged: (u64, u64),
-    /// The end of what the entry's log holds: appends below are no mere continuation.
+    /// One past the highest ordinal in the log. An append below it is a duplicate or out of order.
     reached: u64,
-    /// Whether anything came since the last count.
+    /// Whether the entry has had an update since the last count.
     pub(super) is_changed: bool,
 }
 
 impl Pending {
-    /// A batch was appended. One that does not go on where the log ended is entered at once,
-    /// because whether it is a duplicate or out of order depends on what stands there.
+    /// Records an appended batch. One that does not continue the log is applied at once, because
+    /// whether it is a duplicate or out of order depends on the log's current content.
     pub(super) fn append(
         &mut self,
         entry: &mut Entry,
@@ -39,7 +39,6 @@ impl Pending {
         }
     }
 
-    /// A batch was acknowledged.
     pub(super) fn acknowledge(&mut self, entry: &mut Entry, first: u64, records: u64) {
         let end = first.saturating_add(records);
         if self.acknowledged.1 == first {
@@ -50,14 +49,13 @@ impl Pending {
         }
     }
 
-    /// Records were cut off the log.
     pub(super) fn truncate(&mut self, entry: &mut Entry, first: u64, records: u64) {
         self.enter_appended(entry);
         entry.truncate(first, records);
         self.reached = entry.log_end();
     }
 
-    /// Enters everything.
+    /// Flushes the buffered ranges to the entry.
     pub(super) fn enter(&mut self, entry: &mut Entry) {
         self.is_changed = false;
         self.enter_appended(entry);

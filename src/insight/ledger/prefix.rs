@@ -1,4 +1,5 @@
-//! Records that have all been appended once and acknowledged in order, as in a healthy run.
+//! The record ledger's fast path: two counters for a producer and partition whose records have all
+//! been appended once and acknowledged in order, as in a healthy run.
 
 use super::cause::Identity;
 use super::entry::{Confirmation, Entry};
@@ -15,13 +16,13 @@ pub(super) struct Prefix {
 }
 
 impl Prefix {
-    /// With a batch more in the log, if it is the next one.
+    /// The prefix after a batch is appended; `None` unless it is the next one.
     pub(super) fn appended(self, (first, records): (u64, u64)) -> Option<Self> {
         let appended = first.saturating_add(records);
         (first == self.appended).then_some(Self { appended, ..self })
     }
 
-    /// With a batch more acknowledged, if it is the next one.
+    /// The prefix after a batch is acknowledged; `None` unless it is the next one.
     pub(super) fn acknowledged(self, (first, records): (u64, u64)) -> Option<Self> {
         let acknowledged = first.saturating_add(records);
         (first == self.acknowledged).then_some(Self {
@@ -30,7 +31,7 @@ impl Prefix {
         })
     }
 
-    /// Counts this in a tally, in place of `before`.
+    /// Updates a tally from `before` to this prefix.
     pub(super) fn recount(self, before: Self, confirmation: Confirmation, tally: &mut Tally) {
         let present = |it: Self| it.acknowledged.min(it.appended);
         let absent = |it: Self| it.acknowledged - present(it);
@@ -48,7 +49,7 @@ impl Prefix {
         tally
     }
 
-    /// How often each record is in the log.
+    /// The number of copies of each record in the log.
     pub(super) fn present(self) -> CountMap {
         let mut present = CountMap::default();
         present.add(0, self.appended, 1);

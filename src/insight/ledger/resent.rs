@@ -1,11 +1,11 @@
-//! Records that their application sent again, as other records, after a callback brought an error:
-//! no idempotence covers them. The record and all those in its place are one group, and every
-//! member of it that a log holds beyond the first is a duplicate.
+//! The ledger's tracking of records that the application resent after a delivery error, which
+//! idempotence does not deduplicate. A record and its replacements form a group, and each member in
+//! a log beyond the first is a duplicate.
 
 use super::entry::Entry;
 use crate::compact::SortedMap;
 
-/// Groups at most; of more, duplicates by the application are not counted.
+/// The maximum number of groups. Further duplicates by the application are not counted.
 const GROUPS_MAX: usize = 200_000;
 
 /// All groups of a run.
@@ -14,11 +14,11 @@ pub(super) struct Resent {
     groups: Vec<Group>,
     /// By entry: the group of each ordinal that is a member of one.
     members: Vec<SortedMap<u64, u32>>,
-    /// Groups to be looked at.
+    /// Groups to recount.
     dirty: Vec<u32>,
 }
 
-/// One record and those that were sent in its place.
+/// One record and its replacements.
 #[derive(Clone, Debug, Default)]
 struct Group {
     /// Entry and ordinal of each, in the order in which they were sent.
@@ -28,7 +28,7 @@ struct Group {
 }
 
 impl Resent {
-    /// The record `new` is sent in place of `old`.
+    /// Records that `new` was sent as a replacement for `old`.
     pub(super) fn note(&mut self, old: (u32, u64), new: (u32, u64)) {
         let known = self.members.get(old.0 as usize);
         let known = known.and_then(|members| members.get(&old.1)).copied();
@@ -46,7 +46,7 @@ impl Resent {
         self.dirty.push(group);
     }
 
-    /// Records of an entry came into a log, or went out of it.
+    /// Marks the groups of appended or truncated records for a recount.
     pub(super) fn touch(&mut self, entry: u32, first: u64, records: u64) {
         if let Some(members) = self.members.get(entry as usize)
             && !members.is_empty()
@@ -57,7 +57,7 @@ impl Resent {
         }
     }
 
-    /// Counts what is to be looked at anew; gives the entries whose counts changed.
+    /// Recounts the marked groups. Returns the entries whose counts changed.
     pub(super) fn count(&mut self, entries: &mut [Entry]) -> Vec<u32> {
         let mut changed = Vec::new();
         for place in std::mem::take(&mut self.dirty) {
@@ -67,7 +67,7 @@ impl Resent {
                 .iter()
                 .map(|&(entry, ordinal)| (&entries[entry as usize], ordinal));
             if members.clone().any(|(entry, at)| entry.is_settled(at)) {
-                // What is settled stays counted as it was.
+                // Settled records keep their count.
                 continue;
             }
             let present = members.filter(|&(entry, at)| entry.is_present(at)).count();

@@ -1,34 +1,33 @@
-//! The sums of the ledger, and whether they add up.
+//! The record ledger's totals by outcome, and the check that they add up to the records sent.
 
 use super::cause::DuplicateCause;
 
-/// Records by what became of them.
+/// Record counts by outcome.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Tally {
-    /// Acknowledged, and a log holds them.
+    /// Acknowledged, and in a log.
     pub acknowledged_present: u64,
-    /// Acknowledged, and no log holds them.
+    /// Acknowledged, but in no log.
     pub acknowledged_lost: u64,
     /// Acknowledged with `acks=0`, and not seen in a log yet.
     pub unconfirmed: u64,
-    /// Failed, and a log holds them all the same.
+    /// Failed, but in a log.
     pub failed_present: u64,
-    /// Failed, and no log holds them.
+    /// Failed, and in no log.
     pub failed_absent: u64,
-    /// Their process ended first, and a log holds them.
+    /// In a log, but the process exited before the delivery result.
     pub abandoned_present: u64,
-    /// Their process ended first, and no log holds them.
+    /// In no log, and the process exited before the delivery result.
     pub abandoned_absent: u64,
     /// Refused by `send()` and given up: they never got an ordinal.
     pub refused: u64,
-    /// Times that a record stands in a log beyond the first, be it as another record that its
-    /// application sent in its place.
+    /// Copies in a log beyond the first, including records that the application resent.
     pub duplicated: u64,
-    /// The same by cause, in the order of [`DuplicateCause::ALL`].
+    /// `duplicated` by cause, in the order of [`DuplicateCause::ALL`].
     pub duplicated_by: [u64; DuplicateCause::COUNT],
-    /// Records that were appended behind a later record of the same producer.
+    /// Records that were appended after a later record of the same producer.
     pub reordered: u64,
-    /// Records about which something came after they were settled.
+    /// Records that had an update after the ledger had reduced them to totals.
     pub late: u64,
 }
 
@@ -52,17 +51,17 @@ impl Tally {
         }
     }
 
-    /// Acknowledged records, whatever became of them.
+    /// Acknowledged records, whether in a log or not.
     pub fn acknowledged(&self) -> u64 {
         self.acknowledged_present + self.acknowledged_lost + self.unconfirmed
     }
 
-    /// Failed records, whatever became of them.
+    /// Failed records, whether in a log or not.
     pub fn failed(&self) -> u64 {
         self.failed_present + self.failed_absent
     }
 
-    /// Records that went away with their process.
+    /// Records that had no delivery result when their process exited.
     pub fn abandoned(&self) -> u64 {
         self.abandoned_present + self.abandoned_absent
     }
@@ -72,7 +71,7 @@ impl Tally {
         self.replace(&Self::default(), other);
     }
 
-    /// Takes `old` out of every sum and `new` into it.
+    /// Subtracts `old` from every sum and adds `new`.
     pub fn replace(&mut self, old: &Self, new: &Self) {
         let (mut old, mut new) = (*old, *new);
         for ((sum, old), new) in self.sums().zip(old.sums()).zip(new.sums()) {
@@ -80,7 +79,7 @@ impl Tally {
         }
     }
 
-    /// Times that a record stands in a log beyond the first, for this cause.
+    /// The number of duplicates with this cause.
     pub const fn duplicated_by(&self, cause: DuplicateCause) -> u64 {
         self.duplicated_by[cause.index()]
     }
@@ -103,12 +102,12 @@ impl Tally {
     }
 }
 
-/// A tally against the number of records that accumulators took.
+/// A tally, with the number of records sent and pending.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Account {
-    /// What became of the records.
+    /// The outcomes of the records.
     pub tally: Tally,
-    /// Records that the accumulators took.
+    /// Records that the accumulators accepted.
     pub sent: u64,
     /// Records that are neither acknowledged nor failed nor abandoned yet.
     pub under_way: u64,
@@ -125,7 +124,7 @@ impl Account {
         }
     }
 
-    /// Why the account does not add up, in words; nothing when it does.
+    /// A description of the mismatch, if the outcomes and pending records do not add up to `sent`.
     pub fn imbalance(&self) -> Option<String> {
         let done = self.tally.acknowledged() + self.tally.failed() + self.tally.abandoned();
         (done + self.under_way != self.sent).then(|| {
@@ -142,7 +141,7 @@ impl Account {
         })
     }
 
-    /// One figure of the account.
+    /// The value of one field.
     pub fn field(&self, field: LedgerField) -> u64 {
         let tally = &self.tally;
         match field {
@@ -166,10 +165,10 @@ impl Account {
     }
 }
 
-/// What `ledger.FIELD` can name.
+/// The `FIELD` of a `ledger.FIELD` metric path.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum LedgerField {
-    /// Taken by an accumulator.
+    /// Accepted by an accumulator.
     Sent,
     /// Acknowledged.
     Acked,
@@ -183,28 +182,28 @@ pub enum LedgerField {
     FailedAbsent,
     /// Refused by `send()` and given up.
     Refused,
-    /// Gone with their process.
+    /// Without a delivery result when their process exited.
     Abandoned,
-    /// Gone with their process, and in a log all the same.
+    /// Abandoned, but in a log.
     AbandonedPresent,
-    /// Gone with their process, and in no log.
+    /// Abandoned, and in no log.
     AbandonedAbsent,
-    /// Not done yet.
+    /// Pending: without a delivery result yet.
     UnderWay,
     /// Acknowledged with `acks=0`, not seen in a log.
     Unconfirmed,
     /// Acknowledged, and no log holds them.
     LostAcknowledged,
-    /// In a log more than once, the first time not counted.
+    /// Copies in a log beyond the first.
     Duplicated,
-    /// The same, for one cause.
+    /// Duplicates with one cause.
     DuplicatedBy(DuplicateCause),
-    /// Behind a later record of the same producer.
+    /// Appended after a later record of the same producer.
     Reordered,
 }
 
 impl LedgerField {
-    /// All of them.
+    /// All fields.
     pub const ALL: [Self; 22] = [
         Self::Sent,
         Self::Acked,
@@ -230,7 +229,7 @@ impl LedgerField {
         Self::Reordered,
     ];
 
-    /// The name behind `ledger.`.
+    /// The name after `ledger.` in a metric path.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Sent => "records-sent",

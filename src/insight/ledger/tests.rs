@@ -1,4 +1,4 @@
-//! Stories about the whole ledger.
+//! Tests of the record ledger: totals, duplicates and their causes, and independence of flow order.
 
 use proptest::prelude::*;
 
@@ -111,7 +111,7 @@ fn retried(batch: u64, millis: u64, error: ErrorCode) -> Trace {
     }
 }
 
-/// Batch 0 stands twice, since it was sent again after a timeout.
+/// A ledger in which batch 0 is duplicated by a retry after a timeout.
 fn doubled() -> Ledger {
     let mut ledger = Ledger::new(&config());
     ledger.identities[0].is_idempotent = false;

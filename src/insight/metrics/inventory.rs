@@ -22,7 +22,6 @@ pub fn partitions(config: &Config) -> impl Iterator<Item = TopicPartition> {
         .flat_map(|topic| partitions_of(config, topic))
 }
 
-/// Every metric with a wanted definition.
 pub(crate) fn select(
     config: &Config,
     is_wanted: impl Fn(&Definition) -> bool + Copy,

@@ -1,9 +1,8 @@
-//! Batch latency histograms per producer and stage.
+//! Histograms of produce latency, per producer and per stage from the accumulator to the callback.
 //!
-//! Values are whole microseconds, kept to two significant digits whatever their size, so a
-//! histogram takes a few tens of kilobytes for any run length. Beyond [`PRODUCERS_MAX`] producers
-//! the rest share one set, and keep only their own total.
-//! One batch counts once, however many records it holds.
+//! Values are microseconds with two significant digits, so a histogram takes tens of kilobytes for
+//! any run length. Producers beyond [`PRODUCERS_MAX`] share one set, and keep only their own total.
+//! A batch counts once, however many records it holds.
 
 use std::sync::Arc;
 
@@ -13,9 +12,8 @@ use crate::sim::fact::{Acknowledged, Flow};
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
 
-/// Producers with histograms of their own at most.
+/// The maximum number of producers with their own stage histograms.
 pub const PRODUCERS_MAX: usize = 100;
-/// Significant digits of a latency.
 const DIGITS: u8 = 2;
 /// Recent latencies cover between one and two of these windows.
 const WINDOW: SimSpan = SimSpan::from_seconds(5);
@@ -31,9 +29,9 @@ pub enum Stage {
     Broker,
     /// Waiting for the other replicas.
     Replication,
-    /// From the broker's answer to the client's callbacks.
+    /// From the broker's response to the client's callbacks.
     NetworkBack,
-    /// All of it: from the first record to the callbacks.
+    /// End to end: from the first record to the callbacks.
     Total,
 }
 
@@ -61,25 +59,25 @@ impl Stage {
     }
 }
 
-/// The latencies of one stage, summed up.
+/// The latency percentiles of one stage.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Percentiles {
-    /// Batches.
+    /// The number of batches.
     pub batches: u64,
-    /// Half of them took at most this long.
+    /// The median.
     pub p50: SimSpan,
-    /// 95 of 100 took at most this long.
+    /// The 95th percentile.
     pub p95: SimSpan,
-    /// 99 of 100 took at most this long.
+    /// The 99th percentile.
     pub p99: SimSpan,
-    /// The slowest.
+    /// The maximum.
     pub max: SimSpan,
 }
 
 /// Histograms of all stages, per producer.
 #[derive(Clone, Debug)]
 pub struct Latency {
-    /// One set a producer; the last one is shared by all further producers.
+    /// One set per producer; the last one is shared by all further producers.
     sets: Vec<[Histogram<u32>; 6]>,
     /// Each producer's total latencies at the start of the previous and the current window.
     baselines: [Vec<Arc<Histogram<u32>>>; 2],
@@ -100,15 +98,15 @@ impl Latency {
         }
     }
 
-    /// One more producer.
+    /// Adds a producer.
     pub fn add_producer(&mut self) {
         if self.sets.len() <= PRODUCERS_MAX {
             self.sets.push(std::array::from_fn(|_| empty()));
         }
     }
 
-    /// Takes the batches among `flows`. Those of one request stand together, and share all stages
-    /// but their time in the accumulator.
+    /// Records the acknowledged batches among `flows`. The batches of one request are adjacent, and
+    /// differ only in their time in the accumulator.
     pub fn observe(&mut self, flows: &[Flow]) {
         let mut batches = flows
             .iter()
@@ -160,8 +158,8 @@ impl Latency {
         all.map(|it| it.distinct_values() * size_of::<u32>()).sum()
     }
 
-    /// One stage of one producer; `None` while no batch of it was acknowledged. Producers beyond
-    /// [`PRODUCERS_MAX`] answer with what they share.
+    /// The percentiles of one producer and stage; `None` until a batch is acknowledged. Producers
+    /// beyond [`PRODUCERS_MAX`] get those of their shared histogram.
     pub fn percentiles(&self, producer: ProducerIndex, stage: Stage) -> Option<Percentiles> {
         let last = self.sets.len().saturating_sub(1);
         let set = self.sets.get(producer.index().min(last))?;

@@ -1,4 +1,4 @@
-//! The registry as text: `kdrill metrics` and the Markdown reference.
+//! Prints the metric registry, for `kdrill metrics` and for the Markdown reference page.
 
 use strum::VariantArray;
 
@@ -8,7 +8,6 @@ use crate::kafka::metric_name::MetricUnit;
 use crate::sim::config::Config;
 use crate::text::strings::append;
 
-/// The most subjects listed per scope.
 const SUBJECTS_MAX: usize = 200;
 
 /// One line per metric: the paths of a scenario, or path templates without one.

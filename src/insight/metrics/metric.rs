@@ -23,17 +23,17 @@ pub use super::registry::cluster::{BrokerFigure, PartitionFigure, TopicFigure};
 pub use super::registry::consumer::GroupFigure;
 pub use super::registry::producer::OwnFigure;
 
-/// What is sampled of a producer.
+/// A producer metric.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ProducerFigure {
-    /// A metric of its client.
+    /// A metric of the Java client.
     Client(ProducerMetric),
-    /// What the engine knows beside it.
+    /// A metric that kdrill measures itself.
     Own(OwnFigure),
 }
 
 impl ProducerFigure {
-    /// The last word of its path.
+    /// The last segment of the metric's path.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Client(metric) => metric.name(),
@@ -41,7 +41,7 @@ impl ProducerFigure {
         }
     }
 
-    /// The figure of this name.
+    /// The metric with this name.
     pub fn from_name(name: &str) -> Option<Self> {
         let own = OwnFigure::from_name(name).map(Self::Own);
         own.or_else(|| ProducerMetric::from_name(name).map(Self::Client))
@@ -63,8 +63,8 @@ pub enum Metric {
     Topic(TopicIndex, TopicFigure),
     /// `topic.T.P.METRIC`
     Partition(TopicPartition, PartitionFigure),
-    /// `consumer.GROUP.METRIC`, of the clients of all members together: sums of totals and rates,
-    /// the largest of maxima, the mean of means.
+    /// `consumer.GROUP.METRIC`, over the clients of all members: the sum of totals and rates, the
+    /// maximum of maxima, and the mean of averages.
     GroupClient(GroupIndex, ConsumerMetric),
     /// `consumer.GROUP.METRIC`, of the group.
     Group(GroupIndex, GroupFigure),
@@ -74,9 +74,8 @@ pub enum Metric {
     Ledger(LedgerField),
     /// `ledger.NAME.FIELD`, of one producer.
     LedgerOf(ProducerIndex, LedgerField),
-    /// A figure of librdkafka's statistics: `producer.NAME.msg_cnt`,
-    /// `producer.NAME.node.N.rtt.avg`, `producer.NAME.topic.T.batchcnt.avg`,
-    /// `producer.NAME.topic.T.P.msgs_inflight`.
+    /// A value in librdkafka's statistics: `producer.NAME.msg_cnt`, `producer.NAME.node.N.rtt.avg`,
+    /// `producer.NAME.topic.T.batchcnt.avg`, `producer.NAME.topic.T.P.msgs_inflight`.
     Rdkafka(ProducerIndex, RdkafkaFigure),
 }
 
@@ -86,7 +85,7 @@ impl Metric {
         Self::Producer(producer, ProducerFigure::Client(metric))
     }
 
-    /// What the engine knows of a producer beside its client's metrics.
+    /// A producer metric that kdrill measures itself.
     pub const fn own(producer: ProducerIndex, figure: OwnFigure) -> Self {
         Self::Producer(producer, ProducerFigure::Own(figure))
     }

@@ -33,12 +33,12 @@ const ROOTS: [&str; 8] = [
 
 type Resolved = Result<MetricId, PathProblem>;
 
-/// What is wrong with a path.
+/// The error for an invalid metric path.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PathProblem {
-    /// What, in a sentence without a full stop.
+    /// The error message, without a full stop.
     pub message: String,
-    /// The nearest word that exists, if one is near.
+    /// The most similar valid name, if one is close.
     pub nearest: Option<String>,
 }
 
@@ -86,7 +86,6 @@ pub fn nearest<'a>(written: &str, known: impl IntoIterator<Item = &'a str>) -> O
     exact.or_else(|| strings::nearest(written, known))
 }
 
-/// The metric that `path` names.
 pub(crate) fn resolve(path: &str, config: &Config) -> Resolved {
     let (root, rest) = split(path);
     let producers = config.producers.iter().map(|it| Some(it.name.as_str()));
@@ -371,7 +370,7 @@ mod tests {
         let config = config();
         let longest = parse("producer.trips.eu.buffer-available-bytes", &config).unwrap();
         assert!(matches!(longest, Metric::Producer(ProducerIndex(1), _)));
-        // `events.3` has no partition 3, but a topic of that name has the figure.
+        // `events` has no partition 3, but the topic `events.3` has the metric.
         let topic = parse("topic.events.3.kdrill-records-in", &config).unwrap();
         assert!(matches!(topic, Metric::Topic(TopicIndex(1), _)));
         let partition = parse("topic.events.3.1.kdrill-records-in", &config).unwrap();

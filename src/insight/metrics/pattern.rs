@@ -1,4 +1,4 @@
-//! Wildcards in metric paths.
+//! Expands the `*` wildcards of a metric path into the metrics that it matches.
 
 use strum::VariantArray;
 
@@ -8,7 +8,7 @@ use super::{MetricId, inventory};
 use crate::sim::config::Config;
 use crate::text::pattern::matches;
 
-/// The most metrics that one pattern may match.
+/// The maximum number of metrics that one pattern may match.
 const MATCHES_MAX: usize = 10_000;
 
 /// The metrics that a path names; at least one. A `*` matches within one name or number, so

@@ -1,4 +1,5 @@
-//! The state that metrics are read from, and summaries of partition views.
+//! The state of a run from which metric readers compute their values, and helpers that summarise
+//! partition views: consumer lag and skew.
 
 use std::collections::BTreeMap;
 
@@ -16,7 +17,7 @@ pub(crate) struct Reading<'a> {
     pub(crate) simulation: &'a Simulation,
     pub(crate) producers: &'a [ProducerView],
     pub(crate) partitions: &'a [PartitionView],
-    /// The positions of the partitions that may have changed since the sample before.
+    /// The indices in `partitions` of those that may have changed since the previous sample.
     pub(crate) changed: &'a [u32],
     pub(crate) groups: &'a [GroupView],
     pub(crate) consumers: &'a [ConsumerView],
@@ -76,7 +77,7 @@ pub fn lags(groups: &[GroupView]) -> BTreeMap<PartitionIndex, u64> {
     lags
 }
 
-/// The partitions of a topic: they stand together, in order of their number.
+/// The partitions of one topic, from views sorted by topic and partition number.
 pub fn of_topic(partitions: &[PartitionView], topic: TopicIndex) -> &[PartitionView] {
     let first = partitions.partition_point(|partition| partition.topic < topic);
     let after = partitions.partition_point(|partition| partition.topic <= topic);
@@ -88,14 +89,14 @@ pub fn of_topic(partitions: &[PartitionView], topic: TopicIndex) -> &[PartitionV
 pub struct Spread {
     /// The fullest partition.
     pub fullest: PartitionIndex,
-    /// Its records over the mean of all partitions.
+    /// The fullest partition's records divided by the mean of all partitions.
     pub max_over_mean: f64,
-    /// Standard deviation over mean.
+    /// The coefficient of variation: standard deviation divided by mean.
     pub cv: f64,
 }
 
 impl Spread {
-    /// The spread over these partitions; nothing while they are empty.
+    /// The spread over these partitions; `None` while they have no records.
     pub fn of(partitions: &[PartitionView]) -> Option<Self> {
         let fullest = partitions
             .iter()

@@ -1,4 +1,5 @@
-//! Which metrics have no value when real clients replace a producer.
+//! Decides which metrics have no value when real Kafka clients (`kdrill serve`) replace simulated
+//! ones, because only the client could measure them.
 
 use super::MetricId;
 use super::metric::{GroupFigure, Metric, TopicFigure};

@@ -93,7 +93,7 @@ impl MetricId {
         &self.scope.definitions()[self.index]
     }
 
-    /// Whether one reading gives its value.
+    /// Whether the value needs only one reading, not an interval.
     pub(crate) fn is_instant(self) -> bool {
         matches!(self.definition().derivation, Derivation::None)
     }
@@ -104,7 +104,7 @@ impl MetricId {
         format!("{subject}.{}", self.definition().name)
     }
 
-    /// Its Prometheus labels under kdrill's own names.
+    /// The Prometheus labels in kdrill's own naming profile.
     pub(crate) fn labels(self, config: &Config) -> Vec<(&'static str, String)> {
         let (mut labels, definition) = (self.subject.labels(config), self.definition());
         match (definition.origin, labels.as_mut_slice()) {
@@ -119,8 +119,8 @@ impl MetricId {
         labels
     }
 
-    /// The broker that has to serve for this metric to be exported. The path `broker.N.LeaderCount`
-    /// still has a value while the broker is down, for example.
+    /// The broker that must be serving for this metric to be exported. A path such as
+    /// `broker.N.LeaderCount` still has a value while the broker is down.
     pub(crate) fn exporting_broker(self) -> Option<BrokerIndex> {
         match self.subject {
             Subject::Broker(it) if self.definition().is_served => Some(it),
@@ -159,13 +159,13 @@ type About = (&'static str, MetricUnit, &'static str);
 type Read<V> = fn(&Reading<'_>, &V) -> Option<f64>;
 type ReadSubject = dyn Fn(&Reading<'_>, Subject) -> Option<f64> + Send + Sync;
 
-/// Everything about one metric.
+/// The registry entry of one metric.
 pub(crate) struct Definition {
     pub(crate) name: &'static str,
     pub(crate) unit: MetricUnit,
     pub(crate) description: &'static str,
     pub(crate) prometheus: String,
-    /// Labels that tell it from other metrics with the same Prometheus name.
+    /// Labels that distinguish it from other metrics with the same Prometheus name.
     pub(crate) labels: Vec<(&'static str, &'static str)>,
     pub(crate) origin: Origin,
     /// Whether `/metrics` serves it even if it is not sampled.
@@ -211,7 +211,7 @@ impl Definition {
         }
     }
 
-    /// Whether one reading gives its value, so that it needs no sampling.
+    /// Whether the value needs only one reading, and so no sampling.
     pub(crate) fn is_instant(&self) -> bool {
         self.derivation == Derivation::None
     }
@@ -280,7 +280,6 @@ struct Reader<V> {
     is_served: bool,
 }
 
-/// The metric is what `read` returns.
 const fn value<V>(read: Read<V>) -> Reader<V> {
     derived(Derivation::None, read)
 }
@@ -342,7 +341,8 @@ const fn served_gauge<V>(bean: &'static str, read: Read<V>) -> Reader<V> {
     }
 }
 
-/// Like [`gauge`], if another metric has its name among kdrill's own names.
+/// Like [`gauge`], but with the scope's default name in kdrill's own profile, where another metric
+/// has the `MBean`'s name.
 const fn renamed<V>(bean: &'static str, read: Read<V>) -> Reader<V> {
     Reader {
         is_renamed: true,

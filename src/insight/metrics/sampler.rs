@@ -1,10 +1,10 @@
-//! Samples metrics into series.
+//! Samples a run's metrics into time series, for the dashboard, expectations and reports.
 //!
-//! Rule: what the first screen shows is sampled always, for the first [`PRODUCERS_SHOWN_MAX`]
-//! producers and [`PARTITIONS_SHOWN_MAX`] partitions; anything else from the moment that an
-//! expectation (at the start) or a pane asks for it. For runs of at most
-//! [`PRODUCERS_SUMMED_MAX`] producers every metric of their clients is also summed up for the
-//! report, without a series. Sampling only reads, so none of it enters the digest.
+//! The metrics on the dashboard's first screen ("shown") are always sampled, for the first
+//! [`PRODUCERS_SHOWN_MAX`] producers and [`PARTITIONS_SHOWN_MAX`] partitions. Others are sampled
+//! once an expectation or a pane requests them. With at most [`PRODUCERS_SUMMED_MAX`] producers,
+//! every client metric is also aggregated for the report, without a series. Sampling only reads, so
+//! it does not affect the digest.
 //!
 //! Invariants:
 //! - The shown series together keep about [`BUCKETS_TOTAL_MAX`] buckets: the more there are, the
@@ -39,34 +39,34 @@ use traffic::Traffic;
 
 pub use compat::client_metrics;
 
-/// Producers whose shown metrics are always sampled at most.
+/// The maximum number of producers whose shown metrics are always sampled.
 pub const PRODUCERS_SHOWN_MAX: usize = 1_024;
-/// Consumer groups whose shown metrics are always sampled at most.
+/// The maximum number of consumer groups whose shown metrics are always sampled.
 pub const GROUPS_SHOWN_MAX: usize = 64;
-/// Partitions whose shown metrics are always sampled at most.
+/// The maximum number of partitions whose shown metrics are always sampled.
 pub const PARTITIONS_SHOWN_MAX: usize = 128;
-/// Producers whose client metrics are all summed up for the report at most.
+/// The maximum number of producers for which all client metrics are aggregated for the report.
 pub const PRODUCERS_SUMMED_MAX: usize = 10;
-/// Brokers of which a librdkafka client's metrics are summed up for the report at most.
+/// The maximum number of brokers for which librdkafka's metrics are aggregated for the report.
 const REPORTED_BROKERS_MAX: usize = 10;
-/// Series beyond the shown ones at most.
+/// The maximum number of requested series, beyond the shown ones.
 pub const ASKED_MAX: usize = 32_768;
-/// Buckets over all series: 16 MiB of them.
+/// The bucket budget of all series: 16 MiB.
 pub const BUCKETS_TOTAL_MAX: usize = 16 * 1024 * 1024 / size_of::<Bucket>();
-/// Buckets of one series at most: a run of 400 s keeps every sample of 100 ms.
+/// The maximum buckets of one series: enough for a sample every 100 ms for 400 s.
 pub const BUCKETS_MAX: usize = 4_096;
-/// Series that panes are expected to ask for, when buckets are shared out.
+/// The number of requested series that the bucket budget allows for.
 const ASKED_EXPECTED: usize = 64;
-/// Requested series beyond this many get fewer buckets, the later the fewer.
+/// Requested series beyond this many get progressively fewer buckets.
 const ASKED_IN_FULL: usize = 1_024;
-/// Buckets of a shown series at least, so that a chart has a shape.
+/// The minimum buckets of a shown series, so that its chart is still readable.
 const SHOWN_BUCKETS_MIN: usize = 40;
 
-/// A series by its index.
+/// The index of a series.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct SeriesId(u32);
 
-/// No more series may be asked for.
+/// The error when [`ASKED_MAX`] series have already been requested.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TooManySeries;
 
@@ -114,10 +114,10 @@ struct Probe {
     value: Option<f64>,
 }
 
-/// How a metric is made of what is read.
+/// How a sample is derived from the raw readings.
 #[derive(Clone, Debug)]
 enum Made {
-    /// It is what is read.
+    /// The reading itself.
     AsRead,
     /// From a counter: its increase over the last second, per second.
     PerSecond(Lookback),
@@ -133,12 +133,12 @@ struct Lookback {
 }
 
 impl Sampler {
-    /// The series that a run always keeps.
+    /// A sampler with the series that every run keeps.
     pub fn new(config: &Config) -> Self {
         Self::focused(config, &Focus::default())
     }
 
-    /// The same without the background clients.
+    /// Like [`Sampler::new`], but without the background clients.
     pub(crate) fn focused(config: &Config, focus: &Focus) -> Self {
         let shown = shown(config, focus);
         let planned = shown.len() + ASKED_EXPECTED;
@@ -187,7 +187,6 @@ impl Sampler {
         metrics.iter().map(probe).collect()
     }
 
-    /// The last sample of a watched metric.
     pub(crate) fn watched(&self, watched: Watched) -> Option<f64> {
         match watched {
             Watched::Series(id) => self.value(id),
@@ -195,7 +194,7 @@ impl Sampler {
         }
     }
 
-    /// Samples `metric` from `start`, a multiple of the sample time, unless it is sampled already.
+    /// Samples `metric` from `start`, a multiple of the sample interval, unless it already is.
     pub(crate) fn track(
         &mut self,
         metric: MetricId,
@@ -213,8 +212,7 @@ impl Sampler {
         Ok(self.add(metric, start, config))
     }
 
-    /// Samples what is shown of partitions that were added, from `start` on, while there are few
-    /// enough.
+    /// Starts the shown series of added partitions at `start`, up to [`PARTITIONS_SHOWN_MAX`].
     pub(crate) fn show(
         &mut self,
         partitions: impl Iterator<Item = TopicPartition>,
@@ -229,7 +227,7 @@ impl Sampler {
         }
     }
 
-    /// Samples of one more producer what is sampled of all, from `start` on.
+    /// Starts the default series and aggregates of an added producer at `start`.
     pub(crate) fn add_producer(
         &mut self,
         producer: ProducerIndex,
@@ -263,12 +261,12 @@ impl Sampler {
         &self.entries[id.0 as usize].series
     }
 
-    /// The last sample of a series; `None` where the metric did not exist then.
+    /// The last sample of a series; `None` if the metric had no value then.
     pub fn value(&self, id: SeriesId) -> Option<f64> {
         self.entries[id.0 as usize].probe.value
     }
 
-    /// The last sample of `metric`, or else its reading, unless it takes several to make it.
+    /// The last sample of `metric`, or else its current value if that needs only one reading.
     pub(crate) fn latest(&self, metric: MetricId, reading: &Reading<'_>) -> Option<f64> {
         if let Some(&id) = self.by_metric.get(&metric) {
             return self.value(id);
@@ -279,14 +277,14 @@ impl Sampler {
         }
     }
 
-    /// All sampled metrics, in the order of their paths' parts.
+    /// All sampled metrics, ordered by subject.
     pub(crate) fn tracked(&self) -> impl Iterator<Item = (MetricId, &Series)> {
         self.by_metric
             .iter()
             .map(|(&metric, &id)| (metric, self.series(id)))
     }
 
-    /// Bytes that a clone of all series does not share with them, roughly.
+    /// The approximate bytes that a clone copies instead of sharing.
     pub fn bytes_copied(&self) -> usize {
         let series = self.entries.iter().map(|entry| entry.series.bytes_copied());
         series.sum::<usize>()
@@ -296,7 +294,7 @@ impl Sampler {
             + self.sums.len() * size_of::<(MetricId, Bucket)>()
     }
 
-    /// All samples of a client metric together, where they are summed up or kept as a series.
+    /// The aggregate of a metric's samples, if it has a series or is aggregated for the report.
     pub(crate) fn total(&self, metric: MetricId) -> Option<&Bucket> {
         let series = self.series_of(metric).map(Series::total);
         series.or_else(|| {
@@ -327,7 +325,6 @@ impl Sampler {
         changes.is_multiple_of(2)
     }
 
-    /// Takes one sample of everything.
     pub(crate) fn sample(&mut self, reading: &Reading<'_>) {
         let now = reading.simulation.now();
         self.pressure.sample(reading, now);
@@ -399,7 +396,7 @@ impl Probe {
         self.value = self.next_value(reading, interval);
     }
 
-    /// The metric, from what is read one sample time after the last one.
+    /// Reads the metric one `interval` after the previous reading, and derives the sample.
     fn next_value(&mut self, reading: &Reading<'_>, interval: SimSpan) -> Option<f64> {
         let raw = self.metric.read(reading)?;
         match &mut self.made {
@@ -438,19 +435,19 @@ impl Lookback {
         let intervals = self.values.len() - 1;
         let seconds = intervals as f64 * sample.as_seconds();
         let oldest = self.values.front().copied()?;
-        // The counters of a deleted topic begin again.
+        // The counters of a deleted topic restart at zero.
         (0 < intervals).then(|| (value - oldest).max(0.0) / seconds)
     }
 }
 
-/// What the first screen shows of a partition.
+/// The metrics of a partition on the dashboard's first screen.
 fn shown_of(partition: TopicPartition) -> [Metric; 2] {
     let figures = [PartitionFigure::RecordsInRate, PartitionFigure::QueuedBytes];
     figures.map(|figure| Metric::Partition(partition, figure))
 }
 
-/// Every metric of a producer's client, as far as a report lists them: of librdkafka's statistics
-/// those of the client, of the first brokers and of the topics that its loads produce to.
+/// The client metrics of a producer that a report lists. For librdkafka, these are the statistics
+/// of the client, of the first brokers, and of the topics that its loads produce to.
 pub(crate) fn reported(config: &Config, producer: ProducerIndex) -> Vec<MetricId> {
     let Some(configured) = config.producers.get(producer.index()) else {
         return Vec::new();
@@ -472,7 +469,7 @@ pub(crate) fn reported(config: &Config, producer: ProducerIndex) -> Vec<MetricId
     metrics
 }
 
-/// What the first screen shows.
+/// The metrics on the dashboard's first screen.
 fn shown(config: &Config, focus: &Focus) -> Vec<Metric> {
     let mut metrics = Vec::new();
     for producer in focus.producers(config).take(PRODUCERS_SHOWN_MAX) {
@@ -506,7 +503,7 @@ fn shown(config: &Config, focus: &Focus) -> Vec<Metric> {
     metrics
 }
 
-/// What the first screen shows of a producer.
+/// The metrics of a producer on the dashboard's first screen.
 pub(crate) fn shown_of_producer(config: &Config, producer: ProducerIndex) -> Vec<Metric> {
     const OWN: [OwnFigure; 13] = [
         OwnFigure::TrueWaitShare,

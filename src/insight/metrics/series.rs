@@ -1,24 +1,24 @@
-//! One metric over a whole run, in bounded memory.
+//! The time series of one metric over a whole run, in bounded memory.
 //!
-//! A series is a row of buckets of equal length. Each keeps the smallest, largest, last and summed
-//! value of its samples and how many there were. When the row is full, neighbours merge pairwise
-//! and every bucket stands for twice the time: the resolution halves, nothing is forgotten.
+//! A series is a list of buckets of equal duration. Each keeps the minimum, maximum, last value,
+//! sum and count of its samples. When the list is full, neighbours merge in pairs, which halves the
+//! resolution but drops no sample.
 //!
 //! Invariants:
 //! - Count, sum, minimum and maximum over all buckets are those of all samples ever pushed.
 //! - There are never more than `buckets_max` buckets.
-//! - What is sealed is shared by clones, so that a snapshot of a run costs little.
+//! - Clones share the sealed chunks, so that a snapshot of a run is cheap.
 
 use std::sync::Arc;
 
 use crate::sim::time::{SimSpan, SimTime};
 
-/// Buckets in one shared piece.
+/// The number of buckets in one shared chunk.
 const CHUNK: usize = 32;
-/// Fewest buckets that a series may be limited to.
+/// The lower limit of a series' `buckets_max`.
 pub const BUCKETS_MIN: usize = 16;
 
-/// The samples of one stretch of time.
+/// The aggregate of the samples in one time interval.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Bucket {
     /// Smallest sample; NaN when there is none.
@@ -53,7 +53,7 @@ impl Bucket {
         (0 < self.count).then(|| self.sum / self.count as f64)
     }
 
-    /// Takes one more sample. A metric that is not a number counts as absent.
+    /// Adds a sample. NaN counts as absent.
     pub fn push(&mut self, value: Option<f64>) {
         let Some(value) = value.filter(|value| !value.is_nan()) else {
             return;
@@ -67,7 +67,7 @@ impl Bucket {
         });
     }
 
-    /// Takes what came after it.
+    /// Merges a later bucket into this one.
     pub fn append(&mut self, later: &Self) {
         if later.is_empty() {
             return;
@@ -90,11 +90,11 @@ impl Default for Bucket {
 /// One metric over time.
 #[derive(Clone, Debug)]
 pub struct Series {
-    /// Full pieces of [`CHUNK`] buckets each, never changed again until buckets merge.
+    /// Full chunks of [`CHUNK`] buckets, immutable until buckets merge.
     sealed: Vec<Arc<[Bucket]>>,
     /// The buckets after them; the last one may still be filling.
     open: Vec<Bucket>,
-    /// Samples that one bucket stands for.
+    /// Samples per bucket.
     stride: u64,
     /// Sample number of the first bucket's first sample.
     first: u64,
@@ -102,9 +102,7 @@ pub struct Series {
     next: u64,
     /// Time between two samples.
     sample: SimSpan,
-    /// Most buckets.
     buckets_max: usize,
-    /// All samples together.
     total: Bucket,
 }
 
@@ -126,7 +124,7 @@ impl Series {
         }
     }
 
-    /// The sample of one more interval; `None` where the metric does not exist then.
+    /// Appends the next sample; `None` if the metric has no value at that time.
     pub fn push(&mut self, value: Option<f64>) {
         self.total.push(value);
         if (self.next - self.first).is_multiple_of(self.stride) {
@@ -145,7 +143,7 @@ impl Series {
         self.next += 1;
     }
 
-    /// Buckets kept.
+    /// The number of buckets.
     pub fn len(&self) -> usize {
         self.sealed.len() * CHUNK + self.open.len()
     }
@@ -155,7 +153,7 @@ impl Series {
         self.len() == 0
     }
 
-    /// All samples together.
+    /// The aggregate of all samples.
     pub fn total(&self) -> &Bucket {
         &self.total
     }
@@ -168,12 +166,12 @@ impl Series {
             .map(|bucket| bucket.last)
     }
 
-    /// Simulated time that one bucket stands for.
+    /// The simulated time that one bucket covers.
     pub fn bucket_span(&self) -> SimSpan {
         self.sample.times(self.stride)
     }
 
-    /// Moment of the first sample of bucket `index`.
+    /// The time of the first sample of bucket `index`.
     pub fn bucket_start(&self, index: usize) -> SimTime {
         let number = self
             .first
@@ -181,7 +179,7 @@ impl Series {
         SimTime::ZERO + self.sample.times(number)
     }
 
-    /// The buckets in order of time.
+    /// The buckets in time order.
     pub fn buckets(&self) -> impl DoubleEndedIterator<Item = &Bucket> {
         self.sealed
             .iter()
@@ -189,16 +187,15 @@ impl Series {
             .chain(self.open.iter())
     }
 
-    /// The buckets with the moment of their first sample, in order of time.
+    /// The buckets in time order, each with the time of its first sample.
     pub fn timed(&self) -> impl Iterator<Item = (SimTime, &Bucket)> {
         self.buckets()
             .enumerate()
             .map(|(index, bucket)| (self.bucket_start(index), bucket))
     }
 
-    /// The time from `from` to `to` in `columns` columns of equal width, for drawing: each column
-    /// holds the samples of the buckets that begin in it, or, where buckets are wider than
-    /// columns, the bucket that covers it.
+    /// Resamples `from..to` into `columns` columns of equal width, for drawing. A column holds the
+    /// buckets that begin in it or, if buckets are wider than columns, the one that covers it.
     pub fn columns(&self, from: SimTime, to: SimTime, columns: usize) -> Vec<Bucket> {
         let mut row = vec![Bucket::EMPTY; columns];
         let width = to.since(from).as_nanos();
@@ -238,13 +235,13 @@ impl Series {
         size_of::<Self>() + (self.sealed.len() * CHUNK + self.open.capacity()) * size_of::<Bucket>()
     }
 
-    /// Bytes that a clone of this series does not share with it.
+    /// The bytes that a clone copies instead of sharing.
     pub fn bytes_copied(&self) -> usize {
         let shared = self.sealed.len() * size_of::<Arc<[Bucket]>>();
         size_of::<Self>() + shared + self.open.len() * size_of::<Bucket>()
     }
 
-    /// Turns a full open piece into a shared one. A constant series stores it only once.
+    /// Moves a full open chunk to `sealed`. Identical consecutive chunks share their storage.
     fn seal(&mut self) {
         if self.open.len() < CHUNK {
             return;

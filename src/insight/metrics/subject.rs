@@ -1,4 +1,5 @@
-//! What a metric measures, and how paths and Prometheus labels name it.
+//! The subject of a metric, such as a producer, broker or partition, and its representation in
+//! metric paths and Prometheus labels.
 
 use crate::insight::names::{self, transactional_id};
 use crate::sim::Simulation;
@@ -125,7 +126,6 @@ impl Subject {
         }
     }
 
-    /// Prometheus labels and their values.
     pub(crate) fn labels(self, config: &Config) -> Vec<(&'static str, String)> {
         let producer = |it| ("producer", names::producer(config, it).to_owned());
         let client = |it: ProducerIndex, more: Vec<_>| {

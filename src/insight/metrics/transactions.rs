@@ -10,7 +10,7 @@ use crate::sim::time::{SimSpan, SimTime};
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Transactions {
     by_id: SortedMap<Arc<str>, TransactionStats>,
-    /// Stands for IDs that are not initialized yet.
+    /// The statistics of any ID that is not initialized yet.
     unused: TransactionStats,
 }
 
@@ -18,7 +18,6 @@ pub(crate) struct Transactions {
 pub(crate) struct TransactionStats {
     pub(crate) commits: u64,
     pub(crate) aborts: u64,
-    /// When the open transaction began.
     pub(crate) opened: Option<SimTime>,
     pub(super) last_duration: Option<SimSpan>,
     pub(crate) longest_duration: Option<SimSpan>,

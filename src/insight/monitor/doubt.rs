@@ -1,4 +1,5 @@
-//! Which results of the evaluated rules may be due to what kdrill lacks, and not to the run.
+//! Finds the Prometheus rules whose firing or silence may be an artefact of the simulation, such as
+//! a series that kdrill does not export, and not a result of the run.
 
 use super::setup::{is_known, known_names};
 use super::{Monitor, RuleId};
@@ -6,7 +7,7 @@ use crate::compact::{SortedMap, SortedSet};
 use crate::promql::rules::{Kind, Rule};
 use crate::promql::{Query, Selector};
 
-/// How far a doubt is followed through recording rules that come after their readers.
+/// The passes that propagate doubts through recording rules defined after their readers.
 const PASSES: usize = 4;
 
 /// Why a rule might behave differently on a real cluster.

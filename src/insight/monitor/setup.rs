@@ -1,4 +1,5 @@
-//! The rules of a scenario, sorted into those that can be evaluated and those that cannot.
+//! The configuration of the simulated Prometheus: a scenario's rules, split into usable and skipped
+//! ones, and the naming profile, which can be detected from the rules.
 
 use std::sync::Arc;
 
@@ -19,13 +20,13 @@ const DEPENDENCY_LEVELS_MAX: usize = 16;
 /// Unknown series that get a suggestion, each of which compares it with all known names.
 const SUGGESTIONS_MAX: usize = 100;
 
-/// The name of the group of `[[alert]]` tables; a rule file cannot have an empty one.
+/// The group name of `[[alert]]` tables. A group in a rule file cannot have an empty name.
 pub(crate) const INLINE: &str = "";
 
-/// The position of a group, and of a rule in it.
+/// The index of a group, and of a rule in it.
 pub(crate) type RuleId = (usize, usize);
 
-/// What the simulated Prometheus is configured with.
+/// The configuration of the simulated Prometheus.
 #[derive(Clone, Debug)]
 pub(crate) struct Setup {
     pub(crate) groups: Arc<[Group]>,
@@ -44,7 +45,7 @@ pub(crate) struct Skipped {
     pub(crate) name: String,
     pub(crate) kind: Kind,
     pub(crate) reason: String,
-    /// It reads a series that nothing exports or records.
+    /// Whether it reads a series that nothing exports or records.
     pub(crate) lacks_series: bool,
 }
 
@@ -100,7 +101,7 @@ impl Setup {
             .collect()
     }
 
-    /// The series for lack of which a query has no result in any scenario, and all known names.
+    /// An unknown series without which a query can never have a result, and all known names.
     pub(crate) fn unknown_series(&self, query: &Query) -> Option<(String, SortedSet<String>)> {
         let known = known_names(&self.groups, &self.naming);
         Some((written(missing(query, &known)?), known))

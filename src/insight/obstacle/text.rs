@@ -1,4 +1,4 @@
-//! An obstacle as a clause about its producer.
+//! The text that describes a producer's obstacle, such as "the link to broker 2 is cut".
 
 use super::{Awaited, Bottleneck, Obstacle};
 use crate::compact::Sort;
@@ -12,7 +12,7 @@ use crate::sim::ids::{BrokerIndex, ProducerIndex};
 const LISTED_MAX: usize = 5;
 
 impl Bottleneck {
-    /// The obstacle, after the request that it holds up unless that is Produce.
+    /// Describes the obstacle, after the kind of request that it delays unless that is Produce.
     pub(crate) fn text(&self, producer: ProducerIndex, simulation: &Simulation) -> String {
         let text = self.obstacle.text(&self.brokers, producer, simulation);
         match self.awaited {

@@ -1,8 +1,9 @@
-//! The data of the four main panes on call: figures by producer and by partition, with history.
+//! The data of the dashboard's four main panes in an on-call drill: scraped metrics by producer and
+//! by partition, with history.
 //!
-//! Invariant: a board is given only the simulated Prometheus, which `query` reads too, and the
-//! answers of `kafka-transactions.sh`. Its figures change only at a scrape, and the order of its
-//! rows also when an alert fires. Clones share its data.
+//! Invariant: a board reads only the simulated Prometheus, as `query` does, and the output of
+//! `kafka-transactions.sh`. Its values change only at a scrape, and its row order also when an
+//! alert fires. Clones share its data.
 
 mod figure;
 mod transactions;
@@ -45,7 +46,7 @@ pub(crate) struct Board {
     rankings: Arc<[Vec<usize>]>,
 }
 
-/// Everything that has had a series, in the order of appearance.
+/// Every subject that has had a series, in order of appearance.
 #[derive(Clone, Debug, Default)]
 struct Rows {
     keys: Vec<Key>,
@@ -89,7 +90,7 @@ impl Board {
         }
     }
 
-    /// Follows the monitor, if it has scraped or an alert has fired at this sample.
+    /// Updates the board if the monitor has scraped or an alert has fired at this sample.
     pub(super) fn sample(&mut self, now: SimTime, monitor: &Monitor, tool: Tool<'_>) {
         if now >= self.next_scrape {
             self.scrape(now, monitor, tool);
@@ -202,7 +203,6 @@ impl Board {
         &self.rows[usize::from(!table.is_of_producers())]
     }
 
-    /// The number of rows.
     pub(crate) fn len(&self, table: Table) -> usize {
         self.rows(table).keys.len()
     }
@@ -278,7 +278,7 @@ impl Board {
         &self.transactions
     }
 
-    /// What to type after `query` for a figure.
+    /// The `PromQL` expression of a value, as typed after `query`.
     pub(crate) fn expression(&self, figure: Figure) -> &str {
         &self.queries[figure as usize].0
     }

@@ -14,23 +14,22 @@ use crate::sim::ids::{BrokerIndex, PartitionIndex, ProducerIndex};
 use crate::sim::time::SimTime;
 use crate::sim::trace::{Trace, TraceStep};
 
-/// Steps that are kept of one partition, and deliveries to readers.
+/// The maximum steps, and the maximum deliveries to consumers, kept per partition.
 pub const STEPS_MAX: usize = 131_072;
-/// Entries in a sealed chunk.
 const CHUNK: usize = 1_024;
 
-/// One step of records in a row.
+/// One event in the history of a range of consecutive records.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Step {
-    /// When.
+    /// The time of the event.
     pub at: SimTime,
-    /// Whose records.
+    /// The producer of the records.
     pub producer: ProducerIndex,
-    /// Ordinal of the first.
+    /// The ordinal of the first record.
     pub first_ordinal: u64,
-    /// How many.
+    /// The number of records.
     pub records: u32,
-    /// What happened.
+    /// The event.
     pub happened: Happened,
 }
 
@@ -41,54 +40,54 @@ impl Step {
     }
 }
 
-/// What happened to records in a row.
+/// An event that affects a range of consecutive records.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Happened {
-    /// Their client wrote them to a connection.
+    /// The client wrote the records to a connection.
     Sent {
-        /// To whom.
+        /// The destination broker.
         broker: BrokerIndex,
-        /// How often it did so by now.
+        /// The attempt number, from 1.
         attempt: u32,
     },
     /// A leader appended them.
     Appended {
-        /// Offset of the first.
+        /// The offset of the first record.
         base_offset: u64,
     },
-    /// A leader recognised them as appended already.
+    /// A leader deduplicated them: its log already had them.
     Recognised {
-        /// Whose log.
+        /// The leader.
         broker: BrokerIndex,
-        /// Offset of the first.
+        /// The offset of the first record.
         base_offset: u64,
     },
-    /// Their client has them back, to send them again.
+    /// The client queued them for a retry after this error.
     Retried(ErrorCode),
     /// Their callbacks ran without an error.
     Acknowledged(Acknowledged),
-    /// Their callbacks brought an error.
+    /// Their callbacks reported an error.
     Failed(ErrorClass),
-    /// Their process ended first.
+    /// The process exited before they had a delivery result.
     Abandoned,
-    /// They left the last log that held them.
+    /// They were truncated from the last log that held them.
     Truncated {
-        /// Where the first of them stood.
+        /// The former offset of the first record.
         from_offset: u64,
     },
-    /// Their application sent one record again; these are the new one.
+    /// The application resent a record. The step is about the new record.
     SentAgain {
-        /// Where it was sent before.
+        /// The partition of the original record.
         partition: PartitionIndex,
-        /// Its ordinal there.
+        /// The ordinal of the original record.
         ordinal: u64,
     },
 }
 
-/// Everything that is remembered.
+/// The batch history of all topics whose records are tracked.
 #[derive(Clone, Debug, Default)]
 pub struct Diary {
-    /// By topic: whether its records are followed.
+    /// By topic: whether its records are tracked.
     is_followed: Vec<bool>,
     /// By partition.
     pages: Vec<Page>,
@@ -136,7 +135,7 @@ impl<T> Chunks<T> {
 }
 
 impl Diary {
-    /// Empty, for a run.
+    /// An empty history for a run.
     pub fn new(config: &Config) -> Self {
         let is_followed = |topic: &crate::sim::config::TopicConfig| {
             let existing = topic.existing.as_ref();
@@ -148,7 +147,7 @@ impl Diary {
         }
     }
 
-    /// Takes what the engine said since the last time.
+    /// Processes the engine's output since the last call.
     pub(crate) fn observe_batch(&mut self, output: &EventBatch) {
         if !self.is_followed.contains(&true) {
             return;
@@ -190,13 +189,13 @@ impl Diary {
         }
     }
 
-    /// The steps of a partition's records, those of one batch in order of time.
+    /// The steps of a partition's records. Those of one batch are in time order.
     pub fn steps(&self, partition: PartitionIndex) -> impl Iterator<Item = &Step> {
         let page = self.pages.get(partition.index());
         page.into_iter().flat_map(|page| page.steps.iter())
     }
 
-    /// What readers were given of a partition, each reader in order of time.
+    /// The deliveries of a partition's records to consumers, in time order for each consumer.
     pub fn deliveries(&self, partition: PartitionIndex) -> impl Iterator<Item = &Consumed> {
         let page = self.pages.get(partition.index());
         page.into_iter().flat_map(|page| page.deliveries.iter())
@@ -236,7 +235,7 @@ impl Diary {
         }
     }
 
-    /// The page of a partition whose topic is followed.
+    /// The history of a partition, if its topic is tracked.
     fn page(&mut self, partition: PartitionIndex) -> Option<&mut Page> {
         let topic = partition.name().topic.index();
         if !self.is_followed.get(topic).copied().unwrap_or(false) {
@@ -250,7 +249,7 @@ impl Diary {
 }
 
 impl Happened {
-    /// What comes first at one moment.
+    /// The order of events that have the same time.
     pub(crate) const fn rank(self) -> u8 {
         match self {
             Self::SentAgain { .. } => 0,

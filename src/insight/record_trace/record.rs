@@ -1,4 +1,5 @@
-//! The trace of one record, from `send()` to its last copy.
+//! Builds and prints the trace of one record for `follow KEY`: its sends, retries, appends,
+//! delivery result and consumption.
 
 use std::fmt::Write as _;
 
@@ -12,35 +13,35 @@ use crate::sim::fact::Consumed;
 use crate::sim::ids::{PartitionIndex, ProducerIndex};
 use crate::sim::time::SimTime;
 
-/// Records of a key that are listed at most, the latest.
+/// The maximum number of a key's records that are listed. The latest are kept.
 pub const LISTED_MAX: usize = 40;
-/// Readers that are told of one copy at most.
+/// The maximum number of deliveries to consumers in one record's trace.
 const READERS_MAX: usize = 8;
 
-/// The story of one record.
+/// The trace of one record.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Story {
-    /// Its number among the records of its key, from 1.
+    /// The record's number among those of its key, from 1.
     pub number: usize,
-    /// Whose.
+    /// The producer that sent it.
     pub producer: ProducerIndex,
-    /// Where.
+    /// The partition that it was sent to.
     pub partition: PartitionIndex,
-    /// Its ordinal there.
+    /// Its ordinal among the producer's records for that partition.
     pub ordinal: u64,
-    /// When its client took it.
+    /// The time at which `send()` accepted it.
     pub sent: SimTime,
-    /// What became of it, in words.
+    /// A description of its outcome.
     pub fate: &'static str,
-    /// Where it stands in the log now.
+    /// The offsets of its current copies in the log.
     pub offsets: Vec<u64>,
-    /// What happened to it, in order of time.
+    /// Its events, in time order.
     pub steps: Vec<(SimTime, String)>,
-    /// Whether something else happened than that it was sent, appended and acknowledged.
+    /// Whether anything happened besides one send, one append and the acknowledgement.
     pub is_troubled: bool,
 }
 
-/// A record while its story is gathered.
+/// The data collected for one record's trace.
 struct Gathered {
     producer: ProducerIndex,
     partition: PartitionIndex,
@@ -48,12 +49,12 @@ struct Gathered {
     sent: SimTime,
     steps: Vec<Step>,
     offsets: Vec<u64>,
-    /// Each an offset.
+    /// Deliveries to consumers, each with the offset of the copy.
     given: Vec<(u64, Consumed)>,
 }
 
-/// The stories of all records of a key that are remembered, in the order in which they were sent.
-/// One pass over the diary and the logs, however many there are.
+/// The traces of all tracked records of a key, in send order. Takes one pass over the batch history
+/// and the logs, however many records there are.
 pub fn stories(diary: &Diary, simulation: &Simulation, key: &[u8]) -> Vec<Story> {
     let records = simulation.records_of_key(key).into_iter();
     let mut gathered: Vec<Gathered> = records
@@ -78,7 +79,7 @@ pub fn stories(diary: &Diary, simulation: &Simulation, key: &[u8]) -> Vec<Story>
         .collect()
 }
 
-/// Finds what happened to records of one partition, which are in order of producer and ordinal.
+/// Collects the history of one partition's `records`, which are sorted by producer and ordinal.
 fn gather(diary: &Diary, simulation: &Simulation, records: &mut [Gathered]) {
     let Some(partition) = records.first().map(|record| record.partition) else {
         return;
@@ -111,7 +112,7 @@ fn gather(diary: &Diary, simulation: &Simulation, records: &mut [Gathered]) {
     }
 }
 
-/// What `follow KEY` shows: every record of the key in a line, and one of them whole.
+/// The output of `follow KEY`: one line per record of the key, and the full trace of one of them.
 pub(crate) fn follow(
     diary: &Diary,
     simulation: &Simulation,
@@ -155,7 +156,7 @@ pub(crate) fn follow(
     Ok(text)
 }
 
-/// A record and what became of it.
+/// A one-line summary of a record and its outcome.
 fn in_a_line(story: &Story, config: &Config) -> String {
     let offsets = match story.offsets.as_slice() {
         [] => String::new(),
@@ -179,7 +180,6 @@ fn whole(text: &mut String, story: &Story, config: &Config) {
     }
 }
 
-/// Everything that is known of one record, in words.
 fn tell(simulation: &Simulation, record: &Gathered, number: usize) -> Story {
     let config = simulation.config();
     let mut steps = record.steps.clone();
@@ -235,7 +235,7 @@ fn appended_at(steps: &[Step], ordinal: u64, offset: u64) -> SimTime {
     appended.map_or(SimTime::ZERO, |step| step.at)
 }
 
-/// Which replicas hold an offset now.
+/// Describes which replicas now hold an offset.
 fn standing(simulation: &Simulation, partition: PartitionIndex, offset: u64) -> String {
     let config = simulation.config();
     let ends = simulation.replica_ends(partition);
@@ -344,7 +344,7 @@ fn listed(offsets: &[u64]) -> String {
     texts.join(", ")
 }
 
-/// The bytes of `0x2a00`.
+/// Decodes a hexadecimal key such as `0x2a00`.
 fn from_hex(text: &str) -> Option<Vec<u8>> {
     let digits = text.strip_prefix("0x")?;
     if digits.is_empty() || !digits.len().is_multiple_of(2) || !digits.is_ascii() {

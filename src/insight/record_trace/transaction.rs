@@ -1,4 +1,5 @@
-//! Why a record of a transaction is visible, or is not.
+//! The transaction part of a record trace: whether the record's transaction committed, aborted or
+//! is still open, and so whether `read_committed` consumers see it.
 
 use crate::insight::names;
 use crate::kafka::transaction::{ProducerIdAndEpoch, TransactionResult};
@@ -7,17 +8,17 @@ use crate::sim::ids::PartitionIndex;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::{EndedBy, EntryKind, TransactionStep, TransactionView};
 
-/// What became of the transaction of a record that stands at an offset.
+/// The outcome of the transaction of a record in a log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Outcome {
-    /// When it was decided, and why; nothing while it is open, or where that is forgotten.
+    /// The time and reason of the decision; `None` while it is open, or if no longer known.
     pub decided: Option<(SimTime, String)>,
-    /// What a reader of committed records sees of it.
+    /// A description of the record's visibility to `read_committed` consumers.
     pub standing: String,
 }
 
-/// The outcome of the record at `offset`, appended at `appended`; nothing where it is in no
-/// transaction, or in one that the log has forgotten.
+/// The outcome of the record at `offset`, appended at `appended`; `None` if it is in no
+/// transaction, or in one that the log no longer tracks.
 pub(crate) fn outcome(
     simulation: &Simulation,
     partition: PartitionIndex,
@@ -55,7 +56,7 @@ fn knows(id: &TransactionView, producer_id: i64) -> bool {
     id.producer.0 == producer_id || steps.any(|step| step.producer.0 == producer_id)
 }
 
-/// The first end that was decided for this producer id after a moment.
+/// The first commit or abort decision for this producer id at or after a time.
 fn decision(id: &TransactionView, producer_id: i64, after: SimTime) -> Option<&TransactionStep> {
     id.steps.iter().find(|step| {
         step.at >= after && step.producer.0 == producer_id && step.state.prepared().is_some()

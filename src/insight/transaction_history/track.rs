@@ -1,7 +1,8 @@
-//! The times of one kind of event or state, in bounded memory.
+//! One track of the transaction timeline: the times of one kind of event or state, in bounded
+//! memory.
 //!
 //! A full track merges neighbours whose distance is small compared with their age. Charts end at
-//! the present, so what is merged would be about one column apart. Counts stay exact.
+//! the present, so merged entries would be about one column apart. Counts stay exact.
 
 use crate::sim::time::SimTime;
 

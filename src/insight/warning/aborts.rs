@@ -1,4 +1,5 @@
-//! Transactions that are aborted, and those that their coordinator aborts for their timeout.
+//! Tracks aborted transactions for warnings, and raises one when the coordinator aborts a
+//! transaction after `transaction.timeout.ms`.
 
 use std::sync::Arc;
 
@@ -23,7 +24,7 @@ pub(super) struct AbortEvidence {
 #[derive(Clone, Debug, Default)]
 struct Aborts {
     last_commit: Option<SimTime>,
-    /// Since that commit.
+    /// Aborts since that commit.
     in_a_row: u32,
     timeouts: u64,
     /// When the latest timeout was decided, its `transaction.timeout.ms` and its owner.
@@ -50,7 +51,7 @@ impl AbortEvidence {
         }
     }
 
-    /// Reads who decided the new aborts, which their facts do not say.
+    /// Reads from the engine who decided the new aborts, which their facts omit.
     pub(super) fn sample(&mut self, simulation: &Simulation) {
         if !std::mem::take(&mut self.is_stale) {
             return;

@@ -1,4 +1,4 @@
-//! Producers that are limited by how they batch.
+//! Warnings about producers whose throughput is limited by tiny batches or by `linger.ms`.
 
 use super::evidence::{Counts, SECONDS};
 use super::{Checkup, Verdict, quota};
@@ -8,13 +8,13 @@ use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimSpan;
 use crate::text::number;
 
-/// Records per batch below which batching does nothing.
+/// A batch with fewer records than this is tiny.
 const TINY_RECORDS: f64 = 2.0;
-/// Bytes from which a batch is not tiny, however few records it has.
+/// A batch of this size is not tiny, however few records it has.
 const TINY_BYTES: f64 = 8_192.0;
-/// Tiny batches per second from which they cost the cluster something.
+/// The rate of tiny batches at which they burden the cluster.
 const TINY_BATCHES_PER_SECOND: f64 = 1_000.0;
-/// The share of time from which a wait is the limit.
+/// The share of time at which a wait counts as the bottleneck.
 const BOUND_SHARE: f64 = 0.5;
 /// The names of [`Batches::stages`].
 const STAGES: [&str; 4] = [
@@ -34,14 +34,14 @@ struct Batches {
     lingered: f64,
     /// The rest of it: in the client, in the network, until the append and in replication.
     stages: [f64; 4],
-    /// The setting that leaves no room for twice as many records.
+    /// The setting that would prevent a batch of twice the size.
     size_limit: Option<&'static str>,
     /// Whether the application's threads mostly wait for acknowledgements.
     is_awaited: bool,
 }
 
 impl Batches {
-    /// The error is the verdict if there are none.
+    /// If no batch was acknowledged, returns the verdict as the error.
     fn of(producer: ProducerIndex, checkup: &Checkup<'_>) -> Result<Self, Verdict> {
         let evidence = checkup.evidence.of(producer).ok_or(Verdict::Quiet)?;
         let (before, latest) = evidence.over(SECONDS).ok_or(Verdict::Quiet)?;
@@ -83,7 +83,7 @@ impl Batches {
         })
     }
 
-    /// The rate, and the largest part of the wait.
+    /// Describes the resulting rate and the largest part of the wait.
     fn limit(&self, producer: ProducerIndex, checkup: &Checkup<'_>) -> String {
         let linger = linger_setting(checkup.client(producer));
         let mut parts = vec![(self.lingered, linger.as_str())];

@@ -1,4 +1,4 @@
-//! Names what holds a producer's records up.
+//! Adds a producer's main bottleneck, from the obstacle ranking, to the text of a warning.
 
 use super::Verdict;
 use crate::insight::obstacle;

@@ -1,4 +1,5 @@
-//! Diagnoses about brokers, topics and the run as a whole.
+//! Warning checks for lost acknowledged records, buffer memory pinned by partitions without a live
+//! leader, and disk-bound brokers.
 
 use super::{Checkup, Verdict};
 use crate::insight::events::message::count;
@@ -10,7 +11,6 @@ use crate::sim::ids::BrokerIndex;
 /// Share of a buffer or queue that partitions without a leader must hold.
 const PINNED_SHARE: f64 = 0.25;
 
-/// Acknowledged records are in no log.
 pub(super) fn acknowledged_loss(checkup: &Checkup<'_>) -> Option<Verdict> {
     let lost = checkup.ledger.total().acknowledged_lost;
     if lost == 0 {
@@ -65,7 +65,7 @@ pub(super) fn dead_leader_pins_pool(checkup: &Checkup<'_>) -> Option<Verdict> {
     })
 }
 
-/// A disk takes less than what comes.
+/// A broker's disk cannot keep up with the incoming writes.
 pub(super) fn disk_bound(broker: BrokerIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
     let view = checkup.simulation.broker(broker);
     if view.disk_backlog < DISK_BOUND {

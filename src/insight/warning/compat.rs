@@ -1,22 +1,22 @@
-//! The released view of the warning table.
+//! The released `Diagnosis` trait and `DIAGNOSES` list, as adapters over the warning table.
 
 use strum::VariantArray;
 
 use super::{Checkup, Scope, Subject, Verdict, WarningKind};
 
-/// One way in which things go wrong.
+/// The check behind one kind of warning.
 pub trait Diagnosis: Sync {
-    /// Its name in kebab case.
+    /// The warning's name, in kebab case.
     fn name(&self) -> &'static str;
-    /// What fits behind a count: "producers are buffer-bound".
+    /// A plural phrase to follow a count: "producers are buffer-bound".
     fn summary(&self) -> &'static str;
-    /// Which subjects it looks at.
+    /// The subjects that the check examines.
     fn scope(&self) -> Scope;
-    /// What it says of `subject`, which is in its scope.
+    /// Checks `subject`, which must be in scope.
     fn check(&self, subject: Subject, checkup: &Checkup<'_>) -> Verdict;
 }
 
-/// All diagnoses, in the order in which they are shown.
+/// The first 26 warnings of the table, in display order. The array's length is released.
 pub static DIAGNOSES: [&dyn Diagnosis; 26] = {
     let mut all: [&dyn Diagnosis; 26] = [&WarningKind::VARIANTS[0]; 26];
     let mut index = 1;

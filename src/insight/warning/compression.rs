@@ -1,4 +1,4 @@
-//! Diagnoses about compression: effort that gains nothing, and effort that somebody else makes.
+//! Warning checks for compression that saves nothing, and for recompression by brokers.
 
 use super::{Checkup, Verdict};
 use crate::insight::names;
@@ -6,12 +6,12 @@ use crate::kafka::metric_name::ProducerMetric;
 use crate::kafka::settings::{CompressionType, StoredCompression};
 use crate::sim::ids::{ProducerIndex, TopicIndex};
 
-/// Share of a batch's bytes from which on compressing it was for nothing.
+/// The compression ratio at or above which compression is useless.
 const IN_VAIN_SHARE: f64 = 0.95;
 /// Compressing fewer records costs nothing worth a warning.
 const RECORDS_MIN: u64 = 100;
 
-/// A producer compresses, and nothing shrinks.
+/// A producer compresses, but its batches hardly shrink.
 pub(super) fn compressed_in_vain(
     producer: ProducerIndex,
     checkup: &Checkup<'_>,
@@ -37,7 +37,7 @@ pub(super) fn compressed_in_vain(
     }
 }
 
-/// A topic's leaders compress anew what was compressed already.
+/// A topic's leaders recompress batches, because its codec differs from a producer's.
 pub(super) fn compressed_twice(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
     let mut partitions = checkup.partitions_of(topic);
     if partitions.all(|partition| partition.records_in == 0) {

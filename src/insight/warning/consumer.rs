@@ -1,4 +1,4 @@
-//! Diagnoses about consumer groups.
+//! Warning checks for consumer groups: growing lag, idle members and stalled rebalances.
 
 use super::group_evidence::GroupEvidence;
 use super::{Checkup, Verdict, records_per_second};
@@ -8,14 +8,13 @@ use crate::sim::view::{GroupState, GroupView};
 
 /// Seconds over which unread records must grow without a break.
 const GROWS_SECONDS: usize = 10;
-/// Share of what arrived in that time that must be left over, in per cent.
+/// The minimum growth, as a percentage of the records that arrived in that time.
 const GROWS_SHARE_PERCENT: u64 = 5;
-/// Records that must be left over at least: what one `poll()` may return comes and goes.
+/// The minimum growth in records, since lag fluctuates by what one `poll()` returns.
 const GROWS_RECORDS: u64 = 1_000;
-/// Seconds that a group may take to agree.
+/// The seconds after which a rebalance counts as stalled.
 const STALLED_SECONDS: u64 = 10;
 
-/// The view, evidence and name of a group.
 fn view_of<'a>(
     index: GroupIndex,
     checkup: &Checkup<'a>,
@@ -25,7 +24,7 @@ fn view_of<'a>(
     Some((view, evidence, names::group(checkup.config(), index)))
 }
 
-/// The group reads less than is written.
+/// The group consumes more slowly than records are produced.
 pub(super) fn lag_grows(group: GroupIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
     let (view, evidence, name) = view_of(group, checkup)?;
     let Some((first, last)) = evidence.over(GROWS_SECONDS) else {
@@ -56,7 +55,7 @@ pub(super) fn lag_grows(group: GroupIndex, checkup: &Checkup<'_>) -> Option<Verd
     )))
 }
 
-/// Some members have nothing to do, whatever happens.
+/// Some members of a stable group have no partitions.
 pub(super) fn more_members_than_partitions(
     group: GroupIndex,
     checkup: &Checkup<'_>,
@@ -82,7 +81,7 @@ pub(super) fn more_members_than_partitions(
     )))
 }
 
-/// A rebalance waits for somebody who does not come, and meanwhile nobody reads.
+/// A rebalance waits for a member that does not rejoin, and consumption is paused.
 pub(super) fn rebalance_stalls(group: GroupIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
     let (view, evidence, name) = view_of(group, checkup)?;
     if evidence.unstable_seconds < STALLED_SECONDS {

@@ -1,4 +1,5 @@
-//! What diagnoses remember of the last seconds, per producer.
+//! The recent history on which warning checks are based: each producer's counters for the last ten
+//! seconds, and the evidence about groups, rebalances and aborts.
 
 use std::collections::VecDeque;
 
@@ -18,10 +19,10 @@ use super::group_evidence::GroupEvidence;
 use super::progress::{Blocker, Progress};
 use super::rebalances::RebalanceEvidence;
 
-/// Seconds that are remembered.
+/// The length of the history, in seconds.
 pub(super) const SECONDS: usize = 10;
 
-/// What is remembered of all producers.
+/// The recent history of all producers and groups.
 #[derive(Clone, Debug)]
 pub(crate) struct Evidence {
     producers: Vec<ProducerEvidence>,
@@ -35,19 +36,18 @@ pub(crate) struct Evidence {
     pub(super) previous_second: SimTime,
 }
 
-/// What is remembered of one producer.
+/// The recent history of one producer.
 #[derive(Clone, Debug, Default)]
 pub(super) struct ProducerEvidence {
     /// At the first sample of each of the last seconds, oldest first; [`SECONDS`] + 1 at most.
     seconds: VecDeque<Counts>,
-    /// Counts so far.
     pub(super) counts: Counts,
     /// The latest refusal or failed delivery.
     last_failure: Option<Stamped>,
     pub(super) progress: Progress,
 }
 
-/// Counts since the start of the run, and gauges, at one moment.
+/// A snapshot of a producer's cumulative counters and gauges.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Counts {
     pub(super) at: SimTime,
@@ -105,7 +105,7 @@ impl Evidence {
         self.groups.get(group.index())
     }
 
-    /// Looks at the consumer groups, once per second.
+    /// Samples the consumer groups, once per second.
     pub(crate) fn note_groups(&mut self, views: &[GroupView]) {
         // The end of a run is checked again.
         if self.second.is_some() && self.groups_noted == self.second {
@@ -118,7 +118,7 @@ impl Evidence {
         }
     }
 
-    /// Takes a fact; the order between entities does not matter.
+    /// Records a fact. The order across entities does not matter.
     pub(crate) fn observe(&mut self, stamped: &Stamped) {
         self.rebalances.observe(stamped);
         self.aborts.observe(stamped);
@@ -166,7 +166,7 @@ impl Evidence {
         }
     }
 
-    /// Takes flows; the order between entities does not matter.
+    /// Records flows. The order across entities does not matter.
     pub(crate) fn observe_flows(&mut self, flows: &[Flow]) {
         for flow in flows {
             if let Flow::Appended(batch) = flow
@@ -190,7 +190,6 @@ impl Evidence {
         }
     }
 
-    /// Looks at the producers at one sample.
     pub(crate) fn sample(&mut self, simulation: &Simulation, views: &[ProducerView]) {
         let now = simulation.now();
         let second = |at: SimTime| at.as_nanos() / NANOS_PER_SECOND;
@@ -263,15 +262,14 @@ impl Evidence {
 }
 
 impl ProducerEvidence {
-    /// The state `seconds` whole seconds before the latest one, and the latest one; nothing while
-    /// the run is younger than that.
+    /// The snapshot `seconds` before the latest one, and the latest; `None` if the run is younger.
     pub(super) fn over(&self, seconds: usize) -> Option<(&Counts, &Counts)> {
         let latest = self.seconds.back()?;
         let place = self.seconds.len().checked_sub(seconds + 1)?;
         Some((self.seconds.get(place)?, latest))
     }
 
-    /// How much a count has grown in the seconds that are remembered.
+    /// The increase of a counter over the retained history.
     pub(super) fn increase(&self, count: fn(&Counts) -> u64) -> u64 {
         count(&self.counts) - self.last(SECONDS).next().map_or(0, count)
     }
@@ -284,7 +282,7 @@ impl ProducerEvidence {
     }
 }
 
-/// Whether records failed with this because their time was over.
+/// Whether this error means that the delivery timeout expired.
 fn is_expiry(class: ErrorClass) -> bool {
     class == ExceptionClass::Timeout.into() || class == RdkafkaError::MsgTimedOut.into()
 }

@@ -1,32 +1,32 @@
-//! What diagnoses remember of the last seconds, per consumer group.
+//! A consumer group's lag and stability over the last seconds, for warning checks.
 
 use std::collections::VecDeque;
 
 use super::evidence::SECONDS;
 use crate::sim::view::{GroupPartitionView, GroupState, GroupView};
 
-/// What is remembered of one group.
+/// The recent history of one group.
 #[derive(Clone, Debug, Default)]
 pub(super) struct GroupEvidence {
     /// At each of the last checkups, oldest first; [`SECONDS`] + 1 at most.
     seconds: VecDeque<Reads>,
     /// Checkups in a row at which it had members and no stable generation.
     pub(super) unstable_seconds: u64,
-    /// Whether it had records to read and read none since the checkup before.
+    /// Whether it had records to read, but read none since the previous checkup.
     pub(super) is_stuck: bool,
 }
 
-/// How far a group was at one moment.
+/// A snapshot of a group's progress.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Reads {
-    /// Records written and not yet given to an application.
+    /// Records written but not yet returned to the application.
     pub(super) unread: u64,
-    /// High watermarks of all its partitions together.
+    /// The sum of the high watermarks of its partitions.
     pub(super) written: u64,
 }
 
 impl GroupEvidence {
-    /// One checkup.
+    /// Records the snapshot of one checkup.
     pub(super) fn note(&mut self, view: &GroupView) {
         let left = |partition: &GroupPartitionView| partition.unread().or(partition.lag());
         let reads = Reads {
@@ -49,14 +49,14 @@ impl GroupEvidence {
         };
     }
 
-    /// How far it was so many seconds ago, and is now; nothing while less is known.
+    /// The snapshot from `seconds` ago and the latest; `None` if the history is shorter.
     pub(super) fn over(&self, seconds: usize) -> Option<(Reads, Reads)> {
         let last = self.seconds.len().checked_sub(1)?;
         let first = last.checked_sub(seconds)?;
         Some((self.seconds[first], self.seconds[last]))
     }
 
-    /// Whether more was left unread at each of the last so many seconds.
+    /// Whether the unread records grew in each of the last `seconds` seconds.
     pub(super) fn grew_every_second(&self, seconds: usize) -> bool {
         let first = self.seconds.len().saturating_sub(seconds + 1);
         let latest = self.seconds.range(first..);

@@ -1,4 +1,4 @@
-//! When a warning held, and what it said each time that it was raised.
+//! The history of one warning: the periods in which it was active, and its text in each.
 
 use std::sync::Arc;
 
@@ -7,7 +7,7 @@ use crate::sim::time::{SimSpan, SimTime};
 /// Periods kept per warning: the earliest ones and the latest.
 const PERIODS_MAX: usize = 5;
 
-/// A time in which a warning held without a break.
+/// A period in which a warning was continuously active.
 #[derive(Clone, Debug)]
 pub(crate) struct Period {
     pub(crate) first: SimTime,
@@ -18,9 +18,9 @@ pub(crate) struct Period {
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct History {
-    /// In order of time; never empty.
+    /// In time order; never empty.
     pub(crate) periods: Vec<Period>,
-    /// All periods, including those that are not kept.
+    /// The number of periods, including those that are not kept.
     pub(crate) count: usize,
     /// The total length of all periods.
     pub(crate) held: SimSpan,

@@ -1,4 +1,5 @@
-//! Diagnoses about single keys, in topics whose records are remembered one by one.
+//! Warning checks for keys that are split over partitions or consumed out of order. They apply to
+//! topics whose records are tracked individually.
 
 use super::{Checkup, Verdict};
 use crate::insight::events::message::count;
@@ -23,7 +24,7 @@ pub(super) fn split_keys(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<Ver
     )))
 }
 
-/// A group reads records after later ones of their keys.
+/// A group consumed a record after a newer one with the same key.
 pub(super) fn out_of_order_reads(group: GroupIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
     let reads = checkup.simulation.reads_out_of_order(group)?;
     let first = reads.first?;

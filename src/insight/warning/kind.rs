@@ -1,4 +1,5 @@
-//! What the table says about a warning, and how its check is run.
+//! The types behind the warning table: a warning's definition, the dispatch of its check, and the
+//! generated reference page.
 
 use strum::VariantArray;
 
@@ -10,7 +11,7 @@ use crate::sim::ids::{BrokerIndex, GroupIndex, ProducerIndex, TopicIndex};
 
 pub(crate) struct Definition {
     pub(super) check: Check,
-    /// What fits behind a count.
+    /// A plural phrase to follow a count.
     pub(crate) summary: &'static str,
     #[cfg(test)]
     pub(super) trigger: &'static str,

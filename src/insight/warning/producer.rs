@@ -1,4 +1,5 @@
-//! Diagnoses about what a producer does with its batches.
+//! Warning checks for a producer's deliveries: expired batches, the risk of reordering or loss,
+//! records lost at exit, and an exit after a failed send.
 
 use super::evidence::SECONDS;
 use super::progress::is_exit_due;

@@ -1,4 +1,4 @@
-//! Producers that have records to deliver and deliver none.
+//! The `no-progress` warning: a producer has records to deliver, but delivers none for seconds.
 
 use super::{Checkup, Verdict, bottleneck};
 use crate::insight::events::message::sentence;
@@ -68,7 +68,7 @@ impl Progress {
         self.waiting_since = is_waiting.then(|| self.waiting_since.unwrap_or(simulation.now()));
     }
 
-    /// How long it has made no progress, if that is worth a warning.
+    /// The time without progress, if it is long enough for a warning.
     pub(super) fn stall(&self, now: SimTime) -> Option<SimSpan> {
         Some(now.since(self.waiting_since?)).filter(|it| STALL <= *it)
     }
@@ -111,7 +111,7 @@ pub(super) fn is_exit_due(config: &ProducerConfig, view: &ProducerView, now: Sim
 pub(super) fn no_progress(producer: ProducerIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
     let (view, evidence, name) = checkup.producer(producer)?;
     let stall = evidence.progress.stall(checkup.now())?;
-    // That has a warning of its own.
+    // That case has its own warning.
     if checkup.simulation.has_exited_on_failure(producer) {
         return None;
     }

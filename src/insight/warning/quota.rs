@@ -1,4 +1,4 @@
-//! Producers over their quotas.
+//! The warning for a producer that brokers throttle for exceeding its `producer_byte_rate` quota.
 
 use super::{Checkup, Verdict};
 use crate::kafka::metric_name::ProducerMetric;
@@ -6,7 +6,7 @@ use crate::kafka::rdkafka_metric::{RdkafkaBrokerMetric, WindowField};
 use crate::sim::ids::ProducerIndex;
 use crate::sim::view::RdkafkaFigure;
 
-/// Brokers answer with throttle times.
+/// Brokers' responses carry throttle times.
 pub(super) fn throttled(producer: ProducerIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
     let (_, _, name) = checkup.producer(producer)?;
     let throttle_ms = longest_ms(producer, checkup);
@@ -19,7 +19,7 @@ pub(super) fn throttled(producer: ProducerIndex, checkup: &Checkup<'_>) -> Optio
     )))
 }
 
-/// The longest throttle time that the client's own windows hold.
+/// The longest throttle time in the client's metric windows.
 pub(super) fn longest_ms(producer: ProducerIndex, checkup: &Checkup<'_>) -> f64 {
     let simulation = checkup.simulation;
     if simulation.quotas().is_empty() {

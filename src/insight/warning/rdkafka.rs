@@ -1,15 +1,15 @@
-//! Diagnoses about librdkafka's queue.
+//! Warning checks for librdkafka's producer queue: unpolled delivery reports and a full queue.
 
 use super::{Checkup, Verdict, bottleneck};
 use crate::insight::events::message::count;
 use crate::sim::ids::ProducerIndex;
 
-/// Share of the queue that is worth a word when it waits for `poll()`.
+/// The share of the queue in unpolled delivery reports that raises a warning.
 const UNPOLLED_SHARE: f64 = 0.25;
-/// Share of it from which on the queue counts as full.
+/// The fill at which the queue counts as full.
 const FULL_SHARE: f64 = 0.99;
 
-/// Messages are done, and nobody polls their reports.
+/// Delivery reports occupy the queue, because the application does not poll.
 pub(super) fn reports_unpolled(producer: ProducerIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
     let (view, _, name) = checkup.producer(producer)?;
     let queue = view.queue.as_ref()?;
@@ -26,7 +26,7 @@ pub(super) fn reports_unpolled(producer: ProducerIndex, checkup: &Checkup<'_>) -
     )))
 }
 
-/// The queue is full of messages that are not done.
+/// The queue is full, mostly of undelivered messages.
 pub(super) fn queue_full(producer: ProducerIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
     let (view, _, name) = checkup.producer(producer)?;
     let queue = view.queue.as_ref()?;

@@ -1,4 +1,4 @@
-//! Rebalances that restarts cause, as in a rolling deploy.
+//! The warning for a consumer group that restarts keep rebalancing, as in a rolling deploy.
 
 use std::collections::VecDeque;
 

@@ -1,4 +1,4 @@
-//! Diagnoses about partitions that too few replicas hold up.
+//! Warning checks for partitions that are offline or below `min.insync.replicas`.
 
 use super::{Checkup, Verdict};
 use crate::insight::names;
@@ -16,7 +16,7 @@ pub(super) fn has_too_few_replicas(topic: TopicIndex, simulation: &Simulation) -
     first.is_some_and(|partition| partition.replicas.len() < partition.min_isr)
 }
 
-/// Nobody leads a partition (Kafka's `OfflinePartitionsCount`).
+/// A partition has no leader (Kafka's `OfflinePartitionsCount`).
 pub(super) fn partitions_offline(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
     let (first, more) = concerned(topic, checkup, |p| p.leader.is_none())?;
     let heirs = heirs(first).into_iter();
@@ -34,7 +34,7 @@ pub(super) fn partitions_offline(topic: TopicIndex, checkup: &Checkup<'_>) -> Op
     }))
 }
 
-/// Fewer replicas are in sync than acks=all asks for (Kafka's `UnderMinIsrPartitionCount`).
+/// The ISR is smaller than `acks=all` requires (Kafka's `UnderMinIsrPartitionCount`).
 pub(super) fn under_min_isr(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
     let is_under = |p: &PartitionView| p.leader.is_some() && p.isr.len() < p.min_isr;
     let (first, more) = concerned(topic, checkup, is_under)?;
@@ -56,7 +56,7 @@ pub(super) fn under_min_isr(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<
     )))
 }
 
-/// The first partition of a topic that this holds for, and how many more there are.
+/// The first partition of a topic for which `holds` is true, and the number of others.
 fn concerned<'a>(
     topic: TopicIndex,
     checkup: &Checkup<'a>,
@@ -67,7 +67,7 @@ fn concerned<'a>(
     Some((first, found.count()))
 }
 
-/// Who may lead a partition without a leader as soon as it is back.
+/// The replicas that can lead an offline partition as soon as they return.
 pub(in crate::insight) fn heirs(partition: &PartitionView) -> Vec<BrokerIndex> {
     let mut heirs = partition.isr.clone();
     heirs.extend(&partition.elr);

@@ -1,4 +1,4 @@
-//! Diagnoses about where records of a topic go.
+//! Warning checks for partitioning: hot partitions, and producers that hash a key differently.
 
 use std::sync::Arc;
 
@@ -10,7 +10,7 @@ use crate::insight::placing::{Placer, Placing, placers};
 use crate::insight::skew::{self, Finding};
 use crate::sim::ids::TopicIndex;
 
-/// Keys of a load that are compared with those of another at most.
+/// The maximum number of a load's keys that are compared with another load's.
 const COMPARED_KEYS_MAX: usize = 4_096;
 
 /// One partition gets far more than its share.
@@ -60,7 +60,7 @@ pub(super) fn mixed_hashing(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<
     None
 }
 
-/// The ways in which keys of a topic are placed, each once.
+/// A topic's keyed loads, one for each distinct combination of partitioner and keys.
 fn distinct<'a>(checkup: &Checkup<'a>, topic: TopicIndex) -> Vec<Placer<'a>> {
     let mut distinct: Vec<Placer<'_>> = Vec::new();
     for mut placer in placers(checkup.config(), topic).filter(|it| !it.load.keys.keys.is_empty()) {
@@ -77,7 +77,7 @@ fn distinct<'a>(checkup: &Checkup<'a>, topic: TopicIndex) -> Vec<Placer<'a>> {
     distinct
 }
 
-/// A key that two loads of different producers place differently.
+/// A key that two loads of different producers send to different partitions.
 fn apart<'a>(one: &Placer<'a>, other: &Placer<'a>, partitions: u32) -> Option<&'a Vec<u8>> {
     if one.placing == other.placing || one.producer == other.producer {
         return None;

@@ -1,4 +1,4 @@
-//! Duplicates from consume-transform-produce loads.
+//! The warning for records that a consume-transform-produce (`source`) load sent twice.
 
 use super::{Checkup, Verdict};
 use crate::insight::events::message::count;

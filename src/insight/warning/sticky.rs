@@ -1,4 +1,5 @@
-//! Skew that a sticky partitioner causes when records without a key are small or rare.
+//! The warning for partition skew from a sticky partitioner, when keyless records are small or
+//! rare.
 
 use super::{Checkup, Verdict};
 use crate::insight::metrics::reading::{Spread, of_topic};
@@ -12,11 +13,11 @@ use crate::sim::ids::{PartitionIndex, TopicIndex};
 use crate::sim::view::{GroupPartitionView, GroupView, PartitionView};
 use crate::text::number::count;
 
-/// A share of the records that is skew even if the topic has only two partitions.
+/// The share of a topic's records that counts as skew even with only two partitions.
 const SKEWED_SHARE: f64 = 0.9;
-/// Records and seconds in a row on one partition that matter even without a lagging consumer.
+/// The consecutive records and seconds on one partition that warn even without consumer lag.
 const LONG_RUN: (f64, f64) = (100.0, 15.0);
-/// Records in a row on one partition, and unread there, that matter to a consumer group.
+/// The consecutive records on one partition, and unread there, that affect a consumer group.
 const BACKLOG_RECORDS: u64 = 20;
 
 pub(super) fn sticky_skew(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
@@ -25,7 +26,7 @@ pub(super) fn sticky_skew(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<Ve
     Some(Verdict::Raised(text))
 }
 
-/// The partition that a sticky partitioner overloads, among those of one topic, and how.
+/// The partition of a topic that a sticky partitioner overloads, and the warning's text.
 pub(in crate::insight) fn find(
     simulation: &Simulation,
     partitions: &[PartitionView],

@@ -1,4 +1,4 @@
-//! Every warning, in display order.
+//! The table of all warnings, in display order: each one's check, summary, trigger and advice.
 //!
 //! Add new entries last: the first 26 are the released `DIAGNOSES`.
 

@@ -1,4 +1,5 @@
-//! Diagnoses about transactions.
+//! Warning checks for open transactions that block `read_committed` consumers, and for transaction
+//! markers that a coordinator skipped.
 
 use super::{Checkup, Verdict};
 use crate::insight::names;
@@ -10,10 +11,10 @@ use crate::sim::transactions::producer_states::Fate;
 use crate::sim::view::{EntryKind, PartitionView, ProcessState, TransactionView};
 use crate::text::number::moment;
 
-/// How long a transaction may be open before its readers are worth a word.
+/// How long a transaction may be open before its blocked consumers raise a warning.
 const OPEN_FOR: SimSpan = SimSpan::from_seconds(5);
 
-/// Readers of committed records stand at an open transaction.
+/// A `read_committed` group is blocked by an open transaction.
 pub(super) fn readers_wait(group: GroupIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
     let view = stuck_at(group, checkup)?;
     let (offset, owner) = first_open(view.index, view, checkup)?;
@@ -27,8 +28,8 @@ pub(super) fn readers_wait(group: GroupIndex, checkup: &Checkup<'_>) -> Option<V
     )))
 }
 
-/// The first partition of a group that reads committed records, in which it has read all that it
-/// may, and more is written.
+/// The first partition in which a `read_committed` group has reached the last stable offset, while
+/// the high watermark is beyond it.
 fn stuck_at<'a>(group: GroupIndex, checkup: &Checkup<'a>) -> Option<&'a PartitionView> {
     let mut members = checkup.config().consumers.iter();
     let is_committed = members.any(|member| {
@@ -59,7 +60,7 @@ fn first_open(
     Some((first.offset, first.producer))
 }
 
-/// What its readers wait for; nothing where that is no news.
+/// Describes the blocking transaction; `None` if it is still young or already being completed.
 fn because(
     partition: PartitionIndex,
     (producer_id, epoch): ProducerIdAndEpoch,
@@ -90,7 +91,7 @@ fn because(
     ))
 }
 
-/// Who has it open, and how that one is.
+/// Describes the producer that has the transaction open, and its state.
 fn owner(id: &TransactionView, checkup: &Checkup<'_>) -> String {
     let clients = checkup.simulation.transactional_clients();
     let mut owners = clients.iter().filter(|client| {

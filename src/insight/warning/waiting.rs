@@ -1,4 +1,4 @@
-//! Diagnoses about threads that wait, or soon will.
+//! Warning checks for threads that block in `send()` on buffer memory or metadata, or soon will.
 
 use super::evidence::SECONDS;
 use super::{Checkup, Verdict, bottleneck, records_per_second};
@@ -9,17 +9,17 @@ use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::{ProducerView, ThreadState};
 use crate::text::number::{bytes, ratio, seconds};
 
-/// Share of its threads' time in `BufferPool.allocate` from which a producer is buffer-bound.
+/// The share of thread time in `BufferPool.allocate` at which a producer is buffer-bound.
 const BOUND_SHARE: f64 = 0.10;
 /// Seconds over which a buffer must grow without pause to be called filling.
 const FILLING_SECONDS: usize = 3;
-/// Share of `buffer.memory` below which growth is nothing to speak of.
+/// The fill of `buffer.memory` below which growth is ignored.
 const FILLING_SHARE: f64 = 0.25;
 /// How far ahead a full buffer is forecast.
 const FORECAST_SECONDS_MAX: f64 = 60.0;
-/// A wait for metadata that is worth a word.
+/// The wait for metadata that raises a warning.
 const METADATA_WAIT: SimSpan = SimSpan::from_millis(1_000);
-/// A wait for memory during which the windowed metric must have moved.
+/// A wait for memory of this length should be visible in `bufferpool-wait-ratio`.
 const LYING_WAIT: SimSpan = SimSpan::from_seconds(5);
 
 /// Threads spend their time waiting for `buffer.memory`.
@@ -76,7 +76,7 @@ pub(super) fn buffer_filling(producer: ProducerIndex, checkup: &Checkup<'_>) -> 
     Some(bottleneck::raise(text, producer, checkup.simulation))
 }
 
-/// When something will be that is this many seconds ahead.
+/// Describes a time this many seconds ahead.
 fn moment(seconds: f64) -> String {
     if seconds < 1.0 {
         "within a second".to_owned()
@@ -85,7 +85,6 @@ fn moment(seconds: f64) -> String {
     }
 }
 
-/// `send()` waits for metadata.
 pub(super) fn metadata_blocked(producer: ProducerIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
     let (view, _, name) = checkup.producer(producer)?;
     let config = checkup.config();
@@ -106,7 +105,7 @@ pub(super) fn metadata_blocked(producer: ProducerIndex, checkup: &Checkup<'_>) -
     )))
 }
 
-/// The windowed metric falls while a thread waits without end.
+/// `bufferpool-wait-ratio` falls while a thread is still blocked, since it counts only ended waits.
 pub(super) fn metric_lies(producer: ProducerIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
     let (view, evidence, name) = checkup.producer(producer)?;
     let since = memory_wait(view)?;
@@ -128,7 +127,7 @@ pub(super) fn metric_lies(producer: ProducerIndex, checkup: &Checkup<'_>) -> Opt
     }
 }
 
-/// Since when the thread that waits longest has waited for memory.
+/// The start of the longest current wait for memory.
 fn memory_wait(view: &ProducerView) -> Option<SimTime> {
     let waits = view.threads.iter().filter_map(|thread| match thread.state {
         ThreadState::Blocked {

@@ -1,4 +1,4 @@
-//! Why a transaction was aborted, and why its producer was fenced.
+//! Root-cause analysis of why a transaction was aborted, and why its producer was fenced.
 
 use super::clues::Clues;
 use super::{Case, Cause, Explanation, Link};
@@ -54,7 +54,7 @@ impl Case<'_> {
             .after(Link::since(abort.at, text.to_owned()))
     }
 
-    /// Who raised the epoch of a producer's transactional id since it initialized.
+    /// Why the epoch of a producer's transactional id was bumped since it initialized.
     pub(super) fn fencing(self, producer: ProducerIndex, clues: &Clues) -> Option<Explanation> {
         let initialized = self.initialized(producer)?;
         let abort = self.last_abort(producer);

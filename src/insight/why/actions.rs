@@ -1,4 +1,5 @@
-//! What the outside did, and when things changed.
+//! Searches for root-cause analysis: finds the command that injected or healed a given fault, and
+//! the time of the latest event of a kind.
 
 use std::mem::discriminant;
 
@@ -51,14 +52,14 @@ impl<'a> Case<'a> {
         })
     }
 
-    /// The latest command that did this, as the end of a chain.
+    /// The latest matching command, as the end of a chain.
     pub(super) fn caused_by(self, is_it: impl Fn(&Command) -> bool) -> Cause {
         blame(self.last_change(|it| {
             matches!(&it.step, Step::Command(command) if is_it(command)).then_some(true)
         }))
     }
 
-    /// What took a broker away, unless it has been running again since.
+    /// The command that took a broker down, unless the broker has been running again since.
     pub(super) fn deed_against(self, broker: BrokerIndex) -> Cause {
         let cause = blame(self.last_change(|it| it.takes_down(broker).then_some(true)));
         let state = BrokerState::Running;
@@ -69,7 +70,7 @@ impl<'a> Case<'a> {
         }
     }
 
-    /// What last limited or restored a broker's disk throughput.
+    /// The step that last limited or restored a broker's disk throughput.
     pub(super) fn disk_rate_change(self, broker: BrokerIndex) -> Option<Change<'a>> {
         self.last_change(|it| match it.step {
             Step::Command(Command::Broker(other, fault)) if other == broker => match fault {
@@ -82,7 +83,7 @@ impl<'a> Case<'a> {
         })
     }
 
-    /// What filled or shrank a broker's disk.
+    /// The command that filled or shrank a broker's disk.
     pub(super) fn filled_disk(self, broker: BrokerIndex) -> Cause {
         let configured = self.simulation.environment().broker(broker).disk.size;
         let resize = self.last_resize(configured, |step| match *step {
@@ -105,7 +106,6 @@ impl<'a> Case<'a> {
         blame(fill.filter(|it| it.is_fault).or(resize))
     }
 
-    /// What shrank a broker's heap.
     pub(super) fn shrunk_heap(self, broker: BrokerIndex) -> Cause {
         let configured = self.simulation.environment().broker(broker).heap.size;
         blame(self.last_resize(configured, |step| match *step {
@@ -128,7 +128,7 @@ impl<'a> Case<'a> {
         Some(Change { applied, is_fault })
     }
 
-    /// What made a broker's requests slow.
+    /// The command that slowed a broker's requests.
     pub(super) fn deed_against_requests(self, broker: BrokerIndex) -> Cause {
         blame(self.last_change(|it| match it.step {
             Step::Command(Command::Broker(other, BrokerFault::Slow(by))) if other == broker => {
@@ -167,13 +167,12 @@ impl<'a> Case<'a> {
         blame(faults.max_by_key(|it| it.applied.at))
     }
 
-    /// The command that last deleted a topic.
     pub(super) fn deletion(self, topic: TopicIndex) -> Cause {
         let name = names::topic(self.config(), topic);
         self.caused_by(|it| matches!(it, Command::DeleteTopic(deleted, _) if deleted == name))
     }
 
-    /// What stopped a producer's process.
+    /// The command that stopped a producer's process.
     pub(super) fn deed_to_process(self, producer: ProducerIndex) -> Cause {
         blame(self.last_change(|it| match it.step {
             Step::Command(Command::Producer(other, fault)) if other == producer => {
@@ -183,7 +182,7 @@ impl<'a> Case<'a> {
         }))
     }
 
-    /// What has paused, ended or replaced a producer's process since a time.
+    /// The first command that paused, ended or replaced a producer's process since a time.
     pub(super) fn process_change(self, producer: ProducerIndex, since: SimTime) -> Cause {
         let changes = self.insight.history.steps().filter(|it| since <= it.at);
         let mut changes = changes.filter(|it| match &it.step {
@@ -228,7 +227,7 @@ impl<'a> Case<'a> {
         }))
     }
 
-    /// What added a producer to a run that had already begun.
+    /// The command or start time that added a producer to a run in progress.
     pub(super) fn arrival(self, producer: ProducerIndex) -> Cause {
         let is_it =
             |it: &Command| matches!(*it, Command::CloneProducer { clone, .. } if clone == producer);
@@ -242,7 +241,7 @@ impl<'a> Case<'a> {
         })
     }
 
-    /// What changed how much a producer sends, or how.
+    /// The latest command that changed a producer's rate or client settings.
     pub(super) fn deed_to_load(self, producer: ProducerIndex) -> Cause {
         self.caused_by(|command| match command {
             Command::SetRate {
@@ -255,7 +254,7 @@ impl<'a> Case<'a> {
         })
     }
 
-    /// When a fact of this kind was last said.
+    /// The time of the latest event log entry that matches.
     pub(super) fn last(self, is_it: impl Fn(&Fact) -> bool) -> Option<SimTime> {
         let entries = self.insight.log().entries().rev();
         let mut said = entries.filter(|entry| is_it(&entry.first.fact));

@@ -1,4 +1,5 @@
-//! The faults that have recently delayed or interrupted one producer.
+//! Remembers which faults recently delayed or interrupted a producer, so that root-cause analysis
+//! can explain records that fail after their fault has ended.
 
 use std::sync::Arc;
 
@@ -27,10 +28,10 @@ const RETRIES: SimSpan = SimSpan::from_seconds(30);
 /// Faults that are remembered for one producer.
 const DELAYS_MAX: usize = 4;
 
-/// Something that made a client send records again, or lose them.
+/// An event that made a client retry or lose records.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Interruption {
-    /// A batch came back, with its error unless that was the client's own.
+    /// A batch's attempt failed, with the broker's error if there was one.
     Error(PartitionIndex, Option<ErrorCode>),
     Disconnect(BrokerIndex),
 }
@@ -151,7 +152,7 @@ impl Clues {
         Some(longest.cause.clone())
     }
 
-    /// The same for the wait that is going on, or has just ended.
+    /// [`Clues::longest_delay`] for the wait that is in progress or has just ended.
     pub(super) fn recent_delay(&self, now: SimTime) -> Option<Explanation> {
         let (at, since) = self.delayed?;
         self.longest_delay(since)
@@ -160,7 +161,7 @@ impl Clues {
 }
 
 impl Case<'_> {
-    /// Since when a producer has been waiting, if that is too long.
+    /// The start of a producer's current wait, if that is long enough to be a delay.
     pub(super) fn delay(self, view: &ProducerView) -> Option<SimTime> {
         let now = self.simulation.now();
         let age = view.oldest_age();
@@ -173,7 +174,7 @@ impl Case<'_> {
         since.filter(|&since| linger + DELAYED <= now.since(since))
     }
 
-    /// What holds a producer up now.
+    /// The cause of a producer's current delay.
     pub(super) fn holdup(self, producer: ProducerIndex) -> Cause {
         let view = self.simulation.producer(producer);
         match longest_wait(&view) {
@@ -277,13 +278,13 @@ impl Case<'_> {
 }
 
 impl Explanation {
-    /// Whether its root is a moment ago.
+    /// Whether the root cause occurred within the last [`AFTERMATH`].
     pub(super) fn is_recent(&self, now: SimTime) -> bool {
         let at = self.chain.last().and_then(|root| root.at);
         at.is_some_and(|at| now.since(at) <= AFTERMATH)
     }
 
-    /// For later use: its first link says when it held.
+    /// Gives the first link the time `now` if it has none, so that the chain can be shown later.
     fn dated(self, now: SimTime) -> Self {
         let mut chain = self.chain.to_vec();
         if let Some(first) = chain.first_mut() {
@@ -295,7 +296,7 @@ impl Explanation {
         }
     }
 
-    /// With one more link at its start.
+    /// Prepends a link.
     pub(super) fn after(self, link: Link) -> Self {
         Self {
             chain: [&[link], &self.chain[..]].concat().into(),

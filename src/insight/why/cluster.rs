@@ -1,4 +1,5 @@
-//! What is wrong with brokers, their partitions and the ways between them.
+//! Root-cause analysis of the cluster: explains brokers that are down or slow, offline and
+//! under-replicated partitions, and broken network links.
 
 use super::actions::{blame, ended, joins};
 use super::{CHAINS_MAX, Case, Cause, Effect, Link};
@@ -58,7 +59,7 @@ impl Case<'_> {
             .collect()
     }
 
-    /// Partitions in danger first, then producers whose records wait, lag, split keys and skew.
+    /// Partitions at risk first, then producers whose records wait, lag, split keys and skew.
     pub(super) fn of_partitions(self) -> Vec<Effect> {
         let mut effects = self.of_replication(&self.simulation.partition_views());
         effects.extend(self.of_producers());
@@ -159,7 +160,7 @@ impl Case<'_> {
         (Link { at, text }, cause)
     }
 
-    /// What has taken a broker out of the cluster or cut it off from `leader`, or did so last.
+    /// The latest cause that took a broker out of the cluster or cut it off from `leader`.
     fn last_outage(self, broker: BrokerIndex, leader: Option<BrokerIndex>) -> Cause {
         if self.is_away(broker) {
             return Cause::Effect(Effect::Away(broker));
@@ -207,7 +208,7 @@ impl Case<'_> {
         (Link::now(text), self.lost_follower(&view))
     }
 
-    /// What took the latest missing replica out of the ISR.
+    /// The cause that took the latest missing replica out of the ISR.
     fn lost_follower(self, view: &PartitionView) -> Cause {
         match (self.missing(view), view.leader) {
             (Some(missing), Some(leader)) => self.parted(missing, leader),
@@ -255,7 +256,7 @@ impl Case<'_> {
         (Link::now(text), self.parted(follower, leader))
     }
 
-    /// What keeps a follower from its leader, or did so before it began to catch up.
+    /// The cause that keeps a follower from its leader, or did so before it began to catch up.
     fn parted(self, follower: BrokerIndex, leader: BrokerIndex) -> Cause {
         match obstacle::of_follower(follower, leader, self.simulation) {
             Some(obstacle) => self.at_broker(None, follower, obstacle),
@@ -263,7 +264,7 @@ impl Case<'_> {
         }
     }
 
-    /// A replica that should be in sync and is not: of those that are away the one that went last.
+    /// A replica outside the ISR, preferring a broker that is down, then the latest to change.
     fn missing(self, view: &PartitionView) -> Option<BrokerIndex> {
         let missing = view
             .replicas
@@ -360,7 +361,7 @@ impl Case<'_> {
         )
     }
 
-    /// The producer that asks for most: with nothing done to the disk, it is simply too much.
+    /// Blames the producer with the highest target rate, for an overload that no fault explains.
     fn heaviest_load(self) -> Cause {
         let producers = self.insight.producers().iter();
         let heaviest = producers.max_by(|a, b| a.rate_asked.total_cmp(&b.rate_asked));

@@ -1,4 +1,4 @@
-//! What holds transactions up, and those who read.
+//! Root-cause analysis of consumer lag, open or hanging transactions, and transaction coordinators.
 
 use super::actions::{blame, joins};
 use super::{Case, Cause, Effect, Link};
@@ -18,7 +18,7 @@ use crate::sim::view::{
     EntryKind, GroupPartitionView, GroupState, GroupView, ProcessState, TransactionView,
 };
 
-/// Records behind from which a group's lag is worth a question.
+/// The lag, in records, from which a group's lag is explained.
 const LAG_MIN: u64 = 100;
 
 impl<'a> Case<'a> {
@@ -48,7 +48,7 @@ impl<'a> Case<'a> {
         effects
     }
 
-    /// Groups that a warning is about: some lag is there between any two commits.
+    /// Only groups with an active warning, since there is always some lag between two commits.
     pub(super) fn of_warned_groups(self) -> Vec<Effect> {
         self.of_warnings(|subject| matches!(subject, Subject::Group(_)))
     }
@@ -190,7 +190,7 @@ impl<'a> Case<'a> {
                     Cause::Effect(Effect::MarkerSkipped(partition)),
                 );
             }
-            // A coordinator that is away lists none of its transactions.
+            // A coordinator that is down lists none of its transactions.
             let away = (self.config().broker_indices()).find(|&it| self.is_away(it));
             let away = away.filter(|_| self.simulation.hanging_transactions() == 0);
             let cause = away.map_or(Effect::Hanging(partition), Effect::Away);
@@ -251,7 +251,7 @@ impl<'a> Case<'a> {
         }
     }
 
-    /// What keeps the owner of an open transaction from its end.
+    /// The cause that keeps the owner of an open transaction from ending it.
     fn owner_of(self, id: &TransactionView) -> Cause {
         let clients = self.simulation.transactional_clients();
         let mut owners = clients.iter().filter(|client| {

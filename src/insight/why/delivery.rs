@@ -1,4 +1,5 @@
-//! From a producer's obstacle to the effect or command behind it.
+//! Root-cause analysis of undelivered records: maps a producer's obstacle, such as a dead leader or
+//! a quota, to the next effect or command in the causal chain.
 
 use super::{Case, Cause, Effect, Link};
 use crate::insight::events::message::count;
@@ -29,7 +30,7 @@ impl Case<'_> {
         })
     }
 
-    /// What is behind the obstacle of a bottleneck.
+    /// The cause of a bottleneck's obstacle.
     pub(super) fn behind(self, producer: ProducerIndex, bottleneck: &Bottleneck) -> Cause {
         let text = || bottleneck.obstacle.text(&[], producer, self.simulation);
         let wait = || longest_wait(&self.simulation.producer(producer));
@@ -52,7 +53,7 @@ impl Case<'_> {
         }
     }
 
-    /// What is behind an obstacle at a broker. A follower's obstacle has no producer.
+    /// The cause of an obstacle at a broker. A follower's obstacle has no producer.
     pub(super) fn at_broker(
         self,
         producer: Option<ProducerIndex>,
@@ -93,7 +94,7 @@ impl Case<'_> {
         self.producer_finding(producer).unwrap_or(cause)
     }
 
-    /// What stops or delays writes to these partitions of a leader.
+    /// The cause that stops or delays writes to these partitions of a leader.
     pub(super) fn obstacle(
         self,
         producer: ProducerIndex,
@@ -107,7 +108,7 @@ impl Case<'_> {
         }
     }
 
-    /// The same, if it stops every write.
+    /// Like [`Case::obstacle`], but only if the obstacle stops every write.
     pub(super) fn outage(
         self,
         producer: ProducerIndex,

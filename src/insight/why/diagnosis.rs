@@ -1,4 +1,5 @@
-//! The causes of failed, refused, lost, aborted, duplicated and reordered records.
+//! Diagnoses harm to records during a run: groups failed, refused, lost, aborted, duplicated and
+//! reordered records by their root cause.
 //!
 //! A chain describes the present, and a fault is often over before its records fail. Each sample
 //! therefore also explains the retries and delays of producers, and keeps those [`Clues`] until a
@@ -24,11 +25,11 @@ use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::trace::TraceStep;
 use crate::sim::view::ProducerView;
 
-/// Diagnoses at most. Further records count under the latest one of their kind, if there is one.
+/// The maximum diagnoses. Further records count under the latest one of their kind, if any.
 const DIAGNOSES_MAX: usize = 1_024;
 /// Harm that goes on is explained again after this long, because its cause may have changed.
 const REVIEW: SimSpan = SimSpan::from_seconds(5);
-/// Producers whose clues are updated in one sample at most, which bounds the cost in a fleet.
+/// The maximum producers whose clues are updated per sample, which bounds the cost in a fleet.
 const UPDATES_MAX: usize = 8;
 
 /// One kind of harm with one cause.
@@ -40,7 +41,7 @@ pub(crate) struct Diagnosis {
     pub(crate) records: u64,
     pub(crate) first: SimTime,
     pub(crate) last: SimTime,
-    /// The first one that the application got.
+    /// The first exception that the application got.
     exception: Option<Arc<Exception>>,
     pub(crate) cause: Explanation,
 }
@@ -69,7 +70,7 @@ impl Diagnosis {
         [&[self.headline(config)], self.cause.links()].concat()
     }
 
-    /// What happened to how many records.
+    /// The first link of the chain: the harm and the number of records.
     pub(crate) fn headline(&self, config: &Config) -> Link {
         let first = self.producers.first().copied();
         let name = first.map_or("", |it| names::producer(config, it));
@@ -97,7 +98,7 @@ pub(crate) struct Diagnoses {
     warnings: Vec<Explanation>,
 }
 
-/// What is known of a producer that has had trouble.
+/// The diagnostic state of a producer that has had delays or errors.
 #[derive(Clone, Debug, Default)]
 struct Watch {
     clues: Clues,
@@ -108,13 +109,13 @@ struct Watch {
 #[derive(Clone, Debug)]
 struct Ongoing {
     incident: Incident,
-    /// Records since the last sample, and the time of the first. The ledger can take some back.
+    /// Records since the last sample (negative if the ledger retracts some), and the first's time.
     new: Option<(i64, SimTime)>,
     /// The index of its diagnosis, and when that was made.
     diagnosis: Option<(usize, SimTime)>,
 }
 
-/// The harm that has no facts, in the order of [`Counts::harms`].
+/// The ledger's counts of harm that emits no facts, in the order of [`Counts::harms`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 struct Counts([u64; 4], [u64; DuplicateCause::COUNT]);
 

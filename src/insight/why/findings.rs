@@ -1,4 +1,5 @@
-//! Chains through findings: sockets, hosts, addresses, logins, threads, disks and heaps.
+//! Root-cause analysis of infrastructure findings, such as failed authentication, saturated threads
+//! or a full disk or heap, and of brokers that halted because of them.
 
 use super::actions::blame;
 use super::{Case, Cause, Effect, Link};
@@ -26,7 +27,7 @@ impl<'a> Case<'a> {
         self.first_finding(Subject::Broker(broker))
     }
 
-    /// The most telling finding about a subject, as a cause.
+    /// The first finding about a subject that can delay it, as a cause.
     fn first_finding(self, subject: Subject) -> Option<Cause> {
         // These hold nothing up by themselves.
         let harmless = [
@@ -106,7 +107,7 @@ impl<'a> Case<'a> {
             .max_by_key(|it| it.last)
     }
 
-    /// A broker's failure whose condition may be over, and what brought it about.
+    /// Explains a broker failure whose condition may be over.
     pub(super) fn halted(self, broker: BrokerIndex, kind: SymptomKind) -> (Link, Cause) {
         let Some(seen) = self.last_symptom(broker, &[kind]) else {
             return (Link::now(kind.definition().1.to_owned()), Cause::Unknown);

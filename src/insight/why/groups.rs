@@ -1,4 +1,5 @@
-//! Why a group rebalances repeatedly, and why a `source` load lags or duplicates records.
+//! Root-cause analysis of a consumer group's repeated rebalances, and of lag or duplicates in a
+//! consume-transform-produce (`source`) load.
 
 use super::actions::blame;
 use super::{Case, Cause, Effect, Link};
@@ -53,7 +54,7 @@ impl Case<'_> {
         })
     }
 
-    /// What holds up a producer that `group` feeds, and therefore its `poll()`.
+    /// The effect that blocks a producer that `group` feeds, and therefore the group's `poll()`.
     pub(super) fn blocked_source(self, group: GroupIndex) -> Option<Effect> {
         let mut sources = self.simulation.sources_of(group);
         sources.find_map(|it| self.of_producer(it.producer).first().copied())

@@ -1,4 +1,5 @@
-//! The chain from one harmed record to its fault or setting.
+//! The kinds of harm to a record, such as failed, lost or duplicated, and the causal chain from
+//! each to the fault or setting behind it.
 
 use std::sync::Arc;
 
@@ -19,7 +20,7 @@ use crate::sim::fact::{Disconnect, ErrorClass, Exception, Fact};
 use crate::sim::ids::{PartitionIndex, ProducerIndex, TopicIndex};
 use crate::sim::time::SimTime;
 
-/// What can go wrong with a record. Causes come before their consequences.
+/// A bad outcome of a record. Causes come before their consequences.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
 pub(crate) enum Harm {
@@ -99,10 +100,10 @@ impl Incident {
     }
 }
 
-/// Where to look for the cause of an error.
+/// A class of errors whose causes are searched for in the same way.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Family {
-    /// The record waited too long, or found no memory.
+    /// A timeout, or a full buffer or queue.
     Timeout,
     /// A retry might have helped.
     Retriable,
@@ -111,13 +112,13 @@ pub(crate) enum Family {
     Fenced,
     /// The offsets of a transaction belong to an old generation of their group.
     Rebalanced,
-    /// It follows from an earlier error.
+    /// The error follows from an earlier one.
     Consequence,
     /// The leader's validation rejected the batch.
     Invalid,
     /// The coordinator does not know the producer id.
     UnknownId,
-    /// The message says it all.
+    /// The error's message needs no further explanation.
     Other,
 }
 

@@ -1,4 +1,4 @@
-//! The steps that commands have applied, among which a chain finds its root cause.
+//! The history of applied faults and commands, in which root-cause analysis finds a chain's end.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -17,7 +17,6 @@ use crate::sim::time::SimTime;
 use crate::sim::view::PartitionView;
 use crate::text::strings::escaped;
 
-/// Steps kept at most.
 const STEPS_MAX: usize = 4_096;
 
 /// The latest steps, reverts included, oldest first. Clones share them until either adds one.

@@ -1,4 +1,4 @@
-//! The chain from a page to the fault behind it.
+//! Root-cause analysis of a firing alert (a page): the causal chain to the fault behind it.
 
 use super::history::Applied;
 use super::{Case, Cause, Chain, Effect, Explanation, Link};
@@ -12,7 +12,7 @@ use crate::sim::Simulation;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
 
-/// Chains that are followed for one subject at most.
+/// The maximum number of chains followed for one subject.
 const CANDIDATES_MAX: usize = 64;
 /// How long a client's windowed metrics still show a delay or a retry.
 const METRIC_WINDOW: SimSpan = SimSpan::from_seconds(60);
@@ -22,7 +22,7 @@ pub(crate) struct Paged<'a> {
     pub(crate) alert: &'a str,
     /// `Subject::Run` if it is about the whole cluster.
     pub(crate) subjects: Vec<Subject>,
-    /// Since when its condition has held.
+    /// The time since which the alert's condition has held.
     pub(crate) since: SimTime,
     /// When the incident begins. Earlier commands are its setup, or routine changes.
     pub(crate) begins: SimTime,

@@ -1,4 +1,4 @@
-//! Why a partition is hot, and why a key is on several partitions.
+//! Root-cause analysis of hot partitions, and of keys that are split over several partitions.
 
 use super::{Case, Cause, Effect, Link};
 use crate::compact::Sort;

@@ -1,4 +1,4 @@
-//! What holds producers up.
+//! Root-cause analysis of a producer that is blocked, backed up, throttled, overloaded or stopped.
 
 use super::{Case, Cause, Effect, Link};
 use crate::insight::events::message::{count, sentence};
@@ -18,11 +18,11 @@ use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::ProcessState;
 use crate::text::number::bytes;
 
-/// Share of a pool or queue that is worth a question.
+/// The buffer or queue fill from which a producer's state is explained.
 const USED_SHARE: f64 = 0.10;
-/// An age of a batch, or message, that is worth a question.
+/// The age of a batch or message from which it is explained.
 const AGE_LONG: SimSpan = SimSpan::from_millis(1_000);
-/// A wait that is worth a question.
+/// The length of a thread's wait from which it is explained.
 const WAIT_LONG: SimSpan = SimSpan::from_millis(100);
 
 impl Case<'_> {

@@ -1,4 +1,5 @@
-//! Explains one row of a dashboard table.
+//! Root-cause analysis of the selected row of a dashboard table: a producer, topic, broker, group,
+//! warning or event.
 
 use std::ops::Range;
 
@@ -10,7 +11,6 @@ use crate::sim::Simulation;
 use crate::sim::fact::Fact;
 use crate::sim::ids::{BrokerIndex, GroupIndex, PartitionIndex, ProducerIndex, TopicIndex};
 
-/// What a row is about.
 pub(crate) enum About<'a> {
     Producers(Range<u16>),
     /// A topic, or one of its partitions.

@@ -1,4 +1,5 @@
-//! The command behind a client's symptom.
+//! Root-cause analysis of a client's network or security symptom, such as a denied ACL or a refused
+//! address: finds the command that caused it.
 
 use super::actions::{Change, blame, ended, joins};
 use super::{Case, Cause, Link};

@@ -1,4 +1,4 @@
-//! Where the chain of each warning begins.
+//! Root-cause analysis of warnings: maps each kind to the effect at which its causal chain begins.
 
 use super::clues::Clues;
 use super::{Case, Cause, Effect, Link};
@@ -11,7 +11,6 @@ use crate::sim::time::SimSpan;
 const CHECK_INTERVAL: SimSpan = SimSpan::from_seconds(1);
 
 impl<'a> Case<'a> {
-    /// The active warnings about some subjects.
     pub(super) fn of_warnings(self, is_asked: impl Fn(Subject) -> bool) -> Vec<Effect> {
         let warnings = self.insight.warnings().active();
         let asked = warnings.filter(|it| is_asked(it.subject));

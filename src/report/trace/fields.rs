@@ -1,4 +1,4 @@
-//! The trace fields of each event kind.
+//! The structured fields that each kind of event has in a trace file (`kdrill run --trace`).
 
 use super::line::Line;
 use crate::insight::events::log::producer_of;

@@ -1,4 +1,5 @@
-//! The event log with repeats folded across producers, partitions, consumers and groups.
+//! Folds similar events in the event log into bursts, across producers, partitions, consumers and
+//! groups, so that a list of events can show one line for each burst.
 
 use std::collections::VecDeque;
 use std::mem::discriminant;
@@ -9,7 +10,7 @@ use crate::compact::SortedSet;
 use crate::sim::fact::{Fact, Stamped};
 use crate::sim::time::SimSpan;
 
-/// Bursts kept at most; older ones remain in the unfolded log.
+/// The maximum number of bursts. Older events remain in the unfolded log.
 const BURSTS_MAX: usize = 1_024;
 /// An event can join one of this many latest bursts.
 const SEARCHED: usize = 24;
@@ -25,7 +26,7 @@ pub(crate) struct Burst {
 }
 
 impl Burst {
-    /// How many subjects it affects and what they are, if there are several.
+    /// The number of affected subjects and their plural noun, if there are several.
     pub(crate) fn subjects(&self) -> Option<(usize, &'static str)> {
         Some((
             self.others.as_ref()?.len() + 1,

@@ -17,12 +17,12 @@ use crate::text::number;
 use crate::text::pattern;
 use crate::text::strings::escaped;
 
-/// What an expectation about events has seen.
+/// The observations of an event expectation.
 #[derive(Clone, Debug)]
 pub(super) struct EventState {
     /// The kind of event or exception.
     kind: String,
-    /// The producer and message that it must have, as a suffix.
+    /// The producer and message filters, as a suffix for the observed value.
     filter: String,
     count: u64,
     /// The times of the first and the last event.
@@ -52,7 +52,6 @@ impl EventState {
         }
     }
 
-    /// Counts one matching event.
     pub(super) fn record(&mut self, check: &EventCheck, at: SimTime) -> Outcome {
         self.count += 1;
         let first = self.span.map_or(at, |(first, _)| first);
@@ -193,8 +192,8 @@ pub(crate) fn matches(
         })
 }
 
-/// The exception that the application received by this fact. A refused `send()` of a script is
-/// told twice, as a refusal and as its call's return: the second does not count.
+/// The exception that the application received in this fact. A script's refused `send()` is
+/// reported twice, as a refusal and as the call's return; the second does not count.
 fn exception_of<'a>(fact: &'a Fact, config: &Config) -> Option<&'a Exception> {
     if let Fact::CallReturned { producer, call, .. } = fact
         && let Some(producer) = config.producers.get(producer.index())

@@ -1,4 +1,5 @@
-//! `no` lists. Each item is counted separately, and one that was not observed cannot hold.
+//! Evaluates an expectation's `no` list of forbidden record outcomes, such as loss or duplicates.
+//! Each item is counted separately, and one that the run did not track is inconclusive.
 
 use super::{Decision, Outcome, keys};
 use crate::compact::Sort;
@@ -13,7 +14,7 @@ use crate::text::number;
 
 const SENT_AGAIN: &str = "the ledger does not track whether an application redid the failed work";
 
-/// What is known of the records at the end of a run.
+/// The sources of record outcomes at the end of a run.
 #[derive(Clone, Copy)]
 pub(crate) struct Records<'a> {
     pub(crate) simulation: &'a Simulation,
@@ -141,7 +142,7 @@ impl Records<'_> {
         (tally.late > 0).then(|| "the ledger no longer tracked some old records".to_owned())
     }
 
-    /// A count that needs all the records which applications have sent again.
+    /// A count that is unknown unless the ledger tracked all records that applications resent.
     fn of_resent(self, count: impl Fn(u64) -> u64) -> Count {
         let gap = "applications sent more records again than the ledger tracks";
         match self.ledger.replaced() {

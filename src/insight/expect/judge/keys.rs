@@ -1,4 +1,5 @@
-//! Whether a run has tracked the keys that an expectation is about.
+//! Checks whether a run tracked the record keys that an expectation about split keys or
+//! out-of-order reads needs. If not, the expectation is inconclusive.
 
 use crate::insight::events::kind::FactKind;
 use crate::insight::expect::expectation::{Check, EventKind};

@@ -8,9 +8,8 @@ use crate::text::strings::escaped;
 
 /// Unchanged lines shown around a difference.
 const CONTEXT: usize = 3;
-/// Lines of each log that are compared from the first difference on; diffing is quadratic.
+/// The lines of each log that are compared after the first difference; diffing is quadratic.
 const COMPARED_MAX: usize = 1_000;
-/// The most lines of a diff.
 const SHOWN_MAX: usize = 60;
 /// The most lines shown of one block of removed or added records.
 const BLOCK_MAX: usize = 20;

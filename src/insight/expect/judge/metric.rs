@@ -1,4 +1,4 @@
-//! Expectations about sampled metrics.
+//! Evaluates metric expectations: reduces the samples of a time window and checks the bound.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -15,10 +15,10 @@ use crate::kafka::metric_name::MetricUnit;
 use crate::sim::config::Config;
 use crate::sim::time::{SimSpan, SimTime};
 
-/// Values that a 99th percentile keeps at most: exact for windows of 100 times as many samples.
+/// The maximum values kept for a 99th percentile, which is exact up to 100 times as many samples.
 const TOP_VALUES_MAX: u64 = 1_000_000;
 
-/// What a metric expectation has seen.
+/// The observations of a metric expectation.
 #[derive(Clone, Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub(super) struct MetricState {
@@ -34,8 +34,8 @@ pub(super) struct MetricState {
     ignores_from: bool,
     /// The window ends with the run, and a reading at that time counts even between two samples.
     pub(super) reads_end: bool,
-    /// Set for a rate or an average, which idle time after a real application's last record would
-    /// change. It has the tracks as they were at that record.
+    /// The tracks as of a real application's last record. Set for a rate or an average, which the
+    /// idle time after that record would distort.
     traffic: Option<Traffic>,
 }
 
@@ -49,7 +49,7 @@ struct Traffic {
 #[derive(Clone, Debug)]
 struct Track {
     metrics: Vec<Watched>,
-    /// What is measured, and of which subject.
+    /// The metric's meaning and subject.
     label: String,
     unit: MetricUnit,
     /// Says which match or aggregate of a wildcard this is.
@@ -62,7 +62,7 @@ struct Track {
     top_max: usize,
 }
 
-/// A value that can be ordered.
+/// An `f64` with a total order.
 #[derive(Clone, Copy, Debug)]
 struct Ordered(f64);
 
@@ -398,7 +398,7 @@ impl MetricState {
         }
     }
 
-    /// What the verdict on a track leaves out, as a suffix for its observed value.
+    /// A caveat to the outcome of a track, as a suffix for its observed value.
     fn caveat(&self, track: &Track) -> String {
         let (seen, reduce) = (track.seen, self.reduce());
         match (track.reduced(reduce), self.bound) {
@@ -440,7 +440,6 @@ impl Track {
         }
     }
 
-    /// The samples so far, reduced.
     fn reduced(&self, reduce: Reduce) -> Option<f64> {
         let seen = (!self.seen.is_empty()).then_some(self.seen)?;
         match reduce {
@@ -505,7 +504,7 @@ const fn reduce_word(reduce: Reduce) -> &'static str {
     }
 }
 
-/// A value for people: whole numbers whole, others with four decimals at most.
+/// Formats a value with at most four decimals and no trailing zeros.
 pub(super) fn number(value: f64) -> String {
     if value.fract() == 0.0 && value.abs() < 1e15 {
         // Adding zero turns -0 into 0.

@@ -1,4 +1,4 @@
-//! The names and units of observed values.
+//! Formats the observed value of an expectation: times, units, metric descriptions and subjects.
 
 use crate::insight::metrics::MetricId;
 use crate::insight::metrics::subject::Subject;

@@ -1,4 +1,4 @@
-//! The metrics of a run as released [`Metric`]s.
+//! Released adapters that list a run's metrics as [`Metric`] values.
 
 use super::select;
 use crate::insight::metrics::MetricId;

@@ -1,4 +1,4 @@
-//! The paths of released [`Metric`]s.
+//! Released adapters that convert between metric paths and [`Metric`] values.
 
 use super::{PathProblem, resolve};
 use crate::insight::metrics::MetricId;

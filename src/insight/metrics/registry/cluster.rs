@@ -1,4 +1,4 @@
-//! Broker, topic and partition metrics.
+//! The metric registry's tables for brokers, topics and partitions.
 
 use super::server::is_under_replicated;
 use super::{
@@ -194,7 +194,7 @@ table! {
 
 const HANDLERS_IDLE: &str = "server_KafkaRequestHandlerPool_RequestHandlerAvgIdlePercent";
 
-/// The partitions that a broker believes it leads, and that count.
+/// The number of partitions that a broker believes it leads and for which `counts` holds.
 fn led(run: &Reading<'_>, broker: &BrokerView, counts: fn(LeaderState) -> bool) -> Option<f64> {
     run.simulation.meters(broker.index)?;
     let replicas = run.simulation.replica_states(broker.index);

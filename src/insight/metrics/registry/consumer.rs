@@ -1,4 +1,4 @@
-//! Consumer group metrics.
+//! The metric registry's table for consumer groups, such as lag and members.
 
 use super::{rate, value};
 use crate::insight::metrics::reading::Reading;

@@ -1,6 +1,8 @@
-//! What `kafka_exporter` finds out with Metadata, `ListOffsets` and `OffsetFetch` requests.
+//! The registry's metrics that imitate `kafka_exporter`, which collects them with Metadata,
+//! `ListOffsets` and `OffsetFetch` requests.
 //!
-//! It has no offsets of a partition whose leader is down, nor of a group whose coordinator is.
+//! It has no offsets for a partition whose leader is down, or for a group whose coordinator is
+//! down.
 
 use super::exported;
 use crate::insight::metrics::reading::Reading;
@@ -150,7 +152,7 @@ fn offset(partition: &GroupPartitionView) -> f64 {
     partition.committed.map_or(-1.0, |it| it as f64)
 }
 
-/// It is negative after a truncation below the committed offset.
+/// The lag, which is negative after a truncation below the committed offset.
 fn lag(run: &Reading<'_>, partition: &GroupPartitionView) -> Option<f64> {
     let behind = |it| partition.high_watermark as f64 - it as f64;
     is_led(run, run.partition(partition.partition.name())?)

@@ -1,4 +1,4 @@
-//! The record ledger's counts as metrics.
+//! Registers the record ledger's counts, such as acknowledged, lost and duplicated, as metrics.
 
 use super::{Definition, MetricUnit, Scope};
 use crate::insight::ledger::{DuplicateCause, LedgerField};

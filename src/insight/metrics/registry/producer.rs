@@ -1,4 +1,5 @@
-//! Producer metrics that kdrill measures itself, and the Java client's later additions.
+//! The metric registry's tables for producers: metrics that kdrill measures itself, and Java client
+//! metrics that the released enum lacks.
 
 use super::{Derivation, MetricId, MetricUnit, derived, millis, rate, served, value};
 use crate::insight::metrics::subject::Subject;

@@ -1,4 +1,5 @@
-//! Scopes: groups of metrics that share a kind of subject, a path and a Prometheus prefix.
+//! Scopes of the metric registry. A scope, such as broker or partition, groups the metrics that
+//! share a kind of subject, a path prefix and a Prometheus prefix.
 
 use super::{
     Definition, MetricId, REGISTRY, cluster, consumer, define, exporter, ledger, producer, server,

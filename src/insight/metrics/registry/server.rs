@@ -1,4 +1,4 @@
-//! Metrics of a broker's requests, topics, quotas and replicas, and of the controller.
+//! The metric registry's tables for broker requests, topics, quotas, replicas and the controller.
 
 use super::{
     Attribute, Definition, MetricUnit, Origin, Scope, cluster, count, define, gauge, rate, renamed,
@@ -170,7 +170,7 @@ pub(super) const fn is_under_replicated(leader: LeaderState) -> bool {
     leader.isr < leader.replication_factor
 }
 
-/// The partitions in a controller's metadata that count, given their leaders.
+/// The number of partitions in a controller's metadata for which `counts` holds, given the leader.
 fn partitions(
     run: &Reading<'_>,
     voter: Voter,

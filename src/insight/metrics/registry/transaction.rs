@@ -1,4 +1,4 @@
-//! Metrics of a transactional ID.
+//! The metric registry's table for a transactional ID: commits, aborts and the open transaction.
 
 use super::{millis, rate, served};
 use crate::insight::metrics::transactions::TransactionStats;

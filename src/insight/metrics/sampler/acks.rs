@@ -1,4 +1,4 @@
-//! Acknowledged records per second, for each producer and leader.
+//! Samples the acknowledged records per second for each pair of producer and leader broker.
 
 use super::pressure::RATE_INTERVAL;
 use crate::insight::metrics::reading::Reading;
@@ -14,7 +14,7 @@ pub(crate) struct AckRates {
     brokers: usize,
     /// By producer, then broker: records since `interval_start`.
     counts: Vec<u32>,
-    /// In the same order: the last complete interval, or what has passed of the first.
+    /// Indexed like `counts`: the rates of the last complete interval, or of the first one so far.
     rates: Vec<f32>,
     interval_start: SimTime,
 }

@@ -1,4 +1,4 @@
-//! The sampler's series by released [`Metric`].
+//! Released adapters that access the metric sampler's series by [`Metric`].
 
 use super::{Sampler, SeriesId, TooManySeries, reported};
 use crate::insight::metrics::MetricId;
@@ -9,7 +9,7 @@ use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimTime;
 
 impl Sampler {
-    /// Samples `metric` from `start` (a multiple of the sample time) on, if it is not yet.
+    /// Samples `metric` from `start`, a multiple of the sample interval, unless it already is.
     pub fn ask(
         &mut self,
         metric: Metric,
@@ -19,20 +19,20 @@ impl Sampler {
         self.track(metric.into(), start, config)
     }
 
-    /// All sampled metrics, in the order of their paths' parts.
+    /// All sampled metrics, ordered by subject.
     pub fn all(&self) -> impl Iterator<Item = (Metric, &Series)> {
         self.tracked()
             .filter_map(|(metric, series)| Some((metric.released()?, series)))
     }
 
-    /// All samples of a client metric together, where they are summed up or kept as a series.
+    /// The aggregate of a metric's samples, if it has a series or is aggregated for the report.
     pub fn summed(&self, metric: Metric) -> Option<&Bucket> {
         self.total(metric.into())
     }
 }
 
-/// Every metric of a producer's client, as far as a report lists them: of librdkafka's statistics
-/// those of the client, of the first brokers and of the topics that its loads produce to.
+/// The client metrics of a producer that a report lists. For librdkafka, these are the statistics
+/// of the client, of the first brokers, and of the topics that its loads produce to.
 pub fn client_metrics(config: &Config, producer: ProducerIndex) -> Vec<Metric> {
     reported(config, producer)
         .into_iter()

@@ -1,4 +1,5 @@
-//! How much pressure each producer is under, and which one the dashboard follows.
+//! Scores each producer's backpressure from its buffer fill, blocking and errors, and chooses the
+//! producer that the dashboard follows.
 //!
 //! The choice depends only on samples, so it is the same at any frame rate and after a rewind.
 
@@ -19,7 +20,7 @@ const NOISE: f64 = 0.05;
 const LEAD: f64 = 1.25;
 /// A buffer that never reaches this fill is idle.
 const IDLE_FILL: f64 = 0.02;
-/// From this fill on, a refusal is put down to the buffer.
+/// At or above this fill, a refusal is attributed to a full buffer.
 const NEARLY_FULL: f64 = 0.9;
 /// The batch age that scores highest, in seconds.
 const AGE_MAX: f64 = 10.0;
@@ -46,7 +47,6 @@ pub(crate) struct Load {
 pub(crate) struct Pressure {
     /// By producer index.
     pub(crate) loads: Vec<Load>,
-    /// Index of the producer to show.
     pub(crate) followed: usize,
     /// Whether any buffer has filled noticeably, or any `send()` has blocked, so far.
     pub(crate) was_seen: bool,
@@ -113,8 +113,8 @@ impl Load {
         self.baseline = now;
     }
 
-    /// Errors, and old batches, each weigh as much as a half-full buffer. Sending at all only
-    /// outranks an idle producer.
+    /// Errors and old batches each weigh as much as a half-full buffer. Merely sending is enough
+    /// only to outrank an idle producer.
     fn delivery_score(&self, view: &ProducerView) -> f64 {
         let fails = self.error_rate > 0.0 || errors(&view.totals) > errors(&self.baseline);
         let age = view.oldest_age();

@@ -1,4 +1,5 @@
-//! Rates and a coarse history of every partition, including those that have no series.
+//! Samples the record and byte rates of every partition into a coarse history, including the
+//! partitions that have no metric series.
 
 use std::sync::Arc;
 
@@ -35,12 +36,12 @@ struct Column {
     len: usize,
 }
 
-/// What a partition received per second.
+/// The records and bytes appended to a partition per second.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Rates {
     pub(crate) records: f64,
     pub(crate) bytes: f64,
-    /// It had no leader at the end of the interval.
+    /// Whether the partition had no leader at the end of the interval.
     pub(crate) is_offline: bool,
 }
 

@@ -1,4 +1,4 @@
-//! The tables and figures of a board, and the `PromQL` expression behind each figure.
+//! The tables and values of the on-call panes, and the `PromQL` expression behind each value.
 
 use strum::VariantArray;
 
@@ -45,7 +45,7 @@ pub(crate) enum Figure {
     HighWatermark,
     /// Offsets per second between the last two scrapes.
     Rate,
-    /// Of the group that is furthest behind.
+    /// The lag of the group that is furthest behind.
     Lag,
     LsoLag,
     Lso,
@@ -95,7 +95,7 @@ impl Figure {
                 "irate({OFFSET}[{}ms]) and {OFFSET} >= {OFFSET} offset {interval_ms}ms",
                 2 * interval_ms
             ),
-            // It is -1 without a committed offset.
+            // The lag is -1 without a committed offset.
             Self::Lag => "kafka_consumergroup_lag >= 0".to_owned(),
             Self::LsoLag => format!("{lso_lag} and on (topic, partition) {OFFSET}"),
             Self::Lso => format!("{OFFSET} - on (topic, partition) {lso_lag}"),

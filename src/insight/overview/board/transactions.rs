@@ -1,4 +1,5 @@
-//! Open transactions, from `kafka-transactions.sh list`, `describe` and `describe-producers`.
+//! The open transactions shown in the on-call panes, as `kafka-transactions.sh list`, `describe`
+//! and `describe-producers` report them.
 
 use super::Key;
 use crate::compact::SortedMap;
@@ -8,7 +9,7 @@ use crate::sim::Simulation;
 use crate::sim::command::TransactionsInquiry;
 use crate::sim::ids::{TopicIndex, TopicPartition};
 
-/// The tool's answers at one scrape.
+/// The tool's results at one scrape.
 #[derive(Debug, Default)]
 pub(crate) struct Transactions {
     /// The transactional ids that `list` shows, and how many of them are `Ongoing`.
@@ -21,7 +22,7 @@ pub(crate) struct Transactions {
 /// The oldest open transaction in a partition, which holds back its last stable offset.
 #[derive(Debug)]
 pub(crate) struct OpenTransaction {
-    /// All open transactions in the partition.
+    /// The number of open transactions in the partition.
     pub(crate) count: usize,
     pub(crate) producer_id: i64,
     /// The transactional id that `list` shows with this producer id.
