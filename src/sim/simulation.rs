@@ -1,8 +1,9 @@
-//! The engine's front: a pure function of configuration, seed and commands.
+//! [`Simulation`], the engine's entry point: one run, as a pure function of configuration, seed and
+//! commands.
 //!
-//! Four kinds of methods: getters (`&self`), commands (`submit`), time
-//! ([`Simulation::advance_to`], [`Simulation::step`]) and what happened (`drain_batch`).
-//! How a run is cut into calls of `advance_to` changes nothing.
+//! Its methods are getters (`&self`), commands (`submit`), time ([`Simulation::advance_to`],
+//! [`Simulation::step`]) and output (`drain_batch`). How a run is sliced into calls of `advance_to`
+//! does not change its result.
 
 mod added;
 pub mod admin;
@@ -63,7 +64,7 @@ use crate::sim::workload::{KeyTables, KeyTallies, keys_of_loads};
 /// The smallest step of time.
 const TICK: SimSpan = SimSpan::from_nanos(1);
 
-/// One run, at one moment. Clones are independent runs with the same past.
+/// The state of one run. Clones are independent runs with the same past.
 #[derive(Clone, Debug)]
 pub struct Simulation {
     pub(super) config: Arc<Config>,
@@ -100,29 +101,29 @@ pub struct Simulation {
     /// By group.
     rosters: Arc<[group_views::Roster]>,
     pub(super) actions: Vec<(SimTime, Arc<Operation>)>,
-    /// Moments of commands still to come, earliest first: nobody runs past the next one.
+    /// The times of pending commands, earliest first. No producer runs ahead past the next one.
     pub(super) barriers: VecDeque<SimTime>,
     pub(super) ending: Ending,
     /// Events so far: what a replay of the run would have to handle again.
     pub(super) handled: u64,
 }
 
-/// Whether the end of the run was said.
+/// Whether [`Fact::Ended`] has been emitted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Ending {
-    /// Not yet.
+    /// The run is still going.
     Ahead,
-    /// It was.
+    /// The run has ended.
     Said,
 }
 
-/// How far a call got.
+/// The result of advancing a simulation.
 #[must_use]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Advance {
-    /// Everything up to and including this moment has happened.
+    /// All events up to and including this time have been handled.
     pub reached: SimTime,
-    /// Why it is not further.
+    /// The reason that it stopped there.
     pub progress: Progress,
 }
 
@@ -138,7 +139,7 @@ pub enum Progress {
 }
 
 impl Simulation {
-    /// The world of a setup at time zero.
+    /// A simulation of the setup at time zero.
     pub fn from_setup(setup: &Setup) -> Self {
         let config = Arc::clone(&setup.config);
         let ranks = Rank::count(&config);
@@ -232,17 +233,17 @@ impl Simulation {
         self.focus.producers(&self.config)
     }
 
-    /// What the run was built from, with the producers and topics that commands have named.
+    /// The run's configuration, including the producers and topics that commands have added.
     pub fn config(&self) -> &Config {
         &self.config
     }
 
-    /// The same, to be kept; it is another one once a command has named something new.
+    /// The configuration as a shared pointer, which is replaced whenever a command changes it.
     pub fn shared_config(&self) -> &Arc<Config> {
         &self.config
     }
 
-    /// Everything up to and including this moment has happened.
+    /// The current time. All events up to and including it have been handled.
     pub fn now(&self) -> SimTime {
         self.now
     }
@@ -253,7 +254,7 @@ impl Simulation {
         external.map_or(SimTime::ZERO + self.config.duration, |it| it.end)
     }
 
-    /// The moment of the next event, if there is any.
+    /// The time of the next event, if there is any.
     pub fn next_at(&self) -> Option<SimTime> {
         self.queue.next_at()
     }
@@ -288,8 +289,8 @@ impl Simulation {
         }
     }
 
-    /// At equal times a revert comes before every command, so that a typed command has the same
-    /// place in a saved run. Otherwise actions keep the order in which they were scheduled.
+    /// At equal times a revert precedes every command, so that a typed command keeps its order in a
+    /// saved run. Otherwise actions keep the order in which they were scheduled.
     fn push_action(&mut self, at: SimTime, action: Operation, event: fn(u32) -> Event) {
         let number = self.actions.len() as u32;
         self.actions.push((at, Arc::new(action)));
@@ -300,7 +301,7 @@ impl Simulation {
         self.barriers.insert(place, at);
     }
 
-    /// Goes on up to and including `target`, or until about `events_max` events are handled.
+    /// Advances up to and including `target`, or until about `events_max` events are handled.
     pub fn advance_to(&mut self, target: SimTime, events_max: u64) -> Advance {
         let target = target.min(self.end());
         let mut left = events_max.max(1);
@@ -312,7 +313,7 @@ impl Simulation {
             left = left.saturating_sub(1);
             self.handled += 1;
             self.dispatch(at, event, target);
-            // A moment is never left half done.
+            // Never stop between two events of the same time.
             if left == 0 && self.queue.next_at().is_some_and(|next| next > at) {
                 self.now = at;
                 self.catch_up();
@@ -326,7 +327,7 @@ impl Simulation {
         self.finish()
     }
 
-    /// Producers that are late do what is due by now.
+    /// Runs the producers that are behind up to the current time.
     fn catch_up(&mut self) {
         let limit = self.limit(self.now);
         let exact: Vec<_> = self.exact_producers().collect();
@@ -336,7 +337,7 @@ impl Simulation {
         }
     }
 
-    /// Goes on to the next moment at which anything happens.
+    /// Advances to the time of the next event.
     pub fn step(&mut self) -> Advance {
         match self.queue.next_at() {
             Some(next) => self.advance_to(next.max(self.now), u64::MAX),
@@ -361,29 +362,29 @@ impl Simulation {
         }
     }
 
-    /// What happened since the last call, up to `now`.
+    /// Moves the output since the last call, up to `now`, into `out`.
     pub(crate) fn drain_batch(&mut self, out: &mut EventBatch) {
         self.outbox.drain(self.now, out);
     }
 
-    /// Over everything that was said so far. Two runs with the same digest are the same run.
+    /// The digest of all facts and flows so far. Two runs with the same digest are the same run.
     pub fn digest(&self) -> u64 {
         self.outbox.digest()
     }
 
-    /// How far producers may run alone: up to and including the target and the next command.
+    /// The exclusive limit of producers' run-ahead: just after the target or the next command.
     pub(super) fn limit(&self, target: SimTime) -> SimTime {
         let barrier = self.barriers.front().copied().unwrap_or(SimTime::NEVER);
         target.min(barrier) + TICK
     }
 
-    /// Borrows the world around the actors, and the actors.
+    /// Borrows the shared context, the cluster and the producers separately.
     pub(super) fn split(&mut self, now: SimTime) -> (Context<'_>, &mut Cluster, &mut [Producer]) {
         let (context, cluster, producers, _) = self.split_all(now);
         (context, cluster, producers)
     }
 
-    /// Borrows the world around the consumers, and the consumers.
+    /// Borrows the shared context and the consumers separately.
     pub(super) fn split_consumers(&mut self, now: SimTime) -> (Context<'_>, &mut [Consumer]) {
         let (context, _, _, consumers) = self.split_all(now);
         (context, consumers)

@@ -1,4 +1,5 @@
-//! Everything that can be scheduled. Events are small and copied: what is large waits in a slab.
+//! The timer events and network messages that the simulation engine schedules. They are small and
+//! copied, and refer to larger data in pools by id.
 
 use crate::sim::ids::{BrokerIndex, ConsumerIndex, GroupIndex, ProducerIndex, TopicPartition};
 use crate::sim::protocol::PeerCallId;
@@ -7,11 +8,11 @@ use crate::sim::protocol::request::RequestId;
 use crate::sim::protocol::source::Signal;
 use crate::sim::runtime::network::{Lane, LinkIndex};
 
-/// Something that will happen at its moment.
+/// An event in the queue.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Event {
-    /// A producer's own next moment: a record, a timer, or the end of what it may do alone. Only
-    /// the latest `turn` counts; earlier ones were overtaken by something sooner.
+    /// A producer's wake-up: for a record, a timer, or the end of its run-ahead. Only the latest
+    /// `turn` is valid; earlier ones have been replaced.
     Run { producer: ProducerIndex, turn: u32 },
     /// A message reaches the other end of its link.
     Deliver(Message),
@@ -19,11 +20,11 @@ pub enum Event {
     Received(Message),
     /// A stalled connection of this link moves again.
     StallOver(LinkIndex),
-    /// Brokers look for connections that have been idle for too long.
+    /// Brokers check for connections that have been idle for too long.
     IdleCheck,
     /// Brokers with a limited heap collect garbage.
     HeapCheck,
-    /// The background flows move on.
+    /// The background flows advance by one tick.
     BackgroundTick,
     /// A broker whose log directory failed halts.
     LogDirectoryFailed {
@@ -40,9 +41,9 @@ pub enum Event {
     },
     /// An acks=all request has waited as long as its `timeoutMs` allows.
     PurgatoryExpired(RequestId),
-    /// A follower's disk took what it fetched.
+    /// A follower's disk has written the fetched records.
     FollowerAppended(Fetcher),
-    /// A broker looks for followers that fell behind (task `isr-expiration`).
+    /// A broker checks for lagging followers (task `isr-expiration`).
     IsrExpiration {
         broker: BrokerIndex,
         incarnation: u32,
@@ -52,7 +53,7 @@ pub enum Event {
         broker: BrokerIndex,
         incarnation: u32,
     },
-    /// The controller looks for brokers whose session ended.
+    /// The controller checks for expired broker sessions.
     SessionCheck,
     /// The metadata log reaches a broker.
     MetadataApplied {
@@ -62,18 +63,18 @@ pub enum Event {
     /// The controller moves leaders back to the preferred replicas
     /// (`leader.imbalance.check.interval.seconds`).
     LeaderRebalance,
-    /// What was committed in a topic reaches a load that copies it.
+    /// A topic's committed records reach a load that replays them.
     ReplayFetch {
-        /// Whose load.
+        /// The load's producer.
         producer: ProducerIndex,
-        /// Which of its loads.
+        /// The index of the load.
         load: u16,
     },
     /// The consumer of a `source` load returns from `poll()`.
     SourcePolled(ProducerIndex),
     /// The producer of a `source` load signals its consumer.
     SourceSignal(ProducerIndex, Signal),
-    /// Brokers look for compacted logs that are dirty enough.
+    /// The log cleaner checks for compacted logs that are dirty enough.
     LogCleaner,
     /// A starting broker is ready to register.
     Registration {
@@ -91,9 +92,9 @@ pub enum Event {
         broker: BrokerIndex,
         incarnation: u32,
     },
-    /// A consumer's own next moment; only the latest `turn` counts.
+    /// A consumer's wake-up; only the latest `turn` is valid.
     ConsumerTurn { consumer: ConsumerIndex, turn: u32 },
-    /// A broker that was slowed down gets to a consumer's request.
+    /// A handler finishes a consumer's request that had to wait.
     CallHandled {
         broker: BrokerIndex,
         incarnation: u32,
@@ -101,74 +102,74 @@ pub enum Event {
     },
     /// A consumer's fetch has waited for `fetch.max.wait.ms`.
     FetchExpired(CallId),
-    /// A group looks whether a member has been silent for too long.
+    /// A group coordinator checks whether a member's session has expired.
     GroupSession { group: GroupIndex, member: u32 },
     /// A rebalance has waited as long as it may for members to join.
     GroupRebalance { group: GroupIndex, turn: u32 },
-    /// A command from outside, by its place in the list of commands.
+    /// A submitted command, by its index in the list of actions.
     Command(u32),
-    /// A broker reads a connection again whose client was over its quota.
+    /// A broker unmutes a connection after its quota throttle time.
     ThrottleOver {
         broker: BrokerIndex,
         channel: Channel,
     },
-    /// Brokers look for segments that are too old or too many.
+    /// Brokers check for segments that exceed a retention limit.
     LogRetention,
-    /// Leaders look for producers that have not written for too long.
+    /// Leaders check for expired producer ids.
     ProducerIdExpiration,
-    /// The controller's answer to an `AlterPartition`.
+    /// The controller's `AlterPartition` response reaches the leader.
     IsrAltered {
         broker: BrokerIndex,
         incarnation: u32,
     },
     /// A follower's fetch has waited for `replica.fetch.wait.max.ms`.
     FetchWaited(Fetcher),
-    /// A follower that was refused asks for a partition again.
+    /// A follower retries a partition whose fetch was rejected.
     FetchRetried {
         follower: BrokerIndex,
         partition: TopicPartition,
     },
-    /// A fetcher connects anew.
+    /// A replica fetcher reconnects.
     FetcherStarted(Fetcher),
-    /// The controller looks for partitions without a leader that may get any
+    /// The controller holds unclean elections for leaderless partitions that allow them
     /// (`unclean.leader.election.interval.ms`).
     UncleanElection,
-    /// A broker may send replicas records again (`leader.replication.throttled.rate`).
+    /// A leader rechecks its throttled replica fetches (`leader.replication.throttled.rate`).
     ReplicationQuota {
         broker: BrokerIndex,
         incarnation: u32,
     },
-    /// What a broker says to itself, or learns without a link.
+    /// A broker's message to itself, or the local failure of an inter-broker call.
     Loopback(Message),
     /// A call between brokers has waited for `request.timeout.ms`.
     PeerCallExpired(PeerCallId),
-    /// A record of `__transaction_state` has waited for its replicas long enough, by its number.
+    /// The `__transaction_state` write with this number times out.
     StateAppendExpired(u32),
-    /// A coordinator goes on with the markers of an id, by its place.
+    /// A coordinator retries completing the transaction of the id with this index.
     TransactionCompletion(u32),
-    /// A coordinator looks for transactions that take too long.
+    /// A coordinator checks for timed-out transactions and expired ids.
     TransactionScan {
-        /// Which.
+        /// The coordinator.
         broker: BrokerIndex,
-        /// In which of its lives.
+        /// The broker process that scheduled the scan.
         incarnation: u32,
     },
-    /// A leader asks a busy coordinator again about the transaction of a request.
+    /// A leader retries a request's verification after `CONCURRENT_TRANSACTIONS`.
     VerifyAgain(RequestId),
-    /// A leader that could not reach the controller looks again who should be in sync.
+    /// A leader that could not reach the controller checks its ISRs again.
     IsrLook {
-        /// Which broker.
+        /// The leader.
         broker: BrokerIndex,
-        /// Of which of its processes.
+        /// The broker process that scheduled the check.
         incarnation: u32,
     },
-    /// The other controllers hear from the active one, or notice that they do not.
+    /// The controller quorum checks its leader, or holds an election.
     QuorumTick,
-    /// `kafka-transactions.sh forceTerminateTransaction` asks for an epoch again.
+    /// `kafka-transactions.sh forceTerminateTransaction` retries its `InitProducerId`.
     TransactionTermination {
-        /// Of which id, by its place.
+        /// The index of the transactional id.
         place: u32,
-        /// How often it has asked.
+        /// The number of attempts so far.
         tries: u16,
     },
 }
@@ -176,14 +177,14 @@ pub enum Event {
 /// The queue keeps every event beside its key, and moves both around.
 const _: () = assert!(size_of::<Event>() <= 16, "events must stay small");
 
-/// What travels on a link.
+/// A message on a network link.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Message {
     /// TCP SYN of a client.
     Connect(Channel),
-    /// The connection stands.
+    /// The broker accepted the connection.
     Accepted(Channel),
-    /// Nobody listens, or a firewall says no.
+    /// The connection was refused, by a closed port or a firewall.
     Refused(Channel),
     /// The client's kernel has had no response to its SYN.
     SynTimeout(Channel),
@@ -203,16 +204,15 @@ pub enum Message {
     Call(CallId),
     /// The response, towards the consumer.
     ConsumerResponse(CallId),
-    /// The response to a connection attempt that a firewall refused: the only one that still
-    /// passes.
+    /// A firewall's refusal of a consumer's connection attempt, which passes a refusing link.
     Refusal(CallId),
     /// A consumer's connection is reset, from the broker's side.
     ConsumerReset(ConnectionId),
     /// A consumer closed its end of a connection.
     ConsumerClosed(ConnectionId),
-    /// What a broker asks another.
+    /// An inter-broker request.
     PeerRequest(PeerCallId),
-    /// The response, or the news that there will be none.
+    /// Its response, or a network error.
     PeerResponse(PeerCallId),
 }
 
@@ -220,22 +220,22 @@ pub enum Message {
 /// used, so that what belongs to an earlier connection is recognised.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Channel {
-    /// Whose.
+    /// The producer.
     pub producer: ProducerIndex,
     /// Bootstrap addresses first, then brokers.
     pub slot: u16,
-    /// How often this slot connected.
+    /// The number of connections made in this slot.
     pub generation: u32,
 }
 
 impl Channel {
-    /// Its broker, in a cluster of so many.
+    /// The broker at the other end, given the number of brokers.
     pub fn broker(self, brokers: usize) -> BrokerIndex {
         let slot = usize::from(self.slot);
         BrokerIndex(slot.checked_sub(brokers).unwrap_or(slot) as u16)
     }
 
-    /// Where it runs on the link to its broker, in a cluster of so many.
+    /// Its lane on the link to that broker, given the number of brokers.
     pub fn lane(self, brokers: usize) -> Lane {
         if (self.slot as usize) < brokers {
             Lane::Bootstrap
@@ -248,11 +248,10 @@ impl Channel {
 /// The replica fetcher thread of one broker for one other (`num.replica.fetchers` = 1).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Fetcher {
-    /// Who fetches.
+    /// The broker that fetches.
     pub follower: BrokerIndex,
-    /// From whom.
+    /// The broker that it fetches from.
     pub leader: BrokerIndex,
-    /// How often this fetcher was set up anew, so that what belongs to an earlier one is
-    /// recognised.
+    /// Counts the fetcher's restarts, so that messages of an earlier one are recognised.
     pub turn: u32,
 }

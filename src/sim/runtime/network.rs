@@ -1,11 +1,11 @@
-//! Hosts, the links between them, and the TCP connections on each link.
+//! The simulated network: hosts, the links between them, and the TCP connections on each link.
 //!
 //! Each direction of a link belongs to its sender, and so does a host's outgoing bandwidth. That
 //! lets a producer run ahead of the others. Everything that several senders share is decided on
 //! arrival, in event order.
 //!
-//! Loss delays a message, and those behind it on its connection, by the retransmission timeout.
-//! On a cut link each connection waits, and resumes at its own next retransmission.
+//! Loss delays a message, and those behind it on its connection, by the retransmission timeout. On
+//! a cut link each connection waits, and resumes at its own next retransmission.
 
 mod link;
 mod stream;
@@ -33,11 +33,11 @@ use transmit::{Direction, Host};
 /// The first link number of the members that scaling adds, above those of all other hosts.
 const FIRST_ADDED_MEMBER: usize = 1 << 30;
 
-/// One link, by its place in [`Network`].
+/// A link's index in [`Network`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LinkIndex(u32);
 
-/// Which way.
+/// A direction on a link.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Way {
     /// From the producer, from the broker with the lower index, or from the controller.
@@ -47,7 +47,7 @@ pub enum Way {
 }
 
 impl Way {
-    /// The way from one broker to another.
+    /// The direction from one broker to another.
     pub fn between(from: BrokerIndex, to: BrokerIndex) -> Self {
         if from < to { Self::Forth } else { Self::Back }
     }
@@ -79,7 +79,7 @@ pub struct Network {
     member_links: Vec<usize>,
     /// Added clients that have no machine yet.
     absent: Vec<Peer>,
-    /// By producer: when what is on its way to it arrives.
+    /// By producer: the arrival times of the messages in flight to it.
     inbound: Vec<SmallVec<[SimTime; 3]>>,
 }
 
@@ -90,7 +90,7 @@ enum Faults {
     Possible,
 }
 
-/// A place for one connection at a time on a link.
+/// A slot for one connection at a time on a link.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Lane {
     /// A producer's to a broker from metadata; a consumer's for records; the replica fetcher of the
@@ -112,7 +112,7 @@ pub struct Socket {
 }
 
 impl Network {
-    /// The links of a configured world.
+    /// The hosts and links of a configuration.
     pub(crate) fn new(config: &Config, environment: &Environment) -> Self {
         let (brokers, producers) = (config.brokers.len(), config.first_producers().len());
         let all_brokers = || (0..brokers as u16).map(BrokerIndex);
@@ -193,7 +193,7 @@ impl Network {
         }
     }
 
-    /// An added client's machine stands beside the original's: its links begin as those are now.
+    /// Gives an added client a copy of the original's host and links, including current faults.
     pub(crate) fn copy_links(&mut self, original: ClientIndex, added: ClientIndex) {
         let peer = self.links[self.first_link(added)].ends.0;
         self.absent.retain(|&it| it != peer);
@@ -336,13 +336,13 @@ impl Network {
         prefetch_at(&self.inbound, producer.index());
     }
 
-    /// A message will reach this producer at `at`.
+    /// Registers a message that will reach this producer at `at`, which limits its run-ahead.
     #[inline]
     pub fn expect(&mut self, producer: ProducerIndex, at: SimTime) {
         self.inbound[producer.index()].push(at);
     }
 
-    /// A message that was expected at `at` is there, or will not come.
+    /// Unregisters the message expected at `at`, which has arrived or been lost.
     #[inline]
     pub fn expected(&mut self, producer: ProducerIndex, at: SimTime) {
         let inbound = &mut self.inbound[producer.index()];
@@ -358,8 +358,8 @@ impl Network {
         arrivals.fold(SimTime::NEVER, |first, &at| first.min(at))
     }
 
-    /// The shortest time in which anything new can reach this producer: how far it may run alone,
-    /// unless something is on its way already.
+    /// The minimum latency from any broker to this producer: how far it may run ahead, unless a
+    /// message is already in flight.
     pub fn lookahead(&self, producer: ProducerIndex) -> SimSpan {
         let first = self.client(producer, BrokerIndex(0)).0 as usize;
         self.links[first..first + self.brokers]
@@ -388,7 +388,7 @@ impl Network {
             .min()
     }
 
-    /// What becomes of a message that is due to arrive now.
+    /// Decides whether a message that is due now passes, is held or is dropped.
     #[inline]
     pub fn arrive(&mut self, stream: (Socket, Way), now: SimTime, message: Message) -> Arrival {
         self.links[stream.0.link.0 as usize].arrive(stream, now, message)
@@ -438,7 +438,7 @@ impl Network {
         }
     }
 
-    /// How a link is.
+    /// A link's current state.
     pub fn state(&self, link: LinkIndex) -> LinkState {
         let link = &self.links[link.0 as usize];
         if self.faults == Faults::Never {
@@ -522,8 +522,8 @@ impl Network {
         }
     }
 
-    /// Sets the middlebox of the client links between two ends, given each one's configured idle
-    /// timeout. Says whether there is such a link.
+    /// Sets the middlebox idle timeout of the client links between two ends, as a function of each
+    /// one's configured timeout. Returns whether there is such a link.
     pub fn set_idle_timeout(
         &mut self,
         (a, b): (Peer, Peer),

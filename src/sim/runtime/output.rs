@@ -1,8 +1,8 @@
-//! Buffers the engine's output, and computes the digest of its facts and flows.
+//! Buffers the engine's output, and computes the run's digest from its facts and flows.
 //!
-//! Every entity chains a digest over its own facts and flows in its own order; the run's digest
-//! chains the entities' digests by rank. So it proves the order that matters and does not depend
-//! on who ran ahead of whom. Looking at the engine never enters it.
+//! Each entity (broker, client or controller) hashes its own facts and flows in order, and the
+//! run's digest chains those hashes by rank. It therefore does not depend on which producers ran
+//! ahead. Observing the engine never changes it.
 
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
@@ -18,20 +18,20 @@ use crate::sim::runtime::queue::Rank;
 use crate::sim::time::SimTime;
 use crate::sim::trace::Trace;
 
-/// Room for so many flows is never given back.
+/// The flow buffer never shrinks below this capacity.
 const FLOWS_KEPT: usize = 8_192;
 
 /// Whether there is a [`Flow::Truncated`] among flows.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Cuts {
-    /// No log was cut.
+    /// No log was truncated.
     #[default]
     None,
-    /// Some logs were.
+    /// At least one log was truncated.
     Some,
 }
 
-/// Collects what happens.
+/// Collects the engine's output until it is drained.
 #[derive(Clone, Debug)]
 pub struct Outbox {
     facts: Vec<Stamped>,
@@ -42,7 +42,7 @@ pub struct Outbox {
     pub(crate) last_occurrences: Vec<(SimTime, Occurrence)>,
     pub(crate) symptoms: Symptoms,
     entities: Vec<Entity>,
-    /// Entities from this rank on are in the digest only once they have said something.
+    /// Entities from this rank on enter the digest only once they have emitted a fact.
     first_added: usize,
 }
 
@@ -53,7 +53,7 @@ struct Entity {
 }
 
 impl Outbox {
-    /// An empty box for entities with ranks below `ranks`.
+    /// An empty outbox for entities with ranks below `ranks`.
     pub fn new(ranks: usize) -> Self {
         Self {
             facts: Vec::new(),
@@ -71,7 +71,7 @@ impl Outbox {
         self.entities.resize(ranks, Entity::default());
     }
 
-    /// Something notable happened to the entity `rank`.
+    /// Emits a fact of the entity `rank`, and adds it to the digest.
     pub fn fact(&mut self, at: SimTime, rank: Rank, fact: Fact) {
         let entity = &mut self.entities[rank.0 as usize];
         (at, &fact).hash(&mut entity.digest);
@@ -85,8 +85,7 @@ impl Outbox {
         });
     }
 
-    /// What a look at the entity `rank` shows, in its place among the entity's facts: it does not
-    /// enter the digest.
+    /// Emits a fact in order with the entity's other facts, without adding it to the digest.
     pub fn note(&mut self, at: SimTime, rank: Rank, fact: Fact) {
         let number = self.entities[rank.0 as usize].facts;
         self.facts.push(Stamped {
@@ -134,25 +133,25 @@ impl Outbox {
         *refusals.entry((producer, class)).or_default() += calls;
     }
 
-    /// A batch passed through the entity `rank`.
+    /// Emits a flow of the entity `rank`, and adds it to the digest.
     #[inline]
     pub fn flow(&mut self, rank: Rank, flow: Flow) {
         flow.hash(&mut self.entities[rank.0 as usize].digest);
         self.pending.flows.push(flow);
     }
 
-    /// Records left the log, as the entity `rank` decided.
+    /// Emits a truncation flow of the entity `rank`.
     pub fn cut(&mut self, rank: Rank, flow: Flow) {
         self.pending.cuts = Cuts::Some;
         self.flow(rank, flow);
     }
 
-    /// Somebody who follows records sees a step of theirs: it does not enter the digest.
+    /// Emits a step for record traces, which does not enter the digest.
     pub fn trace(&mut self, trace: Trace) {
         self.pending.traces.push(trace);
     }
 
-    /// Moves everything up to `now` into `out`; what somebody who ran ahead said stays.
+    /// Moves everything up to `now` into `out`. Later events from producers that ran ahead stay.
     pub(crate) fn drain(&mut self, now: SimTime, out: &mut EventBatch) {
         // The end of a stall brings a burst, whose memory is needed elsewhere afterwards.
         let usual = (4 * out.flows.len()).max(FLOWS_KEPT);
@@ -194,7 +193,7 @@ impl Outbox {
         }
     }
 
-    /// The digest over everything said so far.
+    /// The digest of all facts and flows so far.
     pub fn digest(&self) -> u64 {
         let mut all = Mix::default();
         let (first, added) = self.entities.split_at(self.first_added);

@@ -1,4 +1,5 @@
-//! Slots that are reused without dropping their contents, so that buffers keep their capacity.
+//! An object pool for the engine's requests and sessions. Slots are reused without dropping their
+//! contents, so that buffers keep their capacity.
 
 use std::ops::{Index, IndexMut};
 

@@ -1,8 +1,8 @@
-//! The one ordered queue: by (virtual time, rank of the entity that scheduled it, that entity's
-//! own running number).
+//! The simulation engine's event queue, ordered by simulated time, then by the rank of the
+//! scheduling entity, then by that entity's sequence number.
 //!
-//! The running number belongs to the entity, not to the queue: a global counter would depend on
-//! how far somebody ran ahead of the others, and so on how a run is sliced.
+//! The sequence number is per entity, because a global counter would depend on how far producers
+//! ran ahead, and so on how a run is sliced.
 //!
 //! Events of the next milliseconds wait unsorted in a timing wheel, and are sorted a slot at a time
 //! shortly before they are due. Everything else waits in a heap.
@@ -19,21 +19,21 @@ use wheel::Wheel;
 
 use crate::sim::time::SimTime;
 
-/// Who scheduled an event: entities act in this order at equal times.
+/// Identifies the entity that scheduled an event. At equal times, lower ranks go first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Rank(pub u32);
 
 impl Rank {
-    /// A producer's own next moment: after everything that the world does at that time.
+    /// A producer's wake-up, which follows all other events of that time except commands.
     pub const RUN: Self = Self((1 << RANK_BITS) - 2);
-    /// A command from outside: last of all at its moment, because a person who types it sees
-    /// everything else of that moment done.
+    /// A command, which comes last at its time, because a user who types it has seen all other
+    /// events of that time.
     pub const COMMAND: Self = Self((1 << RANK_BITS) - 1);
 }
 
 /// Events that are sorted in advance, so that [`EventQueue::upcoming`] can name them.
 const LOOKAHEAD: usize = 12;
-/// How far past the next event that reaches at most, in slots.
+/// The most slots past the next event that are sorted in advance.
 const LOOKAHEAD_SLOTS: u64 = 16;
 /// An event that would move more sorted events than this goes to the heap instead.
 const INSERTION_MAX: usize = 64;
@@ -51,16 +51,17 @@ pub struct EventQueue<E> {
 
 #[derive(Clone, Copy, Debug)]
 struct Entry<E> {
-    /// Moment, rank and number, most significant first: one comparison decides.
+    /// Time, rank and sequence number, most significant first, so that one comparison orders
+    /// events.
     key: u128,
     event: E,
 }
 
-/// Bits of a key that hold an entity's running number, and then its rank; the moment has the rest.
+/// The bits of a key for the sequence number and for the rank. The time has the rest.
 const NUMBER_BITS: u32 = 40;
 const RANK_BITS: u32 = 24;
 
-/// A running number starts again after 10¹² events of one entity.
+/// An entity's sequence number wraps after 10¹² events.
 const NUMBER_MAX: u64 = (1 << NUMBER_BITS) - 1;
 
 /// The key of no event.
@@ -83,7 +84,7 @@ impl<E: Copy> EventQueue<E> {
         self.numbers.resize(ranks, 0);
     }
 
-    /// Schedules `event` at `at`, in the name of the entity `rank`.
+    /// Schedules `event` at `at`, on behalf of the entity `rank`.
     #[inline]
     pub fn push(&mut self, at: SimTime, rank: Rank, event: E) {
         let number = self.next_number(rank);
@@ -238,7 +239,7 @@ impl<E> PartialOrd for Entry<E> {
 }
 
 impl<E> Ord for Entry<E> {
-    /// Reversed, because the standard heap gives its largest element first.
+    /// Reversed, because the standard heap returns its largest element first.
     #[inline]
     fn cmp(&self, other: &Self) -> Ordering {
         other.key.cmp(&self.key)

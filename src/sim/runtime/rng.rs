@@ -1,7 +1,7 @@
-//! One seed, many named streams: a stream per (purpose, entity), so that a draw added in one place
-//! changes no other.
+//! The engine's deterministic random numbers: one seed gives a separate stream per purpose and
+//! entity, so that a draw added in one place changes no other.
 //!
-//! A stream is PCG-64-MCG (specified output, cheap in the load loop), seeded by ChaCha8 of the
+//! A stream is PCG-64-MCG (specified output, cheap in the load loop), seeded by `ChaCha8` of the
 //! run's seed under the stream's own number. Floats come from integers by exact scaling, and
 //! transcendental functions from `libm`, so every platform draws the same.
 
@@ -33,9 +33,9 @@ pub enum Purpose {
     LinkBack = 9,
     /// On which brokers new partitions are placed.
     Placement = 40,
-    /// Jitter of a consumer's backoffs, and which broker it asks.
+    /// Jitter of a consumer's backoffs, and its choice of a broker.
     Consumer = 41,
-    /// Which keys stand in the batches that a codec is measured on.
+    /// The keys in the sample batches on which a codec is measured.
     SampleKey = 42,
     /// How long a controller without a leader waits before it asks for votes.
     ControllerElection = 43,

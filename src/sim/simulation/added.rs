@@ -13,7 +13,7 @@ use crate::sim::simulation::Simulation;
 use crate::sim::time::SimTime;
 
 impl Simulation {
-    /// Makes room for what a command brings. The run does not notice.
+    /// Reserves the producer or topic that a command adds, without affecting the run.
     pub(super) fn admit(&mut self, command: &Command) {
         if !self.config.lacks_place_for(command) {
             return;
@@ -35,7 +35,7 @@ impl Simulation {
             .reserve(&self.config, ClientIndex::Producer(added));
     }
 
-    /// Makes room for the members that a deploy adds. The run does not notice.
+    /// Reserves the members that a deploy adds, without affecting the run.
     pub(super) fn admit_members(&mut self, count: (GroupIndex, u16)) {
         // A count beyond a limit is refused when the deploy is applied.
         let _reserved = Arc::make_mut(&mut self.config).admit_members(count);
@@ -83,7 +83,7 @@ impl Simulation {
         }
     }
 
-    /// `producer clone`: one more process, as the original is configured by now.
+    /// `producer clone`: starts another process with the original's current configuration.
     pub(super) fn start_clone(
         &mut self,
         at: SimTime,

@@ -1,4 +1,7 @@
-//! Validates admin requests. Simplification: they reach the controller without network delay.
+//! The simulation's interface for Kafka's admin tools: validates their requests, and reads
+//! configurations and the controller quorum.
+//!
+//! Simplification: requests reach the controller without network delay.
 
 use crate::kafka::config::broker::dynamic::Level;
 use crate::sim::cluster::{NO_CONTROLLER, ReassignFailure};
@@ -10,7 +13,7 @@ use crate::sim::time::SimTime;
 pub use crate::sim::view::quorum::{QuorumNode, QuorumView};
 
 impl Simulation {
-    /// The quorum of controllers, or why nobody can describe it now.
+    /// The state of the controller quorum; an error if no controller is active.
     pub fn quorum(&self) -> Result<QuorumView, &'static str> {
         let here = (self.now, &self.network);
         let is_led = self.cluster.is_controlled_at(here);
@@ -19,7 +22,7 @@ impl Simulation {
             .ok_or(NO_CONTROLLER)
     }
 
-    /// Why the controller would refuse now to make or delete a topic, or to configure something.
+    /// Checks that the controller would accept a topic creation, deletion or broker configuration.
     pub fn check_admin(&self, command: &Command) -> Result<(), String> {
         self.check_admin_at(self.now, command)
     }
@@ -66,12 +69,12 @@ impl Simulation {
         self.cluster.broker_configs(broker)
     }
 
-    /// Why a tool gets no response from a broker now.
+    /// Fails with an admin tool's timeout if the broker is not serving.
     pub fn check_answers(&self, broker: BrokerIndex) -> Result<(), String> {
         self.cluster.check_answers(broker)
     }
 
-    /// What was set on a topic itself.
+    /// A topic's configuration overrides.
     pub fn topic_configs(&self, topic: TopicIndex) -> &Level {
         self.cluster.topic_configs(topic)
     }

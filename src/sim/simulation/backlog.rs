@@ -1,4 +1,5 @@
-//! The records that a group has not consumed, whatever its members and committed offsets say.
+//! A consumer group's true backlog: the records that it has not read, whether they are still
+//! waiting or were skipped, regardless of what its committed offsets suggest.
 
 use crate::compact::SortedMap;
 use crate::sim::ids::{ConsumerIndex, TopicPartition};

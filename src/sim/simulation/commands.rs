@@ -1,4 +1,5 @@
-//! Applies commands to the actors.
+//! Executes each engine [`Command`] on the simulated cluster, network or clients, and reports
+//! whether it was applied or refused.
 
 use crate::sim::command::deploy::Deploy;
 use crate::sim::command::{BrokerFault, Command, CoordinatorKill, Inquiry};

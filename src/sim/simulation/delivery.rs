@@ -1,4 +1,5 @@
-//! Takes a message from its link to its receiver, unless the network holds or drops it.
+//! Delivers messages from the simulated network to brokers and clients, unless a link fault,
+//! middlebox or injected delay holds or drops them.
 
 use crate::kafka::api::Api;
 use crate::sim::config::Peer;
@@ -99,7 +100,7 @@ impl Simulation {
         }
     }
 
-    /// Stalls the connection if a `request delay` waits for this request, and says whether it did.
+    /// Stalls the connection if a `request delay` matches this request. Returns whether it did.
     #[cold]
     fn delay_request(&mut self, at: SimTime, message: Message, route: Route) -> bool {
         let (api, from) = match (message, route.client) {
@@ -176,7 +177,7 @@ impl Simulation {
         }
     }
 
-    /// A link that refuses answers connection attempts with a reset, and loses everything else.
+    /// Handles a message on a refusing link: refuses a connection attempt, and drops anything else.
     #[cold]
     fn bounce(&mut self, at: SimTime, message: Message, link: LinkIndex) {
         let arrives = at + self.network.latency(link);

@@ -1,4 +1,5 @@
-//! Events to actors: the only place where actors meet.
+//! The engine's event dispatch: routes each event from the queue to the producer, consumer, cluster
+//! or network that handles it.
 
 use crate::sim::ids::ProducerIndex;
 use crate::sim::runtime::event::Event;
@@ -6,7 +7,7 @@ use crate::sim::simulation::Simulation;
 use crate::sim::time::SimTime;
 
 impl Simulation {
-    /// One event happens. Producers may run ahead up to `target`.
+    /// Handles one event. Producers may run ahead up to `target`.
     pub(super) fn dispatch(&mut self, at: SimTime, event: Event, target: SimTime) {
         match event {
             Event::Run { producer, turn } => {
@@ -33,7 +34,7 @@ impl Simulation {
         }
     }
 
-    /// How far a producer may run alone from `at` on.
+    /// The limit up to which a producer may run ahead from `at`.
     pub(super) fn limit_of(
         &self,
         producer: ProducerIndex,

@@ -1,7 +1,8 @@
-//! Real clients in the place of one producer: their connections, requests and topics.
+//! The engine's support for real Kafka clients (`kdrill serve`), which replace one simulated
+//! producer: their connections, requests and topics.
 //!
-//! Such a run follows the wall clock. Its timeline waits for the first record, and whoever drives
-//! it decides when it ends.
+//! Such a run follows the wall clock. Its timeline starts with the first real record, and the
+//! caller decides when it ends.
 
 mod groups;
 mod process;
@@ -331,7 +332,7 @@ impl Simulation {
         }
     }
 
-    /// What has reached real clients since the last call, in order.
+    /// The events that have reached real clients since the last call, in order.
     pub(crate) fn take_external_events(&mut self) -> Vec<ExternalEvent> {
         let events = self.external.as_mut().map(|it| &mut it.events);
         events.map(std::mem::take).unwrap_or_default()

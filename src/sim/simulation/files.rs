@@ -1,7 +1,8 @@
-//! A replica's log as the files on its broker's disk, as far as it is remembered.
+//! Presents a replica's log as the segment files on its broker's disk, for tools such as
+//! `kafka-dump-log.sh`, as far as its batches are kept.
 //!
-//! Simplifications: all replicas roll their segments where the leader does; what the cleaner left
-//! is in no file.
+//! Simplifications: all replicas roll their segments where the leader does; records that survived
+//! compaction are in no file.
 
 use crate::kafka::size::key_bytes;
 use crate::sim::config::Call;
@@ -18,27 +19,27 @@ pub use crate::sim::log::batches::{Content, LogBatch};
 pub struct SegmentFile {
     /// The offset in its name.
     pub base_offset: u64,
-    /// Bytes at its beginning of which only sums are remembered.
+    /// Bytes at its start whose batches have been folded into sums.
     pub folded_bytes: u64,
-    /// The batches behind those.
+    /// The batches after those.
     pub batches: Vec<LogBatch>,
 }
 
 /// One record of a batch.
 #[derive(Clone, Copy, Debug)]
 pub struct StoredRecord<'a> {
-    /// When its client took it.
+    /// When its producer accepted it.
     pub created: SimTime,
     /// Its key.
     pub key: Option<&'a [u8]>,
-    /// The size of its value; none is a null value.
+    /// The size of its value; `None` is a null value.
     pub value_bytes: Option<u32>,
-    /// Its value, where a script said it.
+    /// Its value, if a script gave one.
     pub value: Option<&'a [u8]>,
 }
 
 impl Simulation {
-    /// The files of a partition on a broker, oldest first; none where it holds no replica.
+    /// A partition's segment files on a broker, oldest first; empty if it has no replica there.
     pub fn segment_files(&self, index: PartitionIndex, broker: BrokerIndex) -> Vec<SegmentFile> {
         let partition = self.cluster.partition(index);
         let Some(replica) = partition.replica(broker) else {
@@ -67,7 +68,7 @@ impl Simulation {
         files
     }
 
-    /// The record at a place of a batch, where records are remembered one by one.
+    /// The record at index `place` of a batch, if the topic's records are tracked.
     pub fn stored_record(
         &self,
         index: PartitionIndex,

@@ -1,4 +1,5 @@
-//! Views of sockets, hosts, threads, disks, heaps and logins.
+//! Read-only queries of the simulation's infrastructure, for diagnoses and monitoring: sockets,
+//! hosts, threads, disks, heaps and logins.
 
 use crate::compact::SortedSet;
 use crate::kafka::acl::Authorizer;
@@ -116,7 +117,7 @@ impl Simulation {
         self.access.last_change(of)
     }
 
-    /// What a client's new connection to an address meets.
+    /// The fault, if any, that a client's new connection to an address would meet.
     pub(crate) fn address_fault(&self, client: Peer, address: Address) -> Option<AddressFault> {
         self.access.address_fault(client, address)
     }
@@ -133,7 +134,7 @@ impl Simulation {
         self.network.idle_timeout(host)
     }
 
-    /// What a running broker measures for the quota that applies to a producer.
+    /// A running broker's sensor for the quota that applies to a producer.
     pub(crate) fn quota_sensor(&self, ends: (BrokerIndex, ProducerIndex)) -> Option<&QuotaSensor> {
         self.meters(ends.0)?;
         Some(self.cluster.quota_sensor(ends, &self.access)?.1)
@@ -190,7 +191,7 @@ impl Simulation {
         self.network.window_closed_share(link, way, self.now)
     }
 
-    /// The same for a leader towards a follower.
+    /// The share of recent time in which a leader waited for the TCP window towards a follower.
     pub(crate) fn replication_window_closed_share(
         &self,
         leader: BrokerIndex,
@@ -229,7 +230,7 @@ impl Simulation {
         self.cluster.disk_filler(broker)
     }
 
-    /// Kafka's data and that file.
+    /// Bytes used by Kafka's data and the `disk full` file.
     pub(crate) fn volume_used(&self, broker: BrokerIndex) -> u64 {
         self.disk_used(broker) + self.disk_filler(broker).unwrap_or(0)
     }

@@ -1,4 +1,5 @@
-//! What a link does to a message on arrival: pass it, hold it with its connection, or drop it.
+//! One simulated network link, and its effect on an arriving message: a cut, firewall or middlebox
+//! may hold it with its connection, or drop it.
 
 use std::cmp::Ordering;
 
@@ -45,7 +46,7 @@ pub(super) enum Passing {
     Refusing,
 }
 
-/// What the fields beyond the first cache line would tell.
+/// Summaries of the fields beyond the first cache line.
 #[derive(Clone, Copy, Debug)]
 struct Flags {
     has_client: bool,
@@ -59,7 +60,7 @@ struct Activity {
     last: SimTime,
 }
 
-/// What becomes of a message that is due to arrive.
+/// The outcome for a message that is due to arrive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Arrival {
     Passes,
@@ -156,7 +157,7 @@ impl Link {
         message: Message,
     ) -> Arrival {
         if self.passing == Passing::Refusing {
-            // Only the news that nobody is there passes.
+            // Only refusals, resets and connect timeouts pass.
             return match message {
                 Message::Refused(_)
                 | Message::SynTimeout(_)

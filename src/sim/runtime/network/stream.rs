@@ -1,7 +1,8 @@
-//! One direction of one TCP connection: ordering, and a window per round trip.
+//! One direction of a simulated TCP connection: keeps bytes in order, and limits them to one window
+//! per round trip.
 //!
 //! Bytes are a fluid, not packets. A burst that starts at `t` is acknowledged from `t + RTT` on at
-//! the rate at which it was sent, so its whole size can be reused from that moment.
+//! the rate at which it was sent, so its whole size can be reused from that time.
 
 use std::collections::VecDeque;
 
@@ -31,7 +32,7 @@ type Burst = (SimTime, u32);
 #[derive(Clone, Debug, Default)]
 struct Bursts(VecDeque<Burst>);
 
-/// What limits a stream.
+/// The limits on a stream's throughput.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Path {
     pub(super) window: u32,

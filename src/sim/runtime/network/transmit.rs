@@ -1,4 +1,5 @@
-//! When a message leaves and arrives: socket window, link bandwidth, host bandwidth and latency.
+//! Computes when a message on the simulated network leaves and arrives, from the socket window,
+//! link bandwidth, host bandwidth and latency.
 
 use super::link::{RETRANSMISSION, resent};
 use super::stream::{Path, Stream, wire_time};
@@ -10,7 +11,7 @@ use crate::sim::ids::BrokerIndex;
 use crate::sim::runtime::rng::{self, Purpose};
 use crate::sim::time::{SimSpan, SimTime};
 
-/// A message that is lost so often in a row is let through.
+/// After this many consecutive losses, a message gets through.
 const LOSSES_MAX: u32 = 8;
 
 /// One direction of a link, in one cache line.
@@ -24,7 +25,7 @@ pub(super) struct Direction {
 
 const _: () = assert!(size_of::<Direction>() == 64, "one cache line");
 
-/// What few directions need.
+/// Rarely needed state, boxed to keep a direction in one cache line.
 #[derive(Clone, Debug, Default)]
 struct Rest {
     /// The lanes after the regular one.
@@ -94,7 +95,7 @@ impl Direction {
         rest: None,
     };
 
-    /// What jitter and loss add to the latency of a message.
+    /// The extra latency of a message from jitter and loss.
     #[inline(never)]
     fn delay(&mut self, config: LinkConfig, (seed, link, way): (u64, u32, Way)) -> SimSpan {
         let purpose = [Purpose::LinkForth, Purpose::LinkBack][way as usize];
@@ -258,7 +259,7 @@ impl Network {
         self.hosts[self.host_of(client)].utilization(now)
     }
 
-    /// The same for a broker.
+    /// How busy a broker's interface has been, in its busier direction.
     pub fn broker_utilization(&self, broker: BrokerIndex, now: SimTime) -> f64 {
         self.hosts[1 + broker.index()].utilization(now)
     }

@@ -1,6 +1,7 @@
-//! Timeouts that are set again long before they expire.
+//! The event queue's storage for timeouts that are usually reset long before they expire, such as
+//! fetch and purgatory deadlines.
 //!
-//! Postponing one only overwrites it. Its place in the heap moves when the old deadline comes up.
+//! Postponing one only overwrites it. Its heap entry moves when the old deadline comes up.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;

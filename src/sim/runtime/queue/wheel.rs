@@ -1,4 +1,5 @@
-//! A timing wheel: one unsorted list of events for each short slot of the near future.
+//! The event queue's timing wheel: one unsorted list of events for each short slot of the near
+//! future.
 
 use std::collections::VecDeque;
 

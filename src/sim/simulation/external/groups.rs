@@ -1,4 +1,4 @@
-//! The groups and member slots that real consumers add to a run.
+//! The consumer groups and member slots that real Kafka consumers (`kdrill serve`) add to a run.
 
 use std::sync::Arc;
 

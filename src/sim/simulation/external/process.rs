@@ -1,4 +1,5 @@
-//! `producer pause`, `resume`, `crash` and `restart` on a real application.
+//! Queues `producer pause`, `resume`, `crash` and `restart` for the process of a real application
+//! that `kdrill serve` has started.
 
 use crate::sim::command::operation::Step;
 use crate::sim::command::{Command, ProducerFault};
