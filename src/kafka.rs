@@ -1,12 +1,12 @@
-//! Pure Kafka arithmetic: what the client and the brokers compute, without a clock.
+//! Kafka's rules as pure functions: configuration, sizes, hashes, errors, metrics and versions.
 //!
-//! Nothing here waits, draws random numbers or remembers a run. Time and randomness arrive as
-//! arguments (`now_ms`, `unit_draw`), so every answer is a function of what was passed in.
+//! Nothing here waits, draws random numbers or holds run state. Time and randomness are arguments
+//! (`now_ms`, `unit_draw`).
 //!
 //! Invariants:
-//! - No type of this layer knows the engine, a file, a thread or the environment.
-//! - No input makes a function panic: sums saturate, and impossible values have a stated answer.
-//! - Names, texts, defaults and numbers are Kafka's own; whatever is an estimate says so.
+//! - This layer does not depend on the engine, files, threads or the environment.
+//! - No input causes a panic: sums saturate, and impossible values have a documented result.
+//! - Names, messages, defaults and numbers are Kafka's own; estimates are marked as such.
 
 pub(crate) mod acl;
 pub(crate) mod api;

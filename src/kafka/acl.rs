@@ -1,4 +1,4 @@
-//! Access control lists and the decisions of `StandardAuthorizer`.
+//! Kafka's access control lists, and the broker's authorization decisions (`StandardAuthorizer`).
 //!
 //! Simplification: simulated clients have no IP address, so every ACL applies to all hosts.
 
@@ -100,7 +100,7 @@ impl AclOperation {
 }
 
 impl ResourceType {
-    /// The operation with this name, or what `kafka-acls.sh` says against it.
+    /// The operation with this name, or the error message of `kafka-acls.sh`.
     pub(crate) fn operation(self, name: &str) -> Result<AclOperation, String> {
         let supported = self.operations().iter().chain(&[AclOperation::All]);
         let found = AclOperation::from_name(name.trim())

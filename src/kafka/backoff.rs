@@ -1,10 +1,10 @@
-//! How long a client waits before it tries again.
+//! A Java client's exponential backoff with jitter, for retries, reconnects and connection setup.
 //!
-//! Invariants: the wait is a function of the attempt and of one uniform draw; it never exceeds
-//! the maximum, and at most one draw is needed for an evaluation.
+//! Invariant: the wait depends only on the attempt and one uniform draw, and never exceeds the
+//! maximum.
 //!
-//! Simplification: the real client draws its jitter anew at every look at a waiting batch, which
-//! favours short waits. Who calls this once for each attempt gets the published distribution.
+//! The real client redraws the jitter at every check of a waiting batch. A caller that draws once
+//! per attempt gets the documented distribution instead.
 
 use super::version::KafkaVersion;
 
@@ -22,7 +22,7 @@ const DRAWS: f64 = 4_294_967_296.0;
 pub struct ExponentialBackoff {
     /// The wait before the first retry, in ms, without jitter.
     pub initial_ms: u64,
-    /// The longest wait, in ms. From `initial_ms ≥ max_ms` on, the wait is constantly this.
+    /// The longest wait, in ms. If `initial_ms ≥ max_ms`, every wait is this long.
     pub max_ms: u64,
 }
 
@@ -32,7 +32,7 @@ impl ExponentialBackoff {
         Self { initial_ms, max_ms }
     }
 
-    /// The same wait for ever, without jitter.
+    /// A constant wait, without jitter.
     pub const fn constant(wait_ms: u64) -> Self {
         Self {
             initial_ms: wait_ms,

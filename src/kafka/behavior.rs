@@ -1,26 +1,25 @@
-//! What a Java client of a given release does differently, beyond its defaults.
+//! Behaviour of the Java client that differs between Kafka releases, other than defaults.
 //!
-//! Invariant: every question has one answer for one version, and cites the change that moved it;
-//! back-ports count where they were released.
+//! Each predicate cites the change that introduced the behaviour. Back-ports count from the patch
+//! release that has them.
 
 use super::version::KafkaVersion;
 
 impl KafkaVersion {
-    /// Whether a producer is idempotent when nobody said anything about it (KIP-679).
+    /// Whether a producer is idempotent when `enable.idempotence` is unset (KIP-679).
     ///
-    /// 3.0.0 and 3.1.0 meant to be, and were not (KAFKA-13598).
+    /// A bug kept that default from taking effect in 3.0.0 and 3.1.0 (KAFKA-13598).
     pub fn is_idempotent_by_default(self) -> bool {
         self.at_least(3, 0) && self != Self::new(3, 0, 0) && self != Self::new(3, 1, 0)
     }
 
-    /// Whether more than five requests in flight are refused with idempotence even where it was
-    /// not asked for; 3.x switched idempotence off instead (4.0).
+    /// Whether more than five in-flight requests are rejected even when idempotence is only the
+    /// default (4.0). 3.x disabled idempotence instead.
     pub fn refuses_deep_pipelines(self) -> bool {
         self.at_least(4, 0)
     }
 
-    /// Whether a batch that expires on the wire keeps its memory until the answer arrives
-    /// (KAFKA-19012).
+    /// Whether a batch that expires in flight keeps its memory until the response (KAFKA-19012).
     pub fn keeps_memory_of_expired_requests(self) -> bool {
         self.at_least(4, 2)
             || self.is_patched(4, 1, 2)
@@ -34,7 +33,7 @@ impl KafkaVersion {
         self.at_least(4, 2)
     }
 
-    /// Whether a retry skips its backoff once a newer leader is known, and produce answers name
+    /// Whether a retry skips its backoff once a newer leader is known, and Produce responses name
     /// that leader (KIP-951).
     pub fn skips_backoff_for_new_leaders(self) -> bool {
         self.at_least(3, 7)

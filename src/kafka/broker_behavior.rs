@@ -1,4 +1,4 @@
-//! What a `KRaft` broker of a given release does differently, beyond its defaults.
+//! Behaviour of a `KRaft` broker that differs between Kafka releases, other than defaults.
 
 use super::version::KafkaVersion;
 

@@ -1,9 +1,8 @@
-//! Compression: how many bytes a batch takes once its client, or its broker, compressed it.
+//! Compression model: the size of a record batch after a client or broker compresses it.
 //!
-//! `codec` has the real libraries, each in the framing that its client writes; `sample` the records
-//! that are compressed, byte for byte as they stand in a batch; `curve` what a codec makes of
-//! batches of every size, measured on a sample; `estimate` the Java client's guess of a batch's
-//! size while it fills; `speed` how long compressing takes.
+//! `codec` calls the real libraries with each client's framing, `sample` serializes the records to
+//! compress, `curve` interpolates sizes measured on a sample, `estimate` has the Java client's
+//! estimate of an open batch, and `speed` the time that compression takes.
 //!
 //! Invariants: the same sample and codec give the same sizes on every platform; a run looks sizes
 //! up in a curve and never calls a library.

@@ -1,11 +1,10 @@
-//! What somebody configured: tables of keys, their checks, and the way to effective settings.
+//! Kafka client, broker and topic configuration: key tables, validation and effective settings.
 //!
-//! A client's configuration is checked as that client checks it, with its errors and its words;
-//! a broker's and a topic's by the same tables as a Java client's, with unknown names refused.
+//! A client's configuration is checked as that client checks it, with its errors and messages.
+//! Brokers and topics use the same kind of table as Java clients, but unknown names are rejected.
 //!
 //! Invariants: all independent problems are reported at once, in the order in which the real
-//! component would meet them; every problem and every note names the key it belongs to; no text
-//! shows the value of a secret.
+//! component would find them; every problem and note names its key; no message shows a secret.
 
 pub mod broker;
 pub(crate) mod catalog;
@@ -29,29 +28,29 @@ use catalog::Component;
 pub use definition::{ConfigKey, DefaultValue, Importance, Line, Modelling, Valid, ValueKind};
 pub use secrets::{is_secret, shown};
 
-/// What the wrapping exception of a producer's constructor says.
+/// The message of the exception that wraps a failure in the producer's constructor.
 pub const FAILED_TO_CONSTRUCT: &str = "Failed to construct kafka producer";
-/// What stands in place of a secret.
+/// The placeholder shown instead of a secret.
 pub const MASK: &str = "[hidden]";
-/// How alike two names must be for one to be suggested for the other, 0 to 1.
+/// The similarity, from 0 to 1, that a name needs to be suggested for another.
 const LIKENESS_MIN: f64 = 0.7;
-/// How alike a name is to a longer one that it is the beginning of.
+/// The similarity of a name to a longer one that extends it after a dot.
 const LIKENESS_OF_BEGINNING: f64 = 0.9;
 
-/// Something that was configured and that the real component refuses.
+/// A configuration value or combination that the real component rejects.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ConfigProblem {
-    /// The key at fault, for a caret; of a conflict, the key that was set to cause it.
+    /// The key to point at. In a conflict, the explicitly set key that caused it.
     pub key: String,
-    /// The error that says so.
+    /// The error that the component raises.
     pub error: ConfigError,
     /// The text of that error, verbatim where the real component has one.
     pub text: String,
-    /// What could be meant instead, in our words.
+    /// kdrill's suggestion of what was meant.
     pub hint: Option<String>,
 }
 
-/// The error that carries a refusal to whoever configured.
+/// The exception or result code with which a configuration is rejected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ConfigError {
     /// An exception of the Java client, the broker or its tools.
@@ -68,7 +67,7 @@ pub enum ConfigError {
 /// Where an exception about a configuration surfaces.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum RaisedIn {
-    /// While the configuration is read: the exception arrives as it is.
+    /// While the configuration is parsed: the exception is not wrapped.
     Configuration,
     /// Within `new KafkaProducer`: the exception arrives as the cause of a `KafkaException`.
     Constructor,
@@ -121,7 +120,7 @@ impl ConfigProblem {
         }
     }
 
-    /// Sets the hint to "did you mean …" when there is something near.
+    /// Sets the hint to "did you mean …" if there is a similar name.
     fn maybe(mut self, nearest: Option<&str>) -> Self {
         self.hint = nearest.map(|near| format!("did you mean {near}?"));
         self
@@ -155,30 +154,29 @@ impl fmt::Display for ConfigProblem {
     }
 }
 
-/// Something that was configured and that silently means something else, or nothing.
+/// A remark on an accepted key that is overridden, ignored or deprecated.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Note {
     /// The key it is about.
     pub key: String,
-    /// What it is about it.
+    /// The kind of remark.
     pub kind: NoteKind,
-    /// The note, in one sentence of ours.
+    /// The note's text.
     pub text: String,
 }
 
-/// What a note is about.
+/// The kind of a configuration note.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum NoteKind {
-    /// The component runs with another value than the one that was configured or that holds by
-    /// default.
+    /// The effective value differs from the configured or default one.
     Changed,
-    /// The component warns about it, and does as it is told.
+    /// The component logs a warning and accepts the value.
     Warned,
-    /// The component does not know the key, and does not mind.
+    /// The component does not know the key, and ignores it.
     Unknown,
     /// The component knows the key; the simulation does not.
     NotModelled,
-    /// The component does what is asked, and later releases will not.
+    /// The setting works, but later releases remove it.
     Deprecated,
 }
 
@@ -245,12 +243,12 @@ fn without_effect(name: &str) -> Note {
     Note::new(name, NoteKind::NotModelled, text.to_owned())
 }
 
-/// The name of a table that is most like this one, if any is like it at all.
+/// The key name in `table` that is most similar to `name`, if any is similar enough.
 pub fn nearest<'a>(name: &str, table: impl IntoIterator<Item = &'a ConfigKey>) -> Option<&'a str> {
     nearest_name(name, table.into_iter().map(|key| key.name))
 }
 
-/// The first of the most alike names; a name that goes on where this one ends is very alike.
+/// The most similar name, the first if tied. One that extends `name` after a dot scores high.
 pub(crate) fn nearest_name<'a>(
     name: &str,
     known: impl IntoIterator<Item = &'a str>,

@@ -1,21 +1,20 @@
-//! Partitioners that an application brings along (`partitioner.class`): three worked examples, as
-//! far as a key and one draw decide.
+//! Three example custom partitioners for the Java producer (`partitioner.class`).
 //!
-//! Kafka asks such a class with the serialized key and all partitions of the topic, led or not, and
-//! takes what it says: nothing of the built-in choice is left, for keyless records neither.
+//! Kafka calls such a class with the serialized key and all of the topic's partitions, with or
+//! without leaders. It fully replaces the built-in partitioner, for keyless records too.
 //!
-//! Invariants: everything is total; a key is bytes; no partitions count as one; a record whose
-//! partition its key decides is placed without a draw.
+//! Invariants: no input panics; keys are bytes; zero partitions count as one; a record whose key
+//! decides its partition needs no random draw.
 
 use std::collections::BTreeSet;
 
 use super::hash::{murmur2, to_positive};
 
-/// A partitioner with what `configure()` made of it.
+/// A custom partitioner with its configuration.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum CustomPartitioner {
-    /// `com.example.HotKeySpread`: records of a hot key go to one of `spread` partitions that
-    /// follow each other, any of them, beginning with the key's own; other keys are hashed.
+    /// `com.example.HotKeySpread`: a hot key's records go at random to `spread` consecutive
+    /// partitions, starting at the key's own; other keys are hashed.
     HotKeySpread {
         /// `hot.keys`: their serialized bytes, as a string serializer makes them.
         hot_keys: BTreeSet<Vec<u8>>,
@@ -36,12 +35,12 @@ pub enum CustomPartitioner {
     Crc32,
 }
 
-/// Where a partitioner of an application wants a record, for topics of any size.
+/// A custom partitioner's choice for a record, independent of the partition count.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Destination {
     /// The partition of this hash.
     Hashed(u32),
-    /// One of `spread` partitions from that of the hash on; after the last comes the first.
+    /// One of `spread` consecutive partitions from that of the hash, wrapping around.
     Spread {
         /// What the key hashes to.
         hash: u32,
@@ -62,7 +61,7 @@ pub enum Destination {
         /// How many partitions are set apart.
         reserved: u32,
     },
-    /// Any partition but the last `reserved`, all alike.
+    /// A uniformly random partition, except the last `reserved`.
     Anywhere {
         /// How many partitions are set apart, 0 for none.
         reserved: u32,
@@ -102,7 +101,7 @@ impl CustomPartitioner {
 }
 
 impl Destination {
-    /// Between how many partitions a draw decides, of a topic with so many; 1 where the key does.
+    /// How many of `partitions` a random draw chooses between; 1 if the key decides.
     pub fn choices(self, partitions: u32) -> u32 {
         let partitions = partitions.max(1);
         match self {
@@ -153,7 +152,7 @@ mod tests {
         keys.iter().map(|key| key.as_bytes().to_vec()).collect()
     }
 
-    /// All partitions of twelve that the records of a key can go to.
+    /// All partitions that the records of a key can go to.
     fn reached(partitioner: &CustomPartitioner, key: Option<&str>, partitions: u32) -> Vec<u32> {
         let destination = partitioner.destination(key.map(str::as_bytes));
         let draws = 0..destination.choices(partitions);

@@ -1,10 +1,10 @@
-//! Error codes of the Kafka protocol: what a broker answers, and how a client reads it.
+//! Kafka protocol error codes, with their names, default messages and Java exception classes.
 //!
-//! Invariants: code, name and text are Kafka's own; whether an error is retriable follows from
-//! its exception class and from nothing else, as in the client.
+//! Invariants: code, name and message are Kafka's own; retriability follows only from the exception
+//! class, as in the client.
 //!
-//! Simplification: only codes that a producer, its transactions, its consumers or an operator's
-//! tool can meet here are listed; "no error" is the absence of an [`ErrorCode`].
+//! Simplification: only codes that simulated producers, consumers and admin tools can meet are
+//! listed; "no error" is the absence of an [`ErrorCode`].
 
 use std::fmt;
 
@@ -31,7 +31,7 @@ macro_rules! error_codes {
                 match self { $(Self::$variant => $name,)+ }
             }
 
-            /// The class that the client makes of this code.
+            /// The exception class that the Java client raises for this code.
             pub const fn exception(self) -> ExceptionClass {
                 match self { $(Self::$variant => ExceptionClass::$class,)+ }
             }

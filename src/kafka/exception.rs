@@ -1,10 +1,10 @@
-//! The classes of exceptions that a Java application meets, and how they descend.
+//! The hierarchy of exception classes that Kafka's Java clients throw.
 //!
-//! Invariants: the tree has one root (`RuntimeException`); a class has one name; an expectation
-//! on a class also holds for its descendants, as `catch` does.
+//! Invariants: the one root is `RuntimeException`; a class has one name; an expectation on a class
+//! also matches its subclasses, as `catch` does.
 //!
-//! Simplification: grouping classes that no application catches by name (the recoverable and
-//! refreshing families of KIP-1050) are left out, so their children hang one step higher.
+//! Simplification: KIP-1050's recoverable and refreshing grouping classes, which applications do
+//! not catch by name, are omitted, so their subclasses move up one level.
 
 use std::fmt;
 
@@ -35,7 +35,7 @@ macro_rules! exception_classes {
                 match self { $(Self::$variant => concat!(stringify!($variant), "Exception"),)+ }
             }
 
-            /// The class that this one extends; the root stands for its own.
+            /// The class that this one extends; the root returns itself.
             const fn parent(self) -> Self {
                 match self { $(Self::$variant => $superclass,)+ }
             }
@@ -149,7 +149,7 @@ impl ExceptionClass {
         format!("{}.{}", self.package(), self.simple_name())
     }
 
-    /// The class that this one extends; nothing for `RuntimeException`.
+    /// The class that this one extends; `None` for `RuntimeException`.
     pub fn superclass(self) -> Option<Self> {
         Some(self.parent()).filter(|parent| *parent != self)
     }
@@ -170,7 +170,7 @@ impl ExceptionClass {
         std::iter::successors(Some(self), |class| class.superclass()).any(|class| class == other)
     }
 
-    /// Whether the client may send again what failed with this.
+    /// Whether it is a `RetriableException`.
     pub fn is_retriable(self) -> bool {
         self.is_a(Retriable)
     }

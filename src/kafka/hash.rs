@@ -1,7 +1,7 @@
-//! Hashes that decide where a key and an id live.
+//! Kafka's hashes: murmur2 for a key's partition, and `String.hashCode` for an id's coordinator.
 //!
-//! Invariants: every function is total and gives the same answer on every platform; keys are
-//! bytes, because the client hashes what the serializer made, not the text that a person sees.
+//! Invariants: no input panics, and results are the same on every platform; keys are bytes, because
+//! the client hashes the serializer's output.
 
 /// The seed that Kafka's murmur2 starts from, before the key's length is mixed in.
 const SEED: u32 = 0x9747_b28c;
@@ -42,8 +42,8 @@ pub const fn to_positive(hash: i32) -> u32 {
 
 /// The partition of a keyed record: `toPositive(murmur2(key)) mod partitions`.
 ///
-/// `partitions` counts all partitions of the topic, whether or not they have a leader. A topic
-/// without partitions cannot be asked; the answer is then 0. An empty key is a key.
+/// `partitions` counts all partitions of the topic, whether or not they have a leader; if it is 0,
+/// so is the result. An empty key is hashed like any other.
 ///
 /// Source: `BuiltInPartitioner.partitionForKey`.
 pub fn murmur2_partition(key: &[u8], partitions: u32) -> u32 {

@@ -1,4 +1,4 @@
-//! A broker's listeners, and what happens to a client with another security protocol.
+//! A broker's listeners, and how a client fails when its `security.protocol` does not match.
 
 use super::config::catalog::Pairs;
 use super::transport::{ClientTransport, text};

@@ -1,11 +1,11 @@
-//! The Java client's own words for what went wrong while sending.
+//! The Java producer's exception messages for failed sends, and two messages of Kafka's tools.
 //!
-//! Invariants: texts are verbatim, including their slips; a text that changed between releases
-//! takes the version. Times are whole milliseconds, partitions print as `topic-partition`.
+//! Invariants: messages are verbatim, including their typos; one that changed between releases
+//! takes the version. Times are whole milliseconds, and partitions print as `topic-partition`.
 
 use super::version::KafkaVersion;
 
-/// What `kafka-topics.sh` puts before the words of an exception (`TopicCommand`).
+/// The prefix that `kafka-topics.sh` prints before an exception's message (`TopicCommand`).
 pub const TOPICS_COMMAND_ERROR: &str = "Error while executing topic command : ";
 
 /// What `kafka-reassign-partitions.sh --execute` says while partitions move
@@ -43,9 +43,9 @@ pub const TRANSACTION_CLOSED_FORCEFULLY: &str = "The producer closed forcefully"
 /// `KafkaException` of `flush()` within a callback, since 4.1 (`KafkaProducer.flush`).
 pub const FLUSH_IN_CALLBACK: &str = "KafkaProducer.flush() invocation inside a callback is not \
      permitted because it may lead to deadlock.";
-/// `ClusterAuthorizationException` of a produce answer (`Sender.failBatch`).
+/// `ClusterAuthorizationException` of a Produce response (`Sender.failBatch`).
 pub const IDEMPOTENT_NOT_AUTHORIZED: &str = "The producer is not authorized to do idempotent sends";
-/// `KafkaException` of the sound records in a batch with an unsound one (`Sender.failBatch`).
+/// `KafkaException` of the valid records in a batch with an invalid one (`Sender.failBatch`).
 pub const BATCH_HAD_INVALID_RECORDS: &str = "Failed to append record because it was part of a \
      batch which had one more more invalid records";
 /// `IllegalArgumentException` of a record without topic (`ProducerRecord`).
@@ -115,7 +115,7 @@ pub fn partition_not_present(
 }
 
 /// `TimeoutException` of a batch older than `delivery.timeout.ms`
-/// (`Sender.getExpiredInflightBatches`, `ProducerBatch`); since 4.3 it says what is not known.
+/// (`Sender.getExpiredInflightBatches`, `ProducerBatch`). 4.3 adds a sentence.
 pub fn expiring(
     version: KafkaVersion,
     records: u32,

@@ -1,11 +1,11 @@
-//! The names of the Java clients' own metrics.
+//! The names, kinds, units and descriptions of the Java producer's and consumer's JMX metrics.
 //!
-//! Invariants: names are those of JMX; the order is that of the documentation, and
-//! `ALL[metric as usize]` is `metric`, so that a plain array can hold one metric each.
+//! Invariants: the order is that of Kafka's documentation, and `ALL[metric as usize]` is `metric`,
+//! so that a plain array can be indexed by metric.
 //!
 //! The authentication metrics are in the metric registry, because these enums are released.
 
-/// What a metric counts.
+/// The unit of a metric.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum MetricUnit {
     /// Bytes.
@@ -16,9 +16,9 @@ pub enum MetricUnit {
     Records,
     /// Records per second.
     RecordsPerSecond,
-    /// Other things than records or bytes: requests, connections, threads.
+    /// A count of anything else, such as requests, connections or threads.
     Count,
-    /// Such things per second.
+    /// Such a count per second.
     PerSecond,
     /// Milliseconds.
     Milliseconds,
@@ -33,7 +33,7 @@ pub enum MetricUnit {
 }
 
 impl MetricUnit {
-    /// The unit as it stands behind a metric; empty where there is none.
+    /// The symbol printed after a value; empty if there is none.
     pub const fn symbol(self) -> &'static str {
         match self {
             Self::Bytes => "B",
@@ -50,7 +50,7 @@ impl MetricUnit {
     }
 }
 
-/// How a metric comes about.
+/// How a metric aggregates its samples.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum MetricKind {
     /// The mean over the window.
@@ -96,17 +96,17 @@ macro_rules! metrics {
                 Self::ALL.iter().copied().find(|metric| metric.name() == name)
             }
 
-            /// How the metric comes about.
+            /// How the metric aggregates its samples.
             pub const fn kind(self) -> MetricKind {
                 match self { $(Self::$variant => MetricKind::$kind,)+ }
             }
 
-            /// What the metric counts.
+            /// The metric's unit.
             pub const fn unit(self) -> MetricUnit {
                 match self { $(Self::$variant => MetricUnit::$unit,)+ }
             }
 
-            /// What it tells, in one sentence.
+            /// A one-sentence description.
             pub const fn help(self) -> &'static str {
                 match self { $(Self::$variant => $help,)+ }
             }

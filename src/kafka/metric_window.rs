@@ -1,32 +1,27 @@
-//! The sliding windows behind the Java client's own metrics.
+//! The Java client's metric sensors: averages, maxima and rates over sliding sample windows.
 //!
-//! A windowed metric keeps a few samples; recording fills the current one and opens the next
-//! when it is old enough. Reading combines the samples that are not stale.
+//! Recording fills the current sample, and opens the next when it is old enough. Reading combines
+//! the samples that are not stale.
 //!
-//! Invariants: only `record` and `look` change anything, so reading, at whatever rate, leaves no
-//! trace;
-//! time is an argument in milliseconds, and a clock that steps back counts as standing still;
-//! a figure that is not a number reads as nothing.
+//! Invariants: only `record` and `look` mutate, so reading has no side effects; time is an argument
+//! in milliseconds, and a clock that steps back counts as standing still; a value that is not
+//! finite reads as `None`.
 //!
-//! The client throws stale samples away *when somebody reads*, and dates the emptied ones from
-//! that moment. Here [`Sensor::look`] does so, for those who read within the run. For all others
-//! stale samples are passed over at reading time and replaced at recording time: the figures
-//! differ only after a pause of all windows, by at most one window in the divisor of a rate.
-//! Simplification: figures of one sensor begin their first window together, a mean's with the
-//! rate's.
+//! The real client purges stale samples *on every read*, and restarts them from that time.
+//! [`Sensor::look`] does so for readers within the run. Otherwise stale samples are skipped when
+//! reading and replaced when recording. The results differ only after a pause of all windows, by at
+//! most one window in a rate's divisor. Simplification: all metrics of one sensor start their first
+//! window together.
 
 mod samples;
 
 pub use samples::MetricWindow;
 use samples::Samples;
 
-/// Nanoseconds in a millisecond.
 const NS_PER_MS: f64 = 1e6;
-/// Milliseconds in a second.
 const MS_PER_SECOND: f64 = 1e3;
 
-/// What one sensor of the client knows of the values that were recorded with it. Its figures share
-/// their windows, because every one of them is told every value.
+/// One sensor of the client. Its metrics share their windows, because each records every value.
 ///
 /// Source: `Sensor` with `Avg`, `Max`, `Rate` and `CumulativeSum`, or any of them.
 #[derive(Clone, Debug, PartialEq)]
@@ -37,7 +32,7 @@ pub struct Sensor {
 /// Values that are recorded at one moment.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct Group {
-    /// How many.
+    /// The number of values.
     pub events: u64,
     /// Their sum.
     pub sum: f64,
@@ -45,7 +40,7 @@ pub struct Group {
     pub max: f64,
 }
 
-/// What is read of a sensor.
+/// The kinds of metric that a read of a sensor covers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Figures {
     /// Means and maxima.
@@ -64,7 +59,7 @@ impl Group {
 }
 
 impl Sensor {
-    /// A sensor that nothing was recorded with.
+    /// An empty sensor.
     pub fn new(window: MetricWindow) -> Self {
         Self {
             samples: Samples::new(window),
@@ -84,8 +79,8 @@ impl Sensor {
         }
     }
 
-    /// Somebody in the run reads the figures: what is stale is thrown away and dated from now on,
-    /// and a rate that nothing was recorded with begins its first window.
+    /// A read from within the run: purges stale samples, restarting them now, and starts the first
+    /// window of a rate that has recorded nothing.
     ///
     /// Source: `SampledStat.measure`, `Rate.windowSize`.
     pub fn look(&mut self, now_ms: u64, figures: Figures) {
@@ -95,24 +90,20 @@ impl Sensor {
         }
     }
 
-    /// The mean of the values; nothing while none counts.
-    ///
-    /// Source: `Avg`.
+    /// The mean of the values in the window; `None` if there are none. Source: `Avg`.
     pub fn avg(&self, now_ms: u64) -> Option<f64> {
         number(self.samples.sum(now_ms) / self.samples.events(now_ms) as f64)
     }
 
-    /// The largest value; nothing while none counts.
-    ///
-    /// Source: `Max`.
+    /// The largest value in the window; `None` if there are none. Source: `Max`.
     pub fn max(&self, now_ms: u64) -> Option<f64> {
         number(self.samples.max(now_ms))
     }
 
-    /// The sum of the values per second; 0 while none counts.
+    /// The sum of the values per second; 0 if the window is empty.
     ///
-    /// With two windows of 30 s, `t` seconds after the first event (below 30) the divisor is
-    /// `t + 30`; later it saws between 60 and 90 seconds (between 30 and 60 before 3.8).
+    /// With two windows of 30 s, `t` seconds after the first event (below 30) the divisor is `t +
+    /// 30`. Later it is a sawtooth between 60 and 90 seconds (30 and 60 before 3.8).
     ///
     /// Source: `Rate` over `WindowedSum`.
     pub fn rate(&self, now_ms: u64) -> Option<f64> {
@@ -126,7 +117,7 @@ impl Sensor {
         self.samples.span_ms(now_ms)
     }
 
-    /// How many values per second; 0 while none counts.
+    /// The number of values per second; 0 if the window is empty.
     ///
     /// Source: `Rate` over `WindowedCount`.
     pub fn event_rate(&self, now_ms: u64) -> Option<f64> {
@@ -136,7 +127,7 @@ impl Sensor {
 
     /// The recorded nanoseconds per nanosecond; several threads can push it above 1.
     ///
-    /// A wait is recorded when it *ends*, so the figure climbs late.
+    /// A wait is recorded when it *ends*, so the ratio rises late.
     ///
     /// Source: `Rate` in nanoseconds, as within `Meter(TimeUnit.NANOSECONDS, …)`.
     pub fn ratio_of_ns(&self, now_ms: u64) -> Option<f64> {
@@ -263,7 +254,7 @@ mod tests {
         waits.record(60e9, 60_000);
         assert_eq!(waits.ratio_of_ns(60_000), Some(2.0));
         assert_eq!(waits.ratio_of_ns(89_999), Some(60.0 / 59.999));
-        // One window is full now, so none is made up any more.
+        // One window is full now, so the divisor is no longer padded.
         assert_eq!(waits.ratio_of_ns(90_000), Some(2.0));
         assert_eq!(waits.ratio_of_ns(119_999), Some(60.0 / 59.999));
         assert_eq!(waits.ratio_of_ns(120_000), Some(0.0));

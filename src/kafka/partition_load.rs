@@ -1,25 +1,24 @@
-//! The built-in partitioner's draw: which partition comes next, by queues and racks.
+//! How the Java producer's built-in partitioner picks its next sticky partition, by load and rack.
 //!
-//! Invariants: everything is total; partitions are walked in ascending order, where Kafka walks a
-//! hash map; a draw is a uniform non-negative 31-bit number.
+//! Invariants: no input panics; partitions are walked in ascending order, where Kafka walks a hash
+//! map; a draw is a uniform non-negative 31-bit number.
 //!
 //! Source: `BuiltInPartitioner.nextPartition`, `updatePartitionLoadStats`,
 //! `RecordAccumulator.partitionReady`; racks: KIP-1123, read in the 4.4.0 client.
 
-/// Whether a partition has a leader, and where that stands.
+/// Whether a partition has a leader, and whether that is in the client's rack.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Leadership {
-    /// Nobody leads it, as far as the client knows.
+    /// The client knows of no leader.
     Leaderless,
-    /// Its leader stands anywhere.
+    /// Its leader is not in a preferred rack.
     Elsewhere,
-    /// Its leader stands in the rack that the client prefers (`client.rack` with
-    /// `partitioner.rack.aware`).
+    /// Its leader is in the preferred rack (`client.rack` with `partitioner.rack.aware`).
     InRack,
 }
 
 impl Leadership {
-    /// Whether somebody leads it.
+    /// Whether the partition has a leader.
     pub const fn is_led(self) -> bool {
         !matches!(self, Self::Leaderless)
     }
@@ -30,7 +29,7 @@ impl Leadership {
 pub struct PartitionLoad {
     /// Its number in the topic.
     pub number: u32,
-    /// Batches in its deque; those on the wire are not there.
+    /// Batches in its deque, which excludes those in flight.
     pub queue_size: u32,
     /// Whether it has a leader.
     pub leadership: Leadership,
@@ -62,7 +61,7 @@ struct Kept {
 }
 
 impl LoadTable {
-    /// The table of all partitions of a topic; nothing where every one is as good as another.
+    /// The table for all partitions of a topic; `None` if a uniform choice will do.
     pub fn new(loads: &[PartitionLoad]) -> Option<Self> {
         let kept = kept(loads);
         let (first, rest) = kept.split_first()?;
@@ -77,7 +76,7 @@ impl LoadTable {
         })
     }
 
-    /// End of the draws that matter: higher ones begin again. At least 1.
+    /// The total weight, at least 1. Draws are taken modulo this.
     pub fn range(&self) -> u64 {
         self.preferred().range()
     }
@@ -96,8 +95,8 @@ impl LoadTable {
     }
 }
 
-/// The partition of a draw where all are alike: one that is led in the client's rack if there is
-/// one, else one that is led at all, else any.
+/// The partition of a draw without weights: among those led in the client's rack, else those with a
+/// leader, else all.
 pub fn pick_evenly(draw: u32, partitions: impl Iterator<Item = Leadership> + Clone) -> u32 {
     let has_local = partitions.clone().any(|one| one == Leadership::InRack);
     let is_open = |one: Leadership| match one {
@@ -114,8 +113,8 @@ pub fn pick_evenly(draw: u32, partitions: impl Iterator<Item = Leadership> + Clo
     chosen.map_or(0, |(number, _)| number)
 }
 
-/// The partitions that count. One that is late leaves the size of its queue behind: the next one
-/// takes it over if its own queue is empty, because both are written to one place of an array.
+/// The eligible partitions. If an empty queue follows an unavailable partition, it inherits that
+/// partition's queue size, because Kafka writes both to the same array slot.
 fn kept(loads: &[PartitionLoad]) -> Vec<Kept> {
     let mut kept = Vec::with_capacity(loads.len());
     let mut left_behind = 0;
@@ -140,7 +139,7 @@ fn kept(loads: &[PartitionLoad]) -> Vec<Kept> {
 }
 
 impl Frequencies {
-    /// Each weighs one more than its queue is shorter than the longest.
+    /// Weighs each partition as the longest queue, plus one, less its own queue.
     fn of<'a>(kept: impl Iterator<Item = &'a Kept> + Clone) -> Self {
         let longest = kept.clone().map(|one| one.queue_size).max().unwrap_or(0);
         let mut sum = 0;

@@ -1,7 +1,7 @@
-//! `.properties` text, in the grammar of `java.util.Properties`.
+//! Parses `.properties` files, such as Kafka's configuration files, as `java.util.Properties` does.
 //!
-//! Invariants: any text is read to its end; entries come in the order of the file, each with the
-//! line it begins on; a later entry of the same key does not remove the earlier one here.
+//! Invariants: parsing continues after an error; entries are in file order, each with its first
+//! line number; repeated keys are all kept.
 //!
 //! Source: `Properties.load`.
 
@@ -28,7 +28,7 @@ impl MalformedEscape {
     pub const TEXT: &str = "Malformed \\uxxxx encoding.";
 }
 
-/// Reads a whole text: its entries, or every entry that Java would stop at.
+/// Parses a file into its entries, or else reports every entry that Java would reject.
 pub fn parse(text: &str) -> Result<Vec<Property>, Vec<MalformedEscape>> {
     let mut properties = Vec::new();
     let mut malformed = Vec::new();

@@ -1,15 +1,15 @@
-//! Byte-rate quotas of clients: whom one holds for, and how long a broker throttles.
+//! Producer byte-rate quotas: which quota applies to a client, and how long a broker throttles it.
 //!
-//! Invariant: of several quotas that fit a client, the most specific one holds, in Kafka's order.
+//! Invariant: of several quotas that match a client, the most specific applies, in Kafka's order.
 //!
 //! Source: `ClientQuotaManager`, `DefaultQuotaCallback`, `QuotaUtils`, KIP-124, KIP-219, KIP-546.
 
 use super::metric_window::{MetricWindow, Sensor};
 
-/// The user of a connection that nobody logged in on (`KafkaPrincipal.ANONYMOUS`).
+/// The user of an unauthenticated connection (`KafkaPrincipal.ANONYMOUS`).
 pub const ANONYMOUS: &str = "ANONYMOUS";
 
-/// A name, or everybody who has no quota by name.
+/// A named quota entity, or the default for those without a quota of their own.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum QuotaName {
     /// This user, or this `client.id`.
@@ -18,25 +18,25 @@ pub enum QuotaName {
     Default,
 }
 
-/// Whom a quota holds for. At least one of both is there.
+/// The user, client id or both that a quota applies to. At least one is present.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct QuotaEntity {
-    /// `--entity-type users`; nothing where the user does not matter.
+    /// `--entity-type users`; `None` if the user does not matter.
     pub user: Option<QuotaName>,
-    /// `--entity-type clients`; nothing where the `client.id` does not matter.
+    /// `--entity-type clients`; `None` if the `client.id` does not matter.
     pub client_id: Option<QuotaName>,
 }
 
 /// A limit of the bytes that producers may send to one broker.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Quota {
-    /// For whom.
+    /// The clients that it applies to.
     pub entity: QuotaEntity,
     /// `producer_byte_rate`, in bytes per second for each broker, at least 1.
     pub producer_byte_rate: u64,
 }
 
-/// Who shares the bytes that count towards a quota, at one broker.
+/// The connections whose bytes count together towards a quota, at one broker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum QuotaShare {
     /// All connections with one `client.id`.
@@ -46,7 +46,7 @@ pub enum QuotaShare {
 }
 
 impl QuotaEntity {
-    /// How specific it is for a client, 0 being the most; nothing where it does not fit.
+    /// Its precedence for a client, 0 being the highest; `None` if it does not match.
     ///
     /// Source: `DefaultQuotaCallback.quotaMetricTags`.
     fn precedence(&self, user: &str, client_id: &str) -> Option<u8> {
@@ -65,7 +65,7 @@ impl QuotaEntity {
         }
     }
 
-    /// Who counts together under a quota of this entity.
+    /// The connections that share a quota of this entity.
     pub const fn share(&self) -> QuotaShare {
         match self.client_id {
             Some(_) => QuotaShare::ClientId,
@@ -74,7 +74,7 @@ impl QuotaEntity {
     }
 }
 
-/// The quota that holds for a client.
+/// The quota that applies to a client.
 pub fn quota_of<'a>(quotas: &'a [Quota], user: &str, client_id: &str) -> Option<&'a Quota> {
     let fitting = quotas.iter().filter_map(|quota| {
         let precedence = quota.entity.precedence(user, client_id)?;
@@ -85,7 +85,7 @@ pub fn quota_of<'a>(quotas: &'a [Quota], user: &str, client_id: &str) -> Option<
         .map(|(_, quota)| quota)
 }
 
-/// The bytes that one broker saw of those who share a quota.
+/// One broker's byte rate and throttle times for the connections that share a quota.
 #[derive(Clone, Debug)]
 pub struct QuotaSensor {
     rate: Sensor,
@@ -94,7 +94,7 @@ pub struct QuotaSensor {
 }
 
 impl QuotaSensor {
-    /// Nothing seen yet, with `quota.window.num` windows of `quota.window.size.seconds`.
+    /// An empty sensor with `quota.window.num` windows of `quota.window.size.seconds`.
     pub fn new(window_num: u32, window_size_seconds: u32) -> Self {
         let window = MetricWindow::new(window_num, u64::from(window_size_seconds) * 1_000);
         Self {
@@ -103,7 +103,7 @@ impl QuotaSensor {
         }
     }
 
-    /// A request of so many bytes was handled.
+    /// Records the bytes of a handled request.
     pub fn record(&mut self, bytes: u32, now_ms: u64) {
         self.rate.record(f64::from(bytes), now_ms);
     }
@@ -124,10 +124,10 @@ impl QuotaSensor {
         self.throttles.avg(now_ms).unwrap_or(0.0)
     }
 
-    /// How long whoever sent the latest bytes is throttled, in milliseconds; 0 within the quota.
+    /// The throttle time for the latest request, in milliseconds; 0 within the quota.
     ///
-    /// `(observed − quota) / quota × window`: as long as it takes for the rate over the window to
-    /// fall to the quota. There is no upper limit.
+    /// `(observed − quota) / quota × window`: the time for the rate over the window to fall to the
+    /// quota. There is no upper limit.
     ///
     /// Source: `QuotaUtils.throttleTime`.
     pub fn throttle_ms(&self, producer_byte_rate: u64, now_ms: u64) -> u32 {

@@ -1,11 +1,10 @@
-//! Errors as librdkafka's applications see them: the client's own, whose codes are below −1 and
-//! whose names begin with an underscore, and those of brokers in its words.
+//! librdkafka's error codes, names and messages. Local errors have codes below −1 and names that
+//! start with an underscore; the others come from brokers.
 //!
-//! Invariants: code, name (without `RD_KAFKA_RESP_ERR_`) and text are librdkafka's own.
+//! Invariant: code, name (without `RD_KAFKA_RESP_ERR_`) and text are librdkafka's own.
 //!
-//! Simplifications: of the client's own errors, those that only consumers, administrators and
-//! deserializers meet are left out; a code of a broker that the client does not know counts as
-//! `UNKNOWN`.
+//! Simplifications: local errors that only consumers, admin clients and deserializers meet are
+//! omitted; a broker code that the client does not know counts as `UNKNOWN`.
 //!
 //! Source: `rdkafka.h` (`rd_kafka_resp_err_t`), `rd_kafka_err2name`, `rd_kafka_err2str`.
 
@@ -195,20 +194,20 @@ rdkafka_errors! {
 }
 
 impl RdkafkaError {
-    /// The number.
+    /// The numeric error code.
     pub const fn code(self) -> i16 {
         self as i16
     }
 
-    /// What a broker's answer is called here.
+    /// librdkafka's error for a broker's error code.
     pub fn of_broker(error: ErrorCode) -> Self {
         let is_it = |known: &Self| known.code() == error.code();
         let known = Self::ALL.iter().copied().find(is_it);
         known.unwrap_or(Self::Unknown)
     }
 
-    /// The error of this name, in any case, with or without `RD_KAFKA_RESP_ERR_`; those of brokers
-    /// also by the protocol's names, which are often younger.
+    /// The error of this name, in any case, with or without `RD_KAFKA_RESP_ERR_`. Broker errors
+    /// also match the protocol's names, which are often newer.
     pub fn from_name(name: &str) -> Option<Self> {
         let name = name.strip_prefix("RD_KAFKA_RESP_ERR_").unwrap_or(name);
         let is_it = |error: &Self| error.name().eq_ignore_ascii_case(name);

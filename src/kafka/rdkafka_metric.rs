@@ -1,7 +1,7 @@
-//! The names of librdkafka's statistics, as far as a producer has them.
+//! The names, units and descriptions of the fields in a librdkafka producer's statistics JSON.
 //!
-//! Invariants: names are the paths of the statistics JSON from the object on that they belong to
-//! (the client, one of `brokers`, of `topics`, of a topic's `partitions`).
+//! Invariant: a name is the JSON path relative to its object: the client, or an entry of `brokers`,
+//! `topics` or a topic's `partitions`.
 //!
 //! Simplifications: metrics that are constant here or describe memory are left out (`simple_cnt`,
 //! `metadata_cache_cnt`, `buf_grow`, `zbuf_grow`, `rxpartial`), and those of consumers.
@@ -58,7 +58,7 @@ macro_rules! metrics {
                 Self::all().find(|metric| metric.name() == name)
             }
 
-            /// What the metric counts.
+            /// The metric's unit.
             pub const fn unit(self) -> MetricUnit {
                 match self {
                     $(Self::$variant => MetricUnit::$unit,)+
@@ -67,7 +67,7 @@ macro_rules! metrics {
                 }
             }
 
-            /// What it tells, in one sentence.
+            /// A one-sentence description.
             pub const fn help(self) -> &'static str {
                 match self {
                     $(Self::$variant => $help,)+
@@ -89,7 +89,7 @@ pub enum WindowField {
     Avg,
     /// The sum.
     Sum,
-    /// How many values.
+    /// The number of values.
     Cnt,
     /// The standard deviation.
     Stddev,

@@ -1,6 +1,6 @@
-//! librdkafka's seven partitioners, as far as a key decides.
+//! librdkafka's seven partitioners: which keys each one hashes, and with which hash function.
 //!
-//! Invariants: all functions are total; a key is bytes; NULL and an empty key are different keys.
+//! Invariants: no input panics; keys are bytes; a NULL key differs from an empty one.
 //!
 //! Source: librdkafka `rd_kafka_msg_partitioner_*` (`rdkafka_msg.c`), `rd_crc32`, `rd_fnv1a`,
 //! `rd_murmur2`.
@@ -26,10 +26,10 @@ pub enum RdkafkaPartitioner {
     Fnv1aRandom,
 }
 
-/// The hashes that decide for keys.
+/// A hash function that maps keys to partitions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum KeyHash {
-    /// The Java client's, without its sign.
+    /// The Java client's murmur2, with the sign bit cleared.
     Murmur2,
     /// CRC32.
     Crc32,
@@ -42,7 +42,7 @@ pub enum KeyHash {
 pub enum Choice {
     /// Always to this partition.
     Partition(u32),
-    /// Wherever the draws or the sticky choice of the moment say.
+    /// To a random or sticky partition.
     Free,
 }
 
@@ -58,7 +58,7 @@ impl RdkafkaPartitioner {
         Self::Fnv1aRandom,
     ];
 
-    /// The word in a configuration.
+    /// The configuration value.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Random => "random",
@@ -78,8 +78,7 @@ impl RdkafkaPartitioner {
             .find(|partitioner| partitioner.name() == name)
     }
 
-    /// Where a record with this key goes among `partitions`; none is a NULL key. No partitions
-    /// count as one.
+    /// The choice for a key, or NULL, among `partitions`. Zero partitions count as one.
     pub fn choice(self, key: Option<&[u8]>, partitions: u32) -> Choice {
         match self.hash(key) {
             None => Choice::Free,
@@ -87,8 +86,7 @@ impl RdkafkaPartitioner {
         }
     }
 
-    /// The hash that decides for this key, of which NULL is none; nothing where draws or the
-    /// sticky choice of the moment decide.
+    /// The hash used for a key, or NULL; `None` if the partition is random or sticky.
     pub const fn hash(self, key: Option<&[u8]>) -> Option<KeyHash> {
         match (self, key) {
             (Self::Random, _)

@@ -1,16 +1,13 @@
-//! Releases of librdkafka, and what they are compared for.
+//! librdkafka release numbers: parsing, the supported range, and behaviour that differs by release.
 //!
-//! Invariant: as with Kafka's own versions, releases order as numbers and a missing patch is the
-//! first of its line.
+//! Invariant: as with Kafka's versions, releases compare numerically and a missing patch is 0.
 
 use std::fmt;
 use std::str::FromStr;
 
 use super::version::{KafkaVersion, VersionError};
 
-/// A release of librdkafka: `major.minor.patch`.
-///
-/// It says nothing about the Kafka that it speaks to: both have versions of their own.
+/// A release of librdkafka: `major.minor.patch`, independent of Kafka's version numbers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct RdkafkaVersion {
     /// The first number.
@@ -26,7 +23,7 @@ impl RdkafkaVersion {
     pub const OLDEST: Self = Self::new(2, 12, 0);
     /// The release that a scenario gets when it names none.
     pub const DEFAULT: Self = Self::new(2, 16, 0);
-    /// The youngest line; any patch of it is accepted.
+    /// The newest line; any patch of it is accepted.
     pub const NEWEST: Self = Self::new(2, 16, 0);
 
     /// The release `major.minor.patch`.
@@ -38,7 +35,7 @@ impl RdkafkaVersion {
         }
     }
 
-    /// Whether this release is `major.minor` or younger.
+    /// Whether this release is `major.minor` or newer.
     pub fn at_least(self, major: u16, minor: u16) -> bool {
         self >= Self::new(major, minor, 0)
     }

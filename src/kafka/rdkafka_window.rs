@@ -1,11 +1,10 @@
-//! librdkafka's statistics windows: a histogram of two significant digits that is emptied at every
-//! emit.
+//! librdkafka's rolling statistics windows, such as `rtt`: a histogram with two significant digits
+//! that is reset at every emit.
 //!
-//! Invariants: a window without samples is all zeros; sums saturate; a value beyond the window's
-//! range counts in minimum, maximum, sum and count, not in the histogram.
+//! Invariants: a window without samples is all zeros; sums saturate.
 //!
-//! Simplification: the range does not widen after an interval with values beyond it, as the
-//! client's does: such values are kept at its upper end instead of being left out.
+//! Simplification: the range is fixed, and larger values go into its last bucket. The real client
+//! leaves them out of the histogram and widens the range for the next interval.
 //!
 //! Source: `rdavg.h`, `rdhdrhistogram.c`.
 
@@ -14,12 +13,12 @@ use smallvec::SmallVec;
 use crate::compact::Sort;
 
 const LISTED_MAX: usize = 256;
-/// Values of one octave that are told apart: two significant digits.
+/// Buckets per power of two, which gives two significant digits.
 const HALF: u64 = 128;
 /// Buckets of the range 0 to 2^33 − 1.
 const BUCKETS_MAX: usize = 27 * HALF as usize;
 
-/// A window under way.
+/// A window that is collecting samples.
 #[derive(Clone, Debug, Default)]
 pub struct RdkafkaWindow {
     min: u64,
@@ -28,11 +27,11 @@ pub struct RdkafkaWindow {
     count: u64,
     /// The buckets of the first [`LISTED_MAX`] samples; a quiet window never needs a histogram.
     listed: SmallVec<[u16; 20]>,
-    /// The later ones by bucket, as far as there are samples.
+    /// Counts of the later samples, up to the highest bucket used.
     buckets: Vec<u32>,
 }
 
-/// What one emit says of a window.
+/// The summary of a window in one statistics emit.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct RdkafkaWindowFigures {
     /// The smallest value; 0 counts as none.
@@ -43,11 +42,11 @@ pub struct RdkafkaWindowFigures {
     pub avg: u64,
     /// The sum.
     pub sum: u64,
-    /// How many values.
+    /// The number of values.
     pub cnt: u64,
     /// Their standard deviation.
     pub stddev: f64,
-    /// Quantiles in hundredths of a percent: 50, 75, 90, 95, 99 and 99.99 %.
+    /// The values at the 50th, 75th, 90th, 95th, 99th and 99.99th percentiles.
     pub quantiles: [u64; 6],
 }
 
@@ -61,7 +60,7 @@ impl RdkafkaWindow {
         if value > self.max {
             self.max = value;
         }
-        // The client takes a minimum of 0 for none.
+        // The client treats a minimum of 0 as unset.
         if self.min == 0 || value < self.min {
             self.min = value;
         }
@@ -77,7 +76,7 @@ impl RdkafkaWindow {
         self.buckets[bucket] += 1;
     }
 
-    /// What an emit would say now.
+    /// The summary that an emit would report now.
     pub fn figures(&self) -> RdkafkaWindowFigures {
         if self.count == 0 {
             return RdkafkaWindowFigures::default();
@@ -94,7 +93,7 @@ impl RdkafkaWindow {
         }
     }
 
-    /// Starts anew.
+    /// Empties the window.
     pub fn reset(&mut self) {
         (self.min, self.max, self.sum, self.count) = (0, 0, 0, 0);
         self.listed.clear();

@@ -1,7 +1,7 @@
-//! How a key becomes the bytes that are hashed.
+//! Kafka key serializers: convert a key written as text to the bytes that the partitioner hashes.
 //!
-//! The serializer decides the partition as much as the partitioner does: the text "42" is two
-//! bytes, the number 42 four or eight others.
+//! The serializer affects the partition as much as the partitioner does: the string "42" is two
+//! bytes, and the number 42 is four or eight different ones.
 //!
 //! Sources: `StringSerializer` (UTF-8), `IntegerSerializer`, `LongSerializer` (big-endian); JSON as
 //! Jackson's default generator writes a string, which is what Java's JSON serializers use.
@@ -12,9 +12,9 @@ pub enum KeySerializer {
     /// `StringSerializer`: UTF-8.
     #[default]
     String,
-    /// `IntegerSerializer`: four bytes, the highest first.
+    /// `IntegerSerializer`: four bytes, big-endian.
     Int32,
-    /// `LongSerializer`: eight bytes, the highest first.
+    /// `LongSerializer`: eight bytes, big-endian.
     Int64,
     /// A JSON string, quotes included.
     Json,
@@ -22,16 +22,16 @@ pub enum KeySerializer {
     Hex,
 }
 
-/// Why a text is no key for its serializer.
+/// Why a serializer rejects a key's text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Unfit {
-    /// No UTF-8.
+    /// It is not UTF-8.
     NotText,
-    /// No whole number.
+    /// It is not an integer.
     NotWhole,
-    /// A whole number outside of the type.
+    /// It is an integer outside the type's range.
     OutOfRange(KeySerializer),
-    /// No pairs of hexadecimal digits.
+    /// It is not an even number of hexadecimal digits.
     NotHex,
 }
 
@@ -54,7 +54,7 @@ impl std::fmt::Display for Unfit {
 impl std::error::Error for Unfit {}
 
 impl KeySerializer {
-    /// The word for it on the command line and in scenarios.
+    /// Its name on the command line and in scenarios.
     pub const fn name(self) -> &'static str {
         match self {
             Self::String => "string",
@@ -65,7 +65,7 @@ impl KeySerializer {
         }
     }
 
-    /// Appends the key that `text` writes down to `key`. An unfit text leaves `key` as it was.
+    /// Appends the serialized `text` to `key`, which is unchanged on error.
     pub fn serialize(self, text: &[u8], key: &mut Vec<u8>) -> Result<(), Unfit> {
         if self == Self::Hex {
             return hex(text, key);

@@ -1,9 +1,9 @@
-//! The effective settings of clients, brokers and topics, typed and ready for the engine.
+//! The effective settings of Kafka clients, brokers and topics, typed and ready for the engine.
 //!
-//! Invariants: a value here is what the real component runs with after its own adjustments
-//! (idempotence silently off, a raised delivery timeout, a constant backoff …), never what
-//! somebody typed; the configuration tables lead from the one to the other. Times are milliseconds
-//! unless a name says otherwise. Nothing implements `Default`: defaults depend on the version.
+//! Invariants: a value is what the real component runs with after its own adjustments (idempotence
+//! silently off, a raised delivery timeout, a constant backoff …); `config` derives it from what
+//! the user wrote. Times are milliseconds unless a name says otherwise. Nothing implements
+//! `Default`: defaults depend on the version.
 
 mod broker;
 mod consumer;

@@ -1,4 +1,4 @@
-//! How many bytes records and batches take (message format v2).
+//! The byte sizes of Kafka records and record batches (message format v2).
 //!
 //! Invariants: sizes are exact for uncompressed data; every sum saturates; lengths above
 //! 2,147,483,647, which Kafka cannot represent, give a size that no limit admits.
@@ -54,14 +54,14 @@ pub const fn varlong_len(value: i64) -> u32 {
 pub struct HeaderSize {
     /// The key's length in UTF-8 bytes.
     pub key_bytes: u32,
-    /// The value's length; nothing for null.
+    /// The value's length; `None` for null.
     pub value_bytes: Option<u32>,
 }
 
-/// Bytes of a record's key, value and headers with their lengths; nothing stands for null.
+/// Bytes of a record's key, value and headers with their length prefixes; `None` is null.
 ///
-/// This part does not depend on the record's place in its batch, so it can be computed once.
-/// The smallest is 3.
+/// This part does not depend on the record's position in its batch, so it can be computed once. The
+/// smallest is 3.
 ///
 /// Source: `DefaultRecord.sizeOf`.
 pub fn payload_bytes(
@@ -84,7 +84,7 @@ pub fn payload_bytes(
 pub const fn key_bytes(payload: u32, value_bytes: u32) -> u32 {
     let value = value_bytes.saturating_add(varint_len(value_bytes as i32));
     let field = payload.saturating_sub(value).saturating_sub(1);
-    // The length takes one byte more than the next shorter key's at most.
+    // The key's length prefix is at most one byte shorter than that of `field` would be.
     let longest = field.saturating_sub(varint_len(field as i32));
     let next = longest.saturating_add(1);
     if next.saturating_add(varint_len(next as i32)) == field {
@@ -107,14 +107,13 @@ pub const fn record_bytes(index: u32, timestamp_delta_ms: i64, payload: u32) -> 
     body.saturating_add(varint_len(body as i32))
 }
 
-/// A record's size at any place in its batch, worked out once as far as possible: what a loop over
-/// millions of records adds is two comparisons.
+/// A record's size, precomputed so that adjusting it for its position in a batch costs a hot loop
+/// only two comparisons.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RecordSize {
     /// From [`payload_bytes`].
     pub payload: u32,
-    /// Bytes at index 0 and delta 0, where two bytes more would not lengthen the length itself;
-    /// else 0.
+    /// Bytes at index 0 and delta 0; or 0 if two more bytes would lengthen the length prefix.
     base: u32,
 }
 
@@ -143,10 +142,10 @@ impl RecordSize {
     }
 }
 
-/// What the client takes a lone record for when it checks limits and allocates memory, in
-/// bytes, whatever the compression.
+/// The client's size estimate for a one-record batch, which it uses to check limits and allocate
+/// memory, whatever the compression.
 ///
-/// It exceeds the true batch of this one record by 15 to 17 bytes.
+/// It exceeds the true size by 15 to 17 bytes.
 ///
 /// Source: `AbstractRecords.estimateSizeInBytesUpperBound`.
 #[inline]
@@ -166,8 +165,8 @@ pub struct FillingBatch {
 }
 
 impl FillingBatch {
-    /// A batch with its first record, which always fits; a record above `batch.size` gets as much
-    /// room as its estimate says, and a small successor may find place in what that exceeds.
+    /// A batch with its first record, which always fits. A record above `batch.size` raises the
+    /// limit to its estimate, and a small second record may fit into the slack.
     pub const fn with_first(batch_size: u32, payload: u32) -> Self {
         let estimate = upper_bound_estimate(payload);
         Self {
@@ -182,7 +181,7 @@ impl FillingBatch {
         }
     }
 
-    /// The same batch of a client that compresses and estimates how well.
+    /// The same batch, with this estimate of its compression.
     #[must_use]
     pub const fn estimated(mut self, estimate: Estimate) -> Self {
         self.estimate = estimate;
@@ -202,8 +201,8 @@ impl FillingBatch {
         self.limit <= self.written()
     }
 
-    /// Takes another record, `timestamp_delta_ms` after the first; says no if there is no room.
-    /// What is in the batch counts as it is estimated, the new record as it is.
+    /// Appends a record `timestamp_delta_ms` after the first, and returns whether it fitted.
+    /// Existing records count at their estimated size, and the new one uncompressed.
     #[must_use]
     #[inline]
     pub fn append(&mut self, timestamp_delta_ms: i64, record: RecordSize) -> bool {
@@ -258,7 +257,7 @@ mod tests {
         payload_bytes(None, Some(value_bytes), &[])
     }
 
-    /// Fills one batch with equal records and answers how many, and the bytes.
+    /// Fills one batch with equal records, and returns their number and its bytes.
     fn fill(limit: u32, value_bytes: u32, spacing_ms: i64) -> (u32, u32) {
         let payload = null_key(value_bytes);
         let mut batch = FillingBatch::with_first(limit, payload);

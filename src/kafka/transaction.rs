@@ -1,4 +1,4 @@
-//! What transactions are made of, wherever they are looked at: versions, results, identities.
+//! Basic types of Kafka transactions: producer id and epoch, protocol version, result and state.
 
 use super::version::KafkaVersion;
 
@@ -20,7 +20,7 @@ pub enum TransactionVersion {
 }
 
 impl TransactionVersion {
-    /// What a Java client of this version does in a cluster of that one: version 2 came with 4.0.
+    /// The version that a Java client uses in a cluster of this one: clients before 4.0 use 1.
     #[must_use]
     pub fn of_client(self, client: KafkaVersion) -> Self {
         if client.at_least(4, 0) {
@@ -31,15 +31,15 @@ impl TransactionVersion {
     }
 }
 
-/// The topic that transaction coordinators keep their ids in (`TRANSACTION_STATE_TOPIC_NAME`).
+/// The transaction coordinators' state topic (`TRANSACTION_STATE_TOPIC_NAME`).
 pub const TRANSACTION_STATE_TOPIC: &str = "__transaction_state";
 
 /// How a transaction ends (`TransactionResult`, and the type of its control records).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum TransactionResult {
-    /// Nobody who reads committed records sees it.
+    /// Its records are hidden from `read_committed` consumers.
     Abort,
-    /// Everybody sees it.
+    /// Its records are visible to all consumers.
     Commit,
 }
 
@@ -53,20 +53,20 @@ impl TransactionResult {
     }
 }
 
-/// A transactional id at its coordinator (`TransactionState`).
+/// The state of a transactional id at its coordinator (`TransactionState`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum TransactionState {
-    /// It has an owner and no transaction.
+    /// It has a producer id and no transaction.
     Empty,
     /// A transaction is open.
     Ongoing,
-    /// It is decided that it is committed; markers are on their way.
+    /// The commit is decided, and markers are being written.
     PrepareCommit,
-    /// It is decided that it is aborted; markers are on their way.
+    /// The abort is decided, and markers are being written.
     PrepareAbort,
-    /// Every partition has its COMMIT.
+    /// Every partition has its COMMIT marker.
     CompleteCommit,
-    /// Every partition has its ABORT.
+    /// Every partition has its ABORT marker.
     CompleteAbort,
 }
 

@@ -1,6 +1,6 @@
-//! The Java client's own words about transactions.
+//! The Java producer's exception messages for transactional calls.
 //!
-//! Invariants: texts are verbatim, including their slips.
+//! Invariant: messages are verbatim, including their typos.
 //!
 //! The sentence that 4.3 added to a timed-out transactional call depends on the client's version.
 
@@ -29,7 +29,7 @@ pub const GROUP_METADATA_NULL: &str = "Consumer group metadata could not be null
 pub(crate) const OLD_EPOCH_BEFORE_2_7: &str = "Producer attempted an operation with an old epoch. \
      Either there is a newer producer with the same transactionalId, or the producer's \
      transaction has been expired by the broker.";
-/// `ProducerFencedException` of a fenced owner's next call, from 2.3 to 3.1.0
+/// `ProducerFencedException` of a fenced producer's next call, from 2.3 to 3.1.0
 /// (`TransactionManager.maybeFailWithError`).
 pub(crate) const FENCED_BEFORE_3_1_1: &str = "The producer has been rejected from the broker \
      because it tried to use an old epoch with the transactionalId";
@@ -40,7 +40,7 @@ pub(crate) const SEND_IN_ERROR_STATE: &str = "Cannot perform send because at lea
 /// `IllegalStateException` of `send()` before `initTransactions()`, up to 3.1.0.
 pub(crate) const SEND_BEFORE_INIT: &str = "Cannot perform a 'send' before completing a call to \
      initTransactions when transactions are enabled.";
-/// Start of the `KafkaException` of sequences whose fate is unknown
+/// Start of the `KafkaException` of unresolved sequences
 /// (`TransactionManager.maybeResolveSequences`).
 const UNRESOLVED: &str = "The client hasn't received acknowledgment for some previously sent \
      messages and can no longer retry them. ";
@@ -170,14 +170,14 @@ pub fn cannot_send_offsets(state: &str) -> String {
     format!("Cannot send offsets if a transaction is not in progress (currentState= {state})")
 }
 
-/// `ProducerFencedException` of a fenced owner's next call
+/// `ProducerFencedException` of a fenced producer's next call
 /// (`TransactionManager.maybeFailWithError`).
 pub fn fenced(transactional_id: &str, producer_id: i64, epoch: i16) -> String {
     let owner = owner(transactional_id, producer_id, epoch);
     format!("{owner} has been fenced by another producer with the same transactionalId")
 }
 
-/// `InvalidProducerEpochException` of the next call after a produce answer with that error
+/// `InvalidProducerEpochException` of the next call after a Produce response with that error
 /// (`TransactionManager.maybeFailWithError`).
 pub fn old_epoch(transactional_id: &str, producer_id: i64, epoch: i16) -> String {
     let owner = owner(transactional_id, producer_id, epoch);
@@ -194,7 +194,7 @@ pub fn invalid_previous_transition(transactional_id: &str, producer_id: i64, epo
     )
 }
 
-/// `KafkaException` of sequences whose fate is unknown, with the way on if there is one
+/// `KafkaException` of unresolved sequences, with advice on whether to continue
 /// (`TransactionManager.maybeResolveSequences`).
 pub fn unresolved_sequences(recovery: SequenceRecovery) -> String {
     let advice = match recovery {

@@ -1,4 +1,4 @@
-//! What `kafka-transactions.sh` prints, in its own columns and words.
+//! The output of `kafka-transactions.sh`: its result tables and error messages, verbatim.
 //!
 //! Source: `TransactionsCommand`, `ToolsUtils.prettyPrintTable`, `AbortTransactionHandler`,
 //! `DescribeProducersHandler`, `DescribeTransactionsHandler`.
@@ -6,7 +6,7 @@
 use crate::kafka::error::ErrorCode;
 use crate::kafka::transaction::{ProducerIdAndEpoch, TransactionState};
 
-/// What the tool shows.
+/// The result of one of the tool's subcommands.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum TransactionsAnswer {
     /// `list`.
@@ -22,7 +22,7 @@ pub enum TransactionsAnswer {
 /// `TransactionListing`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct ListedTransaction {
-    /// Which id.
+    /// The `transactional.id`.
     pub transactional_id: String,
     /// Its coordinator's id.
     pub coordinator: u32,
@@ -37,17 +37,17 @@ pub struct ListedTransaction {
 pub struct DescribedTransaction {
     /// The coordinator's id.
     pub coordinator: u32,
-    /// Which id.
+    /// The `transactional.id`.
     pub transactional_id: String,
     /// Its producer id and epoch.
     pub producer: ProducerIdAndEpoch,
     /// Its state.
     pub state: TransactionState,
-    /// `transaction.timeout.ms` of its owner.
+    /// The producer's `transaction.timeout.ms`.
     pub timeout_ms: u64,
     /// When the transaction began, in milliseconds, and how long ago that is.
     pub started_ms: Option<(u64, u64)>,
-    /// `topic-partition` of each that still takes part.
+    /// The partitions still in the transaction, as `topic-partition`.
     pub partitions: Vec<String>,
 }
 
@@ -56,7 +56,7 @@ pub struct DescribedTransaction {
 pub struct ActiveProducer {
     /// Its producer id and epoch.
     pub producer: ProducerIdAndEpoch,
-    /// Of the coordinator that wrote its last marker.
+    /// The epoch of the coordinator that wrote its last marker.
     pub coordinator_epoch: Option<u32>,
     /// Sequence of its last record; -1 if none of this epoch is there.
     pub last_sequence: i32,
@@ -69,9 +69,9 @@ pub struct ActiveProducer {
 /// An open transaction that no coordinator knows of.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct HangingTransaction {
-    /// Which topic.
+    /// The topic's name.
     pub topic: String,
-    /// Which of its partitions.
+    /// The partition number.
     pub partition: u32,
     /// What the partition knows of its producer.
     pub producer: ActiveProducer,
@@ -84,9 +84,9 @@ pub struct HangingTransaction {
 pub struct AbortTransactionSpec {
     /// `topic-partition`.
     pub partition: String,
-    /// Whose transaction.
+    /// The producer id and epoch of the transaction to abort.
     pub producer: ProducerIdAndEpoch,
-    /// The marker says that it comes from this one.
+    /// The coordinator epoch to write in the marker.
     pub coordinator_epoch: u32,
 }
 
@@ -275,7 +275,7 @@ impl AbortTransactionSpec {
     }
 }
 
-/// No open transaction begins where `abort --start-offset` says.
+/// The error when no open transaction starts at the offset given to `abort --start-offset`.
 pub fn no_open_transaction(start_offset: u64, partition: &str) -> String {
     format!(
         "Could not find any open transactions starting at offset {start_offset} on partition \

@@ -1,4 +1,4 @@
-//! Socket buffers and security protocols, read from client and broker configurations.
+//! TCP windows and TLS and SASL handshake steps, derived from client and broker configurations.
 
 use super::config::catalog::{Component, Pairs};
 use super::listeners::port_of;
@@ -29,7 +29,7 @@ pub(crate) struct ClientTransport {
     pub(crate) tls: Option<Tls>,
     pub(crate) sasl: Option<Mechanism>,
     pub(crate) is_java: bool,
-    /// Of the first bootstrap server, if one is given.
+    /// The port of the first bootstrap server, if one is given.
     pub(crate) bootstrap_port: Option<u16>,
     /// librdkafka's `api.version.request.timeout.ms`.
     pub(crate) api_versions_timeout_ms: u32,

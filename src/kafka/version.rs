@@ -1,7 +1,7 @@
-//! Versions of clients and brokers, and what they are compared for.
+//! Apache Kafka version numbers of clients and brokers: parsing, ordering and the supported range.
 //!
-//! Invariant: versions order as numbers (`3.10` is younger than `3.9`), and a version written
-//! without a patch is the first of its line (`4.2` is `4.2.0`).
+//! Invariant: versions compare numerically (`3.10` is newer than `3.9`), and a missing patch is 0
+//! (`4.2` is `4.2.0`).
 
 use std::fmt;
 use std::str::FromStr;
@@ -25,7 +25,7 @@ impl KafkaVersion {
     pub const OLDEST_BROKER: Self = Self::new(3, 3, 0);
     /// The line that a scenario gets when it names none.
     pub const DEFAULT: Self = Self::new(4, 3, 0);
-    /// The youngest line, for clients and brokers alike; any patch of it is accepted.
+    /// The newest line, for clients and brokers alike; any patch of it is accepted.
     pub const NEWEST: Self = Self::new(4, 4, 0);
 
     /// The version `major.minor.patch`.
@@ -37,7 +37,7 @@ impl KafkaVersion {
         }
     }
 
-    /// Whether this release is `major.minor` or younger.
+    /// Whether this release is `major.minor` or newer.
     pub fn at_least(self, major: u16, minor: u16) -> bool {
         self >= Self::new(major, minor, 0)
     }
@@ -56,7 +56,7 @@ impl KafkaVersion {
 /// A text that is not `major.minor` or `major.minor.patch`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct VersionError {
-    /// What was written.
+    /// The rejected text.
     pub text: String,
 }
 

@@ -1,24 +1,24 @@
-//! How many bytes requests and responses take on a connection, frame included.
+//! The byte sizes of Kafka protocol requests and responses on the wire, including the frame.
 //!
-//! Invariants: produce requests and answers are exact for versions 12 and 13 of the protocol;
-//! every sum saturates.
+//! Invariants: Produce requests and responses are exact for protocol versions 12 and 13; every sum
+//! saturates.
 //!
-//! Simplifications: older clients' produce requests count as version 12, a few bytes from the
-//! truth; the sizes of `ApiVersions` answers and of a node's address are estimates. They matter
-//! for `outgoing-byte-rate` and its like, not for any limit.
+//! Simplifications: older clients' Produce requests count as version 12, which is a few bytes off;
+//! the sizes of `ApiVersions` responses and of a node's address are estimates. They affect metrics
+//! such as `outgoing-byte-rate`, not any limit.
 
 use super::size::unsigned_varint_len;
 use super::version::KafkaVersion;
 
 /// The length that precedes every request and response, in bytes.
 pub const FRAME_BYTES: u32 = 4;
-/// An answer to `InitProducerId` or to `EndTxn` (version 5), in bytes.
+/// A response to `InitProducerId` or to `EndTxn` (version 5), in bytes.
 pub const PRODUCER_ID_RESPONSE_BYTES: u32 = FRAME_BYTES + RESPONSE_HEADER_BYTES + 17;
-/// An answer to `ApiVersions`, in bytes: an estimate for sixty APIs and eight features.
+/// A response to `ApiVersions`, in bytes: an estimate for sixty APIs and eight features.
 pub const API_VERSIONS_RESPONSE_BYTES: u32 = 840;
 /// The length of a broker's host name where nothing better is known, in bytes.
 const HOST_BYTES: u32 = 16;
-/// Correlation id and tags before an answer, in bytes.
+/// The response header (correlation id and tags), in bytes.
 const RESPONSE_HEADER_BYTES: u32 = 5;
 /// A cluster id with its length, in bytes.
 const CLUSTER_ID_BYTES: u32 = 23;
@@ -84,8 +84,7 @@ pub const fn produce_partition_bytes(batch_bytes: u32) -> u32 {
     compact_string_bytes(batch_bytes).saturating_add(4 + 1)
 }
 
-/// A successful answer to a Produce request, in bytes; a topic is its name's length and the
-/// number of its partitions.
+/// A successful Produce response, in bytes. Each topic is its name length and partition count.
 pub fn produce_response_bytes(naming: TopicNaming, topics: &[(u32, u32)]) -> u32 {
     const PARTITION_BYTES: u32 = 4 + 2 + 8 + 8 + 8 + 1 + 1 + 1;
     let envelope = FRAME_BYTES + RESPONSE_HEADER_BYTES + array_bytes(topics.len() as u32) + 4 + 1;
@@ -123,7 +122,7 @@ pub fn metadata_request_bytes(client_id_bytes: u32, topic_name_bytes: &[u32]) ->
     })
 }
 
-/// One topic of a Metadata answer.
+/// One topic of a Metadata response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TopicMetadataSize {
     /// The name's length in bytes.
@@ -134,7 +133,7 @@ pub struct TopicMetadataSize {
     pub replica_entries: u32,
 }
 
-/// A Metadata answer about these topics and so many brokers, in bytes (version 13).
+/// A Metadata response for these topics and `brokers` brokers, in bytes (version 13).
 pub fn metadata_response_bytes(brokers: u32, topics: &[TopicMetadataSize]) -> u32 {
     const BROKER_BYTES: u32 = 4 + 1 + HOST_BYTES + 4 + 1 + 1;
     const PARTITION_BYTES: u32 = 2 + 4 + 4 + 4 + 1 + 1 + 1 + 1;

@@ -1,12 +1,12 @@
-//! The codecs' real libraries, each in the framing that its client writes.
+//! Measures compressed batch sizes with the real codec libraries, in each Kafka client's framing.
 //!
 //! - gzip: zlib with a gzip header and trailer, for both clients.
-//! - snappy: snappy-java's stream, which is 16 bytes and then blocks of 32 KiB, each with its
-//!   length; librdkafka writes one bare block.
+//! - snappy: snappy-java's stream, which is 16 bytes and then length-prefixed blocks of 32 KiB;
+//!   librdkafka writes one bare block.
 //! - lz4: a frame of independent blocks of 64 KiB. In the Java client level 9 is the fast
 //!   compressor and all others are HC; in librdkafka all below 3 are fast.
-//! - zstd: one frame. In librdkafka its header says how long the records are; in the Java client it
-//!   does not, and an empty block ends it.
+//! - zstd: one frame. librdkafka's header has the content size; the Java client's does not, and an
+//!   empty block ends the frame.
 //!
 //! Source: `GzipCompression`, `SnappyCompression` with snappy-java's `SnappyOutputStream`,
 //! `Lz4BlockOutputStream` with lz4-java's factory, `ZstdCompression`;
@@ -28,7 +28,7 @@ const SNAPPY_STREAM_HEADER: usize = 16;
 const SNAPPY_STREAM_BLOCK: usize = 32 * 1024;
 /// Bytes before each block of such a stream, and of an LZ4 frame: its length.
 const BLOCK_LENGTH: usize = 4;
-/// An LZ4 frame's magic number, flags and checksum of them, and its end mark.
+/// An LZ4 frame's header (magic number, flags and their checksum) and end mark.
 const LZ4_FRAME: usize = 7 + 4;
 /// Uncompressed bytes of one of its blocks (`BLOCKSIZE_64KB`).
 const LZ4_BLOCK: usize = 64 * 1024;
@@ -36,20 +36,20 @@ const LZ4_BLOCK: usize = 64 * 1024;
 const LZ4_FAST_LEVEL: i32 = 9;
 /// The least level that is not fast in librdkafka (`LZ4HC_CLEVEL_MIN` of the frame library).
 const LZ4_HC_LEVEL_MIN: i32 = 3;
-/// The highest level of the HC compressor; what lies above means this one (`LZ4HC_CLEVEL_MAX`).
+/// The highest HC level, to which higher ones are clamped (`LZ4HC_CLEVEL_MAX`).
 const LZ4_HC_LEVEL_MAX: i32 = 12;
-/// zlib's own choice (`Z_DEFAULT_COMPRESSION`).
+/// zlib's default level (`Z_DEFAULT_COMPRESSION`).
 const GZIP_DEFAULT_LEVEL: u32 = 6;
-/// Zstandard's own choice (`ZSTD_CLEVEL_DEFAULT`).
+/// Zstandard's default level (`ZSTD_CLEVEL_DEFAULT`).
 const ZSTD_DEFAULT_LEVEL: i32 = 3;
-/// From this level on Zstandard's tables take hundreds of megabytes if it does not know how little
-/// there is to compress: then it is told, which changes a batch by a few bytes.
+/// From this level on, Zstandard allocates hundreds of megabytes unless it knows the input size. So
+/// the size is pledged, which changes a batch by a few bytes.
 const ZSTD_LARGE_TABLES_LEVEL: i32 = 16;
 
-/// Who writes a compressed batch.
+/// The implementation that writes a compressed batch, which determines its framing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Writer {
-    /// The Java client, and every broker that compresses anew.
+    /// The Java client, or a broker that recompresses.
     Java,
     /// librdkafka.
     Librdkafka,
@@ -60,13 +60,13 @@ pub enum Writer {
 pub struct Codec {
     /// Codec and level; without a level the library chooses.
     pub compression: Compression,
-    /// Whose framing.
+    /// The implementation whose framing is used.
     pub writer: Writer,
 }
 
-/// Bytes of the records of one batch, compressed; the batch's header is not among them.
+/// The compressed size of one batch's records, without the batch header.
 ///
-/// Fails only where a library does: for want of memory.
+/// Fails only if a codec library runs out of memory.
 pub fn compressed_bytes(codec: Codec, records: &[u8]) -> io::Result<usize> {
     let level = codec.compression.level;
     match (codec.compression.codec, codec.writer) {

@@ -1,4 +1,4 @@
-//! What a codec makes of batches of every size: a few measured points, and straight lines between.
+//! A codec's compressed size as a function of batch size, interpolated between measured points.
 
 use std::io;
 
@@ -8,14 +8,14 @@ use crate::compact::Sort;
 
 /// Uncompressed bytes up to which a sample is measured: the largest request of a client.
 const PLAIN_BYTES_MAX: usize = 1024 * 1024;
-/// Batches that are measured for one point at most.
+/// The most batches that are measured for one point.
 const BATCHES_A_POINT_MAX: usize = 16;
 /// Uncompressed bytes that are compressed for one point, unless a single batch is larger.
 const BYTES_A_POINT: usize = 128 * 1024;
 
-/// Compressed bytes by uncompressed bytes, batch headers on neither side.
+/// Compressed bytes as a function of uncompressed bytes, both without the batch header.
 ///
-/// Invariant: at least one point, in ascending order of their uncompressed bytes.
+/// Invariant: there is at least one point, and points ascend by uncompressed bytes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Curve {
     points: Vec<Point>,
@@ -29,12 +29,11 @@ struct Point {
 }
 
 impl Curve {
-    /// What a codec makes of consecutive records of a sample, each `interval_us` after the one
-    /// before: batches of 1, 2, 3, 4, 6, 9 … records, each size on average over several places of
-    /// the sample.
+    /// Measures a codec on batches of 1, 2, 3, 5, 8 … consecutive sample records, `interval_us`
+    /// apart. Each size is averaged over several positions in the sample.
     ///
-    /// A batch with more records than the sample goes on as the last two points do: that its
-    /// records would repeat is not assumed.
+    /// Batches larger than the sample are extrapolated from the last two points, without assuming
+    /// that records repeat.
     pub fn of_sample(
         codec: Codec,
         sample: &[SampleRecord<'_>],
@@ -53,7 +52,7 @@ impl Curve {
         Ok(Self { points })
     }
 
-    /// Records that shrink to so many millionths, whatever their number, in the codec's own frame.
+    /// A fixed compression ratio, in millionths, plus the codec's framing.
     pub fn of_ratio(codec: Codec, ratio_ppm: u32) -> io::Result<Self> {
         const MILLION: u64 = 1_000_000;
         let nothing = Point::of_nothing(codec)?;
@@ -67,7 +66,7 @@ impl Curve {
         })
     }
 
-    /// Batches of which each of these is as likely to be what they are made of.
+    /// The mean of these curves, for equally likely kinds of batch. `None` if there are none.
     pub fn average(curves: &[Self]) -> Option<Self> {
         let [first, rest @ ..] = curves else {
             return None;
@@ -93,7 +92,7 @@ impl Curve {
         })
     }
 
-    /// Compressed bytes of so many uncompressed ones.
+    /// The compressed size of `plain` uncompressed bytes.
     pub fn compressed(&self, plain: u32) -> u32 {
         u32::try_from(self.at(plain.into())).unwrap_or(u32::MAX)
     }
@@ -101,7 +100,7 @@ impl Curve {
     fn at(&self, plain: u64) -> u64 {
         let above = self.points.partition_point(|point| point.plain < plain);
         let last = self.points.len() - 1;
-        // Beyond the last point, the line through the last two goes on.
+        // Beyond the last point, extrapolate from the last two.
         let above = above.min(last);
         let Some(below) = above.checked_sub(1) else {
             return self.points[above].compressed;
@@ -124,7 +123,7 @@ impl Point {
     }
 }
 
-/// The mean over batches of `depth` records from places spread over the sample.
+/// The mean over batches of `depth` records, at positions spread over the sample.
 fn average(
     codec: Codec,
     sample: &[SampleRecord<'_>],

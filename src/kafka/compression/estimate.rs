@@ -1,24 +1,23 @@
-//! The Java client's guess of how large a batch will be, while it takes records.
+//! The Java producer's estimate of an open batch's compressed size, and how it learns the ratio.
 //!
-//! Plain IEEE single precision, as in the client: addition, multiplication and comparison give the
-//! same bits everywhere.
+//! It uses IEEE single precision, as the client does: addition, multiplication and comparison give
+//! the same bits on every platform.
 
 use std::num::NonZeroU32;
 
 use crate::kafka::size::BATCH_OVERHEAD;
 
-/// How much larger than by its ratio a batch is taken to be
+/// The safety factor on a batch's estimated size
 /// (`MemoryRecordsBuilder.COMPRESSION_RATE_ESTIMATION_FACTOR`).
 const ESTIMATION_FACTOR: f32 = 1.05;
-/// What one batch that compressed better lowers the ratio by at most
+/// The most that one batch can lower the ratio
 /// (`CompressionRatioEstimator.COMPRESSION_RATIO_IMPROVING_STEP`).
 const IMPROVING_STEP: f32 = 0.005;
-/// What one batch that compressed worse raises the ratio by at least
+/// The least that a batch which compresses worse raises the ratio
 /// (`CompressionRatioEstimator.COMPRESSION_RATIO_DETERIORATE_STEP`).
 const DETERIORATE_STEP: f32 = 0.05;
 
-/// How the bytes of a batch that fills are estimated: exactly, or by a ratio that is the same from
-/// its first record to its last.
+/// How an open batch's size is estimated: exactly, or by a ratio fixed when it was opened.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Estimate(Option<NonZeroU32>);
 
@@ -31,7 +30,7 @@ impl Estimate {
         Self(NonZeroU32::new(ratio.to_bits()))
     }
 
-    /// What a batch with so many bytes, header included, will have.
+    /// The estimated size of a batch of `bytes` uncompressed bytes, both with the header.
     ///
     /// Source: `MemoryRecordsBuilder.estimatedBytesWritten`.
     #[inline]
@@ -53,7 +52,7 @@ impl Estimate {
 pub struct RatioEstimate(f32);
 
 impl RatioEstimate {
-    /// Before the first batch: nothing shrinks.
+    /// The ratio before the first batch, which assumes no compression.
     pub const INITIAL: Self = Self(1.0);
 
     /// The estimate for a batch that is opened now.
@@ -61,12 +60,12 @@ impl RatioEstimate {
         Estimate::by_ratio(self.0)
     }
 
-    /// Compressed by uncompressed bytes.
+    /// Compressed bytes divided by uncompressed bytes.
     pub const fn ratio(self) -> f32 {
         self.0
     }
 
-    /// A batch was closed with this ratio (`CompressionRatioEstimator.updateEstimation`).
+    /// Adjusts to a closed batch's ratio (`CompressionRatioEstimator.updateEstimation`).
     pub fn learn(&mut self, observed: f32) {
         if observed > self.0 {
             self.0 = (self.0 + DETERIORATE_STEP).max(observed);
@@ -75,7 +74,7 @@ impl RatioEstimate {
         }
     }
 
-    /// A batch with this ratio was too large for its broker: the next ones are filled with care
+    /// Resets the ratio to that of a batch rejected as too large, and to at least 1
     /// (`RecordAccumulator.splitAndReenqueue`).
     pub fn start_again(&mut self, ratio_of_split: f32) {
         self.0 = ratio_of_split.max(1.0);

@@ -1,4 +1,4 @@
-//! Records as they stand in a batch, byte for byte: what a codec gets to see.
+//! Serializes sample records in Kafka's v2 record format, as input for a compression codec.
 
 /// One record of a sample.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

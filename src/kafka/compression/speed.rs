@@ -1,17 +1,17 @@
-//! How long compressing takes, and the reverse.
+//! The CPU time that each Kafka codec takes to compress and decompress.
 //!
-//! Source: the table in Zstandard's own README (1.5.7, Silesia corpus, one core of a Core
-//! i7-9700K) for Zstandard, LZ4 and Snappy, and for zlib's decompression; zlib at its default level
-//! is about a third of its level 1 there (lzbench). Levels are not told apart. A figure is
-//! uncompressed bytes per second of one core; JSON is quicker, other processors are not the same:
-//! what matters is how codecs compare.
+//! Source: the table in Zstandard's README (1.5.7, Silesia corpus, one core of a Core i7-9700K) for
+//! Zstandard, LZ4 and Snappy, and for zlib's decompression; zlib at its default level is about a
+//! third as fast as its level 1 there (lzbench). Levels are not distinguished. Rates are
+//! uncompressed bytes per second on one core. JSON is quicker and processors differ, so only the
+//! ratios between codecs are meaningful.
 
 use crate::kafka::settings::CompressionType;
 
 const MIB: u64 = 1024 * 1024;
 const NANOS_PER_SECOND: u128 = 1_000_000_000;
 
-/// Uncompressed bytes per second that a codec takes in.
+/// Compression throughput, in uncompressed bytes per second.
 const fn compression_rate(codec: CompressionType) -> Option<u64> {
     match codec {
         CompressionType::None => None,
@@ -22,7 +22,7 @@ const fn compression_rate(codec: CompressionType) -> Option<u64> {
     }
 }
 
-/// Uncompressed bytes per second that a codec gives back.
+/// Decompression throughput, in uncompressed bytes per second.
 const fn decompression_rate(codec: CompressionType) -> Option<u64> {
     match codec {
         CompressionType::None => None,
@@ -33,12 +33,12 @@ const fn decompression_rate(codec: CompressionType) -> Option<u64> {
     }
 }
 
-/// Nanoseconds to compress so many uncompressed bytes.
+/// Nanoseconds to compress `plain_bytes` bytes.
 pub fn compression_time_ns(codec: CompressionType, plain_bytes: u64) -> u64 {
     time_ns(compression_rate(codec), plain_bytes)
 }
 
-/// Nanoseconds to decompress what gives so many uncompressed bytes.
+/// Nanoseconds to decompress data that expands to `plain_bytes` bytes.
 pub fn decompression_time_ns(codec: CompressionType, plain_bytes: u64) -> u64 {
     time_ns(decompression_rate(codec), plain_bytes)
 }

@@ -1,10 +1,9 @@
-//! A broker's configuration.
+//! Validates a Kafka broker's configuration, and derives its effective settings.
 //!
-//! Invariants: every key of the table is checked by its kind and range, with the words of
-//! Kafka's `ConfigException`; an unknown name is refused with the nearest known one.
+//! Every key is checked for type and range, with the messages of Kafka's `ConfigException`.
 //!
-//! Simplifications: a real broker accepts unknown names and ignores them, which in a scenario
-//! would hide a slip.
+//! Simplification: an unknown name is rejected, with a suggestion. A real broker ignores it, which
+//! in a scenario would hide a typo.
 //!
 //! Source: `AbstractKafkaConfig` and the `*Config` classes that it gathers.
 
@@ -176,7 +175,7 @@ fn transactions(values: &Values) -> TransactionSettings {
     }
 }
 
-/// The topic defaults; of two keys for one time, that in milliseconds counts first.
+/// The topic defaults. Where a time has keys in several units, the finest unit wins.
 fn topic_defaults(values: &Values) -> TopicSettings {
     let hours_ms = |name: &str| {
         values

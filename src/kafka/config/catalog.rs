@@ -1,4 +1,4 @@
-//! Every key of Kafka's `ConfigDef`s, simulated or not.
+//! The catalogue of all Kafka configuration keys, simulated or not, with look-up of their values.
 //!
 //! `catalog.tsv` is generated from the `config-keys` recording by the conformance tests. Its
 //! columns are component, name, type, minimum and update mode.
@@ -12,7 +12,7 @@ use crate::kafka::version::KafkaVersion;
 
 pub(crate) type Pairs = [(String, String)];
 
-/// What a configuration is for.
+/// The Kafka component that a configuration belongs to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Component {
     Broker,

@@ -1,13 +1,13 @@
-//! Which classes a Java client finds on its class path.
+//! The partitioner and serializer classes that exist on a Java client's class path, by version.
 //!
-//! Invariant: a class within Kafka's own packages exists exactly where it is listed here for
-//! the version; a class elsewhere belongs to the application, and is taken to exist.
+//! Invariant: a class in Kafka's own packages exists only if it is listed here for the version. Any
+//! other class belongs to the application, and is assumed to exist.
 
 use super::super::settings::PartitionerClass;
 use super::super::version::KafkaVersion;
 use super::nearest_name;
 
-/// The package of all serializers that come with the client.
+/// The serializer that is assumed when none is configured.
 pub(super) const BYTE_ARRAY_SERIALIZER: &str =
     "org.apache.kafka.common.serialization.ByteArraySerializer";
 /// The default partitioner up to 3.2.
@@ -16,10 +16,10 @@ pub(super) const DEFAULT_PARTITIONER: &str =
 pub(super) const UNIFORM_STICKY_PARTITIONER: &str =
     "org.apache.kafka.clients.producer.UniformStickyPartitioner";
 const ROUND_ROBIN_PARTITIONER: &str = "org.apache.kafka.clients.producer.RoundRobinPartitioner";
-/// Everything within is Kafka's own.
+/// The package prefix of Kafka's own classes.
 const KAFKA_PACKAGE: &str = "org.apache.kafka.";
 
-/// Java's own classes that are on every class path and that somebody may take for something.
+/// JDK classes that always exist, and that a user may name by mistake.
 const JAVA_CLASSES: &[&str] = &["java.lang.Object", "java.lang.String"];
 
 /// Serializers that come with the client, without package and `Serializer`.
@@ -39,7 +39,7 @@ const SERIALIZERS: &[&str] = &[
     "Void",
 ];
 
-/// What a client makes an instance of a class for.
+/// The purpose for which a client instantiates a class.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Role {
     Partitioner,
@@ -56,7 +56,7 @@ impl Role {
     }
 }
 
-/// Whether the class is known well enough to say that it cannot play the role.
+/// Whether the class is known not to implement the role's interface.
 pub(super) fn is_miscast(class: &str, role: Role, version: KafkaVersion) -> bool {
     let plays_the_other = match role {
         Role::Partitioner => is_serializer(class),
@@ -94,7 +94,7 @@ pub(super) fn partitioner(class: &str, version: KafkaVersion) -> Option<Partitio
     }
 }
 
-/// The class that could be meant by one that does not exist, compared by simple names.
+/// The known class to suggest for a missing one, compared by simple name.
 pub(super) fn nearest_class(class: &str, version: KafkaVersion) -> Option<String> {
     let partitioners = [
         ROUND_ROBIN_PARTITIONER,

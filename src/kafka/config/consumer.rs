@@ -1,8 +1,8 @@
 //! A Java consumer's configuration, checked as `new KafkaConsumer(…)` checks it.
 //!
-//! Simplifications: `bootstrap.servers` and deserializers are supplied where absent and classes
-//! are taken to exist; assignors other than Kafka's own are refused, because nobody could say what
-//! they would do.
+//! Simplifications: `bootstrap.servers` and deserializers are supplied if absent, and classes are
+//! assumed to exist. Assignors other than Kafka's own are rejected, because they cannot be
+//! simulated.
 
 mod table;
 
@@ -40,11 +40,10 @@ pub fn find(name: &str) -> Option<&'static ConfigKey> {
     table().find(|key| key.name == name)
 }
 
-/// Checks a configuration as a client of this version does.
+/// Validates a configuration as a client of this version does.
 ///
-/// Pairs are keys and values as text; of a key that comes twice the later value counts. The
-/// answer is what the client runs with and what it silently changed, or everything that it
-/// refuses.
+/// `pairs` are keys and values; for a repeated key the last value wins. Returns the effective
+/// settings with notes on what the client changed or ignored, or else all problems.
 pub fn validate(
     version: KafkaVersion,
     pairs: &[(String, String)],
@@ -69,7 +68,7 @@ pub fn validate(
     }
 }
 
-/// The settings before any rule of their own.
+/// The settings before key-specific rules are applied.
 fn settings(version: KafkaVersion, values: &Values<'_>) -> ConsumerSettings {
     let default = ConsumerSettings::defaults(version);
     let ms = |name: &str, default_ms: u64| values.clamped(name).unwrap_or(default_ms);
@@ -248,7 +247,7 @@ fn heartbeat_below_session(
     }
 }
 
-/// What the client refuses with this exception, raised while it reads its configuration.
+/// A problem raised as this exception class while the client parses its configuration.
 fn raised(class: ExceptionClass, key: &str, text: String) -> ConfigProblem {
     ConfigProblem {
         error: ConfigError::Exception {

@@ -1,7 +1,7 @@
-//! The shape of a configuration table: what a key is called, holds, admits and defaults to.
+//! The definition of a Kafka configuration key: name, type, validator and default by version.
 //!
-//! Invariants: tables are constants; a default is written as somebody would type it, and passes
-//! its own key's grammar and validator; histories are in descending order of versions.
+//! Invariants: tables are constants, and a default is written as a user would type it and passes
+//! its key's parser and validator.
 
 use super::super::version::KafkaVersion;
 
@@ -21,11 +21,11 @@ pub struct ConfigKey {
     pub valid: Valid,
     /// How much it matters, in Kafka's judgement.
     pub importance: Importance,
-    /// The first line that knows the key.
+    /// The first release line that has the key.
     pub since: Line,
     /// What it does, in one sentence.
     pub help: &'static str,
-    /// What becomes of it in a simulation.
+    /// Whether the simulation models it.
     pub modelling: Modelling,
     default: DefaultValue,
     earlier: Option<(Line, DefaultValue)>,
@@ -76,9 +76,9 @@ impl ValueKind {
 /// What values a key admits, beyond its kind (`ConfigDef.Validator`).
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Valid {
-    /// Everything.
+    /// Any value.
     Any,
-    /// Numbers from here on.
+    /// Integers of at least this value.
     AtLeast(i64),
     /// Numbers from the first to the second, both included.
     Between(i64, i64),
@@ -103,11 +103,11 @@ pub enum Valid {
 /// How much a key matters (`ConfigDef.Importance`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Importance {
-    /// Look at it last.
+    /// Rarely needs tuning.
     Low,
-    /// Look at it when there is a reason.
+    /// Sometimes needs tuning.
     Medium,
-    /// Look at it first.
+    /// Should be reviewed first.
     High,
 }
 
@@ -122,7 +122,7 @@ impl Importance {
     }
 }
 
-/// What becomes of a key in a simulation.
+/// How the simulation treats a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Modelling {
     /// Its effect is simulated.
@@ -133,10 +133,10 @@ pub enum Modelling {
     Ignored,
 }
 
-/// What a key is when nobody set it.
+/// The value of a key that is not set.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum DefaultValue {
-    /// Nothing: it must be set.
+    /// No default: it must be set.
     Required,
     /// Java's null.
     Null,
@@ -179,13 +179,13 @@ impl ConfigKey {
         }
     }
 
-    /// The same key, null when nobody set it.
+    /// The same key, with a null default.
     pub(super) const fn null(mut self) -> Self {
         self.default = DefaultValue::Null;
         self
     }
 
-    /// The same key, to be set by everybody.
+    /// The same key, with no default.
     pub(super) const fn required(mut self) -> Self {
         self.default = DefaultValue::Required;
         self
@@ -263,7 +263,7 @@ impl ConfigKey {
         version.at_least(self.since.0, self.since.1)
     }
 
-    /// What the key is in this version when nobody set it.
+    /// The key's default in this version.
     pub fn default(&self, version: KafkaVersion) -> DefaultValue {
         match self.earlier {
             Some(((major, minor), default)) if !version.at_least(major, minor) => default,
@@ -271,12 +271,12 @@ impl ConfigKey {
         }
     }
 
-    /// What the key is in the youngest version when nobody set it.
+    /// The key's default in the newest version.
     pub const fn default_of_newest(&self) -> DefaultValue {
         self.default
     }
 
-    /// The admitted values in words, for help and schemas; empty where everything is.
+    /// A description of the valid values, for help and schemas; empty if any value is valid.
     pub fn valid_text(&self) -> String {
         match self.valid {
             Valid::Any => String::new(),

@@ -1,7 +1,7 @@
-//! Values as Java reads them from text, and the reasons it gives for refusing one.
+//! Parses and validates configuration values as Kafka's Java `ConfigDef` does.
 //!
-//! Invariants: reasons are verbatim; a refused value appears in them as it was written, trimmed
-//! or not, unless its key holds a secret, in which case no reason is possible.
+//! Invariants: error messages are verbatim, and quote the value untrimmed. A secret is never
+//! rejected, so it never appears in one.
 //!
 //! Simplifications: validators are those of 4.x for every version, except that lists lose their
 //! repeated items and are checked for empty ones only since 4.2; floating-point numbers follow
@@ -12,7 +12,7 @@ use super::class_names;
 use super::definition::{ConfigKey, Valid, ValueKind};
 use crate::compact::SortedSet;
 
-/// A value that its key's kind admits.
+/// A parsed configuration value.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum Value {
     Null,
@@ -23,7 +23,7 @@ pub(super) enum Value {
     List(Vec<String>),
 }
 
-/// Reads a value and checks it, or says why not in the words of a `ConfigException`.
+/// Parses and validates a value. The error is the message of a `ConfigException`.
 pub(super) fn read(key: &ConfigKey, version: KafkaVersion, raw: &str) -> Result<Value, String> {
     let value = distinct(key, version, parse(key, version, raw)?);
     validate(key, version, raw, &value)?;
@@ -160,7 +160,7 @@ pub(super) fn invalid(name: &str, value: &str, why: &str) -> String {
     format!("Invalid value {value} for configuration {name}: {why}")
 }
 
-/// `String.trim`: control characters go with the blanks, other white space stays.
+/// Java's `String.trim`: strips spaces and control characters, but not Unicode white space.
 fn java_trim(text: &str) -> &str {
     text.trim_matches(|character| character <= ' ')
 }

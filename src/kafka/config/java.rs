@@ -1,14 +1,13 @@
 //! A Java producer's configuration, checked as `new KafkaProducer(…)` checks it.
 //!
-//! The way of a configuration: each value is read by the table, then the rules about several
-//! keys run in the client's order, and what remains is what the client would run with.
+//! Each value is parsed by its table entry, and then the cross-key rules run in the client's order
+//! to give the effective settings.
 //!
-//! Invariants: a configuration that this module refuses is one that the client refuses, with
-//! the same exception; a problem with one value never makes a rule about that value speak up.
+//! Invariants: whatever this module rejects, the client rejects with the same exception; an invalid
+//! value triggers no further rule.
 //!
-//! Simplifications: `bootstrap.servers` and serializers are supplied where absent; all host
-//! names resolve; classes outside Kafka's own packages are taken to exist, and so are logins
-//! outside the configuration.
+//! Simplifications: `bootstrap.servers` and serializers are supplied if absent; all host names
+//! resolve; classes outside Kafka's own packages, and external logins, are assumed to exist.
 
 mod bootstrap;
 mod custom_partitioner;
@@ -45,11 +44,10 @@ pub fn find(name: &str) -> Option<&'static ConfigKey> {
     table().find(|key| key.name == name)
 }
 
-/// Checks a configuration as a client of this version does.
+/// Validates a configuration as a client of this version does.
 ///
-/// Pairs are keys and values as text; of a key that comes twice the later value counts. The
-/// answer is what the client runs with and what it silently changed, or everything that it
-/// refuses.
+/// `pairs` are keys and values; for a repeated key the last value wins. Returns the effective
+/// settings with notes on what the client changed or ignored, or else all problems.
 pub fn validate(
     version: KafkaVersion,
     pairs: &[(String, String)],
@@ -85,8 +83,7 @@ fn is_of_partitioner(values: &Values, name: &str) -> bool {
     class.is_some_and(|class| class.keys.iter().any(|key| key.name == name))
 }
 
-/// A note about a partitioner that only the application has, or that clients will not have for
-/// long.
+/// A note about a partitioner class that cannot be simulated, or that is deprecated.
 fn partitioner_note(version: KafkaVersion, values: &Values) -> Option<Note> {
     let class = values.text(PARTITIONER_CLASS)?;
     if class_names::partitioner(class, version).is_some() {
@@ -104,8 +101,8 @@ fn partitioner_note(version: KafkaVersion, values: &Values) -> Option<Note> {
     })
 }
 
-/// What there is to say about a class that 4.0 removed; since 3.3 the client says it itself, in
-/// these words (`KafkaProducer.warnIfPartitionerDeprecated`).
+/// The note for a class that 4.0 removed. From 3.3 it is the client's own warning
+/// (`KafkaProducer.warnIfPartitionerDeprecated`).
 fn removed_note(version: KafkaVersion, class: &str) -> Option<Note> {
     let advice = match class {
         class_names::DEFAULT_PARTITIONER => {

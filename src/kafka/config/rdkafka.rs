@@ -1,17 +1,16 @@
 //! A librdkafka producer's configuration, checked as `rd_kafka_conf_set` and `rd_kafka_new` do.
 //!
-//! The way of a configuration: each property is set by itself, in the order given, under
-//! whichever of its names; then the rules about several run in the client's order
-//! (`rd_kafka_conf_finalize`), and what remains is what the client would run with.
+//! Each property is set in the given order, under its name or an alias. Then the cross-property
+//! rules run in the client's order (`rd_kafka_conf_finalize`) to give the effective settings.
 //!
-//! Invariants: a configuration that this module refuses is one that the client refuses, in the
-//! same words; of several problems the client's own is the first; a problem with one value never
-//! makes a rule about that value speak up. Problems and notes are about the names that somebody
-//! wrote, while their texts use the property's own name, as the client's do.
+//! Invariants: whatever this module rejects, the client rejects with the same message; the first
+//! problem is the one that the client would report; an invalid value triggers no further rule.
+//! Problems and notes point at the name that the user wrote, while their texts use the canonical
+//! name, as the client's do.
 //!
-//! Simplifications: `bootstrap.servers` is supplied where absent, and host names resolve; logins,
-//! certificates and plugins are taken to be there, in a build that has every feature; the
-//! client's advice about logins is left out.
+//! Simplifications: `bootstrap.servers` is supplied if absent, and host names resolve; logins,
+//! certificates and plugins are assumed to exist, in a build with every feature; the client's
+//! advice about logins is left out.
 
 mod effective;
 mod grammar;
@@ -50,7 +49,7 @@ pub fn names() -> impl Iterator<Item = (&'static str, &'static Property)> {
     table().flat_map(|property| property.names().map(move |name| (name, property)))
 }
 
-/// The property that somebody may call so.
+/// The property with this name or alias.
 pub fn find(name: &str) -> Option<&'static Property> {
     table().find(|property| property.is_called(name))
 }
@@ -64,12 +63,11 @@ pub(super) fn value(given: &[(String, String)], name: &str) -> Option<Value> {
     }
 }
 
-/// Checks a configuration as a producer of this release does.
+/// Validates a configuration as a producer of this release does.
 ///
-/// Pairs are names and values as text; of a property that comes twice, under one name or two, the
-/// later value counts. The answer is what the client runs with and what it warns of or silently
-/// changes, or everything that it refuses. The application is taken to have a delivery-report
-/// callback.
+/// `pairs` are names and values; for a property repeated under any name the last value wins.
+/// Returns the effective settings with notes on warnings and silent changes, or else all problems.
+/// The application is assumed to have a delivery report callback.
 pub fn validate(
     version: RdkafkaVersion,
     pairs: &[(String, String)],
@@ -109,8 +107,8 @@ pub fn validate(
     }
 }
 
-/// What a client runs with after its properties were changed to these; its release and whether
-/// its application has a callback stay.
+/// The settings after replacing all properties with `pairs`. The release is kept, as is the absence
+/// of a delivery report callback.
 pub fn change(
     settings: &RdkafkaProducerSettings,
     pairs: &[(String, String)],
@@ -122,14 +120,14 @@ pub fn change(
     Ok(changed)
 }
 
-/// What calls of `rd_kafka_conf_set` lead to.
+/// The accumulated result of `rd_kafka_conf_set` calls.
 #[derive(Default)]
 struct Given<'a> {
-    /// Values by their property's own name.
+    /// Parsed values, by canonical name.
     read: SortedMap<&'static str, super::grammar::Value>,
-    /// What was written for each property.
+    /// The raw text given for each property.
     set: SortedMap<&'a str, &'a str>,
-    /// Which of its names was written.
+    /// The name or alias under which each property was given.
     written: SortedMap<&'static str, &'a str>,
     problems: Vec<ConfigProblem>,
     notes: Vec<Note>,
@@ -169,7 +167,7 @@ fn refused(call: RdkafkaCall, name: &str, text: String) -> ConfigProblem {
     }
 }
 
-/// A name that the client has no property for, or none that a text can set.
+/// The problem for an unknown property, or one that needs a dedicated setter function.
 fn unknown(name: &str) -> ConfigProblem {
     if table::WITH_SETTERS.contains(&name) {
         let text =
@@ -187,7 +185,7 @@ fn unknown(name: &str) -> ConfigProblem {
     problem
 }
 
-/// The word that was meant, or those that there are.
+/// A hint with the nearest valid value, or else the list of them.
 fn words_hint(key: &ConfigKey, raw: &str) -> Option<String> {
     let (Valid::OneOf(words) | Valid::OneOfIgnoringCase(words) | Valid::ItemsOf(words)) = key.valid
     else {
@@ -199,7 +197,7 @@ fn words_hint(key: &ConfigKey, raw: &str) -> Option<String> {
     })
 }
 
-/// A number with something behind it, which nobody means to be ignored.
+/// The note for a number with trailing text, which the client silently ignores.
 fn half_read(name: &str, value: &super::grammar::Value, rest: &str) -> Note {
     let number = match value {
         super::grammar::Value::Double(number) => number::general(*number),
@@ -210,7 +208,7 @@ fn half_read(name: &str, value: &super::grammar::Value, rest: &str) -> Note {
     Note::new(name, NoteKind::Changed, text)
 }
 
-/// What the client warns of, property by property, and what only the simulation ignores.
+/// Notes for the properties that the client warns about, or that are not simulated.
 fn warnings(written: &SortedMap<&'static str, &str>) -> Vec<Note> {
     let mut notes = Vec::new();
     for property in table() {

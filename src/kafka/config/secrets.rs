@@ -1,4 +1,4 @@
-//! Which configuration values may be shown: only those of keys that are known to be harmless.
+//! Masks secrets in Kafka configuration: only the values of known harmless keys may be shown.
 //!
 //! No simulated key is sensitive, so readers replace every other value with [`MASK`] as they read
 //! it. The engine, reports and saved sessions never hold a secret.

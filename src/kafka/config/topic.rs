@@ -1,7 +1,7 @@
-//! A topic's own configuration, checked as a broker checks it when the topic is made or altered.
+//! Validates a topic's configuration overrides, as a broker does when it is created or altered.
 //!
-//! Invariants: names are those of the topic level (`retention.ms`, not `log.retention.ms`); an
-//! unknown name is refused; what a topic does not say is the broker's default for it.
+//! Invariants: names are topic-level (`retention.ms`, not `log.retention.ms`); an unknown name is
+//! rejected; an unset key takes the broker's default.
 //!
 //! Source: `TopicConfig`, `LogConfig`.
 
@@ -241,9 +241,9 @@ pub fn find(name: &str) -> Option<&'static ConfigKey> {
     table().find(|key| key.name == name)
 }
 
-/// Checks a topic's configuration; what it does not set comes from `broker_defaults`.
+/// Validates a topic's configuration. Unset keys come from `broker_defaults`.
 ///
-/// Refusals are `InvalidConfigurationException`s, as an operator's tool meets them.
+/// Problems are `InvalidConfigurationException`s, as an admin tool receives them.
 pub fn validate(
     version: KafkaVersion,
     broker_defaults: &TopicSettings,
@@ -302,8 +302,7 @@ pub(crate) fn fixed_key(changes: &[(String, Option<String>)]) -> Option<&str> {
     keys.find(|&key| key == "cleanup.policy")
 }
 
-/// A topic's settings after some of them changed; those without a value are the broker's default
-/// again.
+/// A topic's settings after `changes`. A key with no value reverts to the broker's default.
 pub fn altered(
     version: KafkaVersion,
     current: &TopicSettings,
@@ -359,7 +358,7 @@ fn reset(settings: &mut TopicSettings, key: &str, from: &TopicSettings) {
     }
 }
 
-/// The level of a codec where it is the one that is stored; else its own choice.
+/// The level of `codec` if it is the stored one; otherwise `None`, the codec's default.
 fn level_of(stored: StoredCompression, codec: CompressionType) -> Option<i32> {
     match stored {
         StoredCompression::With(compression) if compression.codec == codec => compression.level,
@@ -367,7 +366,7 @@ fn level_of(stored: StoredCompression, codec: CompressionType) -> Option<i32> {
     }
 }
 
-/// What a topic says where it says something, and the broker's default elsewhere.
+/// The topic's overrides, applied to the broker's defaults.
 fn settings(values: &Values, default: &TopicSettings) -> TopicSettings {
     let set_ms = |name: &str, default_ms| unsigned_if_set(values, name).unwrap_or(default_ms);
     let limit = |name: &str, default: Option<u64>| {
@@ -419,8 +418,8 @@ fn settings(values: &Values, default: &TopicSettings) -> TopicSettings {
     }
 }
 
-/// A topic that names no codec has the brokers'; one that does takes its level from what it says
-/// itself, or from that codec's own.
+/// A topic without `compression.type` inherits the broker's codec and level. One with it uses its
+/// own level or the codec's default.
 fn compression(values: &Values, default: StoredCompression) -> StoredCompression {
     if values.is_set("compression.type") {
         return stored_compression(values);
@@ -437,7 +436,7 @@ fn compression(values: &Values, default: StoredCompression) -> StoredCompression
     }
 }
 
-/// What `compression.type` and its codec's level mean together, of a topic or a broker.
+/// Combines `compression.type` and its codec's level, for a topic or a broker.
 pub(super) fn stored_compression(values: &Values) -> StoredCompression {
     let codec = match values.text("compression.type") {
         None | Some("producer") => return StoredCompression::AsSent,
@@ -452,7 +451,7 @@ fn level_key(codec: CompressionType) -> String {
     format!("compression.{}.level", codec.name())
 }
 
-/// A level; −1 is the codec's own choice.
+/// A compression level; −1 is the codec's default.
 fn level(values: &Values, name: &str) -> Option<i32> {
     let level = values.integer(name)?;
     i32::try_from(level).ok().filter(|level| *level != -1)
@@ -462,7 +461,7 @@ fn unsigned_if_set<T: TryFrom<i64>>(values: &Values, name: &str) -> Option<T> {
     values.unsigned(name).filter(|_| values.is_set(name))
 }
 
-/// What a list of policies means together.
+/// Combines the items of `cleanup.policy`.
 pub(super) fn cleanup_policy(policies: &[String]) -> CleanupPolicy {
     let has = |policy: &str| policies.iter().any(|listed| listed == policy);
     match (has("compact"), has("delete")) {
@@ -473,7 +472,7 @@ pub(super) fn cleanup_policy(policies: &[String]) -> CleanupPolicy {
     }
 }
 
-/// Whose clock a name stands for.
+/// Parses `message.timestamp.type`.
 pub(super) fn timestamp_type(name: Option<&str>) -> TimestampType {
     match name {
         Some("LogAppendTime") => TimestampType::LogAppendTime,

@@ -1,8 +1,7 @@
-//! The values of a whole configuration, read by its table.
+//! The parsed values of one Kafka configuration, with defaults and typed accessors.
 //!
-//! Invariants: every key that the version knows has its value or its default, except where the
-//! value was refused, and then there is a problem; of a key that was set twice the later value
-//! counts, as in Java's `Properties`.
+//! Invariants: every key that the version knows has its value or default, unless the value was
+//! rejected with a problem; for a repeated key the last value wins, as in Java's `Properties`.
 
 use super::super::version::KafkaVersion;
 use super::class_names;
@@ -11,7 +10,7 @@ use super::grammar::{self, Value};
 use super::{ConfigProblem, shown};
 use crate::compact::SortedMap;
 
-/// What was read.
+/// Parsed values, and the raw text of those that were set explicitly.
 #[derive(Debug)]
 pub(super) struct Values<'a> {
     read: SortedMap<&'static str, Value>,
@@ -47,7 +46,7 @@ impl<'a> Values<'a> {
         (values, problems)
     }
 
-    /// Values that were read elsewhere, and what was written for them, by the keys' own names.
+    /// Wraps values parsed elsewhere and their raw text, both by canonical name.
     pub(super) fn of(
         read: SortedMap<&'static str, Value>,
         set: SortedMap<&'a str, &'a str>,
@@ -82,7 +81,7 @@ impl<'a> Values<'a> {
         })
     }
 
-    /// Whether somebody set the key, to whatever value.
+    /// Whether the key was set explicitly.
     pub(super) fn is_set(&self, name: &str) -> bool {
         self.set.contains_key(name)
     }
@@ -92,7 +91,7 @@ impl<'a> Values<'a> {
         names.iter().all(|name| self.read.contains_key(name))
     }
 
-    /// The value as it was written, masked if it is secret; empty if nobody set the key.
+    /// The value as written, masked if it is secret; empty if the key is unset.
     pub(super) fn written(&self, name: &str) -> &str {
         self.set.get(name).map_or("", |value| shown(name, value))
     }
@@ -105,7 +104,7 @@ impl<'a> Values<'a> {
         }
     }
 
-    /// The value of a numeric key; negative values are out of range and answer nothing.
+    /// The value of a numeric key; `None` if it does not fit `T`.
     pub(super) fn unsigned<T: TryFrom<i64>>(&self, name: &str) -> Option<T> {
         self.integer(name)
             .and_then(|number| T::try_from(number).ok())
@@ -149,7 +148,7 @@ impl<'a> Values<'a> {
         }
     }
 
-    /// The value of a text, class or password key; nothing for null.
+    /// The value of a text, class or password key; `None` for null.
     pub(super) fn text(&self, name: &str) -> Option<&str> {
         match self.read.get(name) {
             Some(Value::Text(text)) => Some(text),

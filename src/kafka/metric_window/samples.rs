@@ -1,7 +1,7 @@
-//! The ring of samples that every windowed metric is made of.
+//! The ring of time-window samples behind each Java client metric (Kafka's `SampledStat`).
 //!
-//! Invariants: as many samples exist as were opened, up to the number that the window keeps;
-//! the first needs no heap.
+//! Invariant: samples are allocated as they are opened, up to the number that the window keeps; the
+//! first needs no heap.
 
 use super::super::version::KafkaVersion;
 
@@ -15,7 +15,7 @@ pub struct MetricWindow {
     staleness: Staleness,
 }
 
-/// From when on a sample is too old to count.
+/// The time from which a sample's age is measured.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Staleness {
     /// From its start, and as many samples are kept as configured (before 3.8).
@@ -25,7 +25,7 @@ enum Staleness {
 }
 
 impl MetricWindow {
-    /// The windows of a client since 3.8; no samples count as one.
+    /// The windows of a client since 3.8. A `num_samples` of 0 counts as 1.
     pub fn new(num_samples: u32, window_ms: u64) -> Self {
         let staleness = Staleness::SinceLastEvent;
         Self {
@@ -99,7 +99,7 @@ impl Sample {
 #[repr(align(64))]
 struct Current {
     sample: Sample,
-    /// From when on another sample is opened.
+    /// When the next sample is opened.
     ends_ms: u64,
     total: f64,
     event_total: u64,
@@ -117,10 +117,10 @@ const _: () = assert!(
 #[repr(C)]
 pub(super) struct Samples {
     current: Current,
-    /// The place of the current sample in the ring; none before the first event.
+    /// The current sample's index in the ring; `None` before the first event.
     place: Option<u32>,
     window: MetricWindow,
-    /// The other samples, by their places; what stands at the current one's place is out of date.
+    /// The samples by ring index. The entry at the current sample's index is out of date.
     others: Vec<Sample>,
 }
 
@@ -139,8 +139,8 @@ impl Samples {
         }
     }
 
-    /// Takes `events` that happened at `now_ms`: their sum and the largest of them. A call of its
-    /// own, because a client records in so many places that copies of it would be many, too.
+    /// Records `events` values at `now_ms`, given their sum and maximum. It is not inlined, because
+    /// a client has many call sites.
     #[inline(never)]
     pub(super) fn record(&mut self, now_ms: u64, events: u64, sum: f64, max: f64) {
         if now_ms >= self.current.ends_ms {
@@ -197,7 +197,7 @@ impl Samples {
     /// The current sample is empty and begins now.
     fn restart(&mut self, now_ms: u64) {
         self.current.sample = Sample::empty(now_ms);
-        // Without length a window ends at once, whatever the clock does.
+        // A zero-length window ends at once, even if the clock steps back.
         self.current.ends_ms = match self.window.window_ms {
             0 => 0,
             window_ms => now_ms.saturating_add(window_ms),
@@ -210,7 +210,7 @@ impl Samples {
         self.opened_samples().count()
     }
 
-    /// All samples in order of their places.
+    /// All samples in ring order.
     fn opened_samples(&self) -> impl Iterator<Item = &Sample> {
         let place = self.place.map_or(usize::MAX, |place| place as usize);
         let before = self.others.iter().take(place);

@@ -1,4 +1,4 @@
-//! What a broker, its controller role and its coordinators run with.
+//! The effective settings of a Kafka broker, including its controller role and coordinators.
 
 use super::super::version::KafkaVersion;
 use super::topic::TopicSettings;
@@ -18,7 +18,7 @@ pub struct BrokerSettings {
     pub controlled_shutdown: bool,
     /// How requests are taken and served.
     pub requests: RequestSettings,
-    /// How followers follow.
+    /// How followers replicate.
     pub replication: ReplicationSettings,
     /// How the controller watches brokers and elects leaders.
     pub controller: ControllerSettings,
@@ -28,7 +28,7 @@ pub struct BrokerSettings {
     pub groups: GroupSettings,
     /// `log.retention.check.interval.ms`: how often old segments are looked for.
     pub retention_check_interval_ms: u64,
-    /// What topics get that do not say otherwise.
+    /// The defaults for topic configuration.
     pub topic_defaults: TopicSettings,
 }
 
@@ -53,10 +53,10 @@ pub struct RequestSettings {
     pub quota_window_size_seconds: u32,
 }
 
-/// How followers follow their leaders.
+/// How followers replicate from their leaders.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ReplicationSettings {
-    /// `replica.lag.time.max.ms`: who is behind for longer leaves the in-sync set.
+    /// `replica.lag.time.max.ms`: a follower that lags for longer leaves the ISR.
     pub lag_time_max_ms: u64,
     /// `replica.fetch.wait.max.ms`: how long an empty fetch waits for data.
     pub fetch_wait_max_ms: u64,
@@ -137,7 +137,7 @@ pub struct GroupSettings {
 }
 
 impl BrokerSettings {
-    /// What a broker of this version runs with when nothing was configured.
+    /// The default settings of a broker of this version.
     pub const fn defaults(version: KafkaVersion) -> Self {
         let mut settings = Self {
             num_partitions: 1,

@@ -1,7 +1,7 @@
-//! What a Java consumer runs with.
+//! The effective settings of a Java consumer, and their defaults by version.
 //!
 //! Invariant: [`ConsumerSettings::defaults`] equals what an empty configuration yields for that
-//! version; a test of `config::consumer` holds the two together.
+//! version, which a test in `config::consumer` checks.
 
 use super::super::backoff::ExponentialBackoff;
 use super::super::version::KafkaVersion;
@@ -14,7 +14,7 @@ use super::producer::MetricsSettings;
 pub struct ConsumerSettings {
     /// The client's release, which decides behaviour beyond these values.
     pub version: KafkaVersion,
-    /// `client.id`; nothing where the client names itself after its group.
+    /// `client.id`; `None` if the client names itself after its group.
     pub client_id: Option<String>,
     /// `session.timeout.ms`.
     pub session_timeout_ms: u64,
@@ -26,7 +26,7 @@ pub struct ConsumerSettings {
     pub max_poll_records: u32,
     /// The limits of one Fetch request.
     pub fetch: FetchSettings,
-    /// `auto.commit.interval.ms`; nothing without `enable.auto.commit`.
+    /// `auto.commit.interval.ms`; `None` without `enable.auto.commit`.
     pub auto_commit_interval_ms: Option<u64>,
     /// `auto.offset.reset`.
     pub offset_reset: OffsetReset,
@@ -34,15 +34,15 @@ pub struct ConsumerSettings {
     pub assignors: Vec<Assignor>,
     /// `metadata.max.age.ms`.
     pub metadata_max_age_ms: u64,
-    /// `allow.auto.create.topics`: what its metadata requests say.
+    /// `allow.auto.create.topics`, which is sent in Metadata requests.
     pub topic_creation: TopicCreation,
     /// `request.timeout.ms`.
     pub request_timeout_ms: u64,
-    /// The growing wait before a request is sent again; constant before 3.7.
+    /// The exponential retry backoff; constant before 3.7.
     pub retry_backoff: ExponentialBackoff,
-    /// The growing wait before a node is connected to again.
+    /// The exponential reconnect backoff.
     pub reconnect_backoff: ExponentialBackoff,
-    /// The growing limit on connecting.
+    /// The connection setup timeout, which grows after each failure.
     pub connection_setup_timeout: ExponentialBackoff,
     /// The windows of the client's own metrics.
     pub metrics: MetricsSettings,
@@ -75,33 +75,33 @@ pub enum IsolationLevel {
 /// Where a consumer begins that has no committed offset (`auto.offset.reset`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum OffsetReset {
-    /// At the first offset kept.
+    /// At the log start offset.
     Earliest,
-    /// At the end: what was written before is never read.
+    /// At the end of the log, skipping earlier records.
     Latest,
     /// Nowhere: `poll()` throws.
     None,
 }
 
-/// Whether asking for a topic may create it (`allow.auto.create.topics`).
+/// Whether a Metadata request may create a topic (`allow.auto.create.topics`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum TopicCreation {
-    /// If brokers create topics at all.
+    /// It may, if the broker has `auto.create.topics.enable`.
     Allowed,
     /// Never.
     Forbidden,
 }
 
-/// Who gets which partitions (`partition.assignment.strategy`).
+/// A group's partition assignor (`partition.assignment.strategy`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Assignor {
-    /// `RangeAssignor`: runs of neighbours, topic by topic.
+    /// `RangeAssignor`: contiguous ranges, topic by topic.
     Range,
     /// `RoundRobinAssignor`: all partitions of all topics in turn.
     RoundRobin,
-    /// `StickyAssignor`: balanced, and as it was.
+    /// `StickyAssignor`: balanced, moving as few partitions as possible.
     Sticky,
-    /// `CooperativeStickyAssignor`: the same, and what stays is not given up for it.
+    /// `CooperativeStickyAssignor`: sticky, and revokes only the partitions that move.
     CooperativeSticky,
 }
 
@@ -144,7 +144,7 @@ impl Assignor {
 }
 
 impl ConsumerSettings {
-    /// What a consumer of this version runs with when nothing was configured.
+    /// The default settings of a consumer of this version.
     pub fn defaults(version: KafkaVersion) -> Self {
         let assignors = if version.at_least(3, 0) {
             vec![Assignor::Range, Assignor::CooperativeSticky]

@@ -1,7 +1,7 @@
-//! What a Java producer runs with.
+//! The effective settings of a Java producer, and their defaults by version.
 //!
-//! Invariant: [`JavaProducerSettings::defaults`] equals what an empty configuration yields for
-//! that version; a test of `config::java` holds the two together.
+//! Invariant: [`JavaProducerSettings::defaults`] equals what an empty configuration yields for that
+//! version, which a test in `config::java` checks.
 
 use std::sync::Arc;
 
@@ -17,9 +17,9 @@ use super::super::version::KafkaVersion;
 pub struct JavaProducerSettings {
     /// The client's release, which decides behaviour beyond these values.
     pub version: KafkaVersion,
-    /// `client.id`; nothing where the client numbers itself (`producer-1` …).
+    /// `client.id`; `None` if the client numbers itself (`producer-1` …).
     pub client_id: Option<String>,
-    /// `client.rack`, since 4.4; nothing where it is empty.
+    /// `client.rack`, since 4.4; `None` if it is empty.
     pub client_rack: Option<String>,
     /// `acks`.
     pub acks: Acks,
@@ -36,7 +36,7 @@ pub struct JavaProducerSettings {
     /// `retry.backoff.ms` as configured: also the fixed pause before repeated transactional
     /// requests.
     pub retry_backoff_ms: u64,
-    /// The growing wait before a batch or a metadata request is sent again; constant before 3.7.
+    /// The exponential backoff for retries and metadata requests; constant before 3.7.
     pub retry_backoff: ExponentialBackoff,
     /// `delivery.timeout.ms`, raised to `linger.ms + request.timeout.ms` where it was not set.
     pub delivery_timeout_ms: u64,
@@ -56,12 +56,12 @@ pub struct JavaProducerSettings {
     pub compression: Compression,
     /// How keyless records find a partition.
     pub partitioner: PartitionerSettings,
-    /// How long metadata is believed.
+    /// Metadata refresh and recovery settings.
     pub metadata: MetadataSettings,
-    /// The growing wait before a node is connected to again (`reconnect.backoff.ms`, `.max.ms`).
+    /// The exponential reconnect backoff (`reconnect.backoff.ms`, `.max.ms`).
     pub reconnect_backoff: ExponentialBackoff,
-    /// The growing limit on connecting (`socket.connection.setup.timeout.ms`, `.max.ms`);
-    /// nothing before 2.7, where only the operating system ended an attempt.
+    /// The exponential connection setup timeout (`socket.connection.setup.timeout.ms`, `.max.ms`);
+    /// `None` before 2.7, where only the operating system ended an attempt.
     pub connection_setup_timeout: Option<ExponentialBackoff>,
     /// `connections.max.idle.ms`; negative settings count as never, which is `u64::MAX`.
     pub connections_max_idle_ms: u64,
@@ -132,7 +132,7 @@ impl CompressionType {
 pub struct Compression {
     /// The codec.
     pub codec: CompressionType,
-    /// `compression.{gzip,lz4,zstd}.level`; nothing for codecs without levels and before 3.8,
+    /// `compression.{gzip,lz4,zstd}.level`; `None` for codecs without levels and before 3.8,
     /// where the codec's library chose.
     pub level: Option<i32>,
 }
@@ -147,11 +147,11 @@ pub enum PartitionerClass {
     StickyByBatch,
     /// The same without looking at keys: `UniformStickyPartitioner` of 2.4 to 3.9.
     UniformSticky,
-    /// Keys hashed; keyless records go round: `DefaultPartitioner` up to 2.3.
+    /// Keys hashed; keyless records round-robin: `DefaultPartitioner` up to 2.3.
     KeylessRoundRobin,
-    /// All records go round, whatever their keys: `RoundRobinPartitioner`, since 2.4.
+    /// All records round-robin, whatever their keys: `RoundRobinPartitioner`, since 2.4.
     RoundRobin,
-    /// A class of the application decides about all records.
+    /// A custom partitioner places all records.
     Custom(Arc<CustomPartitioner>),
 }
 
@@ -181,7 +181,7 @@ pub enum RecoveryStrategy {
     Rebootstrap,
 }
 
-/// How long metadata is believed.
+/// Metadata refresh and recovery settings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct MetadataSettings {
     /// `metadata.max.age.ms`.
@@ -190,7 +190,7 @@ pub struct MetadataSettings {
     pub max_idle_ms: u64,
     /// `metadata.recovery.strategy`.
     pub recovery: RecoveryStrategy,
-    /// `metadata.recovery.rebootstrap.trigger.ms`; nothing before 4.0.
+    /// `metadata.recovery.rebootstrap.trigger.ms`; `None` before 4.0.
     pub rebootstrap_trigger_ms: Option<u64>,
 }
 
@@ -204,7 +204,7 @@ pub struct MetricsSettings {
 }
 
 impl JavaProducerSettings {
-    /// What a producer of this version runs with when nothing was configured.
+    /// The default settings of a producer of this version.
     pub fn defaults(version: KafkaVersion) -> Self {
         Self {
             version,
@@ -260,8 +260,7 @@ impl PartitionerSettings {
 }
 
 impl PartitionerSettings {
-    /// Where every record of this key goes among so many partitions; none where that depends on
-    /// more than the key.
+    /// The partition of every record with this key; `None` if the key alone does not decide.
     pub fn partition_of(&self, key: &[u8], partitions: u32) -> Option<u32> {
         match &self.class {
             PartitionerClass::Custom(class) => {
@@ -278,7 +277,7 @@ impl PartitionerSettings {
 }
 
 impl PartitionerClass {
-    /// Whether records of one key go to one partition, the client's own hash of it.
+    /// Whether keyed records are partitioned by the default murmur2 hash.
     pub const fn hashes_keys(&self) -> bool {
         match self {
             Self::BuiltIn | Self::StickyByBatch | Self::KeylessRoundRobin => true,

@@ -1,7 +1,7 @@
-//! What a librdkafka producer runs with.
+//! The effective settings of a librdkafka producer, and their defaults.
 //!
-//! Invariants: where the configuration has a number that stands for "no limit" or "never", the
-//! type here says so; times are milliseconds except [`RdkafkaProducerSettings::linger_us`];
+//! Invariants: a configured number that means "no limit" or "never" is `None` here; times are
+//! milliseconds except [`RdkafkaProducerSettings::linger_us`];
 //! [`RdkafkaProducerSettings::defaults`] equals what an empty configuration yields.
 
 use super::super::rdkafka_partitioner::RdkafkaPartitioner;
@@ -20,7 +20,7 @@ pub struct RdkafkaProducerSettings {
     pub version: RdkafkaVersion,
     /// `client.id`; its length counts in every request.
     pub client_id: String,
-    /// What may wait for sending, for an answer or for `poll()`, over all topics.
+    /// The limits on messages that are queued, in flight or waiting for `poll()`.
     pub queue: RdkafkaQueueSettings,
     /// `queue.buffering.max.ms` (`linger.ms`) in microseconds, truncated: 0 to 900,000,000.
     /// Counted from the `produce()` of a partition's oldest waiting message.
@@ -50,7 +50,7 @@ pub struct RdkafkaProducerSettings {
     /// Whether the application has a delivery-report callback (`dr_msg_cb`), and
     /// `delivery.report.only.error`.
     pub delivery_reports: DeliveryReports,
-    /// `compression.codec` with `compression.level`; the level is nothing for the codec's own.
+    /// `compression.codec` with `compression.level`, where `None` is the codec's default.
     pub compression: Compression,
     /// `enable.idempotence` and `enable.gapless.guarantee`.
     pub idempotence: RdkafkaIdempotence,
@@ -63,39 +63,39 @@ pub struct RdkafkaProducerSettings {
     /// `request.timeout.ms`: how long the broker waits for its replicas, 1 to 900,000. The client
     /// itself measures `socket.timeout.ms`.
     pub request_timeout_ms: u64,
-    /// `message.timeout.ms` (`delivery.timeout.ms`), counted from `produce()`; nothing is never.
+    /// `message.timeout.ms` (`delivery.timeout.ms`), counted from `produce()`; `None` is never.
     pub message_timeout_ms: Option<u64>,
     /// `partitioner`.
     pub partitioner: RdkafkaPartitioner,
     /// `queuing.strategy`.
     pub queuing: QueuingStrategy,
-    /// How connections are made, kept and given up.
+    /// Connection timeouts and reconnect backoff.
     pub connections: RdkafkaConnectionSettings,
-    /// How metadata is asked for and believed.
+    /// Metadata refresh, caching and recovery.
     pub metadata: RdkafkaMetadataSettings,
-    /// `statistics.interval.ms`, up to 86,400,000; nothing is never.
+    /// `statistics.interval.ms`, up to 86,400,000; `None` is never.
     pub statistics_interval_ms: Option<u64>,
 }
 
-/// What may wait in a client, over all its topics and partitions.
+/// The limits of the producer queue, over all topics and partitions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RdkafkaQueueSettings {
-    /// `queue.buffering.max.messages`; nothing is no limit on their number.
+    /// `queue.buffering.max.messages`; `None` is unlimited.
     pub messages_max: Option<u32>,
     /// `queue.buffering.max.kbytes` in bytes (1,024 to a unit). Only values count: no key, no
     /// header, no overhead.
     pub value_bytes_max: u64,
 }
 
-/// Which messages the application hears of: whether it has a delivery-report callback
-/// (`dr_msg_cb`), and `delivery.report.only.error`.
+/// Which delivery reports the application gets: whether it has a callback (`dr_msg_cb`), and
+/// `delivery.report.only.error`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum DeliveryReports {
-    /// All: a message keeps its place in the queue until `poll()` has served its report.
+    /// All: a message counts against the queue's limits until `poll()` has served its report.
     All,
-    /// Those that failed; delivered ones give up their places at once.
+    /// Failures only: a delivered message frees its queue space at once.
     OnlyErrors,
-    /// None, without a callback: every message gives up its place when its fate is known.
+    /// No callback: a message frees its queue space as soon as it is delivered or fails.
     None,
 }
 
@@ -147,7 +147,7 @@ pub enum QueuingStrategy {
 }
 
 impl QueuingStrategy {
-    /// The word in a configuration.
+    /// The configuration value.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Fifo => "fifo",
@@ -156,13 +156,12 @@ impl QueuingStrategy {
     }
 }
 
-/// How connections are made, kept and given up.
+/// librdkafka's connection timeouts and reconnect backoff.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RdkafkaConnectionSettings {
-    /// `socket.timeout.ms`: how long an answer may take, 10 to 300,000 where it was set.
+    /// `socket.timeout.ms`: how long a response may take, 10 to 300,000 where it was set.
     pub socket_timeout_ms: u64,
-    /// `socket.max.fails`: requests that may time out before the connection is closed; nothing
-    /// is any number.
+    /// `socket.max.fails`: request timeouts before the connection is closed; `None` is unlimited.
     pub socket_fails_max: Option<u32>,
     /// `socket.connection.setup.timeout.ms`: 1,000 to 2,147,483,647.
     pub setup_timeout_ms: u64,
@@ -171,20 +170,20 @@ pub struct RdkafkaConnectionSettings {
     pub reconnect_backoff_ms: u64,
     /// `reconnect.backoff.max.ms`: the longest; at least the first.
     pub reconnect_backoff_max_ms: u64,
-    /// `connections.max.idle.ms`; nothing is never.
+    /// `connections.max.idle.ms`; `None` is never.
     pub idle_max_ms: Option<u64>,
 }
 
-/// How metadata is asked for and believed.
+/// librdkafka's metadata refresh, caching and recovery settings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RdkafkaMetadataSettings {
-    /// `topic.metadata.refresh.interval.ms`, up to 3,600,000; nothing is only on demand.
+    /// `topic.metadata.refresh.interval.ms`, up to 3,600,000; `None` refreshes only on demand.
     pub refresh_interval_ms: Option<u64>,
-    /// `metadata.max.age.ms`: how long an answer is believed, 1 to 86,400,000. Three times the
-    /// refresh interval where it was not set.
+    /// `metadata.max.age.ms`: the lifetime of a cache entry, 1 to 86,400,000. It defaults to three
+    /// times the refresh interval.
     pub max_age_ms: u64,
-    /// `topic.metadata.refresh.fast.interval.ms`: the first wait between questions for a lost
-    /// leader, 1 to 60,000. `retry.backoff.ms` where it was not set, whatever that is.
+    /// `topic.metadata.refresh.fast.interval.ms`: the first wait between queries for a lost leader,
+    /// 1 to 60,000. It defaults to `retry.backoff.ms`, even outside that range.
     pub refresh_fast_interval_ms: u64,
     /// `topic.metadata.propagation.max.ms`: for how long after its first use a topic may be
     /// unknown to the cluster, up to 3,600,000.
@@ -198,18 +197,17 @@ pub struct RdkafkaMetadataSettings {
     pub missing_topics: MissingTopics,
 }
 
-/// What a question for a topic that does not exist asks of the cluster
-/// (`allow.auto.create.topics`).
+/// Whether a Metadata request may create a missing topic (`allow.auto.create.topics`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum MissingTopics {
-    /// To make it, if brokers do that.
+    /// Create it, if the broker allows that.
     Create,
-    /// To say that it is missing.
+    /// Report it as missing.
     Report,
 }
 
 impl RdkafkaProducerSettings {
-    /// What a producer of this release runs with when nothing was configured.
+    /// The default settings of a producer of this release.
     pub fn defaults(version: RdkafkaVersion) -> Self {
         Self {
             version,
@@ -249,7 +247,7 @@ impl RdkafkaProducerSettings {
 }
 
 impl RdkafkaConnectionSettings {
-    /// What holds when nothing was configured.
+    /// The default settings.
     pub const DEFAULT: Self = Self {
         socket_timeout_ms: 60_000,
         socket_fails_max: Some(1),
@@ -261,7 +259,7 @@ impl RdkafkaConnectionSettings {
 }
 
 impl RdkafkaMetadataSettings {
-    /// What holds when nothing was configured.
+    /// The default settings.
     pub const DEFAULT: Self = Self {
         refresh_interval_ms: Some(300_000),
         max_age_ms: 900_000,

@@ -1,4 +1,4 @@
-//! What a topic runs with.
+//! The effective settings of a Kafka topic: durability, retention, compaction and compression.
 
 use super::producer::{Compression, CompressionType};
 
@@ -15,9 +15,9 @@ pub struct TopicSettings {
     pub max_message_bytes: u32,
     /// `cleanup.policy`.
     pub cleanup_policy: CleanupPolicy,
-    /// `retention.ms`; nothing for −1, which is for ever.
+    /// `retention.ms`; `None` for −1, which is for ever.
     pub retention_ms: Option<u64>,
-    /// `retention.bytes` of one partition; nothing for −1, which is no limit.
+    /// `retention.bytes` of one partition; `None` for −1, which is no limit.
     pub retention_bytes: Option<u64>,
     /// `segment.bytes`.
     pub segment_bytes: u32,
@@ -44,28 +44,28 @@ pub struct TopicSettings {
 /// How a leader stores batches (`compression.type` of a topic).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StoredCompression {
-    /// `producer`: as they come.
+    /// `producer`: with the producer's codec.
     AsSent,
-    /// By this codec, `uncompressed` among them; a batch that comes with it already stays as it is,
-    /// whatever its level.
+    /// Recompressed with this codec, which may be `uncompressed`. A batch that already has it is
+    /// kept as it is, whatever its level.
     With(Compression),
 }
 
-/// What becomes of old data (`cleanup.policy`).
+/// How old data is removed (`cleanup.policy`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum CleanupPolicy {
-    /// `delete`: old segments go.
+    /// `delete`: old segments are deleted.
     Delete,
     /// `compact`: the latest record of each key stays.
     Compact,
     /// `compact,delete`: both.
     CompactAndDelete,
-    /// An empty list, since 4.2: nothing goes.
+    /// An empty list, since 4.2: nothing is removed.
     Keep,
 }
 
 impl CleanupPolicy {
-    /// Whether records with a key that came again are removed.
+    /// Whether records superseded by a later one with the same key are removed.
     pub const fn compacts(self) -> bool {
         matches!(self, Self::Compact | Self::CompactAndDelete)
     }
@@ -76,7 +76,7 @@ impl CleanupPolicy {
     }
 }
 
-/// Whose clock stamps a record (`message.timestamp.type`).
+/// The clock that timestamps a record (`message.timestamp.type`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum TimestampType {
     /// `CreateTime`: the producer's.
@@ -86,7 +86,7 @@ pub enum TimestampType {
 }
 
 impl StoredCompression {
-    /// The codec of a batch in the log that was sent with this one.
+    /// The stored codec of a batch that was produced with `sent`.
     pub const fn of_batch(self, sent: CompressionType) -> CompressionType {
         match self {
             Self::AsSent => sent,
@@ -96,7 +96,7 @@ impl StoredCompression {
 }
 
 impl TopicSettings {
-    /// What a topic of a 4.x cluster runs with when nothing was configured.
+    /// The default settings of a topic in a 4.x cluster.
     pub const fn defaults() -> Self {
         Self {
             min_insync_replicas: 1,

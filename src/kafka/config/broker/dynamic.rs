@@ -1,4 +1,4 @@
-//! What of a broker's configuration can change while it runs, and how a change is checked.
+//! Dynamic broker configuration: the keys that can change at run time, and their validation.
 //!
 //! Source: `DynamicBrokerConfig`, `DynamicThreadPool`, `LogCleaner.validateReconfiguration`,
 //! `ServerTopicConfigSynonyms`. Simplification: unknown names are refused, where Kafka keeps them.
@@ -11,10 +11,10 @@ use super::super::{ConfigKey, ConfigProblem, Valid, ValueKind, catalog, nearest}
 use super::{find, table};
 use crate::kafka::version::KafkaVersion;
 
-/// What was set on one topic, on one broker, or for all brokers.
+/// The dynamic overrides of one topic, one broker, or all brokers.
 pub type Level = BTreeMap<String, String>;
 
-/// The limits of what is copied to replicas that move; no file can set them.
+/// The replication throttle rates, which can only be set dynamically.
 pub const THROTTLES: &[ConfigKey] = &[
     throttle(
         "leader.replication.throttled.rate",
@@ -39,7 +39,7 @@ const fn throttle(name: &'static str, help: &'static str) -> ConfigKey {
     ConfigKey::new(name, ValueKind::Long, "9223372036854775807", help).valid(Valid::AtLeast(0))
 }
 
-/// The key of brokers that is the default of a key of topics.
+/// The broker key that supplies the default for a topic key.
 pub fn synonym(of_topic: &str) -> Option<&'static ConfigKey> {
     match of_topic {
         "max.message.bytes" => find("message.max.bytes"),
@@ -62,7 +62,7 @@ pub fn keys() -> impl Iterator<Item = &'static ConfigKey> {
     KEYS.iter().copied()
 }
 
-/// Sets what has a value, and deletes what has none.
+/// Applies changes to a level. `None` deletes the key.
 pub fn apply(level: &mut Level, changes: &[(String, Option<String>)]) {
     for (key, value) in changes {
         match value {
@@ -72,7 +72,7 @@ pub fn apply(level: &mut Level, changes: &[(String, Option<String>)]) {
     }
 }
 
-/// Checks names and values of changes, whatever the broker has now.
+/// Validates the names and values of changes, regardless of the current configuration.
 pub fn check(changes: &[(String, Option<String>)]) -> Result<(), ConfigProblem> {
     let set = changes.iter().cloned();
     let set: Vec<_> = set.filter_map(|(key, value)| Some((key, value?))).collect();
@@ -95,7 +95,7 @@ pub fn check(changes: &[(String, Option<String>)]) -> Result<(), ConfigProblem> 
     problems.into_iter().next().map_or(Ok(()), Err)
 }
 
-/// Checks the step from one whole configuration to the next.
+/// Checks that no thread pool is more than halved or doubled between two configurations.
 pub fn check_step(before: &[(String, String)], after: &[(String, String)]) -> Result<(), String> {
     let read = |pairs| Values::read(keys(), KafkaVersion::DEFAULT, pairs).0;
     let (before, after) = (read(before), read(after));

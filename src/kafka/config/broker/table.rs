@@ -1,5 +1,4 @@
-//! The table of a broker's configuration keys, those of its controller and coordinators
-//! included.
+//! The table of broker configuration keys, including those of the controller and coordinators.
 
 use super::super::definition::{AT_LEAST_0, AT_LEAST_1, ConfigKey, DefaultValue, Valid, ValueKind};
 use super::super::topic::{CODECS, FOREVER_MS, GZIP_LEVEL, LZ4_LEVEL, ZSTD_LEVEL, key, long_ms};
@@ -22,7 +21,7 @@ const fn factor(name: &'static str, default: &'static str, help: &'static str) -
 }
 
 pub(super) const KEYS: &[ConfigKey] = &[
-    // Topics that are made without words of their own.
+    // Topic creation.
     count(
         "num.partitions",
         "1",
@@ -393,7 +392,7 @@ pub(super) const KEYS: &[ConfigKey] = &[
         "3000",
         "Delay before a new group's first rebalance.",
     ),
-    // What topics get that do not say otherwise.
+    // Defaults for topic configuration.
     count(
         "min.insync.replicas",
         "1",

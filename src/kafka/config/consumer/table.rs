@@ -1,7 +1,7 @@
 //! The table of a Java consumer's configuration keys.
 //!
-//! Invariants: the keys stand in the order in which the client defines, and so checks, them;
-//! defaults and validators are those of `ConsumerConfig`, with the defaults' history.
+//! Invariants: keys are in the order in which the client defines and checks them; validators and
+//! defaults, including those of earlier versions, are from `ConsumerConfig`.
 
 use super::super::definition::{
     AT_LEAST_0, AT_LEAST_1, ConfigKey, DefaultValue, Valid, ValueKind, key,

@@ -1,8 +1,8 @@
-//! Addresses in `bootstrap.servers`, as the client reads them.
+//! Validates the addresses in `bootstrap.servers` as the Java client does.
 //!
 //! Source: `ClientUtils.parseAndValidateAddresses`, `Utils.getHost`, `Utils.getPort`.
 
-/// Why an address list is refused, in the client's words; nothing if it is not.
+/// The client's error message for an address list, if it is invalid.
 pub(super) fn refusal(addresses: &[String]) -> Option<String> {
     let mut named = addresses
         .iter()

@@ -1,7 +1,7 @@
-//! The example partitioners that an application may name in `partitioner.class`, and the keys of
-//! the producer's configuration that reach them through `configure()`.
+//! The example custom partitioners that a Java producer may name in `partitioner.class`, and the
+//! producer properties that their `configure()` reads.
 //!
-//! Invariant: a key here means something only to its class; any other client ignores it.
+//! Invariant: each key applies only to its class, and is otherwise ignored.
 
 use std::collections::BTreeSet;
 
@@ -11,12 +11,11 @@ use super::super::definition::{ConfigKey, Valid, ValueKind};
 use super::super::values::Values;
 use super::super::{ConfigError, ConfigProblem, RaisedIn};
 
-/// Where examples live.
 const HOT_KEY_SPREAD: &str = "com.example.HotKeySpread";
 const VIP_ROUTING: &str = "com.example.VipRouting";
 const CRC32: &str = "com.example.Crc32";
 
-/// One class with its keys.
+/// An example partitioner class, with its configuration keys.
 pub struct CustomClass {
     /// The name in `partitioner.class`.
     pub name: &'static str,
@@ -26,7 +25,7 @@ pub struct CustomClass {
     pub keys: &'static [ConfigKey],
 }
 
-/// All of them.
+/// All example partitioner classes.
 pub const CUSTOM_CLASSES: &[CustomClass] = &[
     CustomClass {
         name: HOT_KEY_SPREAD,
@@ -84,7 +83,7 @@ pub(super) fn find(name: &str) -> Option<&'static CustomClass> {
     CUSTOM_CLASSES.iter().find(|class| class.name == name)
 }
 
-/// Makes an instance, as the constructor does; says what its `configure()` refuses.
+/// Instantiates a class as the producer's constructor does, or returns `configure()`'s errors.
 pub(super) fn configure(
     class: &'static CustomClass,
     version: KafkaVersion,

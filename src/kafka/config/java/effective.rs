@@ -1,7 +1,7 @@
-//! From the values of a Java producer's configuration to what the engine takes.
+//! Converts a Java producer's parsed configuration values to the settings that the engine uses.
 //!
-//! Invariant: where a value is missing, because the version does not know the key or because the
-//! value was refused, the version's default holds.
+//! Invariant: if a value is missing, because the version lacks the key or the value was rejected,
+//! the version's default applies.
 
 use super::super::super::backoff::ExponentialBackoff;
 use super::super::super::settings::{
@@ -13,7 +13,7 @@ use super::super::class_names;
 use super::super::values::Values;
 use super::PARTITIONER_CLASS;
 
-/// The settings before any rule about several keys.
+/// The settings before cross-key rules are applied.
 pub(super) fn settings(version: KafkaVersion, values: &Values) -> JavaProducerSettings {
     let default = JavaProducerSettings::defaults(version);
     let ms = |name, default_ms: u64| values.clamped(name).unwrap_or(default_ms);
@@ -62,8 +62,7 @@ fn text(values: &Values, name: &str) -> Option<String> {
         .map(str::to_owned)
 }
 
-/// `ProducerConfig.maybeOverrideClientId`: a client without a name is called after its
-/// transactions.
+/// `ProducerConfig.maybeOverrideClientId`: an unset id is derived from `transactional.id`.
 fn client_id(values: &Values) -> Option<String> {
     if values.is_set("client.id") {
         return text(values, "client.id");

@@ -1,10 +1,10 @@
-//! Rules about several keys of a Java producer, in the order in which the client applies them.
+//! Cross-key validation of a Java producer's configuration, such as idempotence against `acks`.
 //!
-//! Invariants: a rule speaks only if all its keys could be read; it either refuses, with the
-//! client's words, or changes a setting and leaves a note.
+//! Invariants: rules run in the client's order, and only if all their keys were parsed. A rule
+//! either rejects with the client's message, or changes a setting and adds a note.
 //!
-//! Source: `ProducerConfig.postProcessParsedConfig`, `CommonClientConfigs`, and the constructor
-//! of `KafkaProducer`.
+//! Source: `ProducerConfig.postProcessParsedConfig`, `CommonClientConfigs`, and the constructor of
+//! `KafkaProducer`.
 
 use std::sync::Arc;
 
@@ -36,7 +36,7 @@ const IN_FLIGHT_IDEMPOTENT_MAX: u32 = 5;
 /// Java's `Integer.MAX_VALUE`.
 const INT_MAX: u64 = i32::MAX as u64;
 
-/// What becomes of a configuration while the rules run.
+/// The settings, problems and notes that the rules accumulate.
 pub(super) struct Outcome {
     pub(super) settings: JavaProducerSettings,
     pub(super) problems: Vec<ConfigProblem>,
@@ -86,7 +86,6 @@ pub(super) fn apply(
     rack_aware_needs_a_rack(values, outcome);
 }
 
-/// V1.
 fn sasl_needs_a_mechanism(values: &Values, outcome: &mut Outcome) {
     let protocol = values.text("security.protocol").unwrap_or_default();
     let is_sasl = protocol.to_ascii_uppercase().starts_with("SASL_");
@@ -100,7 +99,7 @@ fn sasl_needs_a_mechanism(values: &Values, outcome: &mut Outcome) {
     }
 }
 
-/// V2 and V3: the client warns, and waits the same time always.
+/// A backoff above its maximum draws a warning, and is constant at the maximum.
 fn backoffs_above_their_maximum(version: KafkaVersion, outcome: &mut Outcome) {
     let retry = outcome.settings.retry_backoff;
     if version.at_least(3, 7) && retry.initial_ms > retry.max_ms {
@@ -122,7 +121,7 @@ fn constant_wait(max_key: &str, backoff: ExponentialBackoff) -> String {
     format!("{initial_ms} ms exceeds {max_key}, so a constant {max_ms} ms is used, without jitter")
 }
 
-/// R1.
+/// Setting only `reconnect.backoff.ms` disables the exponential backoff.
 fn reconnect_backoff_without_maximum(values: &Values, outcome: &mut Outcome) {
     if values.is_set(RECONNECT_BACKOFF) && !values.is_set(RECONNECT_BACKOFF_MAX) {
         let base_ms = outcome.settings.reconnect_backoff.initial_ms;
@@ -135,7 +134,7 @@ fn reconnect_backoff_without_maximum(values: &Values, outcome: &mut Outcome) {
     }
 }
 
-/// V5 to V8, since 3.0 as it was meant: idempotence is on unless something speaks against it.
+/// Idempotence by default: a conflicting key disables it, or is rejected if it was explicit.
 fn idempotence(version: KafkaVersion, values: &Values, outcome: &mut Outcome) {
     let is_explicit = values.is_set(IDEMPOTENCE);
     let problems_before = outcome.problems.len();
@@ -177,8 +176,8 @@ fn idempotence(version: KafkaVersion, values: &Values, outcome: &mut Outcome) {
     }
 }
 
-/// The rules up to 2.8, and of the two releases that only meant to be idempotent: idempotence is
-/// on if it or transactions are asked for, and then brings `acks=all` along.
+/// The rules up to 2.8, and of 3.0.0 and 3.1.0: idempotence is on only if it or `transactional.id`
+/// is set, and then implies `acks=all`.
 fn idempotence_on_demand(values: &Values, outcome: &mut Outcome) {
     let asked_for = values.is_set(IDEMPOTENCE) && values.is_true(IDEMPOTENCE);
     let refused = values.is_set(IDEMPOTENCE) && !asked_for;
@@ -216,7 +215,6 @@ const MUST_SET_ACKS: &str = "Must set acks to all in order to use the idempotent
 const MUST_SET_IN_FLIGHT: &str = "Must set max.in.flight.requests.per.connection to at most 5 to \
      use the idempotent producer.";
 
-/// V8.
 fn transactions_need_idempotence(values: &Values, outcome: &mut Outcome) {
     if values.is_set(TRANSACTIONAL_ID) && !outcome.settings.idempotence {
         let text = "Cannot set a transactional.id without also enabling idempotence.";
@@ -224,7 +222,7 @@ fn transactions_need_idempotence(values: &Values, outcome: &mut Outcome) {
     }
 }
 
-/// V9.
+/// Two-phase commit excludes `transaction.timeout.ms`.
 fn two_phase_commit(values: &Values, outcome: &mut Outcome) {
     let is_two_phase = values.is_true("transaction.two.phase.commit.enable");
     if is_two_phase && values.is_set(TRANSACTION_TIMEOUT) {
@@ -234,8 +232,7 @@ fn two_phase_commit(values: &Values, outcome: &mut Outcome) {
     }
 }
 
-/// The constructor makes an instance of the application's partitioner, and `configure()` of that
-/// looks at all that the producer was given.
+/// The constructor instantiates a custom partitioner, whose `configure()` gets all properties.
 fn custom_partitioner_is_configured(
     version: KafkaVersion,
     values: &Values,
@@ -263,7 +260,7 @@ fn custom_partitioner_is_configured(
     }
 }
 
-/// The constructor makes the instances first, and looks at what they are.
+/// The constructor checks that each configured class implements its interface.
 fn classes_play_their_roles(version: KafkaVersion, values: &Values, outcome: &mut Outcome) {
     for (key, role) in [
         (PARTITIONER_CLASS, Role::Partitioner),
@@ -279,7 +276,7 @@ fn classes_play_their_roles(version: KafkaVersion, values: &Values, outcome: &mu
     }
 }
 
-/// C1, and the limit on `linger.ms` that comes with it.
+/// `delivery.timeout.ms` must cover `linger.ms`, which is capped, plus `request.timeout.ms`.
 fn delivery_timeout(values: &Values, outcome: &mut Outcome) {
     if !values.are_read(&[DELIVERY_TIMEOUT, LINGER, REQUEST_TIMEOUT]) {
         return;
@@ -312,7 +309,6 @@ fn delivery_timeout(values: &Values, outcome: &mut Outcome) {
     outcome.note(cause, text);
 }
 
-/// C2.
 fn bootstrap_addresses(values: &Values, outcome: &mut Outcome) {
     const BOOTSTRAP: &str = "bootstrap.servers";
     if values.is_set(BOOTSTRAP)
@@ -323,7 +319,6 @@ fn bootstrap_addresses(values: &Values, outcome: &mut Outcome) {
     }
 }
 
-/// C3.
 fn rack_aware_needs_a_rack(values: &Values, outcome: &mut Outcome) {
     const RACK_AWARE: &str = "partitioner.rack.aware";
     let rack = values.text("client.rack").unwrap_or_default();

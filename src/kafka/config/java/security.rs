@@ -1,7 +1,7 @@
-//! The keys of security in a client's configuration.
+//! The table of SSL and SASL configuration keys that the Java producer and consumer share.
 //!
-//! Simplification: security has no effect on batching and delivery, so the simulation accepts
-//! these keys and ignores them; only the mechanism's presence is checked, as the client does.
+//! Simplification: only `security.protocol` and `sasl.mechanism` affect a run. The other keys are
+//! accepted and ignored.
 
 use super::super::definition::{ConfigKey, DefaultValue, Valid, ValueKind};
 
@@ -21,7 +21,7 @@ const fn optional(name: &'static str, kind: ValueKind, help: &'static str) -> Co
     key(name, kind, "", help).null()
 }
 
-/// A key of OAuth against an issuer of tokens, which came with KIP-768.
+/// An OAuth key from KIP-768, added in 3.1.
 const fn oauth(
     name: &'static str,
     kind: ValueKind,
@@ -31,7 +31,7 @@ const fn oauth(
     key(name, kind, default, help).since(3, 1)
 }
 
-/// The keys of security, in the client's order.
+/// The security keys, in the client's order.
 pub(in super::super) const SECURITY: &[ConfigKey] = &[
     key(
         "security.protocol",

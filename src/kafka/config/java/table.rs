@@ -1,7 +1,7 @@
 //! The table of a Java producer's configuration keys.
 //!
-//! Invariants: the keys stand in the order in which the client defines, and so checks, them;
-//! defaults and validators are those of `ProducerConfig`, with the defaults' history.
+//! Invariants: keys are in the order in which the client defines and checks them; validators and
+//! defaults, including those of earlier versions, are from `ProducerConfig`.
 
 use super::super::class_names::{BYTE_ARRAY_SERIALIZER, DEFAULT_PARTITIONER};
 use super::super::definition::{

@@ -1,4 +1,4 @@
-//! Stories about configurations: what the client makes of them, and in which words it refuses.
+//! Tests of Java producer configuration: effective settings, notes and error messages by version.
 
 use super::super::super::custom_partitioner::CustomPartitioner;
 use super::super::super::settings::{Acks, CompressionType, PartitionerClass};
@@ -29,7 +29,7 @@ fn notes(version: &str, config: &str) -> Vec<String> {
         .collect()
 }
 
-/// The refusals, without the classes.
+/// The error messages, without their exception classes.
 fn refusals(version: &str, config: &str) -> Vec<String> {
     check(version, config)
         .unwrap_err()

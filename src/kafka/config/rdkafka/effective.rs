@@ -1,6 +1,6 @@
-//! From the values of a librdkafka producer's configuration to what the engine takes.
+//! Converts a librdkafka producer's parsed properties to the settings that the engine uses.
 //!
-//! Invariant: where a value is missing because it was refused, the default holds.
+//! A rejected value gets a placeholder, since the settings are then discarded.
 
 use super::super::super::rdkafka_partitioner::RdkafkaPartitioner;
 use super::super::super::rdkafka_version::RdkafkaVersion;
@@ -14,10 +14,9 @@ use super::ACKS;
 
 /// Bytes in a unit of `queue.buffering.max.kbytes`.
 const BYTES_PER_KBYTE: u64 = 1024;
-/// Microseconds in a millisecond.
 const US_PER_MS: f64 = 1000.0;
 
-/// The settings before any rule about several properties.
+/// The settings before cross-property rules are applied.
 pub(super) fn settings(version: RdkafkaVersion, values: &Values) -> RdkafkaProducerSettings {
     let default = RdkafkaProducerSettings::defaults(version);
     RdkafkaProducerSettings {
@@ -66,7 +65,7 @@ pub(super) fn settings(version: RdkafkaVersion, values: &Values) -> RdkafkaProdu
     }
 }
 
-/// The linger as the client uses it: whole microseconds, cut.
+/// The linger as the client uses it, truncated to whole microseconds.
 pub(super) fn linger_us(linger_ms: f64) -> u64 {
     (linger_ms * US_PER_MS) as u64
 }

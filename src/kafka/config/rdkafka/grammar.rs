@@ -1,9 +1,9 @@
-//! Values as librdkafka reads them from text, and what it says against one.
+//! Parses and validates configuration values as librdkafka does.
 //!
-//! Invariants: texts are verbatim, without the line feed that some end with; they use a
-//! property's own name, whichever alias was written; an empty text stands for "not given".
+//! Invariants: error messages are verbatim, less any trailing line feed, and use the canonical name
+//! even if an alias was given. An empty value means "not given".
 //!
-//! Simplification: `nan`, which the client takes for a number within every range, is refused.
+//! Simplification: `nan` is rejected, where the client accepts it as within every range.
 //!
 //! Source: `rd_kafka_anyconf_set_prop` (`rdkafka_conf.c`).
 
@@ -11,11 +11,11 @@ use super::super::definition::{ConfigKey, DefaultValue, Valid, ValueKind};
 use super::super::grammar::Value;
 use super::number;
 
-/// A value, and how much of what was written the client looked at.
+/// A parsed value, with any text that the client ignored.
 #[derive(Debug)]
 pub(super) struct Reading {
     pub(super) value: Value,
-    /// What stands behind the number, where that is more than blanks.
+    /// Non-blank text after the number.
     pub(super) rest: Option<String>,
 }
 
@@ -25,7 +25,7 @@ impl From<Value> for Reading {
     }
 }
 
-/// Reads a value and checks it, or says why not in the client's words.
+/// Parses and validates a value. The error is the client's message.
 pub(super) fn read(key: &ConfigKey, raw: &str) -> Result<Reading, String> {
     if raw.is_empty() {
         return empty(key);
@@ -39,7 +39,7 @@ pub(super) fn read(key: &ConfigKey, raw: &str) -> Result<Reading, String> {
     }
 }
 
-/// What the default is as a value.
+/// A key's parsed default.
 pub(super) fn default(key: &ConfigKey) -> Value {
     match (key.default_of_newest(), key.kind) {
         (DefaultValue::Text(""), ValueKind::List) => Value::List(Vec::new()),
@@ -51,7 +51,7 @@ pub(super) fn default(key: &ConfigKey) -> Value {
     }
 }
 
-/// An empty text resets a text to its default, and is nothing else's value.
+/// An empty value resets a free-text property to its default, and is otherwise an error.
 fn empty(key: &ConfigKey) -> Result<Reading, String> {
     let name = key.name;
     let kind = match key.kind {
@@ -145,7 +145,7 @@ fn text(key: &ConfigKey, raw: &str) -> Result<Reading, String> {
     }
 }
 
-/// Words with commas between; each may have a sign.
+/// Parses comma-separated flags, each with an optional `+` or `-`.
 fn words(key: &ConfigKey, raw: &str) -> Result<Reading, String> {
     let mut items = Vec::new();
     for item in raw.split(',') {

@@ -1,11 +1,10 @@
-//! Numbers as C reads them from text and prints them.
+//! C's `strtol`, `strtod` and `%g`, with which librdkafka parses and prints configuration numbers.
 //!
-//! Invariant: reading stops where the number ends, as `strtol` and `strtod` do; what is left is
-//! told apart, because nobody means it to be ignored.
+//! Parsing stops at the end of the number and reports its length, so that trailing text is noticed.
 //!
-//! Simplifications: floating-point numbers in hexadecimal have no fraction and no exponent here.
+//! Simplification: hexadecimal floating-point numbers have no fraction or exponent here.
 
-/// A number at the beginning of a text, and how much of the text it took.
+/// A number parsed from the start of a string, and the bytes consumed.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) struct Read<T> {
     pub(super) number: T,
@@ -13,7 +12,7 @@ pub(super) struct Read<T> {
 }
 
 /// `(int)strtol(text, …, 0)`: decimal, `0x` hexadecimal or `0` octal; too large numbers saturate
-/// at 64 bits and are cut to 32. Nothing where no digit comes.
+/// at 64 bits and are cut to 32. `None` if no digit comes.
 pub(super) fn integer(text: &str) -> Option<Read<i32>> {
     let (is_negative, start) = sign(text);
     let rest = &text[start..];
@@ -36,7 +35,7 @@ pub(super) fn integer(text: &str) -> Option<Read<i32>> {
     })
 }
 
-/// `strtod`. Nothing where no number comes.
+/// `strtod`. `None` if no number comes.
 pub(super) fn float(text: &str) -> Option<Read<f64>> {
     let (is_negative, start) = sign(text);
     let rest = &text[start..];

@@ -1,4 +1,4 @@
-//! The shape of librdkafka's table: what its properties have beyond a key's own shape.
+//! The definition of a librdkafka configuration property: a key, with aliases, role and status.
 
 use super::super::definition::{ConfigKey, DefaultValue, Valid, ValueKind};
 
@@ -9,15 +9,15 @@ pub struct Property {
     pub key: ConfigKey,
     /// Other names for it; messages always use [`ConfigKey::name`].
     pub aliases: &'static [&'static str],
-    /// Which clients look at it.
+    /// The client types that use it.
     pub role: Role,
-    /// Where it belongs.
+    /// Whether it is a global or a topic property.
     pub level: Level,
-    /// What the client thinks of it.
+    /// Whether it is deprecated or experimental.
     pub standing: Standing,
 }
 
-/// Which clients look at a property (the column `C/P` of librdkafka's documentation).
+/// The client types that use a property (the column `C/P` of librdkafka's documentation).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Role {
     /// Producers and consumers.
@@ -28,25 +28,25 @@ pub enum Role {
     Consumer,
 }
 
-/// Where a property belongs; both kinds are set on the global object.
+/// The scope of a property. Both kinds can be set on the global configuration object.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Level {
     /// The client.
     Global,
-    /// The configuration that topics start from.
+    /// The default topic configuration.
     Topic,
 }
 
-/// What the client thinks of a property; all but the first are worth a warning.
+/// A property's support status. The client warns about all but `Current`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Standing {
-    /// Nothing special.
+    /// Fully supported.
     Current,
-    /// To be given up.
+    /// Due to be removed.
     Deprecated,
     /// Not to be relied on.
     Experimental,
-    /// Both.
+    /// Both deprecated and experimental.
     DeprecatedAndExperimental,
 }
 
@@ -92,7 +92,7 @@ impl Property {
         Self::new(ConfigKey::new(name, ValueKind::Boolean, default, help))
     }
 
-    /// One of some words, in any case.
+    /// An enumeration, case-insensitive.
     pub(super) const fn word(
         name: &'static str,
         words: &'static [&'static str],
@@ -103,7 +103,7 @@ impl Property {
         Self::new(key.valid(Valid::OneOfIgnoringCase(words)))
     }
 
-    /// Some of some words, in any case, with commas between.
+    /// Comma-separated flags, case-insensitive.
     pub(super) const fn words(
         name: &'static str,
         words: &'static [&'static str],
@@ -156,19 +156,19 @@ impl Property {
         self.ignored()
     }
 
-    /// The same, of topics.
+    /// The same, as a topic property.
     pub(super) const fn topic(mut self) -> Self {
         self.level = Level::Topic;
         self
     }
 
-    /// The same, to be given up, and so without effect.
+    /// The same, deprecated and without effect.
     pub(super) const fn deprecated(mut self) -> Self {
         self.standing = Standing::Deprecated;
         self.ignored()
     }
 
-    /// The same, of another standing.
+    /// The same, with this support status.
     pub(super) const fn standing(mut self, standing: Standing) -> Self {
         self.standing = standing;
         self
@@ -198,7 +198,7 @@ impl Property {
         self
     }
 
-    /// Whether somebody may write this for it.
+    /// Whether `name` is its name or an alias.
     pub(super) fn is_called(&self, name: &str) -> bool {
         self.key.name == name || self.aliases.contains(&name)
     }
@@ -208,7 +208,7 @@ impl Property {
         std::iter::once(self.key.name).chain(self.aliases.iter().copied())
     }
 
-    /// What it is when nobody set it.
+    /// The property's default value.
     pub fn default(&self) -> DefaultValue {
         self.key.default_of_newest()
     }

@@ -1,9 +1,8 @@
-//! Rules about several properties of a librdkafka producer, in the order in which the client
-//! applies them.
+//! Cross-property validation of a librdkafka producer's configuration, and its derived defaults.
 //!
-//! Invariants: a rule speaks only if all its properties could be read; it either refuses, with
-//! the client's words, or changes a setting and leaves a note. "Set" means set by somebody, to
-//! whatever value.
+//! Invariants: rules run in the client's order, and only if all their properties were parsed. A
+//! rule either rejects with the client's message, or changes a setting and may add a note. "Set"
+//! means explicitly configured, to any value.
 //!
 //! Source: `rd_kafka_conf_finalize`, `rd_kafka_topic_conf_finalize`, `rd_kafka_conf_warn`,
 //! `rd_kafka_sasl_select_provider`.
@@ -41,23 +40,23 @@ const TRANSACTIONAL_ID: &str = "transactional.id";
 const TRANSACTION_TIMEOUT: &str = "transaction.timeout.ms";
 /// The most requests in flight on a connection that keep an idempotent producer's order.
 const IN_FLIGHT_IDEMPOTENT_MAX: u32 = 5;
-/// How much longer than a transaction an answer may take, and how much shorter it is by default.
+/// How far `socket.timeout.ms` may exceed the transaction timeout, and defaults below it.
 const TRANSACTION_MARGIN_MS: u64 = 100;
-/// The least that an answer may take in transactions by default.
+/// The lowest default `socket.timeout.ms` of a transactional producer.
 const SOCKET_TIMEOUT_TRANSACTIONAL_MIN_MS: u64 = 900;
-/// The most that messages stick to a partition.
+/// The highest default `sticky.partitioning.linger.ms`.
 const STICKY_LINGER_MAX_MS: u64 = 900_000;
-/// What a linger above the message timeout is cut to, below that.
+/// How far below the message timeout an excessive default linger is set.
 const LINGER_BELOW_TIMEOUT_MS: f64 = 0.1;
 /// How long Azure's brokers keep idle connections, less ten seconds.
 const IDLE_ON_AZURE_MAX_MS: u64 = 230_000;
 
-/// What becomes of a configuration while the rules run.
+/// The settings, problems and notes that the rules accumulate.
 pub(super) struct Outcome<'a> {
     pub(super) settings: RdkafkaProducerSettings,
     pub(super) problems: Vec<ConfigProblem>,
     pub(super) notes: Vec<Note>,
-    /// Which of a property's names was written.
+    /// The name or alias under which each property was given.
     pub(super) written: SortedMap<&'static str, &'a str>,
 }
 
@@ -110,8 +109,8 @@ pub(super) fn apply(values: &Values, outcome: &mut Outcome) {
     warnings(values, outcome);
 }
 
-/// `rd_kafka_sasl_select_provider`. Kerberos is the default, and the builds that come with the
-/// packages of other languages lack it; who names it is taken to have a build with it.
+/// `rd_kafka_sasl_select_provider`. The default mechanism is Kerberos, which the builds bundled
+/// with language bindings lack. If it is named explicitly, the build is assumed to have it.
 fn logins_have_a_provider(values: &Values, outcome: &mut Outcome) {
     let logs_in = values
         .text(SECURITY)
@@ -255,7 +254,7 @@ fn has_topic_configuration(values: &Values) -> bool {
     topics.any(|property| property.level == Level::Topic && values.is_set(property.key.name))
 }
 
-/// Before transactions change the message timeout: a linger that nobody set gives way.
+/// Before transactions change the message timeout: lowers a default linger, or rejects a set one.
 fn linger_within_timeout(values: &Values, linger_ms: Option<f64>, outcome: &mut Outcome) {
     let Some(linger_ms) = linger_ms.filter(|_| values.are_read(&[MESSAGE_TIMEOUT])) else {
         return;
@@ -308,7 +307,7 @@ fn topics(values: &Values, outcome: &mut Outcome) {
     }
 }
 
-/// After it, and where there was no topic configuration before: a linger that was set does not.
+/// Checks an explicit linger against the final message timeout, as topic creation does.
 fn linger_within_topic_timeout(values: &Values, linger_ms: Option<f64>, outcome: &mut Outcome) {
     let is_said = |problem: &ConfigProblem| problem.text == LINGER_TOO_LONG;
     let Some(linger_ms) = linger_ms.filter(|_| values.is_set(LINGER)) else {
@@ -328,7 +327,7 @@ fn linger_within_topic_timeout(values: &Values, linger_ms: Option<f64>, outcome:
     outcome.refuse_in(call, at_fault(values), LINGER_TOO_LONG);
 }
 
-/// What the client warns of, and does as it is told.
+/// Notes on values that the client accepts, but that are capped or cannot work.
 fn warnings(values: &Values, outcome: &mut Outcome) {
     let RdkafkaProducerSettings {
         retry_backoff_ms,

@@ -1,10 +1,10 @@
-//! The table of librdkafka's properties.
+//! The table of librdkafka's configuration properties.
 //!
-//! Invariants: properties stand in the order of librdkafka's own table, topics' last; ranges and
+//! Invariants: properties are in librdkafka's own order, with topic properties last; ranges and
 //! defaults are those of a producer.
 //!
-//! Simplification: the table is that of 2.16 for every release; properties that came after 2.12
-//! are consumers' and logins'.
+//! Simplification: every release uses the table of 2.16. The properties added after 2.12 concern
+//! only consumers and authentication.
 
 mod client;
 mod consumer;
@@ -16,7 +16,7 @@ pub(super) use consumer::CONSUMER;
 pub(super) use producer::{PRODUCER, TOPIC};
 pub(super) use security::SECURITY;
 
-/// Objects and functions of the application, which have setters of their own.
+/// Callback and object properties, which need dedicated setter functions.
 pub(super) const WITH_SETTERS: &[&str] = &[
     "error_cb",
     "throttle_cb",
@@ -45,7 +45,7 @@ pub(super) const WITH_SETTERS: &[&str] = &[
     "msg_order_cmp",
 ];
 
-/// What keys of the Java client are called here, or why there is nothing like them.
+/// Java client keys, each with a hint about its librdkafka equivalent.
 pub(super) const JAVA_KEYS: &[(&str, &str)] = &[
     (
         "buffer.memory",

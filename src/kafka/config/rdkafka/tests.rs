@@ -1,4 +1,4 @@
-//! Stories about librdkafka's configuration: what it takes, changes and refuses.
+//! Tests of librdkafka configuration: accepted values, derived defaults, notes and error messages.
 
 use super::super::super::rdkafka_partitioner::RdkafkaPartitioner;
 use super::super::super::settings::{

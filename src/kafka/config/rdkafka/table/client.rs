@@ -1,8 +1,8 @@
-//! What every librdkafka client has: names, metadata, sockets, the log.
+//! The table of librdkafka's general properties: client identity, metadata, sockets and logging.
 
 use super::super::property::Property;
 
-/// What a build can have.
+/// The values of `builtin.features`.
 const FEATURES: &[&str] = &[
     "gzip",
     "snappy",
@@ -19,7 +19,7 @@ const FEATURES: &[&str] = &[
     "http",
     "oidc",
 ];
-/// Parts of the client that log.
+/// The values of `debug`.
 const DEBUG_CONTEXTS: &[&str] = &[
     "generic",
     "broker",

@@ -1,8 +1,8 @@
-//! What only consumers look at: a producer warns of it and goes on.
+//! The table of librdkafka's consumer properties, which a producer warns about and ignores.
 
 use super::super::property::{Property, Standing};
 
-/// Properties of consumers, and `client.rack`, which stands among them.
+/// Consumer properties, and `client.rack`, which librdkafka lists among them.
 pub(in super::super) const CONSUMER: &[Property] = &[
     Property::optional("group.id", "Consumer group id.").consumer(),
     Property::optional(

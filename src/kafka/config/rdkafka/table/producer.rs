@@ -1,4 +1,4 @@
-//! What producers look at, of the client and of its topics.
+//! The tables of librdkafka's producer properties and topic properties.
 
 use super::super::super::super::rdkafka_partitioner::RdkafkaPartitioner;
 use super::super::super::definition::Valid;
@@ -157,7 +157,7 @@ pub(in super::super) const PRODUCER: &[Property] = &[
     .ignored(),
 ];
 
-/// Properties that topics start from.
+/// Properties of the default topic configuration.
 pub(in super::super) const TOPIC: &[Property] = &[
     Property::integer(
         "request.required.acks",

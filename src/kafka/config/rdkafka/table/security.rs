@@ -1,9 +1,8 @@
-//! Security: accepted, checked by type, and without effect.
+//! The table of librdkafka's SSL and SASL properties. Only protocol and mechanism affect a run.
 
 use super::super::super::definition::Valid;
 use super::super::property::Property;
 
-/// Properties of TLS and of logins.
 pub(in super::super) const SECURITY: &[Property] = &[
 Property::word("security.protocol", &["plaintext", "ssl", "sasl_plaintext", "sasl_ssl"], "plaintext", "Security protocol for broker connections.").high(),
 Property::optional("ssl.cipher.suites", "Allowed TLS cipher suites.").ignored(),
