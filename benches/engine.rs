@@ -1,7 +1,8 @@
-//! How fast the engine is, against a bare loop that draws the same keys and adds the same bytes.
+//! Benchmarks the simulation engine against a bare loop that draws the same keys and adds the same
+//! bytes.
 //!
-//! Figures of one run are comparable with each other: `bare-loop` and `one-producer` in records
-//! per second, and so on. A session is measured, so insight folds over everything that happens.
+//! Results are in records per second, and comparable within one run. A whole session is measured,
+//! so the cost of the insight layer is included.
 
 use std::hint::black_box;
 use std::sync::Arc;

@@ -1,5 +1,5 @@
-//! The time to draw one dashboard frame into a buffer. The targets are 2 ms at 200×60 and 1 ms at
-//! 120×36 for `full-buffer`, and three times its frame for 300 producers and 2,400 partitions.
+//! Benchmarks drawing one dashboard frame into a buffer. The targets are 2 ms at 200×60 and 1 ms at
+//! 120×36 for `full-buffer`, and three times that for 300 producers and 2,400 partitions.
 
 use std::hint::black_box;
 use std::sync::Arc;

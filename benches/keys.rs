@@ -1,7 +1,8 @@
-//! How fast a pass over keys is, against a bare loop over the same bytes with the same hashes.
+//! Benchmarks the key-distribution pass of `kdrill keys` against bare loops that hash the same
+//! keys.
 //!
-//! Figures of one run are comparable with each other: keys per second of `hashes` (the three
-//! hashes alone), `murmur2` (one of them), `pass` (lines, counts, hashes, sums of seven
+//! Results are in keys per second, and comparable within one run: `hashes` (the three hashes
+//! alone), `murmur2` (one of them), `pass` (reading lines, counting, hashing and summing for seven
 //! partitioners), and `pass-and-grow`.
 
 use std::hint::black_box;

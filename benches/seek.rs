@@ -1,6 +1,6 @@
-//! What going to any moment costs over one simulated hour: time of a seek, and memory.
+//! Benchmarks seeking, stepping back and forking in a one-hour simulated run: time and memory.
 //!
-//! Figures are of one machine and one run; they are printed, not judged.
+//! The results depend on the machine. They are printed, not checked against a limit.
 #![expect(clippy::print_stdout, reason = "the figures are what it is for")]
 #![expect(clippy::disallowed_methods, reason = "real time is what it measures")]
 
@@ -11,7 +11,7 @@ use kdrill::scenario::{self, Overrides, Scenario, Source};
 use kdrill::session::{Memory, Session};
 use kdrill::sim::time::SimTime;
 
-/// The scenario of the engine's bench with 10,000 records/s.
+/// The engine benchmark's scenario, at 10,000 records/s.
 const TEXT: &str = r#"# How fast is a seek?
 [scenario]
 format = 1
@@ -35,17 +35,17 @@ key = { zipf = 1.1, count = 5000, format = "tenant-{n}" }
 value = { bytes = 1024 }
 "#;
 
-/// A buffer that stays full behind slow disks: the largest state that a client comes to.
+/// A buffer that stays full behind slow disks, which is a client's largest state.
 fn full() -> String {
     let slow = "brokers = 3\nappend-rate = \"2MiB/s\"";
     TEXT.replace("brokers = 3", slow)
         .replace("replication-factor = 1", "replication-factor = 3")
 }
 
-/// Seeks that are measured.
+/// The number of seeks measured.
 const SEEKS: u64 = 200;
 
-/// Memory that the process holds, in MiB; nothing where the system does not say.
+/// The process's resident memory in MiB; NaN without `/proc`.
 fn resident() -> f64 {
     let said = std::fs::read_to_string("/proc/self/statm").unwrap_or_default();
     let pages = said.split(' ').nth(1).and_then(|pages| pages.parse().ok());
@@ -111,7 +111,7 @@ fn seeks(session: &mut Session) {
     );
 }
 
-/// Splits the run in its middle, and lets both branches go on for a second.
+/// Forks the run at its midpoint, and advances both branches by one second.
 fn fork(session: &mut Session) {
     let (middle, later) = (SimTime::from_seconds(1_800), SimTime::from_seconds(1_801));
     session.approach(middle);

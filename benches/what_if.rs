@@ -1,5 +1,5 @@
-//! A what-if over the whole of `full-buffer`, as a ratio to its headless run. The target is 2.
-//! It doubles `buffer.memory`, so each sample has twice as many batches to read.
+//! Benchmarks a dashboard what-if that replays all of `full-buffer`, as a ratio to its headless
+//! run. The target is 2. It doubles `buffer.memory`, so each sample reads twice as many batches.
 #![expect(clippy::print_stdout, reason = "the figures are what it is for")]
 #![expect(clippy::disallowed_methods, reason = "real time is what it measures")]
 
@@ -25,7 +25,7 @@ fn finished(memory: Memory) -> Session {
     session
 }
 
-/// The time of a what-if with its frames, and of its longest frame, which a key waits for.
+/// The total time of a what-if, and that of its longest frame, which bounds input latency.
 fn what_if() -> (Duration, Duration) {
     let session = finished(Memory::Snapshots);
     let mut run = Run::new(

@@ -1,4 +1,5 @@
-//! `kafka-acls.sh`: the recorded commands in their order, and what each printed.
+//! Conformance of `kafka-acls.sh`: replays the recorded commands in order, and compares their
+//! output with the real tool's.
 
 use kdrill::session::{Memory, Session};
 use kdrill::sim::time::SimSpan;

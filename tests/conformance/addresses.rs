@@ -1,4 +1,5 @@
-//! Bootstrap and advertised addresses that refuse connections or do not resolve.
+//! Conformance with real clients when bootstrap or advertised addresses refuse connections or do
+//! not resolve.
 
 use crate::comparison::Comparison;
 use crate::golden;

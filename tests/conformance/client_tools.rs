@@ -1,4 +1,5 @@
-//! The console clients, kcat and further admin tools: the recorded commands in their order.
+//! Conformance of the console clients, kcat and further admin tools: replays the recorded commands
+//! in order, and compares their output with the real tools'.
 //!
 //! Left out on both sides: kdrill's notes, deprecation notices, usage texts, causes of exceptions
 //! and the client's WARN lines, which the tool's log holds. Addresses, ids and clocks are masked.

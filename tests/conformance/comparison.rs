@@ -1,57 +1,56 @@
-//! One recorded case beside what the simulation says: figure by figure, each with its tolerance.
+//! The result type of the conformance tests: the values of one case as recorded from real Kafka and
+//! as simulated, each with its tolerance.
 
 use std::fmt::Display;
 
-/// A case of a probe, compared.
+/// The compared values of one recorded case.
 #[derive(Clone, Debug)]
 pub struct Comparison {
     /// `probe/case`, as recorded.
     pub case: String,
-    /// What is compared, in the words of `docs/fidelity.md`.
+    /// The mechanism under test, as `docs/fidelity.md` names it.
     pub mechanism: &'static str,
-    /// The figures.
     pub figures: Vec<Figure>,
     /// Simulation inputs that were fitted to the recording under comparison.
     pub calibration: Option<&'static str>,
 }
 
-/// One figure, real and simulated.
+/// One value, as recorded and as simulated.
 #[derive(Clone, Debug)]
 pub struct Figure {
-    /// What it is.
     pub name: String,
     /// As recorded.
     pub real: Value,
     /// As simulated.
     pub simulated: Value,
-    /// How far they may be apart.
+    /// The allowed difference.
     pub tolerance: Tolerance,
 }
 
-/// A figure's value.
+/// A compared value.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Value {
     /// A number.
     Number(f64),
-    /// Anything that is the same or not.
+    /// Text, which must match exactly.
     Text(String),
 }
 
-/// How far real and simulated may be apart, and why.
+/// The allowed difference between a recorded and a simulated value, with its reason.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Tolerance {
-    /// Not at all.
+    /// No difference.
     Exact,
-    /// By this share of the real figure.
+    /// This fraction of the recorded value.
     Share(f64, &'static str),
-    /// By this much, in the figure's own unit.
+    /// This amount, in the value's own unit.
     Absolute(f64, &'static str),
     /// The simulated value lies between these bounds, which enclose the recorded one.
     Range(f64, f64, &'static str),
 }
 
 impl Comparison {
-    /// A case without figures yet.
+    /// A comparison with no values yet.
     pub fn new(case: impl Into<String>, mechanism: &'static str) -> Self {
         Self {
             case: case.into(),
@@ -67,7 +66,7 @@ impl Comparison {
         self
     }
 
-    /// Adds two numbers.
+    /// Adds a recorded and a simulated number.
     pub fn number(
         mut self,
         name: impl Into<String>,
@@ -100,7 +99,7 @@ impl Comparison {
         self
     }
 
-    /// Adds two lists, which must be the same; of different ones the first difference is shown.
+    /// Adds two lists that must be equal. If they are not, the first difference is shown.
     pub fn list<T: Display>(self, name: &str, real: &[T], simulated: &[T]) -> Self {
         let text = |items: &[T]| items.iter().map(ToString::to_string).collect::<Vec<_>>();
         let (real, simulated) = (text(real), text(simulated));
@@ -117,19 +116,19 @@ impl Comparison {
         self.text(name, shown(&real), shown(&simulated))
     }
 
-    /// The figures that are too far apart.
+    /// The values outside their tolerance.
     pub fn differences(&self) -> impl Iterator<Item = &Figure> {
         self.figures.iter().filter(|figure| !figure.holds())
     }
 
-    /// Whether there is anything, and all of it holds.
+    /// Whether there is at least one value, and all are within tolerance.
     pub fn holds(&self) -> bool {
         !self.figures.is_empty() && self.differences().next().is_none()
     }
 }
 
 impl Figure {
-    /// How far the two are apart, as a share of what is allowed: up to 1 is fine.
+    /// The difference as a fraction of the tolerance: up to 1 passes.
     pub fn strain(&self) -> f64 {
         match (&self.real, &self.simulated, self.tolerance) {
             (Value::Number(real), Value::Number(simulated), tolerance) => {
@@ -148,7 +147,7 @@ impl Figure {
         }
     }
 
-    /// Whether they are close enough.
+    /// Whether the difference is within a tolerance that does not also accept zero.
     pub fn holds(&self) -> bool {
         self.strain() <= 1.0 && !self.accepts_zero()
     }
@@ -162,7 +161,7 @@ impl Figure {
         zero.real != zero.simulated && zero.strain() <= 1.0
     }
 
-    /// The difference in words.
+    /// The difference, formatted for display.
     pub fn difference(&self) -> String {
         match (&self.real, &self.simulated) {
             (real, simulated) if real == simulated => "none".to_string(),
@@ -185,7 +184,7 @@ impl Display for Value {
     }
 }
 
-/// The median, and how far the runs are apart as a share of it.
+/// The median of the runs, and their range as a fraction of it.
 pub fn median_and_spread(mut runs: Vec<f64>) -> (f64, f64) {
     runs.sort_by(f64::total_cmp);
     let median = runs[runs.len() / 2];

@@ -1,4 +1,5 @@
-//! Every key of the real `ConfigDef`s is accepted, and is either modelled or gets a note.
+//! Conformance of the configuration catalog: every key of real Kafka's `ConfigDef`s is accepted,
+//! and is either modelled or gets a note.
 
 use std::collections::BTreeMap;
 

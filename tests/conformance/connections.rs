@@ -1,5 +1,5 @@
-//! Requests that arrive after their retry, and idle connections that a broker closes or a
-//! middlebox drops.
+//! Conformance with real clients for requests that arrive after their retry, and for idle
+//! connections that a broker closes or a middlebox drops.
 
 use std::fmt::Write;
 
@@ -92,7 +92,7 @@ fn outcome(comparison: Comparison, case: &Value) -> Comparison {
         .log_lines(run.simulation.partition_views()[0].index);
     let keys: Vec<_> = lines.iter().filter_map(|it| it.split(' ').nth(1)).collect();
     let log = keys.join(" ");
-    // The repetitions of a race differ, and any of them is right.
+    // The repetitions of a race differ, and any of their outcomes is accepted.
     let keys = |run: &Value| {
         items(&run["log"])
             .iter()

@@ -1,4 +1,5 @@
-//! A partition without a leader pins the pool: when the healthy ones stop, and what fails when.
+//! Conformance with the Java client when a leaderless partition's batches fill the buffer pool:
+//! when healthy partitions stall, and when records fail.
 
 use kdrill::kafka::metric_name::ProducerMetric as M;
 use kdrill::sim::fact::Fact;
@@ -11,13 +12,12 @@ use crate::golden;
 use crate::trace::{Trace, millis, warm_up};
 
 const MECHANISM: &str = "offline partition";
-/// When the load begins.
+/// The start of the load.
 pub const START_MS: u64 = 50;
-/// When the broker dies, after that.
+/// The time from the start of the load to the broker's death.
 pub const DEATH_MS: u64 = 10_000;
 const DRAWS: &str = "different random keys";
 
-/// Every case of the probe.
 pub fn compare() -> Vec<Comparison> {
     let golden = golden::of("dead-leader");
     let cases = golden.cases.iter();
@@ -107,7 +107,7 @@ fn acked_between(trace: &Trace, second: u64) -> f64 {
     batches.map(|batch| f64::from(batch.records)).sum()
 }
 
-/// When a thread first waits for memory, looked for every millisecond, in seconds of the load.
+/// The first wait for memory, polled every millisecond, in seconds since the load began.
 fn first_wait(trace: &mut Trace) -> f64 {
     for ms in DEATH_MS..200_000 {
         trace.advance_to(millis(START_MS) + SimSpan::from_millis(ms));
@@ -118,7 +118,7 @@ fn first_wait(trace: &mut Trace) -> f64 {
     f64::NAN
 }
 
-/// The incident of this probe and of its live twin.
+/// The scenario of this probe and of `dead-leader-live`.
 pub fn scenario(case: &str, pacing: &str) -> String {
     let config = if case == "exact-small" {
         "config.buffer.memory = 4194304\nconfig.delivery.timeout.ms = 20000\n\

@@ -1,9 +1,9 @@
-//! The partition without a leader once more, on real brokers: when the application's standstill ends
-//! and the exceptions that it gets, in seconds since the broker died.
+//! Conformance with real brokers for a leaderless partition: when the application's stall ends and
+//! which exceptions it gets, in seconds since the broker died.
 //!
-//! When the standstill begins is the exact twin's business: here it depends on how much of the pool
-//! the healthy partitions hold meanwhile, and so on how fast the recording machine's brokers answer.
-//! The recorded loop makes good what it waited, up to 50 ms, as an open one does.
+//! The start of the stall is compared in `dead_leader` instead. Here it depends on how much of the
+//! pool the healthy partitions hold, and so on the speed of the recording machine's brokers. The
+//! recorded send loop catches up on up to 50 ms of waiting, as an open loop does.
 
 use kdrill::sim::fact::{BlockedOn, Fact};
 use kdrill::sim::time::{SimSpan, SimTime};
@@ -16,10 +16,10 @@ use crate::golden;
 use crate::trace::{Trace, millis};
 
 const MECHANISM: &str = "offline partition, end to end";
-/// A send that takes longer is the standstill.
+/// A `send()` that takes longer than this is the stall.
 const STANDSTILL_MS: f64 = 5_000.0;
 
-/// The one case.
+/// Compares the probe's only case.
 pub fn compare() -> Vec<Comparison> {
     let golden = golden::of("dead-leader-live");
     let real = &golden.cases["small"];
@@ -37,7 +37,7 @@ pub fn compare() -> Vec<Comparison> {
     vec![exceptions::compare(comparison, real, &trace, death)]
 }
 
-/// When the first standstill of every run ended.
+/// The end of the first stall in each recorded run.
 fn recorded(real: &Value) -> Vec<f64> {
     let runs = real["blocked_sends"].as_array().into_iter().flatten();
     let of_run = |(number, sends): (usize, &Value)| {
@@ -49,7 +49,7 @@ fn recorded(real: &Value) -> Vec<f64> {
     runs.enumerate().filter_map(of_run).collect()
 }
 
-/// When the first standstill ended.
+/// The end of the first simulated stall.
 fn simulated(trace: &Trace, death: SimTime) -> f64 {
     let seconds = |span: SimSpan| span.as_nanos() as f64 / 1e9;
     let ended = trace.facts.iter().find_map(|stamped| match stamped.fact {

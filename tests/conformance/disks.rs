@@ -1,4 +1,5 @@
-//! A full disk, log recovery after a crash, and shutdown with and without controlled shutdown.
+//! Conformance with real brokers for a full disk, log recovery after a crash, and stopping with and
+//! without controlled shutdown.
 
 use kdrill::sim::fact::{BrokerState, Fact};
 use kdrill::sim::ids::BrokerIndex;

@@ -1,4 +1,5 @@
-//! The exceptions that the application got after a fault: text by text, with counts and times.
+//! Conformance helper: compares the exceptions that a real and a simulated application got after a
+//! fault, by message, with their counts and times.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +10,7 @@ use serde_json::Value;
 use crate::comparison::{Comparison, Tolerance, median_and_spread};
 use crate::trace::Trace;
 
-/// One exception: its records and when the first and the last came, in seconds since the fault.
+/// One exception's record count, and its first and last time in seconds since the fault.
 #[derive(Clone, Copy, Debug, Default)]
 struct Came {
     records: u64,
@@ -17,11 +18,11 @@ struct Came {
     last: f64,
 }
 
-/// A figure's name, what it is of a recorded run, and what it is here.
+/// A value's name, its accessor for a recorded run, and its simulated value.
 type Figure = (&'static str, fn(&Came) -> f64, f64);
 
-/// Adds every exception of the recorded runs, which note their fault as the first mark, beside
-/// those of a simulated run with its fault at `fault`.
+/// Compares every exception of the recorded runs, whose first mark is the fault, with those of a
+/// simulated run whose fault is at `fault`.
 pub fn compare(
     mut comparison: Comparison,
     real: &Value,
@@ -61,7 +62,7 @@ pub fn compare(
     comparison
 }
 
-/// By class and text, with figures that differ from batch to batch left out: each run.
+/// Each recorded run's exceptions, by class and message without its per-batch numbers.
 fn recorded(real: &Value) -> BTreeMap<String, Vec<Came>> {
     let mut all: BTreeMap<String, Vec<Came>> = BTreeMap::new();
     let runs = real["exceptions"].as_array().into_iter().flatten();

@@ -1,4 +1,5 @@
-//! The targets of `--serve-metrics` beside the real JMX exporter, through broker failures.
+//! Conformance of `--serve-metrics`: compares its scrape targets with the real JMX exporter's,
+//! through broker failures.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Write};

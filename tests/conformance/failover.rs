@@ -1,7 +1,8 @@
-//! A leader or a follower fails under load: time without a leader, what was lost, ISR changes.
+//! Conformance with real brokers when a leader or follower fails under load: time without a leader,
+//! lost records and ISR changes.
 //!
-//! The moment within a heartbeat's interval at which a broker fails is not recorded: the median over
-//! several of them is compared. Figures that hang on how fast a process starts are left out.
+//! The failure's phase within the heartbeat interval is not recorded, so the median over several
+//! phases is compared. Values that depend on process start-up time are left out.
 
 mod follower;
 mod leader;
@@ -13,14 +14,14 @@ use crate::comparison::{Comparison, Tolerance, range, runs};
 use crate::golden;
 
 const MECHANISM: &str = "leader and follower failures";
-/// Brokers as the recordings configure them.
+/// The broker configuration of the recordings.
 const SHORT_SESSION: &str = "config.broker.session.timeout.ms = 3000\n\
                              config.broker.heartbeat.interval.ms = 500\n\
                              config.replica.lag.time.max.ms = 4000";
-/// Moments within a heartbeat's interval at which the broker fails.
+/// The number of failure times tried within one heartbeat interval.
 const PHASES: u64 = 5;
 
-/// Every case of the probe that a scenario can say.
+/// Compares every case that a scenario can express.
 pub fn compare() -> Vec<Comparison> {
     let golden = golden::of("failover");
     let cases = golden.cases.iter();

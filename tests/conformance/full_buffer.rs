@@ -1,5 +1,5 @@
-//! A pool that fills behind a narrow link: when `send()` first blocks, how fast the loop goes then,
-//! and what the metrics say second by second.
+//! Conformance with the Java client when the buffer pool fills behind a slow link: when `send()`
+//! first blocks, the send rate after that, and the metrics each second.
 
 use kdrill::kafka::metric_name::ProducerMetric as M;
 use serde_json::Value;
@@ -11,7 +11,7 @@ use crate::trace::{PRODUCER, Trace, millis, warm_up};
 const MECHANISM: &str = "buffer pool, blocked send(), wait ratio";
 const START_MS: u64 = 20;
 
-/// Every case of the probe that runs on virtual time.
+/// Compares every case that was recorded on virtual time.
 pub fn compare() -> Vec<Comparison> {
     let golden = golden::of("full-buffer");
     let cases = golden
@@ -69,7 +69,7 @@ fn compare_case(path: &str, case: &str, real: &Value) -> Comparison {
     comparison
 }
 
-/// What the simulation says of a case.
+/// The simulated results of a case.
 struct Simulated {
     first_blocked_seconds: f64,
     sent: Vec<f64>,
@@ -88,7 +88,7 @@ const SAMPLED: [(&str, M); 6] = [
     ("records-per-request-avg", M::RecordsPerRequestAvg),
 ];
 
-/// Who reads from the start; otherwise the ratio is not read before the first wait.
+/// A monitor that reads the metrics from the start, or else only after the first wait.
 fn monitor(case: &str) -> String {
     let first = START_MS + 1000;
     if case.ends_with("-read-from-start") {
@@ -143,7 +143,7 @@ fn simulate(case: &str, seconds: u64) -> Simulated {
     let mut sent = Vec::new();
     let mut samples: Vec<(&str, Vec<f64>)> = SAMPLED.map(|(name, _)| (name, Vec::new())).into();
     for tenth_ms in 1..=seconds * 10_000 {
-        // Until the first wait every tenth of a millisecond is looked at, then seconds.
+        // Poll every 0.1 ms until the first wait, and every second after it.
         let is_second = tenth_ms % 10_000 == 0;
         if !first_blocked_seconds.is_nan() && !is_second {
             continue;

@@ -1,9 +1,9 @@
-//! The full buffer once more, behind real brokers and a real network: cut, refused, and the
-//! exceptions that the application gets then.
+//! Conformance with real brokers and a real network when the buffer is full and links are then cut
+//! or refused: the exceptions that the application gets.
 //!
-//! Times after a fault count from the moment at which it was there on all links. The simulated loop
-//! has the pace that the recorded one reached before its buffer was full: some per cent below the
-//! 10,000 records a second that it tried, because its sleeps end late.
+//! Times count from when the fault applied to all links. The simulated loop sends at the rate that
+//! the recorded one reached before its buffer filled: a few per cent below its target of 10,000
+//! records/s, because its sleeps end late.
 
 use kdrill::kafka::metric_name::ProducerMetric as M;
 use kdrill::sim::time::SimSpan;
@@ -16,12 +16,11 @@ use crate::trace::{Trace, millis, warm_up};
 
 const MECHANISM: &str = "full buffer with dropped or refused connections, end to end";
 const START_MS: u64 = 50;
-/// No fault before.
+/// The earliest time of a fault.
 const FAULT_FROM_MS: u64 = 20_000;
-/// Nobody waits before.
+/// The earliest time at which a thread can wait.
 const FIRST_WAIT_FROM_MS: u64 = 500;
 
-/// Every case.
 pub fn compare() -> Vec<Comparison> {
     let golden = golden::of("full-buffer-live");
     let cases = golden.cases.iter();
@@ -49,7 +48,7 @@ fn compare_case(path: &str, case: &str, real: &Value) -> Comparison {
     exceptions::compare(comparison, real, &trace, millis(START_MS + fault_ms(case)))
 }
 
-/// When a thread first waits for memory, looked for every 5 ms, in seconds of the load.
+/// The first wait for memory, polled every 5 ms, in seconds since the load began.
 fn first_wait(trace: &mut Trace) -> f64 {
     for step in FIRST_WAIT_FROM_MS / 5..FAULT_FROM_MS / 5 {
         trace.advance_to(millis(START_MS) + SimSpan::from_millis(step * 5));
@@ -60,7 +59,7 @@ fn first_wait(trace: &mut Trace) -> f64 {
     f64::NAN
 }
 
-/// Records a second before the first wait: the runs' median.
+/// The recorded runs' median records per second before the first wait.
 fn pace(real: &Value) -> u64 {
     let waited = real["first_waited_seconds"]["runs"].as_array();
     let waited = waited
@@ -77,12 +76,12 @@ fn pace(real: &Value) -> u64 {
     median_and_spread(paces.collect()).0 as u64
 }
 
-/// How long the recorded fault took to be there on one link: cutting fills the queue of a port.
+/// The time that the recorded fault took to apply to one link. A cut has to fill a port's queue.
 fn fault_ms_per_link(case: &str) -> u64 {
     if case.contains("cut") { 267 } else { 20 }
 }
 
-/// When the recorded fault was there on all links.
+/// The time at which the recorded fault applied to all links.
 fn fault_ms(case: &str) -> u64 {
     FAULT_FROM_MS + 3 * fault_ms_per_link(case)
 }
@@ -102,7 +101,7 @@ fn scenario(case: &str, records_per_second: u64) -> String {
         "32-mib-refused" => "refuse",
         _ => "heal",
     };
-    // One link after the other, as the recordings struck them.
+    // One link after the other, as in the recordings.
     let faults = [0, 1, 2]
         .map(|link| {
             let at = START_MS + FAULT_FROM_MS + link * fault_ms_per_link(case);

@@ -1,4 +1,5 @@
-//! What the real clients and brokers did, as `conformance/run` recorded it.
+//! Loads the conformance tests' golden files: the behaviour of real Kafka clients and brokers, as
+//! `conformance/run` recorded it.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -8,9 +9,9 @@ use serde_json::Value;
 
 /// One probe's recording.
 pub struct Golden {
-    /// The probe.
+    /// The probe's name.
     pub probe: String,
-    /// By name: each case's results.
+    /// Each case's results, by name.
     pub cases: BTreeMap<String, Value>,
 }
 
@@ -76,13 +77,13 @@ fn read(path: &Path) -> Golden {
 }
 
 impl Golden {
-    /// A case's name in the words of the lists: `probe/case`.
+    /// A case's full name: `probe/case`.
     pub fn path(&self, case: &str) -> String {
         format!("{}/{case}", self.probe)
     }
 }
 
-/// The sample of click events that ships with kdrill, one in each line.
+/// The sample of click events that ships with kdrill, one per line.
 pub fn clicks() -> &'static str {
     static CLICKS: LazyLock<String> = LazyLock::new(|| {
         let sample = Path::new(env!("CARGO_MANIFEST_DIR")).join("scenarios/samples/clicks.ndjson");

@@ -1,4 +1,5 @@
-//! Runs a recorded client through a fault, and compares what its application sees.
+//! Conformance helper: simulates a recorded client through a fault, and compares the errors, record
+//! counts and times that its application sees.
 
 use std::collections::BTreeSet;
 use std::fmt::Write;

@@ -1,16 +1,16 @@
-//! What the Java client makes of 160 configurations: what it refuses, in which words, and what it
-//! runs with otherwise.
+//! Conformance with the Java producer's handling of 160 configurations: which it rejects, with
+//! which message, and the effective values of the others.
 //!
-//! Of an accepted configuration, everything that the engine takes is compared with what the real
-//! client takes from its effective values; [`as_used`] says where the client itself departs from
-//! them. Case `defaults` compares the name and the default of every key, with or without effect.
+//! For an accepted configuration, every setting that the engine uses is compared with the real
+//! client's effective value; [`as_used`] covers where the client departs from those. Case
+//! `defaults` compares the name and default of every key, modelled or not.
 //!
 //! Not compared, because the simulation accepts them without effect: the values of
 //! `bootstrap.servers`, `client.dns.lookup`, `config.providers`, `enable.metrics.push`,
 //! `interceptor.classes`, `key.serializer`, `metric.reporters`, `metrics.recording.level`,
 //! `receive.buffer.bytes`, `transaction.two.phase.commit.enable`, `value.serializer`, of most
-//! security keys, and the level of a codec that is not in use.
-//! Nor are the log lines of a refused configuration.
+//! security keys, and the level of a codec that is not in use. Nor are the log lines of a rejected
+//! configuration.
 
 use std::collections::BTreeMap;
 
@@ -26,7 +26,7 @@ const MECHANISM: &str = "Java configuration: errors, effective values, silent ov
 const VERSION: KafkaVersion = KafkaVersion::new(4, 3, 1);
 /// Not part of [`JavaProducerSettings`]. The `throughput` and `security` cases check their effect.
 const TRANSPORT: [&str; 3] = ["sasl.mechanism", "security.protocol", "send.buffer.bytes"];
-/// What every case sets, unless it leaves the name out.
+/// The properties that every case sets, unless it removes them.
 const BASE: [(&str, &str); 4] = [
     ("bootstrap.servers", "127.0.0.1:1"),
     ("client.id", "probe"),
@@ -44,7 +44,6 @@ const INT_MAX: i64 = i32::MAX as i64;
 
 type Texts = BTreeMap<String, String>;
 
-/// Every case of the probe.
 pub fn compare() -> Vec<Comparison> {
     let golden = golden::of("java-config");
     let defaults = texts(&golden.cases["defaults"]["effective"]);
@@ -81,7 +80,7 @@ fn compare_case(comparison: Comparison, real: &Value, defaults: &Texts) -> Compa
     }
 }
 
-/// What a case sets, base included.
+/// A case's properties, including the base ones.
 fn pairs(real: &Value) -> Vec<(String, String)> {
     let configs = real["configs"].as_object().expect("configs");
     let base = BASE.iter().filter(|(name, _)| !configs.contains_key(*name));
@@ -139,7 +138,7 @@ fn compare_defaults(comparison: Comparison, real: &Texts) -> Comparison {
     compare_texts(comparison, real, &simulated)
 }
 
-/// The real client's effective values of the keys with effect, as the client then uses them.
+/// The real client's effective values of the modelled keys, as the client then uses them.
 fn as_used(real: &Value, defaults: &Texts) -> Texts {
     let mut values = defaults.clone();
     values.extend(texts(&real["changed"]));
@@ -149,12 +148,12 @@ fn as_used(real: &Value, defaults: &Texts) -> Texts {
     for (name, value) in &mut values {
         let number: Option<i64> = value.parse().ok();
         *value = match (name.as_str(), number) {
-            // The accumulator's, which a raised default reaches and the effective value does not.
+            // The accumulator's value: a raised default shows there, not in the configuration.
             ("delivery.timeout.ms", _) => real["delivery_timeout_ms"].to_string(),
             ("enable.idempotence", _) => real["idempotent"].to_string(),
             ("linger.ms", Some(ms)) => ms.min(INT_MAX).to_string(),
             ("batch.size", Some(bytes)) => bytes.max(1).to_string(),
-            // A wait below zero is over at once; the broker refuses this and any timeout of 0.
+            // A negative timeout acts as 0; the broker refuses either for a transaction.
             ("socket.connection.setup.timeout.ms" | "transaction.timeout.ms", Some(ms)) => {
                 ms.max(0).to_string()
             }
@@ -168,7 +167,7 @@ fn as_used(real: &Value, defaults: &Texts) -> Texts {
     values
 }
 
-/// Whether the engine takes the key.
+/// Whether the engine models the key.
 fn has_effect(name: &str) -> bool {
     !TRANSPORT.contains(&name)
         && java::find(name).is_some_and(|key| key.modelling == Modelling::Modelled)
@@ -178,7 +177,7 @@ fn is_level(name: &str) -> bool {
     name.rsplit('.').next() == Some("level")
 }
 
-/// What the engine takes, by the names of the configuration.
+/// The engine's settings, by configuration key.
 fn values(settings: &JavaProducerSettings) -> Texts {
     let or_null = |text: &Option<String>| text.clone().unwrap_or("null".to_string());
     let mut values = delivery(settings);
@@ -315,7 +314,7 @@ fn connections(settings: &JavaProducerSettings) -> Named {
 
 // === Silent changes
 
-/// The client's log lines beside our notes; of a `linger.ms` that is cut the client says nothing.
+/// Compares the client's log lines with kdrill's notes. The client caps `linger.ms` silently.
 fn compare_log(
     comparison: Comparison,
     real: &Value,
@@ -334,7 +333,7 @@ fn compare_log(
     comparison.list("log lines", &real, &simulated)
 }
 
-/// The note that stands for a log line.
+/// The kdrill note that corresponds to a client's log line.
 fn in_our_words(line: &str, values: &Texts) -> String {
     let quoted: Vec<&str> = line.split('\'').skip(1).step_by(2).collect();
     if let Some((_, cause)) = line.split_once("Idempotence will be disabled because ") {

@@ -1,7 +1,8 @@
-//! Hashes and partitions of 10,000 keys: text, binary numbers, long ones and the empty one.
+//! Conformance of key partitioning with the Java client: murmur2 hashes and partitions of 10,000
+//! keys, including text, binary, long and empty ones.
 //!
-//! The keys are made anew here, by the generator that the recording names, and a digest proves
-//! that they are the same.
+//! The keys are regenerated here with the recording's generator, and a digest proves that they are
+//! the same.
 
 use std::collections::BTreeMap;
 
@@ -14,11 +15,10 @@ use crate::golden;
 const MECHANISM: &str = "murmur2 key partitioning";
 const KEYS: u64 = 10_000;
 const SEED: u64 = 42;
-/// What the recording says of the keys that it used.
+/// The recorded digest of the keys.
 pub const KEYS_DIGEST: &str = "9f039e974544a7c1";
 const LETTERS: [&str; 8] = ["ä", "ß", "é", "Ω", "Ж", "漢", "字", "🙂"];
 
-/// Every case of the probe.
 pub fn compare() -> Vec<Comparison> {
     let golden = golden::of("keys");
     let keys = keys();
@@ -60,7 +60,7 @@ fn last_number(name: &str) -> u32 {
     digits.parse().expect("a count of partitions")
 }
 
-/// Numbers in a text, with blanks between them.
+/// Parses a string of space-separated numbers.
 pub fn numbers<T: std::str::FromStr>(list: &Value) -> Vec<T> {
     let words = list.as_str().expect("numbers in a text").split(' ');
     words.filter_map(|word| word.parse().ok()).collect()
@@ -125,7 +125,7 @@ pub fn digest_of_keys(keys: &[Vec<u8>]) -> String {
     fnv1a(keys.iter().flat_map(with_length))
 }
 
-/// A digest over where the keys go.
+/// A digest of the keys' partitions.
 pub fn digest_of_partitions(partitions: &[u32]) -> String {
     fnv1a(partitions.iter().map(|&partition| partition as u8))
 }

@@ -1,4 +1,5 @@
-//! `kdrill keys` on the 10,000 recorded keys: what it prints is what the real clients did.
+//! Conformance of `kdrill keys`: the partitions that it prints for the 10,000 recorded keys are
+//! those that the real clients chose.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -39,7 +40,7 @@ fn columns(partitions: &str) -> BTreeMap<String, Vec<String>> {
     columns
 }
 
-/// A column of partitions as numbers; what is drawn is none.
+/// Parses a column of partitions; `random` becomes `u32::MAX`.
 fn numbers_of(column: &[String]) -> Vec<u32> {
     let number = |cell: &String| cell.parse().unwrap_or(u32::MAX);
     column.iter().map(number).collect()

@@ -1,4 +1,5 @@
-//! Where librdkafka's seven partitioners put the 10,000 keys, NULL and empty ones.
+//! Conformance with librdkafka's seven partitioners: the partitions of 10,000 keys, and of NULL and
+//! empty keys.
 
 use std::collections::BTreeSet;
 use std::fmt::Write;
@@ -16,10 +17,10 @@ use crate::trace;
 use crate::trace::{PRODUCER, Trace, warm_up};
 
 const MECHANISM: &str = "librdkafka partitioners";
-/// Partitions where a case does not say.
+/// The partition count of a case that names none.
 const PARTITIONS: u32 = 12;
 
-/// Every case in which a key decides.
+/// Compares every case in which the key selects the partition.
 pub fn compare() -> Vec<Comparison> {
     let golden = golden::of("keys-rdkafka");
     let keys = keys();
@@ -54,7 +55,7 @@ fn place(partitioner: RdkafkaPartitioner, key: Option<&[u8]>, count: u32) -> u32
     }
 }
 
-/// All keys over many counts of partitions, in full or as digests.
+/// Compares all keys over many partition counts, in full or as digests.
 fn by_count(
     comparison: Comparison,
     partitioner: RdkafkaPartitioner,
@@ -101,7 +102,7 @@ fn by_count(
     comparison
 }
 
-/// The same through a producer and a broker; what is drawn there has no digest.
+/// The same through a producer and a broker. Random assignments have no digest.
 fn end_to_end(
     comparison: Comparison,
     partitioner: RdkafkaPartitioner,
@@ -118,7 +119,7 @@ fn end_to_end(
     Some(comparison.text("digest", digest, digest_of_partitions(&placed)))
 }
 
-/// One key again and again: always the same partition, or any.
+/// Whether one repeated key always gets the same partition, or random ones.
 fn choices(
     comparison: Comparison,
     partitioner: RdkafkaPartitioner,
@@ -148,7 +149,7 @@ fn choices(
     Some(comparison.text("partition", real, simulated))
 }
 
-/// Stays at one partition of records at a steady rate: one for good where the key decides.
+/// How long a steady load sticks to one partition: forever if the key selects it.
 fn stays(
     comparison: Comparison,
     partitioner: RdkafkaPartitioner,
@@ -170,7 +171,7 @@ fn stays(
             stays_ms.len() as f64,
             OTHER_DRAWS,
         );
-    // The recorded minimum is what its application's clock made of it, which was late by turns.
+    // The recorded minimum reflects the application's timer jitter, so compare the median.
     let Some(median) = real["run_ms"]["median"].as_f64() else {
         return Some(comparison);
     };
@@ -184,7 +185,7 @@ fn stays(
     ))
 }
 
-/// Partitions used, and how long each stay lasts; the last one to the end.
+/// The number of partitions used, and each sticky period's length; the last runs to the end.
 fn simulated_stays(partitioner: RdkafkaPartitioner, kind: &str) -> (usize, Vec<f64>) {
     const RECORDS: u64 = 6_000;
     const START_US: u64 = 2_000_000;

@@ -1,8 +1,9 @@
-//! What lingers: batches, requests and queue times by `linger.ms`, rate and partitions.
+//! Conformance of the Java client's batching: batches, requests and queue times by `linger.ms`,
+//! rate and partition count.
 //!
-//! The recording drives the real `RecordAccumulator` and `Sender` on virtual time, with answers
-//! after exactly one round trip. Keys are drawn by another generator than here, so figures over
-//! several partitions agree as averages do.
+//! The recording drives the real `RecordAccumulator` and `Sender` on virtual time, with responses
+//! after exactly one round trip. Its keys come from another random generator, so values over
+//! several partitions agree only on average.
 
 use std::collections::BTreeSet;
 
@@ -13,16 +14,15 @@ use crate::golden;
 use crate::trace::{Trace, millis, warm_up};
 
 const MECHANISM: &str = "linger, drain, batches per request";
-/// The load starts when metadata and connections are there.
+/// The load starts after metadata has arrived and connections are open.
 const START_MS: u64 = 400;
-/// Where keys are spread over partitions, the draws differ.
+/// The tolerance for keys that are spread over partitions at random.
 const OTHER_DRAWS: Tolerance = Tolerance::Share(0.02, "different random keys");
 const KEY_LENGTHS: Tolerance = Tolerance::Share(0.001, "random key lengths");
 const ONE_MOMENT: Tolerance =
     Tolerance::Share(0.03, "different random keys and 1 ms clock resolution");
 const A_CLOCK_TICK: Tolerance = Tolerance::Absolute(1.0, "1 ms clock resolution");
 
-/// Every case of the probe.
 pub fn compare() -> Vec<Comparison> {
     let golden = golden::of("linger");
     let cases = golden.cases.iter();
@@ -92,7 +92,7 @@ fn compare_case(path: &str, case: &str, real: &Value) -> Comparison {
         )
 }
 
-/// The case's run, without its warming up.
+/// The case's run, without its warm-up.
 fn simulated(case: &str) -> Trace {
     let number_after = |word: &str| {
         let rest = case.split_once(word).map_or("", |(_, rest)| rest);

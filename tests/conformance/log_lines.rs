@@ -1,4 +1,5 @@
-//! Every log template must match a recorded line of the same logger and level.
+//! Conformance of the simulated logs: every log template must match a line recorded from real Kafka
+//! with the same logger and level.
 
 use regex::Regex;
 

@@ -1,4 +1,5 @@
-//! One of two replicas dies and returns, with min.insync.replicas=2: what producers feel of it.
+//! Conformance with real brokers when one of two replicas dies and returns under
+//! `min.insync.replicas=2`: the effect on producers.
 
 use std::collections::BTreeSet;
 
@@ -12,7 +13,7 @@ const MECHANISM: &str = "follower crash and restart";
 const LOAD_STARTS_MS: u64 = 1_000;
 const RECORDS: u64 = 800;
 
-/// The cases of a dead follower.
+/// Compares the cases with a dead follower.
 pub fn compare() -> Vec<Comparison> {
     let golden = golden::of("retries-live");
     let cases = golden.cases.iter();
@@ -96,8 +97,8 @@ fn acknowledged_while_away(trace: &Trace) -> f64 {
     batches.map(|batch| f64::from(batch.records)).sum()
 }
 
-/// 50 records/s; broker 2 is killed after 2.1 s, and its new process is there `back_at_ms` after
-/// the load began.
+/// 50 records/s; broker 2 is killed after 2.1 s, and is running again `back_at_ms` after the load
+/// began.
 fn simulate(setting: &str, back_at_ms: u64) -> Trace {
     let config = match setting {
         "acks-1" => "config.acks = \"1\"\nconfig.enable.idempotence = false",

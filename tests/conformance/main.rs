@@ -1,9 +1,10 @@
-//! The simulation beside what real clients and brokers did.
+//! The conformance test suite: compares the simulation with recordings of real Kafka clients and
+//! brokers.
 //!
-//! `conformance/run` records the real ones into `tests/golden/real`. Every recorded case is compared
-//! here, or stands in [`not_yet_modelled::NOT_YET_MODELLED`]; a row there may stand only while
-//! there is no comparison or the comparison fails. The table of `docs/conformance.md` is written
-//! from the same comparisons: `KDRILL_UPDATE=1 cargo test --test conformance` writes it anew.
+//! `conformance/run` records them into `tests/golden/real`. Every recorded case is either compared
+//! here or listed in [`not_yet_modelled::NOT_YET_MODELLED`], where it may stay only while it has no
+//! passing comparison. The table of `docs/conformance.md` is generated from the same comparisons:
+//! `KDRILL_UPDATE=1 cargo test --test conformance` rewrites it.
 
 mod acls_tool;
 mod addresses;
@@ -65,7 +66,7 @@ use std::sync::LazyLock;
 use comparison::Comparison;
 use not_yet_modelled::{NOT_YET_MODELLED, matches};
 
-/// What compares the cases of each probe.
+/// The comparison function of each probe.
 const COMPARED: [fn() -> Vec<Comparison>; 42] = [
     acls_tool::compare,
     addresses::compare,

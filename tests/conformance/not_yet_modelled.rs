@@ -1,18 +1,18 @@
-//! Recorded cases that the simulation cannot follow yet.
+//! The recorded conformance cases that the simulation does not model yet, each with its reason.
 
-/// `probe/case`; a `*` at the end stands for any rest.
+/// Entries are `probe/case`; a trailing `*` matches any suffix.
 pub const NOT_YET_MODELLED: &[&str] = &[
     // The simulated application always has addresses and serializers.
     "java-config/bootstrap-absent",
     "java-config/serializer-absent",
-    // Classes outside Kafka's own packages are the application's, and taken to exist.
+    // Classes outside Kafka's own packages are the application's, and are assumed to exist.
     "java-config/interceptor-duplicate",
     "java-config/interceptor-unknown",
     "java-config/serializer-unknown",
-    // A login may come from outside the configuration, and is taken to be there.
+    // A JAAS login may come from outside the configuration, and is assumed to exist.
     "java-config/sasl-without-jaas",
-    // No metadata log is kept: its offset, the elections before the first record and the id of the
-    // recorded cluster cannot come out. `tests/it/operator/inside.rs` compares all the rest.
+    // No metadata log is kept, so its offset, the elections before the first record and the
+    // recorded cluster's id cannot match. `tests/it/operator/inside.rs` compares all the rest.
     "tools/101-quorum-status",
     "tools/102-features",
     // Kafka 4.3's tools, other than those built on argparse4j, refuse flag prefixes. kdrill accepts
@@ -33,7 +33,7 @@ pub const NOT_YET_MODELLED: &[&str] = &[
     "threads/handlers/4",
 ];
 
-/// Whether an entry of the list stands for a case.
+/// Whether a list entry matches a case.
 pub fn matches(entry: &str, case: &str) -> bool {
     match entry.strip_suffix('*') {
         Some(start) => case.starts_with(start),

@@ -1,4 +1,5 @@
-//! Brokers 3.3 to 3.9: features, defaults, transaction verification and `min.insync.replicas`.
+//! Conformance with real brokers 3.3 to 3.9: features, defaults, transaction verification and
+//! `min.insync.replicas`.
 
 use kdrill::kafka::config::{DefaultValue, Modelling, broker};
 use kdrill::kafka::transaction::TransactionVersion;

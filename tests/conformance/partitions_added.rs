@@ -1,7 +1,8 @@
-//! A topic gets more partitions: when a client moves, where its keys land, where leaders are.
+//! Conformance when a topic gets more partitions: when a client starts using them, where its keys
+//! go, and where the new leaders are.
 //!
-//! The recording says when the partitions were added on each load's own clock, which starts with
-//! the load's first record, just behind its metadata.
+//! The recording gives the time of the change on each load's own clock, which starts at the load's
+//! first record, just after its metadata fetch.
 
 use kdrill::kafka::hash::murmur2_partition;
 use kdrill::kafka::rdkafka_partitioner::{Choice, RdkafkaPartitioner};
@@ -16,15 +17,14 @@ use crate::trace::scenario;
 
 const MECHANISM: &str = "adding partitions";
 const KEYS: u32 = 60;
-/// How late the real load's clock starts, and its broker's and tool's own time.
+/// Allows for the late start of the real load's clock, and for broker and tool latency.
 const MOVES: Tolerance = Tolerance::Absolute(
     0.2,
     "initial metadata fetch and propagation of the topic change",
 );
-/// A client whose load begins at an unknown moment between two of its refreshes.
+/// Allows for a load that begins at an unknown time between two metadata refreshes.
 const ANY_PHASE: Tolerance = Tolerance::Absolute(1.0, "unknown phase of the 2 s metadata refresh");
 
-/// Every case.
 pub fn compare() -> Vec<Comparison> {
     let golden = golden::of("partitions-added");
     let cases = golden.cases.iter();
@@ -56,7 +56,7 @@ fn compare_case(path: &str, case: &str, real: &Value) -> Option<Comparison> {
     }
 }
 
-/// Whose load, and how often it asks for metadata.
+/// The client of a load, and its metadata refresh interval.
 #[derive(Clone, Copy)]
 enum Client {
     /// `metadata.max.age.ms`.

@@ -1,4 +1,5 @@
-//! The script that recorded the brokers' answers, run against `kdrill serve`.
+//! Conformance of the wire protocol: runs the script that recorded real brokers' responses against
+//! `kdrill serve`.
 
 use std::path::Path;
 use std::process::Command;

@@ -1,12 +1,12 @@
-//! What librdkafka makes of 120 configurations: what it refuses, where and in which words, what it
-//! warns of, and what it runs with otherwise.
+//! Conformance with librdkafka's handling of 120 configurations: which it rejects, in which call
+//! and with which message, what it warns of, and the effective values of the others.
 //!
-//! Of an accepted configuration, everything that the engine takes is compared with what the real
-//! client says that it has. Case `defaults` compares the name and the default of every property,
-//! with or without effect; those that depend on the build or are set by the probe are left out.
+//! For an accepted configuration, every setting that the engine uses is compared with the real
+//! client's effective value. Case `defaults` compares the name and default of every property,
+//! modelled or not, except those that depend on the build or are set by the probe.
 //!
-//! Not compared, because the simulation accepts them without effect: the values of properties of
-//! security, sockets and logs, and of consumers. Nor are the log lines of a refused configuration.
+//! Not compared, because the simulation accepts them without effect: the values of security,
+//! socket, logging and consumer properties. Nor are the log lines of a rejected configuration.
 
 use std::collections::BTreeMap;
 
@@ -25,9 +25,9 @@ use crate::golden;
 
 const MECHANISM: &str = "librdkafka configuration: errors, warnings, effective values";
 const VERSION: RdkafkaVersion = RdkafkaVersion::new(2, 16, 0);
-/// What every case sets, unless it sets the address itself.
+/// The property that every case sets, unless it has its own address.
 const BASE: (&str, &str) = ("bootstrap.servers", "127.0.0.1:1");
-/// Defaults of the build, of the probe, and second entries of a property that topics have too.
+/// Defaults that depend on the build or the probe, and global duplicates of topic properties.
 const NOT_COMPARED: [&str; 3] = [
     "builtin.features",
     "client.software.version",
@@ -36,7 +36,6 @@ const NOT_COMPARED: [&str; 3] = [
 
 type Texts = BTreeMap<String, String>;
 
-/// Every case of the probe.
 pub fn compare() -> Vec<Comparison> {
     let golden = golden::of("rdkafka-config");
     let mut defaults = texts(&golden.cases["defaults"]["effective"]);
@@ -80,7 +79,7 @@ fn compare_case(comparison: Comparison, real: &Value, defaults: &Texts) -> Compa
     }
 }
 
-/// What a case sets, base included.
+/// A case's properties, including the base one.
 fn pairs(real: &Value) -> Vec<(String, String)> {
     let config = texts(&real["config"]);
     let base = (BASE.0.to_string(), BASE.1.to_string());
@@ -105,7 +104,7 @@ fn compare_texts(comparison: Comparison, real: &Texts, simulated: &Texts) -> Com
 
 // === Refusals
 
-/// Which call refused, with which result and text; a topic's own text stands in the log only.
+/// The call that failed, its result code and its message. A topic's message is only in the log.
 fn refusal(refused: &Value, log: &[&str]) -> String {
     let part = |name: &str| refused[name].as_str().unwrap_or_default();
     let text = match part("at") {
@@ -142,7 +141,7 @@ fn known_defaults() -> Texts {
     defaults
 }
 
-/// What the engine takes, by the properties' names.
+/// The engine's settings, by property name.
 fn values(settings: &RdkafkaProducerSettings) -> Texts {
     let mut named = delivery(settings);
     named.extend(batches(settings));
@@ -160,7 +159,7 @@ fn values(settings: &RdkafkaProducerSettings) -> Texts {
 
 type Named = Vec<(&'static str, String)>;
 
-/// A limit, of which the property says "none" by a number.
+/// Formats an optional limit, with the number that the property uses for "none".
 fn or<T: ToString>(limit: Option<T>, none: &str) -> String {
     limit.map_or(none.to_string(), |limit| limit.to_string())
 }
@@ -299,7 +298,7 @@ fn log_lines(real: &Value) -> Vec<&str> {
     lines.filter_map(Value::as_str).collect()
 }
 
-/// The client's log lines beside our notes.
+/// Compares the client's log lines with kdrill's notes.
 fn compare_log(comparison: Comparison, real: &[&str], notes: &[Note]) -> Comparison {
     let real: Vec<_> = real.iter().map(|line| in_our_words(line)).collect();
     let simulated: Vec<_> = notes
@@ -310,7 +309,7 @@ fn compare_log(comparison: Comparison, real: &[&str], notes: &[Note]) -> Compari
     comparison.list("warnings", &real, &simulated)
 }
 
-/// The note that stands for a log line.
+/// The kdrill note that corresponds to a client's log line.
 fn in_our_words(line: &str) -> String {
     let quoted: Vec<&str> = line.split('`').skip(1).step_by(2).collect();
     let words: Vec<&str> = line.split(' ').collect();

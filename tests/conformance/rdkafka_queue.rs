@@ -1,9 +1,10 @@
-//! librdkafka's queue: when it is full, what frees it, when batches leave, when messages expire.
+//! Conformance of librdkafka's queue: when it is full, what frees it, when batches are sent and
+//! when messages expire.
 //!
-//! The recording drives a real client on the mock cluster inside it. That one answers after a set
-//! round trip and at the end of a sleep of whole milliseconds, so up to a millisecond late: a
-//! link with as much jitter stands for it. Its application takes some microseconds a message, which
-//! the simulated one does not, and its threads take time to wake up.
+//! The recording drives a real client against its built-in mock cluster. The mock responds after a
+//! set round trip, sleeping in whole milliseconds, so up to 1 ms late; a link with that much jitter
+//! models it. The real application takes some microseconds per message and its threads take time to
+//! wake, which is not simulated.
 
 use std::fmt::Write;
 
@@ -23,12 +24,12 @@ use crate::trace;
 use crate::trace::{PRODUCER, Trace, millis};
 
 const MECHANISM: &str = "librdkafka queue, batching and timeouts";
-/// The recorded part begins when the topic is known and the connection stands.
+/// The recorded part begins once the topic is known and the connection is open.
 const START_MS: u64 = 2_000;
-/// Recorded medians of timed figures may be apart by this much, beside their own spread.
+/// The tolerance for timings, as a fraction, on top of the recorded spread.
 const SHARE: f64 = 0.05;
 
-/// Every case that a scenario can say.
+/// Compares every case that a scenario can express.
 pub fn compare() -> Vec<Comparison> {
     let golden = golden::of("rdkafka-queue");
     let cases = golden.cases.iter().filter_map(|(case, real)| {
@@ -86,7 +87,7 @@ fn client(partitions: u32, round_trip_ms: f64, rest: &str) -> String {
     )
 }
 
-/// Calls at one moment, in microseconds of the run.
+/// `count` script calls at one time, in microseconds.
 fn calls(at_us: u64, count: usize, call: &str) -> String {
     let step = format!("[[producer.script]]\nat = \"{at_us}us\"\ndo = '{call}'\n");
     step.repeat(count)
@@ -110,7 +111,7 @@ fn of(real: &Value, name: &str) -> f64 {
     real[name].as_f64().unwrap_or(f64::NAN)
 }
 
-/// A timed figure beside the median of its recorded runs.
+/// Compares a timing with the median of its recorded runs.
 fn timed(comparison: Comparison, name: &str, real: &Value, simulated: f64) -> Comparison {
     let (median, spread) = median_and_spread(runs(real));
     let tolerance = Tolerance::Share(SHARE + spread, "recorded spread plus 5%");
@@ -126,7 +127,7 @@ fn refused(trace: &Trace, from: SimTime) -> usize {
     facts.filter(|s| s.at >= from && is_full(&s.fact)).count()
 }
 
-/// How many messages are taken while nobody polls.
+/// How many messages are accepted while the application does not poll.
 fn full(comparison: Comparison, real: &Value, config: &str) -> Comparison {
     const ATTEMPTS: usize = 150;
     let config = format!(
@@ -152,8 +153,8 @@ fn full(comparison: Comparison, real: &Value, config: &str) -> Comparison {
     let when_acknowledged = accepted(&mut trace, 3_999, 4_001);
     trace.advance_to(millis(5_999));
     let queued = |view: QueueView| (view.messages + view.reports) as f64;
-    // A batch is what is there when the broker's thread wakes, so their number is chance. Each has
-    // one report, which is counted beside its messages as long as nobody polls.
+    // The number of batches depends on when the broker thread wakes. Each has one report, which
+    // counts in the queue along with its messages until it is polled.
     let unpolled = queue(&trace).messages as f64;
     let recorded_unpolled = match of(real, "queued_with_events") {
         0.0 => 0.0,
@@ -183,7 +184,7 @@ fn full(comparison: Comparison, real: &Value, config: &str) -> Comparison {
     comparison.text("error", real["error"].as_str().unwrap_or_default(), text)
 }
 
-/// Which bytes count.
+/// Which bytes count towards `queue.buffering.max.kbytes`.
 fn full_kbytes(comparison: Comparison, real: &Value) -> Comparison {
     let config = "config.queue.buffering.max.kbytes = 1\nconfig.linger.ms = 1000\n\
                   delivery-report = \"none\"";
@@ -222,7 +223,7 @@ fn closed_loop(comparison: Comparison, real: &Value) -> Comparison {
     timed(comparison, "full", &real["full"], full)
 }
 
-/// Requests for messages that are all there before the first batch leaves.
+/// The requests for messages that are all queued before the first batch is sent.
 fn batch_by_limit(comparison: Comparison, real: &Value) -> Comparison {
     let mut config = "config.linger.ms = 200\ndelivery-report = \"none\"\n".to_owned();
     for (key, value) in real["config"].as_object().into_iter().flatten() {
@@ -239,8 +240,8 @@ fn batch_by_limit(comparison: Comparison, real: &Value) -> Comparison {
     timed(comparison, "requests", &real["requests"], requests)
 }
 
-/// Batches of messages at a steady rate. The recorded largest latencies are left out: now and then an
-/// answer of the mock comes a whole round trip late, whatever lingers.
+/// Batching at a steady rate. The recorded maximum latencies are left out: the mock sometimes
+/// responds a whole round trip late, whatever `linger.ms` is.
 fn linger(comparison: Comparison, real: &Value) -> Comparison {
     const RECORDS: u64 = 1_000;
     let partitions = real["partitions"].as_u64().unwrap_or(1) as u32;
@@ -259,7 +260,7 @@ fn linger(comparison: Comparison, real: &Value) -> Comparison {
     trace.advance_to(millis(START_MS - 1));
     trace.forget();
     trace.advance_to(millis(10_000));
-    // Messages of one partition are that far apart for each of the partitions.
+    // The load rotates over the partitions, so each one's messages are this far apart.
     let apart = SimSpan::from_micros(gap_us * u64::from(partitions));
     let latencies: Vec<f64> = trace
         .acknowledged
@@ -282,7 +283,7 @@ fn linger(comparison: Comparison, real: &Value) -> Comparison {
     )
 }
 
-/// The gate on what is under way.
+/// The limit on in-flight requests.
 fn in_flight(comparison: Comparison, real: &Value) -> Comparison {
     let (messages, idempotence) = (
         &real["batch.num.messages"],
@@ -368,7 +369,7 @@ fn retry_once(seed: u64, error: &str) -> Vec<f64> {
     trace.advance_to(millis(START_MS - 1));
     trace.forget();
     trace.advance_to(millis(20_000));
-    // The answers of all attempts are as far apart as their requests.
+    // The attempts' responses are as far apart as their requests.
     let retried = trace.facts.iter().filter_map(|stamped| {
         matches!(stamped.fact, Fact::BatchRetried { .. }).then_some(stamped.at)
     });
@@ -471,8 +472,8 @@ fn statistics(comparison: Comparison, real: &Value) -> Comparison {
     )
 }
 
-/// Every name here as the recording writes it: a window is one field, objects are stars. What only
-/// an idempotent client reports, or one with a fatal error, was not recorded.
+/// The simulated statistics fields, named as in the recording: a window is one field, and object
+/// keys are `*`. Fields of idempotent clients and of fatal errors were not recorded.
 fn names_here() -> Vec<String> {
     let window = |name: &'static str| name.split_once('.').map_or(name, |(window, _)| window);
     let is_recorded = |name: &&str| !name.starts_with("eos.") && !name.starts_with("fatal.");

@@ -1,8 +1,8 @@
-//! Swallowed answers, resets and refusals: what is retried when, in which order it lands, and what
-//! becomes of every record.
+//! Conformance of the Java client's retries after dropped responses, resets and errors: retry
+//! times, log order and each record's delivery result.
 //!
-//! The recording drives the real client against a scripted broker; here the same happens by the
-//! commands that a person types.
+//! The recording drives the real client against a scripted broker. Here the same faults are
+//! injected with kdrill's commands.
 
 use std::fmt::Write;
 
@@ -16,7 +16,7 @@ use crate::golden;
 use crate::trace::{Trace, warm_up};
 
 const MECHANISM: &str = "retries, order, expiry, epoch bumps";
-/// The first record is sent when metadata, producer id and connection are there.
+/// The first record is sent once metadata, a producer id and a connection exist.
 pub const START_MS: u64 = 500;
 /// Records go to this partition; another one of the same broker serves for warming up.
 const PARTITION: PartitionIndex = PartitionIndex::new(
@@ -27,7 +27,7 @@ const PARTITION: PartitionIndex = PartitionIndex::new(
     },
 );
 
-/// Every case of the probe that a scenario can say.
+/// Compares every case that a scenario can express.
 pub fn compare() -> Vec<Comparison> {
     let golden = golden::of("retries");
     let cases = golden.cases.iter();
@@ -45,7 +45,7 @@ pub fn compare() -> Vec<Comparison> {
         .collect()
 }
 
-/// From a refusal to the next attempt, over many runs: retry by retry.
+/// Compares each retry's backoff, over many runs.
 fn compare_backoff(path: &str, real: &Value) -> Comparison {
     const RUNS: usize = 1_000;
     let spread = Tolerance::Share(0.03, "random jitter over 1,000 runs");
@@ -59,7 +59,7 @@ fn compare_backoff(path: &str, real: &Value) -> Comparison {
     for (number, waits) in waits.iter_mut().enumerate() {
         waits.sort_by(f64::total_cmp);
         let real = &real[format!("retry-{}", number + 1)];
-        // The smallest of many draws says more about luck than the first tenth does.
+        // Compare p10 rather than the minimum, which is mostly chance.
         let figures = [
             ("p10", waits[waits.len() / 10]),
             ("median", waits[waits.len() / 2]),
@@ -75,10 +75,9 @@ fn compare_backoff(path: &str, real: &Value) -> Comparison {
     comparison
 }
 
-/// One record that is refused again and again: what the client waited before each retry, in
-/// milliseconds.
+/// The backoffs, in milliseconds, before each retry of a record that keeps being refused.
 fn backoffs(seed: u64) -> Vec<f64> {
-    // The way there, the broker's time and the way back.
+    // The round trip plus the broker's request time.
     const ROUND_MS: u64 = 2;
     let trace = Trace::to_end(
         "8s",
@@ -115,7 +114,7 @@ fn backoffs(seed: u64) -> Vec<f64> {
     waits.collect()
 }
 
-/// A batch that is too large, and too large again, until its parts are small enough.
+/// A batch that is too large is split repeatedly until its parts fit.
 fn compare_split(path: &str, real: &Value) -> Comparison {
     let call = format!("produce events value={} partition=0", "v".repeat(1_024));
     let calls: Vec<String> = (0..12)
@@ -135,7 +134,7 @@ fn compare_split(path: &str, real: &Value) -> Comparison {
     let outcomes: Vec<_> = list("outcomes").iter().map(outcome).collect();
     let metric = |name: &str| number(real["metrics"][name].as_f64().unwrap_or(f64::NAN));
     let totals = [
-        // The record that warmed up was sent, too.
+        // Subtract the warm-up record.
         (M::RecordSendTotal, trace.metric(M::RecordSendTotal) - 1.0),
         (M::BatchSplitTotal, trace.metric(M::BatchSplitTotal)),
         (M::RecordRetryTotal, trace.metric(M::RecordRetryTotal)),
@@ -187,7 +186,7 @@ impl Case {
         let simulated = outcomes_of(&trace, self.acks == "0");
         let simulated = forgive_a_millisecond(&outcomes, simulated);
         let metric = |name: &str| real["metrics"][name].as_f64().unwrap_or(f64::NAN);
-        // The record that warmed up was sent, too.
+        // Subtract the warm-up record.
         let sent = trace.metric(M::RecordSendTotal) - 1.0;
         Comparison::new(path, MECHANISM)
             .list("log", &log, &log_of(&trace))
@@ -242,8 +241,8 @@ impl Case {
     }
 
     /// The fault as commands. Request 3 is handled from 61 to 91 ms with several requests in
-    /// flight, and from 65 to 95 ms with one, which without acknowledgement is in flight no longer
-    /// than it takes to write it.
+    /// flight, and from 65 to 95 ms with one. With `acks=0`, a request is in flight only while it
+    /// is written.
     fn timeline(&self) -> String {
         let (taken, done) = if self.in_flight == 1 && self.acks != "0" {
             (65, 95)
@@ -257,7 +256,7 @@ impl Case {
         };
         let commands: Vec<(f64, String)> = match self.fault.as_str() {
             "swallow" => vec![(80.0, "responses swallow 1 --count 1".to_string())],
-            // One connection after the other, as long as there is anything to send.
+            // Drop a response on each new connection, until nothing is left to send.
             "expiry" => vec![(80.0, "responses swallow 1 --count 3".to_string())],
             "error" => vec![(
                 80.0,
@@ -314,7 +313,7 @@ pub fn scenario(
     )
 }
 
-/// The link resets what stands and what is under way, and is whole again before anybody notices.
+/// Resets the link's connections, and heals it before the client reconnects.
 fn reset(at: f64) -> Vec<(f64, String)> {
     vec![
         (at, "link refuse trips 1".to_string()),
@@ -336,7 +335,7 @@ pub fn log_of(trace: &Trace) -> Vec<String> {
     ordinals.map(|ordinal| format!("r{ordinal}")).collect()
 }
 
-/// By record: when its callback ran and with what.
+/// Each record's callback time and result.
 pub fn outcomes_of(trace: &Trace, without_acks: bool) -> Vec<String> {
     let mut outcomes = Vec::new();
     for batch in trace
@@ -376,8 +375,8 @@ pub fn outcomes_of(trace: &Trace, without_acks: bool) -> Vec<String> {
     outcomes.into_iter().map(|(_, words)| words).collect()
 }
 
-/// A long sleep of the recorded client ends up to a millisecond late, as real timers do: callbacks
-/// a millisecond apart count as the same, and so do the ages of expired batches in their texts.
+/// The recorded client's long sleeps end up to 1 ms late, so callback times that differ by 1 ms
+/// count as equal, and so do the ages in the messages of expired batches.
 pub fn forgive_a_millisecond(real: &[String], simulated: Vec<String>) -> Vec<String> {
     let pairs = simulated.into_iter().enumerate();
     pairs
@@ -398,7 +397,7 @@ fn are_a_millisecond_apart(a: &str, b: &str) -> bool {
     close(a_at, b_at) && close(a_age, b_age) && a_rest == b_rest
 }
 
-/// When a callback ran, how old its batch was if its text says so, and the rest.
+/// Splits an outcome into the callback time, the batch age in its message if any, and the rest.
 fn times_of(outcome: &str) -> (Option<u64>, Option<u64>, String) {
     let (at, what) = outcome.split_once(' ').unwrap_or((outcome, ""));
     let age = what

@@ -1,5 +1,5 @@
-//! A swallowed response, or a reset, between a real client and a real broker: what the log holds in
-//! the end, and when a client that has nothing else to do notices.
+//! Conformance with a real client and broker when a response is dropped or the connection is reset:
+//! the final log contents, and when an idle client notices.
 
 use serde_json::Value;
 
@@ -12,7 +12,7 @@ const MECHANISM: &str = "retries, end to end";
 const START_MS: u64 = 500;
 const RECORDS: u64 = 20;
 
-/// Every case with swallowed responses, and those with resets whose moment does not matter.
+/// Compares the cases with dropped responses, and those with resets whose timing does not matter.
 pub fn compare() -> Vec<Comparison> {
     let golden = golden::of("retries-live");
     let cases = golden.cases.iter();
@@ -49,7 +49,7 @@ fn compare_case(path: &str, case: &str, real: &Value) -> Option<Comparison> {
         .iter()
         .filter_map(Value::as_str)
         .collect();
-    // How many records share a request differs by a millisecond here and there.
+    // The number of records per request varies with millisecond timing.
     let expected = recorded.iter().find(|log| **log == simulated);
     let expected = expected.or(recorded.first()).copied().unwrap_or_default();
     let comparison = Comparison::new(path, MECHANISM).calibrated(
@@ -66,7 +66,7 @@ fn simulate(acks: &str, idempotent: bool, in_flight: u32) -> Trace {
     simulate_with((acks, idempotent, in_flight), &[command])
 }
 
-/// The logs after resets at several moments around the third request.
+/// The logs after resets at several times around the third request.
 fn simulate_reset(in_flight: u32) -> Vec<(u64, String)> {
     let moments = if in_flight == 1 { 65..=95 } else { 25..=55 };
     let moments = moments.step_by(5);
@@ -97,7 +97,7 @@ fn simulate_with(setting: (&str, bool, u32), commands: &[(u64, &str)]) -> Trace 
     Trace::to_end("12s", &scenario(cluster, setting, &rest))
 }
 
-/// From a request that nobody answers to the next one: the end of the sleep that `poll` began then.
+/// The time from an unanswered request to its retry, which waits for the client's `poll` to wake.
 fn compare_idle_timeout(path: &str, real: &Value) -> Comparison {
     let runs = real["request_to_retry_ms"]["runs"].as_array();
     let runs = runs.into_iter().flatten().filter_map(Value::as_f64);
@@ -120,7 +120,7 @@ fn idle_timeout_ms() -> f64 {
     );
     let cluster = format!("link = {{ rtt = \"{RTT_MS}ms\", bandwidth = \"1Gbit/s\" }}");
     let trace = Trace::to_end("12s", &scenario(&cluster, ("all", true, 5), &rest));
-    // The record is called and requested at once; its retry is answered a round trip later.
+    // The request is sent at once, and the retry's response comes one round trip after it.
     let answered = trace.acknowledged.last().map(|batch| batch.at);
     answered.map_or(f64::NAN, |at| {
         at.since(millis(START_MS)).as_nanos() as f64 / 1e6 - RTT_MS

@@ -1,5 +1,5 @@
-//! The leader moves while an idempotent producer has five requests in flight: what comes back, what
-//! goes to the new leader before it, and what the log holds in the end.
+//! Conformance when the leader moves while an idempotent producer has five requests in flight: the
+//! errors, the order of requests to the new leader, and the final log.
 
 use std::fmt::Write;
 
@@ -11,18 +11,19 @@ use crate::golden;
 use crate::retries::{START_MS, forgive_a_millisecond, log_of, number, outcome, outcomes_of, text};
 use crate::trace::Trace;
 
-/// The case, and what brokers say of the new leader.
+/// Each case, and whether the error response names the new leader.
 const CASES: [(&str, &str); 2] = [
     ("exact-moved-leader-named", "named"),
     ("exact-moved-leader-unnamed", "unnamed"),
 ];
-/// The recording's broker judges a request when it takes it in hand and then holds the answer back for
-/// so long; here it judges when it is done. A leader that moves so much later refuses the same ones.
+/// The recorded broker checks leadership on receipt, and then delays the response this long. The
+/// simulated one checks at the end, so the leader moves this much later to refuse the same
+/// requests.
 const REQUEST_TIME_MS: u64 = 30;
 /// Records that open a connection to each broker first.
 const WARM: f64 = 2.0;
 
-/// The old leader names the new one, or does not.
+/// Compares the cases with and without a leader hint.
 pub fn compare() -> Vec<Comparison> {
     let golden = golden::of("retries");
     let compared = CASES.iter().map(|(case, moved_leader)| {

@@ -1,10 +1,10 @@
-//! A connection that is reset between a real client and a real broker, without idempotence: what was
-//! in flight decides what the log holds.
+//! Conformance with a real client and broker when a connection is reset without idempotence: the
+//! requests in flight decide the log's contents.
 //!
-//! The relay strikes by count: the third request, or its response, sets it off. The same moment is
-//! found here in a run without a reset. The relay stands at the client, and both ends hear of the
-//! reset at once. It counts the requests that it read: one that was written while it reset the
-//! connection was under way for the client, and none for the relay.
+//! The recording's relay resets on the third request or its response. That time is found here from
+//! a run without a reset. The relay is at the client's end, and both ends see the reset at once. It
+//! counts only the requests that it read, so one written during the reset is in flight for the
+//! client but not counted.
 
 use std::fmt::Write;
 use std::ops::RangeInclusive;
@@ -22,29 +22,29 @@ use crate::trace::{Trace, millis, warm_up};
 const MECHANISM: &str = "retries, end to end";
 const START_MS: u64 = 500;
 const RECORDS: u64 = 20;
-/// The request, or response, that sets the reset off; the batch that warms up has number 0.
+/// The request, or response, that triggers the reset; the warm-up batch is number 0.
 const STRUCK: usize = 3;
 /// Times that the recording's broker may take for a request, in milliseconds: they are not recorded,
 /// and grew shorter from case to case while it warmed up.
 const REQUEST_TIMES_MS: RangeInclusive<u32> = 1..=11;
-/// Times that relay and broker may take until a new connection serves its first request, in
-/// milliseconds; not recorded either.
+/// Candidate times until a new connection serves its first request, in milliseconds; not recorded
+/// either.
 const SETUP_TIMES_MS: [f64; 4] = [0.2, 4.0, 8.0, 12.0];
-/// Draws of the two backoffs, which are not recorded either.
+/// Seeds for the jitter of the two backoffs, which is not recorded either.
 const SEEDS: RangeInclusive<u32> = 1..=2;
-/// The recorded clock starts that long before the first record: its program says meanwhile that it
-/// started. Without acknowledgements the last callback comes with the last record, 190 ms after the
-/// first, and was recorded 204.7 to 216.2 ms after the clock's start in six runs: this is the median.
+/// The recorded clock starts this long before the first record, while the probe announces its
+/// start. With `acks=0` the last callback comes 190 ms after the first record, and was recorded at
+/// 204.7 to 216.2 ms in six runs; this is the median difference.
 const CLOCK_AHEAD_MS: f64 = 21.0;
-/// A request that was written so shortly before a reset may not have been read.
+/// A request written this shortly before a reset may not have been read.
 const UNREAD_MS: f64 = 1.5;
-/// What the wire itself takes one way, in milliseconds, and the relay in addition.
+/// The one-way latency of the wire, and the relay's added latency, in milliseconds.
 const WIRE_MS: f64 = 0.1;
 const RELAY_MS: f64 = 14.9;
-/// Commands come after everything else of their moment.
+/// Commands run after all other events of the same time, so schedule them just before.
 const JUST_BEFORE_MS: f64 = 0.001;
 
-/// Every case with a reset and without idempotence.
+/// Compares every case with a reset and without idempotence.
 pub fn compare() -> Vec<Comparison> {
     let golden = golden::of("retries-live");
     let cases = golden.cases.iter();
@@ -59,14 +59,14 @@ struct Reset<'a> {
     in_flight: u32,
 }
 
-/// What the connection is reset instead of.
+/// The message that the reset replaces.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Strikes {
     Request,
     Response,
 }
 
-/// What became of a run.
+/// The outcome of a simulated run.
 struct Simulated {
     log: String,
     requests: RangeInclusive<usize>,
@@ -142,7 +142,7 @@ impl<'a> Reset<'a> {
         ))
     }
 
-    /// By draw of the backoffs, and by what a new connection takes.
+    /// One run for each seed and each connection setup time.
     fn simulate(&self, request_time_ms: u32) -> Vec<Simulated> {
         let strikes_ms = self.strikes_ms(request_time_ms);
         let each = SEEDS.flat_map(|seed| SETUP_TIMES_MS.map(|setup_ms| (seed, setup_ms)));
@@ -166,7 +166,7 @@ impl<'a> Reset<'a> {
         let is_retry = |fact: &Fact| matches!(fact, Fact::BatchRetried { .. });
         let retries = trace.facts.iter().filter(|f| is_retry(&f.fact)).count();
         let last = trace.acknowledged.last().map(|batch| batch.at);
-        // Every batch has a request of its own; that which warmed up does not count.
+        // Each batch has its own request; the warm-up does not count.
         let requests = (trace.acknowledged.len() + retries).saturating_sub(1);
         let unread = usize::from(self.may_be_unread(strikes_ms));
         Simulated {
@@ -176,12 +176,12 @@ impl<'a> Reset<'a> {
         }
     }
 
-    /// With several requests in flight each record is written when it comes, every 10 ms.
+    /// With several requests in flight, a record is written as it is sent, every 10 ms.
     fn may_be_unread(&self, strikes_ms: f64) -> bool {
         self.in_flight > 1 && (strikes_ms - START_MS as f64) % 10.0 < UNREAD_MS
     }
 
-    /// Just before the third request is at the broker, or its response at the client.
+    /// The time just before the third request reaches the broker, or its response the client.
     fn strikes_ms(&self, request_time_ms: u32) -> f64 {
         let untouched = self.run((1, request_time_ms), &[]);
         let moment = match self.strikes {
@@ -225,7 +225,7 @@ fn relay() -> String {
     format!("link delay trips 1 {RELAY_MS}ms")
 }
 
-/// When the connection to the struck broker may be used again.
+/// The time at which the client has reconnected to the broker.
 fn ready_ms(trace: &Trace, after_ms: f64) -> f64 {
     let ready = trace.facts.iter().find(|stamped| {
         let node = Node::Broker(BrokerIndex(0));

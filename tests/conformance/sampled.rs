@@ -1,4 +1,5 @@
-//! Runs a scenario with the binary and reads its metrics from the CSV report.
+//! Conformance helper: runs a scenario with the `kdrill` binary, and reads its metrics from the CSV
+//! report.
 
 use std::fmt::Write;
 use std::process::Command;

@@ -1,4 +1,4 @@
-//! Scenarios that `conformance/run scenario --save` played on real Kafka.
+//! Conformance of whole scenarios that `conformance/run scenario --save` played on real Kafka.
 //!
 //! A recording has the values of each run with their tolerances, and kdrill's prediction from
 //! before the first run. `conformance/scenario/measures.py` defines the values.
@@ -102,7 +102,7 @@ fn values(run: &Value) -> &Values {
     run["values"].as_object().expect("an object")
 }
 
-/// By name.
+/// The scenario files of a folder, by name.
 fn files_in(folder: &str) -> BTreeMap<String, PathBuf> {
     let played = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/played");
     let files = std::fs::read_dir(played.join(folder)).expect("a folder");
@@ -272,7 +272,7 @@ fn of_producer(ledger: &Value, events: &[&Value]) -> [(&'static str, Value); 9] 
     ]
 }
 
-/// Where the application meets an event's error, if it does.
+/// Where an event's error reaches the application, if it does.
 fn place(event: &Value) -> Option<&'static str> {
     event.get("error")?;
     match event["kind"].as_str()? {

@@ -1,4 +1,5 @@
-//! Handshakes, invalid passwords, expired certificates and missing ACLs.
+//! Conformance with real secured brokers: TLS and SASL handshakes, invalid passwords, expired
+//! certificates and missing ACLs.
 
 use std::fmt::Write;
 

@@ -1,7 +1,8 @@
-//! Operator sequences that `conformance/run sequences` played on real Kafka, replayed at the prompt.
+//! Conformance of operator command sequences that `conformance/run sequences` played on real Kafka,
+//! replayed at kdrill's prompt.
 //!
 //! Before the first step and after each one, a producer writes to every partition. A sequence
-//! agrees if the tool's answer, the topic's description and the record counts agree at every step.
+//! agrees if the tool's output, the topic's description and the record counts agree at every step.
 
 use std::fmt::Write;
 use std::path::PathBuf;
@@ -186,7 +187,7 @@ fn scenario(recording: &Value) -> String {
     toml
 }
 
-/// The words of a tool that succeeds, or the reason of one that fails, from Kafka and from kdrill.
+/// The output of a tool that succeeds, or the error of one that fails, from Kafka and from kdrill.
 fn answers(real: &Value, simulated: Result<String, String>) -> (String, String) {
     let words = |text: &str| {
         let lines = text.lines().filter(|it| !it.starts_with("# kdrill:"));

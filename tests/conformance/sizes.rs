@@ -1,4 +1,5 @@
-//! Bytes of records, batches, requests and answers, and the records that are too large to send.
+//! Conformance of uncompressed sizes with the Java client: bytes of records, batches, requests and
+//! responses, and the records that are too large to send.
 //!
 //! Compressed batches are compared in `sizes_compressed`.
 
@@ -19,11 +20,11 @@ use crate::trace::Trace;
 
 const CLIENT_ID_BYTES: u32 = "producer-1".len() as u32;
 const TOPIC_BYTES: u32 = "sizes".len() as u32;
-/// What both sides of the recording agree on.
+/// The recorded client and broker identify topics by id.
 const NAMING: TopicNaming = TopicNaming::Ids;
 const DEFAULT_BATCH_SIZE: u32 = 16_384;
 
-/// Every case of the probe without compression; the others have a file of their own.
+/// Compares every case without compression.
 pub fn compare() -> Vec<Comparison> {
     let golden = golden::of("sizes");
     let cases = golden.cases.iter();
@@ -60,7 +61,7 @@ fn rows(real: &Value) -> Vec<&[Value]> {
         .collect()
 }
 
-/// A row as text, its last figures replaced by the simulated ones.
+/// A row as text, with its last values replaced by the simulated ones.
 fn line(row: &[Value], simulated: &[i64]) -> String {
     let inputs = &row[..row.len() - simulated.len()];
     let inputs = inputs.iter().map(ToString::to_string);
@@ -70,8 +71,8 @@ fn line(row: &[Value], simulated: &[i64]) -> String {
 
 // === Batches
 
-/// Rows of key bytes, value bytes, headers; records in the first full batch, its bytes, bytes of
-/// the request with it alone.
+/// A row has key bytes, value bytes and headers. Returns the records and bytes of the first full
+/// batch, and the bytes of a request with only that batch.
 fn batch_and_request(batch_size: u32, row: &[Value]) -> Vec<i64> {
     const HEADER: HeaderSize = HeaderSize {
         key_bytes: 4,
@@ -90,14 +91,14 @@ fn length(cell: &Value) -> Option<u32> {
     cell.as_u64().map(|bytes| bytes as u32)
 }
 
-/// How many records the recording sends for a row: what would fill the batch if nothing but their
-/// own bytes counted, and two more. Where an estimate leaves room for a third one, there is none.
+/// The records that the recording sends for a row: enough to fill a batch at their minimum size,
+/// plus two. It sends no more, even if the client's size estimate would admit another.
 fn records_sent(batch_size: u32, row: &[Value]) -> u32 {
     let length = |place: usize| length(&row[place]).unwrap_or(0);
     2 + batch_size.max(1) / (7 + length(0) + length(1) + 14 * length(2))
 }
 
-/// The rows without keys and headers once more, as the engine's client fills its batches.
+/// Compares the rows without keys and headers again, with batches that the simulated client fills.
 fn by_the_engine(comparison: Comparison, batch_size: u32, real: &Value) -> Comparison {
     let is_plain = |row: &&[Value]| row[0].is_null() && row[2] == 0;
     let plain: Vec<_> = rows(real).into_iter().filter(is_plain).collect();
@@ -143,7 +144,7 @@ fn fill(batch_size: u32, row: &[Value]) -> Trace {
     )
 }
 
-/// Rows of milliseconds between records; records in the first full batch, its bytes.
+/// A row has the milliseconds between records. Returns the first full batch's records and bytes.
 fn spread(row: &[Value]) -> Vec<i64> {
     let step_ms = row[0].as_i64().expect("milliseconds");
     let payload = payload_bytes(None, Some(1024), &[]);
@@ -177,7 +178,8 @@ fn compare_sample(path: &str, mechanism: &'static str, real: &Value) -> Comparis
 
 // === Requests
 
-/// Rows of partitions; bytes of the request with one record for each, bytes of its answer.
+/// A row has a partition count. Returns the bytes of a request with one record each, and of its
+/// response.
 fn request_and_answer(row: &[Value]) -> Vec<i64> {
     let partitions = row[0].as_u64().expect("partitions") as u32;
     let payload = payload_bytes(None, Some(100), &[]);

@@ -1,5 +1,5 @@
-//! Bytes of compressed batches of the sample, and how the client's estimate of their ratio fills
-//! them.
+//! Conformance of compressed batch sizes for the click sample, and of how the Java client's
+//! compression ratio estimate fills batches.
 
 use kdrill::kafka::compression::{
     Codec, Curve, RatioEstimate, SampleRecord, Writer, compressed_bytes, write_records,
@@ -14,10 +14,10 @@ use crate::trace::Trace;
 
 /// `batch.size` of the recorded client.
 const BATCH_SIZE: u32 = 16_384;
-/// Time between two records of it, in microseconds.
+/// The time between the recorded client's records, in microseconds.
 const INTERVAL_US: u64 = 100;
 
-/// Every case of the probe with compression.
+/// Compares every case with compression.
 pub fn compare() -> Vec<Comparison> {
     let golden = golden::of("sizes");
     let clicks: Vec<&[u8]> = golden::clicks().lines().map(str::as_bytes).collect();
@@ -86,7 +86,8 @@ fn build(codec: Codec, values: &[&[u8]], interval_us: u64) -> (usize, usize) {
 
 // === Batches of consecutive records
 
-/// Rows of records in a batch, batches, bytes of all of them, the same without compression.
+/// A row has the records per batch, the batch count, and the total bytes with and without
+/// compression.
 fn compressed(path: &str, codec: Codec, clicks: &[&[u8]], real: &Value) -> Comparison {
     let curve = Curve::of_sample(codec, &records_of(clicks), 0).expect("memory");
     let start = Comparison::new(path, "compressed batch sizes");
@@ -152,8 +153,8 @@ fn filled(path: &str, codec: Codec, clicks: &[&[u8]], real: &Value) -> Compariso
         )
 }
 
-/// The client's arithmetic with every batch's own bytes. A batch is opened before the one before it
-/// is closed, so an estimate is two batches old.
+/// Fills batches as the client does, using each batch's true compressed size. A batch opens before
+/// the previous one closes, so the ratio estimate is two batches old.
 fn fill(codec: Codec, clicks: &[&[u8]], count: usize) -> Vec<(u64, u64)> {
     let mut ratio = RatioEstimate::INITIAL;
     let mut full = Vec::new();

@@ -1,4 +1,5 @@
-//! Static group members: restarts, session expiry, fencing and the group tool's output.
+//! Conformance of static consumer group membership: restarts, session expiry, fencing and the
+//! output of `kafka-consumer-groups.sh`.
 
 use std::fmt::Write;
 

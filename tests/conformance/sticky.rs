@@ -1,8 +1,8 @@
-//! Where records go beside a far and a busy broker: sticky with and without weights, keyed, round
-//! robin.
+//! Conformance of the Java client's partitioning with a distant or a busy broker: sticky with and
+//! without adaptive weights, keyed, and round robin.
 //!
-//! The partitioner's draws differ from here, so a case is held against the median of the recorded
-//! runs, as far as those are apart among themselves plus a share.
+//! The real partitioner's random draws differ from the simulated ones, so a case is compared with
+//! the median of the recorded runs, within their spread plus a margin.
 
 use kdrill::kafka::partition_load::{Leadership, LoadTable, PartitionLoad, pick_evenly};
 use kdrill::sim::time::SimSpan;
@@ -16,7 +16,7 @@ const MECHANISM: &str = "partitioning under load";
 const START_MS: u64 = 200;
 const LOAD_MS: u64 = 10_000;
 
-/// Every case that a scenario can say.
+/// Compares every case that a scenario can express.
 pub fn compare() -> Vec<Comparison> {
     let golden = golden::of("sticky");
     let cases = golden.cases.iter().filter_map(|(case, real)| {
@@ -31,7 +31,7 @@ pub fn compare() -> Vec<Comparison> {
     cases.collect()
 }
 
-/// How often each of all draws that matter chooses each partition, by the batches in their queues.
+/// Compares how many of all possible draws select each partition, for given queue sizes.
 fn compare_weights(path: &str, real: &Value) -> Comparison {
     let mut comparison = Comparison::new(path, "adaptive partitioning weights");
     for row in real["rows"].as_array().into_iter().flatten() {
@@ -50,7 +50,7 @@ fn compare_weights(path: &str, real: &Value) -> Comparison {
     comparison
 }
 
-/// The table knows the first `available` partitions; all have leaders when it comes to an even draw.
+/// The load table covers the first `available` partitions; a uniform draw covers all of them.
 fn chosen_of_all_draws(queues: &[u32], available: usize) -> Vec<u32> {
     let loads: Vec<_> = (0..)
         .zip(queues)
@@ -76,7 +76,7 @@ fn chosen_of_all_draws(queues: &[u32], available: usize) -> Vec<u32> {
     chosen
 }
 
-/// How many records stay at one partition, by the size of their values, when nothing is sent.
+/// Compares the records per sticky period, by value size, while nothing is sent.
 fn compare_stays(path: &str, real: &Value) -> Comparison {
     let mut comparison = Comparison::new(path, "sticky partition switching");
     for row in real["rows"].as_array().into_iter().flatten() {
@@ -89,8 +89,8 @@ fn compare_stays(path: &str, real: &Value) -> Comparison {
     comparison
 }
 
-/// The first stays. Two in a row may draw the same partition, which is longer than one: with a
-/// thousand partitions that does not happen here.
+/// The records in each of the first sticky periods. With 1,000 partitions, no two consecutive
+/// periods draw the same partition here, which would merge them.
 fn stays_of(value_bytes: u64, count: usize) -> Vec<u64> {
     const PARTITIONS: usize = 1_000;
     let mut trace = Trace::new(

@@ -1,8 +1,8 @@
-//! Where records go between a real client and real brokers, one of them far away or all of them in
-//! racks: the shares of the brokers, how much longer the far one takes, and where keys and turns
-//! decide, every partition's records.
+//! Conformance of partitioning with a real client and brokers, one of them distant or all in racks:
+//! each broker's share, the distant one's extra latency and, for keyed and round-robin loads, each
+//! partition's records.
 //!
-//! Latencies themselves are not compared: they are those of a process that still warms up.
+//! Absolute latencies are not compared, because the recorded process is still warming up.
 
 use kdrill::sim::fact::Acknowledged;
 use serde_json::Value;
@@ -16,7 +16,6 @@ const START_MS: u64 = 500;
 const RECORDS: u64 = 30_000;
 const PARTITIONS: usize = 12;
 
-/// Every case.
 pub fn compare() -> Vec<Comparison> {
     let golden = golden::of("sticky-live");
     let cases = golden.cases.iter();
@@ -75,7 +74,7 @@ fn compare_case(path: &str, case: &str, real: &Value) -> Option<Comparison> {
     Some(comparison)
 }
 
-/// In each run: the mean latency of the far broker's records less that of the other two's.
+/// For each run, the distant broker's mean latency minus that of the other two.
 fn real_differences(real: &Value) -> Option<Vec<f64>> {
     let brokers = real["latency_ms_by_broker"].as_array()?;
     let of_run = |broker: usize, run: usize| brokers[broker]["runs"][run].as_f64();
@@ -85,7 +84,7 @@ fn real_differences(real: &Value) -> Option<Vec<f64>> {
         .collect()
 }
 
-/// The same here: records come into a batch one every `gap_ms`.
+/// The simulated latency difference. Records join a batch every `gap_ms`.
 fn difference_ms(acknowledged: &[Acknowledged], gap_ms: f64) -> f64 {
     let mean = |brokers: &[u32]| {
         let (mut sum, mut records) = (0.0, 0.0);
@@ -102,7 +101,7 @@ fn difference_ms(acknowledged: &[Acknowledged], gap_ms: f64) -> f64 {
     mean(&[2]) - mean(&[0, 1])
 }
 
-/// Batches that arrived.
+/// The batches acknowledged after the warm-up.
 fn simulated(rest: &str) -> Vec<Acknowledged> {
     let mut trace = Trace::new("20s", rest);
     trace.advance_to(millis(START_MS));

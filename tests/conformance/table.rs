@@ -1,4 +1,5 @@
-//! Generates `docs/conformance.md`: results by mechanism, calibrated inputs and known misses.
+//! Generates `docs/conformance.md` from the comparisons: results by mechanism, calibrated inputs
+//! and known misses.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;

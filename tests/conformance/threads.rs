@@ -1,4 +1,5 @@
-//! Time on client and broker threads, and what short-lived producers leave in a broker.
+//! Conformance of the time spent on client and broker threads, and of the producer state that
+//! short-lived producers leave in a broker.
 
 use kdrill::kafka::compression::compression_time_ns;
 use kdrill::kafka::settings::CompressionType;

@@ -1,5 +1,5 @@
-//! Throughput of one connection by client, round trip, batch size, in-flight limit, codec and
-//! socket buffers.
+//! Conformance of one connection's throughput by client, round trip, batch size, in-flight limit,
+//! codec and socket buffers.
 
 use serde_json::Value;
 

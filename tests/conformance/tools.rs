@@ -1,7 +1,8 @@
-//! Kafka's own tools: the recorded commands in their order, and what each printed.
+//! Conformance of Kafka's admin tools: replays the recorded commands in order, and compares their
+//! output with the real tools'.
 //!
-//! A plan for `kafka-reassign-partitions.sh` stands in the line itself, where the recording names a
-//! file. Of a refusal only the tool's own words are compared, without stack trace and usage.
+//! A plan for `kafka-reassign-partitions.sh` is given inline where the recording names a file. Of
+//! an error, only the tool's message is compared, without stack trace and usage.
 
 use std::fmt::Write;
 
@@ -23,18 +24,18 @@ scenario = { format = 1, title = "tools", duration = "10s" }
 cluster.brokers = 3
 producer = [{ name = "idle", script = [{ at = "1s", do = "flush" }] }]
 "#;
-/// Columns that say when something was: every run has its own moments.
+/// Columns with timestamps or durations, which differ in every run.
 const MOMENTS: [&str; 3] = [
     "LastTimestamp",
     "CurrentTransactionStartTimeMs",
     "TransactionDurationMs",
 ];
 
-/// What happens: faults of the recording's cluster, and the tools between them.
+/// A step of the replay: a wait, a fault or a tool.
 pub enum Step {
-    /// To this second.
+    /// Advance to this second.
     Until(u64),
-    /// A command that is no tool's.
+    /// A kdrill command.
     Do(&'static str),
     /// A recorded case.
     Tool(&'static str),
@@ -133,7 +134,7 @@ const STEPS: &[Step] = {
     ]
 };
 
-/// A topic that grows; afterwards it is deleted in the recording, and all others lack it.
+/// A topic gains partitions. The recording then deletes it, so the other cases lack it.
 const GROWING: &[Step] = {
     use Step::{Tool, Until};
     &[
@@ -146,7 +147,7 @@ const GROWING: &[Step] = {
     ]
 };
 
-/// The topics are made, in a cluster that has none.
+/// The topics are created in an empty cluster.
 const MAKING: &[Step] = {
     use Step::Tool;
     &[
@@ -162,7 +163,7 @@ const MAKING: &[Step] = {
     ]
 };
 
-/// Every recorded tool that is built.
+/// Compares every recorded tool that kdrill implements.
 pub fn compare() -> Vec<Comparison> {
     let golden = golden::of("tools");
     let mut comparisons = walk(&golden, &mut cluster(), STEPS);
@@ -171,7 +172,7 @@ pub fn compare() -> Vec<Comparison> {
     comparisons
 }
 
-/// Goes through steps; what each tool among them prints beside what was recorded.
+/// Runs the steps, and compares each tool's output with the recording.
 pub fn walk(golden: &Golden, session: &mut Session, steps: &[Step]) -> Vec<Comparison> {
     let mut comparisons = Vec::new();
     for step in steps {
@@ -275,7 +276,7 @@ fn beside(golden: &Golden, case: &str, session: &mut Session) -> Comparison {
     comparison.list("what it prints", &real, &said)
 }
 
-/// What the harness keeps of a dump: eight lines, with fixed words for moments and checksums.
+/// The part of a dump that the recording keeps: eight lines, with times and checksums masked.
 fn kept_of_dump(case: &str, lines: &[String]) -> Vec<String> {
     let is_tail = case.ends_with("transactional");
     let first = if is_tail {
@@ -315,7 +316,7 @@ pub fn readdressed(output: &str) -> String {
     })
 }
 
-/// The lines that the real tool printed: of a refusal its own words.
+/// The lines that the real tool printed; for an error, only its message.
 pub fn printed(recorded: &Value) -> Vec<String> {
     let output = readdressed(recorded["output"].as_str().unwrap_or_default());
     let first = output.lines().find(|line| !line.is_empty());
@@ -349,7 +350,7 @@ fn without_member(cell: &str) -> String {
     }
 }
 
-/// Lines without what every cluster has for itself: the ids of topics, and moments.
+/// The lines with topic ids and times masked, since they differ in every cluster.
 pub fn lines(text: &str) -> Vec<String> {
     let text = text.trim_end_matches('\n');
     let headers: Vec<&str> = text.lines().next().unwrap_or("").split('\t').collect();

@@ -1,7 +1,7 @@
-//! The tools that show and move the offsets of consumer groups.
+//! Conformance of the Kafka tools that show and reset consumer group offsets.
 //!
-//! The group's offsets are set before its member comes, and the member commits none: what the
-//! recording's program committed by hand.
+//! The group's offsets are set before its member joins, and the member commits none. This stands in
+//! for the recording's explicit commits.
 
 use std::fmt::Write;
 
@@ -54,7 +54,7 @@ const STEPS: &[Step] = {
     ]
 };
 
-/// Every recorded tool about groups.
+/// Compares every recorded case about groups.
 pub fn compare() -> Vec<Comparison> {
     walk(&golden::of("tools"), &mut cluster(), STEPS)
 }

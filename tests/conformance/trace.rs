@@ -1,4 +1,5 @@
-//! A scenario in the engine, with all that became of every record.
+//! Conformance helper: runs a scenario in the engine, and collects every batch that is appended,
+//! acknowledged, failed or consumed.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -14,7 +15,7 @@ use kdrill::sim::{Output, Simulation};
 /// The one producer of every comparison.
 pub const PRODUCER: ProducerIndex = ProducerIndex(0);
 
-/// A scenario without its first lines: `rest` begins within `[scenario]`.
+/// Loads a scenario from `rest`, which continues a generated `[scenario]` header.
 pub fn scenario(duration: &str, rest: &str) -> Arc<Config> {
     let head = "# What did the real one do?\n[scenario]\nformat = 1\ntitle = \"conformance\"";
     let source = Source::Text {
@@ -32,31 +33,31 @@ pub const fn partition(number: u32) -> TopicPartition {
     TopicPartition { topic, number }
 }
 
-/// A run and what it said so far.
+/// A simulation and its output so far.
 pub struct Trace {
     simulation: Simulation,
     /// Batches that a leader appended, in the leader's order.
     pub appended: Vec<Appended>,
     /// Batches that the client completed, in the client's order.
     pub acknowledged: Vec<Acknowledged>,
-    /// Batches that the client gave up, in the client's order.
+    /// Batches that the client failed, in the client's order.
     pub failed: Vec<Failed>,
-    /// What consumers read, in each one's order.
+    /// The consumers' reads, in each one's order.
     pub consumed: Vec<Consumed>,
-    /// What else happened.
+    /// All other events.
     pub facts: Vec<Stamped>,
 }
 
-/// A batch that the client gave up.
+/// A batch that the client failed.
 pub struct Failed {
     /// The ordinal of its first record.
     pub first_ordinal: u64,
-    /// How many.
+    /// The number of records.
     pub records: u32,
 }
 
 impl Trace {
-    /// A scenario at its start, without its first lines: `rest` begins within `[scenario]`.
+    /// A run at time zero. `rest` continues a generated `[scenario]` header.
     pub fn new(duration: &str, rest: &str) -> Self {
         Self {
             simulation: Simulation::new(scenario(duration, rest)),
@@ -68,7 +69,7 @@ impl Trace {
         }
     }
 
-    /// The same at its end.
+    /// Like `new`, but run to the end.
     pub fn to_end(duration: &str, rest: &str) -> Self {
         let mut trace = Self::new(duration, rest);
         let end = trace.simulation.end();
@@ -76,7 +77,7 @@ impl Trace {
         trace
     }
 
-    /// Goes on to a moment.
+    /// Advances to a time, collecting the output.
     pub fn advance_to(&mut self, moment: SimTime) {
         let _ = self.simulation.advance_to(moment, u64::MAX);
         let mut output = Output::default();
@@ -103,7 +104,6 @@ impl Trace {
         }
     }
 
-    /// The engine as it is now.
     pub fn simulation(&self) -> &Simulation {
         &self.simulation
     }
@@ -115,7 +115,7 @@ impl Trace {
             .unwrap_or(f64::NAN)
     }
 
-    /// Forgets what was said so far: the part of a run that a comparison leaves out.
+    /// Discards the output so far, such as that of a warm-up.
     pub fn forget(&mut self) {
         self.appended.clear();
         self.acknowledged.clear();
@@ -125,15 +125,15 @@ impl Trace {
     }
 }
 
-/// Script calls that open a connection to the leader of each of these partitions: the recordings
-/// begin when metadata, producer id and connections are there.
+/// Script calls that connect to the leaders of these partitions, because the recordings begin once
+/// metadata, a producer id and connections exist.
 pub fn warm_up(partitions: Range<u32>) -> String {
     let call =
         |partition| format!("[[producer.script]]\ndo = 'produce events partition={partition}'\n");
     partitions.map(call).collect::<Vec<_>>().concat()
 }
 
-/// A moment of the run.
+/// The simulated time at this many milliseconds.
 pub fn millis(millis: u64) -> SimTime {
     SimTime::ZERO + SimSpan::from_millis(millis)
 }

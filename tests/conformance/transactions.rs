@@ -1,8 +1,8 @@
-//! Transactions of versions 1 and 2: what every call of each owner gave, what stands in both logs,
-//! and the steps in `__transaction_state`.
+//! Conformance of transaction versions 1 and 2: the result of each producer's calls, the contents
+//! of both topics' logs, and the state changes in `__transaction_state`.
 //!
-//! A story is told in the probe's own words. Every call has a second to itself, so that the calls
-//! of two owners come in the recorded order; after a wait the coordinator has given up.
+//! A story is a sequence of calls in the probe's notation. Each call has its own time slot, so two
+//! producers' calls run in the recorded order. A wait lasts until the coordinator times out.
 
 use std::fmt::Write;
 
@@ -17,13 +17,13 @@ use crate::golden;
 use crate::trace::Trace;
 
 const MECHANISM: &str = "transactions: calls, logs, coordinator";
-/// Every call has so much time.
+/// The time slot of each call.
 const CALL_SECONDS: u64 = 2;
 const TIMEOUT_MS: u64 = 3_000;
-/// What the probe sleeps for a timeout, and a scan.
+/// The probe's wait for a transaction timeout plus one coordinator scan.
 const WAIT_SECONDS: u64 = 6;
 
-/// The stories of the probe: owner, call, and what the call is about.
+/// The probe's stories by case name. Each step is a producer, a call and its arguments.
 const STORIES: [(&str, &str); 16] = [
     (
         "commit-and-abort",
@@ -90,7 +90,7 @@ const DIALECTS: [(&str, &str, u32); 3] = [
     ("rdkafka", "librdkafka", 2),
 ];
 
-/// Every recorded case that is a story, and the timeouts beyond the cap.
+/// Compares every recorded story, and the timeouts above the broker's maximum.
 pub fn compare() -> Vec<Comparison> {
     let golden = golden::of("transactions");
     let mut comparisons = Vec::new();
@@ -127,33 +127,33 @@ pub fn compare() -> Vec<Comparison> {
 
 /// One call of a story.
 pub struct Told {
-    /// Who calls.
+    /// The letter of the calling producer.
     pub owner: char,
-    /// As the probe records it.
+    /// The call's name, as the probe records it.
     pub call: &'static str,
-    /// Its place in the owner's script; none for what is no call.
+    /// The index in the producer's script; `None` for a step that is not a call.
     pub place: Option<u32>,
     /// The topic of a record.
     pub record: Option<char>,
-    /// When, or a moment less than two seconds before it is over.
+    /// The start of the call's slot, less than two seconds before it returns.
     pub at: SimTime,
 }
 
-/// A story and what became of it.
+/// A story and its simulated run.
 pub struct Tale {
     /// Its calls, in their order.
     pub told: Vec<Told>,
-    /// The owners, in the order of their producers.
+    /// The producers' letters, by producer index.
     pub owners: Vec<char>,
     /// The run.
     pub trace: Trace,
-    /// How often the coordinator looks for what took too long, in milliseconds.
+    /// The interval of the coordinator's scan for timed-out transactions, in milliseconds.
     pub interval_ms: u64,
     /// Producer ids are counted from this one.
     pub first_producer_id: i64,
 }
 
-/// The script of a story, being written.
+/// Builds the scenario script of a story.
 #[derive(Default)]
 struct Script {
     told: Vec<Told>,
@@ -201,7 +201,7 @@ fn tell(
     }
 }
 
-/// The id that the recorded topics and messages name; any will do where nothing does.
+/// The `transactional.id` in the recorded topics and messages, or any id if they have none.
 fn transactional_id(recorded: &Value) -> String {
     let text = recorded["calls"].to_string();
     let quoted = text
@@ -235,7 +235,7 @@ impl Script {
             ["commit"] => self.call(owner, "commit_transaction"),
             ["commit", "swallowed"] => {
                 self.call(owner, "commit_transaction");
-                // The request is there, and its answer is not back.
+                // Crash after the request has arrived, and before the response returns.
                 self.millis -= CALL_SECONDS * 1_000;
                 let (seconds, millis) = (self.millis / 1_000, self.millis % 1_000);
                 let _written = write!(
@@ -324,7 +324,7 @@ impl Script {
 }
 
 impl Tale {
-    /// Calls, logs and steps beside what was recorded.
+    /// Compares the calls, logs and state changes with the recording.
     pub fn beside(&self, path: &str, recorded: &Value) -> Comparison {
         let mut comparison = Comparison::new(path, MECHANISM).list(
             "call results",
@@ -356,7 +356,7 @@ impl Tale {
         comparison
     }
 
-    /// What each call gave.
+    /// The result of each call.
     fn calls(&self) -> Vec<String> {
         let calls = self.told.iter().map(|told| {
             let (owner, call) = (told.owner, told.call);
@@ -371,7 +371,7 @@ impl Tale {
         calls.collect()
     }
 
-    /// What a call threw, or what the callback of its record brought.
+    /// The exception that a call threw, or that its record's callback received.
     fn exception_of(&self, told: &Told, place: u32) -> Option<&Exception> {
         let owner = self.owners.iter().position(|known| *known == told.owner)?;
         let owner = ProducerIndex(owner as u16);
@@ -379,7 +379,7 @@ impl Tale {
         let facts = self.trace.facts.iter();
         let mut own = facts.filter(|stamped| stamped.at >= told.at && stamped.at < until);
         own.find_map(|stamped| match &stamped.fact {
-            // An application of librdkafka hears of fatal errors whatever it calls.
+            // librdkafka reports a fatal error on any call.
             Fact::ClientFailed {
                 producer,
                 exception,
@@ -465,8 +465,8 @@ impl Tale {
     }
 }
 
-/// An error as the probe records it. What `produce()` of the recording's application refuses, it
-/// tells in its own words.
+/// An error as the probe records it. The recording's application has its own message for a failed
+/// `produce()`.
 fn error(exception: &Exception, call: &str) -> String {
     let Exception {
         class,
@@ -484,7 +484,7 @@ fn error(exception: &Exception, call: &str) -> String {
     format!("{} [{}]: {}", class.name(), remedy.words(), anybody(&text))
 }
 
-/// Which broker coordinates depends on the id and on the cluster.
+/// Masks the coordinator's broker id, which depends on the `transactional.id` and the cluster.
 fn anybody(text: &str) -> String {
     match text.split_once("TxnCoordinator/") {
         Some((before, rest)) => {
@@ -525,7 +525,7 @@ fn recorded_states(recorded: &Value) -> Vec<String> {
     states.into_iter().flatten().map(line).collect()
 }
 
-/// What each call gave; the cause of an exception is left out.
+/// The recorded result of each call, without the causes of exceptions.
 fn recorded_calls(recorded: &Value) -> Vec<String> {
     let line = |call: &Value| {
         let text = |key: &str| call[key].as_str().unwrap_or("?").to_owned();

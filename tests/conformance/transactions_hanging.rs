@@ -1,8 +1,8 @@
-//! A record that comes behind the marker of its transaction, and the tool that finds and ends what
-//! hangs.
+//! Conformance of a hanging transaction: a record that arrives after its transaction's marker, and
+//! `kafka-transactions.sh`, which finds and aborts it.
 //!
-//! The probe's records have a time of twenty minutes before; here the tools come twenty minutes
-//! later. What the recording holds back in a relay takes three seconds longer here.
+//! The probe backdates its records by twenty minutes; here the tools run twenty minutes later
+//! instead. The request that the recording holds in a relay is delayed by three seconds here.
 
 use std::fmt::Write;
 
@@ -22,7 +22,7 @@ use crate::transactions::{Tale, Told};
 const CASE: &str = "java-1/hanging";
 /// The recording's broker: one that leads neither topic.
 const COORDINATOR: u32 = 3;
-/// When readers begin; the tools come when these have read, and once more when that has changed.
+/// The times at which the consumers start, the tools run and the run ends.
 const READERS_SECONDS: u64 = 1_212;
 const TOOLS_SECONDS: u64 = 1_216;
 const END_SECONDS: u64 = 1_222;
@@ -88,7 +88,7 @@ at = "11.5s"
 do = 'link heal A 1'
 "#;
 
-/// The one recorded case.
+/// Compares the probe's only hanging case.
 pub fn compare() -> Vec<Comparison> {
     let golden = golden::of("transactions");
     let recorded = &golden.cases[CASE];
@@ -149,7 +149,7 @@ fn tools_of(recorded: &Value) -> impl Iterator<Item = &Value> {
     recorded["tool"].as_array().into_iter().flatten()
 }
 
-/// What each of the tools printed. A list has no order of its own.
+/// Compares each tool's output, ignoring the order of rows.
 fn beside_tools(comparison: Comparison, recorded: &Value, trace: &Trace) -> Comparison {
     assert_eq!(coordinator_partition("java-1-hanging", 3) + 1, COORDINATOR);
     let facts = trace.facts.iter();
@@ -178,7 +178,7 @@ fn beside_tools(comparison: Comparison, recorded: &Value, trace: &Trace) -> Comp
     comparison
 }
 
-/// What readers were given, and where they stood, before and after the tools.
+/// Compares the consumers' records and positions before and after the tools ran.
 fn beside_readers(
     comparison: Comparison,
     recorded: &Value,

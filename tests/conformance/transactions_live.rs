@@ -1,10 +1,10 @@
-//! Transactions that follow each other at once, that meet markers which are late, whose coordinator
-//! dies, and those who read beside them.
+//! Conformance of transaction timing: back-to-back transactions, delayed markers, a coordinator
+//! that dies, and concurrent consumers.
 //!
-//! The recording holds back `WriteTxnMarkers` alone. Here the way from the coordinator to the other
-//! brokers is slow while markers leave; `__transaction_state` has one replica where nothing shall
-//! fail, so that nothing else waits for that way. What was measured in milliseconds is the recording
-//! machine's own time but for what the mechanism adds.
+//! The recording delays only `WriteTxnMarkers`. Here the coordinator's links to the other brokers
+//! are slowed while markers are sent. Unless a broker fails, `__transaction_state` has one replica,
+//! so that nothing else waits on those links. Apart from the mechanism's delay, recorded times are
+//! the recording machine's own.
 
 use std::fmt::Write;
 
@@ -26,7 +26,7 @@ const COORDINATOR_PARTITION: u32 = 2;
 /// The client, and the transaction version of the cluster.
 type Dialect = (&'static str, u32);
 
-/// The recorded dialects. librdkafka speaks version 1 to whatever cluster it meets.
+/// The recorded dialects. librdkafka uses transaction version 1 with any cluster.
 const DIALECTS: [(&str, Dialect); 3] = [
     ("java-1", ("java", 1)),
     ("java-2", ("java", 2)),
@@ -50,7 +50,7 @@ pub fn compare() -> Vec<Comparison> {
     comparisons
 }
 
-/// A story that is being written, each call at its moment.
+/// Builds a scenario script of timed transactional calls.
 struct Story {
     id: String,
     told: Vec<Told>,
@@ -58,7 +58,7 @@ struct Story {
     rest: String,
 }
 
-/// What the cluster keeps coordinators' logs on.
+/// The replication of `__transaction_state`.
 #[derive(Clone, Copy)]
 enum StateLog {
     OneReplica,
@@ -145,7 +145,7 @@ impl Story {
         );
     }
 
-    /// The coordinator's way to both leaders takes so much longer for a moment.
+    /// Delays the coordinator's links to both leaders by `by_ms` during this period.
     fn delay_markers(&mut self, (from_ms, to_ms): (u64, u64), by_ms: u64) {
         for leader in [1, 2] {
             self.fault(from_ms, &format!("link delay 3 {leader} {by_ms}ms"));
@@ -166,8 +166,8 @@ impl Story {
     }
 }
 
-/// Transactions without a pause: which call waits for what the one before left to be done. Every
-/// way is as long as makes a commit take what it took there.
+/// Back-to-back transactions: which call waits for the previous one to complete. The link latency
+/// is set so that a commit takes as long as in the recording.
 fn back_to_back((path, recorded): (String, &Value), dialect: Dialect) -> Comparison {
     let mut story = Story::new(dialect, StateLog::ThreeReplicas);
     let link = "[cluster]\nlink = { rtt = \"4ms\", bandwidth = \"1Gbit/s\" }\n";

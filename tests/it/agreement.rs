@@ -1,4 +1,5 @@
-//! Compares what the flow view, the warnings and `w` show at one time.
+//! Tests that the dashboard's flow view, its warnings and the why explanation (`w`) name the same
+//! producer bottleneck at any one time.
 
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use kdrill::insight::warning::Subject;

@@ -1,4 +1,4 @@
-//! Prometheus rules in a run, `query`, and `kdrill alerts`.
+//! Tests Prometheus alerting rules in a run, the `query` command, and `kdrill alerts`.
 
 mod naming;
 mod undecided;

@@ -1,4 +1,4 @@
-//! Reproductions of public incident reports, listed in `docs/public-reports.md`.
+//! Tests that reproduce public Kafka incident reports, listed in `docs/public-reports.md`.
 
 mod blocking;
 mod delivery;

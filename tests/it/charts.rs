@@ -1,4 +1,4 @@
-//! The charts and the transaction timeline, as a screenshot shows them.
+//! Tests the dashboard's charts and transaction timeline through text screenshots.
 
 use std::process::Command;
 

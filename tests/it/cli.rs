@@ -1,4 +1,4 @@
-//! The real binary, as a shell sees it: exit codes, streams, files.
+//! Tests the `kdrill` binary from the command line: exit codes, output streams and written files.
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
@@ -459,7 +459,7 @@ fn a_recording_lasts_as_long_as_its_speed_says() {
         (&2.into(), &120.into())
     );
     let last = lines.last().unwrap()[0].as_f64().unwrap();
-    // Five simulated seconds at twice real time, and two in which the last frame stands.
+    // Five simulated seconds at twice real time, plus two that hold the last frame.
     assert!((4.4..4.8).contains(&last), "{last}");
 }
 

@@ -1,4 +1,4 @@
-//! The console clients, kcat, and the flags that runbooks give Kafka's tools.
+//! Tests the simulated console clients and kcat, and the flags that runbooks give Kafka's tools.
 
 use kdrill::scenario::{self, Overrides, Source};
 use kdrill::session::{Memory, Session};

@@ -1,4 +1,5 @@
-//! The comparison of two runs, on the what-if line, in `kdrill diff` and in a debrief.
+//! Tests the comparison of two runs on the dashboard's what-if line, in `kdrill diff` and in a
+//! debrief.
 
 use crossterm::event::KeyCode::{End, Enter, Right, Up};
 use kdrill::session::Session;

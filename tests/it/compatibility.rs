@@ -1,4 +1,5 @@
-//! Files and interfaces of the released commits 0f09e35, 06968a0 and b360fd26 keep working.
+//! Backward compatibility tests: the files and interfaces of the released commits 0f09e35, 06968a0
+//! and b360fd26 keep working.
 //!
 //! Each folder of fixtures has a `README.md` that says how they were made.
 
@@ -142,7 +143,7 @@ fn interface(binary: &OsStr, folder: &str, reports: &[&str]) -> BTreeSet<String>
             }
         }
     }
-    // Of the schemas only the keys count, and which values differ in a diff is a result.
+    // Only the schemas' keys are interface; the values that differ in a diff are results.
     found.retain(|it| match it.split('.').next() {
         Some("schema" | "config") => it.ends_with(".description"),
         Some("diff") => it.matches('.').count() <= 2,

@@ -1,10 +1,10 @@
-//! `kafka-configs.sh` says what the recorded tool said.
+//! Tests that the simulated `kafka-configs.sh` prints what the real tool printed in recordings.
 
 use crate::support::{run_to, seconds, written};
 use kdrill::session::Session;
 use serde_json::Value;
 
-/// A topic as the recording began with it.
+/// A session with the topic that the recording began with.
 fn session() -> Session {
     let text = r#"# What does the tool print?
         [scenario]
@@ -37,7 +37,7 @@ pub fn recorded(case: &str) -> (String, String) {
     (word("command"), word("output"))
 }
 
-/// Types recorded commands one after the other, a second apart, and compares the answers.
+/// Runs recorded commands a second apart, and compares their output.
 fn type_in(session: &mut Session, cases: &[&str]) {
     for case in cases {
         let (line, output) = recorded(case);
@@ -87,7 +87,7 @@ fn refusals_have_the_brokers_words() {
     ] {
         let (line, output) = recorded(case);
         let problem = session.command(&line).expect_err(&line).to_string();
-        // The last words of the innermost exception, without its package and its stack.
+        // The innermost exception's message, without its package and stack trace.
         let words = output.lines().rev().find(|line| !line.starts_with('\t'));
         let words = words.unwrap_or_default();
         let words = words

@@ -1,4 +1,4 @@
-//! The controls, what-ifs and the action menu, by keys alone.
+//! Tests the dashboard's producer controls, what-ifs and action menu through key presses.
 
 use std::time::Duration;
 
@@ -89,7 +89,7 @@ fn an_arrow_replays_the_run_and_compares_it_with_the_previous_one() {
         digest("full-buffer", &[DOUBLE], &[], 20.0)
     );
 
-    // Further steps are compared with the same run, and the way back ends the comparison.
+    // Further steps are compared with the same run, and restoring the value ends the comparison.
     let stage = stage
         .press(&[Right])
         .shows("buffer full at 7.")

@@ -1,4 +1,5 @@
-//! Following the incident, fleet tables, folded events and charts from the prompt.
+//! Tests the dashboard on a fleet: following the blocked producer, drilling into services and
+//! topics, folded events, and the `chart` command.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! The fairness of scores and debriefs, and the recording of an attempt.
+//! Tests the scoring and debrief of a rehearsal, and the saving and recording of an attempt.
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 

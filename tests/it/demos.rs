@@ -1,4 +1,5 @@
-//! `[view]`, `[[narration]]`, the picker's path, and automatic recordings.
+//! Tests the demo features: a scenario's `[view]` and `[[narration]]`, the picker's learning path,
+//! and automatic recordings.
 
 use std::fs;
 use std::process::{Command, Output};

@@ -1,4 +1,5 @@
-//! The same scenario, seed and commands are the same run, whoever drives it and however.
+//! Tests determinism: the same scenario, seed and commands give the same digest, however the run is
+//! sliced, rewound or driven.
 
 use std::sync::OnceLock;
 

@@ -1,4 +1,5 @@
-//! The diagnosis of a headless report: each kind of harm, down to its fault or setting.
+//! Tests the diagnosis in a headless report: each kind of harm to records is traced to its fault or
+//! setting.
 
 mod decoys;
 mod replays;
@@ -57,7 +58,7 @@ fn assert_complete(report: &Value) {
     }
 }
 
-/// A scenario, a kind of harm, words of one link, and words of the last link.
+/// A scenario, a kind of harm, text in one link of its chain, and text in the last link.
 const CASES: [(&str, &str, &str, &str); 15] = [
     (
         "min-isr",

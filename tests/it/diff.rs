@@ -1,4 +1,4 @@
-//! Two runs side by side: the moment at which they part, and what differs in the end.
+//! Tests `kdrill diff`: the time at which two runs diverge, and the differences in their results.
 
 use std::process::{Command, Output};
 
@@ -69,7 +69,7 @@ fn side_by_side_each_is_the_run_that_it_is_alone() {
     finish(&mut pair);
     assert_eq!(pair.a.digest(), run_to_end(written(CALM)).digest());
     assert_eq!(pair.b.digest(), run_to_end(written(&faster)).digest());
-    // One says something then that the other does not, and nothing differs a nanosecond before.
+    // The digests differ at that time, and not a nanosecond before.
     let at = pair.parting().expect("they part").at;
     let digest = |text: &str, nanos: u64| {
         let mut session = Session::with_memory(written(text), Memory::ForwardsOnly);

@@ -1,4 +1,4 @@
-//! Expectations: final values, log diffs, wildcards and message matching.
+//! Tests a scenario's expectations: final values, log diffs, wildcards and message matching.
 
 use kdrill::insight::Outcome::{Failed, Held, Inconclusive};
 use kdrill::report::{self, Format, Report};

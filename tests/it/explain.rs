@@ -1,4 +1,5 @@
-//! `kdrill explain`, `kdrill list TERM` and the picker's search.
+//! Tests looking up Kafka error messages with `kdrill explain`, `kdrill list TERM` and the picker's
+//! search.
 
 mod catalog;
 mod messages;

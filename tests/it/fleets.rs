@@ -1,4 +1,5 @@
-//! Cost follows activity. These tests count events and bytes; `benches/fleet.py` measures time.
+//! Tests that simulating large fleets costs in proportion to their activity. These tests count
+//! events and bytes; `benches/fleet.py` measures time.
 
 use kdrill::session::{Memory, Session};
 use kdrill::sim::ids::ProducerIndex;

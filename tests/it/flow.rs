@@ -1,4 +1,4 @@
-//! The flow view, the overview's layout, and charts that keep to their data.
+//! Tests the dashboard's flow view, the overview layout, and the scaling of charts.
 
 use crossterm::event::KeyCode::{Down, Enter};
 use kdrill::tui::settings::Settings;

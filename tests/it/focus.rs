@@ -1,4 +1,5 @@
-//! `--focus`: services outside it are flows, which load the brokers and are visited once a second.
+//! Tests `--focus`: services outside the focus are approximated as flows, which load the brokers
+//! and are updated once a second.
 
 use kdrill::session::{Memory, Session};
 use serde_json::Value;

@@ -1,4 +1,5 @@
-//! A run that is split: two branches in lock-step, one of them in focus.
+//! Tests forking a run on the dashboard: two branches advance in lockstep, and the focused one gets
+//! the commands.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -19,7 +20,7 @@ use crate::support::{embedded, run_to_end, seconds, written};
 const FORK: KeyCode = KeyCode::Char('F');
 const FLIP: KeyCode = KeyCode::Char('f');
 
-/// Split at 3 s, with a command in B.
+/// A run forked at 3 s, with a command in B.
 fn split() -> Stage {
     let mut stage = Stage::of(written(EVENTFUL));
     stage.type_in("goto 3s");
@@ -137,7 +138,7 @@ fn starting_over_ends_the_split() {
     assert_eq!(stage.now(), SimTime::ZERO);
 }
 
-// === What it looks like ===
+// === Rendering ===
 
 fn filling(size: (u16, u16)) -> Stage {
     let mut stage = Stage::of(embedded("full-buffer"));
@@ -161,7 +162,7 @@ fn one_pane_of_both_branches_stands_side_by_side_with_one_axis() {
     let mut stage = filling((120, 36));
     stage.press([KeyCode::Char('2'), KeyCode::Char('e')]);
     let text = stage.text();
-    // Only A waits; B's empty chart has the same top all the same.
+    // Only A waits, but B's empty chart has the same scale.
     let axis = text.lines().find(|line| line.contains("0.50┤"));
     let axis = axis.unwrap_or_else(|| panic!("no axis:\n{text}"));
     assert_eq!(axis.matches("0.50┤").count(), 2, "{text}");

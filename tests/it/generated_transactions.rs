@@ -1,4 +1,4 @@
-//! Generated loads in transactions, and what their threads wait for.
+//! Tests generated producer loads that use transactions, and what their threads wait for.
 
 use kdrill::insight::sentence::sentence;
 use kdrill::session::Session;
@@ -6,8 +6,8 @@ use kdrill::sim::ids::{ProducerIndex, TopicIndex, TopicPartition};
 
 use crate::support::{run_to_end, written};
 
-/// Three brokers, topic `events` with one partition, and a client whose configuration and loads are
-/// given; `rest` says what happens.
+/// Runs three brokers, a topic `events` with one partition, and the given client; `rest` adds
+/// faults.
 fn world(client: &str, rest: &str) -> Session {
     run_to_end(written(&format!(
         r#"# What becomes of it?
@@ -124,7 +124,7 @@ fn a_client_before_2_5_is_broken_for_good_when_sequences_are_lost() {
     assert_eq!(lost("2.5"), 0);
 }
 
-/// A record of an owner that is stopped, for which another one takes over.
+/// A record of a producer that is paused, and then fenced by its successor.
 const TAKEN_OVER: &str = r#"[[producer.script]]
 at = "0s"
 do = "init_transactions"

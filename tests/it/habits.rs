@@ -1,4 +1,5 @@
-//! What hands expect of a terminal program: search, sort, mouse, clipboard, a tour.
+//! Tests the dashboard's general interactions: search, sorting, mouse, clipboard, the tour and
+//! presenter mode.
 
 use std::time::Duration;
 

@@ -1,4 +1,5 @@
-//! Client configurations in the formats that teams keep them in.
+//! Tests importing client configurations from the file formats that teams keep them in, with
+//! `lint`, `new` and `config-file`.
 
 mod frameworks;
 mod moving;

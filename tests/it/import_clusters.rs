@@ -1,4 +1,4 @@
-//! Clusters from the output of Kafka's tools and from manifests.
+//! Tests importing clusters from the output of Kafka's tools and from deployment manifests.
 
 use kdrill::scenario::{Loaded, Overrides, Source, load};
 use kdrill::session::{Memory, Session};

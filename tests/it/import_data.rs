@@ -1,4 +1,4 @@
-//! Key lists, payload samples and units as people write them.
+//! Tests importing key lists, payload samples and units in the forms that users write them.
 
 use kdrill::sim::config::{KeyChoice, ValueConfig};
 

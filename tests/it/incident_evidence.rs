@@ -1,5 +1,5 @@
-//! Incidents that share their first page can be told apart by logs, metrics and tools, and accept
-//! other safe fixes than their solution.
+//! Tests that library incidents with the same first alert can be told apart by logs, metrics and
+//! tools, and that they accept safe fixes other than their solution.
 
 use kdrill::headless::rehearse::open_rehearsal;
 use kdrill::scenario::Source;

@@ -1,5 +1,5 @@
-//! Which responses win the library's incidents: their solutions and other safe fixes do, and
-//! traps, partial fixes and doing nothing do not.
+//! Tests which responses win the library's incident rehearsals: their solutions and other safe
+//! fixes do; traps, partial fixes and doing nothing do not.
 
 mod goals;
 
@@ -92,7 +92,7 @@ const TABLE: [Row; 7] = [
 ];
 
 impl Row {
-    /// The debrief, if it does not hold.
+    /// The debrief, if the row does not hold for this incident.
     fn failure(&self, incident: &str, seed: Option<u64>) -> Option<String> {
         let scenario = open(incident, seed);
         let plan = scenario.plan.as_ref().expect("a rehearsal");

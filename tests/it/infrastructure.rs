@@ -1,6 +1,7 @@
-//! Faults with `--for` and racks, and hosts, addresses, credentials and ACLs.
+//! Tests infrastructure faults: `--for` durations, racks, hosts, addresses, credentials and ACLs.
 //!
-//! `scenarios/infrastructure` covers each mechanism, and `tests/conformance` compares them.
+//! `scenarios/infrastructure` covers each mechanism, and `tests/conformance` compares them with
+//! real Kafka.
 
 use kdrill::scenario::{self, Overrides, Source};
 use kdrill::session::{Memory, Session};

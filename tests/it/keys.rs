@@ -1,4 +1,4 @@
-//! `kdrill keys` as a shell sees it.
+//! Tests the `kdrill keys` subcommand from the command line: key partitioning, formats and errors.
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
@@ -26,7 +26,7 @@ fn keys(arguments: &[&str]) -> Output {
     kdrill(arguments).output().unwrap()
 }
 
-/// The same with lines on standard input.
+/// Runs `kdrill keys` with lines on standard input.
 fn piped(lines: &[u8], arguments: &[&str]) -> Output {
     let mut child = kdrill(arguments).stdin(Stdio::piped()).spawn().unwrap();
     // A command that refuses its arguments does not read.

@@ -1,4 +1,4 @@
-//! `kdrill learn`: the built-in course, the rules of a challenge, and saved progress.
+//! Tests `kdrill learn`: the built-in course, the rules of a challenge, and saved progress.
 
 use std::fs;
 

@@ -1,4 +1,4 @@
-//! What became of every record, why some stand twice, and the story of a single one.
+//! Tests the record ledger: each record's outcome, the causes of duplicates, and record traces.
 
 use kdrill::insight::ledger::{Audit, DuplicateCause};
 use kdrill::report::{Format, Outcome, Report, render};
@@ -46,7 +46,7 @@ config.delivery.timeout.ms = 10000";
 const IDEMPOTENT: &str = "config.request.timeout.ms = 1000
 config.delivery.timeout.ms = 10000";
 
-/// An answer is lost: its client cannot know that the record was written.
+/// A response is lost, so the client cannot know that the record was written.
 const SWALLOWED: &str = "[[timeline]]\nat = \"2s\"\ndo = \"responses swallow 1\"";
 
 fn by(session: &Session, cause: DuplicateCause) -> u64 {

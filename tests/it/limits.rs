@@ -1,10 +1,10 @@
-//! What brokers delete and refuse, and what clients make of it.
+//! Tests broker limits (retention, size limits and batch errors), and how clients react to them.
 
 use crate::support::{assert_kept, run_to_end, written};
 use kdrill::insight::sentence::sentence;
 use kdrill::session::Session;
 
-/// A run of one broker and a topic `events`; `rest` says what happens there and what must hold.
+/// Runs one broker with a topic `events`; `rest` adds clients, faults and expectations.
 fn run(duration: &str, (cluster, topic): (&str, &str), rest: &str) -> Session {
     let text = format!(
         r#"# What happens at the limits?
@@ -41,7 +41,7 @@ fn assert_said(session: &Session, words: &str) {
     assert!(is_said, "{words}: {sentences:#?}");
 }
 
-/// 2 MB a second for so many records.
+/// A load of 2 MB/s for this many records.
 fn load(records: u32) -> String {
     format!(
         r#"

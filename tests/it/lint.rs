@@ -1,9 +1,9 @@
-//! Real configurations explained.
+//! Tests `kdrill lint`, which explains and checks real client configuration files.
 
 use std::fs;
 use std::process::{Command, Output};
 
-/// What is said of a file with these lines.
+/// The output of `kdrill lint` for a file with these lines.
 fn lint(lines: &str, arguments: &[&str]) -> Output {
     let folder = tempfile::tempdir().expect("a folder");
     fs::write(folder.path().join("client.properties"), lines).expect("it is written");

@@ -1,4 +1,5 @@
-//! The `logs` command and pane. `tests/conformance/log_lines.rs` compares the wording.
+//! Tests the simulated logs through the `logs` command and pane. `tests/conformance/log_lines.rs`
+//! compares their wording with real Kafka's.
 
 use crossterm::event::KeyCode;
 use kdrill::scenario::{self, Overrides, Source};

@@ -1,4 +1,4 @@
-//! Presets, markers and thresholds, as pictures of text.
+//! Tests the dashboard's presets, chart styles, thresholds and presenter mode as text screenshots.
 
 use clap::ValueEnum;
 use crossterm::event::KeyCode::{F, Tab};

@@ -1,5 +1,5 @@
-//! Everything that is tested from outside, in one binary: each further one would link the whole
-//! simulator once more, in time and on disk.
+//! The integration test suite. It is one binary, because each further one would link the whole
+//! simulator again, costing build time and disk space.
 
 mod agreement;
 mod alerts;

@@ -1,5 +1,5 @@
-//! Plants a different secret in every form that a runbook or prompt can hold one, and searches
-//! every output for it.
+//! Tests secret masking: plants a different secret in every form that a runbook or the prompt can
+//! hold, and searches every output for it.
 
 use std::sync::mpsc::channel;
 

@@ -1,4 +1,5 @@
-//! Transaction, last stable offset and latency metrics, wherever paths are accepted.
+//! Tests the transaction, last stable offset and latency metrics in expectations, alerts, exports
+//! and `kdrill metrics`.
 
 use crate::expectations::{ZOMBIE, run};
 use crate::sandbox::Sandbox;

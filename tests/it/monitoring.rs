@@ -1,4 +1,5 @@
-//! Broker, controller and group metrics, naming profiles and service discovery.
+//! Tests the exported broker, controller and group metrics, naming profiles and Prometheus service
+//! discovery.
 
 use std::collections::BTreeSet;
 

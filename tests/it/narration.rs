@@ -1,4 +1,4 @@
-//! The captions of the library's teaching scenarios. `scenarios.rs` checks that they fire.
+//! Tests the captions of the library's teaching scenarios. `scenarios.rs` checks that they fire.
 
 use crossterm::event::KeyCode;
 use kdrill::command::{self, screen};

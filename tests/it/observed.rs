@@ -1,5 +1,5 @@
-//! Scenarios in `tests/fixtures/observed`, whose expectations state what real Kafka did or what
-//! its source says. The first comment of each file gives the evidence.
+//! Runs the scenarios in `tests/fixtures/observed`, whose expectations state what real Kafka did or
+//! what its source says. The first comment of each file gives the evidence.
 
 use crate::sandbox::fixtures;
 use crate::support::assert_kept;

@@ -1,4 +1,4 @@
-//! Brokers before 4.0, and versions that are older than the models.
+//! Tests brokers before Kafka 4.0, and client or broker versions older than any that is modelled.
 
 use kdrill::kafka::transaction::TransactionVersion;
 use kdrill::kafka::version::KafkaVersion;

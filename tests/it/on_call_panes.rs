@@ -1,4 +1,5 @@
-//! The four panes on call, and `/metrics` on call: both have only what an operator can get.
+//! Tests that in operator (on-call) mode the dashboard's four main panes and `/metrics` show only
+//! what a real operator could get.
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
@@ -93,7 +94,7 @@ fn line(stage: &Stage, pane: Pane, name: &str) -> String {
     found.unwrap().replace('▲', " ")
 }
 
-/// Its first cells, without the name.
+/// The first `count` cells of that line, after the name.
 fn cells(stage: &Stage, pane: Pane, name: &str, count: usize) -> Vec<String> {
     let line = line(stage, pane, name);
     let cells = line.split_whitespace().skip(1).take(count);

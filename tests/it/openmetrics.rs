@@ -1,11 +1,12 @@
-//! Series for Prometheus: names that exporters have, moments of the simulated clock.
+//! Tests `--format openmetrics`: series with the real exporters' names, timestamped by the
+//! simulated clock.
 
 use std::collections::BTreeSet;
 use std::process::Command;
 
 use crate::support::{complaint, printed};
 
-/// What a run of the library exposes, with one figure more.
+/// The OpenMetrics output of a library scenario, with one extra metric.
 fn exposed(scenario: &str, metric: &str) -> String {
     let output = Command::new(env!("CARGO_BIN_EXE_kdrill"))
         .args(["run", scenario, "--until", "20s", "--format", "openmetrics"])

@@ -1,4 +1,5 @@
-//! What an operator does to a running world: more instances, other topics, other configurations.
+//! Tests operator commands on a running simulation, such as scaling, deploys and topic or broker
+//! changes. This file has their shared scenario and helpers.
 
 mod anything;
 mod brokers;
@@ -17,7 +18,7 @@ use kdrill::sim::time::SimSpan;
 
 use crate::support::{run_to, seconds, written};
 
-/// A shop that writes to one topic; what follows this text belongs to its producer.
+/// A scenario whose producer `shop` writes to one topic. Appended keys belong to that producer.
 const SHOP: &str = r#"# What can an operator do?
     scenario = { format = 1, title = "shop", duration = "60s" }
     cluster.brokers = 3
@@ -33,7 +34,7 @@ const SHOP: &str = r#"# What can an operator do?
 /// A group that reads that topic.
 const BILLING: &str = "[[consumer]]\ngroup = 'billing'\ntopic = 'events'\n";
 
-/// Somebody at the prompt of a run.
+/// A session driven through its prompt.
 struct Desk(Session);
 
 impl Desk {
@@ -42,12 +43,12 @@ impl Desk {
         Self(run_to(written(text), seconds(1.0)))
     }
 
-    /// The shop, with more behind it.
+    /// `SHOP` with `more` appended.
     fn shop(more: &str) -> Self {
         Self::of(&format!("{SHOP}{more}"))
     }
 
-    /// The shop, with a configuration of its brokers.
+    /// Like `shop`, with a broker setting.
     fn shop_on(config: &str, more: &str) -> Self {
         let cluster = format!("cluster.config.{config}\ncluster.brokers");
         Self::of(&(SHOP.replace("cluster.brokers", &cluster) + more))
@@ -86,7 +87,7 @@ impl Desk {
         self.0.insight().ledger().of(index)
     }
 
-    /// The run saved, read again, and run as far.
+    /// The run after being saved, loaded and replayed to the same time.
     fn saved(&self) -> Self {
         let folder = tempfile::tempdir().expect("there is room");
         let path = self.0.save(Some(&folder.path().join("kept")));

@@ -1,5 +1,5 @@
-//! What follows an operator's action, where the recorded sequences do not reach: consumers,
-//! throttled rates and internal topics.
+//! Tests the effects of operator actions that the recorded conformance sequences do not cover:
+//! consumers, throttled replication and internal topics.
 
 use kdrill::session::{Memory, Session};
 

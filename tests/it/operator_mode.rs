@@ -1,4 +1,5 @@
-//! Operator mode: what it hides, what it refuses, how long actions take, and how it grades.
+//! Tests a rehearsal's operator mode: what it hides and refuses, how long actions take, and how it
+//! scores an attempt.
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 

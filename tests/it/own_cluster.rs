@@ -1,4 +1,5 @@
-//! `kdrill rehearse --on`: the library's incidents on imported scenarios.
+//! Tests `kdrill rehearse --on`, which applies the library's incidents to a user's imported
+//! cluster.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! A run as lines in a log.
+//! Tests plain mode, which prints a run as one line per change instead of a dashboard.
 
 use std::process::Command;
 

@@ -1,4 +1,5 @@
-//! Plays the library's incidents by script. Tests that ask for the same play share its debrief.
+//! Test helper that plays the library's incident rehearsals by script. Tests that request the same
+//! play share its debrief.
 
 use std::sync::{Arc, Mutex, OnceLock};
 

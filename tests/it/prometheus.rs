@@ -1,4 +1,5 @@
-//! The real Prometheus backfills and scrapes: `cargo test --test it prometheus -- --ignored`.
+//! Tests that a real Prometheus can backfill and scrape kdrill's metrics. Run with `cargo test
+//! --test it prometheus -- --ignored`.
 
 use std::fs;
 use std::net::TcpListener;

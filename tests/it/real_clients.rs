@@ -1,4 +1,5 @@
-//! `kdrill serve` as a CI job uses it. The protocol has its tests in `src/wire`.
+//! Tests `kdrill serve`, which serves real Kafka clients, as a CI job uses it. The wire protocol
+//! has its tests in `src/wire`.
 
 use std::process::{Command, Output};
 
@@ -126,7 +127,7 @@ pub fn produce(bootstrap: &str) {
     stream.read_exact(&mut [0]).expect("it responds");
 }
 
-/// Each life of the command prints a line, and its child keeps the pipe open until it is killed.
+/// Each start of the command prints a line, and its child holds the pipe open until it is killed.
 #[cfg(unix)]
 #[test]
 fn process_faults_reach_the_command_and_its_children() {

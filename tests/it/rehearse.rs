@@ -1,5 +1,5 @@
-//! Rehearsals: alerts, steps, victory and debrief, by script, through the same code as
-//! `kdrill rehearse NAME --script FILE`.
+//! Tests incident rehearsals: alerts, steps, victory and debrief, through the same code as `kdrill
+//! rehearse NAME --script FILE`.
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
@@ -22,7 +22,7 @@ use kdrill::tui::{Load, Run};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
-/// A broker dies at 5 s, and is missed within seconds; starting it is the cure.
+/// A broker dies at 5 s, and an alert fires within seconds; starting it is the fix.
 const SMALL: &str = r#"
 [scenario]
 format = 1
@@ -240,7 +240,7 @@ fn unknown_names_in_conditions_are_found_with_carets() {
     assert!(text.contains("unknown key `nowhere`"), "{text}");
 }
 
-/// What stands on a screen.
+/// The dashboard as text.
 fn screen(run: &Run) -> String {
     let area = Rect::new(0, 0, 120, 36);
     let mut buffer = Buffer::empty(area);

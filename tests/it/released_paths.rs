@@ -1,4 +1,5 @@
-//! Every public path of the first release. The test binary fails to compile if one is removed.
+//! API compatibility check: imports every public path of the first release, so the test binary
+//! fails to compile if one is removed.
 
 #![expect(unused_imports, reason = "resolving the imports is the check")]
 

@@ -1,5 +1,5 @@
-//! What `kafka-leader-election.sh`, `kafka-reassign-partitions.sh` and `kafka-topics.sh` print about
-//! replicas, beside what the real tools printed: the same commands in the same order.
+//! Tests that `kafka-leader-election.sh`, `kafka-reassign-partitions.sh` and `kafka-topics.sh`
+//! print what the real tools did about replicas, for the same commands in the same order.
 
 use std::sync::LazyLock;
 
@@ -56,7 +56,7 @@ fn recorded(case: &str) -> String {
     lines.join("\n").trim_end().to_owned()
 }
 
-/// What the tool prints here; a topic's id is of one cluster.
+/// The simulated tool's output, with topic ids masked.
 fn printed(session: &mut Session, line: &str) -> String {
     let text = match session.command(line) {
         Ok(text) => text,

@@ -1,4 +1,5 @@
-//! `kdrill runbook`, and the checklist of `kdrill rehearse --runbook`.
+//! Tests `kdrill runbook`, which plays a Markdown runbook, and the checklist of `kdrill rehearse
+//! --runbook`.
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
@@ -370,7 +371,7 @@ fn a_key_copies_a_command_and_running_it_ticks_it() {
             .press(&[ENTER, ENTER])
             .shows("Topic: orders")
             .press(&[ESC]);
-        // A command that fails stays open.
+        // A command that fails is not ticked.
         let stage = stage
             .shows("2 of 4 run")
             .type_in("n")

@@ -1,4 +1,5 @@
-//! Outputs lose no data, text stays text, and input past a limit is refused.
+//! Tests the safety of input and output: outputs never destroy data, untrusted text is escaped, and
+//! oversized input is refused.
 
 use kdrill::tui::prompt::Prompt;
 

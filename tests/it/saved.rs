@@ -1,4 +1,4 @@
-//! A run that is saved is the same run when it is run again, to the digest.
+//! Tests saving a session as a scenario: running the saved file reproduces the same digest.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -10,7 +10,7 @@ use kdrill::sim::time::{SimSpan, SimTime};
 
 use crate::support::{run_to_end, seconds};
 
-/// Two clients, a group, a timeline of its own.
+/// Two clients, a consumer group and a timeline.
 const LIVELY: &str = r#"# Is a saved run the same run?
 [scenario]
 format = 1
@@ -86,7 +86,7 @@ const COMMANDS: &[&str] = &[
     "kafka-topics.sh --describe --topic events",
 ];
 
-/// Draws for one session; a few lines, so that a seed says all.
+/// A minimal random generator, so that a seed determines a whole session.
 struct Dice(u64);
 
 impl Dice {
@@ -100,7 +100,7 @@ impl Dice {
 
     fn moment(&mut self, end: SimTime) -> SimTime {
         match self.below(4) {
-            // Where the timeline and samples are, too.
+            // Also hit the exact times of timeline commands and samples.
             0 => seconds(self.below(13) as f64 / 2.0).min(end),
             1 => SimTime::from_millis(self.below(end.as_millis())),
             _ => {
@@ -110,13 +110,13 @@ impl Dice {
     }
 }
 
-/// Somebody plays with a run: goes on, back, and types; then it goes to its end.
+/// Randomly advances, rewinds and types commands, then runs to the end.
 fn play(session: &mut Session, dice: &mut Dice) {
     for _ in 0..12 {
         match dice.below(5) {
             0 | 1 => {
                 let command = COMMANDS[dice.below(COMMANDS.len() as u64) as usize];
-                // What is refused is not kept.
+                // A refused command is not saved.
                 let _reply = session.command(command);
             }
             2 => {
@@ -245,7 +245,7 @@ fn a_run_of_the_library_extends_it_by_name() {
         text.contains("at = \"60s\"\ndo = \"link cut trips *\""),
         "{text}"
     );
-    // The file's own name would be meant in its folder.
+    // In that folder, the bare name would refer to the saved file itself.
     let path = save(&session, &folder.path().join("full-buffer.toml"));
     let text = fs::read_to_string(path).expect("it was written");
     assert!(
@@ -313,7 +313,7 @@ fn an_incident_whose_numbers_were_drawn_is_saved_with_them() {
     };
     for name in crate::plays::incidents() {
         let scenario = scenario::load(Source::Embedded(name.clone()), &drawn).unwrap();
-        // Nothing is saved that was not read back as the same run.
+        // Saving succeeds only if the file loads back as the same run.
         let saved = Session::new(Arc::new(scenario)).save(Some(&folder.path().join("saved")));
         assert!(saved.is_ok(), "{name}: {saved:?}");
     }

@@ -1,4 +1,4 @@
-//! New scenarios, from nothing and from a real cluster.
+//! Tests `kdrill new`, which writes a scenario from defaults or from a real client and cluster.
 
 use std::fs;
 use std::path::Path;
@@ -16,7 +16,7 @@ fn said(bytes: &[u8]) -> String {
     String::from_utf8_lossy(bytes).into_owned()
 }
 
-/// What the real tool printed of a cluster of three brokers.
+/// The real `kafka-topics.sh --describe` output of a cluster of three brokers.
 fn described() -> String {
     let golden = include_str!("../golden/real/tools.json");
     let golden: serde_json::Value = serde_json::from_str(golden).expect("JSON");

@@ -1,5 +1,5 @@
-//! The screen as text: what people see at some moments, at three sizes, in both character sets; what
-//! keys do to it; and that no size of terminal makes it fail.
+//! Tests the dashboard as text: snapshots at three sizes and in both character sets, the effects of
+//! keys, and drawing at any terminal size.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -24,7 +24,7 @@ fn ascii(colors: Colors) -> Settings {
     Settings::new(colors, Charset::Ascii)
 }
 
-// === Pictures ===
+// === Snapshots ===
 
 #[test]
 fn a_buffer_fills() {
@@ -93,7 +93,7 @@ fn every_key_of_the_table_is_in_the_help() {
     }
 }
 
-// === Stories ===
+// === Interactions ===
 
 #[test]
 fn a_typed_fault_is_confirmed_and_then_seen() {
@@ -204,7 +204,7 @@ fn a_file_that_is_broken_by_now_is_shown_and_the_run_stays() {
 #[test]
 fn going_back_shows_the_run_as_it_was() {
     let stage = Stage::new("full-buffer", MEDIUM).at(6.0);
-    // The header says that the run has been further.
+    // Skip the header, which shows that the run was rewound.
     let panes = |stage: &Stage| stage.text().lines().skip(2).collect::<Vec<_>>().join("\n");
     let before = panes(&stage);
     let mut stage = stage.at(30.0);
@@ -223,7 +223,7 @@ fn names_full_of_terminal_escapes_are_shown_escaped() {
     assert!(text.contains("\\x1b[31m and \\u{202e}"), "{text}");
 }
 
-// === Looking changes nothing ===
+// === Viewing does not change the run ===
 
 #[test]
 fn a_run_with_all_its_panes_open_is_the_run_without_a_screen() {

@@ -1,4 +1,5 @@
-//! No output holds a secret. `Sandbox::run` checks both streams of every command.
+//! Tests that no report, trace, recording, error or saved file holds a secret. `Sandbox::run`
+//! checks both streams of every command.
 
 use kdrill::session::{Memory, Session};
 

@@ -1,4 +1,5 @@
-//! Moving through the run: wherever somebody goes, it is the run that it was.
+//! Tests seeking and stepping back: any path through a run reaches the same state as playing it
+//! straight.
 
 use std::sync::Arc;
 
@@ -18,7 +19,7 @@ use ratatui::layout::Rect;
 
 use crate::support::{embedded, report_of, run_to, run_to_end, seconds, written};
 
-/// A buffer that fills, a cut, and loads that draw from several streams.
+/// A buffer that fills, a cut link, and loads that use several random streams.
 pub(crate) const EVENTFUL: &str = r#"
 [scenario]
 format = 1
@@ -99,7 +100,7 @@ proptest! {
         };
         let after = digest_at(&mut session, back.as_nanos());
         if before > SimTime::ZERO {
-            // Nothing was said in between, and something was said then.
+            // No event lies in between, and one lies exactly there.
             prop_assert_eq!(after, digest_at(&mut session, before.as_nanos() - 1));
         }
         if back > SimTime::ZERO {
@@ -262,7 +263,7 @@ fn brackets_jump_from_mark_to_mark() {
     assert_eq!(stage.now(), seconds(4.0));
     stage.press([KeyCode::Char(']')]);
     assert_eq!(stage.now(), seconds(7.0));
-    // By now it is known what was lost in between.
+    // The errors in between have now been simulated, so they have marks.
     let mut marks = Vec::new();
     while marks.last() != Some(&stage.now()) {
         marks.push(stage.now());

@@ -1,4 +1,5 @@
-//! `--serve-metrics`: scrapes over loopback, by clients good and bad.
+//! Tests the `--serve-metrics` Prometheus endpoint over loopback, with well-behaved and faulty
+//! scrapers.
 
 #![expect(clippy::disallowed_methods, reason = "scrapes happen in real time")]
 
@@ -15,7 +16,7 @@ use crate::support::{complaint, embedded, kdrill_run, printed, run_to, seconds};
 
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// A process that listens, and ends with the test.
+/// A listening process, which is killed when the test ends.
 pub struct Listening {
     pub process: Child,
     pub address: SocketAddr,
@@ -27,7 +28,7 @@ impl Drop for Listening {
     }
 }
 
-/// Starts a run that serves its metrics at the address that it says.
+/// Starts a run that serves its metrics, and reads the address that it prints.
 pub fn serving(run: &mut Command) -> Listening {
     run.args(["--headless", "--serve-metrics", "127.0.0.1:0"]);
     let mut process = run.stderr(Stdio::piped()).spawn().expect("it runs");
@@ -41,7 +42,7 @@ pub fn serving(run: &mut Command) -> Listening {
     }
 }
 
-/// What `look` finds, as soon as it does.
+/// Polls `look` until it returns a value.
 pub fn eventually<T>(mut look: impl FnMut() -> Option<T>) -> T {
     let began = Instant::now();
     loop {
@@ -75,7 +76,7 @@ fn figure(address: SocketAddr, name: &str) -> Option<f64> {
     line.rsplit(' ').next()?.parse().ok()
 }
 
-/// An exporter that saw a scenario once, after a second.
+/// An exporter with a scenario's metrics at 1 s.
 fn exporter_of(scenario: &str) -> Exporter {
     let exporter = Exporter::bind(([127, 0, 0, 1], 0).into()).expect("a free port");
     exporter.publish(&run_to(embedded(scenario), seconds(1.0)));

@@ -1,4 +1,5 @@
-//! The front door: slices, commands, going back, and what is concluded from a run.
+//! Tests the `Session` API: advancing in slices, commands, rewinding, and the reports and warnings
+//! derived from a run.
 
 use crate::support::{run_to_end, written};
 
@@ -14,7 +15,7 @@ use kdrill::sim::Progress;
 use kdrill::sim::ids::ProducerIndex;
 use kdrill::sim::time::{SimSpan, SimTime};
 
-/// Two producers, one of which sends more than the cluster takes; a cut in between.
+/// Two producers, one of which sends more than the cluster accepts, and a cut link.
 const BUSY: &str = r#"
 [scenario]
 format = 1
@@ -102,7 +103,7 @@ fn to(session: &mut Session, at: SimTime) {
     assert_eq!(advance.reached, at.min(session.end()));
 }
 
-/// Everything that a run amounts to, as one text.
+/// Runs to the end, and returns all results as one text.
 fn conclusions(session: &mut Session) -> String {
     let end = session.end();
     to(session, end);

@@ -1,4 +1,4 @@
-//! The configuration file, and what the command line says about itself.
+//! Tests the dashboard's configuration file, and the command line's help, manual and completions.
 
 use std::fs;
 use std::path::Path;
@@ -27,7 +27,7 @@ fn stage(text: &str) -> Stage {
     )
 }
 
-/// Exit code and standard output for the person whose configuration is in `home`.
+/// The exit code and standard output of `kdrill` with its configuration in `home`.
 fn kdrill(home: &Path, words: &str) -> (Option<i32>, String) {
     let output = Command::new(env!("CARGO_BIN_EXE_kdrill"))
         .args(words.split(' '))

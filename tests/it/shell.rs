@@ -1,4 +1,5 @@
-//! Commands as runbooks write them, in a run of four brokers of which broker 3 is dead.
+//! Tests the simulated shell with commands as runbooks write them. This file has the shared
+//! fixture: a run of four brokers, of which broker 3 is dead.
 
 mod blocks;
 mod evidence;

@@ -1,4 +1,4 @@
-//! Why partitions are uneven, as warnings and reports say it.
+//! Tests the diagnosis of partition skew in warnings and reports.
 
 use crate::support::{run_to_end, written};
 use kdrill::report::Report;
@@ -32,7 +32,7 @@ fn producer(name: &str, load: &str) -> String {
     )
 }
 
-/// What the report says of the topic's skew.
+/// The cause that the report gives for the topic's skew.
 fn cause(session: &Session) -> Option<&'static str> {
     let report = Report::of(session);
     report.topics["events"].skew.as_ref().map(|skew| skew.cause)

@@ -1,4 +1,5 @@
-//! Consume-transform-produce loads.
+//! Tests consume-transform-produce loads: duplicates after a crash, exactly-once delivery and
+//! zombie fencing.
 
 use kdrill::session::Memory;
 use kdrill::sim::time::SimSpan;

@@ -1,4 +1,5 @@
-//! A run on a screen without a terminal, for stories about what people see and press.
+//! Test helper that drives the dashboard without a terminal: presses keys and reads the screen as
+//! text.
 
 use std::sync::Arc;
 
@@ -17,7 +18,7 @@ use ratatui::style::{Color, Modifier};
 
 use crate::support::{embedded, seconds};
 
-/// A run on a screen without a terminal.
+/// A dashboard that draws into a buffer instead of a terminal.
 pub struct Stage {
     pub run: Run,
     pub area: Rect,
@@ -75,7 +76,7 @@ impl Stage {
         Self::of(Arc::new(scenario), size, settings)
     }
 
-    /// Lets the run get to a moment, as frames would.
+    /// Advances the run to this time, in seconds.
     pub fn at(mut self, moment: f64) -> Self {
         let _reached = self.run.session.advance_to(seconds(moment), u64::MAX);
         if self.run.session.is_over() {
@@ -133,7 +134,7 @@ impl Stage {
         self
     }
 
-    /// A letter for the style of every cell: what a text cannot show.
+    /// A letter for each cell's style, which the text does not show.
     pub fn styles(&self) -> String {
         letters(&self.buffer(), |buffer, x, y| {
             let cell = &buffer[(x, y)];

@@ -1,4 +1,5 @@
-//! Static group membership. `tests/conformance/static_members.rs` compares the protocol.
+//! Tests static consumer group membership. `tests/conformance/static_members.rs` compares the
+//! protocol with real Kafka.
 
 use crate::support::{assert_kept, rejection, run_text, why_warnings};
 

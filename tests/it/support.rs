@@ -1,4 +1,5 @@
-//! What integration tests share: a scenario run to its end, and its report as text.
+//! Shared helpers of the integration tests: loading and running scenarios, running the binary, and
+//! checking expectations and error messages.
 
 use std::process::Command;
 use std::sync::Arc;
@@ -24,7 +25,7 @@ pub fn written(text: &str) -> Arc<Scenario> {
     })
 }
 
-/// A valid scenario.
+/// Loads a scenario, and panics if it is invalid.
 pub fn loaded(source: Source) -> Arc<Scenario> {
     match scenario::load(source, &Overrides::default()) {
         Ok(scenario) => Arc::new(scenario),
@@ -40,14 +41,14 @@ pub fn run_to_end(scenario: Arc<Scenario>) -> Session {
     session
 }
 
-/// Runs a scenario up to a moment.
+/// Runs a scenario up to this time.
 pub fn run_to(scenario: Arc<Scenario>, moment: SimTime) -> Session {
     let mut session = Session::new(scenario);
     let _ = session.advance_to(moment, u64::MAX);
     session
 }
 
-/// `kdrill run` with these words.
+/// `kdrill run` with these space-separated arguments.
 pub fn kdrill_run(words: &str) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_kdrill"));
     command.arg("run").args(words.split(' '));
@@ -59,19 +60,19 @@ pub fn printed(words: &str) -> String {
     String::from_utf8(kdrill_run(words).output().expect("it runs").stdout).expect("text")
 }
 
-/// The [`messages`] with which `kdrill run` refuses these words.
+/// The [`messages`] with which `kdrill run` refuses these arguments.
 pub fn complaint(words: &str) -> String {
     let output = kdrill_run(words).output().expect("it runs");
     assert_eq!(output.status.code(), Some(2));
     messages(&String::from_utf8(output.stderr).expect("text"))
 }
 
-/// A moment.
+/// The simulated time at this many seconds.
 pub fn seconds(seconds: f64) -> SimTime {
     SimTime::ZERO + SimSpan::from_nanos((seconds * 1e9) as u64)
 }
 
-/// Every expectation holds, and every record is accounted for; a failure says how to see it.
+/// Asserts that all expectations hold and the ledger balances. A failure prints a replay command.
 pub fn assert_kept(session: &Session) {
     let name = &session.scenario().name;
     let replay = format!("replay: cargo run --release -- run {name} --headless");
@@ -87,7 +88,7 @@ pub fn assert_kept(session: &Session) {
     assert_eq!(account.imbalance(), None, "{name}\n{replay}");
 }
 
-/// The report for people.
+/// The text report.
 pub fn report_of(session: &Session) -> String {
     report::render(
         &[report::Outcome::Ran(Box::new(Report::of(session)))],

@@ -1,4 +1,4 @@
-//! Invariants on random clusters, clients, loads and faults.
+//! Tests the simulator's invariants on random clusters, clients, loads and faults.
 //!
 //! `kdrill swarm --runs N --seed S` runs the same checks on more seeds.
 
@@ -12,9 +12,9 @@ use kdrill::swarm::{self, Verdict};
 
 use crate::support::written;
 
-/// Runs in this test, seeds from 1 on.
+/// The number of runs, with seeds from 1.
 const RUNS: u64 = 200;
-/// Threads that share them.
+/// The number of worker threads.
 const JOBS: usize = 4;
 
 fn judged() -> Vec<(u64, Verdict)> {

@@ -1,4 +1,4 @@
-//! `kdrill sweep`: grids, searches and reports, checked against single runs.
+//! Tests `kdrill sweep`: grids, searches and reports, checked against single runs.
 
 mod recorded;
 

@@ -1,5 +1,5 @@
-//! A real terminal, given back byte for byte: whatever ends the program, the pseudo-terminal is in
-//! the mode that it was in before, on its main screen, with a visible cursor.
+//! Tests kdrill in a pseudo-terminal. However the program ends, the terminal must be back in its
+//! original mode, on its main screen, with a visible cursor.
 
 use std::env;
 use std::io::{Read, Write};
@@ -19,12 +19,12 @@ use kdrill::tui::{self, Options, Start};
 use portable_pty::{Child, CommandBuilder, MasterPty, PtySize, native_pty_system};
 use tempfile::TempDir;
 
-/// Longest time that anything is waited for; reached only when a test fails.
+/// The timeout of every wait; reached only when a test fails.
 const PATIENCE: Duration = Duration::from_secs(30);
 
 /// Set for a test that is run as the program in the pseudo-terminal.
 const HOLDS_TERMINAL: &str = "KDRILL_TEST_HOLDS_TERMINAL";
-/// The exit code of a test that panicked, which is that of any program that did.
+/// The exit code of a Rust program that panicked.
 const PANICKED: u32 = 101;
 
 const ENTER_SCREEN: &str = "\x1b[?1049h";
@@ -41,7 +41,7 @@ struct Pty {
     seen: String,
     /// The terminal's mode before anything ran in it.
     mode: String,
-    /// Stands for the folders of whoever runs the tests.
+    /// A temporary home directory, in place of the user's.
     _home: Arc<TempDir>,
 }
 
@@ -53,7 +53,7 @@ impl Pty {
         Self::run_at(&home, "xterm-256color", arguments)
     }
 
-    /// The same for the person who lives in `home`, on a terminal of this kind.
+    /// Runs kdrill with this home directory and `TERM`.
     fn run_at(home: &Arc<TempDir>, term: &str, arguments: &[&str]) -> Self {
         let mut command = CommandBuilder::new(env!("CARGO_BIN_EXE_kdrill"));
         command.args(arguments);
@@ -61,7 +61,7 @@ impl Pty {
         Self::spawn(command, Arc::clone(home))
     }
 
-    /// This very test once more, as the program that holds the terminal.
+    /// Runs the named test again as the program in the pseudo-terminal.
     fn run_test(name: &str) -> Self {
         let itself = env::current_exe().expect("a test has a file");
         let mut command = CommandBuilder::new(itself);
@@ -107,7 +107,7 @@ impl Pty {
         }
     }
 
-    /// Waits until `text` has come since the last wait; all that came up to there.
+    /// Waits for `text` in the output since the last wait, and returns the output up to it.
     fn wait_for(&mut self, text: &str) -> String {
         while !self.seen.contains(text) {
             match self.output.recv_timeout(PATIENCE) {
@@ -146,7 +146,7 @@ impl Pty {
         assert!(status.success());
     }
 
-    /// Waits until the process has stopped: to continue one that is yet to stop is lost on it.
+    /// Waits until the process has stopped, since an earlier `SIGCONT` would be lost.
     fn wait_until_stopped(&mut self) {
         const LOOKS: u32 = 1_000;
         let id = self.child.process_id().expect("it runs").to_string();
@@ -163,7 +163,7 @@ impl Pty {
         panic!("it goes on");
     }
 
-    /// Waits for the end; everything must be as it was.
+    /// Waits for the exit with `code`, and asserts that the terminal was restored.
     fn assert_given_back(mut self, code: u32) {
         self.wait_for(LEAVE_SCREEN);
         self.wait_for(SHOW_CURSOR);
@@ -183,7 +183,7 @@ fn new_home() -> Arc<TempDir> {
     Arc::new(TempDir::new().expect("a folder"))
 }
 
-/// The mode of a terminal, in full.
+/// The terminal's full termios settings.
 fn mode_of(master: &dyn MasterPty) -> String {
     format!("{:?}", master.get_termios().expect("a terminal has a mode"))
 }
@@ -251,13 +251,13 @@ fn a_panic_gives_the_terminal_back_before_it_says_why() {
     pty.press(b"\x12");
     pty.wait_for(LEAVE_SCREEN);
     pty.wait_for(SHOW_CURSOR);
-    // Only a terminal that is out of raw mode again puts a carriage return before a line feed.
+    // The carriage return shows that the terminal has left raw mode.
     pty.wait_for("nobody reads this scenario twice\r\n");
     pty.assert_given_back(PANICKED);
 }
 
-/// The whole screen, in a program that panics when it shall start over. kdrill itself has no way
-/// to panic on demand, and should have none.
+/// Runs the dashboard with a loader that panics on restart. kdrill itself has no way to panic on
+/// demand, and should have none.
 fn start_over_with_a_panic() {
     let scenario = load(
         Source::Embedded("full-buffer".to_owned()),

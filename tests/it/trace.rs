@@ -1,4 +1,4 @@
-//! `--trace`: facts as JSON lines.
+//! Tests `--trace`, which writes a run's events as JSON lines, and its filters.
 
 use std::fs;
 

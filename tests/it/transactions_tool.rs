@@ -1,4 +1,4 @@
-//! `kafka-transactions.sh` at the prompt, beside a transaction that hangs.
+//! Tests the simulated `kafka-transactions.sh` on hanging and abandoned transactions.
 
 use crate::support::{embedded, run_to, seconds, why_warnings, written};
 use kdrill::session::Session;
@@ -76,8 +76,7 @@ fn looking_at_transactions_is_not_part_of_the_run() {
     assert!(looked.journal().is_empty());
 }
 
-/// A producer that leaves its transaction open and stands still for a while; another process
-/// reads what is committed.
+/// A producer that pauses with its transaction open, and a `read_committed` consumer.
 fn abandoned() -> Session {
     run_to(
         written(
@@ -137,7 +136,7 @@ fn an_id_is_taken_from_its_owner_and_what_was_open_is_aborted() {
         log[0].ends_with("aborted") && log[1].contains("ABORT"),
         "{log:?}"
     );
-    // The owner comes back to an id that is no longer its own.
+    // The producer resumes after it has been fenced.
     let _ = session.advance_to(seconds(25.0), u64::MAX);
     assert_eq!(session.simulation().log_lines(payouts).len(), 2);
 }

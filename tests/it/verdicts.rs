@@ -1,4 +1,5 @@
-//! An expectation holds only if the run has observed it, and each one can fail.
+//! Tests expectation verdicts: an expectation holds only if the run has observed it, and each kind
+//! can fail.
 
 mod generated;
 mod oracle;

@@ -1,4 +1,5 @@
-//! Warnings: their advice, their times and totals, and producers that make no progress.
+//! Tests the simulator's warnings: their advised fixes, their times and totals, and producers that
+//! make no progress.
 
 use std::collections::BTreeSet;
 
@@ -189,8 +190,8 @@ fn assert_fixed(sandbox: &Sandbox, case: &Case, client: &str) {
         "reordered",
     ];
     assert!(sum(&after, &harm) <= sum(&before, &harm), "{label}");
-    // The end of the run catches some records on their way. A stall would be a new warning.
-    // Sending a source record again is not a delivery.
+    // Some records are in flight at the end of the run. A stall would be a new warning. Sending a
+    // source record again is not a delivery.
     if case.warning != "source-duplicates" {
         assert!(
             sum(&before, &["acked"]) <= sum(&after, &["acked", "under_way"]),

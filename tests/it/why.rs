@@ -1,4 +1,4 @@
-//! Chains of causes in scenarios of the library: the last line is where it came from.
+//! Tests the why explanations (`w`) on library scenarios: each causal chain ends at the root cause.
 
 mod obstacles;
 mod root_causes;
@@ -18,7 +18,7 @@ use crate::support::embedded;
 
 const FIRST: Question = Question::Producer(ProducerIndex(0));
 
-/// What is answered at a moment of a scenario, a line a link.
+/// The answer to a question at a time of a scenario, one link per line.
 fn asked(scenario: &str, second: u64, question: Question) -> String {
     let loaded = load(Source::Embedded(scenario.to_owned()), &Overrides::default());
     let mut session = Session::new(Arc::new(loaded.expect("the library loads")));

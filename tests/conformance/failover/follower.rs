@@ -1,4 +1,5 @@
-//! A follower fails under acks=all: how long acknowledgements stop, and when the ISR changes.
+//! Conformance with real brokers when a follower fails under `acks=all`: how long acknowledgements
+//! stop, and when the ISR changes.
 
 use kdrill::sim::fact::Fact;
 use kdrill::sim::ids::BrokerIndex;
@@ -11,7 +12,7 @@ use crate::trace::{Trace, millis};
 
 const FAILS_AT_MS: u64 = 10_000;
 const FOLLOWER: BrokerIndex = BrokerIndex(2);
-/// Moments over two seconds: the leader looks every two for replicas that fell behind.
+/// Failure times spread over 2 s, the interval of the leader's check for lagging replicas.
 const PHASES: u64 = 10;
 const PHASE_MS: u64 = 200;
 
@@ -20,7 +21,7 @@ pub fn compare(path: &str, kind: &str, real: &Value) -> Option<Comparison> {
         Some(kind) => (kind, "", 1_500),
         None => (kind, SHORT_SESSION, PHASE_MS),
     };
-    // At defaults the fetcher gives its connection up meanwhile, where the relay kept it.
+    // At defaults the simulated fetcher drops its connection meanwhile; the relay kept it.
     let is_cured = !brokers.is_empty();
     let (deed, cure) = match kind {
         "slow" => ("link cut 1 3", Some("link heal 1 3")),
@@ -65,7 +66,7 @@ pub fn compare(path: &str, kind: &str, real: &Value) -> Option<Comparison> {
     Some(comparison)
 }
 
-/// One run, in milliseconds.
+/// The timings of one run, in milliseconds.
 #[expect(clippy::struct_field_names, reason = "the unit comes last")]
 struct Story {
     shrinks_ms: f64,
@@ -76,8 +77,8 @@ struct Story {
 impl Story {
     fn of(brokers: &str, (deed, cure): (&str, Option<&str>), phase_ms: u64) -> Self {
         let fails_at = FAILS_AT_MS + phase_ms;
-        // A cut link carries on when TCP sends again, which is 6.2 s after it was cut; the relay
-        // that held fetches back lets them go at once. So the cure comes just before.
+        // A healed link resumes at the next TCP retransmission, 6.2 s after the cut, whereas the
+        // relay released held fetches at once. So heal the link just before that.
         let cured_at = fails_at + 6_190;
         let cure = cure.map_or_else(String::new, |cure| {
             format!("[[timeline]]\nat = \"{cured_at}ms\"\ndo = \"{cure}\"")
@@ -121,7 +122,7 @@ impl Story {
     }
 }
 
-/// How long after a moment the ISR is first like this, in milliseconds.
+/// Milliseconds from `moment` until the ISR first satisfies `is`.
 fn after(trace: &Trace, moment: SimTime, is: impl Fn(&[BrokerIndex]) -> bool) -> f64 {
     let found = trace.facts.iter().find(|stamped| {
         let is_it = matches!(&stamped.fact, Fact::IsrChanged { isr, .. } if is(isr));
@@ -134,7 +135,7 @@ fn ms(later: SimTime, earlier: SimTime) -> f64 {
     later.since(earlier).as_nanos() as f64 / 1e6
 }
 
-/// A follower of an empty partition stops to fetch, after or before its first fetch.
+/// A follower of an empty partition stops fetching, after or before its first fetch.
 pub fn compare_silent(path: &str, case: &str, real: &Value) -> Comparison {
     let recorded: Vec<String> = real["isr_sizes"]
         .as_array()

@@ -1,4 +1,5 @@
-//! The leader fails: how long its partition has none, and what became of the records.
+//! Conformance with real brokers when a leader fails: the election time, and the records lost,
+//! duplicated or reordered.
 
 use std::collections::BTreeSet;
 
@@ -16,15 +17,15 @@ const LOAD_STARTS_AT: &str = "0.5s";
 const HEARTBEAT_MS: u64 = 500;
 /// Broker 1.
 const FAILING: BrokerIndex = BrokerIndex(0);
-/// A killed process does nothing more, but the kernel closes its sockets only when its memory is
-/// freed: 20 ms for 500 MB on an idle machine. Not recorded is how long it took; this agrees with
-/// how many requests were under way.
+/// A killed process stops at once, but the kernel closes its sockets only after freeing its memory:
+/// 20 ms for 500 MB on an idle machine. The time was not recorded; this value agrees with the
+/// number of requests in flight.
 const FREEING_MS: u64 = 20;
-/// The same of the active controller, which has more in its memory: with acks=1 up to 16 records
-/// less were lost than with acks=0, at 200/s.
+/// The same for the active controller, which uses more memory: at 200 records/s, `acks=1` lost up
+/// to 16 records fewer than `acks=0`.
 const CONTROLLER_FREEING_MS: u64 = 50;
 const WAITED_MS_MAX: u64 = 20_000;
-/// A recorded load of 9 s at 200 records/s, less what the machine was busy.
+/// The recorded load: 9 s at 200 records/s, or slightly less on a busy machine.
 const RECORDS: u64 = 1_800;
 
 pub fn compare_time(path: &str, failure: &str, real: &Value) -> Comparison {
@@ -78,7 +79,7 @@ fn phases() -> impl Iterator<Item = u64> {
     (0..PHASES).map(|number| HEARTBEAT_MS * number / PHASES)
 }
 
-/// From the failure to another broker's taking office, to a millisecond.
+/// Milliseconds from the failure until another broker becomes leader.
 fn without_leader_ms(config: &str, failure: &str, phase: u64) -> f64 {
     let mut trace = start(config, failure, phase, "");
     let failed = FAILS_AT_MS + phase;
@@ -110,7 +111,7 @@ pub fn compare_records(
         .collect();
     let figure = |of: fn(&Audit) -> f64| audits.iter().map(of).collect::<Vec<_>>();
     let mut comparison = labelled(Comparison::new(path, MECHANISM), failure);
-    // Replication takes 100 ms: so many records are on their way to the followers.
+    // Replication takes 100 ms, so this many records are in flight to the followers.
     let on_the_way = 20.0;
     let may_lose = setting == "acks-0" || setting == "acks-1";
     let lost_slack = if may_lose { on_the_way } else { 0.0 };
@@ -119,7 +120,7 @@ pub fn compare_records(
     } else {
         0.0
     };
-    // Up to two requests more or less are under way when the answers come.
+    // The number of requests in flight when the responses arrive varies by up to two.
     let order_slack = if setting == "acks-1" { 2.0 } else { 0.0 };
     comparison = beside(
         comparison,
@@ -145,7 +146,7 @@ pub fn compare_records(
         &real["failed"],
         (figure(|a| a.failed), 0.0),
     );
-    // A heartbeat's interval, a check's, and a refresh of metadata.
+    // A heartbeat interval, a session check interval and a metadata refresh.
     let silence_slack = if failure == "shutdown" { 350.0 } else { 700.0 };
     Some(beside(
         comparison,
@@ -155,7 +156,7 @@ pub fn compare_records(
     ))
 }
 
-/// What one load was told, beside what its partition holds.
+/// One load's delivery results, compared with the contents of its partition.
 struct Audit {
     lost: f64,
     duplicated: f64,
@@ -217,10 +218,10 @@ fn start(brokers: &str, failure: &str, phase: u64, client: &str) -> Trace {
     let end = ends_at.map_or(String::new(), |at| {
         format!("[[timeline]]\nat = \"{at}ms\"\ndo = \"broker kill 1\"")
     });
-    // The recorded brokers are controllers, too; the active one is the one that fails, or another.
-    // Which broker the client has asked for metadata is drawn. With a connection to the new leader
-    // it sends each batch there as it is refused, in order; without, all of them are back, and the
-    // last one first, when the connection stands.
+    // The recorded brokers are also controllers, and the failing one may be the active controller.
+    // The seed decides which broker the client asks for metadata. If it is connected to the new
+    // leader, it resends each refused batch at once, in order. Otherwise all are requeued by the
+    // time it connects, and the last goes first.
     let seed = 1 + phase;
     let controllers = if failure == "crash-of-controller" {
         "[1, 2, 3]"

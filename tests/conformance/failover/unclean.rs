@@ -1,4 +1,5 @@
-//! The last member of the ISR dies, with unclean election off and on.
+//! Conformance with real brokers when the last ISR member dies, with unclean leader election off
+//! and on.
 
 use kdrill::sim::fact::Fact;
 use kdrill::sim::ids::BrokerIndex;
@@ -35,8 +36,8 @@ pub fn compare(path: &str, case: &str, real: &Value) -> Comparison {
             real["last_batches"][3]["leader_epoch"].to_string(),
             leader_epoch.map_or_else(String::new, |epoch| epoch.to_string()),
         );
-    // The recording's relay takes connections for the dead broker, so the record that expires has
-    // been sent there; here they are refused, and it keeps no sequence.
+    // The recording's relay accepts connections for the dead broker, so the expired record was
+    // sent. Here connections are refused, so the record has no sequence number.
     let comparison = if case == "unclean-on" {
         comparison.text(
             "the producer's epoch in the end",
@@ -66,7 +67,7 @@ fn states_of(real: &Value) -> String {
     states.map(state).collect::<Vec<_>>().join(", ")
 }
 
-/// From the kill on: who leads, and how many are in sync; each that lasts for a moment.
+/// The successive leaders and ISR sizes after the kill, without zero-length states.
 fn states(trace: &Trace) -> String {
     let mut now = ("first", 1);
     let mut at = millis(KILLED_AT_MS);
@@ -84,7 +85,7 @@ fn states(trace: &Trace) -> String {
             Fact::IsrChanged { isr, .. } => now.1 = isr.len(),
             _ => continue,
         }
-        // What one record of metadata says is one state.
+        // Changes from one metadata record count as one state.
         if stamped.at == at && states.len() > 1 {
             states.pop();
         }
@@ -112,7 +113,7 @@ fn call(real: &Value) -> String {
     format!("{number}: {class} {}", without_age(text))
 }
 
-/// The age in the text of an expired batch is of one run.
+/// Masks an expired batch's age in its message, which varies by run.
 fn without_age(text: &str) -> String {
     match text.split_once(" ms has passed") {
         Some((before, after)) => {

@@ -1,4 +1,4 @@
-//! Incidents under every naming profile, and rules with a team's own names and labels.
+//! Tests alert rules under every metric naming profile, and with a team's own names and labels.
 
 use kdrill::headless::rehearse::{open_rehearsal_with, own_cluster, play};
 use kdrill::rehearsal::{Mode, Verdict};

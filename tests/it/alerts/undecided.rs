@@ -1,4 +1,5 @@
-//! A rule that kdrill cannot evaluate in full decides nothing.
+//! Tests that `kdrill alerts` reports a rule it cannot fully evaluate as undecided, not as a catch,
+//! a miss or a false alarm.
 
 use serde_json::Value;
 

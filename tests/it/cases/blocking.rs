@@ -1,4 +1,4 @@
-//! Public reports about blocking in `send()`.
+//! Reproduces public Kafka incident reports about blocking in the Java producer's `send()`.
 
 use crate::support::{run_to, run_to_end, seconds, written};
 use kdrill::insight::judge::Outcome;
@@ -8,7 +8,7 @@ use kdrill::session::Session;
 use kdrill::sim::ids::ProducerIndex;
 use kdrill::sim::time::SimTime;
 
-/// What the event pane lists: when (the last time, where it came often) and the sentence.
+/// The event log's entries: the time of the last repeat, and the message.
 fn happenings(session: &Session) -> Vec<(f64, String)> {
     let config = session.simulation().config();
     let entries = session.insight().log().entries();
@@ -19,7 +19,7 @@ fn happenings(session: &Session) -> Vec<(f64, String)> {
 
 const APP: ProducerIndex = ProducerIndex(0);
 
-/// A cluster of three brokers and a topic with `partitions`; `rest` says what happens there.
+/// A scenario with three brokers and a topic of `partitions`; `rest` adds clients and faults.
 fn world(duration: &str, partitions: u32, rest: &str) -> String {
     format!(
         r#"# What does the report say?

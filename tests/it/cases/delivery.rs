@@ -1,4 +1,4 @@
-//! Public reports about acks, leader failures and in-sync replicas.
+//! Reproduces public Kafka incident reports about acks, leader failures and in-sync replicas.
 
 use crate::support::{run_to, run_to_end, seconds, written};
 use kdrill::insight::ledger::Tally;
@@ -9,7 +9,7 @@ use kdrill::sim::time::SimSpan;
 use kdrill::sim::view::PartitionView;
 use kdrill::sim::{Output, Simulation};
 
-/// A cluster of so many brokers, and what else there is.
+/// A scenario with this many brokers; `rest` adds topics, clients and faults.
 fn world(kafka: &str, brokers: u32, rest: &str) -> String {
     format!(
         r#"# What does the report say?
@@ -101,7 +101,7 @@ fn nothing_fails_and_the_wait_is_election_refresh_and_backoff() {
             .iter()
             .map(|b| b.at.since(b.created).as_millis());
         let longest = waits.max().unwrap_or(0);
-        // A refresh that is under way, a backoff and its jitter, a new connection.
+        // A metadata refresh in flight, a backoff with its jitter, and a new connection.
         let allowed = election.unwrap_or(0) + 1_000 + 1_200;
         assert!(longest <= allowed, "{client}: {longest} of {allowed}");
     }
@@ -110,7 +110,7 @@ fn nothing_fails_and_the_wait_is_election_refresh_and_backoff() {
 // === Timed-out requests cause duplicates
 // https://github.com/confluentinc/librdkafka/issues/1958
 
-/// librdkafka with batches of 1,075 messages; three answers are lost.
+/// librdkafka with batches of 1,075 messages; three responses are lost.
 fn lost_responses_case(config: &str) -> Session {
     let swallow = "responses swallow 1 --count 1";
     let text = format!(
@@ -162,8 +162,8 @@ fn without_retries_the_records_fail_and_are_in_the_log() {
 // === `acks=1` loses records in a controlled shutdown
 // https://github.com/confluentinc/confluent-kafka-dotnet/issues/267
 
-/// Four records a second, each awaited; the leader is shut down in order. The follower is up to
-/// `lag_ms` behind: a fetch, its answer, and the half of the next one.
+/// Four records a second, each awaited; the leader has a controlled shutdown. The follower is up to
+/// `lag_ms` behind: a fetch, its response, and the next fetch request.
 fn shutdown_case(acks: &str, lag_ms: u32) -> Session {
     let rtt_us = lag_ms * 2_000 / 3;
     let text = format!(
@@ -263,7 +263,7 @@ fn unclean_case(client: &str, min_isr: u32, unclean: bool) -> Session {
     run_to_end(written(&world("4.3", 3, &text)))
 }
 
-/// Records that each broker cut off.
+/// The records that each broker truncated.
 fn cut(session: &Session) -> Vec<(BrokerIndex, u64)> {
     let cuts = session.insight().log().entries();
     let cuts = cuts.filter_map(|entry| match entry.first.fact {

@@ -1,4 +1,4 @@
-//! Public reports about added partitions and compaction.
+//! Reproduces public Kafka incident reports about added partitions and log compaction.
 
 use std::sync::Arc;
 
@@ -168,7 +168,7 @@ fn grown_topic_without_a_lag_no_key_is_overtaken() {
 // === A consumer starts new partitions at `latest`
 // https://github.com/IBM/sarama/issues/1739
 
-/// The topic doubles at the tenth second; the producer knows a minute later, and the consumer six.
+/// The partitions double at 10 s; each client sees that after its own metadata age.
 fn new_partitions_case(reset: &str, (producer_ms, consumer_ms): (u32, u32)) -> Arc<Scenario> {
     written(&format!(
         r#"# What is never read?
@@ -203,14 +203,14 @@ fn new_partitions_case(reset: &str, (producer_ms, consumer_ms): (u32, u32)) -> A
     ))
 }
 
-/// What became of records that the group had not seen when it learnt of new partitions.
+/// The records written before the group discovered the new partitions.
 #[derive(Default)]
 struct Discovery {
-    /// Records in old partitions before the offset at which it began there.
+    /// Records in old partitions before the group's starting offset.
     skipped_old: u64,
-    /// Records in new partitions before the offset at which it began there.
+    /// Records in new partitions before the group's starting offset.
     skipped_new: u64,
-    /// Records in new partitions when it began there, to within a tenth of a second.
+    /// Records in new partitions when the group began reading them, to within 0.1 s.
     written_new: u64,
 }
 
@@ -303,7 +303,7 @@ fn a_compacted_log_keeps_the_keys_of_closed_segments_and_all_of_the_active_one()
     assert_eq!(partition.log_end_offset, 264_700);
     let kept = partition.records_kept as f64;
     assert!((kept / 50_300.0 - 1.0).abs() < 0.05, "{kept}");
-    // A consumer that counts offsets believes in more than five times as much.
+    // The offset range suggests over five times as many records as remain.
     assert!(partition.log_end_offset - partition.log_start_offset > 5 * partition.records_kept);
 }
 

@@ -1,4 +1,4 @@
-//! Public reports about librdkafka's queue, partitioners and `flush()`.
+//! Reproduces public incident reports about librdkafka's queue, partitioners and `flush()`.
 
 use crate::support::{run_to, seconds, written};
 use kdrill::session::Session;
@@ -7,8 +7,8 @@ use kdrill::sim::view::QueueView;
 
 const APP: ProducerIndex = ProducerIndex(0);
 
-/// A cluster of one broker, or of one for each partition of topic `events`; `last` says what is
-/// special about the last broker.
+/// A scenario whose brokers lead the partitions of `events` in turn; `last` configures the last
+/// broker.
 fn world(brokers: usize, last: &str, partitions: usize, rest: &str) -> String {
     let broker = |id| format!("[[broker]]\nid = {id}\n");
     let others: Vec<String> = (1..brokers).map(broker).collect();
@@ -100,7 +100,7 @@ fn without_poll_all_that_was_ever_produced_occupies_the_queue_until_it_is_full()
         go_on(&mut session, moment);
         let queue = queue(&session);
         assert_eq!(queue.messages, accepted(&session));
-        // By far the most are at the broker, whose answer nobody waits for.
+        // Almost all have been delivered, and only their reports are waiting.
         assert!(queue.reported * 100 >= queue.messages * 94, "{queue:?}");
         assert_eq!(queue.full, 0);
     }
@@ -139,7 +139,7 @@ fn queue_cap_case(messages_max: u32) {
     for moment in [1.0, 2.0, 3.0, 4.0] {
         go_on(&mut session, moment);
         let queue = queue(&session);
-        // Short of it by what a batch has just freed.
+        // Below the limit by what a batch has just freed.
         let most = u64::from(messages_max);
         assert!((most - 1_000..=most).contains(&queue.messages), "{queue:?}");
     }
@@ -163,7 +163,7 @@ fn a_queue_of_twice_the_size_is_full_as_well_and_not_faster() {
 // === The message limit is reached at 2% of the byte limit
 // https://github.com/confluentinc/librdkafka/issues/4018
 
-/// A hundredth of the report: 100,000 messages and 819.2 MB, 155 bytes a message, nobody there.
+/// A hundredth of the report: 100,000 messages and 819.2 MB, 155 bytes each, no reachable broker.
 #[test]
 fn the_count_is_reached_when_two_percent_of_the_bytes_are() {
     let config = "config.queue.buffering.max.messages = 100000\n\
@@ -187,7 +187,7 @@ fn the_count_is_reached_when_two_percent_of_the_bytes_are() {
 // === One slow broker takes the whole queue
 // https://github.com/confluentinc/librdkafka/issues/2677
 
-/// Messages for each partition that are not written, of keys that go round over all five.
+/// Each partition's unwritten messages, for keys that cycle over all five.
 fn unwritten(session: &Session) -> Vec<u64> {
     let each = accepted(session) / 5;
     let records = records(session);
@@ -197,8 +197,8 @@ fn unwritten(session: &Session) -> Vec<u64> {
         .collect()
 }
 
-/// Broker 1 to 4 take anything, broker 5 takes 200 messages/s. CRC32 puts `rack-1` to `rack-5` on
-/// all five partitions. Time-outs are out of the way: the report is about the queue.
+/// Brokers 1 to 4 are unlimited, and broker 5 takes 200 messages/s. CRC32 spreads `rack-1` to
+/// `rack-5` over all five partitions. Timeouts are raised, since the report is about the queue.
 #[test]
 fn the_slow_partition_owns_the_queue_and_sets_the_rate() {
     let config = "config.socket.timeout.ms = 300000\nconfig.request.timeout.ms = 300000";
@@ -232,7 +232,7 @@ fn the_slow_partition_owns_the_queue_and_sets_the_rate() {
 // === An empty key is pinned or spread
 // https://github.com/confluentinc/librdkafka/issues/4510
 
-/// 12,000 messages to twelve partitions, each drawn for itself where one is drawn.
+/// 12,000 messages to twelve partitions, with stickiness off so that each is assigned separately.
 fn empty_key_case(partitioner: &str, key: &str) -> Vec<u64> {
     let config =
         format!("config.partitioner = \"{partitioner}\"\nconfig.sticky.partitioning.linger.ms = 0");
@@ -266,7 +266,7 @@ fn an_empty_key_is_none_to_consistent_random_and_null_is_none_to_both() {
 // === `flush()` under a long linger
 // https://github.com/confluentinc/confluent-kafka-dotnet/issues/1670
 
-/// One message at 30 s under a linger of 20 s, the partition's connection being there before.
+/// One message at 30 s under a linger of 20 s, on a connection that is already open.
 fn long_linger_case(flush: &str, moment: f64) -> Session {
     let script = format!(
         r#"

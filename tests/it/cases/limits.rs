@@ -1,10 +1,11 @@
-//! Public reports about retries, sequences, sizes, compression and quotas.
+//! Reproduces public Kafka incident reports about retries, sequence numbers, size limits,
+//! compression and quotas.
 
 use crate::support::{assert_kept, run_to_end, written};
 use kdrill::kafka::quota::QuotaSensor;
 use kdrill::session::Session;
 
-/// A run of a cluster and a topic `events`; `rest` says what happens there and what must hold.
+/// Runs a cluster with a topic `events`; `rest` adds clients, faults and expectations.
 fn run((duration, cluster): (&str, &str), topic: &str, rest: &str) -> Session {
     let text = format!(
         r#"# What does the report say?
@@ -28,7 +29,7 @@ fn kept((duration, cluster): (&str, &str), topic: &str, rest: &str) {
     assert_kept(&run((duration, cluster), topic, rest));
 }
 
-/// Calls of one thread: each at its moment in seconds.
+/// A producer script of these calls, each at its time in seconds.
 fn script(calls: &[(f64, String)]) -> String {
     let call = |(at, call): &(f64, String)| {
         format!("[[producer.script]]\nat = \"{at}s\"\ndo = \"{call}\"\n")
@@ -55,10 +56,10 @@ fn figure(metric: &str, bounds: &str) -> String {
 // === A later batch overtakes a retry
 // https://github.com/IBM/sarama/issues/2619
 
-/// 33 records, of which the first request is refused once, and 7 right behind them.
+/// 33 records whose first request is refused once, and 7 more right behind them.
 ///
-/// A greeting opens the connection: on partition 0 with idempotence, because a leader takes the
-/// first batch of a producer that it does not know whatever its sequence.
+/// A first record opens the connection. With idempotence it goes to partition 0, because a leader
+/// accepts any sequence number in the first batch of an unknown producer.
 fn overtaken_case(client: &str, config: &str, (greeted, order): (u32, &[String])) {
     let send = |at: f64, records: std::ops::Range<u32>| {
         records.map(move |n| (at, format!("produce events key=r{n} partition=0")))
@@ -220,7 +221,7 @@ fn a_forgotten_producer_goes_on_as_if_nothing_had_been() {
 
 #[test]
 fn repetitions_of_a_forgotten_producer_are_stored_twice() {
-    // The answer is lost, and the retry comes after the broker has forgotten.
+    // The response is lost, and the retry arrives after the broker has expired the producer.
     let calls = [
         (0.0, "produce events key=a".to_string()),
         (1.0, "produce events key=b".to_string()),
@@ -302,7 +303,7 @@ fn unreplicated_with_acks_all_none_is_missing() {
 // === A record is too large despite compression
 // https://github.com/RedHatInsights/notifications-backend/pull/2263
 
-/// One record of each size, one a second; `shrinks` is what a value says of its compression.
+/// One record of each size, one per second; `shrinks` sets the values' compression ratio.
 fn too_large_case((config, shrinks): (&str, &str), expectations: &str) {
     let load = |bytes: u32| {
         format!(
@@ -329,7 +330,7 @@ fn a_higher_limit_of_the_client_alone_leaves_the_refusal_to_the_broker() {
     );
 }
 
-/// A client that compresses, and takes 5 MB.
+/// A client that compresses, and allows requests of 5 MB.
 const SHRINKING: &str = "config.max.request.size = 5000000\nconfig.compression.type = \"zstd\"";
 
 #[test]
@@ -356,7 +357,7 @@ fn what_shrinks_to_half_is_still_too_large_for_the_broker() {
 fn librdkafka_refuses_by_the_same_sum_in_its_own_words() {
     let refused = "[[expect]]\nevent = \"MSG_SIZE_TOO_LARGE\"\nproducer = \"app\"\n\
                    count = { exactly = 4 }\n";
-    // Key, value and 36 bytes are compared with message.max.bytes, a million: even the smallest.
+    // Key, value and 36 bytes are checked against `message.max.bytes` (1,000,000), so all fail.
     let stored = figure("topic.events.kdrill-records-in", "equals = 0");
     let client = "client = \"librdkafka\"";
     too_large_case((client, ""), &format!("{refused}{stored}"));
@@ -396,8 +397,8 @@ fn clicks(name: &str, partitions: u32, linger_ms: u32) -> String {
     )
 }
 
-/// A modelled payload gains hardly anything from the second record; click events
-/// gain a third.
+/// A modelled payload hardly compresses better with a second record in the batch; click events gain
+/// a third.
 #[test]
 fn what_compression_saves_hangs_on_how_many_records_a_batch_holds() {
     let ratio = |name: &str, bounds: &str| {
@@ -426,7 +427,7 @@ fn what_compression_saves_hangs_on_how_many_records_a_batch_holds() {
 
 #[test]
 fn writes_of_15_against_10_mb_a_second_are_throttled_for_half_a_window() {
-    // A broker's window is ten seconds and the one that runs: half of them.
+    // The broker measures over ten full seconds plus the current one; the throttle is half of that.
     let mut sensor = QuotaSensor::new(11, 1);
     for second in 0..10 {
         sensor.record(15_000_000, second * 1_000);
@@ -477,7 +478,7 @@ fn the_long_run_is_the_quota_and_whoever_stays_below_is_never_throttled() {
 
 #[test]
 fn quota_the_clients_queue_grows_by_the_difference() {
-    // 500 MB of messages are there after 100 s, in which the quota took 1,000 of 1,500 MB.
+    // 500 MB are queued after 100 s, in which the quota admitted 1,000 of 1,500 MB.
     let rest = r#"
         [[quota]]
         client-id = "<default>"

@@ -1,4 +1,4 @@
-//! Public reports about partitioning in the Java client.
+//! Reproduces public Kafka incident reports about partitioning in the Java client.
 
 use std::collections::BTreeMap;
 
@@ -13,8 +13,8 @@ const ROUND_ROBIN: &str =
     "config.partitioner.class = \"org.apache.kafka.clients.producer.RoundRobinPartitioner\"";
 const NOT_ADAPTIVE: &str = "config.partitioner.adaptive.partitioning.enable = false";
 
-/// A cluster with one broker for each of `brokers`, which say what is special about it, and a topic
-/// whose partitions they lead in turn.
+/// A scenario with a broker for each configuration in `brokers`, and a topic whose partitions they
+/// lead in turn.
 fn world(kafka: &str, brokers: &[&str], partitions: usize, rest: &str) -> String {
     let broker = |(place, special): (usize, &&str)| {
         let id = place + 1;
@@ -110,9 +110,9 @@ fn slow_broker_the_adaptive_choice_avoids_it() {
 // === KIP-794 benchmark: one broker is 20 ms slower
 // https://github.com/apache/kafka/pull/12049
 
-/// What a client's records waited, each counted with its batch.
+/// The distribution of record latencies. Each record has its batch's latency.
 struct Waits {
-    /// In ms, ascending, with how many records.
+    /// Record counts by latency in milliseconds.
     by_wait: BTreeMap<u64, u64>,
     records: u64,
 }
@@ -178,9 +178,10 @@ fn kip_794_case(config: &str) -> (Waits, f64) {
     (waits, in_time as f64 / 122_880.0)
 }
 
-/// The reported third for the slow broker without adaptive partitioning comes from a draft:
-/// the released client leaves a partition with a full batch only. A 4.3.1 client on a virtual clock
-/// sends 47.9 %, 40.3 % and 39.5 % there (by bytes, adaptive, available); here it is 48.4, 39.9, 40.1.
+/// The reported one-third share for the slow broker without adaptive partitioning comes from a
+/// draft: the released client switches partitions only after a full batch. A 4.3.1 client on a
+/// virtual clock sends it 47.9%, 40.3% and 39.5% (by bytes, adaptive, available); here 48.4%, 39.9%
+/// and 40.1%.
 #[test]
 fn old_is_far_worse_than_by_bytes_and_adaptive_is_best() {
     let (old, old_arrived) = kip_794_case("version = \"3.2\"");

@@ -1,4 +1,4 @@
-//! Public reports about transactions, markers and consumers.
+//! Reproduces public Kafka incident reports about transactions, markers and consumers.
 
 use std::fmt::Write as _;
 use std::ops::RangeInclusive;
@@ -13,7 +13,8 @@ use kdrill::sim::{Output, Simulation};
 
 use crate::support::{run_to, run_to_end, seconds, written};
 
-/// A cluster of three brokers and topic `fares` with `partitions`; `rest` says what happens there.
+/// A scenario with three brokers and a topic `fares` of `partitions`; `rest` adds clients and
+/// faults.
 fn world((seconds, partitions): (u32, u32), rest: &str) -> String {
     format!(
         r#"# What does the report say?
@@ -50,7 +51,7 @@ fn script(name: &str, id: &str, calls: &[(f64, &str)]) -> String {
     text
 }
 
-/// A producer that sends so many records in transactions of so many each.
+/// A producer that sends `records` in transactions of `each` records.
 fn load(name: &str, (records, each): (u32, u32)) -> String {
     format!(
         r#"[[producer]]
@@ -237,8 +238,8 @@ fn once_it_is_committed_there_is_no_lag_for_anybody() {
 // === `CONCURRENT_TRANSACTIONS` backoff limits throughput
 // https://github.com/apache/kafka/pull/3377
 
-/// Transactions a second of a client of version 1 that does nothing else, with brokers that take
-/// 5 ms for a request.
+/// Back-to-back transactions per second under transaction version 1, with a broker request time of
+/// 5 ms.
 fn back_to_back_case(client: &str, backoff_ms: u32, each: u32) -> f64 {
     let text = world(
         (21, 1),
@@ -271,7 +272,7 @@ fn back_to_back_case(client: &str, backoff_ms: u32, each: u32) -> f64 {
 
 #[test]
 fn the_pause_before_another_try_bounds_transactions_in_a_row() {
-    // The first partition of a transaction is asked for again after 20 ms at most (KAFKA-5477).
+    // A transaction's first `AddPartitionsToTxn` is retried after at most 20 ms (KAFKA-5477).
     let [slow, quick] = [100, 1].map(|backoff_ms| back_to_back_case(JAVA, backoff_ms, 1));
     assert!(
         (30.0..=50.0).contains(&slow),
@@ -333,8 +334,8 @@ const LIBRDKAFKA: &str = "client = \"librdkafka\"";
 
 #[test]
 fn two_services_with_one_id_shut_each_other_out_about_once_a_second() {
-    // librdkafka asks for an epoch again 500 ms after the open transaction of the other one was in
-    // its way: a turn takes 1.5 s.
+    // librdkafka retries `InitProducerId` 500 ms after the other's open transaction blocked it, so
+    // a turn takes 1.5 s.
     for (client, turns) in [(JAVA, 50..=62), (LIBRDKAFKA, 38..=42)] {
         let facts = shared_id_case(client, ["fares", "fares"]);
         they_take_turns(&facts, &turns);
@@ -397,8 +398,8 @@ fn who_is_shut_out_of_librdkafka_hears_that_it_is_fenced() {
 // === A `transactional.id` expires
 // https://github.com/micronaut-projects/micronaut-kafka/issues/542
 
-/// A transaction after so many seconds without one, where ids are forgotten after 70 minutes (a
-/// 144th of seven days); then another one by the same client, or by a new one.
+/// A transaction after `idle` seconds, where ids expire after 70 minutes (1/144 of seven days);
+/// then another by the same client, or by a new one.
 fn idle_id_case(idle: u32, replaced: &str) -> Vec<Option<String>> {
     let after = f64::from(idle);
     let mut calls = vec![
@@ -442,7 +443,7 @@ fn an_id_that_was_idle_a_little_less_than_the_limit_goes_on() {
 
 #[test]
 fn a_client_whose_id_is_forgotten_never_gets_well_and_another_one_does() {
-    // The next look for forgotten ids comes within ten minutes.
+    // The next scan for expired ids comes within ten minutes.
     let [kept, replaced] = ["keep", "replace"].map(|client| idle_id_case(4_900, client));
     assert!(kept.iter().all(Option::is_some), "{kept:?}");
     assert!(

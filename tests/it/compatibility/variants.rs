@@ -1,4 +1,5 @@
-//! The files of b360fd26: what-ifs, a focus, courses, saved attempts, variants and `serve`.
+//! Backward compatibility tests for the files of release b360fd26: what-ifs, a focus, courses,
+//! saved attempts, variants and `serve`.
 
 use serde_json::Value;
 

@@ -1,8 +1,8 @@
-//! Generated runs with one harmful fault and one decoy, and their chains without replays, as `w`
-//! shows them.
+//! Tests root-cause diagnosis without replays, as `w` shows it, on generated runs with one harmful
+//! fault and one harmless decoy.
 //!
-//! Runs decide which is which, by the totals of their reports and not by the diagnosis: the plan
-//! harms no record without faults or with the decoy alone, and does with the other fault.
+//! The reports' totals, not the diagnosis, decide which fault is which: the plan harms no record
+//! without faults or with the decoy alone, and does with the other fault.
 
 use std::collections::BTreeSet;
 

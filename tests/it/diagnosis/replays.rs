@@ -1,6 +1,6 @@
-//! Causes and fixes that a report has tested by replay.
+//! Tests the causes and fixes that a report verifies by replaying the run.
 //!
-//! Every figure is checked against a separate run of an edited scenario, with replays off.
+//! Every number is checked against a separate run of an edited scenario, with replays off.
 
 use kdrill::swarm::{Episode, Plan, draw};
 use serde_json::Value;
@@ -292,7 +292,7 @@ fn why_offers_what_ifs_that_replay_without_the_fault_or_with_a_fix() {
     fixed.shows("what if acks=all").shows("lost 144 → 0");
 }
 
-/// The figures of a library report, against separate runs; and the height of its answer.
+/// Checks a library report's numbers against separate runs, and the length of its opening answer.
 fn check_library_report(sandbox: &Sandbox, name: &str) {
     let run = |options: &str| {
         let output = sandbox.command(&format!("run {name} {options}")).output();

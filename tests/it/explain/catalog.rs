@@ -1,4 +1,5 @@
-//! The catalogue is consistent, covers the simulator's errors, and its scenarios produce them.
+//! Tests the error catalogue of `kdrill explain`: it is consistent, covers the simulator's errors,
+//! and its scenarios produce them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;

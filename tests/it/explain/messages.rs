@@ -1,4 +1,5 @@
-//! Messages as clients, bindings and frameworks print them.
+//! Tests that `kdrill explain` recognizes error messages as clients, bindings and frameworks print
+//! them.
 
 use super::{causes, column, explained, kdrill};
 

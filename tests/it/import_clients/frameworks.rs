@@ -1,4 +1,5 @@
-//! Files in which a framework decides what reaches the client.
+//! Tests importing configuration files in which a framework, such as Spring Cloud Stream or Kafka
+//! Connect, decides which settings reach the client.
 
 use kdrill::kafka::settings::{Acks, CompressionType};
 

@@ -1,4 +1,4 @@
-//! Files that `new` and `save` write still open after their folder has moved.
+//! Tests that scenario files written by `new` and `save` still open after their folder has moved.
 
 use std::fs::{self, File};
 
@@ -51,7 +51,7 @@ fn a_new_scenario_refers_to_its_inputs_from_its_own_folder() {
             .read("old/drills/b.toml")
             .contains("config-file = \"../app.properties\"")
     );
-    // Where a pipe leads is unknown, so paths start from the working directory.
+    // A pipe's destination is unknown, so paths are relative to the working directory.
     let piped = sandbox.run("new --properties old/app.properties", 0);
     let piped = piped.has("config-file = \"old/app.properties\"").out;
     sandbox.pipe(&piped, "check /dev/stdin", 0);

@@ -1,4 +1,5 @@
-//! The defaults of kafka-python and aiokafka, as `DEFAULT_CONFIG` and `AIOKafkaProducer` have them.
+//! Tests importing kafka-python and aiokafka producers, with the defaults of `DEFAULT_CONFIG` and
+//! `AIOKafkaProducer`.
 
 use kdrill::kafka::settings::Acks;
 

@@ -1,4 +1,5 @@
-//! Formats that are not read and clients that are not simulated are named, with an alternative.
+//! Tests that importing an unsupported file format or client library names it, and suggests an
+//! alternative.
 
 use super::agreed;
 use crate::sandbox::Sandbox;

@@ -1,4 +1,5 @@
-//! A goal is not met by removing the client or the backlog that it measures.
+//! Tests that a rehearsal's goal cannot be met by removing the client or the backlog that it
+//! measures.
 
 use kdrill::headless::rehearse::play;
 use kdrill::rehearsal::{Verdict, script};

@@ -1,4 +1,5 @@
-//! Whatever is typed, in whatever order: nothing panics, and the run can be had again.
+//! Property test of operator commands: any sequence runs without a panic, and gives the same digest
+//! after a rewind or a save.
 
 use kdrill::command::{parse, render};
 use kdrill::report::{self, Format, Outcome, Report};
@@ -80,7 +81,7 @@ const LINES: &[&str] = &[
     r#"kafka-reassign-partitions.sh --execute --reassignment-json-file '{"version":1,"partitions":[{"topic":"$T","partition":0,"replicas":[$N]}]}'"#,
 ];
 
-/// A line, and the seconds that pass behind it.
+/// A command, and the seconds to wait after it.
 fn deed() -> impl Strategy<Value = (String, f64)> {
     use proptest::sample::select;
     let topics = select(&["events", "late", "audit", "new"]);

@@ -1,4 +1,4 @@
-//! Dynamic configurations of brokers and topics.
+//! Tests dynamic configuration changes of brokers and topics in a running simulation.
 
 use super::Desk;
 

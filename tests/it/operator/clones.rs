@@ -1,4 +1,4 @@
-//! `producer clone`: a scale-out.
+//! Tests `producer clone`, which starts another instance of a running producer.
 
 use kdrill::command::complete;
 use kdrill::insight::path;

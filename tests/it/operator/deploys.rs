@@ -1,4 +1,4 @@
-//! `deploy`: a restart with other client and application settings.
+//! Tests `deploy`, which restarts a client with new client and application settings.
 
 use kdrill::command::complete;
 use kdrill::scenario::{self, Overrides, Source};

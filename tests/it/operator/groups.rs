@@ -1,4 +1,4 @@
-//! `kafka-consumer-groups.sh --delete-offsets` of a group with members.
+//! Tests `kafka-consumer-groups.sh --delete-offsets` on a group with active members.
 
 use super::{BILLING, Desk};
 

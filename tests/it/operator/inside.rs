@@ -1,4 +1,5 @@
-//! Files of logs, the quorum of controllers, features.
+//! Tests the tools that inspect a cluster's internals: log segment dumps, the controller quorum and
+//! feature levels.
 
 use kdrill::command::complete;
 

@@ -1,4 +1,4 @@
-//! `rollback`, and the revisions that it restores.
+//! Tests the `rollback` command, and the deploy revisions that it restores.
 
 use kdrill::rehearsal::Mode;
 use kdrill::session::Memory;

@@ -1,4 +1,4 @@
-//! Scaling consumer groups up and down.
+//! Tests scaling consumer groups up and down in a running simulation.
 
 use kdrill::rehearsal::Mode;
 use kdrill::scenario::{self, Overrides, Source};
@@ -40,7 +40,7 @@ impl Desk {
     }
 }
 
-/// What [`Desk::pods`] shows for so many pods that have never restarted.
+/// The output of [`Desk::pods`] for `count` pods that have never restarted.
 fn ready(count: u32) -> String {
     let rows: Vec<_> = (1..=count)
         .map(|it| format!("billing-{it} 1/1 0\n"))

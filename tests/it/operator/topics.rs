@@ -1,4 +1,4 @@
-//! Topics that are made and deleted under running clients.
+//! Tests creating and deleting topics under running clients.
 
 use super::{BILLING, Desk, SHOP};
 

@@ -1,4 +1,5 @@
-//! A block runs whole or is refused whole: at the prompt, in a runbook and in a rehearsal script.
+//! Tests that a shell block runs or is refused as a whole: at the prompt, in a runbook and in a
+//! rehearsal script.
 
 use kdrill::rehearsal::script;
 use kdrill::session::Session;

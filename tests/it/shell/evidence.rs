@@ -1,4 +1,5 @@
-//! Every cause has evidence that an operator can get, and the evidence agrees with itself.
+//! Tests that every incident cause leaves evidence that an operator can get from the simulated
+//! shell, and that the tools agree with each other.
 
 use kdrill::rehearsal::{Mode, Verdict};
 use kdrill::scenario::{self, Overrides, Source};

@@ -1,4 +1,5 @@
-//! Filters. Expected output was recorded from GNU grep, sed, coreutils, awk and jq, with `LC_ALL=C`.
+//! Tests the simulated shell's filters. Expected output was recorded from GNU grep, sed, coreutils,
+//! awk and jq, with `LC_ALL=C`.
 
 use super::Shell;
 

@@ -1,4 +1,5 @@
-//! Service control, logs and disks through the tools of hosts, Kubernetes and Docker.
+//! Tests service control, logs and disks through the simulated shell's host, Kubernetes and Docker
+//! tools.
 
 use kdrill::rehearsal::Mode;
 use kdrill::scenario::{self, Overrides, Source};

@@ -1,4 +1,4 @@
-//! What changed and what runs, as `kubectl` shows it.
+//! Tests the simulated `kubectl`: pods, revisions, events, nodes and volumes.
 
 use super::Shell;
 

@@ -1,4 +1,4 @@
-//! Markdown as wikis export it, and Markdown that fills the size limit.
+//! Tests reading runbooks in Markdown as wikis export it, and at the size limit.
 
 use crate::sandbox::{Printed, Sandbox};
 

@@ -1,4 +1,4 @@
-//! The prompt of the dashboard and of plain mode.
+//! Tests shell input at the dashboard's prompt: pasting, continued lines, secrets and `watch`.
 
 use crossterm::event::KeyCode;
 use kdrill::tui::msg::Msg;

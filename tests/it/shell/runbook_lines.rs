@@ -1,10 +1,10 @@
-//! Lines in the shapes that public Kafka runbooks use.
+//! Tests the simulated shell with command lines in the forms that public Kafka runbooks use.
 
 use super::Shell;
 
 const TOPICS: &str = "__consumer_offsets\n__transaction_state\nbookings\nrefunds\n";
 
-/// A line gives what the bare tool gives, which has `part`.
+/// Asserts that `line` prints the same as the bare tool, whose output contains `part`.
 #[track_caller]
 fn same(line: &str, bare: &str, part: &str) {
     let expected = Shell::new().ok(bare);

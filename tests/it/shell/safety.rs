@@ -1,4 +1,5 @@
-//! Reads stay inside the allowed folders, secrets stay hidden, and all work is bounded.
+//! Tests the simulated shell's sandbox: reads stay inside the allowed folders, secrets stay hidden,
+//! and all work is bounded.
 
 use std::fs;
 

@@ -1,4 +1,5 @@
-//! Quoting, variables, lists, loops and redirection. Expected output is what bash prints.
+//! Tests the simulated shell's quoting, variables, lists, loops and redirection. Expected output is
+//! what bash prints.
 
 use kdrill::session::Session;
 

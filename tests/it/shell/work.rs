@@ -1,4 +1,4 @@
-//! All commands of an input share one allowance of work.
+//! Tests the simulated shell's work limit: all commands of one input share one allowance.
 
 use super::Shell;
 

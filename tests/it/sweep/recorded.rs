@@ -1,4 +1,4 @@
-//! Results files: resuming, shards and `kdrill merge`.
+//! Tests the results files of sweeps and swarms: resuming, shards and `kdrill merge`.
 
 use std::collections::BTreeSet;
 use std::io::{BufRead, BufReader};

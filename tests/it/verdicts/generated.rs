@@ -1,5 +1,5 @@
-//! Every form of expectation on generated runs, against plain arithmetic on the exported samples,
-//! the trace and the engine's flows.
+//! Tests every form of expectation on generated runs, against verdicts computed independently from
+//! the exported samples, the trace and the engine's flows.
 
 use std::collections::BTreeSet;
 

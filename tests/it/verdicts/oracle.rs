@@ -1,5 +1,5 @@
-//! A plain model of the logs, one record at a time, from the engine's flows. It shares no code with
-//! the ledger.
+//! Test oracle for expectation verdicts: a simple per-record model of the partition logs, built
+//! from the engine's flows. It shares no code with the ledger.
 
 use std::collections::{BTreeMap, BTreeSet};
 

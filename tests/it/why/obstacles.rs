@@ -1,4 +1,5 @@
-//! The flow view, the warnings and `w` name one obstacle, and `w` follows it to its fault.
+//! Tests that the flow view, the warnings and the why explanation (`w`) name the same obstacle, and
+//! that `w` traces it to its fault.
 
 use kdrill::scenario::{self, Overrides, Source};
 use kdrill::session::{Memory, Session};

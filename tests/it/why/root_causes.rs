@@ -1,4 +1,5 @@
-//! `why` blames the fault that affects its subject, and no later fault of the same kind.
+//! Tests that a why explanation blames the fault that affects its subject, not a later fault of the
+//! same kind.
 
 use kdrill::insight::why::{Question, why};
 use kdrill::session::{Memory, Session};
