@@ -1,4 +1,4 @@
-//! Tests of whole simulations.
+//! The engine's integration tests, which run whole simulations built without scenario files.
 
 mod anchors;
 mod compression;

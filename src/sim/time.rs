@@ -1,4 +1,5 @@
-//! Virtual time: nanoseconds since the start of the run, in two newtypes that cannot be mixed up.
+//! Simulated time in the engine: nanoseconds since the start of the run, as separate types for
+//! instants and durations.
 //!
 //! Arithmetic saturates: a run that reaches the end of `u64` nanoseconds (584 years) stays there,
 //! so absurd numbers in a scenario cannot overflow the engine.
@@ -11,7 +12,7 @@ pub const NANOS_PER_MILLI: u64 = 1_000_000;
 /// Nanoseconds in one second.
 pub const NANOS_PER_SECOND: u64 = 1_000_000_000;
 
-/// A moment of simulated time, in nanoseconds since the start of the run.
+/// An instant of simulated time, in nanoseconds since the start of the run.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct SimTime(u64);
 
@@ -25,17 +26,17 @@ impl SimTime {
     /// Later than everything that happens: "never".
     pub const NEVER: Self = Self(u64::MAX);
 
-    /// The moment `nanos` nanoseconds after the start.
+    /// The time `nanos` nanoseconds after the start.
     pub const fn from_nanos(nanos: u64) -> Self {
         Self(nanos)
     }
 
-    /// The moment `millis` milliseconds after the start.
+    /// The time `millis` milliseconds after the start.
     pub const fn from_millis(millis: u64) -> Self {
         Self(millis.saturating_mul(NANOS_PER_MILLI))
     }
 
-    /// The moment `seconds` seconds after the start.
+    /// The time `seconds` seconds after the start.
     pub const fn from_seconds(seconds: u64) -> Self {
         Self(seconds.saturating_mul(NANOS_PER_SECOND))
     }
@@ -45,7 +46,7 @@ impl SimTime {
         self.0
     }
 
-    /// What a client's millisecond clock shows: whole milliseconds since the start.
+    /// Whole milliseconds since the start, as a client's clock shows them.
     pub const fn as_millis(self) -> u64 {
         self.0 / NANOS_PER_MILLI
     }
@@ -55,7 +56,7 @@ impl SimTime {
         self.0 as f64 / NANOS_PER_SECOND as f64
     }
 
-    /// The time from `earlier` to this moment, zero when `earlier` is later.
+    /// The time since `earlier`; zero if `earlier` is later.
     pub const fn since(self, earlier: Self) -> SimSpan {
         SimSpan(self.0.saturating_sub(earlier.0))
     }

@@ -1,69 +1,68 @@
-//! What happens to single batches beside their normal way: attempts, retries, records that their
-//! application sent again.
+//! The engine's trace events for following individual records: send attempts, retries, failures,
+//! truncations and application resends.
 //!
-//! A look, not part of the world: traces do not enter the digest of a run, and nothing that
-//! happens depends on them. Attempts are told of topics whose records are remembered one by one;
-//! everything else is rare, and told always.
+//! Traces only observe: they do not enter a run's digest or affect it. Send attempts are traced
+//! only for topics whose records are tracked; the other steps are rare, and always traced.
 
 use crate::kafka::error::ErrorCode;
 use crate::sim::fact::exception::ErrorClass;
 use crate::sim::ids::{BrokerIndex, PartitionIndex, ProducerIndex};
 use crate::sim::time::SimTime;
 
-/// A step of records in a row, by producer, partition and ordinals there.
+/// One step of consecutive records, identified by producer, partition and ordinal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Trace {
-    /// When.
+    /// The time of the step.
     pub at: SimTime,
-    /// Whose.
+    /// The producer of the records.
     pub producer: ProducerIndex,
-    /// Where.
+    /// Their partition.
     pub partition: PartitionIndex,
     /// Ordinal of the first record.
     pub first_ordinal: u64,
-    /// How many.
+    /// The number of records.
     pub records: u32,
-    /// What.
+    /// The step.
     pub step: TraceStep,
 }
 
-/// What happened to records in a row.
+/// One step in the life of consecutive records.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum TraceStep {
     /// Their client wrote them to a connection.
     Sent {
-        /// To whom.
+        /// The destination broker.
         broker: BrokerIndex,
-        /// How often it did so by now.
+        /// The number of attempts so far.
         attempt: u32,
     },
-    /// Their client has them back, and will send them again.
+    /// Their client requeued them for a retry.
     Retried {
-        /// Why.
+        /// The error that caused the retry.
         error: ErrorCode,
     },
-    /// Their client failed them: their callbacks brought this.
+    /// Their client failed them.
     Failed {
-        /// What the application got.
+        /// The error that their callbacks received.
         error: ErrorClass,
     },
     /// Their process ended while its client held them.
     Abandoned,
-    /// They left the last log that held them.
+    /// They were truncated from the partition's log.
     Truncated {
-        /// Where the first of them stood.
+        /// The offset that the first of them had.
         from_offset: u64,
     },
-    /// A leader recognised them: they stand in its log already.
+    /// A leader recognised them as duplicates of records in its log.
     Recognised {
-        /// Whose log.
+        /// The leader.
         broker: BrokerIndex,
-        /// Where the first of them stands.
+        /// The offset of the first of them.
         base_offset: u64,
     },
-    /// Their application, told of a failure, sent one record again; these are the new one.
+    /// This record is the application's resend of one that failed.
     SentAgain {
-        /// Where it was sent before.
+        /// The partition of the failed record.
         partition: PartitionIndex,
         /// Its ordinal there.
         ordinal: u64,

@@ -1,4 +1,5 @@
-//! Tracking of single records, keys and consumed offsets.
+//! The engine's bookkeeping of individual records, keys and consumed offsets, used to detect
+//! skipped records and broken key order.
 
 pub mod coverage;
 pub mod key_places;

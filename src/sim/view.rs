@@ -1,7 +1,8 @@
-//! A read-only look at the engine, as plain values for screens, series and reports.
+//! Read-only snapshots of the engine's producers, consumers, brokers, partitions, groups and
+//! transactions, as plain values for the dashboard, time series and reports.
 //!
-//! Looking never changes anything: every method of [`View`] takes `&self` and computes what a real
-//! client or broker would show at this moment.
+//! Taking one never changes the run: every method of [`View`] takes `&self`, and computes what a
+//! real client or broker would show at the current time.
 
 pub(crate) mod queues;
 pub(crate) mod quorum;
@@ -27,7 +28,7 @@ pub use crate::sim::log::batches::{Content, LogBatch, Stamp};
 /// A producer's application and client.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ProducerView {
-    /// Which.
+    /// The producer.
     pub index: ProducerIndex,
     /// Whether its process and client run.
     pub state: ProcessState,
@@ -52,34 +53,34 @@ pub struct ProducerView {
 /// Whether an application process and its client run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ProcessState {
-    /// `start` is still to come.
+    /// Its `start` time has not come yet.
     NotStarted,
-    /// Runs.
+    /// The process is running.
     Running,
     /// Stopped by a command.
     Paused,
-    /// The client is closed, the process goes on.
+    /// The client is closed, but the process is still running.
     Closed,
-    /// Gone.
+    /// The process has ended.
     Exited,
 }
 
-/// `buffer.memory` and what it holds. Every batch counts with the whole size it was allocated with.
+/// The use of `buffer.memory`. Every batch counts with its full allocated size.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct BufferView {
     /// `buffer.memory`.
     pub total_bytes: u64,
     /// `buffer-available-bytes`.
     pub available_bytes: u64,
-    /// Batches that still take records.
+    /// Bytes of batches that still accept records.
     pub open_bytes: u64,
-    /// Batches waiting to be drained, never sent yet.
+    /// Bytes of batches waiting to be drained for the first time.
     pub ready_bytes: u64,
-    /// Batches on the wire or at the broker.
+    /// Bytes of batches on the wire or at the broker.
     pub in_flight_bytes: u64,
-    /// Batches waiting to be sent again.
+    /// Bytes of batches waiting to be retried.
     pub retrying_bytes: u64,
-    /// Bytes that batches really hold: what doing the sum by bytes would see.
+    /// Bytes actually written into the batches, as opposed to allocated.
     pub written_bytes: u64,
     /// Batches of all kinds.
     pub batches: u32,
@@ -96,7 +97,7 @@ pub struct BufferView {
 pub struct QueueView {
     /// `msg_cnt`.
     pub messages: u64,
-    /// `queue.buffering.max.messages`; nothing is no limit.
+    /// `queue.buffering.max.messages`; `None` is unlimited.
     pub messages_max: Option<u32>,
     /// `msg_size`: bytes of values.
     pub value_bytes: u64,
@@ -106,11 +107,11 @@ pub struct QueueView {
     pub unassigned: u64,
     /// Messages that wait to be sent for the first time.
     pub waiting: u64,
-    /// Messages in requests that are queued, written or answered not yet.
+    /// Messages in requests that are queued or awaiting a response.
     pub in_flight: u64,
     /// Messages that wait to be sent again.
     pub retrying: u64,
-    /// Messages whose fate is known and whose report waits for `poll()`.
+    /// Messages whose delivery report waits for `poll()`.
     pub reported: u64,
     /// `replyq`: operations that wait for `poll()`.
     pub reports: u64,
@@ -120,7 +121,7 @@ pub struct QueueView {
     pub oldest_age: Option<SimSpan>,
 }
 
-/// One figure of librdkafka's statistics, with the object that it belongs to.
+/// One metric of librdkafka's statistics, with the object that it belongs to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum RdkafkaFigure {
     /// Of the whole client.
@@ -136,27 +137,27 @@ pub enum RdkafkaFigure {
 /// One application thread.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ThreadView {
-    /// What it does now.
+    /// Its current activity.
     pub state: ThreadState,
-    /// Records of an open load that arrived and wait outside.
+    /// Records of an open-loop load that are queued in front of `send()`.
     pub outside: u64,
     /// Records in its spill queue.
     pub spilled: u64,
 }
 
-/// What an application thread does now.
+/// An application thread's current activity.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ThreadState {
     /// Its own work between calls.
     Working,
-    /// Waits, since this moment.
+    /// Blocked in a client call.
     Blocked {
-        /// For what.
+        /// The resource that it waits for.
         on: BlockedOn,
-        /// Since when.
+        /// The start of the wait.
         since: SimTime,
     },
-    /// Waits out a pause after a refusal, until this moment.
+    /// Backing off after a rejected `send()`.
     Pausing {
         /// End of the pause.
         until: SimTime,
@@ -168,13 +169,13 @@ pub enum ThreadState {
 /// One connection of a client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ConnectionView {
-    /// To whom.
+    /// The node at the other end.
     pub node: Node,
-    /// How far it is.
+    /// Its state.
     pub state: ConnectionState,
     /// Requests without response.
     pub in_flight: u32,
-    /// The link below it.
+    /// The state of the underlying link.
     pub link: LinkState,
     /// Whether a broker's throttle time keeps the client from sending.
     pub is_throttled: bool,
@@ -185,7 +186,7 @@ pub struct ConnectionView {
 pub enum ConnectionState {
     /// TCP handshake.
     Connecting,
-    /// ApiVersions under way.
+    /// `ApiVersions` in flight.
     CheckingApiVersions,
     /// Usable.
     Ready,
@@ -197,18 +198,18 @@ pub enum ConnectionState {
 /// (`kdrill-`), beside the client's metrics.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ProducerTotals {
-    /// Records that the accumulator took.
+    /// Records that the client accepted.
     pub records_sent: u64,
     /// Records acknowledged.
     pub records_acked: u64,
-    /// Records whose callback brought an error.
+    /// Records whose callback reported an error.
     pub records_failed: u64,
     /// Records that `send()` refused (each refusal counts, also of a record tried again).
     pub records_refused: u64,
-    /// Records that went away with their process.
+    /// Records lost when their process ended.
     pub records_abandoned: u64,
-    /// Time that its threads spent in `BufferPool.allocate`, unfinished waits included, over all
-    /// threads: the truth behind `bufferpool-wait-time-ns-total`.
+    /// The total time that its threads spent in `BufferPool.allocate`. Unlike
+    /// `bufferpool-wait-time-ns-total`, it includes unfinished waits.
     pub true_wait: SimSpan,
     /// Bytes of Produce requests to brokers of another rack, each attempt counted; 0 while the
     /// producer or the broker has none.
@@ -218,32 +219,32 @@ pub struct ProducerTotals {
 /// One broker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct BrokerView {
-    /// Which.
+    /// The broker.
     pub index: BrokerIndex,
     /// Process and registration.
     pub state: BrokerState,
     /// Partitions that it leads.
     pub leaders: u32,
-    /// Requests that arrived and are not answered, those in purgatory included.
+    /// Requests received and not yet responded to, including those in purgatory.
     pub requests: u32,
-    /// How far the disk is behind.
+    /// The time until all queued disk writes are done.
     pub disk_backlog: SimSpan,
-    /// Time that a handler spends on one Produce request now, the disk's not included.
+    /// The current handler time per Produce request, excluding disk time.
     pub request_time: SimSpan,
     /// Bytes appended so far, as leader and as follower.
     pub bytes_appended: u64,
-    /// Produce requests answered so far.
+    /// Produce responses sent so far.
     pub produce_requests: u64,
-    /// How long producers over their quotas were throttled so far, all together.
+    /// The total quota throttle time of all producers so far.
     pub throttled: SimSpan,
-    /// What it is beside a broker.
+    /// Whether it is also the active controller.
     pub role: BrokerRole,
 }
 
-/// What a broker's process is beside a broker.
+/// The role of a broker's process in the controller quorum.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum BrokerRole {
-    /// Nothing, or a controller that waits.
+    /// Only a broker, or a standby controller.
     Broker,
     /// The active controller.
     ActiveController,
@@ -252,7 +253,7 @@ pub enum BrokerRole {
 /// One partition.
 #[derive(Clone, Debug, PartialEq)]
 pub struct PartitionView {
-    /// Which.
+    /// The partition.
     pub index: PartitionIndex,
     /// Its topic.
     pub topic: TopicIndex,
@@ -260,24 +261,24 @@ pub struct PartitionView {
     pub number: u32,
     /// Its leader.
     pub leader: Option<BrokerIndex>,
-    /// `leader epoch`.
+    /// Its leader epoch.
     pub leader_epoch: u32,
-    /// Who has taken office, and in which epoch: behind `leader` and `leader_epoch` while metadata
-    /// is on its way.
+    /// The broker that serves as leader, and its epoch. It lags `leader` and `leader_epoch` until
+    /// the broker applies the metadata.
     pub office: Option<(BrokerIndex, u32)>,
     /// In-sync replicas.
     pub isr: Vec<BrokerIndex>,
     /// In-sync replicas that acks=all needs: `min(min.insync.replicas, replicas)`.
     pub min_isr: usize,
-    /// Eligible leader replicas: who left the ISR while too few remained.
+    /// Eligible leader replicas: those that left the ISR while it was below its minimum.
     pub elr: Vec<BrokerIndex>,
-    /// Who led last, while nobody does.
+    /// The last leader, while the partition has none.
     pub last_known_leader: Option<BrokerIndex>,
     /// All replicas, in assignment order.
     pub replicas: Vec<BrokerIndex>,
-    /// Those that a reassignment brings in.
+    /// Replicas that a reassignment is adding.
     pub adding: Vec<BrokerIndex>,
-    /// Those that it takes away.
+    /// Replicas that a reassignment is removing.
     pub removing: Vec<BrokerIndex>,
     /// First offset kept.
     pub log_start_offset: u64,
@@ -300,7 +301,7 @@ pub struct PartitionView {
 }
 
 impl PartitionView {
-    /// Its name.
+    /// Its topic and partition number.
     pub const fn name(&self) -> TopicPartition {
         self.index.name()
     }
@@ -311,7 +312,7 @@ impl PartitionView {
 pub struct KeyCount {
     /// The serialized key.
     pub key: Vec<u8>,
-    /// The number of the partition that it goes to; none where its records go to several.
+    /// The number of its partition; `None` if its records go to several.
     pub partition: Option<u32>,
     /// Records so far.
     pub records: u64,
@@ -320,17 +321,17 @@ pub struct KeyCount {
 /// A consumer's application and client.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ConsumerView {
-    /// Which.
+    /// The consumer.
     pub index: ConsumerIndex,
-    /// Whose member.
+    /// Its consumer group.
     pub group: GroupIndex,
     /// Whether its process and client run.
     pub state: ProcessState,
-    /// How far it is in its group.
+    /// Its membership state.
     pub stage: MemberStage,
     /// The generation that it is in; -1 outside the group.
     pub generation: i32,
-    /// What its application does.
+    /// Its application's current activity.
     pub application: LoopState,
     /// When it last called `poll()`.
     pub last_poll: SimTime,
@@ -347,34 +348,34 @@ pub struct ConsumerView {
 /// One partition of a consumer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct AssignedView {
-    /// Which.
+    /// The partition.
     pub partition: PartitionIndex,
     /// The next offset that `poll()` returns, once known.
     pub position: Option<u64>,
 }
 
-/// What a consumer's application does.
+/// The current activity of a consumer's application.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LoopState {
     /// It is inside `poll()`.
     Polling,
     /// It processes what `poll()` returned.
     Processing {
-        /// Until then.
+        /// The time at which it finishes.
         until: SimTime,
     },
 }
 
-/// How far a consumer is in its group, by `AbstractCoordinator.MemberState`.
+/// A consumer's membership state, after `AbstractCoordinator.MemberState`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MemberStage {
     /// Not a member.
     Unjoined,
     /// Commits before it joins again.
     Preparing,
-    /// `JoinGroup` under way.
+    /// `JoinGroup` in flight.
     Joining,
-    /// `SyncGroup` under way.
+    /// `SyncGroup` in flight.
     Syncing,
     /// A member with its partitions, or without any.
     Stable,
@@ -389,7 +390,7 @@ pub struct ConsumerTotals {
     pub bytes: u64,
     /// Calls of `poll()` that returned records.
     pub polls: u64,
-    /// Fetch requests answered.
+    /// Fetch responses received.
     pub fetches: u64,
 }
 
@@ -398,16 +399,16 @@ pub struct ConsumerTotals {
 pub enum GroupState {
     /// No members.
     Empty,
-    /// Members have to join.
+    /// Waiting for members to join.
     PreparingRebalance,
-    /// The leader decides.
+    /// Waiting for the group leader's assignment.
     CompletingRebalance,
-    /// Everybody knows what to read.
+    /// Every member has its assignment.
     Stable,
 }
 
 impl GroupState {
-    /// As Kafka's tools write it.
+    /// The name that Kafka's tools print.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Empty => "Empty",
@@ -421,7 +422,7 @@ impl GroupState {
 /// A consumer group.
 #[derive(Clone, Debug, PartialEq)]
 pub struct GroupView {
-    /// Which.
+    /// The group.
     pub index: GroupIndex,
     /// Its state.
     pub state: GroupState,
@@ -429,11 +430,11 @@ pub struct GroupView {
     pub generation: i32,
     /// The broker that coordinates it.
     pub coordinator: Option<BrokerIndex>,
-    /// Who decides what is read by whom.
+    /// The assignor in use.
     pub assignor: Option<Assignor>,
     /// Members at the coordinator.
     pub members: u32,
-    /// Members that read nothing.
+    /// The number of members without partitions.
     pub idle: u32,
     /// Its partitions, in order of topics and numbers: those of topics that it subscribes to and
     /// those that it has committed.
@@ -443,22 +444,22 @@ pub struct GroupView {
 /// A member as its group's coordinator knows it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct GroupMemberView {
-    /// Which consumer.
+    /// The consumer.
     pub consumer: ConsumerIndex,
     /// The number in its member id.
     pub id: u32,
     /// `client.id`.
     pub client_id: String,
-    /// What it was given to read.
+    /// Its assigned partitions.
     pub assigned: Vec<PartitionIndex>,
 }
 
-/// How far a group is in one partition.
+/// A group's progress in one partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct GroupPartitionView {
-    /// Which.
+    /// The partition.
     pub partition: PartitionIndex,
-    /// Who reads it.
+    /// The member to which it is assigned.
     pub owner: Option<ConsumerIndex>,
     /// The group's committed offset.
     pub committed: Option<u64>,
@@ -469,8 +470,8 @@ pub struct GroupPartitionView {
 }
 
 impl GroupPartitionView {
-    /// Records behind: the high watermark minus the committed offset, or minus the position where
-    /// nothing is committed; nothing where there is neither.
+    /// The lag: the high watermark minus the committed offset, or minus the position if nothing is
+    /// committed. `None` if there is neither.
     pub fn lag(&self) -> Option<u64> {
         let offset = self.committed.or(self.position)?;
         Some(self.high_watermark.saturating_sub(offset))
@@ -483,8 +484,7 @@ impl GroupPartitionView {
 }
 
 impl GroupView {
-    /// Records behind, over all partitions of which that is known; nothing where it is known of
-    /// none.
+    /// The total lag over the partitions where it is known; `None` if there are none.
     pub fn lag(&self) -> Option<u64> {
         self.partitions
             .iter()
@@ -493,12 +493,12 @@ impl GroupView {
     }
 }
 
-/// What an election that an operator asked for comes to.
+/// The outcome of an operator's election for one partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ElectionOutcome {
-    /// There is another leader.
+    /// A new leader was elected.
     Elected,
-    /// The right one leads already.
+    /// The partition already has the leader that it should.
     NotNeeded,
     /// The first replica of the assignment may not lead.
     PreferredLeaderNotAvailable,
@@ -507,7 +507,7 @@ pub enum ElectionOutcome {
 }
 
 impl ElectionOutcome {
-    /// The controller's error, where nobody was elected who should have been.
+    /// The controller's error, if a needed election failed.
     pub const fn error(self) -> Option<ErrorCode> {
         match self {
             Self::Elected | Self::NotNeeded => None,
@@ -520,9 +520,9 @@ impl ElectionOutcome {
 /// One transactional id, as its coordinator knows it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TransactionView {
-    /// Which.
+    /// The transactional id.
     pub transactional_id: Arc<str>,
-    /// Who coordinates it.
+    /// Its coordinator, if there is one.
     pub coordinator: Option<BrokerIndex>,
     /// Its state.
     pub state: TransactionState,
@@ -536,7 +536,7 @@ pub struct TransactionView {
     pub updated: SimTime,
     /// `transaction.timeout.ms` of its owner.
     pub timeout_ms: u64,
-    /// What its coordinators wrote last, oldest first.
+    /// Its latest state transitions, oldest first.
     pub steps: Vec<TransactionStep>,
 }
 
@@ -545,12 +545,12 @@ pub struct TransactionView {
 pub struct TransactionStep {
     /// When it was replicated.
     pub at: SimTime,
-    /// The state that it says.
+    /// The new state.
     pub state: TransactionState,
     /// Producer id and epoch.
     pub producer: ProducerIdAndEpoch,
-    /// Who wanted the end that it decides; nothing where it decides none, or where a coordinator
-    /// died before it could tell.
+    /// The cause, if the record ends a transaction. `None` otherwise, or if the coordinator died
+    /// before reporting it.
     pub ended_by: Option<EndedBy>,
 }
 
@@ -561,31 +561,31 @@ pub(crate) struct Abort {
     /// When the transaction began.
     pub(crate) started: SimTime,
     pub(crate) timeout_ms: u64,
-    /// `None` if the coordinator that decided it died before it could tell.
+    /// `None` if the coordinator died before reporting the cause.
     pub(crate) by: Option<EndedBy>,
 }
 
-/// Who wants a transaction to end.
+/// The party that ended a transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum EndedBy {
     /// Its owner: `commitTransaction()` or `abortTransaction()`.
     Owner,
     /// Another owner of the id: `initTransactions()`.
     NewOwner,
-    /// The coordinator: `transaction.timeout.ms` was over.
+    /// The coordinator, after `transaction.timeout.ms`.
     Timeout,
 }
 
 /// A client with a transactional id, as it sees itself.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TransactionalClientView {
-    /// Whose.
+    /// The producer.
     pub producer: ProducerIndex,
-    /// Its id.
+    /// Its transactional id.
     pub transactional_id: Arc<str>,
     /// `TransactionManager.State`, by its name.
     pub state: &'static str,
-    /// The producer id and epoch that it believes in.
+    /// The producer id and epoch that it holds, which may be fenced.
     pub owns: Option<ProducerIdAndEpoch>,
 }
 
@@ -594,18 +594,18 @@ pub struct TransactionalClientView {
 pub struct TransactionalEntry {
     /// Its first offset.
     pub offset: u64,
-    /// Whose, with the epoch that it carries.
+    /// Its producer id and epoch.
     pub producer: ProducerIdAndEpoch,
-    /// What it is.
+    /// Its contents.
     pub what: EntryKind,
 }
 
-/// What stands in a log.
+/// The contents of a transactional entry in a log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum EntryKind {
     /// Records of a transaction.
     Records {
-        /// How many.
+        /// The number of records.
         records: u32,
         /// Sequence of the first.
         base_sequence: i32,

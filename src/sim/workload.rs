@@ -1,4 +1,4 @@
-//! What applications send: keys, value sizes, and the time between records.
+//! The load generators of simulated applications: keys, value sizes and the time between records.
 
 mod keys;
 mod pace;
@@ -18,12 +18,12 @@ use crate::sim::runtime::rng::Stream;
 
 use tally::TallyId;
 
-/// What one load draws from, and where its records are counted.
+/// One load's key table, and the tally that counts its records.
 #[derive(Clone, Debug)]
 pub struct LoadKeys {
     /// The keys with their targets.
     pub table: Arc<KeyTable>,
-    /// The list among the [`KeyTallies`].
+    /// Its tally among the [`KeyTallies`].
     pub tally: TallyId,
 }
 
@@ -61,8 +61,8 @@ pub(super) fn keys_of_added(
     producer.loads.iter().map(keys).collect()
 }
 
-/// All tables that were made so far. A topic that grows needs others: the first producer to learn
-/// of it makes them, and those that learn later share them.
+/// A cache of key tables. When a topic grows, the first producer to learn of it builds the new
+/// table, and later ones share it.
 #[derive(Clone, Debug, Default)]
 pub struct KeyTables(Vec<(Kind, Arc<KeyTable>)>);
 
@@ -105,7 +105,7 @@ impl KeyTables {
     }
 }
 
-/// What a key table is made from.
+/// The inputs that determine a key table.
 #[derive(Clone, Debug)]
 struct Kind {
     keys: Arc<KeyConfig>,
@@ -122,7 +122,7 @@ impl Kind {
     }
 }
 
-/// The size of a load's value after `nth` others; none is a null value.
+/// The size of a load's `nth` value, from 0; `None` is a null value.
 pub fn value_bytes(values: &ValueConfig, nth: u64, draws: &mut Stream) -> Option<u32> {
     match values {
         ValueConfig::Null => None,

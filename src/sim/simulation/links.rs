@@ -1,4 +1,5 @@
-//! Applies link faults, and resets the connections that they break.
+//! Applies the `link` commands' faults to the simulated network, and resets the connections that
+//! they break.
 
 use std::sync::Arc;
 
@@ -42,7 +43,7 @@ impl Simulation {
             if change == LinkChange::Apply(LinkFault::Refuse) {
                 self.reset_link(at, link);
             }
-            // What was sent while it refused is lost; what is sent into a cut waits for its end.
+            // Data sent into a refusing link is lost, while data sent into a cut waits for its end.
             let is_restored = (was_broken && self.network.is_open(link))
                 || (was_refusing && !self.network.is_refusing(link));
             if let (Peer::Broker(a), Peer::Broker(b)) = self.network.ends(link)
@@ -59,8 +60,8 @@ impl Simulation {
         Ok(())
     }
 
-    /// Something between clients and brokers forgets their connections and tells both ends, which
-    /// hear of it at once: where on the way it stands is not said.
+    /// Resets the client connections on these links, as a firewall that lost its state would. Both
+    /// ends learn of it at once, since the firewall's position is not modelled.
     fn reset_clients(&mut self, at: SimTime, links: &[LinkIndex]) -> Result<(), &'static str> {
         let mut outcome = Err("there is no open client link between these hosts");
         for &link in links {
@@ -99,7 +100,7 @@ impl Simulation {
         outcome
     }
 
-    /// A link that refuses resets what stands.
+    /// Resets the open client connections of a link that has begun to refuse.
     fn reset_link(&mut self, at: SimTime, link: LinkIndex) {
         let (end, Peer::Broker(broker)) = self.network.ends(link) else {
             return;
@@ -121,7 +122,7 @@ impl Simulation {
         }
     }
 
-    /// How the link between two ends is; the worst of several.
+    /// The state of the link between two endpoints; the worst one if there are several.
     pub fn link_state(&self, a: Peer, b: Peer) -> LinkState {
         let worst = |state: &LinkState| match state {
             LinkState::Up => 0,

@@ -1,4 +1,5 @@
-//! Views of what brokers and controllers report over JMX. A process that is down reports nothing.
+//! The simulation's queries for the metrics that brokers and controllers report over JMX. A process
+//! that is down reports nothing.
 
 use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicPartition};
 use crate::sim::protocol::metadata::Image;
@@ -6,7 +7,7 @@ use crate::sim::simulation::Simulation;
 
 pub(crate) use crate::sim::cluster::{LeaderState, Meters, ReplicaState, Timer, Traffic};
 
-/// Whose controller metrics are read.
+/// The controller whose metrics are read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Voter {
     /// The quorum as a whole, or the active one of the dedicated controllers.

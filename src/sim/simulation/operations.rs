@@ -1,4 +1,5 @@
-//! Applies the steps of an [`Operation`], and reverts them after its `--for`.
+//! Applies the steps of a command line (an [`Operation`]) to the simulation, and reverts them after
+//! its `--for` duration.
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -12,7 +13,7 @@ use crate::sim::runtime::network::LinkChange;
 use crate::sim::simulation::Simulation;
 use crate::sim::time::SimTime;
 
-/// What brokers say to ACL requests without an authorizer.
+/// The brokers' error for ACL requests without an authorizer.
 pub(crate) const NO_AUTHORIZER: &str = "No Authorizer is configured on the broker";
 
 type Outcome = Result<(), Cow<'static, str>>;

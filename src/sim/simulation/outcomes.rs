@@ -1,4 +1,5 @@
-//! Records whose outcome is still open, and the limits of what the run has tracked.
+//! The simulation's queries for judging a run's result: records that are still pending, unsent, at
+//! risk or in open transactions, and the limits of what the run has tracked.
 
 use crate::sim::command::operation::RequestDelay;
 use crate::sim::config::{Call, Peer, ProducerConfig};
@@ -49,7 +50,7 @@ impl Simulation {
         successors.into_iter().map(|(_, end)| end).min()
     }
 
-    /// Records of simulated producers in open transactions that no running client is in.
+    /// Simulated producers' records in open transactions that no running client will complete.
     pub(crate) fn records_left_open(&self) -> u64 {
         let transactions = self.transactions();
         let running: Vec<_> = (self.exact_producers().map(|it| self.producer(it)))

@@ -1,4 +1,5 @@
-//! Views of partitions, which combine the log, the controller's metadata and producers' queues.
+//! Builds read-only views of partitions, which combine the log, the controller's metadata and
+//! producers' queues.
 
 use crate::sim::ids::{GroupIndex, PartitionIndex, ProducerIndex, TopicIndex, TopicPartition};
 use crate::sim::simulation::Simulation;
@@ -36,7 +37,7 @@ impl PartitionView {
 }
 
 impl Simulation {
-    /// A partition.
+    /// A snapshot of one partition.
     pub fn partition(&self, index: PartitionIndex) -> PartitionView {
         let mut view = self.partition_state(index);
         self.for_each_queued(|partition, bytes| {
@@ -48,7 +49,7 @@ impl Simulation {
         view
     }
 
-    /// All partitions, at the price of one look at every accumulator.
+    /// Snapshots of all partitions, which scans each producer's queues only once.
     pub fn partition_views(&self) -> Vec<PartitionView> {
         let mut queued = vec![(0, 0); self.partition_count()];
         self.for_each_queued(|partition, bytes| {
@@ -63,7 +64,7 @@ impl Simulation {
         self.partitions().map(view).collect()
     }
 
-    /// A partition without what producers have queued for it, which takes a look at all of them.
+    /// A partition's snapshot without the producers' queued batches, which are costly to count.
     pub(crate) fn partition_state(&self, index: PartitionIndex) -> PartitionView {
         let mut view = PartitionView::empty(index);
         self.update_assignment(&mut view);
@@ -112,7 +113,7 @@ impl Simulation {
         self.cluster.partition(partition).is_stalled()
     }
 
-    /// Why a tool cannot describe or change a group.
+    /// Fails if the group has no coordinator, which a tool needs to describe or change it.
     pub(crate) fn check_coordinator(&self, group: GroupIndex) -> Result<(), String> {
         let checked = self.cluster.check_coordinator(&self.config, group);
         checked.map_err(|why| format!("Error: {why}"))
@@ -127,7 +128,7 @@ impl Simulation {
             .chain(has_ids.then_some(TopicIndex::TRANSACTION_STATE))
     }
 
-    /// What one producer holds for each partition that it has sent to.
+    /// One producer's queue for each partition that it has sent to.
     pub(crate) fn partition_queues(&self, producer: ProducerIndex) -> Vec<PartitionQueue> {
         let mut queues = self.producers[producer.index()].partition_queues();
         for queue in &mut queues {
@@ -148,7 +149,7 @@ impl Simulation {
         self.cluster.for_each_background_backlog(add);
     }
 
-    /// Updates what the controller's metadata says.
+    /// Updates the fields that come from the controller's metadata.
     pub(super) fn update_assignment(&self, view: &mut PartitionView) {
         let state = self.cluster.controller().image().partition(view.index);
         (view.leader, view.leader_epoch) = (state.leader, state.epoch);
@@ -157,7 +158,7 @@ impl Simulation {
         view.last_known_leader = state.last_known_leader;
     }
 
-    /// Updates what the partition itself says.
+    /// Updates the fields that come from the partition's log and leader.
     pub(super) fn update_partition(&self, view: &mut PartitionView) {
         let partition = self.cluster.partition(view.index);
         (view.topic, view.number) = (partition.topic, partition.number);

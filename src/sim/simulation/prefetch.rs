@@ -1,4 +1,5 @@
-//! Prefetches the state that the next events will read.
+//! Prefetches into the CPU cache the state that the engine's next events will read. It affects only
+//! the simulator's speed.
 //!
 //! Finding that state means following pointers, so each event is prepared in four steps as it nears
 //! the head of the queue. A step reads only what the one before has requested.

@@ -1,4 +1,5 @@
-//! A partition's records as a console consumer reads them.
+//! Reads a simulated partition's records and looks up offsets by timestamp, for tools such as the
+//! console consumer.
 //!
 //! Simplification: where batches are summarized, offsets and timestamps are interpolated between
 //! the starts of segments and the oldest stored batch.

@@ -1,12 +1,11 @@
-//! Loads that copy a topic: `replay = "old"` sends what stands in the logs of another topic once
-//! more, with the same keys, each of its partitions in order.
+//! Feeds the producer loads that copy a topic: `replay = "old"` re-sends another topic's records
+//! with the same keys, each partition in order.
 //!
-//! What was committed is fetched at fixed moments into the application's inbox, and sent from there
-//! at the load's own rate; then the load waits for more. A process that starts again begins at the
-//! beginning.
+//! Committed records are fetched at a fixed interval into the application's inbox, and sent from
+//! there at the load's own rate. A restarted process starts from the beginning.
 //!
-//! Simplifications: the fetches cost no network and no broker's time; nothing is committed, and
-//! there is no group. It is the tool that refills a topic, not a consumer.
+//! Simplifications: fetches cost no network or broker time, and there is no group or offset commit.
+//! It models a tool that refills a topic, not a consumer.
 
 use std::sync::Arc;
 
@@ -21,11 +20,11 @@ use crate::sim::workload::replay::{ReplayPosition, Replayed};
 
 /// Time between two fetches.
 const FETCH_INTERVAL: SimSpan = SimSpan::from_millis(100);
-/// Records of one partition that one fetch brings at most, as `max.poll.records` does.
+/// The most records per partition in one fetch, like `max.poll.records`.
 const FETCH_RECORDS_MAX: usize = 500;
 
 impl Simulation {
-    /// The first fetch of each of a producer's loads that copies a topic.
+    /// Schedules the first fetch of each of a producer's `replay` loads.
     pub(super) fn begin_replays(&mut self, now: SimTime, producer: ProducerIndex) {
         let config = Arc::clone(&self.config);
         for (load, number) in config.producers[producer.index()].loads.iter().zip(0..) {
@@ -35,14 +34,14 @@ impl Simulation {
         }
     }
 
-    /// Nobody who waits for a fetch runs ahead of it.
+    /// Schedules a fetch, and keeps the producer from running ahead of it.
     fn schedule_replay(&mut self, at: SimTime, producer: ProducerIndex, load: u16) {
         self.network.expect(producer, at);
         let event = Event::ReplayFetch { producer, load };
         self.queue.push(at, Rank::CONTROLLER, event);
     }
 
-    /// What was committed since the last fetch reaches a load.
+    /// Passes the records committed since the last fetch to a `replay` load.
     pub(super) fn replay(&mut self, at: SimTime, producer: ProducerIndex, load: u16) {
         self.network.expected(producer, at);
         self.schedule_replay(at + FETCH_INTERVAL, producer, load);
@@ -61,7 +60,7 @@ impl Simulation {
     }
 }
 
-/// Records behind a position, up to the high watermarks, partition after partition.
+/// The records from a position up to the high watermarks, partition by partition.
 fn fetch(
     cluster: &Cluster,
     book: &RecordBook,

@@ -1,4 +1,4 @@
-//! The history of deploys, and the rollback to an earlier revision.
+//! The history of a simulated application's deploys, and the rollback to an earlier revision.
 //!
 //! Revision 1 of an application is the scenario's. Each release of any of its clients adds one.
 
@@ -89,7 +89,7 @@ impl Template {
         }
     }
 
-    /// Puts it into a configuration.
+    /// Writes these client settings back into a configuration.
     pub(super) fn restore(
         self,
         index: ClientIndex,
@@ -228,7 +228,7 @@ impl Simulation {
         all
     }
 
-    /// What a deploy undoes; `None` if it is no rollback.
+    /// The releases that a rollback undoes; `None` for any other deploy.
     pub(super) fn undo(&self, deploy: &Deploy) -> Result<Option<Undo>, String> {
         let Some(rollback) = deploy.rollback else {
             return Ok(None);

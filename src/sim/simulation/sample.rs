@@ -1,4 +1,5 @@
-//! The views of one sample. Taking the next one visits only the partitions and groups that changed.
+//! The snapshots of all clients, partitions and groups that a metrics sample reads. Each update
+//! visits only the partitions and groups that have changed.
 
 use crate::sim::ids::{ConsumerIndex, GroupIndex, PartitionIndex, ProducerIndex, TopicIndex};
 use crate::sim::simulation::Simulation;
@@ -43,7 +44,7 @@ impl Views {
         self.update_groups(simulation, &moved, is_new_metadata);
     }
 
-    /// Returns whether all of them were due.
+    /// Returns whether all partitions had to be updated.
     fn update_partitions(&mut self, simulation: &Simulation) -> bool {
         let partitions = simulation.cluster.partitions();
         let now = (simulation.metadata_version(), partitions.version());

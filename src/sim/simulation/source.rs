@@ -1,5 +1,5 @@
-//! Carries work and signals between the consumer and the producer of each `source` load, and
-//! counts the source records that are read or sent more than once.
+//! Connects the consumer and the producer of each consume-transform-produce application (a `source`
+//! load), and counts the source records that are read or sent more than once.
 
 use std::sync::Arc;
 
@@ -31,7 +31,7 @@ struct Member {
     uncounted: Vec<(Log, u64)>,
 }
 
-/// What the source loads of one group have repeated.
+/// Counts of the records that one group's source loads have repeated.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct SourceTotals {
     /// Records that `poll()` returned again.
@@ -62,7 +62,7 @@ pub(crate) enum InterruptionKind {
 }
 
 impl Simulation {
-    /// Tells the clients what `Config` does not say about them.
+    /// Configures static members and source loads, which `Config` cannot describe.
     pub(super) fn apply_group_setup(&mut self, setup: &GroupSetup) {
         for (consumer, id) in &setup.instance_ids {
             self.consumers[consumer.index()].make_static(&self.config, Arc::clone(id));

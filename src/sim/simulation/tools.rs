@@ -1,4 +1,5 @@
-//! Starts the producers of tools, resets several groups at once, and stores unsimulated quotas.
+//! The simulation's support for Kafka's command-line tools: starts their producers, resets several
+//! groups' offsets at once, and stores unsimulated quotas.
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -32,12 +33,12 @@ pub(crate) enum OffsetSource {
     Exact,
     /// Interpolated, because the batches of that time are no longer stored.
     Estimated,
-    /// No record is as young as the requested time.
+    /// The end of the log, because no record is as recent as the requested time.
     Latest,
 }
 
 impl Simulation {
-    /// Makes room for a tool's producer. The run does not notice.
+    /// Reserves a tool's producer, without affecting the run.
     pub(super) fn admit_tool(&mut self, tool: &ToolProducer) {
         if !Arc::make_mut(&mut self.config).admit_tool(tool) {
             return;

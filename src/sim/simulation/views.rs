@@ -1,4 +1,5 @@
-//! Views of the whole engine: the read-only half of [`Simulation`].
+//! The read-only methods of [`Simulation`]: snapshots and metrics of clients, brokers, partitions
+//! and keys, for the dashboard, tools and reports.
 
 use std::borrow::Cow;
 
@@ -36,12 +37,12 @@ use crate::sim::workload::KeyTally;
 use std::sync::Arc;
 
 impl Simulation {
-    /// A producer.
+    /// A snapshot of one producer.
     pub fn producer(&self, producer: ProducerIndex) -> ProducerView {
         self.producers[producer.index()].view(&self.network, self.now)
     }
 
-    /// A producer's counts, which are cheaper than all of it.
+    /// A producer's totals, which are cheaper than a full snapshot.
     pub fn producer_totals(&self, producer: ProducerIndex) -> ProducerTotals {
         self.producers[producer.index()].totals(self.now)
     }
@@ -52,18 +53,19 @@ impl Simulation {
         service.map_or(0.0, |it| self.cluster.appended_in_background(it.first()))
     }
 
-    /// Records that clients took more than so long ago, and of which they know no outcome yet.
+    /// The number of records that clients accepted more than `age` ago and that have no outcome
+    /// yet.
     pub fn records_waiting_over(&self, age: SimSpan) -> u64 {
         let counted = self.exact_producers().filter(|it| self.focus().counts(*it));
         counted.map(|it| self.records_waiting(it, age)).sum()
     }
 
-    /// The same for one producer.
+    /// The number of one producer's records older than `age` that have no outcome yet.
     pub(crate) fn records_waiting(&self, producer: ProducerIndex, age: SimSpan) -> u64 {
         self.producers[producer.index()].records_waiting(|taken| age < self.now.since(taken))
     }
 
-    /// A consumer.
+    /// A snapshot of one consumer.
     pub fn consumer(&self, consumer: ConsumerIndex) -> ConsumerView {
         self.consumers[consumer.index()].view(self.now)
     }
@@ -89,7 +91,7 @@ impl Simulation {
         self.cluster.plan_reset(&self.config, reset)
     }
 
-    /// Why a group's offsets of a topic cannot be deleted now.
+    /// Fails if a member subscribes to the topic, which forbids deleting its offsets.
     pub fn check_delete_offsets(
         &self,
         index: GroupIndex,
@@ -98,7 +100,7 @@ impl Simulation {
         self.cluster.check_delete_offsets(index, topic)
     }
 
-    /// Why a group cannot be deleted now.
+    /// Fails unless the group exists and is empty.
     pub fn check_delete_group(&self, index: GroupIndex) -> Result<(), Cow<'static, str>> {
         self.cluster.check_delete_group(index)
     }
@@ -122,7 +124,7 @@ impl Simulation {
         self.cluster.skipped_markers()
     }
 
-    /// What `kafka-transactions.sh` shows now, or prints as it fails.
+    /// The result of a `kafka-transactions.sh` query, or its error message.
     pub fn transactions_answer(
         &self,
         inquiry: &TransactionsInquiry,
@@ -131,23 +133,23 @@ impl Simulation {
         self.cluster.transactions_answer(inquiry, here)
     }
 
-    /// Transactions that are open in a partition, and that no coordinator knows of; none while a
-    /// coordinator is away.
+    /// The number of transactions open in a partition that no coordinator lists; 0 while any
+    /// coordinator is unavailable.
     pub fn hanging_transactions(&self) -> usize {
         self.cluster.hanging_transactions()
     }
 
-    /// Why `kafka-transactions.sh abort` would fail now, in its own words.
+    /// Checks that `kafka-transactions.sh abort` would succeed. The error is the tool's message.
     pub fn check_abort(&self, abort: &AbortTransaction) -> Result<(), Cow<'static, str>> {
         self.cluster.check_abort(abort, &self.config)
     }
 
-    /// Why `kafka-transactions.sh forceTerminateTransaction` would fail now.
+    /// Checks that `kafka-transactions.sh forceTerminateTransaction` would succeed.
     pub fn check_termination(&self, transactional_id: &str) -> Result<(), Cow<'static, str>> {
         self.cluster.check_termination(transactional_id)
     }
 
-    /// A broker.
+    /// A snapshot of one broker.
     pub fn broker(&self, index: BrokerIndex) -> BrokerView {
         let broker = self.cluster.broker(index);
         BrokerView {
@@ -179,13 +181,13 @@ impl Simulation {
         self.cluster.partition(index).lane(most)
     }
 
-    /// The clients that have a transactional id, as they see themselves.
+    /// Each transactional client's own view of its state.
     pub fn transactional_clients(&self) -> Vec<TransactionalClientView> {
         let producers = self.producers.iter();
         producers.filter_map(Producer::transaction_view).collect()
     }
 
-    /// Whether records of transactions ever came to a partition.
+    /// Whether a partition has ever received transactional records.
     pub fn has_transactions(&self, index: PartitionIndex) -> bool {
         self.cluster.partition(index).transactions().is_some()
     }
@@ -201,7 +203,7 @@ impl Simulation {
         self.cluster.find(name)
     }
 
-    /// What an election that an operator asks for would do now.
+    /// The outcomes of an operator's election, if it ran now.
     pub fn plan_election(
         &self,
         election: ElectionType,
@@ -210,23 +212,23 @@ impl Simulation {
         self.cluster.plan_election(election, partition)
     }
 
-    /// Partitions that move to other brokers now.
+    /// The partitions with a reassignment in progress.
     pub fn moving_partitions(&self) -> Vec<PartitionIndex> {
         self.cluster.moves().collect()
     }
 
-    /// How many partitions the controller knows of a topic; 0 where the cluster lacks it.
+    /// A topic's partition count at the controller; 0 if it does not exist.
     pub fn partitions_of(&self, topic: TopicIndex) -> u32 {
         let image = self.cluster.controller().image();
         image.topic(topic).partitions.len() as u32
     }
 
-    /// Whether a topic can get so many partitions; if not, what Kafka's tool says.
+    /// Checks that a topic can grow to `partitions`. The error is the message of Kafka's tool.
     pub fn check_growth(&self, topic: TopicIndex, partitions: u32) -> Result<(), String> {
         self.cluster.check_growth(&self.config, topic, partitions)
     }
 
-    /// Whether a topic can get partitions on these brokers; if not, why.
+    /// Checks a manual replica assignment that adds partitions to a topic.
     pub fn check_placement(
         &self,
         topic: TopicIndex,
@@ -301,8 +303,8 @@ impl Simulation {
         all
     }
 
-    /// Keys that were sent to a topic, and records with them, over all producers. Loads with more
-    /// keys than are counted do not count.
+    /// The number of keys sent to a topic, and of their records, over all producers. Loads with too
+    /// many keys to count are left out.
     pub fn keys_sent(&self, topic: TopicIndex) -> (u64, u64) {
         let tallies = self.key_tallies.of_topic(topic);
         let records = tallies.flat_map(|tally| &tally.records);
@@ -317,8 +319,8 @@ impl Simulation {
         (partition.topic, partition.log.records_in())
     }
 
-    /// Where all producers that draw from these keys send this one; none where they differ, or one
-    /// of them sends it to several.
+    /// The partition to which all producers of this tally send a key; `None` if they differ, or one
+    /// sends it to several.
     fn partition_of_key(&self, tally: &KeyTally, key: &[u8], partitions: u32) -> Option<u32> {
         if tally.keys.explicit_partition.is_some() {
             return tally.keys.explicit_partition;
@@ -333,7 +335,7 @@ impl Simulation {
         first.filter(|_| places.all(|other| other == first))
     }
 
-    /// A metric as the client would report it now; nothing where the client would report NaN.
+    /// A metric as the client would report it now; `None` where it would report NaN.
     pub fn producer_metric(&self, producer: ProducerIndex, metric: ProducerMetric) -> Option<f64> {
         self.producers[producer.index()].metric(metric, self.now)
     }
@@ -363,27 +365,27 @@ impl Simulation {
         self.producers[producer.index()].node_metric(node, metric, self.now)
     }
 
-    /// A figure of librdkafka's statistics as the client would report it; nothing where it is
-    /// another client, or what it is about is not known yet.
+    /// A value of librdkafka's statistics; `None` for another client, or if it does not know the
+    /// broker, topic or partition yet.
     pub fn rdkafka_figure(&self, producer: ProducerIndex, figure: RdkafkaFigure) -> Option<f64> {
         self.producers[producer.index()].rdkafka_figure(&self.requests, figure, self.now)
     }
 
-    /// Keys of a topic with records on more than one partition; nothing where records are not
-    /// remembered one by one.
+    /// The number of a topic's keys with records on more than one partition; `None` unless its
+    /// records are tracked.
     pub fn split_keys(&self, topic: TopicIndex) -> Option<u64> {
         let notes = self.records.notes(topic);
         notes.then(|| self.key_places.split_keys(topic))
     }
 
-    /// The same over all topics.
+    /// The number of keys with records on more than one partition, over all topics.
     pub fn split_keys_in_all(&self) -> u64 {
         let topics = (0..self.config.topics.len()).map(|place| TopicIndex(place as u16));
         topics.map(|topic| self.key_places.split_keys(topic)).sum()
     }
 
-    /// Keys of a topic whose kept records are on more than one partition; nothing where records
-    /// are not remembered one by one.
+    /// The number of a topic's keys whose retained records are on more than one partition; `None`
+    /// unless its records are tracked.
     pub fn keys_kept_split(&self, topic: TopicIndex) -> Option<u64> {
         if !self.records.notes(topic) {
             return None;
@@ -414,12 +416,12 @@ impl Simulation {
         Some((self.records.key(id), history))
     }
 
-    /// The bytes of a key that was noted.
+    /// The bytes of a tracked key.
     pub fn key_of(&self, id: KeyId) -> &[u8] {
         self.records.key(id)
     }
 
-    /// What a group read out of order; nothing where no topic of its has its records remembered.
+    /// A group's out-of-order reads; `None` unless it reads a topic whose records are tracked.
     pub fn reads_out_of_order(&self, group: GroupIndex) -> Option<&GroupReads> {
         self.read_order.of_group(group)
     }
@@ -439,9 +441,9 @@ impl Simulation {
         self.key_places.traced()
     }
 
-    /// The records that a partition's log remembers, one line each: offset and key where records
-    /// are remembered one by one, else offset, producer and ordinal; what a transaction made of it;
-    /// and control records, `41 ABORT 4001/1`, with their producer id and epoch.
+    /// A partition's kept records, one line each: the offset, then the key if tracked or else the
+    /// producer and ordinal, then any transaction outcome. Markers read like `41 ABORT 4001/1`,
+    /// with their producer id and epoch.
     pub fn log_lines(&self, index: PartitionIndex) -> Vec<String> {
         let partition = self.cluster.partition(index);
         let clean = partition.clean_records().iter().map(|record| {
@@ -458,7 +460,7 @@ impl Simulation {
         clean.chain(batches.flat_map(of_batch)).collect()
     }
 
-    /// How far the log of each replica reaches, in assignment order.
+    /// Each replica's log end offset, in assignment order.
     pub fn replica_ends(&self, index: PartitionIndex) -> Vec<(BrokerIndex, u64)> {
         let replicas = self.cluster.partition(index).replicas.iter();
         replicas
@@ -466,8 +468,8 @@ impl Simulation {
             .collect()
     }
 
-    /// The remembered records of a key in the order of producers, partitions and ordinals, with
-    /// the moments when their clients took them.
+    /// A key's tracked records, ordered by producer, partition and ordinal, with the times at which
+    /// their clients accepted them.
     pub fn records_of_key(&self, key: &[u8]) -> Vec<(ProducerIndex, PartitionIndex, u64, SimTime)> {
         let Some(id) = self.records.find_key(key) else {
             return Vec::new();
@@ -482,19 +484,18 @@ impl Simulation {
         named.collect()
     }
 
-    /// Whether a topic's records are remembered one by one.
+    /// Whether a topic's records are tracked individually (`history = "records"`).
     pub fn remembers_records(&self, topic: TopicIndex) -> bool {
         self.records.notes(topic)
     }
 
-    /// The batches of a partition's log, as far as they are remembered, oldest first; markers of
-    /// transactions are among them, and what the cleaner left is not.
+    /// A partition's kept batches, oldest first, including transaction markers but not the records
+    /// that survived compaction.
     pub fn log_batches(&self, index: PartitionIndex) -> impl Iterator<Item = &LogBatch> {
         self.cluster.partition(index).log.batches_by_reference()
     }
 
-    /// When its client took each record that the log remembers, by offset; nothing of records that
-    /// are not remembered one by one.
+    /// The offset of each tracked record in the log, with the time at which its client accepted it.
     pub fn record_moments(
         &self,
         index: PartitionIndex,

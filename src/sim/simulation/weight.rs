@@ -1,14 +1,14 @@
-//! How much memory a clone of the engine takes, roughly: it decides how many earlier states of a
-//! run are kept, and nothing else.
+//! Estimates the memory that a clone of the simulation takes. The estimate decides only how many
+//! earlier states of a run are kept.
 //!
-//! Counted is what a clone copies and what grows with the run: remembered batches, marks of long
-//! logs, what clients buffer, events and requests in flight. The rest is a sum per actor. Chunks
-//! that clones share count nothing.
+//! It counts copied data that grows with the run: kept batches, log index marks, client buffers,
+//! and events and requests in flight. The rest is a constant per actor. Shared chunks count as
+//! nothing.
 
 use crate::sim::simulation::Simulation;
 
-/// A producer or consumer without what it buffers, and each of its brokers, in bytes: links,
-/// connections, sockets and metrics.
+/// Bytes of a producer or consumer without its buffer: a fixed part, and a part per broker for
+/// links, connections, sockets and metrics.
 const PRODUCER_BYTES: (usize, usize) = (8 << 10, 1_600);
 const CONSUMER_BYTES: (usize, usize) = (4 << 10, 1_000);
 /// A broker, and each of its fetchers, in bytes.
@@ -33,7 +33,7 @@ impl Simulation {
         *self = other.clone();
     }
 
-    /// Bytes that a clone of this state does not share with it, within a factor of two or so.
+    /// The bytes that cloning this state copies, to within a factor of about two.
     pub fn bytes_copied(&self) -> usize {
         let partitions = self.cluster.partitions();
         let logs: usize = partitions

@@ -1,4 +1,5 @@
-//! The engine against theory: a simulator's own oracle.
+//! Engine tests against queueing theory: a broker's disk must behave as an M/D/1 queue and obey
+//! Little's law.
 
 use std::sync::Arc;
 
@@ -63,7 +64,7 @@ fn a_disk_under_poisson_load_waits_as_an_m_d_1_queue_and_obeys_littles_law() {
     // Utilisation 0.8, service 1 ms: 1 + 0.8 / (2 · 0.2) = 3 ms.
     let sojourn_ms = seconds / batches as f64 * 1000.0;
     assert!((sojourn_ms - 3.0).abs() < 0.15, "{sojourn_ms} ms");
-    // As many are there as arrive in the time that each stays.
+    // Little's law: the number present is the arrival rate times the time in the system.
     let arrival_rate = (PRODUCERS * RATE) as f64;
     let (present, expected) = (
         in_hand as f64 / samples as f64,

@@ -1,4 +1,5 @@
-//! Compression in a run: what shrinks with the batches, and who pays for it.
+//! Engine tests of compression: its effect on request and log sizes, and its CPU cost for
+//! producers, leaders and consumers.
 
 use std::sync::Arc;
 

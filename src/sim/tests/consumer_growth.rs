@@ -1,4 +1,5 @@
-//! Consumer groups on topics that get more partitions: what they skip, and what they read too late.
+//! Engine tests of consumer groups on topics that gain partitions: skipped records and out-of-order
+//! reads.
 
 use proptest::prelude::*;
 
@@ -18,8 +19,8 @@ const SIX: Command = Command::AddPartitions {
     partitions: 6,
 };
 
-/// Three partitions that become six at the tenth second, a producer that learns it at the
-/// `learned` second, and a group that does at `discovered`, with this reset policy.
+/// A topic that grows from three to six partitions at 10 s. The producer learns of it at second
+/// `learned`, and a group with this reset policy at second `discovered`.
 fn growing((learned, discovered): (u64, u64), reset: &str) -> Config {
     let mut config = world();
     config.topics = vec![topic("events", 3, 1)];
@@ -34,7 +35,7 @@ fn growing((learned, discovered): (u64, u64), reset: &str) -> Config {
     with_group(config, 3, &given)
 }
 
-/// Records that were written to partitions 3, 4 and 5 and that the group began behind.
+/// The records on partitions 3, 4 and 5 that the group's offset reset skipped.
 fn skipped(run: &Run) -> u64 {
     let offsets = run.facts.iter().filter_map(|stamped| match stamped.fact {
         Fact::OffsetReset {

@@ -1,4 +1,5 @@
-//! Topics that get more partitions while producers write to them.
+//! Engine tests of topics that gain partitions under load: metadata refresh, remapped keys,
+//! compaction and replay.
 
 use proptest::prelude::*;
 
@@ -192,7 +193,7 @@ fn a_restarted_client_counts_records_of_new_partitions_on() {
     assert!(totals.records_acked > 9_000, "{totals:?}");
 }
 
-/// The same world, with every record remembered.
+/// Like `growing`, with every record tracked.
 fn remembered() -> Config {
     let mut config = growing();
     for existing in config
@@ -307,7 +308,7 @@ fn a_compacted_topic_refuses_records_without_a_key() {
     assert_eq!(run.records_in()[..3], [0, 0, 0]);
 }
 
-/// The same world, in which a third producer copies `events` into `orders`, which has six.
+/// Like `remembered`, with a third producer that copies `events` into `orders` (six partitions).
 fn copied() -> Config {
     let mut config = remembered();
     config.timeline.clear();
@@ -376,7 +377,7 @@ fn a_send_to_a_partition_that_does_not_exist_yet_goes_on_when_it_does() {
         producer.loads[0].keys = cycle(Vec::new(), Some(5));
     }
     let run = Run::until(config, 10_000);
-    // Its thread asks for metadata again and again, so it does not wait for the next refresh.
+    // The blocked thread keeps requesting metadata, so it does not wait for the next refresh.
     let learned = learned(&run, 0).unwrap();
     assert!((3_000..4_100).contains(&learned), "{learned}");
     assert!(run.records_in()[5] > 3_000);

@@ -1,4 +1,5 @@
-//! Tests: which partition a record goes to.
+//! Engine tests of the Java producer's partitioning: racks, keys, partitioner classes and slow
+//! leaders.
 
 use crate::kafka::hash::murmur2_partition;
 use crate::kafka::rdkafka_partitioner::{Choice, RdkafkaPartitioner};
@@ -11,7 +12,7 @@ use crate::sim::time::{SimSpan, SimTime};
 
 const RACK_AWARE: &[(&str, &str)] = &[("partitioner.rack.aware", "true"), ("client.rack", "a")];
 
-/// A world whose only producer is a client of this version and configuration under this load.
+/// A configuration with one producer of this client version, properties and load.
 fn with(version: (u16, u16), given: &[(&str, &str)], load: LoadConfig) -> Config {
     let mut config = world();
     let version = KafkaVersion::new(version.0, version.1, 0);
@@ -106,7 +107,7 @@ fn where_an_older_client_stands_is_known_from_its_machine() {
     assert!(run.simulation.producer_totals(TRIPS).cross_rack_bytes > 0);
 }
 
-// === The order of the choice
+// === Precedence of partitioning rules
 
 const SPREAD: &str = "com.example.HotKeySpread";
 const ROUND_ROBIN: &str = "org.apache.kafka.clients.producer.RoundRobinPartitioner";
@@ -194,7 +195,7 @@ fn an_empty_key_is_a_key() {
     assert_eq!(placed((4, 3), &[], turns(&[""], 100)), all_in(9, 100));
 }
 
-// === Classes of the application
+// === Custom partitioner classes
 
 #[test]
 fn vip_keys_have_the_last_partitions_to_themselves() {

@@ -1,4 +1,5 @@
-//! Tests: what a producer and its cluster do, a few lines each.
+//! Engine tests of the Java producer against a cluster: buffer pool, metadata, faults, partitioning
+//! and determinism.
 
 use proptest::prelude::*;
 
@@ -91,7 +92,7 @@ fn no_request_is_forgotten_by_both_client_and_world() {
     let kill = Command::Broker(BrokerIndex(1), KILL);
     config.timeline.push((SimTime::from_seconds(80), kill));
     let run = Run::until(config, 190_000);
-    // What two brokers have in flight, one request that waits for a dead one's metadata.
+    // Two brokers' requests in flight, and one Metadata request that waits at the dead broker.
     assert!(
         run.simulation.requests.live() <= 12,
         "{}",
@@ -383,8 +384,8 @@ fn keyless_records_went_round_before_2_4() {
     }
 }
 
-/// Records in each partition when a client of this version lets them go round, so slowly that
-/// every record opens a batch of its own.
+/// Records per partition with `RoundRobinPartitioner` in this client version, at a rate so low that
+/// every record opens its own batch.
 fn gone_round(version: KafkaVersion) -> Vec<u64> {
     let class = "org.apache.kafka.clients.producer.RoundRobinPartitioner";
     let given = [("partitioner.class", class), ("linger.ms", "0")];
@@ -433,7 +434,7 @@ fn a_new_linger_restarts_the_client_gracefully() {
     assert!(totals.records_acked > 9_500, "{totals:?}");
 }
 
-/// A world in which everything happens: faults, replicas, several threads, waits, refusals.
+/// A configuration that exercises everything: faults, replicas, threads, blocking and refusals.
 fn eventful(seed: u64) -> Config {
     let mut first = load(8_000);
     (first.threads, first.on_refused) = (3, OnRefused::Retry);
@@ -489,7 +490,7 @@ fn the_same_seed_gives_the_same_run_and_another_one_another() {
     assert_ne!(digest(1), digest(2));
 }
 
-/// The facts of a run that is cut into slices at these moments (in microseconds).
+/// The facts of a run that is advanced in slices ending at these times (in microseconds).
 fn facts_of(config: &Config, cuts: &[u64]) -> (Vec<crate::sim::fact::Stamped>, u64) {
     let mut run = Run::new(config.clone());
     let mut cuts = cuts.to_vec();

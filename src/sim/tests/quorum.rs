@@ -1,4 +1,4 @@
-//! Tests: brokers that are controllers, too, and fail.
+//! Engine tests of controller failover when brokers are also KRaft controllers (combined mode).
 
 use crate::sim::command::{BrokerFault, Command, ElectionType, LinkFault};
 use crate::sim::config::{Config, Peer};
@@ -12,7 +12,7 @@ const FIRST: BrokerIndex = BrokerIndex(0);
 const SECOND: BrokerIndex = BrokerIndex(1);
 const THIRD: BrokerIndex = BrokerIndex(2);
 
-/// One partition on three brokers that are controllers, too; the first leads and controls.
+/// One partition on three combined brokers; the first is its leader and the active controller.
 fn combined(timeline: &[(u64, BrokerIndex, BrokerFault)]) -> Config {
     let mut config = world();
     config.controllers = vec![FIRST, SECOND, THIRD];
@@ -45,7 +45,7 @@ fn the_death_of_the_active_controller_costs_a_fetch_timeout_and_a_whole_session(
     let run = Run::until(combined(&[(20_300, FIRST, KILL)]), 40_000);
     // The others last heard from it at 20.0 s.
     assert_eq!(elected(&run), [(20_300, None), (22_002, Some(SECOND))]);
-    // The eighth of its looks, each an eighth of a session, is a millisecond beyond 9 s.
+    // The eighth session check, at eighths of a session, comes a millisecond after 9 s.
     assert_eq!(leader_after(&run, 20_300), Some(22_002 + 9_001));
 }
 
@@ -110,7 +110,7 @@ fn a_controller_that_shuts_down_in_order_hands_over_at_once() {
     let gap = changes[1].0 - changes[0].0;
     assert!(gap <= 2, "{changes:?}");
     assert_eq!(changes[1].1, Some(SECOND));
-    // Its partitions were elsewhere before.
+    // Its leaderships moved before the controller did.
     assert_eq!(leader_after(&run, 20_000), Some(20_000));
 }
 
@@ -125,7 +125,7 @@ fn a_broker_that_shuts_down_without_a_controller_waits_for_one() {
         matches!(fact, Fact::BrokerChanged { broker, state }
             if *broker == THIRD && *state == crate::sim::fact::BrokerState::Fenced)
     });
-    // Its next heartbeat after the election asks.
+    // Its first heartbeat after the election requests the shutdown.
     let gone = gone.unwrap();
     assert!((22_000..24_300).contains(&gone), "{gone}");
 }

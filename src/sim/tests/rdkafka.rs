@@ -1,4 +1,5 @@
-//! Tests: what a librdkafka producer and its cluster do, a few lines each.
+//! Engine tests of the librdkafka producer in a healthy cluster: its queue, polling, linger and
+//! partitioning.
 
 use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::kafka::settings::{DeliveryReports, RdkafkaProducerSettings};
@@ -11,7 +12,7 @@ use crate::sim::tests::support::{Run, TRIPS, cycle, keyless, load, rdkafka, topi
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::QueueView;
 
-/// A world with one librdkafka producer.
+/// A configuration with one librdkafka producer.
 pub(crate) fn configured(configure: impl Fn(&mut RdkafkaProducerSettings)) -> Config {
     let mut config = world();
     config.producers[0] = rdkafka("trips", configure);
@@ -28,7 +29,7 @@ pub(crate) fn loaded(load: LoadConfig, configure: impl Fn(&mut RdkafkaProducerSe
     config
 }
 
-/// A topic of one partition, and records to it at one moment.
+/// A topic of one partition, and `records` records sent to it at the same time.
 pub(crate) fn at_once(mut config: Config, millis: u64, records: usize) -> Config {
     config.topics[0] = topic("events", 1, 1);
     let script = (0..records).map(|_| record(millis));

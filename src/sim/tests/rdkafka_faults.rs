@@ -1,4 +1,5 @@
-//! Tests: how a librdkafka producer fares when something breaks, a few lines each.
+//! Engine tests of the librdkafka producer under faults: retries, idempotence, timeouts, closing
+//! and reconnects.
 
 use crate::kafka::error::ErrorCode;
 use crate::kafka::rdkafka_error::RdkafkaError;
@@ -72,7 +73,7 @@ fn a_retry_for_a_leader_that_moved_does_not_count_and_waits_as_long_each_time() 
 fn an_error_that_is_final_fails_the_batch() {
     let run = refused(ErrorCode::MessageTooLarge);
     assert!(retries(&run).is_empty());
-    // Nobody polls: the application never hears of it.
+    // The application never polls, so it never gets the delivery reports.
     assert_eq!(queue(&run).reported, 2);
 }
 
@@ -178,7 +179,7 @@ fn without_gaps_allowed_the_same_error_is_fatal() {
     assert_eq!(refusals(&run, RdkafkaError::Fatal), 1);
 }
 
-/// Ten records 300 ms after the brokers died, and one poll a little after their time is over.
+/// Ten records sent 300 ms after the brokers died, and one poll shortly after their timeout.
 fn dead_brokers(version: RdkafkaVersion) -> Vec<u64> {
     let mut config = at_once(
         configured(|client| {

@@ -1,4 +1,5 @@
-//! librdkafka transactions.
+//! Engine tests of librdkafka's transactional producer: commits, aborts, call timeouts and
+//! coordinator failures.
 
 use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::kafka::settings::{RdkafkaIdempotence, RdkafkaProducerSettings};

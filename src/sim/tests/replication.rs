@@ -1,4 +1,5 @@
-//! Log divergence and recovery.
+//! Engine tests of replication: stale leaders, log divergence, clean and unclean elections, and
+//! throttled reassignments.
 
 use crate::kafka::version::KafkaVersion;
 use crate::sim::command::{
@@ -69,7 +70,7 @@ fn a_leader_cut_off_from_the_controller_takes_acks_1_and_loses_it() {
     let mut run = Run::new(config);
     run.to(39_000);
     assert_eq!(view(&run).leader, Some(SECOND));
-    // Nobody told the client, which has no reason to ask.
+    // The stale leader returns no error, so the client has no reason to refresh its metadata.
     let acked = run.simulation.producer(TRIPS).totals.records_acked;
     assert!(acked > 3_850, "{acked}");
     let held = view(&run).log_end_offset;
@@ -220,7 +221,7 @@ fn a_partition_moves_with_all_its_records() {
 
 #[test]
 fn a_throttle_makes_a_move_as_slow_as_it_says() {
-    // 10 MB are there and 1 MB/s comes: at 2 MB/s they are one after 10 s.
+    // A backlog of 10 MB grows by 1 MB/s, so at 2 MB/s the new replica catches up after 10 s.
     let mut run = moved_to_the_third(Some(2_074_000));
     let until = |run: &mut Run| {
         (11..60).find(|second| {

@@ -1,4 +1,5 @@
-//! A small world for the engine's own tests, built without a scenario file.
+//! Fixtures for the engine's tests: builders for a small cluster, clients and loads, and a helper
+//! that runs them without a scenario file.
 
 use std::sync::Arc;
 
@@ -116,7 +117,7 @@ fn owned(given: &[(&str, &str)]) -> Vec<(String, String)> {
     pairs.collect()
 }
 
-/// The same world with a group of so many members that read its topic.
+/// Adds a consumer group of `members` that reads the topic.
 pub fn with_group(mut config: Config, members: u16, given: &[(&str, &str)]) -> Config {
     let pairs = owned(given);
     let (settings, _) =
@@ -138,7 +139,7 @@ pub fn with_group(mut config: Config, members: u16, given: &[(&str, &str)]) -> C
     config
 }
 
-/// The same, with members that process so many records a second.
+/// Limits every consumer to processing this many records per second.
 pub fn slow(mut config: Config, records_per_second: u64) -> Config {
     for consumer in &mut config.consumers {
         consumer.micro_records_per_second = Some(records_per_second * 1_000_000);
@@ -195,7 +196,7 @@ pub fn load(records_per_second: u64) -> LoadConfig {
     }
 }
 
-/// The same without keys.
+/// The load without keys.
 pub fn keyless(load: LoadConfig) -> LoadConfig {
     LoadConfig {
         keys: cycle(Vec::new(), None),
@@ -213,7 +214,7 @@ pub fn at(config: &mut Config, millis: u64, command: Command) {
 pub struct Run {
     /// The engine.
     pub simulation: Simulation,
-    /// Everything notable so far.
+    /// All facts so far.
     pub facts: Vec<Stamped>,
 }
 
@@ -226,19 +227,19 @@ impl Run {
         }
     }
 
-    /// A run that has gone on to a moment.
+    /// A run advanced to `millis`.
     pub fn until(config: Config, millis: u64) -> Self {
         let mut run = Self::new(config);
         run.to(millis);
         run
     }
 
-    /// Goes on to a moment.
+    /// Advances to `millis`.
     pub fn to(&mut self, millis: u64) -> &mut Self {
         self.until_nanos(millis * 1_000_000)
     }
 
-    /// Goes on to a moment.
+    /// Advances to `nanos`.
     pub fn until_nanos(&mut self, nanos: u64) -> &mut Self {
         let _ = self
             .simulation
@@ -249,7 +250,7 @@ impl Run {
         self
     }
 
-    /// A command now.
+    /// Enqueues a command at the current time.
     pub fn command(&mut self, command: Command) -> &mut Self {
         self.simulation.enqueue(self.simulation.now(), command);
         self
@@ -270,18 +271,18 @@ impl Run {
         reasons.collect()
     }
 
-    /// When facts like this came, in milliseconds.
+    /// The times of the matching facts, in milliseconds.
     pub fn moments(&self, is: impl Fn(&Fact) -> bool) -> Vec<u64> {
         let found = self.facts.iter().filter(|stamped| is(&stamped.fact));
         found.map(|stamped| stamped.at.as_millis()).collect()
     }
 
-    /// Whether a fact like this came.
+    /// Whether any fact matches.
     pub fn saw(&self, is: impl Fn(&Fact) -> bool) -> bool {
         self.first(is).is_some()
     }
 
-    /// When the first fact like this came, in milliseconds.
+    /// The time of the first matching fact, in milliseconds.
     pub fn first(&self, is: impl Fn(&Fact) -> bool) -> Option<u64> {
         self.facts
             .iter()

@@ -1,4 +1,5 @@
-//! Transactions, from `initTransactions()` to the markers.
+//! Engine tests of the Java producer's transactions, from `initTransactions()` to the markers,
+//! including coordinator failures.
 
 use crate::kafka::exception::ExceptionClass;
 use crate::kafka::transaction::{TransactionState, TransactionVersion};
@@ -54,7 +55,7 @@ pub(super) fn lines(run: &Run, number: u32) -> Vec<String> {
         .find_partition(TopicPartition { topic, number });
     let all = index.map(|index| run.simulation.log_lines(index));
     let all = all.unwrap_or_default();
-    // Without the record's own name, which says nothing here.
+    // Drop the producer's name, which is the same on every line.
     let short = |line: String| line.replace(" trips#", " #");
     all.into_iter().map(short).collect()
 }
@@ -202,7 +203,7 @@ fn the_coordinator_of_an_id_can_be_killed_without_knowing_who_it_is() {
     );
 }
 
-/// One replica of the coordinator's log, and the tail that goes with its broker.
+/// A coordinator whose log has one replica crashes and loses its last `records`.
 fn after_losing(records: u64) -> Run {
     let mut config = owner(&committing()[..4]);
     for broker in &mut config.brokers {

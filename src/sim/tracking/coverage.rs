@@ -1,4 +1,5 @@
-//! Which offsets each group has consumed, whatever its committed offsets say.
+//! Tracks which offsets each consumer group has actually read or skipped, regardless of its
+//! committed offsets.
 
 use std::ops::Range;
 

@@ -1,9 +1,9 @@
-//! Where each key's records are: on which partitions, from which offset to which, since when.
+//! Tracks the partitions and offset ranges that hold each key's records, to detect keys that are
+//! split across partitions.
 //!
-//! A key whose records are on more than one partition has no order any more: nobody reads two
-//! partitions of a topic in the order in which they were written. This is a look, not part of the
-//! world: nothing that happens depends on it. Records that were truncated or cleaned away later
-//! still count: they were there to be read.
+//! A split key has lost its order, since Kafka orders records only within a partition. The tracking
+//! only observes, and never affects the run. Records that are later truncated or compacted away
+//! still count, because they could have been read.
 
 use std::sync::Arc;
 
@@ -13,19 +13,19 @@ use crate::sim::ids::{PartitionIndex, TopicIndex};
 use crate::sim::time::SimTime;
 use crate::sim::tracking::records::KeyId;
 
-/// Positions of one traced key that are kept at most.
+/// The most positions kept for one traced key.
 pub const POSITIONS_MAX: usize = 10_000;
 
 /// The records of one key on one partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct KeySpan {
-    /// Which partition.
+    /// The partition.
     pub partition: PartitionIndex,
     /// Offset of the first.
     pub first_offset: u64,
     /// Offset of the last.
     pub last_offset: u64,
-    /// How many.
+    /// The number of records.
     pub records: u64,
     /// When the first was appended.
     pub first_at: SimTime,
@@ -36,7 +36,7 @@ pub struct KeySpan {
 /// One record of a traced key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct KeyPosition {
-    /// Which partition.
+    /// The record's partition.
     pub partition: PartitionIndex,
     /// Its offset.
     pub offset: u64,
@@ -47,18 +47,18 @@ pub struct KeyPosition {
 /// One key in one topic.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub struct KeyHistory {
-    /// Its partitions, in the order in which it came to them.
+    /// Its partitions, in order of first use.
     pub spans: Vec<KeySpan>,
     /// Every record in order of time, for traced keys, up to [`POSITIONS_MAX`].
     pub positions: Vec<KeyPosition>,
 }
 
-/// All keys of all topics whose records are remembered.
+/// The key histories of all topics whose records are tracked.
 #[derive(Clone, Debug, Default)]
 pub struct KeyPlaces {
     /// By topic.
     topics: Vec<TopicKeys>,
-    /// Keys whose every record is remembered.
+    /// The keys whose every position is kept.
     traced: Arc<[Vec<u8>]>,
 }
 
@@ -70,7 +70,7 @@ struct TopicKeys {
 }
 
 impl KeyPlaces {
-    /// Nothing known yet.
+    /// Empty histories for a run's topics.
     pub fn new(config: &Config) -> Self {
         let traced = config.producers.iter().flat_map(|producer| &producer.trace);
         let mut traced: Vec<_> = traced.cloned().collect();
@@ -82,8 +82,8 @@ impl KeyPlaces {
         }
     }
 
-    /// A record was appended. Gives all partitions of its key if this one is new to it and not its
-    /// first.
+    /// Records an append. If it splits the key onto a further partition, returns all the key's
+    /// partitions.
     pub fn append(
         &mut self,
         (id, key): (KeyId, &[u8]),
@@ -142,12 +142,12 @@ impl KeyPlaces {
             .map_or(0, |topic| topic.split)
     }
 
-    /// The keys whose every record is remembered, in order.
+    /// The traced keys, sorted.
     pub fn traced(&self) -> &[Vec<u8>] {
         &self.traced
     }
 
-    /// The split key of a topic that was noted first, with its history.
+    /// The topic's key that was split first, with its history.
     pub fn first_split(&self, topic: TopicIndex) -> Option<(KeyId, &KeyHistory)> {
         let topic = self
             .topics

@@ -1,15 +1,14 @@
-//! Whether a consumer group reads each key's records in the order in which they were written.
+//! Checks whether a consumer group reads each key's records in the order in which they were
+//! written.
 //!
-//! Within a partition it always does. A key with records on two partitions is read in whatever
-//! order the group comes to them: a record that was appended before another one of its key, and is
-//! given to the group after it, is read out of order. This is a look, not part of the world:
-//! nothing that happens depends on it.
+//! Within a partition it always does. With a key on two partitions, a record is read out of order
+//! if the group gets it after a later record of that key. The check only observes, and never
+//! affects the run.
 //!
-//! Simplifications: a record is read when `poll()` returns it, however long the application then
-//! takes; what is read again after a rebalance or a crash was judged when it was first read. Only
-//! topics with `history = "records"` that some group reads are watched, and only records that are
-//! remembered, which are [`RECORDS_NOTED_MAX`](crate::sim::tracking::records::RECORDS_NOTED_MAX) at
-//! most.
+//! Simplifications: a record counts as read when `poll()` returns it; a record that is read again
+//! after a rebalance or a crash is judged only the first time. Only consumed topics with `history =
+//! "records"` are watched, and at most
+//! [`RECORDS_NOTED_MAX`](crate::sim::tracking::records::RECORDS_NOTED_MAX) records.
 
 use std::sync::Arc;
 
@@ -33,24 +32,24 @@ pub struct LateRead {
     pub offset: u64,
     /// When it was written.
     pub written: SimTime,
-    /// Where the later record of its key is that was read before it.
+    /// The partition of the later record of its key that was read first.
     pub overtaken_on: PartitionIndex,
     /// When that one was written.
     pub overtaken_by: SimTime,
 }
 
-/// What a group read out of order.
+/// A group's out-of-order reads.
 #[derive(Clone, Debug, Default)]
 pub struct GroupReads {
-    /// Records that were read behind a later one of their key.
+    /// The number of records read after a later one of their key.
     pub records: u64,
-    /// Keys of such records.
+    /// The number of keys with such records.
     pub keys: u64,
     /// The first of them.
     pub first: Option<LateRead>,
 }
 
-/// All watched records, and how far each group is with them.
+/// All watched records, and each group's progress through them.
 #[derive(Clone, Debug, Default)]
 pub struct ReadOrder {
     /// By topic: whether it is watched.
@@ -75,11 +74,11 @@ struct Written {
     open: Vec<Entry>,
 }
 
-/// How far a group is with all of its topics.
+/// One group's progress through its topics.
 #[derive(Clone, Debug, Default)]
 struct Reader {
     is_watched: bool,
-    /// By partition: the offset behind the last record that it was given.
+    /// By partition: the offset after the last record that it has read.
     read_to: Vec<u64>,
     keys: SortedMap<(TopicIndex, KeyId), Latest>,
     reads: GroupReads,
@@ -128,7 +127,7 @@ impl ReadOrder {
         self.is_watched.get(topic.index()).copied().unwrap_or(false)
     }
 
-    /// A record with a key was appended. What was at its offset and behind it before is gone.
+    /// Records the append of a keyed record. Entries at or after its offset have been truncated.
     pub fn append(&mut self, partition: PartitionIndex, (offset, key): (u64, KeyId), at: SimTime) {
         if !self.watches(partition.name().topic) {
             return;
@@ -153,8 +152,8 @@ impl ReadOrder {
         });
     }
 
-    /// The cleaner went over everything before `end_offset` and left the records at the offsets in
-    /// `kept`, which are in order, each with its bytes.
+    /// Applies a compaction up to `end_offset`. `kept` has each surviving record's offset and
+    /// bytes, in order.
     pub fn clean(&mut self, partition: PartitionIndex, end_offset: u64, kept: &[(u64, u64)]) {
         if let Some(log) = self.logs.get_mut(partition.index()) {
             let is_kept = |wanted| {
@@ -165,8 +164,8 @@ impl ReadOrder {
         }
     }
 
-    /// A group was given the records from one offset to before another. Gives the first record out
-    /// of order of each key that had none before.
+    /// Records that a group has read the offsets `from..to`. Returns the first out-of-order record
+    /// of each key that had none before.
     pub fn read(
         &mut self,
         group: GroupIndex,
@@ -195,7 +194,7 @@ impl ReadOrder {
         found
     }
 
-    /// What a group read out of order; nothing where none of its topics is watched.
+    /// A group's out-of-order reads; `None` if none of its topics is watched.
     pub fn of_group(&self, group: GroupIndex) -> Option<&GroupReads> {
         let reader = self.groups.get(group.index())?;
         reader.is_watched.then_some(&reader.reads)
@@ -208,8 +207,8 @@ impl ReadOrder {
 }
 
 impl Reader {
-    /// Takes the next record that the group read for the first time; gives it if it is the first
-    /// of its key that comes too late.
+    /// Checks a record that the group reads for the first time. Returns it if it is the first of
+    /// its key to be out of order.
     fn judge(&mut self, partition: PartitionIndex, entry: Entry) -> Option<LateRead> {
         let this = Latest {
             written: entry.written,

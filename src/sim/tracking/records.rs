@@ -1,10 +1,8 @@
-//! Records that are remembered one by one: which key each has, in topics with
-//! `history = "records"`.
+//! Tracks the key, size and send time of individual records, in topics with `history = "records"`.
 //!
-//! A record is (producer, partition, ordinal there), so what the producer's side notes here when
-//! the accumulator takes a record is found again by whoever meets the record in a log: nothing
-//! travels with requests. Producers that run ahead note records that no log has yet, which nobody
-//! can look up before they are there.
+//! A record is identified by (producer, partition, ordinal). The producer registers it here on
+//! accepting it, and readers of a log look it up, so nothing travels with requests. A producer that
+//! runs ahead registers records early, which is harmless since no log refers to them yet.
 
 use std::sync::Arc;
 
@@ -13,50 +11,50 @@ use crate::sim::config::{Config, HistoryDetail};
 use crate::sim::ids::{PartitionIndex, ProducerIndex, TopicIndex};
 use crate::sim::time::SimTime;
 
-/// Records that are remembered one by one in a run at most; later ones have no key for us.
+/// The most records tracked in a run. The keys of later ones are unknown.
 pub const RECORDS_NOTED_MAX: u64 = 4_000_000;
 /// Records in a sealed chunk, which clones of a run share.
 const CHUNK_RECORDS: usize = 1_024;
 
-/// A serialized key by its place among all that were noted.
+/// A serialized key's index among all tracked keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct KeyId(u32);
 
-/// What is remembered of one record.
+/// The tracked details of one record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Noted {
     ordinal: u64,
     /// Its key; none for a record without one.
     pub key: Option<KeyId>,
-    /// Whether it has a value.
+    /// Its value's kind and size.
     pub value: NotedValue,
-    /// When its client took it.
+    /// When its client accepted it.
     pub at: SimTime,
 }
 
 /// A record's value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum NotedValue {
-    /// Null: a compacted topic forgets the key by it.
+    /// Null, which deletes the key in a compacted topic.
     Tombstone,
-    /// Key and value have so many bytes together.
+    /// The combined bytes of key and value.
     Payload(u32),
-    /// The same of a record of its producer's script, with the place of its call there.
+    /// The combined bytes of a scripted record, and the index of its call in the script.
     Scripted(u32, u16),
 }
 
-/// Whether there was room for one more.
+/// Whether a record fitted within [`RECORDS_NOTED_MAX`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Room {
-    /// There was.
+    /// It was tracked.
     Left,
-    /// It was the first for which there was none.
+    /// It was the first record beyond the limit.
     JustFull,
-    /// There was none before.
+    /// The limit had been exceeded before.
     None,
 }
 
-/// Everything that was noted.
+/// All tracked records of a run.
 #[derive(Clone, Debug, Default)]
 pub struct RecordBook {
     keys: Arc<Keys>,
@@ -68,7 +66,7 @@ pub struct RecordBook {
     refused: u64,
 }
 
-/// Each key once.
+/// The interned keys.
 #[derive(Clone, Debug, Default)]
 struct Keys {
     bytes: Vec<Arc<[u8]>>,
@@ -95,12 +93,12 @@ impl RecordBook {
         }
     }
 
-    /// One more producer.
+    /// Adds a slot for one more producer.
     pub fn add_producer(&mut self) {
         self.pages.push(Vec::new());
     }
 
-    /// Whether records of a topic are remembered one by one.
+    /// Whether a topic's records are tracked.
     pub fn notes(&self, topic: TopicIndex) -> bool {
         self.is_noted.get(topic.index()).copied().unwrap_or(false)
     }
@@ -110,7 +108,7 @@ impl RecordBook {
         self.refused > 0
     }
 
-    /// Remembers a record that its producer's accumulator took. Ordinals come in order.
+    /// Tracks a record that its producer has accepted. Ordinals must come in order.
     pub fn note(
         &mut self,
         producer: ProducerIndex,
@@ -141,7 +139,7 @@ impl RecordBook {
         Room::Left
     }
 
-    /// What is remembered of a record.
+    /// A record's details, if it is tracked.
     pub fn find(
         &self,
         producer: ProducerIndex,
@@ -152,7 +150,7 @@ impl RecordBook {
         page.find(ordinal)
     }
 
-    /// The records of a key: whose, where, which. In order of producers, partitions and ordinals.
+    /// A key's records as (producer, partition index, ordinal, details), in that sort order.
     pub fn records_of(
         &self,
         key: KeyId,
@@ -173,7 +171,7 @@ impl RecordBook {
         &self.keys.bytes[id.0 as usize]
     }
 
-    /// The key of these bytes, if a record with it was noted.
+    /// The id of these key bytes, if a tracked record has them.
     pub fn find_key(&self, bytes: &[u8]) -> Option<KeyId> {
         self.keys.ids.get(bytes).copied()
     }
@@ -191,7 +189,7 @@ impl RecordBook {
 }
 
 impl KeyId {
-    /// Its place among all keys.
+    /// Its index among all keys.
     pub const fn index(self) -> usize {
         self.0 as usize
     }

@@ -1,4 +1,5 @@
-//! A producer's unacknowledged records, in all and by partition, and a restart that waits for them.
+//! Read-only views of a producer's unacknowledged records, in total and by partition, and of a
+//! restart that waits for them.
 
 use crate::sim::ids::{BrokerIndex, PartitionIndex};
 use crate::sim::time::{SimSpan, SimTime};
@@ -32,7 +33,7 @@ impl QueueView {
     }
 }
 
-/// What one client holds for one partition. Counts are batches for Java, messages for librdkafka.
+/// One client's queue for one partition. Counts are batches for Java, messages for librdkafka.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct PartitionQueue {
     pub(crate) partition: PartitionIndex,

@@ -1,14 +1,14 @@
-//! The controller quorum.
+//! A read-only view of the KRaft controller quorum, as `kafka-metadata-quorum.sh` describes it.
 
 use crate::sim::ids::BrokerIndex;
 use crate::sim::time::SimTime;
 
-/// The controllers' log, and who follows it.
+/// The state of the metadata log and of the nodes that replicate it.
 #[derive(Clone, Debug)]
 pub struct QuorumView {
     /// The active controller, where brokers are controllers.
     pub leader: Option<BrokerIndex>,
-    /// Its epoch.
+    /// The quorum's leader epoch.
     pub epoch: u32,
     /// How far the log is committed.
     pub high_watermark: u64,
@@ -16,10 +16,10 @@ pub struct QuorumView {
     pub brokers: Vec<QuorumNode>,
 }
 
-/// How far one machine has the controllers' log.
+/// One node's progress in the metadata log.
 #[derive(Clone, Copy, Debug)]
 pub struct QuorumNode {
-    /// The end of its copy.
+    /// Its log end offset.
     pub end_offset: u64,
     /// When it last fetched.
     pub fetched: SimTime,

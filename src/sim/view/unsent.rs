@@ -1,4 +1,5 @@
-//! Records that an application wanted to send, and has not.
+//! Counts of the records that a simulated application was due to send but has not, because it was
+//! blocked or down.
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Unsent {

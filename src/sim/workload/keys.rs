@@ -1,4 +1,5 @@
-//! Keys: which one comes next, by one draw and one look at an alias table.
+//! Key selection for generated producer loads: draws each record's key in constant time from an
+//! alias table, with its hash and partition precomputed.
 
 use std::hint::select_unpredictable;
 use std::sync::Arc;
@@ -9,22 +10,22 @@ use crate::kafka::size::{RecordSize, payload_bytes};
 use crate::sim::config::{ClientConfig, KeyChoice, KeyConfig};
 use crate::sim::runtime::rng::Stream;
 
-/// The keys of a load, shared by all producers and threads that draw from the same ones: what a
-/// draw touches has to stay in the processor's cache, however many producers there are.
+/// The keys of a load. All producers and threads with the same keys share one table, so that it
+/// stays in the CPU cache.
 #[derive(Clone, Debug)]
 pub struct KeyTable {
     cells: Vec<Cell>,
     targets: Vec<Target>,
     hashed: Vec<HashedKey>,
     cycles: Cycling,
-    /// Partitions that `Target::partition` was found for.
+    /// The partition count for which `Target::partition` was computed.
     pub partitions: u32,
     /// How keys are hashed.
     pub hash: KeyHash,
     payload_max: u32,
 }
 
-/// What a client makes of a key.
+/// A client's hash function for keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum KeyHash {
     /// `toPositive(murmur2(key))`: the Java client, librdkafka's `murmur2` and `murmur2_random`.
@@ -36,7 +37,7 @@ pub enum KeyHash {
 }
 
 impl KeyHash {
-    /// What this client uses.
+    /// The hash function of this client.
     pub const fn of(client: &ClientConfig) -> Self {
         match client {
             ClientConfig::Java(_) => Self::Murmur2,
@@ -44,7 +45,7 @@ impl KeyHash {
         }
     }
 
-    /// What librdkafka's partitioner uses; where it looks at no key, any would do.
+    /// The hash function of a librdkafka partitioner; arbitrary for one that ignores keys.
     pub const fn of_partitioner(partitioner: RdkafkaPartitioner) -> Self {
         use RdkafkaPartitioner as P;
         match partitioner {
@@ -77,20 +78,20 @@ pub struct HashedKey {
     pub length: u32,
 }
 
-/// One cell of Vose's alias table: with a coin below the threshold the key of this place, else the
-/// other one. Draws touch all cells alike, so they are small.
+/// One cell of Vose's alias table: a draw below `threshold` picks this cell's key, and any other
+/// picks `other`. Draws touch all cells, so they are kept small.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Cell {
     threshold: u32,
     other: u32,
 }
 
-/// Where a key's records go, and how large they are: what every record looks up, so it is small.
+/// A key's partition and record size. Every record looks it up, so it is kept small.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Target {
     /// The key's hash, modulo the partitions of the table.
     pub partition: u32,
-    /// Key and value of the load's one size; of use for loads of one size only.
+    /// The size of key and value; valid only for loads with a fixed value size.
     pub size: RecordSize,
 }
 
@@ -100,7 +101,7 @@ enum Cycling {
     Drawn,
 }
 
-/// One thread's way through the keys.
+/// One thread's key generator.
 #[derive(Clone, Debug)]
 pub struct KeySource {
     table: Arc<KeyTable>,
@@ -144,7 +145,7 @@ impl KeyTable {
         }
     }
 
-    /// Keys in it; none means that records have no key.
+    /// The number of keys; 0 means that records have no key.
     pub fn len(&self) -> usize {
         self.targets.len()
     }
@@ -154,7 +155,7 @@ impl KeyTable {
         self.targets.is_empty()
     }
 
-    /// A key.
+    /// The hash and length of the key with this index.
     pub fn hashed(&self, key: u32) -> Option<HashedKey> {
         self.hashed.get(key as usize).copied()
     }
@@ -170,7 +171,7 @@ impl KeyTable {
 }
 
 impl KeySource {
-    /// The way of the `thread`th of `threads` threads.
+    /// The generator for thread number `thread` of `threads`.
     pub fn new(table: Arc<KeyTable>, draws: Stream, (thread, threads): (u32, u32)) -> Self {
         let count = (table.len() as u32).max(1);
         Self {
@@ -181,7 +182,7 @@ impl KeySource {
         }
     }
 
-    /// The next key, by its place in the table.
+    /// Draws the next key, as its index in the table.
     #[inline]
     pub fn draw(&mut self) -> u32 {
         if self.table.cycles == Cycling::InTurn {
@@ -210,7 +211,7 @@ impl KeySource {
             // All keys are equally likely.
             return place;
         };
-        // A coin that no processor could predict.
+        // The branch is random, so avoid a misprediction.
         select_unpredictable((bits as u32) >= cell.threshold, cell.other, place)
     }
 

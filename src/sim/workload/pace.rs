@@ -1,12 +1,13 @@
-//! The time between two records of one thread.
+//! The pacing of a generated producer load: computes each thread's interval between records from
+//! the rate schedule and throttle.
 //!
-//! Intervals are kept with 32 fractional bits of a nanosecond, so that 6,000 records/s stay 6,000
-//! over hours. A ramp is climbed in steps of 10 ms.
+//! Intervals have 32 fractional bits of a nanosecond, so that 6,000 records/s stay 6,000 over
+//! hours. A ramp changes in steps of 10 ms.
 
 use crate::sim::config::{RATE_MAX, Rate, RateStep};
 use crate::sim::time::{NANOS_PER_SECOND, SimSpan, SimTime};
 
-/// A ramp's rate is looked at anew this often.
+/// The interval at which a ramp's rate is updated.
 const RAMP_STEP: SimSpan = SimSpan::from_millis(10);
 /// Millionths in one.
 const MICRO: u64 = 1_000_000;
@@ -18,13 +19,13 @@ pub struct Pace {
     threads: u64,
     /// Rate factor of a throttle, in parts per million.
     factor_ppm: u32,
-    /// The time that each record takes its thread at least.
+    /// The minimum time that each record takes its thread.
     interval_min: SimSpan,
-    /// From when on the rate stays the same, and the interval then.
+    /// The time from which the rate is constant, and the interval from then on.
     steady: (SimTime, u128),
 }
 
-/// An interval that holds up to a moment.
+/// An interval between records, and the time until which it holds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Step {
     /// Nanoseconds, with 32 fractional bits; `u64::MAX` nanoseconds when nothing is sent.
@@ -67,7 +68,7 @@ impl Pace {
         self.steady = (from, self.compute_step(from).interval);
     }
 
-    /// Another rate from `now` on.
+    /// Sets a constant rate from `now` on.
     pub fn set(&mut self, micro_records_per_second: u64, now: SimTime) {
         self.rate = Rate::Steps(vec![RateStep {
             from: now,
@@ -124,7 +125,7 @@ impl Pace {
     }
 }
 
-/// The rate at a moment, and until when it holds.
+/// The rate at `now`, and the time until which it holds.
 fn rate_of(steps: &[RateStep], now: SimTime) -> (u64, SimTime) {
     let next = steps.partition_point(|step| step.from <= now);
     let ends = steps.get(next).map_or(SimTime::NEVER, |step| step.from);

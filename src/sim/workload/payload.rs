@@ -1,8 +1,9 @@
-//! What a producer's records are made of, for the codecs, and the curves that were measured on it.
+//! Measures how a producer's payloads compress with each codec, as curves of compressed size by
+//! batch size.
 //!
-//! A load's payload sample is compressed with the keys that the load draws; a script's records are
-//! what the script says; values of which only the size is known do not shrink, or shrink as the
-//! load says. Where several of them go to one topic, each counts as much as the others.
+//! A load's payload sample is compressed with the keys that the load draws, and a script's records
+//! as written. Values with only a size are incompressible, unless the load gives a ratio. Several
+//! sources for one topic weigh equally.
 //!
 //! Simplification: a batch of a keyed load is measured with keys of all partitions.
 
@@ -15,13 +16,13 @@ use crate::sim::ids::{ProducerIndex, TopicIndex};
 use crate::sim::runtime::rng::{Purpose, Stream};
 use crate::sim::workload::{KeyHash, KeySource, KeyTable};
 
-/// What values of unknown content shrink to, in parts per million: nothing is gained.
+/// The compression ratio of values with unknown content, in parts per million.
 const INCOMPRESSIBLE_PPM: u32 = 1_000_000;
-/// Records without values that are measured at most: their keys alone.
+/// The number of tombstones, which have only keys, in a measurement.
 const TOMBSTONES_MEASURED: usize = 10_000;
 
-/// What a codec makes of a producer's batches for one topic: measured when it is first asked for,
-/// and shared by all runs of a configuration.
+/// The compression curve of a producer's batches for one topic and codec. It is measured on first
+/// use, and shared by all runs of a configuration.
 #[derive(Debug)]
 pub struct KnownCurve {
     topic: TopicIndex,
@@ -29,7 +30,7 @@ pub struct KnownCurve {
     curve: OnceLock<Option<Arc<Curve>>>,
 }
 
-/// Two of the same come to the same curve, whether it was measured yet or not.
+/// The same topic and codec give the same curve, whether or not it has been measured yet.
 impl PartialEq for KnownCurve {
     fn eq(&self, other: &Self) -> bool {
         (self.topic, self.codec) == (other.topic, other.codec)
@@ -37,7 +38,7 @@ impl PartialEq for KnownCurve {
 }
 
 impl KnownCurve {
-    /// A curve that will be asked for.
+    /// A curve that has not been measured yet.
     pub const fn new(topic: TopicIndex, codec: Codec) -> Self {
         Self {
             topic,
@@ -47,8 +48,8 @@ impl KnownCurve {
     }
 }
 
-/// The curve of what a producer sends to a topic. None where it sends nothing there, or where the
-/// codec's library has no memory left.
+/// The compression curve of a producer's records for a topic. `None` if it sends none there, or the
+/// codec's library runs out of memory.
 pub fn curve(
     config: &Config,
     producer: ProducerIndex,

@@ -1,4 +1,5 @@
-//! Records that a `replay` load has fetched from another topic.
+//! The records that a topic-copying producer load (`replay`) has read from another topic and will
+//! re-send, and its read position.
 
 use std::sync::Arc;
 
@@ -30,7 +31,7 @@ impl Replayed {
     }
 }
 
-/// How far a load has read.
+/// A `replay` load's read position.
 #[derive(Clone, Debug, Default)]
 pub struct ReplayPosition {
     /// By number of the partition: the next offset.

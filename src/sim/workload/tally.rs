@@ -1,5 +1,5 @@
-//! How often each key was sent to a topic, over all loads that draw from the same keys: one list
-//! for a hundred producers, because a count is touched with every record.
+//! Counts how often each key was sent to a topic, for finding hot keys. All loads with the same
+//! keys share one tally, because every record updates it.
 
 use std::sync::Arc;
 
@@ -7,13 +7,13 @@ use crate::compact::SortedMap;
 use crate::sim::config::{Config, KeyConfig};
 use crate::sim::ids::TopicIndex;
 
-/// Keys of one load that are counted at most; a load with more counts none.
+/// The most keys of one load that are counted; a load with more counts none.
 pub const COUNTED_KEYS_MAX: usize = 65_536;
 
-/// A list's place among all lists.
+/// A tally's index in [`KeyTallies`].
 pub type TallyId = u32;
 
-/// All lists.
+/// All key tallies of a run.
 #[derive(Clone, Debug, Default)]
 pub struct KeyTallies {
     all: Vec<KeyTally>,
@@ -23,16 +23,16 @@ pub struct KeyTallies {
 /// How often each of some keys was sent to one topic.
 #[derive(Clone, Debug)]
 pub struct KeyTally {
-    /// Where to.
+    /// The destination topic.
     pub topic: TopicIndex,
-    /// Which keys.
+    /// The keys that are counted.
     pub keys: Arc<KeyConfig>,
     /// By key: records sent. Empty for more than [`COUNTED_KEYS_MAX`] keys.
     pub records: Vec<u64>,
 }
 
 impl KeyTallies {
-    /// Empty lists, and which of them belongs to each load of each producer.
+    /// Empty tallies, and the tally id of each load of each producer.
     pub fn new(config: &Config) -> (Self, Vec<Vec<TallyId>>) {
         let mut tallies = Self::default();
         let mut ids = Vec::new();
@@ -63,7 +63,7 @@ impl KeyTallies {
         })
     }
 
-    /// By key: records sent, to count more of them.
+    /// A tally's record counts by key, for updating.
     pub fn records_mut(&mut self, id: TallyId) -> &mut [u64] {
         &mut self.all[id as usize].records
     }
@@ -76,7 +76,7 @@ impl KeyTallies {
         self.all.iter().map(|it| size_of_val(&*it.records)).sum()
     }
 
-    /// The lists of a topic.
+    /// The tallies of a topic.
     pub fn of_topic(&self, topic: TopicIndex) -> impl Iterator<Item = &KeyTally> {
         let ids = self.by_topic.get(&topic).into_iter().flatten();
         ids.map(|&id| &self.all[id as usize])
@@ -84,7 +84,7 @@ impl KeyTallies {
 }
 
 impl KeyTally {
-    /// The keys that were sent most often, by their places, at most so many.
+    /// The indices of up to `most` keys that were sent most often, hottest first.
     pub fn hottest(&self, most: usize) -> Vec<usize> {
         let mut order: Vec<usize> = (0..self.records.len())
             .filter(|&key| self.records[key] > 0)
