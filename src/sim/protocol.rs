@@ -1,5 +1,4 @@
-//! The simulated Kafka protocol: the requests, responses and metadata that clients and brokers
-//! exchange.
+//! The simulated Kafka protocol: requests, responses and metadata between clients and brokers.
 
 pub(super) mod consumer;
 pub(super) mod external;

@@ -1,5 +1,4 @@
-//! [`Simulation`], the engine's entry point: one run, as a pure function of configuration, seed and
-//! commands.
+//! [`Simulation`], the engine's entry point: a pure function of configuration, seed and commands.
 //!
 //! Its methods are getters (`&self`), commands (`submit`), time ([`Simulation::advance_to`],
 //! [`Simulation::step`]) and output (`drain_batch`). How a run is sliced into calls of `advance_to`

@@ -1,7 +1,7 @@
 //! Read-only snapshots of the engine's producers, consumers, brokers, partitions, groups and
 //! transactions, as plain values for the dashboard, time series and reports.
 //!
-//! Taking one never changes the run: every method of [`View`] takes `&self`, and computes what a
+//! Taking one never changes the run: each is built through `&self`, and has the values that a
 //! real client or broker would show at the current time.
 
 pub(crate) mod queues;

@@ -1,5 +1,4 @@
-//! Reserves indices in a run's [`Config`] for the producers, group members and topics that commands
-//! add.
+//! Reserves indices in a run's [`Config`] for the producers, members and topics that commands add.
 //!
 //! An index is reserved when its command becomes known, after all others: first those of the
 //! timeline in written order, then typed ones. A saved run writes them in that order too. Nothing

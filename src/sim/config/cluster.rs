@@ -1,5 +1,4 @@
-//! The cluster's part of the engine configuration: brokers, network links and cluster-wide
-//! settings.
+//! The cluster's part of the engine configuration: brokers, links and cluster-wide settings.
 
 use crate::kafka::settings::BrokerSettings;
 use crate::kafka::transaction::TransactionVersion;

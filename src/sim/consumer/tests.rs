@@ -1,5 +1,4 @@
-//! Engine tests of consumer groups: joining, lag, commits, rebalances and member or broker
-//! failures.
+//! Engine tests of consumer groups: joining, lag, commits, rebalances and failures.
 
 use proptest::prelude::*;
 

@@ -1,5 +1,4 @@
-//! The errors that applications see from a simulated client: Java exceptions and librdkafka error
-//! codes.
+//! The errors that applications see from a simulated client: Java exceptions and librdkafka codes.
 
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;

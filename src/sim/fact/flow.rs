@@ -55,8 +55,7 @@ pub enum Flow {
         /// The number of records.
         records: u32,
     },
-    /// Records that a client accepted, but that ended before it chose a partition (librdkafka
-    /// only).
+    /// Accepted records that ended before they had a partition (librdkafka only).
     Unassigned {
         /// The producer of the records.
         producer: ProducerIndex,

@@ -1,5 +1,4 @@
-//! Log compaction: the cleaner's algorithm, which keeps the latest record of each key in a
-//! partition.
+//! Log compaction: the cleaner's algorithm, which keeps each key's latest record in a partition.
 //!
 //! Source: `LogCleanerManager.grabFilthiestCompactedLog`, `Cleaner.clean`. The active segment is
 //! never cleaned. The keys between the first dirty and the first uncleanable offset are mapped, and

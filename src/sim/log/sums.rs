@@ -4,8 +4,7 @@
 //! offsets. So it keeps a bounded number of marks at batch boundaries, each an offset and the bytes
 //! before it. Between two marks, bytes are spread evenly over records.
 //!
-//! Simplification: a read of folded batches may end within a batch, where Kafka's ends at a
-//! boundary.
+//! Simplification: a read of folded batches may end within a batch, unlike in Kafka.
 
 mod marks;
 

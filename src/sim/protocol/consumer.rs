@@ -1,5 +1,4 @@
-//! The requests and responses between simulated consumers and brokers, and the pool of those in
-//! flight.
+//! Requests and responses between simulated consumers and brokers, and the pool of those in flight.
 //!
 //! A call is one request with its response, and is owned by the network or broker that has it. It
 //! is freed when its response is delivered or its connection is lost. The consumer keeps only its

@@ -51,8 +51,7 @@ pub struct EventQueue<E> {
 
 #[derive(Clone, Copy, Debug)]
 struct Entry<E> {
-    /// Time, rank and sequence number, most significant first, so that one comparison orders
-    /// events.
+    /// Time, rank and sequence number, most significant first, compared as one.
     key: u128,
     event: E,
 }

@@ -1,5 +1,4 @@
-//! Applies the `link` commands' faults to the simulated network, and resets the connections that
-//! they break.
+//! Applies `link` faults to the simulated network, and resets the connections that they break.
 
 use std::sync::Arc;
 

@@ -1,5 +1,4 @@
-//! Prefetches into the CPU cache the state that the engine's next events will read. It affects only
-//! the simulator's speed.
+//! Speeds up the engine by prefetching into the CPU cache the state that the next events read.
 //!
 //! Finding that state means following pointers, so each event is prepared in four steps as it nears
 //! the head of the queue. A step reads only what the one before has requested.

@@ -53,8 +53,7 @@ impl Simulation {
         service.map_or(0.0, |it| self.cluster.appended_in_background(it.first()))
     }
 
-    /// The number of records that clients accepted more than `age` ago and that have no outcome
-    /// yet.
+    /// The number of records accepted more than `age` ago that have no outcome yet.
     pub fn records_waiting_over(&self, age: SimSpan) -> u64 {
         let counted = self.exact_producers().filter(|it| self.focus().counts(*it));
         counted.map(|it| self.records_waiting(it, age)).sum()

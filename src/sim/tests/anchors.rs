@@ -1,5 +1,4 @@
-//! Engine tests against queueing theory: a broker's disk must behave as an M/D/1 queue and obey
-//! Little's law.
+//! Engine tests of a broker's disk against queueing theory: the M/D/1 queue and Little's law.
 
 use std::sync::Arc;
 

@@ -1,5 +1,4 @@
-//! Engine tests of consumer groups on topics that gain partitions: skipped records and out-of-order
-//! reads.
+//! Engine tests of consumer groups on topics that gain partitions: skipped and misordered reads.
 
 use proptest::prelude::*;
 

@@ -1,5 +1,4 @@
-//! Engine tests of the Java producer's partitioning: racks, keys, partitioner classes and slow
-//! leaders.
+//! Engine tests of the Java producer's partitioning: racks, keys, custom classes and slow leaders.
 
 use crate::kafka::hash::murmur2_partition;
 use crate::kafka::rdkafka_partitioner::{Choice, RdkafkaPartitioner};

@@ -1,5 +1,4 @@
-//! Engine tests of the Java producer against a cluster: buffer pool, metadata, faults, partitioning
-//! and determinism.
+//! Engine tests of the Java producer: buffer pool, metadata, faults, partitioning and determinism.
 
 use proptest::prelude::*;
 

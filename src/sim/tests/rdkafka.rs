@@ -1,5 +1,4 @@
-//! Engine tests of the librdkafka producer in a healthy cluster: its queue, polling, linger and
-//! partitioning.
+//! Engine tests of the librdkafka producer in a healthy cluster: queue, polling and partitioning.
 
 use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::kafka::settings::{DeliveryReports, RdkafkaProducerSettings};

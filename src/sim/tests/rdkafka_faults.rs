@@ -1,5 +1,4 @@
-//! Engine tests of the librdkafka producer under faults: retries, idempotence, timeouts, closing
-//! and reconnects.
+//! Engine tests of the librdkafka producer under faults: retries, timeouts and reconnects.
 
 use crate::kafka::error::ErrorCode;
 use crate::kafka::rdkafka_error::RdkafkaError;

@@ -1,5 +1,4 @@
-//! Engine tests of librdkafka's transactional producer: commits, aborts, call timeouts and
-//! coordinator failures.
+//! Engine tests of librdkafka's transactions: commits, aborts, timeouts and coordinator failures.
 
 use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::kafka::settings::{RdkafkaIdempotence, RdkafkaProducerSettings};

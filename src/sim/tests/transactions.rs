@@ -1,5 +1,4 @@
-//! Engine tests of the Java producer's transactions, from `initTransactions()` to the markers,
-//! including coordinator failures.
+//! Engine tests of the Java producer's transactions, from `initTransactions()` to the markers.
 
 use crate::kafka::exception::ExceptionClass;
 use crate::kafka::transaction::{TransactionState, TransactionVersion};

@@ -1,5 +1,4 @@
-//! Tracks which offsets each consumer group has actually read or skipped, regardless of its
-//! committed offsets.
+//! Tracks which offsets each consumer group has read or skipped, whatever it has committed.
 
 use std::ops::Range;
 

@@ -1,5 +1,4 @@
-//! Checks whether a consumer group reads each key's records in the order in which they were
-//! written.
+//! Checks whether a consumer group reads each key's records in the order they were written.
 //!
 //! Within a partition it always does. With a key on two partitions, a record is read out of order
 //! if the group gets it after a later record of that key. The check only observes, and never

@@ -1,5 +1,4 @@
-//! Measures how a producer's payloads compress with each codec, as curves of compressed size by
-//! batch size.
+//! Measures how a producer's payloads compress, as curves of compressed size by batch size.
 //!
 //! A load's payload sample is compressed with the keys that the load draws, and a script's records
 //! as written. Values with only a size are incompressible, unless the load gives a ratio. Several

@@ -219,8 +219,7 @@ impl Workload {
         SimSpan::from_millis(millis.max(RETRY_BACKOFF_MIN_MS))
     }
 
-    /// Estimates a bulk's batches: new records are batched by linger, and a backlog in full
-    /// batches.
+    /// Estimates a bulk's batches: new records by linger, and a backlog in full batches.
     pub(super) fn batching(&self, records: f64, route: Route) -> Batching {
         let fresh = records.min((route.rate * route.period.as_seconds()).ceil());
         let (backlog, round_trips) = (records - fresh, self.round_trips(route));

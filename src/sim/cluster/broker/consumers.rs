@@ -1,5 +1,4 @@
-//! Broker handling of simulated consumers' connections and requests, such as Metadata and
-//! `ListOffsets`.
+//! Broker handling of simulated consumers' connections, and their metadata and offset requests.
 //!
 //! A connection has one request in progress at a time, so a waiting fetch blocks those behind it.
 

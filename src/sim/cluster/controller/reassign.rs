@@ -1,5 +1,4 @@
-//! Partition reassignment: the changes that `kafka-reassign-partitions.sh` makes to replica
-//! assignments and replication throttles.
+//! Partition reassignment (`kafka-reassign-partitions.sh`): replica moves and their throttles.
 //!
 //! Source: `ReplicationControlManager.alterPartitionReassignments`, `ReassignPartitionsCommand`.
 //!

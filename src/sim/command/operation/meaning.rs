@@ -220,8 +220,7 @@ impl Meaning {
         })
     }
 
-    /// Whether `typed` satisfies this expected command. Numbers may differ: the outcome judges
-    /// them.
+    /// Whether `typed` satisfies this command. Numbers may differ: the outcome judges them.
     pub(crate) fn is_met_by(&self, typed: &Self) -> bool {
         // A rollback may change any setting, but it does not scale.
         if self.scales_to.is_none() && typed.settings.iter().any(|it| it.0 == REVISION) {

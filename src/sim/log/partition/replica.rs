@@ -1,5 +1,4 @@
-//! A partition's replicas and assignment: each replica's offsets and the leader that it fetches
-//! from.
+//! A partition's replicas and assignment: each replica's offsets and the leader it fetches from.
 
 use crate::compact::Sort;
 use crate::sim::ids::BrokerIndex;

@@ -1,5 +1,4 @@
-//! A stale partition leader, which has not seen the new leader epoch because it is partitioned or
-//! paused.
+//! A stale partition leader, which is cut off or paused and so has not seen the new leader epoch.
 //!
 //! It keeps accepting `acks=0` and `acks=1` writes. `acks=all` writes wait for its old ISR, which
 //! stops confirming once it follows the new leader. When the stale leader applies the new metadata,

@@ -101,8 +101,7 @@ impl Partition {
         unstable.map_or(self.high_watermark, |first| first.min(self.high_watermark))
     }
 
-    /// The offset up to which this isolation level may read at a broker; `None` if it does not
-    /// lead.
+    /// The end offset that this isolation level may read at a broker; `None` unless it leads.
     pub fn readable_by(&self, broker: BrokerIndex, isolation: IsolationLevel) -> Option<u64> {
         let end = self.readable_end(broker)?;
         Some(match isolation {

@@ -1,5 +1,4 @@
-//! The event queue's timing wheel: one unsorted list of events for each short slot of the near
-//! future.
+//! The event queue's timing wheel: an unsorted event list for each short slot of the near future.
 
 use std::collections::VecDeque;
 

@@ -1,5 +1,4 @@
-//! Replica fetchers that lose their connection to a broker crash, pause or link failure, and how
-//! they reconnect.
+//! Reconnects the brokers' replica fetchers after a broker crash, a pause or a link failure.
 
 use super::{FetcherState, Fetching};
 use crate::sim::cluster::Cluster;
