@@ -31,7 +31,7 @@
 //!
 //! The other modules are stable too, but lower level: [`kafka`] has hashes, sizes and
 //! configuration rules, [`sim`] the engine, [`insight`] metrics and events, and [`tui`] the
-//! dashboard. `docs/architecture.md` describes the layers.
+//! dashboard. `docs/dev/architecture.md` describes the layers.
 
 mod app;
 pub mod cli;

@@ -1,7 +1,8 @@
 //! A `PromQL` engine and Prometheus rule evaluator over an in-memory store, with the semantics of
 //! Prometheus 2.42. As in Prometheus 3, ranges and the lookback exclude their start.
 //!
-//! Times are milliseconds since the Unix epoch. `docs/promql.md` lists what is supported.
+//! Times are milliseconds since the Unix epoch. `docs/reference/monitoring.md` lists what is
+//! supported.
 
 mod eval;
 mod evaluator;

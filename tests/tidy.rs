@@ -109,7 +109,7 @@ fn imports(folder: &str, prefix: &str) -> BTreeMap<String, BTreeSet<String>> {
 
 #[test]
 fn the_documented_layers_match_the_imports_and_have_no_cycle() {
-    let page = fs::read_to_string(root().join("docs/architecture.md")).unwrap();
+    let page = fs::read_to_string(root().join("docs/dev/architecture.md")).unwrap();
     let section = page
         .split("\n## ")
         .find(|it| it.starts_with("Layers"))
@@ -132,7 +132,7 @@ fn the_documented_layers_match_the_imports_and_have_no_cycle() {
     }
     let mut actual = imports("src", "crate::");
     actual.retain(|module, _| module != "lib" && module != "bin");
-    assert_eq!(actual, documented, "update docs/architecture.md");
+    assert_eq!(actual, documented, "update docs/dev/architecture.md");
 }
 
 #[test]

@@ -94,6 +94,12 @@ def fill(folder: Path, binary: Path, notices: str) -> None:
     shutil.copy(binary, folder)
     for name in ["README.md", "CHANGELOG.md", "LICENSE-APACHE", "LICENSE-MIT"]:
         shutil.copy(ROOT / name, folder)
+    # The manual, and everything that it and the README link to.
+    for name in ["docs", "monitoring", "recipes"]:
+        shutil.copytree(ROOT / name, folder / name)
+    (folder / "conformance").mkdir()
+    for name in ["CONTRIBUTING.md", "conformance/README.md"]:
+        shutil.copy(ROOT / name, folder / name)
     (folder / "THIRD-PARTY-LICENSES.txt").write_text(notices, encoding="utf-8")
     for shell, name in COMPLETIONS.items():
         script = output(binary, "completions", shell)

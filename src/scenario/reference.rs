@@ -7,7 +7,7 @@ use super::fields::{Field, Kind, Presence, ROOT, TableSpec};
 
 const INTRODUCTION: &str = r#"# Scenario reference
 
-A scenario is a TOML file. This page lists every key; [Writing scenarios](../writing-scenarios.md)
+A scenario is a TOML file. This page lists every key; [the guide](../how-to/write-a-scenario.md)
 has examples. `kdrill check FILE` validates a scenario, and `kdrill schema` prints a JSON Schema for
 editors. A required key may be inherited through `extends`.
 
@@ -24,7 +24,7 @@ editors. A required key may be inherited through `extends`.
 | path | A file path, relative to the file that contains it |
 | timestamp | A date and time in UTC: `"2026-01-01T00:00:00Z"` |
 | version | A release number: `"4.3"` |
-| command | A [command](../commands.md) line: `"broker kill 2"` |
+| command | A [command](commands.md) line: `"broker kill 2"` |
 | properties | Kafka properties, with Kafka's names and units: `config.linger.ms = 5` |
 "#;
 

@@ -1,6 +1,6 @@
-//! The conformance values known to be outside their tolerance. `docs/conformance.md` publishes each
-//! one, which also pins it: the page goes stale if the simulated value changes. The other values of
-//! a case must still agree.
+//! The conformance values known to be outside their tolerance. `docs/explanation/conformance.md`
+//! publishes each one, which also pins it: the page goes stale if the simulated value changes. The
+//! other values of a case must still agree.
 
 /// An explanation, and the `(probe/case, value)` pairs that it covers.
 pub const KNOWN_MISSES: &[(&str, &[(&str, &str)])] = &[

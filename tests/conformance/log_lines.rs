@@ -10,7 +10,7 @@ use crate::golden::{self, Golden};
 mod templates;
 use templates::Template;
 
-/// The recording has no such lines; `docs/logs.md` lists them.
+/// The recording has no such lines; see "Logs" in `docs/fidelity.md`.
 const NOT_RECORDED: [&str; 8] = [
     "CLIENT_GONE",
     "CONFIG_VALUES",

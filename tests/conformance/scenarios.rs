@@ -54,13 +54,13 @@ pub fn compare() -> Vec<Comparison> {
     played.collect()
 }
 
-/// The section of `docs/conformance.md` on how the saved predictions fared.
+/// The section of `docs/explanation/conformance.md` on how the saved predictions fared.
 pub fn first_try() -> String {
     let recordings = golden::of(PROBE).cases;
     let mut text = String::from(
         "## First-try agreement\n\n\
          These scenarios combine two mechanisms. Their predictions were saved before they were\n\
-         [played on real Kafka](../conformance/README.md#playing-a-scenario). A prediction agrees if\n\
+         [played on real Kafka](../../conformance/README.md#playing-a-scenario). A prediction agrees if\n\
          one run has every value within its tolerance. The survey was predicted before the model was\n\
          corrected, and the holdouts afterwards, all three with the same model. These recordings do not\n\
          have the longest gap between acknowledgements, so a wrong length of a stall goes unnoticed.\n\n\

@@ -39,7 +39,7 @@ pub fn compare() -> Vec<Comparison> {
     golden.cases.iter().map(compare).collect()
 }
 
-/// The section of `docs/conformance.md` on the sequences that the model had not seen.
+/// The section of `docs/explanation/conformance.md` on the sequences that the model had not seen.
 pub fn first_try() -> String {
     let mut recordings = golden::of(PROBE).cases;
     recordings.retain(|name, _| name.starts_with(HOLDOUT));
@@ -52,7 +52,7 @@ pub fn first_try() -> String {
     }
     format!(
         "## Operator sequences\n\n\
-         These are [generated faults and commands](../conformance/README.md#operator-sequences), of at\n\
+         These are [generated faults and commands](../../conformance/README.md#operator-sequences), of at\n\
          least eight steps each, played on real Kafka. Of {} sequences that were drawn after the model\n\
          was corrected, {agreed} agreed at every step at the first try.\n{}",
         recordings.len(),

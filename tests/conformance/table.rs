@@ -1,5 +1,5 @@
-//! Generates `docs/conformance.md` from the comparisons: results by mechanism, calibrated inputs
-//! and known misses.
+//! Generates `docs/explanation/conformance.md` from the comparisons: results by mechanism,
+//! calibrated inputs and known misses.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -10,7 +10,7 @@ use crate::known_misses::KNOWN_MISSES;
 
 /// Checks that the page is current, or rewrites it if `KDRILL_UPDATE` is set.
 pub fn assert_current(comparisons: &[Comparison]) {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/conformance.md");
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/explanation/conformance.md");
     let page = page(comparisons);
     if std::env::var_os("KDRILL_UPDATE").is_some() {
         std::fs::write(&path, page).expect("the page can be written");
@@ -19,7 +19,7 @@ pub fn assert_current(comparisons: &[Comparison]) {
     let written = std::fs::read_to_string(&path).unwrap_or_default();
     assert!(
         written == page,
-        "docs/conformance.md is out of date: \
+        "docs/explanation/conformance.md is out of date: \
          KDRILL_UPDATE=1 cargo test --test conformance regenerates it"
     );
 }

@@ -1,4 +1,4 @@
-//! Tests that reproduce public Kafka incident reports, listed in `docs/public-reports.md`.
+//! Tests that reproduce public Kafka incident reports, listed in `docs/fidelity.md`.
 
 mod blocking;
 mod delivery;

@@ -1,4 +1,4 @@
-//! Generated pages are current, links resolve, and the README's commands work.
+//! The manual: its generated pages are current, and links to it and within it resolve.
 
 use std::fmt::Write;
 use std::fs;
@@ -7,33 +7,48 @@ use std::path::{Path, PathBuf};
 use kdrill::scenario;
 use regex::Regex;
 
-use crate::sandbox::Sandbox;
-
-fn root() -> &'static Path {
+pub fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))
 }
 
-/// The contents of a page's fenced code blocks in `language`.
-pub fn code_blocks(page: &str, language: &str) -> Vec<String> {
-    let text = fs::read_to_string(root().join(page)).expect("a page");
-    let blocks = text.split("```").skip(1).step_by(2);
-    blocks
-        .filter_map(|block| block.strip_prefix(language)?.strip_prefix('\n'))
-        .map(str::to_owned)
-        .collect()
+/// The repository's files, without build output, recordings and fixtures.
+fn files(folder: &Path) -> Vec<PathBuf> {
+    const SKIPPED: [&str; 6] = [
+        "target",
+        "golden",
+        "fixtures",
+        "corpus",
+        "artifacts",
+        "node_modules",
+    ];
+    let mut found = Vec::new();
+    for entry in fs::read_dir(folder).expect("readable").flatten() {
+        let name = entry.file_name().to_string_lossy().into_owned();
+        let hidden = name.starts_with('.') && name != ".ci" && name != ".github";
+        if hidden || SKIPPED.contains(&name.as_str()) {
+            continue;
+        }
+        if entry.file_type().expect("a file type").is_dir() {
+            found.extend(files(&entry.path()));
+        } else {
+            found.push(entry.path());
+        }
+    }
+    found
 }
 
-/// Runs a page's `kdrill` lines in order. Each must exit with 0, or with 1 if its comment says so.
-pub fn run_commands(page: &str, sandbox: &Sandbox) {
-    let script = code_blocks(page, "sh").concat();
-    let lines: Vec<_> = script
-        .lines()
-        .filter_map(|line| line.strip_prefix("kdrill "))
-        .collect();
-    assert!(!lines.is_empty(), "{page} has no commands");
-    for line in lines {
-        sandbox.run(line, i32::from(line.contains("exits with 1")));
-    }
+fn is_page(path: &Path) -> bool {
+    path.extension().is_some_and(|extension| extension == "md")
+}
+
+/// Every Markdown page of the manual, the top folder and the conformance harness.
+pub fn pages() -> Vec<PathBuf> {
+    let mut pages = files(&root().join("docs"));
+    let top = fs::read_dir(root()).expect("readable").flatten();
+    pages.extend(top.map(|entry| entry.path()));
+    pages.extend(files(&root().join("conformance")));
+    pages.retain(|path| is_page(path));
+    pages
 }
 
 fn assert_current(page: &str, generated: &str) {
@@ -96,20 +111,7 @@ fn the_scenario_list_is_current() {
             .unwrap();
         }
     }
-    assert_current("docs/scenarios.md", &page);
-}
-
-#[test]
-fn the_readme_commands_work() {
-    run_commands("README.md", &Sandbox::of("../../docs/team-example"));
-}
-
-fn pages() -> impl Iterator<Item = PathBuf> {
-    ["", "conformance", "docs", "docs/reference"]
-        .into_iter()
-        .flat_map(|folder| fs::read_dir(root().join(folder)).expect("readable"))
-        .map(|entry| entry.expect("readable").path())
-        .filter(|path| path.extension().is_some_and(|it| it == "md"))
+    assert_current("docs/reference/built-in-scenarios.md", &page);
 }
 
 /// A page without its fenced code blocks.
@@ -148,6 +150,37 @@ fn relative_links_and_source_paths_resolve() {
         for (_, [path]) in source.captures_iter(&text).map(|it| it.extract()) {
             if !root().join(path).exists() {
                 broken.push(format!("{}: {path}", page.display()));
+            }
+        }
+    }
+    assert!(broken.is_empty(), "{broken:#?}");
+}
+
+#[test]
+fn every_page_that_the_source_and_scripts_name_exists() {
+    let mention = Regex::new(r"(?:[^/\w]|\.\./)(docs/[\w./-]*\w)").unwrap();
+    let folders = [
+        "src",
+        "scenarios",
+        "tests",
+        "benches",
+        "conformance",
+        "docs",
+        "fuzz",
+        "monitoring",
+        "recipes",
+        ".ci",
+    ];
+    // A published crate has neither `fuzz` nor `.ci`.
+    let folders = folders.iter().map(|folder| root().join(folder));
+    let sources = folders.filter(|it| it.exists()).flat_map(|it| files(&it));
+    let top = ["Cargo.toml", "README.md", "CONTRIBUTING.md"].map(|name| root().join(name));
+    let mut broken = Vec::new();
+    for file in sources.chain(top) {
+        let text = fs::read_to_string(&file).unwrap_or_default();
+        for (_, [path]) in mention.captures_iter(&text).map(|it| it.extract()) {
+            if !root().join(path).exists() {
+                broken.push(format!("{}: {path}", file.display()));
             }
         }
     }

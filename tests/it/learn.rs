@@ -2,7 +2,6 @@
 
 use std::fs;
 
-use crate::docs::code_blocks;
 use crate::sandbox::{Printed, SECRET, Sandbox};
 
 /// 100 records/s of 1 KiB for 8 s, with room for four batches and no network from 1 s to 4 s. A
@@ -110,14 +109,6 @@ fn every_built_in_answer_is_justified_by_a_sentence() {
 #[test]
 fn an_answer_without_evidence_shows_the_observed_value() {
     attempt("").has("BufferExhaustedException events, first at");
-}
-
-#[test]
-fn the_documented_challenge_is_sound() {
-    let sandbox = course();
-    fs::create_dir(sandbox.path("own")).expect("a folder");
-    sandbox.write("own/01-a.toml", &code_blocks("docs/learn.md", "toml")[0]);
-    sandbox.run("learn --course own --verify", 0);
 }
 
 #[test]

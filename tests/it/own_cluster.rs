@@ -9,7 +9,7 @@ use kdrill::rehearsal::script::ScriptLine;
 use kdrill::scenario::{Loaded, Source};
 use kdrill::session::{Memory, Session};
 
-use crate::docs::code_blocks;
+use crate::guides::example_file;
 use crate::plays::incidents;
 use crate::sandbox::Sandbox;
 
@@ -211,7 +211,7 @@ fn the_command_line_plays_picks_and_explains() {
 #[test]
 fn an_incident_without_roles_applies_only_if_it_works() {
     let sandbox = imported(JAVA, |text| text);
-    let night = &code_blocks("docs/game-masters.md", "toml")[0];
+    let night = &example_file("night.toml");
     sandbox.write("night.toml", night);
     sandbox
         .run("rehearse night.toml --on ours.toml", 1)

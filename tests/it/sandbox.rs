@@ -53,17 +53,25 @@ impl Printed {
 }
 
 impl Sandbox {
+    pub fn empty() -> Self {
+        Self(tempfile::tempdir().expect("a folder"))
+    }
+
+    /// A sandbox with `base.toml` and the files of a folder of fixtures.
     pub fn of(folder: &str) -> Self {
-        let sandbox = Self(tempfile::tempdir().expect("a folder"));
+        let sandbox = Self::empty();
         sandbox.write("base.toml", BASE);
-        for file in fs::read_dir(fixtures(folder))
-            .expect("fixtures")
-            .flatten()
-            .filter(|it| it.path().is_file())
-        {
-            fs::copy(file.path(), sandbox.0.path().join(file.file_name())).expect("a copy");
-        }
+        sandbox.copy_files(&fixtures(folder));
         sandbox
+    }
+
+    /// Copies the files of `folder`, without its subfolders.
+    pub fn copy_files(&self, folder: &Path) {
+        for file in fs::read_dir(folder).expect("a folder").flatten() {
+            if file.path().is_file() {
+                fs::copy(file.path(), self.0.path().join(file.file_name())).expect("a copy");
+            }
+        }
     }
 
     pub fn path(&self, name: &str) -> PathBuf {

@@ -4,7 +4,7 @@ mod recorded;
 
 use serde_json::{Value, json};
 
-use crate::docs::code_blocks;
+use crate::guides::example_file;
 use crate::sandbox::Sandbox;
 
 const MEMORY: &str = "producer.app.config.buffer.memory";
@@ -21,43 +21,14 @@ fn column(report: &Value, field: &str) -> Value {
     cells.iter().map(|it| it[field].clone()).collect()
 }
 
-/// The checkout scenario and the guide's extension of it.
-fn guide() -> Sandbox {
-    let sandbox = Sandbox::of("sweep");
-    sandbox.write(
-        "checkout.toml",
-        &code_blocks("docs/writing-scenarios.md", "toml")[0],
-    );
-    sandbox.write("survive.toml", &code_blocks("docs/sweeps.md", "toml")[0]);
-    sandbox
-}
-
-#[test]
-fn the_guides_commands_work() {
-    let sandbox = guide();
-    // The first two have tests of their own.
-    for line in code_blocks("docs/sweeps.md", "sh")[2..].concat().lines() {
-        sandbox.run(line.strip_prefix("kdrill ").expect("a command"), 0);
-    }
-}
-
-/// Runs the guide's `nth` command, and compares its output with the guide's.
-fn example(sandbox: &Sandbox, nth: usize) -> String {
-    let command = &code_blocks("docs/sweeps.md", "sh")[nth];
-    let printed = sandbox.run(command.strip_prefix("kdrill ").expect("a command"), 0);
-    assert_eq!(printed.out, code_blocks("docs/sweeps.md", "text")[nth]);
-    printed.out
-}
-
-#[test]
-fn the_guide_shows_the_real_grid() {
-    example(&guide(), 0);
-}
-
 #[test]
 fn the_smallest_checkout_buffer_agrees_with_the_batch_arithmetic() {
-    let sandbox = guide();
-    let report = example(&sandbox, 1);
+    let sandbox = Sandbox::empty();
+    for name in ["checkout.toml", "survive.toml"] {
+        sandbox.write(name, example_file(name));
+    }
+    let line = "sweep survive.toml --find producer.checkout.config.buffer.memory=4MiB..32MiB";
+    let report = sandbox.run(line, 0).out;
     let found = report
         .lines()
         .find_map(|it| it.strip_prefix("from "))

@@ -67,7 +67,7 @@ Use these paths in `[[expect]]`, `[[alert]]`, `[[victory]]`, step conditions and
 partition number, `N` a broker ID or member number, and `ID` a `transactional.id`. Kafka has no
 equivalent of the ledger or of names that begin with `kdrill-` or `true-`. Record history means
 `history = \"records\"` on the topic. The Prometheus names are kdrill's own;
-[Monitoring](../monitoring.md) describes the other naming profiles.
+[Monitoring](monitoring.md) describes the other naming profiles.
 
 In a scenario, `*` matches within one name or number: `producer.*.record-error-total`,
 `topic.fares.*.LastStableOffsetLag`. Every match must satisfy the bound (in an alert, any match),
