@@ -12,7 +12,7 @@ use regex::Regex;
 
 use super::{files, report, root};
 
-/// Each module with the modules that it imports, named relative to the folder, as in `state::model`.
+/// The imports of each module. Names are relative to the folder, as in `state::model`.
 pub(super) type Graph = BTreeMap<String, BTreeSet<String>>;
 
 /// The name of the folder's own module in a [`Graph`], such as `src/insight.rs`.
