@@ -1,5 +1,5 @@
-//! Extracts the typed commands from a saved run, so that `kdrill record --follow-journal` can type them
-//! again.
+//! Extracts the typed commands from a saved run, so that `kdrill record --follow-journal` can type
+//! them again.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
