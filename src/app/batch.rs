@@ -5,3 +5,4 @@ pub(crate) mod journal;
 pub(crate) mod pool;
 pub(crate) mod progress;
 pub(crate) mod shard;
+pub(crate) mod shards;

@@ -7,7 +7,6 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 
-use super::explain::wrapped_command;
 use super::{refuse, unwritten};
 use crate::compact::Sort;
 use crate::insight::metrics::listing;
@@ -16,6 +15,7 @@ use crate::os::{Exit, paint_for, print_error};
 use crate::scenario::library::{Entry, Match};
 use crate::scenario::{self, Overrides, Verdict, library, select};
 use crate::text::strings::escaped;
+use crate::text::wrap::wrapped_command;
 
 pub use compat::{check, list, metrics, show};
 

@@ -24,8 +24,6 @@ use crate::sim::config::ClientConfig;
 use crate::text::strings::{escaped_json, escaped_lines};
 use input::Input;
 
-pub(super) use text::wrapped_command;
-
 /// Find the likely causes of an error message, stack trace or log.
 #[derive(Args)]
 #[command(after_help = "Exit codes: 0 recognized, 1 not recognized, 2 invalid usage or input.")]

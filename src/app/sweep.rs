@@ -23,8 +23,8 @@ use super::batch::journal::{self, Header, Journal, Kind};
 use super::batch::pool::{self, Pool};
 use super::batch::progress::Progress;
 use super::batch::shard::{Shard, ShardOptions};
+use super::batch::shards::Shards;
 use super::focus_options::FocusOptions;
-use super::merge::{MergeOptions, Shards};
 use super::{catalog, refuse, unwritten};
 use crate::os::output::Destination;
 use crate::os::progress::interrupt_flag;
@@ -294,15 +294,15 @@ fn browse(
     }
 }
 
-/// Reports the shards as one sweep.
+/// Reports the shards as one sweep. `merged` names a new results file for all their runs.
 pub(crate) fn merge(
     shards: &Shards<'_>,
-    options: &MergeOptions,
+    (format, file): (Option<SweepFormat>, Option<&Path>),
+    merged: Option<&Path>,
     settings: &Settings,
 ) -> Result<Exit, Exit> {
     let plan = shards.first.plan().and_then(Plan::new).map_err(refuse)?;
-    let file = options.output.as_deref();
-    let output = Output::open(&plan, (options.format, file), settings)?;
+    let output = Output::open(&plan, (format, file), settings)?;
     let mut results = Results::default();
     shards.read(|reader| {
         let (shard, before) = (reader.shard, results.runs);
@@ -310,7 +310,7 @@ pub(crate) fn merge(
         let runs = results.runs - before;
         Ok(runner::is_complete(&plan, &results, shard, runs))
     })?;
-    if let Some(merged) = &options.results {
+    if let Some(merged) = merged {
         if merged.exists() {
             return Err(refuse(format!(
                 "error: {} already exists",
@@ -323,7 +323,7 @@ pub(crate) fn merge(
             let mut lines = std::iter::once(journal::line(&header)).chain(records);
             lines.try_for_each(|line| out.write_all(line.as_bytes()))
         })?;
-        protect_inputs(file, [merged])?;
+        protect_inputs(file, [&merged.to_owned()])?;
     }
     output.write(&plan, &results)
 }

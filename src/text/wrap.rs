@@ -2,6 +2,11 @@
 
 use textwrap::{Options, WordSeparator, WordSplitter, WrapAlgorithm};
 
+use super::strings::append;
+
+/// The line width of a wrapped shell command.
+const COMMAND_COLUMNS: usize = 80;
+
 fn options(columns: usize) -> Options<'static> {
     Options::new(columns.max(1))
         .word_separator(WordSeparator::AsciiSpace)
@@ -26,6 +31,34 @@ pub(crate) fn lines(text: &str, columns: usize) -> Vec<String> {
         );
     }
     lines
+}
+
+/// An indented shell command, continued with backslashes between its options.
+pub(crate) fn wrapped_command(command: &str, margin: usize) -> String {
+    let (mut text, mut width) = (" ".repeat(margin), margin);
+    let (mut part, mut quotes) = (String::new(), 0);
+    let mut words = command.split(' ').peekable();
+    while let Some(word) = words.next() {
+        part.push_str(word);
+        quotes += word.matches('\'').count();
+        if words
+            .peek()
+            .is_some_and(|next| quotes % 2 == 1 || !next.starts_with("--"))
+        {
+            part.push(' ');
+            continue;
+        }
+        if width > margin && width + part.len() + " ".len() + " \\".len() > COMMAND_COLUMNS {
+            width = margin + 2;
+            append(&mut text, format_args!(" \\\n{:width$}", ""));
+        } else if width > margin {
+            text.push(' ');
+            width += 1;
+        }
+        width += part.len();
+        text.push_str(&std::mem::take(&mut part));
+    }
+    text
 }
 
 #[cfg(test)]

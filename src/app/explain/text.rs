@@ -4,7 +4,7 @@ use super::Explanation;
 use crate::explain::{self, Diagnosis, Revealed, Suspect};
 use crate::insight::events::message::count;
 use crate::text::strings::append;
-use crate::text::wrap::wrapped;
+use crate::text::wrap::{wrapped, wrapped_command};
 
 const COLUMNS: usize = 80;
 /// The column at which the text after a label starts.
@@ -148,32 +148,4 @@ fn labelled(mut label: &str, margin: usize, paragraph: &str, text: &mut String) 
         append(text, format_args!("{label:margin$}{line}\n"));
         label = "";
     }
-}
-
-/// An indented shell command, continued with backslashes between its options.
-pub(in crate::app) fn wrapped_command(command: &str, margin: usize) -> String {
-    let (mut text, mut width) = (" ".repeat(margin), margin);
-    let (mut part, mut quotes) = (String::new(), 0);
-    let mut words = command.split(' ').peekable();
-    while let Some(word) = words.next() {
-        part.push_str(word);
-        quotes += word.matches('\'').count();
-        if words
-            .peek()
-            .is_some_and(|next| quotes % 2 == 1 || !next.starts_with("--"))
-        {
-            part.push(' ');
-            continue;
-        }
-        if width > margin && width + part.len() + " ".len() + " \\".len() > COLUMNS {
-            width = margin + 2;
-            append(&mut text, format_args!(" \\\n{:width$}", ""));
-        } else if width > margin {
-            text.push(' ');
-            width += 1;
-        }
-        width += part.len();
-        text.push_str(&std::mem::take(&mut part));
-    }
-    text
 }

@@ -14,7 +14,7 @@ use crate::app::batch::journal::{self, Header, Journal, Kind};
 use crate::app::batch::pool::Pool;
 use crate::app::batch::progress::Progress;
 use crate::app::batch::shard::Shard;
-use crate::app::merge::Shards;
+use crate::app::batch::shards::Shards;
 use crate::app::{catalog, refuse, rendered};
 use crate::compact::{Sort, SortedMap, SortedSet};
 use crate::os::progress::interrupt_flag;
