@@ -32,9 +32,6 @@ use std::{fmt, io};
 use crate::os::{Exit, paint_for, print_error};
 use crate::scenario::Problems;
 
-/// The approximate number of engine events between two checks for Ctrl+C.
-const EVENTS_PER_SLICE: u64 = 100_000;
-
 /// Renders a scenario's problems for standard error, in colour on a terminal.
 fn rendered(problems: &Problems) -> String {
     problems.render(paint_for(&io::stderr()))

@@ -5,11 +5,11 @@ mod drill;
 mod render;
 
 use std::path::PathBuf;
-use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::atomic::AtomicBool;
 
 use clap::{Args, ValueEnum};
 
-use super::batch::pool;
+use super::batch::pool::{self, Pool};
 use super::monitor_options::MonitorOptions;
 use super::{refuse, rendered, unwritten};
 use crate::command::units;
@@ -140,31 +140,23 @@ fn load(options: &AlertsOptions) -> Result<Vec<(Loaded, SimSpan)>, String> {
 /// Runs on all cores, and returns the outcomes in order; `None` if interrupted.
 fn run_all(drills: &[Drill], interrupted: &AtomicBool) -> Option<Vec<Outcome>> {
     let progress = bar(Some(drills.iter().map(|it| it.end.as_millis()).sum()));
-    let next = AtomicUsize::new(0);
-    let work = || {
-        let mut outcomes = Vec::new();
-        loop {
-            let index = next.fetch_add(1, Ordering::Relaxed);
-            let Some(drill) = drills.get(index) else {
-                return Some(outcomes);
-            };
-            let mut continues = |gained: SimSpan| {
-                progress.inc(gained.as_millis());
-                !interrupted.load(Ordering::Relaxed)
-            };
-            outcomes.push((index, drill.run(&mut continues)?));
-        }
+    let pool = Pool {
+        jobs: pool::jobs(None),
+        stop: interrupted,
     };
-    let outcomes: Option<Vec<_>> = std::thread::scope(|scope| {
-        let threads: Vec<_> = (0..pool::jobs(None).min(drills.len()))
-            .map(|_| scope.spawn(work))
-            .collect();
-        let joined = threads.into_iter().map(std::thread::ScopedJoinHandle::join);
-        joined
-            .map(|it| it.unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
-            .collect()
-    });
-    let mut outcomes: Vec<_> = outcomes?.into_iter().flatten().collect();
+    let run = |(index, drill): (usize, &Drill)| {
+        let outcome = drill.run(&mut |gained| {
+            progress.inc(gained.as_millis());
+            !pool.is_stopped()
+        });
+        Some((index, outcome?))
+    };
+    let mut outcomes = Vec::new();
+    pool.run(drills.iter().enumerate(), run, |done| outcomes.extend(done));
+    if pool.is_stopped() {
+        return None;
+    }
+    assert_eq!(outcomes.len(), drills.len(), "a run panicked");
     outcomes.stable_sort_by_key(|(index, _)| *index);
-    Some(outcomes.into_iter().map(|(_, it)| it).collect())
+    Some(outcomes.into_iter().map(|(_, outcome)| outcome).collect())
 }

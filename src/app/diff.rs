@@ -8,11 +8,10 @@ mod differences;
 mod text;
 
 use std::path::PathBuf;
-use std::sync::atomic::AtomicBool;
 
 use clap::Args;
 
-use super::{EVENTS_PER_SLICE, refuse, rendered, unwritten};
+use super::{refuse, rendered, unwritten};
 use crate::insight::comparison::changes;
 use crate::os::progress::{ProgressLine, interrupt_flag};
 use crate::os::{Exit, open_output};
@@ -21,7 +20,6 @@ use crate::scenario::select;
 use crate::scenario::{Loaded, Overrides, secrets};
 use crate::session::pair::{Pair, Parting};
 use crate::session::{Memory, Session};
-use crate::sim::Progress;
 use crate::sim::time::{SimSpan, SimTime};
 
 pub use compat::{load_both, run};
@@ -82,9 +80,10 @@ pub(crate) fn execute(request: &Request, Options {}: &Options) -> Result<Exit, E
         Session::open(a, Memory::Snapshots),
         Session::open(b, Memory::Snapshots),
     );
-    if !finish(&mut pair, request.until, &interrupted) {
-        return Err(Exit::Interrupted);
-    }
+    let until = (request.until).map_or(SimTime::NEVER, |until| SimTime::ZERO + until);
+    let mut progress = ProgressLine::new(&pair.a.scenario().name, until.min(pair.a.end()));
+    pair.advance_while(until, move |now| progress.continues(now, &interrupted))?;
+    pair.finish();
     let comparison = compare(&pair, request);
     let changes = changes(&pair.a.summary(), &pair.b.summary());
     let text = match request.format {
@@ -146,17 +145,4 @@ fn loaded(path: &PathBuf, own: &[String], request: &Request) -> Result<Loaded, S
     };
     let until = request.until.filter(|until| *until > SimSpan::ZERO);
     select::open_until(&source, overrides, until).map_err(|problems| rendered(&problems))
-}
-
-/// Runs both sessions to their ends, or to `until`. Returns `false` after Ctrl+C.
-fn finish(pair: &mut Pair, until: Option<SimSpan>, interrupted: &AtomicBool) -> bool {
-    let until = until.map_or(SimTime::NEVER, |until| SimTime::ZERO + until);
-    let mut progress = ProgressLine::new(&pair.a.scenario().name, until.min(pair.a.end()));
-    while pair.advance_to(until, EVENTS_PER_SLICE) == Progress::BudgetSpent {
-        if !progress.continues(pair.now(), interrupted) {
-            return false;
-        }
-    }
-    pair.finish();
-    true
 }

@@ -21,7 +21,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use super::{EVENTS_PER_SLICE, refuse, rendered, unwritten};
+use super::{refuse, rendered, unwritten};
 use crate::app::headless::options::{OutputArgs, RunOptions};
 use crate::report::backfill::Backfill;
 use crate::report::trace::entity;
@@ -43,6 +43,8 @@ use crate::scenario::select::select;
 use outputs::Outputs;
 use pace::Pace;
 
+/// The approximate number of engine events between two checks for Ctrl+C.
+const EVENTS_PER_SLICE: u64 = 100_000;
 /// The maximum simulated time between two checks of the interrupt flag.
 const SLICE: SimSpan = SimSpan::from_seconds(10);
 

@@ -1,6 +1,7 @@
 //! The interruptible loops that advance a session: until a condition holds, or to a given time.
 
 use super::Session;
+use super::pair::Pair;
 use crate::os::interrupt::{self, Interrupted, Status};
 use crate::sim::Progress;
 use crate::sim::time::{SimSpan, SimTime};
@@ -18,12 +19,55 @@ pub(crate) enum Stride {
     Every(SimSpan),
 }
 
+/// Repeats `slice` until it gets to its target. `continues` is asked after each slice, including
+/// the last.
+fn in_slices<R>(
+    run: &mut R,
+    slice: impl Fn(&mut R) -> Progress,
+    mut continues: impl FnMut(&R) -> bool,
+) -> Result<(), Interrupted> {
+    loop {
+        let progress = slice(run);
+        if !continues(run) {
+            return Err(Interrupted);
+        }
+        if progress != Progress::BudgetSpent {
+            return Ok(());
+        }
+    }
+}
+
+impl Pair {
+    /// [`Session::advance_while`] for both runs.
+    pub(crate) fn advance_while(
+        &mut self,
+        to: SimTime,
+        mut continues: impl FnMut(SimTime) -> bool,
+    ) -> Result<(), Interrupted> {
+        let slice = |pair: &mut Self| pair.advance_to(to, pair.a.slice_events());
+        in_slices(self, slice, |pair| continues(pair.now()))
+    }
+}
+
 impl Session {
+    fn slice_events(&self) -> u64 {
+        SLICE_EVENTS + EVENTS_PER_PRODUCER * self.simulation.exact_producers().count() as u64
+    }
+
     /// Advances towards `to` for a few milliseconds of real time.
     pub(crate) fn advance_slice(&mut self, to: SimTime) -> Progress {
-        let producers = self.simulation.exact_producers().count() as u64;
-        let events = SLICE_EVENTS + EVENTS_PER_PRODUCER * producers;
-        self.advance_to(to, events).progress
+        self.advance_to(to, self.slice_events()).progress
+    }
+
+    /// Advances to `to` or the end of the run. After each slice, `continues` gets the time reached
+    /// and can interrupt.
+    pub(crate) fn advance_while(
+        &mut self,
+        to: SimTime,
+        mut continues: impl FnMut(SimTime) -> bool,
+    ) -> Result<(), Interrupted> {
+        let slice = |session: &mut Self| session.advance_slice(to);
+        in_slices(self, slice, |session| continues(session.now()))
     }
 
     /// Advances until `is_met`, `latest` or the end of the run, and reports that as `activity`.
@@ -40,18 +84,15 @@ impl Session {
                 Stride::Samples => self.next_sample,
                 Stride::Every(span) => self.now() + span,
             };
-            loop {
-                let progress = self.advance_slice(stop.min(until));
-                interrupt::checkpoint(Status {
+            self.advance_while(stop.min(until), |now| {
+                let status = Status {
                     activity,
                     from,
-                    now: self.now(),
+                    now,
                     until,
-                })?;
-                if progress != Progress::BudgetSpent {
-                    break;
-                }
-            }
+                };
+                interrupt::checkpoint(status).is_ok()
+            })?;
         }
         Ok(())
     }

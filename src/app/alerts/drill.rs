@@ -1,7 +1,6 @@
 //! One simulation run of `kdrill alerts`, with the Prometheus rules evaluated: an incident, or the
 //! same scenario without its faults as a healthy baseline.
 
-use crate::app::EVENTS_PER_SLICE;
 use crate::command::units::show_duration;
 use crate::compact::SortedMap;
 use crate::insight::ledger::Tally;
@@ -70,24 +69,15 @@ impl Drill {
     /// soon as that returns false.
     pub(super) fn run(&self, continues: &mut dyn FnMut(SimSpan) -> bool) -> Option<Outcome> {
         let mut session = Session::open(self.scenario.clone(), Memory::ForwardsOnly);
-        let mut end = self.end;
+        let (mut end, mut reported) = (self.end, SimTime::ZERO);
+        let mut report = |now: SimTime| {
+            let before = std::mem::replace(&mut reported, now.min(self.end));
+            continues(reported.since(before))
+        };
         while session.now() < end.min(session.end()) {
-            let before = session.now().min(self.end);
-            let reached = session.advance_to(end, EVENTS_PER_SLICE).reached;
-            if !continues(reached.min(self.end).since(before)) {
-                return None;
-            }
+            session.advance_while(end, &mut report).ok()?;
             let monitor = session.insight().monitor();
-            let has_fired = |rule| monitor.firings().any(|it| it.rule == rule);
-            let mut due = monitor.pending().filter(|it| it.2 <= self.latest);
-            let is_filling = || {
-                let mut alerts = monitor.setup().alerts();
-                alerts.any(|(id, rule)| is_firing(monitor, id) && reached < filled_at(rule))
-            };
-            if end <= reached
-                && end < self.latest
-                && (due.any(|it| !has_fired(it.0)) || (self.fault.is_none() && is_filling()))
-            {
+            if end < self.latest && self.is_undecided(monitor, end) {
                 end += monitor.setup().evaluation_interval;
             }
         }
@@ -100,6 +90,14 @@ impl Drill {
             doubts: self.doubts(session.insight().monitor(), session.now()),
             monitor: session.insight().monitor().clone(),
         })
+    }
+
+    /// Whether an alert needs a run that is longer than `now`.
+    fn is_undecided(&self, monitor: &Monitor, now: SimTime) -> bool {
+        let has_fired = |rule| monitor.firings().any(|firing| firing.rule == rule);
+        let is_filling = |(id, rule)| is_firing(monitor, id) && now < filled_at(rule);
+        (monitor.pending()).any(|(rule, _, due)| due <= self.latest && !has_fired(rule))
+            || (self.fault.is_none() && monitor.setup().alerts().any(is_filling))
     }
 
     /// Adds the doubts that arise because a run has no samples from before its start.

@@ -15,13 +15,10 @@ use super::journal::Journal;
 use super::screen::Shown;
 use super::script::Action;
 use super::{Request, auto, moment};
-use crate::app::EVENTS_PER_SLICE;
 use crate::os::progress::ProgressLine;
-
 use crate::scenario::Loaded;
 use crate::secrets::Syntax;
 use crate::session::{Memory, Session};
-use crate::sim::Progress;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::keys::keymap::Context;
 use crate::tui::render::cue::News;
@@ -184,11 +181,8 @@ impl Director {
     pub(super) fn automate(&mut self, fps: u32, interrupted: &AtomicBool) -> Option<()> {
         let mut dry = self.run.session.clone();
         let mut progress = self.progress();
-        while dry.advance_to(self.to, EVENTS_PER_SLICE).progress == Progress::BudgetSpent {
-            if !progress.continues(dry.now(), interrupted) {
-                return None;
-            }
-        }
+        let continues = |now| progress.continues(now, interrupted);
+        dry.advance_while(self.to, continues).ok()?;
         let scene = Scene::new(&self.run.model, &dry);
         self.script.actions = auto::script(&scene, self.run.session.now(), fps).into();
         self.style = Style::Auto;

@@ -9,7 +9,7 @@ use super::SweepOptions;
 use super::plan::{METRICS_MAX, Plan, Point, Run, Spec};
 use super::range::part;
 use super::results::{Outcome, Record, Verdict};
-use crate::app::{EVENTS_PER_SLICE, rendered};
+use crate::app::rendered;
 use crate::insight::judge;
 use crate::insight::metrics::{MetricId, path, pattern};
 use crate::os::{input, print_error};
@@ -17,12 +17,9 @@ use crate::report::Measured;
 use crate::scenario::secrets::redact_override;
 use crate::scenario::{self, Loaded, Overrides, Problem, Problems, select};
 use crate::session::{Memory, Session};
-use crate::sim::Progress;
-use crate::sim::time::SimSpan;
+use crate::sim::time::SimTime;
 use crate::text::strings::escaped;
 
-/// The stop flag is checked after [`EVENTS_PER_SLICE`] events, or this much simulated time.
-const SLICE: SimSpan = SimSpan::from_seconds(10);
 /// The maximum number of cells that are loaded to find a valid one before the sweep starts.
 const TRIED_CELLS_MAX: u64 = 64;
 
@@ -237,15 +234,8 @@ impl Subject {
             let metric = path::resolve(written, &config).ok();
             tracked.push(metric.and_then(|it| Some((session.track(it).ok()?, reduction))));
         }
-        while session
-            .advance_to(session.now() + SLICE, EVENTS_PER_SLICE)
-            .progress
-            != Progress::Ended
-        {
-            if stop.load(Ordering::Relaxed) {
-                return None;
-            }
-        }
+        let continues = |_now| !stop.load(Ordering::Relaxed);
+        session.advance_while(SimTime::NEVER, continues).ok()?;
         session.finish();
         let sampler = session.insight().sampler();
         let metrics = tracked.into_iter().map(|tracked| {
