@@ -13,7 +13,7 @@ use crate::scenario::{ProducerFile, open_producer_file};
 use crate::sim::config::ClientConfig;
 use crate::text::number::{bytes, seconds};
 use crate::text::strings::{append, escaped};
-use crate::text::wrap::wrapped;
+use crate::text::wrap::labelled;
 
 pub use compat::{Request, run};
 
@@ -24,9 +24,8 @@ struct Meaning {
     text: String,
 }
 
-/// The maximum line width, and the width of the label column.
-const LINE_CELLS: usize = 100;
-const TOPIC_CELLS: usize = 13;
+/// The columns of a paragraph, to the right of its label.
+const TEXT_COLUMNS: std::ops::Range<usize> = 13..99;
 
 /// Prints the settings that the client refuses or silently changes, and explains the rest.
 pub fn explain(options: &LintOptions) -> Exit {
@@ -82,20 +81,14 @@ fn text(file: &ProducerFile, options: &LintOptions) -> String {
             options.partitions,
         ),
     );
-    paragraph(&origin(file), &mut text);
-    for meaning in meanings {
-        paragraph(&meaning, &mut text);
+    for Meaning {
+        topic,
+        text: paragraph,
+    } in std::iter::once(origin(file)).chain(meanings)
+    {
+        labelled(&mut text, topic, TEXT_COLUMNS, &paragraph);
     }
     text
-}
-
-/// Appends a label with its wrapped text beside it.
-fn paragraph(meaning: &Meaning, text: &mut String) {
-    let mut topic = meaning.topic;
-    for line in wrapped(&meaning.text, LINE_CELLS - TOPIC_CELLS - 1).lines() {
-        append(text, format_args!("{topic:<TOPIC_CELLS$}{line}\n"));
-        topic = "";
-    }
 }
 
 fn meaning(topic: &'static str, text: String) -> Meaning {

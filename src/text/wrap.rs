@@ -1,5 +1,7 @@
 //! Word wrapping by display width. Lines break at spaces, never at hyphens in metric names.
 
+use std::ops::Range;
+
 use textwrap::{Options, WordSeparator, WordSplitter, WrapAlgorithm};
 
 use super::strings::append;
@@ -17,6 +19,15 @@ fn options(columns: usize) -> Options<'static> {
 /// Wraps text for printing. A word wider than `columns` stays whole.
 pub(crate) fn wrapped(text: &str, columns: usize) -> String {
     textwrap::fill(text, options(columns).break_words(false))
+}
+
+/// Appends `label`, and beside it `paragraph`, wrapped within the range of `columns`.
+pub(crate) fn labelled(text: &mut String, mut label: &str, columns: Range<usize>, paragraph: &str) {
+    let margin = columns.start;
+    for line in wrapped(paragraph, columns.len()).lines() {
+        append(text, format_args!("{label:margin$}{line}\n"));
+        label = "";
+    }
 }
 
 /// Wraps text for a fixed area: collapses whitespace and splits words wider than `columns`.

@@ -215,14 +215,11 @@ fn table(text: &mut String, heading: &str, rows: Vec<Row>, most: usize) {
     if rows.is_empty() {
         return;
     }
-    append(text, format_args!("\n{heading}\n"));
-    append(
-        text,
-        format_args!(
-            "  {:NAME$}{:>VALUE$}{:>VALUE$}{:>VALUE$}\n",
-            "", "A", "B", "B - A"
-        ),
-    );
+    let line = |name: &str, a: &str, b: &str, by: &str| {
+        let line = format!("  {name:NAME$}{a:>VALUE$}{b:>VALUE$}{by:>VALUE$}");
+        format!("{}\n", line.trim_end())
+    };
+    text.extend(["\n", heading, "\n", &line("", "A", "B", "B - A")]);
     let left = rows.len().saturating_sub(most);
     for row in rows.into_iter().take(most) {
         let by = match row.numbers.map(|(a, b)| b - a) {
@@ -230,11 +227,7 @@ fn table(text: &mut String, heading: &str, rows: Vec<Row>, most: usize) {
             None => String::new(),
         };
         let name = cut(&escaped(&row.name), NAME - 1);
-        let line = format!(
-            "  {name:NAME$}{:>VALUE$}{:>VALUE$}{by:>VALUE$}",
-            row.a, row.b
-        );
-        append(text, format_args!("{}\n", line.trim_end()));
+        text.push_str(&line(&name, &row.a, &row.b, &by));
     }
     if left > 0 {
         append(

@@ -4,7 +4,7 @@ use super::Explanation;
 use crate::explain::{self, Diagnosis, Revealed, Suspect};
 use crate::insight::events::message::count;
 use crate::text::strings::append;
-use crate::text::wrap::{wrapped, wrapped_command};
+use crate::text::wrap::{labelled, wrapped_command};
 
 const COLUMNS: usize = 80;
 /// The column at which the text after a label starts.
@@ -23,7 +23,12 @@ pub(super) fn explanation(explanation: &Explanation, is_complete: bool) -> Strin
         text.push_str("Errors found, the most specific first:\n");
         for error in errors {
             let lines = count(error.count as u64, "line");
-            labelled("  -", 4, &format!("{} ({lines})", error.title), &mut text);
+            labelled(
+                &mut text,
+                "  -",
+                4..COLUMNS,
+                &format!("{} ({lines})", error.title),
+            );
         }
         if errors.len() > shown {
             text.push_str("The first three follow; --all explains the others too.\n");
@@ -37,7 +42,7 @@ pub(super) fn explanation(explanation: &Explanation, is_complete: bool) -> Strin
         text.push_str("About your file\n");
     }
     for note in &explanation.notes {
-        labelled("-", 3, note, &mut text);
+        labelled(&mut text, "-", 3..COLUMNS, note);
     }
     text.trim_end().to_owned() + "\n"
 }
@@ -58,13 +63,13 @@ pub(super) fn not_recognized(arguments: &[String]) -> String {
 fn diagnosis(error: &Diagnosis, text: &mut String) {
     let rule = "=".repeat(error.title.len());
     append(text, format_args!("{}\n{rule}\n", error.title));
-    labelled("Meaning", MARGIN, error.meaning, text);
+    labelled(text, "Meaning", MARGIN..COLUMNS, error.meaning);
     if let Some(stored) = error.stored {
         let answer = format!("{}. {}", stored.answer, stored.why);
-        labelled("Stored?", MARGIN, &answer, text);
+        labelled(text, "Stored?", MARGIN..COLUMNS, &answer);
     }
     for setting in &error.settings {
-        labelled("Setting", MARGIN, &revealed(setting), text);
+        labelled(text, "Setting", MARGIN..COLUMNS, &revealed(setting));
     }
     let place = match &error.file {
         Some(file) => format!(" at {file}:{}", error.line),
@@ -72,7 +77,7 @@ fn diagnosis(error: &Diagnosis, text: &mut String) {
         None => String::new(),
     };
     let found = format!("\"{}\"{place}", error.matched);
-    labelled("Found", MARGIN, &found, text);
+    labelled(text, "Found", MARGIN..COLUMNS, &found);
     if !error.causes.is_empty() {
         text.push_str("\nLikely causes\n");
     }
@@ -90,7 +95,7 @@ fn diagnosis(error: &Diagnosis, text: &mut String) {
     }
     for cause in &error.ruled_out {
         let reason = cause.reason.as_deref().unwrap_or_default();
-        labelled("-", 3, &format!("{}. {reason}", cause.title), text);
+        labelled(text, "-", 3..COLUMNS, &format!("{}. {reason}", cause.title));
     }
     text.push('\n');
 }
@@ -119,11 +124,11 @@ fn revealed(setting: &Revealed) -> String {
 
 fn suspect(number: usize, cause: &Suspect, text: &mut String) {
     text.push('\n');
-    labelled(&format!("{number}."), 3, cause.title, text);
+    labelled(text, &format!("{number}."), 3..COLUMNS, cause.title);
     if let Some(reason) = &cause.reason {
-        labelled("   Why", MARGIN, reason, text);
+        labelled(text, "   Why", MARGIN..COLUMNS, reason);
     }
-    labelled("   Check", MARGIN, cause.check, text);
+    labelled(text, "   Check", MARGIN..COLUMNS, cause.check);
     if let Some(command) = &cause.command {
         let command = wrapped_command(&format!("$ {command}"), MARGIN);
         append(text, format_args!("{command}\n"));
@@ -140,12 +145,4 @@ fn suspect(number: usize, cause: &Suspect, text: &mut String) {
         text,
         format_args!("{:MARGIN$}{}\n", "   See", see.trim_start()),
     );
-}
-
-/// A label, and beside it a paragraph that starts at column `margin`.
-fn labelled(mut label: &str, margin: usize, paragraph: &str, text: &mut String) {
-    for line in wrapped(paragraph, COLUMNS - margin).lines() {
-        append(text, format_args!("{label:margin$}{line}\n"));
-        label = "";
-    }
 }

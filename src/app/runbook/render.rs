@@ -138,7 +138,5 @@ fn shown(line: &str) -> String {
 }
 
 fn paragraph(text: &mut String, indent: usize, words: &str) {
-    for line in wrap::wrapped(&shown(words), COLUMNS - indent).lines() {
-        append(text, format_args!("{:indent$}{line}\n", ""));
-    }
+    wrap::labelled(text, "", indent..COLUMNS, &shown(words));
 }

@@ -3,7 +3,6 @@
 use std::io::{self, Write};
 
 use serde_json::{Value, json};
-use unicode_width::UnicodeWidthStr;
 
 use super::cell::{self, Cell};
 use super::plan::Plan;
@@ -12,6 +11,7 @@ use super::search::Finding;
 use crate::compact::SortedMap;
 use crate::insight::events::message::count;
 use crate::os::Exit;
+use crate::text::columns::Columns;
 use crate::text::strings::{csv_cell, escaped};
 
 /// The version of the JSON report.
@@ -91,20 +91,12 @@ impl<'a> Report<'a> {
             None => "held".to_owned(),
         });
         headings.extend(spec.metrics.iter().map(cell::metric_heading));
-        let mut widths: Vec<_> = headings.iter().map(|it| it.width()).collect();
-        for cell in self.cells() {
-            for (width, text) in widths.iter_mut().zip(text_row(&cell)) {
-                *width = text.width().max(*width);
-            }
-        }
+        let rows = self.cells().map(|cell| text_row(&cell));
+        let columns = Columns::by_display_width(rows.chain([headings.clone()]));
         let rows = self.cells().map(|it| (text_row(&it), it.note()));
         for (row, note) in std::iter::once((headings, String::new())).chain(rows) {
-            let pad = |(text, width): (String, &usize)| {
-                let blanks = " ".repeat(width + 2 - text.width());
-                text + &blanks
-            };
-            let line: String = row.into_iter().zip(&widths).map(pad).collect();
-            writeln!(out, "{}", (line + &note).trim_end())?;
+            let line = format!("{}  {note}", columns.line(&row, "  "));
+            writeln!(out, "{}", line.trim_end())?;
         }
         self.warnings().try_for_each(|it| writeln!(out, "\n{it}"))
     }

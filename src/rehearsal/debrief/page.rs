@@ -1,6 +1,7 @@
 //! A rehearsal's debrief as a list of typed lines, which is rendered as Markdown or as plain text
 //! for a terminal.
 
+use crate::text::columns::Columns;
 use crate::text::strings::{append, escaped};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -61,17 +62,14 @@ impl Page {
         }
     }
 
-    /// The first row is the header. Cells are ASCII.
+    /// The first row is the header.
     pub(super) fn table<const N: usize>(&mut self, rows: &[[String; N]]) {
-        let width = |column: usize| rows.iter().map(|row| row[column].len()).max().unwrap_or(0);
-        let widths: [usize; N] = std::array::from_fn(width);
+        let columns = Columns::by_characters(rows);
         for (index, row) in rows.iter().enumerate() {
-            let cells = row.iter().zip(widths);
-            let cells: Vec<_> = cells.map(|(it, width)| format!("{it:width$}")).collect();
-            self.push(Role::Row, cells.join("|"));
+            self.push(Role::Row, columns.line(row, "|"));
             if index == 0 {
-                let rule = widths.map(|width| "-".repeat(width)).join("|");
-                self.push(Role::Markup, format!("|{rule}|"));
+                let rule = columns.widths.iter().map(|width| "-".repeat(*width) + "|");
+                self.push(Role::Markup, format!("|{}", rule.collect::<String>()));
             }
         }
     }

@@ -1,11 +1,10 @@
 //! Renders the results of PromQL queries typed at the prompt, as text tables and bar charts.
 
-use unicode_width::UnicodeWidthStr;
-
 use crate::compact::{Sort, SortedSet};
 use crate::promql::{Labels, Matrix};
 use crate::rehearsal::clock::Clock;
 use crate::sim::time::{SimSpan, SimTime};
+use crate::text::columns::Columns;
 use crate::text::number;
 use crate::text::strings::{append, escaped};
 
@@ -98,16 +97,9 @@ pub(super) fn table(vector: &[(Labels, f64)], history: &Matrix) -> String {
             .map(|name| escaped(labels.get(name).unwrap_or("")));
         rows.push(cells.chain([value(*current), trend.collect()]).collect());
     }
-    let width = |column: usize| rows.iter().map(|it| it[column].width()).max().unwrap_or(0);
-    let widths: Vec<_> = (0..rows[0].len()).map(width).collect();
-    let mut text = String::new();
+    let (columns, mut text) = (Columns::by_display_width(&rows), String::new());
     for row in &rows {
-        let cells = row.iter().zip(&widths);
-        let cells = cells.map(|(cell, width)| cell.clone() + &" ".repeat(width + 2 - cell.width()));
-        append(
-            &mut text,
-            format_args!("{}\n", cells.collect::<String>().trim_end()),
-        );
+        text.extend([columns.line(row, "  ").trim_end(), "\n"]);
     }
     if vector.len() > ROWS_MAX {
         append(

@@ -10,6 +10,7 @@ use crate::compact::Sort;
 use crate::shell::machine::{Stop, invalid, unsupported};
 use crate::shell::options::Options;
 use crate::shell::{TEXT_BYTES_MAX, work};
+use crate::text::columns::Columns;
 use crate::text::pattern::pattern;
 
 pub(super) const SORT: &str = "n,numeric-sort g r,reverse h,human-numeric-sort V,version-sort \
@@ -281,19 +282,12 @@ pub(super) fn tr(options: &Options, input: &str) -> Result<String, Stop> {
 
 /// Rows with aligned columns. It stops once it is too large to print.
 pub(in crate::shell) fn aligned(rows: &[Vec<String>], gap: &str) -> String {
-    let mut widths = Vec::new();
+    let (columns, mut text) = (Columns::by_characters(rows), String::new());
     for row in rows {
-        widths.resize(widths.len().max(row.len()), 0);
-        for (width, cell) in widths.iter_mut().zip(row) {
-            *width = cell.chars().count().max(*width);
-        }
-    }
-    let mut text = String::new();
-    for row in rows {
-        for (index, (cell, width)) in row.iter().zip(&widths).enumerate() {
+        for (index, cell) in row.iter().enumerate() {
             text.push_str(cell);
             if index + 1 < row.len() && text.len() <= TEXT_BYTES_MAX {
-                text.extend([&" ".repeat(width - cell.chars().count()), gap]);
+                text.extend([&columns.padding(index, cell), gap]);
             }
         }
         text.push('\n');
