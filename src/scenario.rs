@@ -101,6 +101,11 @@ impl Level {
             Self::Advanced => "advanced",
         }
     }
+
+    fn named(word: &str) -> Option<Self> {
+        let mut levels = [Self::Beginner, Self::Intermediate, Self::Advanced].into_iter();
+        levels.find(|level| level.word() == word)
+    }
 }
 
 /// A scenario that can be run.
@@ -276,9 +281,7 @@ fn read(
         title: scenario.text("title")?.to_owned(),
         question,
         description: scenario.text("description").unwrap_or("").trim().to_owned(),
-        level: [Level::Beginner, Level::Intermediate, Level::Advanced]
-            .into_iter()
-            .find(|level| Some(level.word()) == scenario.text("level")),
+        level: scenario.text("level").and_then(Level::named),
         config: Arc::clone(&lowered.setup.config),
         expectations: lowered
             .expectations

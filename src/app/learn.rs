@@ -13,7 +13,7 @@ use crate::compact::Sort;
 use crate::os::input::{self, FileKind};
 use crate::os::{Exit, paint_for, print_error};
 use crate::scenario::challenge::Challenge;
-use crate::scenario::{Loaded, Source};
+use crate::scenario::{Loaded, Source, library};
 use crate::text::strings::{append, escaped, nearest};
 use crate::tui::state::lesson::{Entry, Progress};
 
@@ -96,6 +96,16 @@ impl Course {
         self.entries[index].open(paint).map_err(refuse)
     }
 
+    /// A challenge's title. Only a user's challenge is loaded for it, because it may be invalid.
+    fn title(&self, index: usize) -> Result<String, Exit> {
+        if let Source::Text { text, .. } = &self.entries[index].source
+            && let Some(title) = library::title_of(text)
+        {
+            return Ok(title);
+        }
+        Ok(self.load(index)?.0.title.clone())
+    }
+
     /// Prints every challenge and whether it is solved.
     pub(crate) fn list(&self) -> Exit {
         let names: Vec<_> = self.entries.iter().map(|it| escaped(&it.name)).collect();
@@ -103,7 +113,7 @@ impl Course {
         let next = self.entries.iter().position(|it| !it.is_solved);
         let (mut text, mut exit) = (String::new(), Exit::Held);
         for (index, (entry, name)) in self.entries.iter().zip(names).enumerate() {
-            let title = self.load(index).map(|it| escaped(&it.0.title));
+            let title = self.title(index).map(|title| escaped(&title));
             let title = title.unwrap_or_else(|refused| {
                 exit = refused;
                 "(invalid)".to_owned()
@@ -163,4 +173,18 @@ fn files_in(folder: &Path) -> std::io::Result<Vec<(String, Source)>> {
         }
     }
     Ok(files)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_listed_title_is_that_of_the_loaded_challenge() {
+        let course = Course::open(None).unwrap();
+        for index in 0..course.entries.len() {
+            let (scenario, _) = course.load(index).unwrap();
+            assert_eq!(course.title(index).unwrap(), scenario.title);
+        }
+    }
 }

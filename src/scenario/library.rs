@@ -3,6 +3,7 @@
 //!
 //! Invariant: a name is a file's stem, and no two files share one (a test checks it).
 
+mod head;
 mod search;
 
 use std::sync::LazyLock;
@@ -13,8 +14,9 @@ use crate::compact::Sort;
 use crate::sim::time::SimSpan;
 use crate::text::strings::nearest;
 
-use super::{Level, Overrides, Source, open};
+use super::Level;
 
+pub(crate) use head::title_of;
 pub(crate) use search::{Match, heading, search};
 
 static FOLDER: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/scenarios");
@@ -45,27 +47,23 @@ pub struct Entry {
     pub duration: SimSpan,
 }
 
-/// All scenarios, by category and then by name.
+/// All scenarios, by category and then by name. None of them is loaded.
 pub fn list() -> Vec<Entry> {
-    // Describing a scenario loads it.
-    static ENTRIES: LazyLock<Vec<Entry>> =
-        LazyLock::new(|| paths().iter().filter_map(|path| describe(path)).collect());
-    ENTRIES.clone()
+    PATHS.iter().filter_map(|path| head::entry(path)).collect()
 }
 
-/// The scenarios of the `incidents` category, by name. No other scenario is loaded.
+/// The scenarios of the `incidents` category, by name.
 pub(crate) fn incidents() -> &'static [Entry] {
     static ENTRIES: LazyLock<Vec<Entry>> = LazyLock::new(|| {
-        let paths = paths().into_iter();
-        let incidents = paths.filter(|path| folder(path) == "incidents");
-        incidents.filter_map(|path| describe(&path)).collect()
+        let incidents = PATHS.iter().filter(|path| folder(path) == "incidents");
+        incidents.filter_map(|path| head::entry(path)).collect()
     });
     &ENTRIES
 }
 
 /// The names of all scenarios, by category and then by name.
 pub fn names() -> Vec<String> {
-    paths().iter().map(|path| stem(path).to_owned()).collect()
+    PATHS.iter().map(|path| stem(path).to_owned()).collect()
 }
 
 /// The text of a scenario by its name.
@@ -106,7 +104,7 @@ impl std::error::Error for NoSuchScenario {}
 
 /// The path inside the library of a scenario's name.
 pub(crate) fn path_of(name: &str) -> Option<String> {
-    paths().into_iter().find(|path| stem(path) == name)
+    PATHS.iter().find(|path| stem(path) == name).cloned()
 }
 
 /// The text at a path inside the library: a scenario or a sample.
@@ -116,26 +114,8 @@ pub(crate) fn text_at(path: &str) -> Option<&'static str> {
         .and_then(include_dir::File::contents_utf8)
 }
 
-fn describe(path: &str) -> Option<Entry> {
-    let name = stem(path);
-    let scenario = open(Source::Embedded(name.to_owned()), &Overrides::default()).ok()?;
-    Some(Entry {
-        name: name.to_owned(),
-        category: folder(path).to_owned(),
-        title: scenario.title.clone(),
-        question: if scenario.is_blind() {
-            scenario.asks()
-        } else {
-            &scenario.question
-        }
-        .to_owned(),
-        level: scenario.level,
-        duration: scenario.config.duration,
-    })
-}
-
-/// Paths of all scenario files, sorted.
-fn paths() -> Vec<String> {
+/// The paths of all scenario files, by category and then by name.
+static PATHS: LazyLock<Vec<String>> = LazyLock::new(|| {
     let mut found = Vec::new();
     let mut folders = vec![&FOLDER];
     while let Some(folder) = folders.pop() {
@@ -150,7 +130,7 @@ fn paths() -> Vec<String> {
     }
     found.stable_sort_by(|one, other| (folder(one), stem(one)).cmp(&(folder(other), stem(other))));
     found
-}
+});
 
 pub(super) fn folder(path: &str) -> &str {
     path.rsplit_once('/').map_or("", |(folder, _)| folder)
