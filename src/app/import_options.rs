@@ -75,7 +75,7 @@ impl TypedValueParser for ClientParser {
     }
 }
 
-/// Validate a producer configuration and explain its limits and guarantees.
+/// Validate a producer configuration, and explain its guarantees.
 #[derive(Clone, Debug, Args)]
 #[non_exhaustive]
 pub struct LintOptions {
@@ -95,7 +95,7 @@ pub struct LintOptions {
     pub(crate) partitions: u32,
 }
 
-/// Generate a scenario, from a template or from your own clients and cluster.
+/// Generate a scenario from a template, or your clients and cluster.
 #[derive(Clone, Debug, Default, Args)]
 #[non_exhaustive]
 pub struct NewOptions {

@@ -55,11 +55,11 @@ pub enum Action {
     Diff(DiffArgs),
     /// Map keys to partitions with the Java and librdkafka partitioners.
     Keys(KeysArgs),
-    /// Generate a scenario, from a template or from your own clients and cluster.
+    /// Generate a scenario from a template, or your clients and cluster.
     New(NewArgs),
-    /// Validate a producer configuration and explain its limits and guarantees.
+    /// Validate a producer configuration, and explain its guarantees.
     Lint(LintArgs),
-    /// Check simulator invariants with random clusters, clients and faults.
+    /// Check simulator invariants with random clusters and faults.
     Swarm(SwarmArgs),
     /// Print the JSON Schema for scenario files.
     Schema,

@@ -2,6 +2,11 @@
 
 use clap::Command;
 
+/// Takes the place of the options of a run, so that the help fits two screens of 80x24.
+const FOOTER: &str = "
+`kdrill run --help` lists the options and exit codes of a run, with or without
+`run`. `kdrill --version` prints the version.
+";
 const LINE_WIDTH: usize = 80;
 /// The width of a subcommand's name with its margins.
 const NAME_WIDTH: usize = 15;
@@ -25,5 +30,5 @@ pub(super) fn template(root: &Command) -> String {
     }
     // clap adds this subcommand later.
     text += &row("help", "Print this message or the help of a subcommand");
-    text + &heading("Arguments") + "{positionals}\n" + &heading("Options") + "{options}{after-help}"
+    text + FOOTER
 }

@@ -34,7 +34,7 @@ pub(super) struct Root {
 #[derive(clap::Subcommand)]
 enum Subcommand {
     /// Run scenarios (the default).
-    #[command(subcommand_help_heading = "Run and explore")]
+    #[command(subcommand_help_heading = "Run and explore", after_help = EXIT_CODES)]
     Run(Box<run::Run>),
     Learn(learn::Learn),
     Explain(explain::ExplainOptions),
@@ -62,10 +62,10 @@ enum Subcommand {
     /// Map keys to partitions with the Java and librdkafka partitioners.
     Keys(keys::Keys),
 
-    /// Run a scenario over a grid of settings, or find the value at which it holds.
+    /// Run a scenario over a grid of settings, or find where it holds.
     #[command(subcommand_help_heading = "Search and test")]
     Sweep(sweep::Sweep),
-    /// Check simulator invariants with random clusters, clients and faults.
+    /// Check simulator invariants with random clusters and faults.
     Swarm(swarm::Swarm),
     /// Combine the shards of a sweep or swarm into one report.
     Merge(sweep::Merge),

@@ -374,9 +374,39 @@ fn the_library_can_be_listed_shown_and_checked() {
 }
 
 #[test]
-fn help_tells_everything_at_80_columns() {
+fn help_fits_two_screens_and_points_to_the_options_of_a_run() {
     let folder = Folder::new(&[]);
     insta::assert_snapshot!("help", stdout(&folder.kdrill(&["--help"])));
+    for argument in ["--help", "-h", "help"] {
+        let help = stdout(&folder.kdrill(&[argument]));
+        assert!(help.lines().count() <= 48, "{help}");
+        assert!(help.lines().all(|line| line.len() <= 80), "{help}");
+        assert!(help.contains("`kdrill run --help`"), "{help}");
+    }
+}
+
+#[test]
+fn the_options_of_a_run_need_no_subcommand_and_are_documented_under_run() {
+    let folder = Folder::new(&[]);
+    let help = stdout(&folder.kdrill(&["run", "--help"]));
+    assert!(help.contains("Exit codes"), "{help}");
+    let completions = stdout(&folder.kdrill(&["completions", "fish"]));
+    assert_eq!(code(&folder.kdrill(&["man", "pages"])), 0);
+    let page = fs::read_to_string(folder.path().join("pages/kdrill-run.1")).unwrap();
+    let page = page.replace("\\-", "-");
+    let root = kdrill::cli::command();
+    let flags = |command: &clap::Command| -> Vec<String> {
+        let names = command.get_arguments().filter_map(clap::Arg::get_long);
+        names.map(str::to_owned).collect()
+    };
+    assert_eq!(flags(&root), flags(root.find_subcommand("run").unwrap()));
+    for name in flags(&root) {
+        let flag = format!("--{name}");
+        assert!(help.contains(&flag) && page.contains(&flag), "{flag}");
+        let is_completed =
+            |line: &str| line.contains("needs_command") && line.contains(&format!("-l {name} "));
+        assert!(completions.lines().any(is_completed), "{flag}");
+    }
 }
 
 #[test]
