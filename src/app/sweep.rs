@@ -199,6 +199,7 @@ impl<'a> Started<'a> {
             .map(|it| it.path().to_owned())
             .unwrap_or_default();
         recorded.map_err(|error| journal::unwritten(&file, &error))?;
+        self.journal.iter().for_each(Journal::note_mixed_versions);
         if !runner.is_complete() {
             return Err(runner.stopped(self.journal.as_ref()));
         }
@@ -304,7 +305,7 @@ pub(crate) fn merge(
     let plan = shards.first.plan().and_then(Plan::new).map_err(refuse)?;
     let output = Output::open(&plan, (format, file), settings)?;
     let mut results = Results::default();
-    shards.read(|reader| {
+    let version = shards.read(|reader| {
         let (shard, before) = (reader.shard, results.runs);
         reader.runs(|record| results.add(&plan, shard, record))?;
         let runs = results.runs - before;
@@ -317,7 +318,8 @@ pub(crate) fn merge(
                 journal::shown(merged)
             )));
         }
-        let header = Header::new(Kind::Sweep, Shard::WHOLE, &plan.spec);
+        let mut header = Header::new(Kind::Sweep, Shard::WHOLE, &plan.spec);
+        version.clone_into(&mut header.version);
         write_to(open_output(Some(merged), [])?, |out| {
             let records = results.records(&plan).map(|it| journal::line(&it));
             let mut lines = std::iter::once(journal::line(&header)).chain(records);

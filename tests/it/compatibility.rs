@@ -3,6 +3,7 @@
 //!
 //! Each folder of fixtures has a `README.md` that says how they were made.
 
+mod results;
 mod variants;
 
 use std::collections::BTreeSet;

@@ -4,6 +4,9 @@
 //! Invariants: one process appends at a time; a line is written with one call, so a kill can tear
 //! only the last one; nothing but such a torn line is ever removed, and only from a file whose
 //! header matches.
+//!
+//! Files of earlier releases are read, resumed and merged like any other. A header names the oldest
+//! release whose runs the file may hold, and a note says when releases are mixed.
 
 use std::fs::{File, OpenOptions};
 use std::io::{self, BufRead, BufReader, ErrorKind, Read, Seek, SeekFrom, Write};
@@ -16,9 +19,12 @@ use serde_json::{Map, Value};
 use super::shard::Shard;
 use crate::app::refuse;
 use crate::compact::Sort;
-use crate::os::{Exit, input};
-use crate::text::strings::escaped;
+use crate::os::{Exit, input, print_error};
+use crate::text::strings::{escaped, listed};
 
+const VERSION: &str = env!("CARGO_PKG_VERSION");
+/// The versions whose files are accepted, newest first. Three releases all reported 0.1.0.
+const VERSIONS: [&str; 2] = [VERSION, "0.1.0"];
 const LINE_BYTES_MAX: u64 = 8 << 20;
 /// The maximum number of characters of a plan's value in an error message.
 const SHOWN_CHARS_MAX: usize = 200;
@@ -36,7 +42,7 @@ pub(crate) enum Kind {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Header {
     pub(crate) kdrill: Kind,
-    version: String,
+    pub(crate) version: String,
     shard: String,
     /// Everything that decides the runs. It is the same in all shards.
     plan: Value,
@@ -46,7 +52,7 @@ impl Header {
     pub(crate) fn new(kdrill: Kind, shard: Shard, plan: &impl Serialize) -> Self {
         Self {
             kdrill,
-            version: env!("CARGO_PKG_VERSION").to_owned(),
+            version: VERSION.to_owned(),
             shard: shard.to_string(),
             plan: serde_json::to_value(plan).unwrap_or_default(),
         }
@@ -75,10 +81,38 @@ impl Header {
         })
     }
 
-    /// A short identifier of these runs: the CRC-32 of the header line.
-    pub(crate) fn checksum(&self) -> u32 {
-        crc32fast::hash(line(self).as_bytes())
+    /// This header's line as each accepted version writes it, newest first.
+    fn lines(&self) -> [String; VERSIONS.len()] {
+        VERSIONS.map(|version| {
+            line(&Self {
+                version: version.to_owned(),
+                ..self.clone()
+            })
+        })
     }
+
+    /// The default file for these runs in `folder`, named by the CRC-32 of the header line. One
+    /// that an earlier version left there is used unless this version has its own.
+    pub(crate) fn default_file(&self, folder: &Path) -> PathBuf {
+        let name = |line: String| format!("{:08x}.jsonl", crc32fast::hash(line.as_bytes()));
+        let files = self.lines().map(|line| folder.join(name(line)));
+        let existing = files.iter().find(|file| file.exists());
+        existing.unwrap_or(&files[0]).clone()
+    }
+}
+
+/// The oldest of the versions that wrote some runs. Prints a note if there are several.
+pub(crate) fn combine_versions(written: &[String]) -> &'static str {
+    let mut versions = VERSIONS.to_vec();
+    versions.retain(|version| written.iter().any(|other| other == version));
+    if versions.len() > 1 {
+        print_error(&format!(
+            "note: these results mix runs of kdrill {}, which can differ for the same seed; \
+             start over for the results of one version",
+            listed(&versions, "and")
+        ));
+    }
+    versions.last().copied().unwrap_or(VERSION)
 }
 
 /// A value as one line of a results file.
@@ -111,11 +145,11 @@ impl Reader {
         let header: Header = serde_json::from_slice(&first).map_err(|_no_header| {
             foreign("its first line is not the header that --results writes")
         })?;
-        let own = env!("CARGO_PKG_VERSION");
-        if header.version != own {
+        if !VERSIONS.contains(&header.version.as_str()) {
             let version = escaped(&header.version);
             return Err(format!(
-                "error: {name} was written by kdrill {version}, whose runs may differ from {own}"
+                "error: {name} was written by kdrill {version}, whose runs may differ from \
+                 {VERSION}"
             ));
         }
         let shard = header.shard.parse().map_err(|why: String| foreign(&why))?;
@@ -194,6 +228,9 @@ pub(crate) fn shown(path: &Path) -> String {
 pub(crate) struct Journal {
     file: File,
     path: PathBuf,
+    /// The version in the header, if the file had runs when it was resumed.
+    resumed_version: Option<String>,
+    has_appended: bool,
 }
 
 impl Journal {
@@ -210,8 +247,12 @@ impl Journal {
             let why = "another kdrill process is writing to it";
             return Err(io::Error::new(ErrorKind::WouldBlock, why));
         }
-        let path = path.to_owned();
-        Ok(Self { file, path })
+        Ok(Self {
+            file,
+            path: path.to_owned(),
+            resumed_version: None,
+            has_appended: false,
+        })
     }
 
     /// [`Journal::lock`] with its error printed.
@@ -227,15 +268,19 @@ impl Journal {
     pub(crate) fn resume<R: DeserializeOwned>(
         &mut self,
         header: &Header,
-        add: impl FnMut(R) -> Result<(), String>,
+        mut add: impl FnMut(R) -> Result<(), String>,
     ) -> Result<(), Exit> {
-        let (path, first) = (self.path.clone(), line(header));
+        let (path, lines) = (self.path.clone(), header.lines());
         let failed = |error| unwritten(&path, &error);
-        let start = self.read_from(0, first.len() as u64).map_err(failed)?;
-        if start.len() < first.len() && first.as_bytes().starts_with(&start) {
+        let longest = lines.iter().map(String::len).max().unwrap_or(0);
+        let start = self.read_from(0, longest as u64).map_err(failed)?;
+        let is_torn =
+            |line: &String| start.len() < line.len() && line.as_bytes().starts_with(&start);
+        if lines.iter().any(is_torn) {
             // A new file, or one whose process was killed while it wrote the header.
-            let written = self.file.write_all(&first.as_bytes()[start.len()..]);
-            return written.map_err(failed);
+            self.file.set_len(0).map_err(failed)?;
+            self.file.rewind().map_err(failed)?;
+            return self.file.write_all(line(header).as_bytes()).map_err(failed);
         }
         self.file.rewind().map_err(failed)?;
         let input = self.file.try_clone().map_err(failed)?;
@@ -252,7 +297,12 @@ impl Journal {
                 reader.name
             )));
         }
-        let is_torn = reader.runs(add).map_err(refuse)?;
+        let version = reader.header.version.clone();
+        let is_torn = reader.runs(|run| {
+            self.resumed_version.get_or_insert_with(|| version.clone());
+            add(run)
+        });
+        let is_torn = is_torn.map_err(refuse)?;
         self.end_last_line(is_torn).map_err(failed)
     }
 
@@ -277,7 +327,15 @@ impl Journal {
     }
 
     pub(crate) fn append(&mut self, run: &impl Serialize) -> io::Result<()> {
+        self.has_appended = true;
         self.file.write_all(line(run).as_bytes())
+    }
+
+    /// Prints a note if this process has added runs to those of an earlier version.
+    pub(crate) fn note_mixed_versions(&self) {
+        if let Some(resumed) = self.resumed_version.clone().filter(|_| self.has_appended) {
+            combine_versions(&[resumed, VERSION.to_owned()]);
+        }
     }
 
     /// Waits until the runs are on disk.

@@ -64,15 +64,17 @@ impl<'a> Shards<'a> {
         }
     }
 
-    /// Passes each shard's file to `read`, which returns whether it is complete.
+    /// Passes each shard's file to `read`, which returns whether it is complete. Returns the oldest
+    /// version that wrote one.
     pub(crate) fn read(
         &self,
         mut read: impl FnMut(Reader) -> Result<bool, String>,
-    ) -> Result<(), Exit> {
-        let mut problems = Vec::new();
+    ) -> Result<&'static str, Exit> {
+        let (mut problems, mut versions) = (Vec::new(), Vec::new());
         for path in self.files.values() {
             let reader = Reader::open(path).map_err(refuse)?;
             let (name, shard) = (reader.name.clone(), reader.shard);
+            versions.push(reader.header.version.clone());
             if !read(reader).map_err(refuse)? {
                 problems.push(format!(
                     "error: incomplete shard {shard}: runs are missing from {name}"
@@ -80,7 +82,7 @@ impl<'a> Shards<'a> {
             }
         }
         if problems.is_empty() {
-            return Ok(());
+            return Ok(journal::combine_versions(&versions));
         }
         Err(refuse(format!(
             "{}\n\nrun the command of each incomplete shard again to resume it",

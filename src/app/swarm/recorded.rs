@@ -171,6 +171,7 @@ pub(super) fn record(request: &Request, part: Option<Shard>, file: &Path) -> Res
     drop(progress);
     let synced = written.and_then(|()| journal.sync());
     synced.map_err(|error| journal::unwritten(file, &error))?;
+    journal.note_mixed_versions();
     if finished.totals.runs < total {
         let (done, file) = (finished.totals.runs, journal::shown(file));
         print_error(&format!(

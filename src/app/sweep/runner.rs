@@ -158,5 +158,5 @@ fn default_journal(header: &Header) -> io::Result<Journal> {
     let _state = home::State::open(Some(state.clone()));
     let folder = state.join("sweeps");
     std::fs::create_dir_all(&folder)?;
-    Journal::lock(&folder.join(format!("{:08x}.jsonl", header.checksum())))
+    Journal::lock(&header.default_file(&folder))
 }
