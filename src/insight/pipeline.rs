@@ -2,11 +2,11 @@
 //! partition leaders, and the obstacles that delay them.
 
 use super::obstacle::{self, Bottleneck, Route, Urgency};
+use crate::insight::events::message::count;
 use crate::sim::Simulation;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimTime;
 use crate::sim::view::ProducerView;
-use crate::text::number;
 
 #[derive(Debug)]
 pub(crate) struct Pipeline {
@@ -45,9 +45,8 @@ impl Pipeline {
 pub(crate) fn restart_text(simulation: &Simulation, view: &ProducerView) -> Option<String> {
     simulation.restart(view.index)?;
     let records = view.queue.map_or(view.buffer.records, |it| it.messages);
-    let plural = if records == 1 { "" } else { "s" };
     Some(format!(
-        "closing: waiting for {} record{plural}; the new client starts after that",
-        number::count(records)
+        "closing: waiting for {}; the new client starts after that",
+        count(records, "record")
     ))
 }

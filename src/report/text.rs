@@ -8,7 +8,7 @@ use super::served::{COMMAND_IS_DOWN, RealClients};
 use super::{Details, Expected, Happening, Outcome, Report, diagnosis, warnings};
 use crate::insight::ledger::DuplicateCause;
 use crate::session::replay::Symptom;
-use crate::text::number;
+use crate::text::number::{self, plural};
 use crate::text::strings::escaped;
 
 /// The maximum line width.
@@ -93,10 +93,7 @@ fn keys(text: &mut String, report: &Report) {
         .iter()
         .filter(|(_, keys)| !keys.traced.is_empty())
     {
-        let split = match keys.split {
-            1 => "1 key has".to_owned(),
-            count => format!("{} keys have", number::count(count)),
-        };
+        let split = number::count(keys.split) + plural(keys.split, " key has", " keys have");
         let head = format!("Keys in {topic}: {split} records on several partitions");
         text.push('\n');
         line(text, "", &head);
@@ -153,10 +150,7 @@ fn consumers(text: &mut String, report: &Report, details: &Details) {
         } else {
             format!("lag {}", number::count(summary.lag.values().sum()))
         };
-        let members = match summary.members {
-            1 => "1 member".to_owned(),
-            members => format!("{members} members"),
-        };
+        let members = summary.members.to_string() + plural(summary.members, " member", " members");
         let idle = match summary.idle_members {
             0 => String::new(),
             idle => format!(", {idle} idle"),

@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 
+use crate::text::number::plural;
 use crate::text::strings::{append, escaped};
 
 use super::problem::Paint;
@@ -70,7 +71,7 @@ fn one(file: PathBuf, paint: Paint, checked: &mut Checked) {
             checked.verdict = Verdict::Faulty;
             checked.text.push_str(&problems.render(paint));
             let count = problems.count();
-            let noun = if count == 1 { "problem" } else { "problems" };
+            let noun = plural(count, "problem", "problems");
             append(&mut checked.text, format_args!("{shown}: {count} {noun}\n"));
         }
     }

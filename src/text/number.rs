@@ -40,6 +40,15 @@ pub fn count(value: u64) -> String {
     out
 }
 
+/// The form of a word or suffix that goes with `count`: `one` for 1, and otherwise `several`.
+pub(crate) fn plural<'a, N: PartialEq + From<u8> + Copy>(
+    count: N,
+    one: &'a str,
+    several: &'a str,
+) -> &'a str {
+    if count == N::from(1) { one } else { several }
+}
+
 /// [`count`] for a value that may be negative, rounded: `-30,720`.
 pub(crate) fn signed_count(value: f64) -> String {
     let sign = if value.round() < 0.0 { "-" } else { "" };

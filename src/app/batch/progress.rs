@@ -8,6 +8,7 @@ use std::path::Path;
 use super::journal;
 use crate::os::print_error;
 use crate::os::progress::bar;
+use crate::text::number::plural;
 
 /// The maximum number of progress lines without a terminal.
 const LINES_MAX: u64 = 20;
@@ -44,8 +45,7 @@ impl Progress {
     pub(crate) fn show(&mut self, done: u64, failures: usize) {
         let failed = match failures {
             0 => String::new(),
-            1 => ", 1 failure".to_owned(),
-            failures => format!(", {failures} failures"),
+            _ => format!(", {failures} failure{}", plural(failures, "", "s")),
         };
         if let Some(bar) = &self.bar {
             bar.set_position(done);

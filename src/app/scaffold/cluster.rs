@@ -9,6 +9,7 @@ use crate::kafka::config::{self, shown};
 use crate::kafka::settings::TopicSettings;
 use crate::kafka::version::KafkaVersion;
 use crate::sim::config::{BROKERS_MAX, PARTITIONS_MAX};
+use crate::text::number::plural;
 use crate::text::strings::escaped;
 
 use super::{Writer, quoted};
@@ -289,7 +290,7 @@ fn write_replicas(out: &mut Writer, cluster: &Cluster, topic: &Topic, count: u32
         if !numbers.is_empty() {
             out.note(&format!(
                 "{name}: partition{} {} {what}",
-                if numbers.len() > 1 { "s" } else { "" },
+                plural(numbers.len(), "", "s"),
                 abridged(&numbers)
             ));
         }

@@ -19,6 +19,7 @@ use super::dump_log::LOG_DIR;
 use crate::command::names::Names;
 use crate::command::parse::Resolver;
 use crate::command::problem::Problem;
+use crate::text::number::plural;
 use crate::text::strings::append;
 
 pub(crate) const LIST_LINE: &str = "kafka-reassign-partitions.sh --list";
@@ -333,11 +334,11 @@ fn executed(plan: &[Placement], throttle: Option<u64>, simulation: &Simulation) 
         .iter()
         .map(|v| config.partition_name(v.name()))
         .collect();
-    let plural = if names.len() == 1 { "" } else { "s" };
+    let s = plural(names.len(), "", "s");
     append(
         &mut text,
         format_args!(
-            "Successfully started partition reassignment{plural} for {}\n",
+            "Successfully started partition reassignment{s} for {}\n",
             names.join(",")
         ),
     );
@@ -386,9 +387,9 @@ fn cancelled(plan: &[Placement], throttles: Throttles, simulation: &Simulation) 
     let mut text = if names.is_empty() {
         "None of the specified partition reassignments are active.\n".to_owned()
     } else {
-        let plural = if names.len() == 1 { "" } else { "s" };
+        let s = plural(names.len(), "", "s");
         format!(
-            "Successfully cancelled partition reassignment{plural} for: {}\n",
+            "Successfully cancelled partition reassignment{s} for: {}\n",
             names.join(",")
         )
     };
@@ -407,13 +408,12 @@ fn cleared(plan: &[Placement], simulation: &Simulation) -> String {
         .iter()
         .map(|it| topic_name(simulation, it.partition.topic));
     let topics: SortedSet<_> = topics.collect();
-    let plural = |count| if count == 1 { "" } else { "s" };
     format!(
         "Clearing broker-level throttles on broker{} {}\n\
          Clearing topic-level throttles on topic{} {}\n",
-        plural(brokers.len()),
+        plural(brokers.len(), "", "s"),
         joined(&brokers),
-        plural(topics.len()),
+        plural(topics.len(), "", "s"),
         joined(&topics)
     )
 }

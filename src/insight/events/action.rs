@@ -11,7 +11,7 @@ use crate::sim::command::{
 };
 use crate::sim::config::{Config, Peer};
 use crate::sim::time::SimSpan;
-use crate::text::number;
+use crate::text::number::{self, plural};
 
 /// Describes `command`, without a full stop.
 #[expect(clippy::too_many_lines, reason = "one exhaustive match")]
@@ -38,7 +38,7 @@ pub fn words(command: &Command, config: &Config) -> String {
         } => format!(
             "{} injected for the next {count} {} on {}",
             error.name(),
-            if *count == 1 { "batch" } else { "batches" },
+            plural(*count, "batch", "batches"),
             names::topic_partition(config, *partition)
         ),
         Command::Producer(producer, fault) => format!(

@@ -10,7 +10,7 @@ use crate::sim::fact::{
     BlockedOn, BrokerState, Disconnect, Exception, Fact, Limit, LinkState, MemberLoss, Retention,
 };
 use crate::sim::ids::ProducerIndex;
-use crate::text::number;
+use crate::text::number::{self, plural};
 
 /// The message of an event, without a full stop.
 #[expect(clippy::too_many_lines, reason = "one exhaustive match")]
@@ -415,8 +415,8 @@ pub fn sentence(fact: &Fact, config: &Config) -> String {
 
 /// A count with its noun: `1 record`, `30,720 records`.
 pub fn count(number: u64, thing: &str) -> String {
-    let plural = if number == 1 { "" } else { "s" };
-    format!("{} {thing}{plural}", number::count(number))
+    let s = plural(number, "", "s");
+    format!("{} {thing}{s}", number::count(number))
 }
 
 /// The error class, librdkafka's classification if any, the context, then the client's message.

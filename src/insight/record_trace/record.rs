@@ -12,6 +12,7 @@ use crate::sim::config::Config;
 use crate::sim::fact::Consumed;
 use crate::sim::ids::{PartitionIndex, ProducerIndex};
 use crate::sim::time::SimTime;
+use crate::text::number::plural;
 
 /// The maximum number of a key's records that are listed. The latest are kept.
 pub const LISTED_MAX: usize = 40;
@@ -137,10 +138,7 @@ pub(crate) fn follow(
         chosen.ok_or_else(|| format!("{} has {} records so far", names::shown(key), all.len()))?;
     let config = simulation.config();
     let mut text = String::new();
-    let head = match all.len() {
-        1 => "1 record".to_owned(),
-        count => format!("{count} records"),
-    };
+    let head = all.len().to_string() + plural(all.len(), " record", " records");
     let _written = writeln!(text, "{}: {head}", names::shown(key));
     if record.is_none() {
         let skipped = all.len().saturating_sub(LISTED_MAX);

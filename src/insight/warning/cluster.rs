@@ -7,6 +7,7 @@ use crate::insight::names;
 use crate::insight::obstacle::DISK_BOUND;
 use crate::sim::fact::BrokerState;
 use crate::sim::ids::BrokerIndex;
+use crate::text::number::plural;
 
 /// Share of a buffer or queue that partitions without a leader must hold.
 const PINNED_SHARE: f64 = 0.25;
@@ -16,13 +17,9 @@ pub(super) fn acknowledged_loss(checkup: &Checkup<'_>) -> Option<Verdict> {
     if lost == 0 {
         return None;
     }
-    let (is, are) = if lost == 1 {
-        ("was", "is")
-    } else {
-        ("were", "are")
-    };
+    let (were, are) = (plural(lost, "was", "were"), plural(lost, "is", "are"));
     Some(Verdict::Raised(format!(
-        "{} {is} acknowledged but {are} missing from the log",
+        "{} {were} acknowledged but {are} missing from the log",
         count(lost, "record")
     )))
 }

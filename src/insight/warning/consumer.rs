@@ -5,6 +5,7 @@ use super::{Checkup, Verdict, records_per_second};
 use crate::insight::names;
 use crate::sim::ids::GroupIndex;
 use crate::sim::view::{GroupState, GroupView};
+use crate::text::number::plural;
 
 /// Seconds over which unread records must grow without a break.
 const GROWS_SECONDS: usize = 10;
@@ -67,11 +68,8 @@ pub(super) fn more_members_than_partitions(
     if view.idle == 0 {
         return None;
     }
-    let (are, they) = if view.idle == 1 {
-        ("is", "it takes")
-    } else {
-        ("are", "they take")
-    };
+    let are = plural(view.idle, "is", "are");
+    let they = plural(view.idle, "it takes", "they take");
     Some(Verdict::Raised(format!(
         "group {name} has {} members for {} partitions: {} {are} idle, and {they} over only \
          when another leaves",

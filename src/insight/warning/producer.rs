@@ -10,7 +10,7 @@ use crate::kafka::settings::Acks;
 use crate::sim::config::{AwaitAcks, ClientConfig};
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimSpan;
-use crate::text::number;
+use crate::text::number::{self, plural};
 
 /// Batches reach `delivery.timeout.ms`.
 pub(super) fn batches_expiring(producer: ProducerIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
@@ -106,11 +106,7 @@ fn recently(recent: u64, total: u64) -> String {
 }
 
 fn batches(number: u64) -> String {
-    if number == 1 {
-        "1 batch".to_owned()
-    } else {
-        format!("{number} batches")
-    }
+    format!("{number} {}", plural(number, "batch", "batches"))
 }
 
 /// A process is down because of `on-failed = "exit"`.

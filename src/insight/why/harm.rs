@@ -19,6 +19,7 @@ use crate::sim::config::ClientConfig;
 use crate::sim::fact::{Disconnect, ErrorClass, Exception, Fact};
 use crate::sim::ids::{PartitionIndex, ProducerIndex, TopicIndex};
 use crate::sim::time::SimTime;
+use crate::text::number::plural;
 
 /// A bad outcome of a record. Causes come before their consequences.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
@@ -62,7 +63,7 @@ impl Harm {
         let error = exception.map_or_else(String::new, |it| {
             format!("{}: {}", it.name(), it.text.trim_end_matches('.'))
         });
-        let were = if records == 1 { "was" } else { "were" };
+        let were = plural(records, "was", "were");
         let (noun, what) = match self {
             Self::Failed(_) => ("record", format!("failed with {error}")),
             Self::Refused(_) => ("send() call", format!("{were} refused with {error}")),

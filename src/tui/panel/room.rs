@@ -9,7 +9,7 @@ use crate::insight::metrics::metric::{Metric, OwnFigure};
 use crate::sim::fact::BlockedOn;
 use crate::sim::time::SimTime;
 use crate::sim::view::{QueueView, ThreadState};
-use crate::text::number;
+use crate::text::number::{self, plural};
 use crate::tui::panel::Panel;
 use crate::tui::panel::wait::{
     LABEL_CELLS, TRUTH_SPAN, axis_label, axis_top, ratio, restart, threads, thresholds,
@@ -127,10 +127,7 @@ impl<'a> Room<'a> {
         }
         let (count, since) = self.waiting;
         if let Some(since) = since {
-            let threads = match count {
-                1 => "1 thread waits".to_owned(),
-                several => format!("{several} threads wait"),
-            };
+            let threads = count.to_string() + plural(count, " thread waits", " threads wait");
             let waited = number::span(self.now.since(since));
             return Line::from(vec![
                 Span::styled(threads, styles.tone.warn),

@@ -18,7 +18,7 @@ use crate::kafka::metric_name::ProducerMetric;
 use crate::sim::fact::BlockedOn;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::{ProducerView, ThreadState};
-use crate::text::number;
+use crate::text::number::{self, plural};
 use crate::tui::panel::{Panel, fill};
 use crate::tui::render::layout::below;
 use crate::tui::render::scene::Scene;
@@ -317,10 +317,8 @@ impl Wait<'_> {
             return self.coming_and_going(width);
         };
         let waited = self.now.since(first.since);
-        let threads = match self.waits.len() {
-            1 => "1 thread waits".to_owned(),
-            several => format!("{several} threads wait"),
-        };
+        let count = self.waits.len();
+        let threads = count.to_string() + plural(count, " thread waits", " threads wait");
         let style = if waited.as_nanos() > self.max_block.as_nanos() / 2 {
             styles.tone.bad
         } else {

@@ -4,6 +4,7 @@ use similar::{Algorithm, capture_diff_slices, group_diff_ops};
 
 use super::{Decision, Outcome};
 use crate::sim::Simulation;
+use crate::text::number::plural;
 use crate::text::strings::escaped;
 
 /// Unchanged lines shown around a difference.
@@ -27,7 +28,7 @@ pub(super) fn check(
     };
     let actual = simulation.log_lines(partition);
     let count = actual.len();
-    let records = format!("{count} record{}", if count == 1 { "" } else { "s" });
+    let records = format!("{count} record{}", plural(count, "", "s"));
     let equal = actual
         .iter()
         .zip(expected)

@@ -6,7 +6,7 @@ use ratatui::text::{Line, Span};
 
 use super::{Fill, Outlook};
 use crate::sim::time::SimTime;
-use crate::text::number;
+use crate::text::number::{self, plural};
 use crate::tui::style::text;
 use crate::tui::widget::legend::{keys, legend};
 
@@ -45,7 +45,7 @@ impl Fill<'_> {
 
     /// `1 batch`, `2,048 batches`
     fn counted(&self, count: u64, one: &str, several: &str) -> Vec<Span<'static>> {
-        let word = if count == 1 { one } else { several };
+        let word = plural(count, one, several);
         vec![
             self.theme.plain(number::count(count)),
             self.theme.dim(format!(" {word}")),
