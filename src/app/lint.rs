@@ -81,12 +81,8 @@ fn text(file: &ProducerFile, options: &LintOptions) -> String {
             options.partitions,
         ),
     );
-    for Meaning {
-        topic,
-        text: paragraph,
-    } in std::iter::once(origin(file)).chain(meanings)
-    {
-        labelled(&mut text, topic, TEXT_COLUMNS, &paragraph);
+    for meaning in std::iter::once(origin(file)).chain(meanings) {
+        labelled(&mut text, meaning.topic, TEXT_COLUMNS, &meaning.text);
     }
     text
 }

@@ -66,7 +66,13 @@ fn of_run(report: &Report, details: Option<&Details>) -> TestSuite {
     suite
 }
 
-fn skipped(reason: &str) -> TestCaseStatus {
+pub(crate) fn failure(reason: &str) -> TestCaseStatus {
+    let mut status = TestCaseStatus::non_success(NonSuccessKind::Failure);
+    status.set_message(reason);
+    status
+}
+
+pub(crate) fn skipped(reason: &str) -> TestCaseStatus {
     let mut status = TestCaseStatus::skipped();
     status.set_message(reason);
     status

@@ -1,10 +1,10 @@
 //! Renders the coverage report of `kdrill alerts` as text and as JUnit XML.
 
-use quick_junit::{NonSuccessKind, TestCaseStatus, TestSuite};
+use quick_junit::{TestCaseStatus, TestSuite};
 
 use super::coverage::{Coverage, Incident, Page, RuleResult};
 use crate::insight::monitor::and_more;
-use crate::report::junit::{document, test_case};
+use crate::report::junit::{document, failure, skipped, test_case};
 use crate::text::number::count;
 use crate::text::strings::{append, escaped};
 use crate::text::wrap;
@@ -105,21 +105,11 @@ fn summary(coverage: &Coverage, noisy_rules: usize) -> String {
 }
 
 pub(super) fn junit(coverage: &Coverage) -> String {
-    let failure = |message: String| {
-        let mut status = TestCaseStatus::non_success(NonSuccessKind::Failure);
-        status.set_message(message);
-        status
-    };
-    let skipped = |message: String| {
-        let mut status = TestCaseStatus::skipped();
-        status.set_message(message);
-        status
-    };
     let mut incidents = TestSuite::new("incidents");
     incidents.add_test_cases(coverage.incidents.iter().map(|incident| {
         let status = match incident.alerts.len() {
-            0 if !incident.undecided.is_empty() => skipped(undecided(incident)),
-            0 => failure(format!("not caught {}", missed(incident))),
+            0 if !incident.undecided.is_empty() => skipped(&undecided(incident)),
+            0 => failure(&format!("not caught {}", missed(incident))),
             _ => TestCaseStatus::success(),
         };
         let pages = incident.alerts.iter();
@@ -134,10 +124,10 @@ pub(super) fn junit(coverage: &Coverage) -> String {
     rules.add_test_cases(coverage.rules.iter().map(|rule| {
         let status = match (&rule.undecided, &rule.problem) {
             _ if !rule.fires_when_healthy.is_empty() => {
-                failure(format!("fires without a fault {}", noise(rule, coverage)))
+                failure(&format!("fires without a fault {}", noise(rule, coverage)))
             }
-            (Some(reason), _) => skipped(format!("undecided: {reason}")),
-            (None, Some(problem)) => skipped(problem.clone()),
+            (Some(reason), _) => skipped(&format!("undecided: {reason}")),
+            (None, Some(problem)) => skipped(problem),
             (None, None) => TestCaseStatus::success(),
         };
         test_case("rules", &rule.name, status)

@@ -23,12 +23,8 @@ pub(super) fn explanation(explanation: &Explanation, is_complete: bool) -> Strin
         text.push_str("Errors found, the most specific first:\n");
         for error in errors {
             let lines = count(error.count as u64, "line");
-            labelled(
-                &mut text,
-                "  -",
-                4..COLUMNS,
-                &format!("{} ({lines})", error.title),
-            );
+            let item = format!("{} ({lines})", error.title);
+            labelled(&mut text, "  -", 4..COLUMNS, &item);
         }
         if errors.len() > shown {
             text.push_str("The first three follow; --all explains the others too.\n");

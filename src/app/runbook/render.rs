@@ -1,10 +1,10 @@
 //! Renders the report of `kdrill runbook` as text and as JUnit XML.
 
-use quick_junit::{NonSuccessKind, TestCaseStatus, TestSuite};
+use quick_junit::{TestCaseStatus, TestSuite};
 use strum::VariantArray;
 
 use super::play::{Incident, Played, Report, Status};
-use crate::report::junit::{document, test_case};
+use crate::report::junit::{document, failure, skipped, test_case};
 use crate::text::strings::{append, escaped};
 use crate::text::wrap;
 
@@ -74,19 +74,15 @@ pub(super) fn text(report: &Report, shows_output: bool) -> String {
 }
 
 pub(super) fn junit(report: &Report) -> String {
-    let with = |mut status: TestCaseStatus, message: &str| {
-        status.set_message(escaped(&message.replace('\n', "; ")));
-        status
-    };
-    let failure = || TestCaseStatus::non_success(NonSuccessKind::Failure);
+    let one_line = |message: &str| escaped(&message.replace('\n', "; "));
     let name = escaped(&report.runbook);
     let mut suite = TestSuite::new(format!("{name} against {}", escaped(&report.scenario)));
     suite.add_test_cases(report.lines.iter().map(|line| {
         let message = format!("{}: {}", line.status, notes(line).join("; "));
         let status = match line.status {
-            _ if report.is_failure(line) => with(failure(), &message),
+            _ if report.is_failure(line) => failure(&one_line(&message)),
             Status::Worked => TestCaseStatus::success(),
-            _ => with(TestCaseStatus::skipped(), &message),
+            _ => skipped(&one_line(&message)),
         };
         let command = line.command.replace("\\\n", " ");
         let command = command.split_whitespace().collect::<Vec<_>>().join(" ");
@@ -103,9 +99,9 @@ pub(super) fn junit(report: &Report) -> String {
         let status = if incident.is_resolved {
             TestCaseStatus::success()
         } else if incident.undecided.is_some() {
-            with(TestCaseStatus::skipped(), &verdict(incident))
+            skipped(&one_line(&verdict(incident)))
         } else {
-            with(failure(), &verdict(incident))
+            failure(&one_line(&verdict(incident)))
         };
         test_case(&name, "the incident is resolved", status)
     }));
