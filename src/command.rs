@@ -15,6 +15,7 @@ mod names;
 mod parse;
 pub mod pipe;
 mod problem;
+pub(crate) mod prompt;
 mod reference;
 pub(crate) mod render;
 mod reply;

@@ -5,6 +5,7 @@
 use std::path::Path;
 use std::sync::LazyLock;
 
+use crate::command::prompt::Mode;
 use crate::command::{self, Names};
 use crate::import::cluster::{Cluster, offsets};
 use crate::import::config::{self, Selection};
@@ -96,7 +97,7 @@ pub fn commands(text: &str) {
         Err(problem) => assert!(text.get(problem.range).is_some()),
     }
     let _others = (
-        command::screen::parse(text),
+        command::prompt::parse(text, &NAMES, &[Mode::Rehearsal, Mode::Lesson, Mode::Plain]),
         command::pipe::split(text),
         crate::secrets::masked(text),
     );

@@ -22,6 +22,7 @@ mod logs;
 mod narration;
 pub(crate) mod operator;
 pub mod pair;
+mod prompt;
 mod query;
 mod rehearse;
 pub(crate) mod replay;
@@ -56,8 +57,8 @@ use crate::rehearsal::narration::Narrator;
 use crate::scenario::{Loaded, Scenario};
 use crate::secrets;
 use crate::sim::command::Command;
+use crate::sim::command::operation::Operation;
 use crate::sim::command::operation::meaning::Meaning;
-use crate::sim::command::operation::{Operation, Verb};
 use crate::sim::fact::event_batch::EventBatch;
 use crate::sim::ids::TopicIndex;
 use crate::sim::time::{SimSpan, SimTime};
@@ -344,15 +345,7 @@ impl Session {
                 problem
             });
         }
-        if let Some(output) = self.query(line) {
-            let output = output?;
-            self.record_read(line, Meaning::read(Verb::Query));
-            return Ok(output.into());
-        }
-        if let Some(output) = self
-            .logs_command(line)
-            .or_else(|| self.operator_command(line))
-        {
+        if let Some(output) = self.session_command(line) {
             return Ok(output?.into());
         }
         let (parsed, bootstrap) = command::parse_invocation(line, &self.names)?;

@@ -1,15 +1,16 @@
 //! The terminal UI: a live dashboard of one simulation session, and the scenario picker.
 //!
-//! It follows ratatui's model-update-draw pattern: [`update::update`] changes the [`model::Model`]
-//! and returns effects, and [`draw::draw`] only reads. [`app`] is the event loop between them. It
-//! awaits input at one point, and handles it synchronously on one thread.
+//! It follows ratatui's model-update-draw pattern. `keys` turns input into messages,
+//! `state::update` applies them to the [`model::Model`], [`run`] does the work that needs the
+//! session, and `render` draws the [`panel`]s. `frontend` has the event loops, which await input at
+//! one point and handle it synchronously on one thread.
 //!
 //! Invariants:
 //! - The UI does not decide what happens in a run. Keys become commands or change the pace, and the
 //!   pace only slices simulated time, which does not affect the engine.
 //! - Drawing changes no state and never fails, at any terminal size.
 //! - Colour alone never carries meaning, and untrusted text never reaches the terminal unescaped.
-//! - The terminal is restored however the program ends ([`terminal`]).
+//! - The terminal is restored however the program ends.
 
 mod compat;
 pub(crate) mod frontend;

@@ -25,10 +25,12 @@ use crate::scenario::{Loaded, Overrides};
 use crate::session::{Memory, Session};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::Run;
-use crate::tui::state::model::{Detail, Origin};
+use crate::tui::state::model::Origin;
 use crate::tui::state::pace::Speed;
 use crate::tui::state::pane::Pane;
 use crate::tui::state::settings::Settings;
+use crate::tui::state::update::front_end::FrontEndMsg;
+use crate::tui::state::update::panes::PanesMsg;
 use crate::tui::state::view::View;
 use crate::tui::style::text::{self, cells};
 
@@ -119,10 +121,11 @@ fn go_to_key(run: &mut Run, interrupted: &AtomicBool) -> Result<(), &'static str
     let mut progress = ProgressLine::new(&run.session.scenario().name, run.session.end());
     while progress.continues(run.session.now(), interrupted) {
         let session = &run.session;
-        if let Some((_, key)) = session.captions().find(|(_, it)| it.is_key) {
+        let key = session.captions().find(|(_, caption)| caption.is_key);
+        if let Some((_, key)) = key {
             // Another caption may have fired at the same sample.
             if session.caption() != Some(key) {
-                run.model.caption = Some(key.say.clone());
+                run.send(FrontEndMsg::Caption(key.say.clone()));
             }
             return Ok(());
         }
@@ -156,15 +159,11 @@ fn start(scenario: Loaded, request: &Request) -> Run {
 
 fn lay_out(run: &mut Run, request: &Request) -> Rect {
     if let Some(pane) = request.pane {
-        run.model.view_mut().charted.clear();
-        if let Some(view) = request.settings.view.chosen[pane.index()] {
-            run.model.show(pane, view);
-        }
-        if pane == Pane::Warnings {
-            run.model.show(pane, View::Standard);
-        }
-        run.model.focus = pane;
-        run.model.detail = Detail::Expanded;
+        let view = match pane {
+            Pane::Warnings => Some(View::Standard),
+            _ => request.settings.view.chosen[pane.index()],
+        };
+        run.send(PanesMsg::Maximize(pane, view));
     }
     let area = Rect::new(0, 0, request.size.0, request.size.1);
     run.measure(area);

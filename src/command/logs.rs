@@ -21,12 +21,8 @@ pub(crate) struct LogsCommand {
     pub(crate) greps: Vec<Grep>,
 }
 
-/// `None` if the line is another command.
-pub(crate) fn parse(line: &str, names: &Names) -> Option<Result<LogsCommand, CommandProblem>> {
-    (line.split_whitespace().next()? == "logs").then(|| arguments(line, names))
-}
-
-fn arguments(line: &str, names: &Names) -> Result<LogsCommand, CommandProblem> {
+/// Parses a line that starts with `logs`.
+pub(crate) fn parse(line: &str, names: &Names) -> Result<LogsCommand, CommandProblem> {
     let (line, greps) = pipe::split(line)?;
     let words = words::split(line).map_err(|it| CommandProblem::new("unclosed quote", it.range))?;
     let mut command = LogsCommand {

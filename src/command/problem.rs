@@ -25,6 +25,11 @@ impl CommandProblem {
         }
     }
 
+    /// A problem with the whole of `line`.
+    pub(crate) fn on_line(message: impl AsRef<str>, line: &str) -> Self {
+        Self::new(message, 0..line.trim_end().len())
+    }
+
     #[must_use]
     pub(crate) fn hint(mut self, hint: impl AsRef<str>) -> Self {
         self.hint = Some(escaped(hint.as_ref()));

@@ -5,7 +5,9 @@ use std::cell::RefCell;
 use std::sync::Arc;
 
 use super::until::Stride;
-use super::{Memory, Session, what_if};
+use super::{Memory, Session};
+use crate::command::prompt;
+use crate::command::prompt::table::{Line, WhatIf};
 use crate::insight::expect::judge::{Judgement, Outcome};
 use crate::os::interrupt::Interrupted;
 use crate::scenario::challenge::limit::Reading;
@@ -77,16 +79,19 @@ impl Session {
     pub(crate) fn with_lines(mut self, lines: &[TimedLine]) -> Result<Self, String> {
         for (at, line) in lines {
             let refused = |why: String| format!("`{line}` is refused: {why}");
-            if let Some(parsed) = what_if::parse(line, &self.names) {
-                let (named, changes) = parsed.map_err(refused)?;
-                let pinned = self.view().producer.as_deref();
-                let first = pinned.or(self.names.producers().next());
-                let producer = named.or(first.and_then(|it| self.names.producer(it)));
-                let changed = self.what_if(producer, &changes, line.clone());
-                self = changed.map_err(|it| refused(it.message))?;
-            } else {
-                (self.run_to("playing", *at)).map_err(|it| it.to_string())?;
-                self.command(line).map_err(|it| refused(it.message))?;
+            match prompt::parse(line, &self.names, &[]) {
+                Line::WhatIf(WhatIf { producer, changes }) => {
+                    let pinned = self.view().producer.as_deref();
+                    let first = pinned.or(self.names.producers().next());
+                    let producer = producer.or(first.and_then(|it| self.names.producer(it)));
+                    let changed = self.what_if(producer, &changes, line.clone());
+                    self = changed.map_err(|it| refused(it.message))?;
+                }
+                Line::Invalid(problem) => return Err(refused(problem.message)),
+                _ => {
+                    (self.run_to("playing", *at)).map_err(|it| it.to_string())?;
+                    self.command(line).map_err(|it| refused(it.message))?;
+                }
             }
         }
         Ok(self)

@@ -1,8 +1,7 @@
 //! The `logs` prompt command: lists the simulated brokers and clients, or prints their log lines.
 
 use super::Session;
-use crate::command::CommandProblem;
-use crate::command::logs::{LogsCommand, NO_LINES, OMITTED, parse};
+use crate::command::logs::{LogsCommand, NO_LINES, OMITTED};
 use crate::logs::{self, Line, Logs};
 use crate::sim::command::operation::Verb;
 use crate::sim::command::operation::meaning::Meaning;
@@ -16,11 +15,6 @@ const LINES_MAX: usize = 5_000;
 impl Session {
     pub(crate) const fn logs(&self) -> &Logs {
         &self.logs
-    }
-
-    /// The output of a `logs` line; `None` for any other command.
-    pub(super) fn logs_command(&mut self, line: &str) -> Option<Result<String, CommandProblem>> {
-        Some(parse(line, &self.names)?.map(|command| self.read_logs(&command)))
     }
 
     pub(crate) fn record_logs_read(&mut self, source: Peer) {

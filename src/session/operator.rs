@@ -8,9 +8,10 @@ mod progress;
 use std::sync::Arc;
 
 use crate::command::tools::FOREGROUND_MAX;
-use crate::command::units::{self, show_duration};
+use crate::command::units::show_duration;
 use crate::command::{self, CommandProblem, Problem};
 use crate::compact::Sort;
+use crate::insight::overview::board::{Board, Table};
 use crate::rehearsal::attempt::{Attempt, Replies};
 use crate::rehearsal::clock::Clock;
 use crate::rehearsal::log::{Entry, Kind, Scheduled};
@@ -61,6 +62,20 @@ impl Session {
         Clock((self.mode() == Mode::Operator).then(|| self.simulation.epoch_ms(SimTime::ZERO)))
     }
 
+    /// The exported metrics that an operator sees; `None` unless the user is on call.
+    pub(crate) fn board(&self) -> Option<&Board> {
+        let overview = self.insight.overview().filter(|_| self.is_on_call());
+        overview.map(|it| &it.board)
+    }
+
+    /// The index of the producer under most pressure. On call it is a row of the board.
+    pub(crate) fn producer_under_pressure(&self) -> usize {
+        self.board().map_or_else(
+            || self.insight.sampler().pressure().followed,
+            |board| board.worst_first(Table::Fill).first().copied().unwrap_or(0),
+        )
+    }
+
     pub(crate) const fn attempt(&self) -> &Attempt {
         &self.attempt
     }
@@ -104,33 +119,8 @@ impl Session {
         let _stopped = self.advance_until("running the tool", latest, stride, &has_exited);
     }
 
-    /// Runs the line if it is `wait`, `escalate` or `diagnose`.
-    pub(super) fn operator_command(
-        &mut self,
-        line: &str,
-    ) -> Option<Result<String, CommandProblem>> {
-        let words: Vec<&str> = line.split_whitespace().collect();
-        let is_rehearsal = self.rehearsal.is_some();
-        Some(match words[..] {
-            ["wait", ..] if self.is_live() => Err(problem(super::live::TIME_IS_REAL, line)),
-            ["wait", ..] => wait_time(line)?.map(|span| self.wait(span)),
-            ["escalate"] if is_rehearsal => Ok(self.escalations()),
-            ["escalate", "to", team, ref rest @ ..] | ["escalate", team, ref rest @ ..]
-                if is_rehearsal =>
-            {
-                self.escalate(team, rest, line)
-            }
-            ["diagnose"] if is_rehearsal => Ok(self.causes_table()),
-            ["diagnose", ref cause @ ..] if is_rehearsal => self.diagnose(cause, line),
-            ["escalate" | "diagnose", ..] => {
-                Err(problem("only a rehearsal has this command", line))
-            }
-            _ => return None,
-        })
-    }
-
     /// Advances time by `span`, or until the rehearsal is won or lost.
-    fn wait(&mut self, span: SimSpan) -> String {
+    pub(super) fn wait(&mut self, span: SimSpan) -> String {
         let (from, verdict) = (self.now(), self.verdict());
         let line = format!("wait {}", show_duration(span));
         self.record_read(&line, Meaning::read(Verb::Wait));
@@ -191,9 +181,16 @@ impl Session {
         text
     }
 
-    fn diagnose(&mut self, words: &[&str], line: &str) -> Result<String, CommandProblem> {
+    pub(super) fn diagnose(
+        &mut self,
+        words: &[&str],
+        line: &str,
+    ) -> Result<String, CommandProblem> {
         if self.attempt.is_revealed {
-            return Err(problem("the cause has already been revealed", line));
+            return Err(CommandProblem::on_line(
+                "the cause has already been revealed",
+                line,
+            ));
         }
         let typed = words.join("-").to_lowercase();
         let names: Vec<&str> = self
@@ -211,7 +208,8 @@ impl Session {
             Some(name) => (*name).to_owned(),
             None if self.scenario.playbook.diagnoses.is_empty() => words.join(" "),
             None => {
-                let unknown = problem(&format!("unknown cause `{}`", words.join(" ")), line);
+                let unknown =
+                    CommandProblem::on_line(format!("unknown cause `{}`", words.join(" ")), line);
                 let list = || "`diagnose` lists the causes".to_owned();
                 return Err(unknown.maybe(nearest(&typed, names), list));
             }
@@ -242,7 +240,7 @@ impl Session {
     pub(super) fn check_real(&mut self, operation: &Operation, line: &str) -> Result<(), Problem> {
         let unsupported = |detail| Problem::from(detail).of_kind(command::Kind::Unsupported);
         let simulated = self.simulation.check_operation_is_simulated(operation);
-        simulated.map_err(|why| unsupported(problem(why, line)))?;
+        simulated.map_err(|why| unsupported(CommandProblem::on_line(why, line)))?;
         if !self.is_on_call() {
             return Ok(());
         }
@@ -254,7 +252,7 @@ impl Session {
                 "other teams can be asked: escalate {}",
                 listed(&TEAMS, "or")
             );
-            return Err(problem(MESSAGE, line).hint(hint).into());
+            return Err(CommandProblem::on_line(MESSAGE, line).hint(hint).into());
         }
         self.check_called(line).map_err(unsupported)
     }
@@ -263,7 +261,7 @@ impl Session {
         const MESSAGE: &str = "in operator mode, nothing can be done before the first page";
         if self.mode() == Mode::Operator && self.rehearsal.is_some() && self.called_at().is_none() {
             self.remember(line, Kind::Refused(MESSAGE.to_owned()));
-            return Err(problem(MESSAGE, line));
+            return Err(CommandProblem::on_line(MESSAGE, line));
         }
         Ok(())
     }
@@ -381,20 +379,6 @@ impl Session {
                 | Verb::Deploy
         ) && meaning.hosts().any(is_running)
     }
-}
-
-/// The duration of a `wait` line; `None` for any other command.
-pub(crate) fn wait_time(line: &str) -> Option<Result<SimSpan, CommandProblem>> {
-    let usage = |text: &str| problem(text, line).hint("usage: wait DURATION, such as `wait 5m`");
-    Some(match line.split_whitespace().collect::<Vec<_>>()[..] {
-        ["wait", span] => units::duration(span).map_err(|why| usage(&why.to_string())),
-        ["wait", ..] => Err(usage("`wait` takes one duration")),
-        _ => return None,
-    })
-}
-
-fn problem(message: &str, line: &str) -> CommandProblem {
-    CommandProblem::new(message, 0..line.trim_end().len())
 }
 
 #[cfg(test)]

@@ -6,6 +6,7 @@ mod render;
 use std::time::Duration;
 
 use super::{Memory, Session};
+use crate::command::prompt::table::{self, QueryCommand};
 use crate::command::{Kind, Problem};
 use crate::compact::SortedSet;
 use crate::insight::exposition::SIMULATOR_PREFIX;
@@ -29,9 +30,9 @@ const HISTORY_SHARE: usize = 4;
 const ROW_COST: usize = 1_000;
 
 impl Session {
-    /// Runs the line if it is a `query`.
-    pub(super) fn query(&mut self, line: &str) -> Option<Result<String, Problem>> {
-        let (expr, is_chart, start) = arguments(line)?;
+    /// Evaluates a `query`, which was parsed from `line`.
+    pub(super) fn query(&mut self, command: &QueryCommand, line: &str) -> Result<String, Problem> {
+        let (expr, is_chart, start) = (command.expr.as_str(), command.is_chart, command.start);
         let work = Work::default();
         let _parsing_reports_it = Query::admit(expr, &work);
         let mut kind = Kind::Failed;
@@ -39,7 +40,7 @@ impl Session {
             _ if expr.is_empty() => Err("`query` requires an expression".to_owned()),
             Ok(query) => match self.unknown_series(expr, &query) {
                 // Not a failure: Prometheus accepts any name, and real exporters may have it.
-                Some(text) => return Some(Err(Problem::unsupported(text, start..line.len()))),
+                Some(text) => return Err(Problem::unsupported(text, start..line.len())),
                 None => self.answer(expr, &query, is_chart, &work),
             },
             Err(error) => {
@@ -58,7 +59,7 @@ impl Session {
                 .hint(USAGE)
                 .of_kind(kind)
         };
-        Some(answer.and_then(|text| paid.map(|()| text)).map_err(problem))
+        answer.and_then(|text| paid.map(|()| text)).map_err(problem)
     }
 
     fn unknown_series(&self, expr: &str, query: &Query) -> Option<String> {
@@ -195,7 +196,7 @@ impl Session {
             .collect();
         let patterns = inputs
             .filter(|it| it.contains("__name__"))
-            .filter_map(|it| Query::parse(arguments(input::query(it.trim())?.0)?.0).ok());
+            .filter_map(|it| Query::parse(&table::query(input::query(it.trim())?.0).expr).ok());
         let setup = self.insight.monitor().setup();
         let selected: SortedSet<_> = patterns.flat_map(|it| setup.inputs(&it)).collect();
         let is_used = |name: &String| words.contains(name.as_str()) || selected.contains(name);
@@ -213,21 +214,6 @@ impl Session {
             .filter(|name| !(self.is_on_call() && name.starts_with(SIMULATOR_PREFIX)))
             .map(str::to_owned)
     }
-}
-
-/// The expression of a `query` line, whether a chart is wanted, and where the expression starts.
-fn arguments(line: &str) -> Option<(&str, bool, usize)> {
-    let rest = line.trim_start().strip_prefix("query")?;
-    if !rest.is_empty() && !rest.starts_with(char::is_whitespace) {
-        return None;
-    }
-    let chart = rest.trim_start().strip_prefix("--chart");
-    let rest = chart.unwrap_or(rest).trim_start();
-    // Strip the single quotes that a shell would require.
-    let expr = rest.trim_end();
-    let inner = expr.strip_prefix('\'').and_then(|it| it.strip_suffix('\''));
-    let expr = inner.filter(|it| !it.contains('\'')).unwrap_or(expr);
-    Some((expr, chart.is_some(), line.len() - rest.len()))
 }
 
 /// Up to `steps` times that end at `at_ms` and are at least `step_ms` apart.

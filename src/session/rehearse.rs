@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use crate::command::prompt;
+use crate::command::prompt::table::{Line, SessionCommand};
 use crate::compact::Sort;
 use crate::insight::monitor::and_more;
 use crate::os::interrupt;
@@ -14,7 +16,6 @@ use crate::secrets::Syntax;
 use crate::sim::time::SimTime;
 
 use super::Session;
-use super::operator::wait_time;
 
 impl Session {
     /// The rehearsal; `None` if the scenario is not one.
@@ -49,7 +50,8 @@ impl Session {
             |entry: &&Entry| (entry.input.as_ref()).is_some_and(|it| Arc::ptr_eq(it, &input));
         let mut entries = log.entries().iter().rev().filter(is_own);
         // The times of a script replace its waits.
-        let is_wait = matches!(wait_time(text), Some(Ok(_)));
+        let line = prompt::parse(text, &self.names, &[]);
+        let is_wait = matches!(line, Line::Session(SessionCommand::Wait(_)));
         if interrupt::check().is_err() {
             let inputs: Vec<_> = entries.rev().filter_map(Entry::as_input).collect();
             for input in inputs {

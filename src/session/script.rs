@@ -1,6 +1,8 @@
 //! Plays a script of timed commands in a rehearsal, and builds the review that compares an attempt
 //! with doing nothing and with the reference solution.
 
+use crate::command::prompt;
+use crate::command::prompt::table::{Line, SessionCommand};
 use crate::insight::comparison::Summary;
 use crate::rehearsal::result_note::ResultNote;
 use crate::rehearsal::review::{Outcome, Review};
@@ -47,10 +49,11 @@ impl Session {
                 })?;
         }
         // The cause can be named until the debrief.
-        let is_diagnosis =
-            |it: &ScriptLine| it.command.split_whitespace().next() == Some("diagnose");
-        for line in left.into_iter().filter(|it| is_diagnosis(it)) {
-            self.type_line(line)?;
+        for line in left {
+            let first = line.command.trim_start().lines().next().unwrap_or_default();
+            if let Line::Session(SessionCommand::Diagnose(_)) = self.parse_script_line(first) {
+                self.type_line(line)?;
+            }
         }
         self.finish();
         Ok(())
@@ -76,24 +79,27 @@ impl Session {
 
     /// A refused command is part of the attempt; one that cannot be parsed is an error.
     fn type_line(&mut self, line: &ScriptLine) -> Result<(), ScriptProblem> {
-        let command = line.command.trim_end();
-        let uncommented = command.split_once(" #").filter(|_| !command.contains('\n'));
-        match uncommented.map_or(command, |it| it.0.trim_end()) {
-            "hint" => drop(self.take_hint()),
-            "ack" => drop(self.acknowledge_all()),
-            "give-up" => self.give_up(),
-            _ => {
-                let before = self.command_log().entries().len();
-                if let Err(problem) = self.command(command)
-                    && self.command_log().entries().len() == before
-                    && !self.attempt.is_saved
-                {
-                    let (line, text) = (line.number, problem.to_string());
-                    return Err(ScriptProblem { line, text });
-                }
-            }
+        if let Line::Rehearsal(command) = self.parse_script_line(&line.command) {
+            let _reply = self.rehearsal_command(command);
+            return Ok(());
+        }
+        let before = self.command_log().entries().len();
+        if let Err(problem) = self.command(line.command.trim_end())
+            && self.command_log().entries().len() == before
+            && !self.attempt.is_saved
+        {
+            let (line, text) = (line.number, problem.to_string());
+            return Err(ScriptProblem { line, text });
         }
         Ok(())
+    }
+
+    /// Parses a line without its trailing comment.
+    fn parse_script_line(&self, command: &str) -> Line {
+        let command = command.trim_end();
+        let uncommented = command.split_once(" #").filter(|_| !command.contains('\n'));
+        let command = uncommented.map_or(command, |(code, _comment)| code);
+        prompt::parse(command, &self.names, &[prompt::Mode::Rehearsal])
     }
 
     /// The debrief, with the mode, the diagnosis and a comparison with doing nothing and with the

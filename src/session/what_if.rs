@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use super::replay::faults::Fault;
 use super::{Memory, Session};
-use crate::command::{self, CommandProblem, Names, words};
+use crate::command::prompt::table::Change;
+use crate::command::{self, CommandProblem, Names};
 use crate::kafka::config::shown;
 use crate::rehearsal::log::Scheduled;
 use crate::scenario::{self, Loaded, Overrides, Problems};
@@ -14,36 +15,6 @@ use crate::sim::config::{Config, Peer};
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimTime;
 use crate::text::strings::listed;
-
-/// A key of `deploy`, or a path of `--set`, and its value.
-pub(crate) type Change = (String, String);
-
-/// The producer that a `what-if` names, if any, and its changes.
-type Parsed = (Option<ProducerIndex>, Vec<Change>);
-
-/// Parses a `what-if` command; `None` for any other line.
-pub(crate) fn parse(line: &str, names: &Names) -> Option<Result<Parsed, String>> {
-    let words = words::split(line).ok()?;
-    let words: Vec<_> = words.iter().map(|word| word.text.as_str()).collect();
-    let (&"what-if", mut changes) = words.split_first()? else {
-        return None;
-    };
-    let mut producer = None;
-    if let Some((name, rest)) = changes.split_first().filter(|it| !it.0.contains('=')) {
-        let Some(index) = names.producer(name) else {
-            return Some(Err(format!("`{name}` is neither a producer nor KEY=VALUE")));
-        };
-        (producer, changes) = (Some(index), rest);
-    }
-    let split = |it: &&str| {
-        it.split_once('=')
-            .map(|(key, value)| (key.to_owned(), value.to_owned()))
-    };
-    let changes: Option<Vec<Change>> = changes.iter().map(split).collect();
-    let changes = changes.filter(|it| !it.is_empty());
-    let empty = || "`what-if` requires KEY=VALUE".to_owned();
-    Some(changes.map(|it| (producer, it)).ok_or_else(empty))
-}
 
 impl Session {
     /// A new run at time zero with these changes, which will replay this run's commands. Keys that

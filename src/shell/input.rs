@@ -11,6 +11,8 @@ use regex::Regex;
 use super::machine::{Stop, invalid, unsupported};
 use super::nesting::{self, Nesting};
 use super::{support, work};
+use crate::command::prompt;
+use crate::command::prompt::table::{Line, SessionCommand};
 use crate::command::{self, Names, pipe, words};
 use crate::text::pattern::{compiled, is_in, pattern};
 
@@ -327,7 +329,8 @@ pub(crate) fn is_plain_logs(line: &str, names: &Names) -> bool {
         let is_special = |c| r".[*^$\;&<>`".contains(c);
         words.iter().all(|it| !it.text.contains(is_special))
     });
-    is_literal && !line.contains('\n') && matches!(command::logs::parse(line, names), Some(Ok(_)))
+    let parsed = prompt::parse(line, names, &[]);
+    is_literal && matches!(parsed, Line::Session(SessionCommand::Logs(_)))
 }
 
 /// Whether the grammar takes the line as it is, so that `$`, `|` and `;` are part of its words.

@@ -2,22 +2,21 @@
 //! their effects on the session and draws frames, without a terminal, so the event loop and the
 //! tests drive the same code.
 
+mod chart;
 mod compat;
 mod complete;
 mod console;
-mod dialog;
+mod controls;
 mod fork;
 mod learning;
 mod live;
-mod logs;
 mod navigate;
+mod prompt;
 mod rehearsing;
 mod runbook;
-mod view_command;
 mod watch;
 mod what_if;
 
-use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
@@ -26,32 +25,33 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 use tokio::time::Instant;
 
-use crate::command::screen::{self, Branch, ScreenCommand};
-use crate::command::{self, CommandProblem};
+use crate::command::prompt::table::RehearsalCommand;
+use crate::command::screen::Branch;
 use crate::insight::why::with_diagnoses;
 use crate::os::Paint;
 use crate::os::progress::{ProgressLine, supervise};
 use crate::rehearsal::{Mode, Review, Verdict};
 use crate::scenario::Loaded;
-use crate::secrets::{Secrets, Syntax};
-use crate::session::operator::wait_time;
 use crate::session::{Memory, Session};
-use crate::shell;
 use crate::sim::Progress;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::frontend::input::signals;
 use crate::tui::keys::keymap::{self, Context};
 use crate::tui::render::cue;
 use crate::tui::render::draw;
-use crate::tui::render::scene::{Scene, ask_for_series, is_secret};
+use crate::tui::render::scene::{Scene, ask_for_series};
 use crate::tui::state::dialog::Dialog;
 use crate::tui::state::model::{Layer, Model, Notice, Origin, RunFacts};
 use crate::tui::state::msg::{Advanced, Effect, Life, Msg, Sought, Trouble};
 use crate::tui::state::pace::{Motion, Speed};
 use crate::tui::state::seek::{self, Target, Wait};
 use crate::tui::state::settings::{Settings, Switch};
-use crate::tui::state::update::update;
-use crate::tui::state::view::action::Action;
+use crate::tui::state::update::front_end::FrontEndMsg;
+use crate::tui::state::update::lesson::LessonMsg;
+use crate::tui::state::update::panes::PanesMsg;
+use crate::tui::state::update::rehearsal::RehearsalMsg;
+use crate::tui::state::update::what_if::WhatIfMsg;
+use crate::tui::state::update::{Message, Task};
 
 pub use compat::Load;
 
@@ -59,8 +59,6 @@ pub use compat::Load;
 const UNSEEN_STEP: SimSpan = SimSpan::from_millis(100);
 /// Real time that the engine may take of one frame; the rest is for keys and drawing.
 const SLICE_TIME: Duration = Duration::from_millis(40);
-/// Real time that `wait` may take before anything is drawn.
-const WAIT_AT_ONCE: Duration = Duration::from_millis(500);
 const BUSY_STEP: SimSpan = SimSpan::from_millis(1);
 
 /// Opens a scenario by name, for a restart or the picker. The error is the text to show.
@@ -98,17 +96,16 @@ impl Run {
             length: session.end().since(SimTime::ZERO),
             producers: session.scenario().config.producers.len(),
         };
-        let mut model = Model::new(settings, facts, origin);
-        model.pace.speed = speed;
         ask_for_series(&mut session);
-        rehearsing::prepare(&mut model, &session);
         let mut run = Self {
-            model,
+            model: Model::new(settings, facts, origin),
             session,
             other: None,
             patience: Patience::default(),
             horizon: SimTime::NEVER,
         };
+        run.send(FrontEndMsg::Speed(speed));
+        run.send(RehearsalMsg::Begin);
         run.open_view();
         run.open_checklist();
         run.share_secrets();
@@ -117,14 +114,26 @@ impl Run {
 
     /// Copies the session's known secrets to the prompt, which masks them.
     pub(super) fn share_secrets(&mut self) {
-        self.model.prompt.secrets = self.session.secrets().clone();
+        let secrets = self.session.secrets().clone();
+        self.send(FrontEndMsg::Secrets(secrets));
+    }
+
+    /// Updates the model with a message that leads to no task.
+    pub(crate) fn send(&mut self, message: impl Into<Message>) {
+        let tasks = self.model.update(message.into(), &self.session);
+        assert!(tasks.is_empty(), "this message needs `Run::dispatch`");
+    }
+
+    /// Shows a notice until the next key.
+    pub(crate) fn notify(&mut self, notice: Notice) {
+        self.send(FrontEndMsg::Notice(notice));
     }
 
     /// Opens the briefing of a rehearsal or the question of a lesson, for interactive use.
     #[must_use]
     pub fn briefed(mut self) -> Self {
-        rehearsing::brief(&mut self.model);
-        learning::begin(&mut self);
+        self.send(RehearsalMsg::Brief);
+        self.send(LessonMsg::Begin);
         self
     }
 
@@ -132,7 +141,7 @@ impl Run {
     pub fn set_beside(&mut self, mut other: Session) {
         ask_for_series(&mut other);
         self.other = Some(other);
-        self.model.fork = Some(Branch::A);
+        self.send(WhatIfMsg::Forked(Branch::A));
     }
 
     /// Whether the rehearsal has been won or lost.
@@ -142,7 +151,7 @@ impl Run {
 
     /// The rehearsal's review, for use on exit. An undecided rehearsal is given up first.
     pub fn review(&mut self) -> Option<Review> {
-        self.model.view_mut().shift.review.take().or_else(|| {
+        self.model.view().shift.review.clone().or_else(|| {
             self.session.give_up();
             // An interruption leaves the comparison out.
             let _progress = supervise("comparing the attempt", signals::ENDING_FLAG.get().cloned());
@@ -177,28 +186,41 @@ impl Run {
     pub(crate) fn handle(&mut self, msg: Msg, load: &Loader<'_>) -> Vec<Effect> {
         self.follow();
         let was_going = self.model.life == Life::Going;
-        let effects = learning::handle(self, &msg)
-            .or_else(|| self.in_console(&msg))
-            .or_else(|| self.in_dialog(&msg))
-            .unwrap_or_else(|| self.on_dashboard(msg));
-        let effects = effects.into_iter();
-        let left = effects
-            .filter_map(|effect| perform(self, load, effect))
-            .collect();
+        let mut effects = self.dispatch(Message::Input(msg), load);
         what_if::settle(self);
         if was_going && self.model.life == Life::Over {
-            learning::ended(self);
+            effects.extend(self.dispatch(LessonMsg::Ended.into(), load));
         }
-        left
+        effects
     }
 
-    fn on_dashboard(&mut self, msg: Msg) -> Vec<Effect> {
-        let is_look = rehearsing::is_look(&msg);
-        let msg = Action::of(&msg).map_or(Some(msg), |action| self.act(action));
-        let effects = msg.map_or_else(Vec::new, |msg| update(&mut self.model, msg));
-        if is_look {
-            self.session
-                .viewed(&format!("pane: {}", self.model.focus.name()));
+    /// Updates the model, and performs the tasks that follow.
+    fn dispatch(&mut self, message: Message, load: &Loader<'_>) -> Vec<Effect> {
+        let mut effects = Vec::new();
+        for task in self.model.update(message, &self.session) {
+            let result = match task {
+                Task::Effect(effect) => {
+                    effects.extend(perform(self, load, effect));
+                    None
+                }
+                Task::RecordInspection => {
+                    let pane = self.model.focus.name();
+                    self.session.viewed(&format!("pane: {pane}"));
+                    None
+                }
+                Task::NextView => self.next_view().map(Message::from),
+                Task::OpenEvent(key) => self.event_sheet(key).map(Message::from),
+                Task::TryEdits => controls::try_edits(self).map(Message::from),
+                Task::AcceptOffer(index) => Some(what_if::accept(self, index).into()),
+                Task::UndoWhatIf => Some(what_if::undo(self).into()),
+                Task::JudgePrediction => learning::judge(self),
+                Task::AssessGoals => learning::assess(self),
+                Task::ShowLessonHints => learning::hints(self).map(Message::from),
+                Task::NextChallenge => learning::next(self).map(Message::from),
+            };
+            if let Some(result) = result {
+                self.send(result);
+            }
         }
         effects
     }
@@ -226,7 +248,7 @@ impl Run {
             let arrived = moved(self, |session| {
                 let _reached = session.advance_to(next, u64::MAX);
             });
-            let _none = update(&mut self.model, Msg::Advanced(arrived));
+            self.send(Msg::Advanced(arrived));
         }
     }
 
@@ -244,8 +266,7 @@ impl Run {
 
 /// Performs an effect on the session and updates the model. Returns any effect for the front end.
 fn perform(run: &mut Run, load: &Loader<'_>, effect: Effect) -> Option<Effect> {
-    let mut left = None;
-    let outcome = match effect {
+    let result = match effect {
         Effect::Advance(elapsed) => advance(run, elapsed),
         Effect::Step => {
             let next = fork::next_at(run);
@@ -255,24 +276,24 @@ fn perform(run: &mut Run, load: &Loader<'_>, effect: Effect) -> Option<Effect> {
         }
         Effect::StepBack => step_back(run),
         Effect::Seek(target) => sought(run, target),
-        Effect::Save => save(&run.session, None),
-        Effect::Fork => split(run),
+        Effect::Save => prompt::save(&run.session, None),
+        Effect::Fork => fork::split(run),
         Effect::Flip => fork::flip(run),
-        Effect::Command(line) if run.model.is_at_console() => {
-            run.enter(&line);
+        Effect::Command(line) => {
+            if run.model.is_at_console() {
+                run.enter(&line, load);
+            } else {
+                let result = prompt::execute(run, &line);
+                run.dispatch(result, load);
+                run.begin_watch();
+            }
             rehearsing::conclude(run);
             return Some(Effect::Remember(line));
         }
-        Effect::Command(line) => {
-            left = Some(Effect::Remember(line.clone()));
-            typed(run, line)
-        }
-        Effect::Acknowledge => rehearsing::acknowledge(&mut run.session),
-        Effect::Hint => rehearsing::hint(&mut run.session),
+        Effect::Acknowledge => rehearsing::command(&mut run.session, RehearsalCommand::Acknowledge),
+        Effect::Hint => rehearsing::command(&mut run.session, RehearsalCommand::Hint),
         Effect::Complete(line) => Msg::Completed(complete::complete(run, &line)),
-        Effect::Why(_) if is_secret(&run.model, &run.session) => {
-            rehearsing::failed("hidden until the debrief")
-        }
+        Effect::Why(_) if run.model.is_secret(&run.session) => refused("hidden until the debrief"),
         Effect::Why(question) => {
             if run.explain_selection().is_some() {
                 return None;
@@ -292,56 +313,14 @@ fn perform(run: &mut Run, load: &Loader<'_>, effect: Effect) -> Option<Effect> {
         | Effect::Remember(_)
         | Effect::Keep(_) => return Some(effect),
     };
-    // An outcome message produces no further effects.
-    let _none = update(&mut run.model, outcome);
-    if left.is_some() {
-        run.begin_watch();
-    }
+    run.send(result);
     rehearsing::conclude(run);
-    left
+    None
 }
 
-/// Runs a line of the prompt, or the runbook's command that it names.
-fn typed(run: &mut Run, line: String) -> Msg {
-    let line = match run.runbook_command(&line) {
-        Some(Ok(answer)) => return answer,
-        Some(Err(step)) => step,
-        None => line,
-    };
-    let outcome = match run.session.secrets().learn(&line, Syntax::Command) {
-        Ok(()) => learning::command(run, &line)
-            .or_else(|| rehearsing::command(run, &line))
-            .unwrap_or_else(|| command(run, &line)),
-        Err(error) => rehearsing::failed(&String::from(error)),
-    };
-    run.share_secrets();
-    let outcome = masked(outcome, &line, &run.model.prompt.secrets);
-    if run.session.partial_output().is_none() {
-        run.model.tick_command(&line, &outcome);
-    }
-    outcome
-}
-
-/// The outcome of a command without credentials, since an error may quote the command.
-fn masked(mut outcome: Msg, line: &str, secrets: &Secrets) -> Msg {
-    if let Msg::Answered(Err(trouble)) | Msg::Refused(trouble) = &mut outcome {
-        for text in std::iter::once(&mut trouble.text).chain(&mut trouble.hint) {
-            *text = secrets.mask_error(text, line);
-        }
-    }
-    outcome
-}
-
-fn split(run: &mut Run) -> Msg {
-    if let Some(refusal) = run.refuse_if_live("fork") {
-        return refusal;
-    }
-    if run.model.is_on_call() {
-        return rehearsing::failed(
-            "forking is only available in practice mode or after the debrief",
-        );
-    }
-    fork::split(run)
+/// A refusal with this error text.
+fn refused(text: impl Into<String>) -> Msg {
+    Msg::Refused(Trouble::new(text))
 }
 
 fn copy(run: &mut Run) -> Effect {
@@ -351,91 +330,9 @@ fn copy(run: &mut Run) -> Effect {
         "copied {} lines to the clipboard (requires OSC 52)",
         text.lines().count()
     );
-    run.model.notice = Some(Notice::Done(words));
+    run.notify(Notice::Done(words));
     run.announce(&[]);
     Effect::Clipboard(text)
-}
-
-/// Executes a typed line: dashboard commands here, all others in the session.
-fn command(run: &mut Run, line: &str) -> Msg {
-    let trouble = |problem: CommandProblem| Trouble {
-        text: problem.message,
-        hint: problem.hint,
-    };
-    let is_single = !line.contains('\n');
-    if is_single && let Some(outcome) = what_if::command(run, line) {
-        return outcome;
-    }
-    if is_single && let Some(answer) = view_command::run(run, line) {
-        return Msg::Answered(answer);
-    }
-    if shell::input::is_plain_logs(line, run.session.names())
-        && let Some(Ok(logs)) = command::logs::parse(line, run.session.names())
-        && logs.follows
-    {
-        return Msg::Answered(Ok(run.logs_command(logs)));
-    }
-    // Run a long wait as a seek, to show progress. Not in the console, which it would pause.
-    if let Some(Ok(span)) = wait_time(line)
-        && run.patience == Patience::Frame
-        && !run.model.is_at_console()
-        && run.session.replay_time(span) > WAIT_AT_ONCE
-    {
-        return sought(run, Target::Moment(screen::Moment::Later(span)));
-    }
-    match screen::parse(line).filter(|_| is_single) {
-        Some(Ok(ScreenCommand::Goto(moment))) => sought(run, Target::Moment(moment)),
-        Some(Ok(ScreenCommand::Save(file))) => save(&run.session, file.as_deref()),
-        Some(Ok(ScreenCommand::Fork)) => split(run),
-        Some(Ok(ScreenCommand::Help(words))) => Msg::HelpOn(words),
-        Some(Ok(ScreenCommand::Drop(branch))) => fork::drop_branch(run, branch),
-        Some(Err(problem)) => Msg::Answered(Err(trouble(problem))),
-        None => Msg::Answered(give(run, line).map_err(|problem| {
-            match screen::meant(line, run.session.names()) {
-                Some(verb) => Trouble {
-                    hint: Some(format!("did you mean `{verb}`?")),
-                    ..trouble(problem)
-                },
-                None => trouble(problem),
-            }
-        })),
-    }
-}
-
-/// Hands an input to the session, and returns what to show.
-fn give(run: &mut Run, text: &str) -> Result<String, CommandProblem> {
-    let result = run.session.command(text);
-    // Process the command's immediate events, so that they show in a paused run too.
-    moved(run, |session| {
-        let _reached = session.advance_to(session.now(), u64::MAX);
-    });
-    let is_watched = run.session.watch().is_some();
-    match (result, run.session.partial_output()) {
-        // Left at the prompt, the input would invite repeating the commands that did run.
-        (Err(_), Some(output)) => Ok(output.to_owned()),
-        (Err(problem), None) if is_watched => Ok(format!("error: {problem}\n")),
-        (Ok(output), _) if output.is_empty() && is_watched => Ok(watch::NO_OUTPUT.to_owned()),
-        (Ok(output), _) if is_watched => Ok(format!("{}\n", output.trim_end())),
-        (Ok(output), _) if output.is_empty() && run.session.exit_status() != 0 => Ok(format!(
-            "no output; exit status {}",
-            run.session.exit_status()
-        )),
-        (Ok(output), _) if output.is_empty() && text.contains('|') && !text.contains('>') => {
-            Ok("no output".to_owned())
-        }
-        (result, _) => result,
-    }
-}
-
-/// Writes the run as a scenario.
-fn save(session: &Session, file: Option<&Path>) -> Msg {
-    let saved = session.save(file);
-    let words = |path: PathBuf| format!("saved: replay with `kdrill run {}`", path.display());
-    Msg::Answered(
-        saved
-            .map(words)
-            .map_err(|error| Trouble::new(error.to_string())),
-    )
 }
 
 /// Goes back one event. Where finding it would freeze the screen, seeks [`BUSY_STEP`] back instead.
@@ -465,7 +362,7 @@ fn seek_to(run: &mut Run, to: SimTime) -> Msg {
     };
     let mut gone = Ok(());
     let way = moved(run, |session| gone = seek::go(session, to, wait));
-    view_command::backfill(run, view_command::REPLAY_TIME_SEEKING);
+    chart::backfill(run, chart::REPLAY_TIME_SEEKING);
     match gone {
         Ok(()) => Msg::Sought(Sought {
             way,
@@ -530,7 +427,6 @@ fn moved(run: &mut Run, movement: impl FnOnce(&mut Session)) -> Advanced {
     if run.session.simulation().partition_count() != partitions {
         ask_for_series(&mut run.session);
     }
-    run.model.producers = run.session.simulation().config().producers.len();
     run.follow();
     run.renew_watch();
     Advanced {
@@ -573,22 +469,16 @@ fn restart(run: &mut Run, load: &Loader<'_>) -> Msg {
                 run.session.unscore();
             }
             run.other = None;
-            run.model.view_mut().what_if = None;
-            run.model.view_mut().dialog = None;
             run.open_checklist();
             ask_for_series(&mut run.session);
             let same = before.scenario().text == run.session.scenario().text;
-            run.model.run = run.session.end().since(SimTime::ZERO);
-            run.model.producers = run.session.scenario().config.producers.len();
+            run.send(PanesMsg::Reloaded { has_changed: !same });
             if same {
                 for metric in &run.model.view().charted {
                     // The previous session sampled these within the same limit.
                     let _tracked = run.session.track(*metric);
                 }
             } else {
-                // Indices into the previous scenario may now name something else.
-                run.model.change(Settings::reset_view);
-                run.model.producer = 0;
                 run.open_view();
             }
             if has_console {

@@ -24,8 +24,8 @@ const START_MS: u64 = 500;
 const RECORDS: u64 = 20;
 /// The request, or response, that triggers the reset; the warm-up batch is number 0.
 const STRUCK: usize = 3;
-/// Times that the recording's broker may take for a request, in milliseconds: they are not recorded,
-/// and grew shorter from case to case while it warmed up.
+/// Times that the recording's broker may take for a request, in milliseconds: they are not
+/// recorded, and grew shorter from case to case while it warmed up.
 const REQUEST_TIMES_MS: RangeInclusive<u32> = 1..=11;
 /// Candidate times until a new connection serves its first request, in milliseconds; not recorded
 /// either.

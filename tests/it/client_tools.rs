@@ -394,7 +394,8 @@ fn a_long_performance_test_goes_on_until_it_is_stopped() {
     wait(session, 9);
     say(session, "producer crash perf-producer");
     wait(session, 5);
-    // Two records per second for 1 s in the foreground and 9 s more; the last one is due at the end.
+    // Two records per second for 1 s in the foreground and 9 s more; the last one is due at the
+    // end.
     assert!((19..=20).contains(&records_in(session, "notes")));
 }
 

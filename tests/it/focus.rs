@@ -271,7 +271,8 @@ fn background_load_slows_the_focus_down_and_fills_disks() {
     assert!(latency(&idle.each_ref().map(String::as_str)) < Some(500.0));
     assert!(latency(&[]) > Some(2_000.0));
 
-    // Five services fill 10 MB in 9.3 s, and the broker halts 0.6 s later. A visit is up to 1 s late.
+    // Five services fill 10 MB in 9.3 s, and the broker halts 0.6 s later. A visit is up to 1 s
+    // late.
     let more = "[[broker]]\nid = 1\ndisk-size = '10MB'\n\
                 [[expect]]\nevent = 'broker-changed'\nfirst-at = '10.4s'\nwithin = '0.6s'";
     report(&fleet(&[], more), "--until 12s");
@@ -365,7 +366,8 @@ fn the_cost_does_not_follow_the_background_rate_or_instances() {
     let events = |set: &[&str]| run_text(&fleet(set, "")).simulation().events_handled() as f64;
     let base = events(&[]);
     for more in ["producer.mail.count=20", "producer.mail.load.1.rate=1000"] {
-        // Busier partitions get more visits, but ten times the load may cost only half as much more.
+        // Busier partitions get more visits, but ten times the load may cost only half as much
+        // more.
         assert_between(events(&[more]) / base, (0.9, 1.5));
     }
 }

@@ -162,8 +162,8 @@ impl Reader {
     }
 
     fn run_commands(&mut self, block: &Block) {
-        let embedded = Regex::new(r"(?:^|[|;&(] ?|\b(?:do|time) )(kdrill\b.*)").unwrap();
-        let stated = Regex::new(r"# .*exits with (\d+)").unwrap();
+        let embedded = Regex::new(r"(?:^|[|;&(] ?|\b(?:do|time) )(kdrill\b.*)").expect("a pattern");
+        let stated = Regex::new(r"# .*exits with (\d+)").expect("a pattern");
         for line in block.text.lines().map(str::trim) {
             if let Some(folder) = line.strip_prefix("cd ") {
                 let folder = folder.split(' ').next().expect("a folder");
@@ -177,7 +177,9 @@ impl Reader {
                 continue;
             }
             let arguments = line.strip_prefix("kdrill").expect("a plain command");
-            let code = stated.captures(line).map(|found| found[1].parse().unwrap());
+            let code = stated
+                .captures(line)
+                .map(|found| found[1].parse().expect("a code"));
             self.printed = Some(self.sandbox.run(arguments, code.unwrap_or(0)));
         }
     }

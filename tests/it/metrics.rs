@@ -30,8 +30,8 @@ fn transaction_metrics_follow_a_fenced_producer() {
     ));
 }
 
-/// A batch takes 5 ms of linger and a 40 ms round trip, plus up to 2 ms for the broker and rounding.
-/// The batch sent within 0.1 s after the pause begins waits 2 s longer, within 1%.
+/// A batch takes 5 ms of linger and a 40 ms round trip, plus up to 2 ms for the broker and
+/// rounding. The batch sent within 0.1 s after the pause begins waits 2 s longer, within 1%.
 #[test]
 fn recent_latency_recovers_and_the_maximum_does_not() {
     assert_kept(&run(

@@ -6,7 +6,7 @@ use std::process::Command;
 
 use crate::support::{complaint, printed};
 
-/// The OpenMetrics output of a library scenario, with one extra metric.
+/// The `OpenMetrics` output of a library scenario, with one extra metric.
 fn exposed(scenario: &str, metric: &str) -> String {
     let output = Command::new(env!("CARGO_BIN_EXE_kdrill"))
         .args(["run", scenario, "--until", "20s", "--format", "openmetrics"])

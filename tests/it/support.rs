@@ -115,7 +115,8 @@ pub fn run_text(text: &str) -> Session {
     session
 }
 
-/// Rendered problems without the input lines that they quote, which would match any word of the input.
+/// Rendered problems without the input lines that they quote, which would match any word of the
+/// input.
 pub fn messages(rendered: &str) -> String {
     let is_quoted = |line: &&str| {
         let margin = line.split_once(" |");

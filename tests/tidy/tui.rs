@@ -1,68 +1,59 @@
-//! The modules directly under `src/tui` import each other without a cycle.
+//! Checks the structure of `src/tui`: no import cycle, and one way to change the model.
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use super::{files, imports, lines, report, root};
-
-/// Each live module with the siblings that it imports.
-fn graph() -> BTreeMap<String, BTreeSet<String>> {
-    let mut graph = imports("src/tui", "crate::tui::");
-    graph.retain(|module, _| module != "mod" && module != "compat");
-    let modules: BTreeSet<_> = graph.keys().cloned().collect();
-    for used in graph.values_mut() {
-        used.retain(|name| modules.contains(name));
-    }
-    graph
-}
+use super::cycles::{PARENT, cycles, graph};
+use super::{files, lines, report, root};
 
 #[test]
 fn the_modules_of_the_dashboard_have_no_cycle() {
-    let mut rest = graph();
-    loop {
-        // A module is in no cycle if it imports none of the rest, or if none of them imports it.
-        let before = rest.clone();
-        rest.retain(|module, used| {
-            used.iter().any(|name| before.contains_key(name))
-                && before.values().any(|used| used.contains(module))
-        });
-        if rest.len() == before.len() {
-            break;
+    let mut graph = graph("tui", 2);
+    // These folders are one module each, whose files share their parent's types.
+    let whole = |name: &str| match name.split_once("::") {
+        Some((folder @ ("panel" | "run" | "widget"), _)) => folder.to_owned(),
+        _ => name.to_owned(),
+    };
+    graph.retain(|module, _| module != PARENT && module != "compat");
+    for (module, used) in std::mem::take(&mut graph) {
+        let module = whole(&module);
+        let used = used.iter().map(|name| whole(name));
+        let used: Vec<_> = used.filter(|name| *name != module).collect();
+        graph.entry(module).or_default().extend(used);
+    }
+    report(&cycles(&graph));
+}
+
+#[test]
+fn the_state_knows_nothing_of_drawing_or_of_the_terminal() {
+    let above = ["frontend", "panel", "render", "run"];
+    let mut problems = Vec::new();
+    for (module, used) in graph("tui", 1) {
+        let upward = used.iter().filter(|name| above.contains(&name.as_str()));
+        if module == "state" || module == "style" {
+            problems.extend(upward.map(|name| format!("{module} imports {name}")));
         }
     }
-    assert!(rest.is_empty(), "a cycle among {:?}", rest.keys());
+    report(&problems);
 }
 
+/// The compiler cannot check this for the released fields of `Model`, which are public.
 #[test]
-fn the_view_state_is_plain_data() {
-    let graph = graph();
-    assert_eq!(
-        Vec::from_iter(&graph["view"]),
-        ["console", "dialog", "msg", "pane", "preset"]
-    );
-    assert_eq!(Vec::from_iter(&graph["console"]), ["msg", "output", "text"]);
-    assert_eq!(
-        Vec::from_iter(&graph["dialog"]),
-        ["key", "line_edit", "msg"]
-    );
-}
-
-/// [`graph`] sees only imports of the form `crate::tui::MODULE`.
-#[test]
-fn the_modules_of_the_dashboard_import_their_siblings_by_full_path() {
-    let folder = root().join("src/tui");
-    let reexport = regex::Regex::new(r"crate::tui::(\{[^}]*\b)?[A-Z]").unwrap();
+fn only_update_changes_the_model() {
+    let change = regex::Regex::new(
+        r"(?x) \bmodel (\.\w+|\[[^\]]*\])+
+          ( \ [-+|&]?=\  | \.(take|take_if|clear|set|paste|as_mut|push|insert)\( )
+        | &mut\ [\w.]*\bmodel\.",
+    )
+    .unwrap();
+    assert!(change.is_match("run.model.pace.speed = speed;"));
+    assert!(!change.is_match("run.model.layer == Layer::None"));
     let mut problems = Vec::new();
-    for path in files(&folder, "rs") {
-        if path.ends_with("compat.rs") {
+    for path in files(&root().join("src"), "rs") {
+        if path.starts_with(root().join("src/tui/state")) || path.ends_with("tests.rs") {
             continue;
         }
-        let depth = path.strip_prefix(&folder).unwrap().iter().count();
-        let is_folder = depth > 1 && path.ends_with("mod.rs");
-        let relative = "super::".repeat(depth - usize::from(is_folder));
         let lines = lines(&path).into_iter();
         for (number, line) in lines.take_while(|(_, line)| line != "mod tests {") {
-            if line.contains(&relative) || reexport.is_match(&line) {
-                problems.push(format!("{}:{number}: {line}", path.display()));
+            if change.is_match(&line) {
+                problems.push(format!("{}:{number}: send a message", path.display()));
             }
         }
     }

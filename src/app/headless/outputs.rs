@@ -1,5 +1,5 @@
 //! The side outputs of a headless run: the event trace, log files, the `/metrics` endpoint and the
-//! OpenMetrics backfill.
+//! `OpenMetrics` backfill.
 
 use std::io::BufWriter;
 use std::path::{Path, PathBuf};

@@ -25,8 +25,8 @@ use crate::tui::render::cue::News;
 use crate::tui::render::scene::Scene;
 use crate::tui::state::model::{Layer, Origin, Sheet};
 use crate::tui::state::msg::{Effect, Life, Msg};
-use crate::tui::state::pace::{Motion, Pace};
-use crate::tui::state::settings::Switch;
+use crate::tui::state::pace::Motion;
+use crate::tui::state::update::front_end::FrontEndMsg;
 use crate::tui::style::text;
 use crate::tui::{Patience, Run};
 
@@ -137,7 +137,7 @@ impl Director {
                 .actions()
                 .any(|action| matches!(action, Action::Say(_)))
         {
-            run.model.caption = Some(String::new());
+            run.send(FrontEndMsg::Caption(String::new()));
         }
         Self::of(run, scenario, journal, request)
     }
@@ -187,9 +187,7 @@ impl Director {
         self.script.actions = auto::script(&scene, self.run.session.now(), fps).into();
         self.style = Style::Auto;
         // The script has its own pauses.
-        self.run
-            .model
-            .change(|settings| settings.presenter = Switch::Off);
+        self.run.send(FrontEndMsg::StopPresenting);
         Some(())
     }
 
@@ -315,13 +313,12 @@ impl Director {
                 Some(Action::Press(key)) => self.press(&key),
                 Some(Action::Tell(msg)) => self.tell(msg),
                 Some(Action::Say(words)) => {
-                    self.run.model.caption = Some(self.run.session.secrets().mask(&words));
+                    let caption = self.run.session.secrets().mask(&words);
+                    self.run.send(FrontEndMsg::Caption(caption));
                 }
                 Some(Action::Resume(speed)) => self.resume(speed),
-                Some(Action::Pause) => self.run.model.pace.motion = Motion::Paused,
-                Some(Action::Play(speed)) => {
-                    self.run.model.pace = Pace::new(Motion::Running, speed);
-                }
+                Some(Action::Pause) => self.run.send(FrontEndMsg::Motion(Motion::Paused)),
+                Some(Action::Play(speed)) => self.run.send(FrontEndMsg::Play(speed)),
                 Some(Action::Read) if self.run.model.layer != Layer::None => {
                     track.actions.push_front(Action::Tell(Msg::Close));
                     track.actions.push_front(Action::Wait(READING));

@@ -73,16 +73,14 @@ fn parse_into(
             let team = operator::team(words.get(1).unwrap_or(&""), line)?;
             Meaning::change(Verb::Escalate).target(Target::Team(team))
         }
-        _ => match command::logs::parse(line, names) {
-            Some(logs) => Meaning::read(Verb::Logs).on(logs?.source),
-            None => match command::parse_line(line, names)? {
-                Parsed::Query(query) => query.meaning(config),
-                Parsed::Operation(operation, _) => {
-                    script.meanings.extend(operation.meanings(config));
-                    script.operations.push(operation);
-                    return Ok(());
-                }
-            },
+        "logs" => Meaning::read(Verb::Logs).on(command::logs::parse(line, names)?.source),
+        _ => match command::parse_line(line, names)? {
+            Parsed::Query(query) => query.meaning(config),
+            Parsed::Operation(operation, _) => {
+                script.meanings.extend(operation.meanings(config));
+                script.operations.push(operation);
+                return Ok(());
+            }
         },
     };
     script.meanings.push(meaning);

@@ -1,6 +1,7 @@
 //! Parses a scenario's `[[timeline]]` entries into validated, time-ordered faults and commands.
 
-use crate::command::{self, CommandProblem, Names, screen};
+use crate::command::prompt::{self, Word};
+use crate::command::{self, CommandProblem, Names};
 use crate::compact::Sort;
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
@@ -36,7 +37,7 @@ pub(super) fn timeline(
         let Some(line) = fields.text("do") else {
             continue;
         };
-        if let Some(verb) = screen::verb(line) {
+        if let Some(verb) = prompt::word(line).map(Word::name) {
             let title =
                 format!("`{verb}` is an interactive command and cannot be used in the timeline");
             let problem = Problem::new(title).at(fields.place_of("do"), "");

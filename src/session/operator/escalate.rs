@@ -10,10 +10,8 @@ use crate::sim::command::operation::Verb;
 use crate::sim::command::operation::meaning::{Meaning, Target};
 use crate::text::strings::{append, escaped};
 
-use super::problem;
-
 impl Session {
-    pub(super) fn escalations(&self) -> String {
+    pub(in crate::session) fn escalations(&self) -> String {
         let usage = if self.playbook().variant > 0 {
             "TEAM SUBJECT, where the subject is one broker, rack, client or principal"
         } else {
@@ -42,7 +40,7 @@ impl Session {
     }
 
     /// Escalates to `team`. `words` are the arguments after the team's name.
-    pub(super) fn escalate(
+    pub(in crate::session) fn escalate(
         &mut self,
         team: &str,
         words: &[&str],
@@ -97,7 +95,7 @@ impl Session {
         }
         if (self.escalation_to(team)).is_some_and(|it| it.is_in_progress(self.now())) {
             let text = format!("the {team} team is still investigating; wait for its reply");
-            return Err(problem(&text, typed));
+            return Err(CommandProblem::on_line(&text, typed));
         }
         let directory = Directory {
             names: &self.names,
@@ -107,7 +105,7 @@ impl Session {
         };
         let question = || {
             let text = format!("the {team} team asks: which host, client or principal?");
-            problem(&text, typed).hint(format!("usage: escalate {team} SUBJECT"))
+            CommandProblem::on_line(&text, typed).hint(format!("usage: escalate {team} SUBJECT"))
         };
         let subject = directory.subject(words, typed)?;
         subject.ok_or_else(question).map(Some)

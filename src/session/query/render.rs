@@ -1,4 +1,4 @@
-//! Renders the results of PromQL queries typed at the prompt, as text tables and bar charts.
+//! Renders the results of `PromQL` queries typed at the prompt, as text tables and bar charts.
 
 use crate::compact::{Sort, SortedSet};
 use crate::promql::{Labels, Matrix};

@@ -133,7 +133,7 @@ impl Machine<'_> {
     pub(in crate::shell) fn piped_logs(&mut self, words: &[String]) -> Status {
         crate::shell::expand::check_set(words)?;
         let line = tool::join(words);
-        let Some(Ok(command)) = crate::command::logs::parse(&line, self.backend.names()) else {
+        let Ok(command) = crate::command::logs::parse(&line, self.backend.names()) else {
             return self.execute(&line);
         };
         let Some(source) = command.source else {

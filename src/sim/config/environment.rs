@@ -1,5 +1,5 @@
-//! Hosts, middleboxes, principals and ACLs: the part of a [`Setup`](crate::sim::extension::Setup) that
-//! the released [`Config`] cannot hold. Everything absent has its default.
+//! Hosts, middleboxes, principals and ACLs of a simulated cluster: the configuration that the
+//! released [`Config`] cannot hold. Everything absent has its default.
 
 use crate::compact::SortedMap;
 use crate::kafka::acl::Acl;

@@ -9,6 +9,7 @@ use ratatui::buffer::Buffer;
 use tokio::time::Instant;
 
 use crate::session::{Memory, Session};
+use crate::tui::frontend::busy;
 use crate::tui::frontend::input::{FRAME, Input, Inputs, signals};
 use crate::tui::frontend::launch::{Exit, Launch, Outcome, Start};
 use crate::tui::frontend::picker::{self, Choice, Picker};
@@ -18,7 +19,7 @@ use crate::tui::run::Run;
 use crate::tui::state::model::{Origin, Rehearsing};
 use crate::tui::state::msg::{Effect, Msg};
 use crate::tui::state::settings::{Settings, Switch};
-use crate::tui::{frontend::busy, state::tour};
+use crate::tui::state::update::front_end::FrontEndMsg;
 use crate::wire::Server;
 
 /// Shows the dashboard until the user quits.
@@ -69,7 +70,7 @@ fn welcome(session: Session, origin: Origin, launch: &Launch<'_>) -> Box<Run> {
         && !run.session.is_live()
         && launch.settings.presenter == Switch::Off;
     if has_time && launch.state.take_tour() {
-        tour::begin(&mut run.model);
+        run.send(FrontEndMsg::Tour);
     }
     run
 }

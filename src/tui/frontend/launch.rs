@@ -19,6 +19,7 @@ use crate::tui::state::msg::Trouble;
 use crate::tui::state::pace::Speed;
 use crate::tui::state::prompt::Prompt;
 use crate::tui::state::settings::{Setting, Settings, file, word};
+use crate::tui::state::update::front_end::FrontEndMsg;
 
 /// The options that a front end starts with.
 pub(crate) struct Launch<'a> {
@@ -113,22 +114,24 @@ impl Launch<'_> {
             .filter(|_| !scenario.is_blind() && self.settings.lesson.is_none())
             .map_or(0, |_| scenario.notes.len());
         let mut run = Run::new(session, self.settings.clone(), self.speed, origin).briefed();
-        run.model.prompt = Prompt::after(self.state.history());
+        run.send(FrontEndMsg::Prompt(Box::new(Prompt::after(
+            self.state.history(),
+        ))));
         run.share_secrets();
         if notes > 0 {
-            run.model.notice = Some(Notice::Done(format!(
+            run.notify(Notice::Done(format!(
                 "this scenario has {}; `kdrill check` lists them",
                 count(notes as u64, "note")
             )));
         }
         if let Some(exporter) = self.exporter {
-            run.model.notice = Some(Notice::Done(format!(
+            run.notify(Notice::Done(format!(
                 "serving metrics at {}",
                 exporter.url()
             )));
         }
         if let Some(text) = self.state.repair_history() {
-            run.model.notice = Some(Notice::Failed(Trouble::new(text)));
+            run.notify(Notice::Failed(Trouble::new(text)));
         }
         Box::new(run)
     }
@@ -157,7 +160,7 @@ impl Launch<'_> {
     /// Saves a setting to the configuration file, and shows the result as a notice.
     pub(crate) fn keep(&self, run: &mut Run, setting: Setting) {
         let failed = |text| Notice::Failed(Trouble::new(text));
-        run.model.notice = Some(match self.config_file {
+        run.notify(match self.config_file {
             None => failed(
                 "cannot locate the configuration directory: set HOME or XDG_CONFIG_HOME".to_owned(),
             ),

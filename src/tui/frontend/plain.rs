@@ -15,6 +15,8 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use tokio::time::Instant;
 
+use crate::command::prompt::table::{Line, PlainCommand, RUNBOOK_USAGE, RunbookCommand};
+use crate::command::prompt::{self, Mode};
 use crate::compact::SortedSet;
 use crate::session::Session;
 use crate::shell::input::Commands;
@@ -22,14 +24,15 @@ use crate::sim::time::SimSpan;
 use crate::tui::frontend::input::FRAME;
 use crate::tui::frontend::launch::{Exit, Launch, Outcome};
 use crate::tui::run::{Patience, Run, next_step};
-use crate::tui::state::checklist::{self, Checklist};
+use crate::tui::state::checklist::Checklist;
 use crate::tui::state::model::{Layer, Notice, Origin, Rehearsing, Sheet};
 use crate::tui::state::msg::{Effect, Msg, Trouble};
 use crate::tui::state::pace::{Motion, Speed};
 use crate::tui::state::pane::Pane;
-use crate::tui::state::settings::{Switch, meant, words};
+use crate::tui::state::settings::{meant, words};
+use crate::tui::state::update::dialog::DialogMsg;
+use crate::tui::state::update::front_end::FrontEndMsg;
 use crate::tui::state::view::View;
-use crate::tui::style::theme::Charset;
 use crate::tui::{frontend::busy, panel, render::draw, style::text};
 
 use changes::Changes;
@@ -76,13 +79,13 @@ pub(crate) fn print(
             .unwrap_or(&silent)
             .recv_timeout(if hurries { Duration::ZERO } else { FRAME })
         {
-            Ok(line) if matches!(line.trim(), "quit" | "q" | ":quit" | ":q") => break,
+            Ok(line) if teller.parse(&line) == Line::Plain(PlainCommand::Quit) => break,
             Err(RecvTimeoutError::Disconnected) => break,
             Ok(line) => teller.take(&line)?,
             Err(RecvTimeoutError::Timeout) => teller.pass(began.elapsed())?,
         }
         if keyboard.is_none() {
-            teller.run.model.pace.motion = Motion::Running;
+            teller.run.send(FrontEndMsg::Motion(Motion::Running));
         }
         launch.publish(&teller.run);
     }
@@ -110,13 +113,10 @@ struct Teller<'a> {
 impl Teller<'_> {
     fn begin(&mut self, is_listened_to: bool) -> io::Result<()> {
         self.run.patience = Patience::Whole;
-        self.use_tables();
-        self.run.model.change(|settings| {
-            settings.charset = Some(Charset::Ascii);
-            if !is_listened_to {
-                settings.presenter = Switch::Off;
-            }
-        });
+        self.run.send(FrontEndMsg::Plain);
+        if !is_listened_to {
+            self.run.send(FrontEndMsg::StopPresenting);
+        }
         if self.run.model.lesson().is_some() {
             return self.answer();
         }
@@ -154,19 +154,12 @@ impl Teller<'_> {
                     "Rehearsal commands: ack, hint, show playbook, wait, escalate, diagnose, give-up."
                 )?;
                 if let Some(checklist) = self.run.model.checklist() {
-                    writeln!(self.out, "{}.\n{}", checklist::USAGE, checklist.summary())?;
+                    writeln!(self.out, "{}.\n{}", RUNBOOK_USAGE, checklist.summary())?;
                 }
                 self.pace(Msg::TogglePause)?;
             }
         }
         Ok(())
-    }
-
-    /// Replaces the graphical flow and activity views with their text equivalents.
-    fn use_tables(&mut self) {
-        for pane in [Pane::Fill, Pane::Warnings] {
-            self.run.model.view_mut().chosen[pane.index()] = Some(View::Standard);
-        }
     }
 
     /// Advances by `elapsed` real time. Changes are reported at the same simulated times at any
@@ -281,68 +274,108 @@ impl Teller<'_> {
             .try_for_each(|it| writeln!(self.out, "{}", checklist.said(it)))
     }
 
-    fn obey(&mut self, line: &str) -> io::Result<()> {
-        let line = line.trim_start_matches(':');
-        match line.split_whitespace().collect::<Vec<_>>()[..] {
-            ["pause"] if !self.run.is_moving() => {}
-            [] | ["pause"] => return self.pace(Msg::TogglePause),
-            ["faster"] => return self.pace(Msg::Faster),
-            ["slower"] => return self.pace(Msg::Slower),
-            ["status"] => return self.status(),
-            ["runbook"] | ["show", "runbook"] if self.run.model.checklist().is_some() => {
-                return self.runbook();
+    fn parse(&self, input: &str) -> Line {
+        let modes = [self.run.modes(), vec![Mode::Plain]].concat();
+        prompt::parse(
+            input.trim().trim_start_matches(':'),
+            self.run.session.names(),
+            &modes,
+        )
+    }
+
+    fn obey(&mut self, input: &str) -> io::Result<()> {
+        let input = input.trim_start_matches(':');
+        match self.parse(input) {
+            _ if input.trim().is_empty() => self.pace(Msg::TogglePause),
+            Line::Plain(command) => self.run_command(command),
+            Line::Runbook(RunbookCommand::Show) if self.run.model.checklist().is_some() => {
+                self.runbook()
             }
-            ["help" | "?"] => {
-                return writeln!(self.out, "{USAGE} `help commands` lists the commands.");
+            Line::Help(search) if search.is_empty() => {
+                writeln!(self.out, "{USAGE} `help commands` lists the commands.")
             }
-            ["flip"] => self.apply(Msg::Flip),
-            ["next-producer"] => {
+            // The dashboard's prompt does not know the words of plain mode.
+            Line::Invalid(problem)
+                if prompt::word(input).is_some_and(|it| !it.exists_in(&self.run.modes())) =>
+            {
+                writeln!(self.out, "error: {}", problem.message)
+            }
+            _ => self.enter(input),
+        }
+    }
+
+    fn run_command(&mut self, command: PlainCommand) -> io::Result<()> {
+        match command {
+            PlainCommand::Pause if self.run.is_moving() => return self.pace(Msg::TogglePause),
+            // The input loop handles `quit`.
+            PlainCommand::Pause | PlainCommand::Quit => {}
+            PlainCommand::Faster => return self.pace(Msg::Faster),
+            PlainCommand::Slower => return self.pace(Msg::Slower),
+            PlainCommand::Status => return self.status(),
+            PlainCommand::Flip => self.apply(Msg::Flip),
+            PlainCommand::NextProducer => {
                 self.apply(Msg::ProducerNext);
                 return self.show(Pane::Fill);
             }
-            ["why"] => {
-                self.apply(Msg::Focus(Pane::Warnings));
-                self.apply(Msg::AskWhy);
+            PlainCommand::Show(name)
+                if name == "runbook" && self.run.model.checklist().is_some() =>
+            {
+                return self.runbook();
             }
-            [verb @ ("why" | "show"), ref name @ ..] => {
-                let Some(pane) = meant(&name.join(" ")) else {
-                    return writeln!(
-                        self.out,
-                        "error: unknown pane; the panes are {}",
-                        words::<Pane>().join(", ")
-                    );
-                };
-                self.apply(Msg::Focus(pane));
-                if verb == "show" {
-                    return self.show(pane);
-                }
-                self.apply(Msg::AskWhy);
+            PlainCommand::Show(name) => {
+                return self
+                    .focus(meant(&name))?
+                    .map_or(Ok(()), |pane| self.show(pane));
             }
-            _ => {
-                let before = self.run.session.now();
-                for msg in [Msg::OpenPrompt, Msg::Paste(line.to_owned()), Msg::Accept] {
-                    self.apply(msg);
-                }
-                self.watched = match &self.run.model.layer {
-                    Layer::Sheet(Sheet::Output(text)) if self.run.model.view().is_watching => {
-                        Some(text.clone())
-                    }
-                    _ => None,
+            PlainCommand::Why(name) => {
+                let pane = if name.is_empty() {
+                    Some(Pane::Warnings)
+                } else {
+                    meant(&name)
                 };
-                if self.run.model.is_on_call() {
-                    self.news()?;
-                } else if self.run.session.now() != before {
-                    // Of what was skipped, only the current caption is printed.
-                    self.changes.take(&self.run.scene());
-                    if let Some((at, caption)) = self.run.session.captions().next_back() {
-                        let prefix = panel::caption::prefix(&self.run.session);
-                        writeln!(
-                            self.out,
-                            "{at} caption: {prefix}{}",
-                            text::visible(&caption.say)
-                        )?;
-                    }
+                if self.focus(pane)?.is_some() {
+                    self.apply(Msg::AskWhy);
                 }
+            }
+        }
+        self.answer()
+    }
+
+    /// Focuses the pane that the user named, or prints the known names.
+    fn focus(&mut self, pane: Option<Pane>) -> io::Result<Option<Pane>> {
+        if let Some(pane) = pane {
+            self.apply(Msg::Focus(pane));
+        } else {
+            let known = words::<Pane>().join(", ");
+            writeln!(self.out, "error: unknown pane; the panes are {known}")?;
+        }
+        Ok(pane)
+    }
+
+    /// Types an input at the dashboard's prompt, and prints the result.
+    fn enter(&mut self, input: &str) -> io::Result<()> {
+        let before = self.run.session.now();
+        for msg in [Msg::OpenPrompt, Msg::Paste(input.to_owned()), Msg::Accept] {
+            self.apply(msg);
+        }
+        self.watched = match &self.run.model.layer {
+            Layer::Sheet(Sheet::Output(text)) if self.run.model.view().is_watching => {
+                Some(text.clone())
+            }
+            _ => None,
+        };
+        if self.run.model.is_on_call() {
+            self.news()?;
+        } else if self.run.session.now() != before {
+            // Of what was skipped, only the current caption is printed.
+            self.changes.take(&self.run.scene());
+            if let Some((at, caption)) = self.run.session.captions().next_back() {
+                let prefix = panel::caption::prefix(&self.run.session);
+                writeln!(
+                    self.out,
+                    "{at} caption: {prefix}{}",
+                    text::visible(&caption.say)
+                )?;
             }
         }
         self.answer()
@@ -371,14 +404,10 @@ impl Teller<'_> {
 
     /// Prints and closes the notice, overlay or dialog that the dashboard would show.
     fn answer(&mut self) -> io::Result<()> {
-        let model = &mut self.run.model;
-        match model
-            .prompt
-            .trouble
-            .take()
-            .map(Notice::Failed)
-            .or(model.notice.take())
-        {
+        let error = self.run.model.prompt.trouble.clone().map(Notice::Failed);
+        let notice = error.or(self.run.model.notice.clone());
+        self.run.send(FrontEndMsg::NoticePrinted);
+        match notice {
             Some(Notice::Done(words)) => writeln!(self.out, "{}", text::visible(&words))?,
             Some(Notice::Failed(Trouble { text: wrong, hint })) => {
                 let hint = hint.map_or_else(String::new, |hint| format!("; {hint}"));
@@ -398,7 +427,7 @@ impl Teller<'_> {
         }
         if let Some(text) = draw::dialog::text(&self.run.scene(), PAGE.width) {
             write!(self.out, "{}", text.replace(['<', '>'], " "))?;
-            self.run.model.view_mut().dialog = None;
+            self.run.send(DialogMsg::Close);
         }
         Ok(())
     }

@@ -5,35 +5,19 @@ use std::sync::LazyLock;
 
 use ratatui::text::{Line, Span};
 
+use crate::command;
+use crate::command::prompt::{self, Mode};
 use crate::command::screen::Moment;
-use crate::command::{self, screen};
 use crate::kafka::config::Modelling;
 use crate::kafka::config::catalog::Component;
 use crate::tui::keys::keymap::{Context, KEYMAP};
+use crate::tui::keys::line_edit::LineEdit;
 use crate::tui::state::model::{Model, Rehearsing};
 use crate::tui::state::msg::target::Target;
 use crate::tui::state::msg::{Msg, Scroll};
 use crate::tui::state::view::action::Action;
 use crate::tui::state::view::{Help, TimeSource};
 use crate::tui::style::text;
-
-/// The prompt commands that only a rehearsal has, with their descriptions.
-pub(crate) const REHEARSAL_WORDS: [(&str, &str); 7] = [
-    ("ack", "acknowledge the page"),
-    ("briefing", "show the briefing or debrief"),
-    (
-        "diagnose",
-        "name the cause; without an argument, list the causes",
-    ),
-    (
-        "escalate",
-        "`escalate TEAM SUBJECT` asks a team to check a host, client or principal; without an \
-         argument, list the teams",
-    ),
-    ("give-up", "give up and reveal the cause"),
-    ("hint", "show the next hint (costs points)"),
-    ("wait", "let time pass, as in `wait 30s`"),
-];
 
 type MainKeys = [(&'static [Msg], &'static str); 10];
 
@@ -127,13 +111,14 @@ pub fn lines(model: &Model, width: u16) -> Vec<Line<'static>> {
     if model.view().help == Help::MainKeys && model.search.is_empty() {
         return main_keys(model, width);
     }
+    matching(model, &model.search, width)
+}
+
+/// [`lines`] for another search than the model's.
+pub(crate) fn matching(model: &Model, search: &LineEdit, width: u16) -> Vec<Line<'static>> {
     let mut lines = Vec::new();
-    for (heading, mut entries) in sections(model) {
-        entries.retain(|(what, help)| {
-            model
-                .search
-                .is_found_in(&format!("{heading} {what} {help}"))
-        });
+    for (heading, mut entries) in sections(model, search) {
+        entries.retain(|(what, help)| search.is_found_in(&format!("{heading} {what} {help}")));
         if entries.is_empty() {
             continue;
         }
@@ -192,7 +177,7 @@ fn main_keys(model: &Model, width: u16) -> Vec<Line<'static>> {
 }
 
 /// The clients' settings, which only a search lists.
-fn settings(model: &Model) -> Vec<Entry> {
+fn settings(search: &LineEdit) -> Vec<Entry> {
     let all = [
         (Component::Producer, "Java"),
         (Component::Librdkafka, "librdkafka"),
@@ -203,12 +188,12 @@ fn settings(model: &Model) -> Vec<Entry> {
             .filter(|(_, key)| key.modelling == Modelling::Modelled);
         keys.map(move |(name, key)| (name, client, key.help))
     });
-    keys.filter(|it| !model.search.is_empty() && model.search.is_found_in(it.0))
+    keys.filter(|it| !search.is_empty() && search.is_found_in(it.0))
         .map(|(name, client, help)| (name.to_owned(), format!("{client}: {help}")))
         .collect()
 }
 
-fn sections(model: &Model) -> Vec<(&'static str, Vec<Entry>)> {
+fn sections(model: &Model, search: &LineEdit) -> Vec<(&'static str, Vec<Entry>)> {
     let keymap = &model.settings.keymap;
     let keys = |context: Context| {
         let bindings = KEYMAP.iter().filter(|line| {
@@ -243,9 +228,24 @@ fn sections(model: &Model) -> Vec<(&'static str, Vec<Entry>)> {
     vec![
         keys(Context::Dashboard),
         ("Commands", commands.cloned().collect()),
-        ("Dashboard commands", owned(screen::REFERENCE)),
-        ("Rehearsal commands", owned(&REHEARSAL_WORDS)),
-        ("Producer settings", settings(model)),
+        ("Dashboard commands", owned(&prompt::reference(None))),
+        (
+            "Rehearsal commands",
+            owned(&prompt::reference(Some(Mode::Rehearsal))),
+        ),
+        (
+            "Console commands",
+            owned(&prompt::reference(Some(Mode::Console))),
+        ),
+        (
+            "Lesson commands",
+            owned(&prompt::reference(Some(Mode::Lesson))),
+        ),
+        (
+            "Plain mode commands",
+            owned(&prompt::reference(Some(Mode::Plain))),
+        ),
+        ("Producer settings", settings(search)),
         ("Timeline marks", owned(&marks)),
         keys(Context::Prompt),
         keys(Context::Filter),

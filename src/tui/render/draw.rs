@@ -21,6 +21,7 @@ use crate::tui::render::layout::{self, Slot};
 use crate::tui::render::plan::Plan;
 use crate::tui::render::scene::Scene;
 use crate::tui::state::model::{Extent, Model};
+use crate::tui::state::update::layout::LayoutMsg;
 use crate::tui::style::text;
 use crate::tui::widget::frame::{Grid, inside};
 
@@ -135,7 +136,7 @@ fn draw_captions(buffer: &mut Buffer, plan: &Plan, scene: &Scene<'_>, other: &Sc
 
 /// Records in `model` what can be scrolled, filtered and sorted on a screen of this size.
 pub fn measure(model: &mut Model, branches: Branches<'_>, area: Rect) {
-    model.area = area;
+    model.update(LayoutMsg::Area(area).into(), branches.0);
     if !layout::is_large_enough(area) {
         return;
     }
@@ -147,25 +148,15 @@ pub fn measure(model: &mut Model, branches: Branches<'_>, area: Rect) {
         let (panel, rows) = panel::read_rows(&scene, model.focus, content);
         (panel.extent(content), panel.listing(), rows)
     });
-    let views = scene.views(model.focus).len();
-    let axis_span = scene.axis_end().since(SimTime::ZERO);
-    let view = model.view_mut();
-    view.axis_span = Some(axis_span);
-    view.views = views;
-    if let Some(console) = view.console.as_mut().filter(|_| !plan.console.is_empty()) {
-        console.measure(inside(plan.console).as_size());
-    }
-    view.sheet_left_max = overlay.as_ref().map_or(0, Overlay::left_max);
-    model.layer_extent = overlay.map_or_else(Extent::default, |overlay| overlay.extent());
-    if model.view().is_watching {
-        model.sheet_scroll = model.sheet_scroll.min(model.layer_extent.scroll_max());
-    }
-    if let Some((extent, listing, rows)) = focused {
-        model.extents[model.focus.index()] = extent;
-        model.listing = listing;
-        model.view_mut().rows = rows;
-        model.reveal_selection();
-    }
+    let measured = LayoutMsg::Content {
+        axis_span: scene.axis_end().since(SimTime::ZERO),
+        views: scene.views(model.focus).len(),
+        console: (!plan.console.is_empty()).then(|| inside(plan.console).as_size()),
+        overlay_left_max: overlay.as_ref().map_or(0, Overlay::left_max),
+        overlay: overlay.map_or_else(Extent::default, |overlay| overlay.extent()),
+        focused,
+    };
+    model.update(measured.into(), branches.0);
 }
 
 /// The full text of the open overlay, if any, laid out for `body`.

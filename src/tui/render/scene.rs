@@ -27,7 +27,7 @@ use crate::tui::keys::line_edit::LineEdit;
 use crate::tui::render::layout::Slot;
 use crate::tui::render::layout::overview::{self, Activity, Usage};
 use crate::tui::state::listing::{Order, SortKey};
-use crate::tui::state::model::{Detail, Model, Rehearsing};
+use crate::tui::state::model::{Detail, Model};
 use crate::tui::state::pane::Pane;
 use crate::tui::state::seek::{self, Told};
 use crate::tui::state::view::View;
@@ -36,8 +36,6 @@ use crate::tui::style::theme::Theme;
 use crate::tui::widget::chart::{Sample, nice_top};
 use crate::tui::widget::raster::DOTS_X;
 use crate::tui::widget::timeline::Mark;
-
-pub(crate) use on_call::follow_producer;
 
 /// The maximum number of partitions whose rates are sampled for panes.
 const PARTITIONS_ASKED_MAX: usize = 128;
@@ -99,15 +97,6 @@ pub fn ask_for_series(session: &mut Session) {
     }
 }
 
-/// Whether information that would reveal the incident's cause is hidden now.
-pub(crate) fn is_secret(model: &Model, session: &Session) -> bool {
-    (session.scenario().is_blind() || session.is_on_call())
-        && matches!(
-            model.rehearsing,
-            Rehearsing::Briefing | Rehearsing::UnderWay
-        )
-}
-
 /// The content of a pane, which depends on the client and the scenario.
 #[derive(Clone, Debug)]
 pub enum Content {
@@ -140,7 +129,7 @@ impl<'a> Scene<'a> {
     /// The scene at the session's current time.
     pub fn new(model: &'a Model, session: &'a Session) -> Self {
         // Marks would reveal the faults that the user has to find.
-        let told = if is_secret(model, session) {
+        let told = if model.is_secret(session) {
             Told::Typed
         } else {
             Told::All
@@ -154,7 +143,7 @@ impl<'a> Scene<'a> {
             producer: if model.is_pinned() {
                 model.producer
             } else {
-                on_call::followed(session)
+                session.producer_under_pressure()
             },
         }
     }
@@ -293,7 +282,7 @@ impl<'a> Scene<'a> {
 
     /// Whether the incident's cause is hidden: in a blind or on-call rehearsal, until its verdict.
     pub fn is_secret(&self) -> bool {
-        is_secret(self.model, self.session)
+        self.model.is_secret(self.session)
     }
 
     /// Whether a blind rehearsal hides this event. An occurrence shows if it would be logged, or

@@ -1,19 +1,24 @@
 //! Tab completion at the dashboard's prompt: commands, names, metric paths and producer settings.
 //! Settings are listed with their values and descriptions.
 
-use super::{Run, rehearsing, view_command};
-use crate::command::{self, screen};
+use super::{Run, chart};
+use crate::command;
+use crate::command::prompt::{self, Arguments, Mode};
+use crate::compact::SortedSet;
+use crate::insight::metrics::inventory;
+use crate::rehearsal::operator::TEAMS;
 use crate::session::Session;
 use crate::shell;
 use crate::sim::ids::ProducerIndex;
 use crate::tui::keys::line_edit::LineEdit;
 use crate::tui::state::dialog::controls;
 use crate::tui::state::msg::Completion;
+use crate::tui::state::update::front_end::FrontEndMsg;
 
 /// The completions of the last word of `line`.
 pub(super) fn complete(run: &mut Run, line: &str) -> Completion {
     let (session, followed) = (&run.session, run.scene().producer());
-    let mut completion = words(session, line);
+    let mut completion = words(session, line, &run.modes());
     let mut notes = Vec::new();
     if let Some(producer) = producer_of(session, line, followed) {
         let start = line.rfind(' ').map_or(0, |at| at + 1);
@@ -40,7 +45,7 @@ pub(super) fn complete(run: &mut Run, line: &str) -> Completion {
             completion.words.extend(new);
         }
     }
-    run.model.view_mut().completion_notes = notes;
+    run.send(FrontEndMsg::CompletionNotes(notes));
     completion
 }
 
@@ -52,11 +57,15 @@ fn producer_of(
 ) -> Option<ProducerIndex> {
     let (before, _) = line.rsplit_once(' ').filter(|_| !session.is_on_call())?;
     let named = |name| session.names().producer(name);
+    let takes_settings = |verb| {
+        verb == "set"
+            || prompt::word(verb).is_some_and(|it| it.arguments == Arguments::ProducerSettings)
+    };
     match before.split_whitespace().collect::<Vec<_>>()[..] {
         ["set", "producer"] => None,
         ["set", "producer", name, ..] | ["deploy", name, ..] => named(name),
-        ["set" | "what-if", name, ..] if !name.contains('=') => named(name),
-        ["set" | "what-if", ..] => followed,
+        [verb, name, ..] if takes_settings(verb) && !name.contains('=') => named(name),
+        [verb, ..] if takes_settings(verb) => followed,
         _ => None,
     }
 }
@@ -121,39 +130,103 @@ fn values(
 }
 
 /// Commands, names and paths.
-fn words(session: &Session, line: &str) -> Completion {
-    if let Some(paths) = view_command::complete(session, line) {
-        return paths;
-    }
-    if let Some(arguments) = rehearsing::complete_argument(session, line) {
-        return arguments;
-    }
-    if let Some(names) = view_command::complete_query(session, line) {
-        return names;
-    }
-    if let Some((start, words)) = command::logs::complete(line, session.names()) {
-        return Completion { start, words };
+fn words(session: &Session, line: &str, modes: &[Mode]) -> Completion {
+    let start = line.trim_end_matches(|c: char| !c.is_whitespace()).len();
+    let (before, begun) = line.split_at(start);
+    if let Some(completion) = arguments(session, line, before) {
+        return completion;
     }
     let offers = command::complete(line, line.len(), session.names());
-    let (begun, of_screen) = screen::complete(line);
-    let start = offers.first().map(|offer| offer.replace.start);
+    let start = offers.first().map_or(start, |offer| offer.replace.start);
     let is_real = |offer: &command::Completion| {
         let line = format!("{}{}", &line[..offer.replace.start], offer.text);
         !session.is_on_call()
             || !command::is_simulator_only(&line.split_whitespace().collect::<Vec<_>>())
     };
-    let words = offers.into_iter().filter(is_real).map(|offer| offer.text);
-    let mut words: Vec<_> = words
-        .chain(of_screen)
-        .chain(shell::complete(line))
-        .collect();
-    for word in rehearsing::complete(session, line) {
-        if !words.contains(&word) {
-            words.push(word);
+    let of_cluster = offers.into_iter().filter(is_real).map(|offer| offer.text);
+    let of_prompt =
+        prompt::names(modes).filter(|name| before.trim().is_empty() && name.starts_with(begun));
+    let words = of_cluster.chain(of_prompt.map(str::to_owned));
+    let words = words.chain(shell::complete(line)).collect();
+    Completion { start, words }
+}
+
+/// Completes an argument of a prompt word or of the main `kubectl` commands. `before` is the line
+/// without its last word.
+fn arguments(session: &Session, line: &str, before: &str) -> Option<Completion> {
+    let (names, config) = (session.names(), session.simulation().config());
+    let owned = |words: &[&str]| words.iter().map(|it| (*it).to_owned()).collect();
+    let clients = || names.producers().chain(names.groups());
+    let (start, begun) = (before.len(), &line[before.len()..]);
+    let typed: Vec<_> = before.split_whitespace().collect();
+    let mut words: Vec<String> = match (prompt::word(before).map(|it| it.arguments), &typed[..]) {
+        (Some(Arguments::Fixed(words)), [_]) => owned(words),
+        (Some(Arguments::MetricPaths), _) => {
+            let metrics =
+                inventory::select(config, |_| true).filter(|it| chart::is_visible(*it, session));
+            let paths = metrics.map(|it| it.path(config)).chain(["off".to_owned()]);
+            return Some(complete_path(paths, line, begun, '.'));
         }
-    }
-    Completion {
-        start: start.unwrap_or(begun),
-        words,
+        (Some(Arguments::SeriesNames), _) => {
+            let mut parts = line.rsplit(|c: char| !c.is_alphanumeric() && c != '_');
+            return Some(complete_path(
+                session.query_names(),
+                line,
+                parts.next()?,
+                '_',
+            ));
+        }
+        (Some(Arguments::LogSources), _) => {
+            let (start, words) = command::logs::complete(line, names)?;
+            return Some(Completion { start, words });
+        }
+        (Some(Arguments::Teams), [_]) => owned(&TEAMS),
+        (Some(Arguments::Teams), [_, _]) => {
+            let brokers = names.brokers().map(|id| format!("kafka-{id}"));
+            brokers.chain(clients().map(str::to_owned)).collect()
+        }
+        (Some(Arguments::Causes), [_]) => session
+            .causes()
+            .iter()
+            .map(|(name, _)| (*name).to_owned())
+            .collect(),
+        (_, ["kubectl"]) => owned(&[
+            "delete", "describe", "get", "logs", "rollout", "scale", "set",
+        ]),
+        (_, ["kubectl", "get"]) => owned(&["deployments", "events", "pods"]),
+        (_, ["kubectl", "rollout"]) => owned(&["history", "restart", "status", "undo"]),
+        (_, ["kubectl", "rollout", _]) => clients().map(|it| format!("deploy/{it}")).collect(),
+        _ => return None,
+    };
+    words.retain(|word| word.starts_with(begun));
+    Some(Completion { start, words })
+}
+
+/// Completes a path up to the first segment that is ambiguous.
+fn complete_path(
+    paths: impl Iterator<Item = String>,
+    line: &str,
+    begun: &str,
+    separator: char,
+) -> Completion {
+    let paths: Vec<_> = paths.filter(|it| it.starts_with(begun)).collect();
+    let mut known = begun.len();
+    loop {
+        let segment_end = |path: &str| {
+            path[known..]
+                .find(separator)
+                .map_or(path.len(), |at| known + at + 1)
+        };
+        let words: SortedSet<_> = paths.iter().map(|it| &it[..segment_end(it)]).collect();
+        match words.first() {
+            Some(only) if words.len() == 1 && only.ends_with(separator) => known = only.len(),
+            _ => {
+                let words = words.into_iter().map(str::to_owned).collect();
+                return Completion {
+                    start: line.len() - begun.len(),
+                    words,
+                };
+            }
+        }
     }
 }

@@ -12,21 +12,28 @@ use crate::tui::render::scene::ask_for_series;
 use crate::tui::run::{Run, life};
 use crate::tui::state::model::Rehearsing;
 use crate::tui::state::msg::{Branched, Msg, Trouble};
+use crate::tui::state::update::what_if::WhatIfMsg;
 
 /// Forks the run at the current time. A continues unchanged, and B gets the focus.
 pub fn split(run: &mut Run) -> Msg {
+    if let Some(refusal) = run.refuse_if_live("fork") {
+        return refusal;
+    }
+    if run.model.is_on_call() {
+        return super::refused("forking is only available in practice mode or after the debrief");
+    }
     if end_what_if(run) {
         let words = "B is the what-if and A the previous run; commands go to B";
         return branched(run, Some(Branch::B), words.to_owned());
     }
     if run.other.is_some() {
-        return refused(
+        return failed(
             "the run is already forked",
             "drop one: `drop a` or `drop b`",
         );
     }
     if run.model.rehearsing == Rehearsing::UnderWay {
-        return refused(
+        return failed(
             "a rehearsal can only be forked after its debrief",
             "`give-up` ends it",
         );
@@ -43,7 +50,7 @@ pub fn split(run: &mut Run) -> Msg {
 /// Puts the other branch into focus.
 pub fn flip(run: &mut Run) -> Msg {
     let (Some(other), Some(focus)) = (&mut run.other, run.model.fork) else {
-        return refused("the run is not forked", "`F` forks the run here");
+        return failed("the run is not forked", "`F` forks the run here");
     };
     mem::swap(&mut run.session, other);
     let focus = focus.other();
@@ -54,7 +61,7 @@ pub fn flip(run: &mut Run) -> Msg {
 pub fn drop_branch(run: &mut Run, branch: Branch) -> Msg {
     end_what_if(run);
     let (Some(other), Some(focus)) = (run.other.take(), run.model.fork) else {
-        return refused("the run is not forked", "`F` forks the run here");
+        return failed("the run is not forked", "`F` forks the run here");
     };
     if focus == branch {
         run.session = other;
@@ -65,9 +72,9 @@ pub fn drop_branch(run: &mut Run, branch: Branch) -> Msg {
 
 /// Turns a what-if into an ordinary fork, and returns whether there was one.
 fn end_what_if(run: &mut Run) -> bool {
-    let was_one = run.model.view_mut().what_if.take().is_some();
+    let was_one = run.model.view().what_if.is_some();
     if was_one {
-        run.model.fork = Some(Branch::B);
+        run.send(WhatIfMsg::Forked(Branch::B));
         follow(run);
     }
     was_one
@@ -113,6 +120,6 @@ pub(super) fn branched(run: &Run, focus: Option<Branch>, words: String) -> Msg {
     })
 }
 
-fn refused(text: &str, hint: &str) -> Msg {
+fn failed(text: &str, hint: &str) -> Msg {
     Msg::Answered(Err(Trouble::with_hint(text, hint)))
 }

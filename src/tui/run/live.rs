@@ -3,30 +3,27 @@
 
 use std::time::Duration;
 
-use super::{Run, moved, rehearsing};
+use super::{Run, moved, refused};
 use crate::session::live::TIME_IS_REAL;
-use crate::sim::time::SimTime;
 use crate::tui::state::model::Notice;
 use crate::tui::state::msg::{Advanced, Msg, Trouble};
-use crate::tui::state::update::update;
-use crate::tui::state::view::TimeSource;
+use crate::tui::state::update::front_end::FrontEndMsg;
 use crate::wire::Server;
 
 impl Run {
     /// Serves real clients for one frame.
     pub(crate) fn serve(&mut self, server: &mut Server, elapsed: Duration) {
-        self.model.view_mut().time = TimeSource::WallClock;
+        self.send(FrontEndMsg::WallClock);
         let way = moved(self, |session| server.serve_for(session, elapsed));
-        self.model.run = self.session.end().since(SimTime::ZERO);
-        let _none = update(&mut self.model, Msg::Advanced(Advanced { elapsed, ..way }));
+        self.send(Msg::Advanced(Advanced { elapsed, ..way }));
         if let Some(note) = server.take_notes().iter().rfind(|it| it.is_problem) {
-            self.model.notice = Some(Notice::Failed(Trouble::new(note.text.clone())));
+            self.notify(Notice::Failed(Trouble::new(note.text.clone())));
         }
     }
 
     /// The refusal of an action, if real clients take part.
     pub(super) fn refuse_if_live(&self, action: &str) -> Option<Msg> {
-        let refusal = || rehearsing::failed(&format!("no {action}: {TIME_IS_REAL}"));
+        let refusal = || refused(format!("no {action}: {TIME_IS_REAL}"));
         self.session.is_live().then(refusal)
     }
 }

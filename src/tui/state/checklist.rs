@@ -4,14 +4,15 @@
 use std::sync::Arc;
 
 use crate::compact::SortedSet;
-use crate::runbook::{Entry, Kind, Runbook};
+use crate::runbook::{Command, Entry, Kind, Runbook};
 use crate::tui::state::pane::Pane;
 use crate::tui::style::text::visible;
 
 /// The pane that has the checklist as one of its views.
 pub(crate) const PANE: Pane = Pane::Expectations;
-pub(crate) const USAGE: &str = "`runbook` shows the checklist; `runbook run [LINE]` runs a command \
-    and `runbook tick [LINE]` ticks it, by default the next one";
+pub(crate) const NO_RUNBOOK: &str =
+    "there is no runbook; start with `kdrill rehearse NAME --runbook FILE.md`";
+pub(crate) const NO_MORE: &str = "the runbook has no further command";
 
 /// A Markdown runbook, and the progress through it.
 #[derive(Clone, Debug, PartialEq)]
@@ -144,4 +145,11 @@ impl Checklist {
         self.ticked.extend(index);
         index.is_some()
     }
+}
+
+/// A warning if the command is to be skipped or has unfilled placeholders.
+pub(crate) fn warning(command: &Command) -> Option<String> {
+    let missing = (!command.missing.is_empty())
+        .then(|| format!("replace the placeholder: {}", command.missing.join(", ")));
+    command.skip.map(str::to_owned).or(missing)
 }

@@ -10,8 +10,8 @@ pub(crate) mod steps;
 use crossterm::event::{KeyCode, KeyEvent};
 
 use crate::command;
+use crate::command::prompt::table::Change;
 use crate::session::Session;
-use crate::session::what_if::Change;
 use crate::sim::ids::ProducerIndex;
 use crate::tui::keys::key::Key;
 use crate::tui::keys::line_edit::LineEdit;

@@ -267,7 +267,7 @@ impl Model {
     }
 
     /// Opens a sheet, scrolled to its top.
-    pub(crate) fn open(&mut self, sheet: Sheet) {
+    pub(super) fn open(&mut self, sheet: Sheet) {
         self.prompt.clear();
         self.search.take();
         self.sheet_scroll = 0;
@@ -278,8 +278,13 @@ impl Model {
         self.layer = Layer::Sheet(sheet);
     }
 
+    pub(super) fn open_titled(&mut self, title: String, sheet: Sheet) {
+        self.open(sheet);
+        self.view_mut().sheet_title = Some(title);
+    }
+
     /// Changes the settings, and updates the theme and the focus to match.
-    pub(crate) fn change(&mut self, change: impl FnOnce(&mut Settings)) {
+    pub(super) fn change(&mut self, change: impl FnOnce(&mut Settings)) {
         let preset = self.settings.preset;
         change(&mut self.settings);
         self.theme = self.settings.looks();
@@ -290,7 +295,7 @@ impl Model {
     }
 
     /// Moves the focus.
-    pub(crate) fn focus_on(&mut self, pane: Pane) {
+    pub(super) fn focus_on(&mut self, pane: Pane) {
         if self.focus != pane {
             self.view_mut().selected = None;
             self.view_mut().rows.clear();

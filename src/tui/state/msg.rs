@@ -5,6 +5,7 @@ pub(crate) mod target;
 
 use std::time::Duration;
 
+use crate::command::CommandProblem;
 use crate::command::screen::Branch;
 use crate::insight::why::{Chain, Question};
 use crate::sim::time::{SimSpan, SimTime};
@@ -222,6 +223,11 @@ impl Trouble {
     pub(crate) fn new(text: impl Into<String>) -> Self {
         let text = text.into();
         Self { text, hint: None }
+    }
+
+    pub(crate) fn of(problem: CommandProblem) -> Self {
+        let (text, hint) = (problem.message, problem.hint);
+        Self { text, hint }
     }
 
     pub(crate) fn with_hint(text: &str, hint: &str) -> Self {

@@ -38,19 +38,19 @@ const CAPTIONS: [(Pane, &str); 5] = [
 ];
 
 /// Shows the first caption.
-pub(crate) fn begin(model: &mut Model) {
+pub(super) fn begin(model: &mut Model) {
     show(model, 0);
 }
 
 /// Shows the next one, if there is a tour.
-pub(crate) fn go_on(model: &mut Model) {
+pub(super) fn go_on(model: &mut Model) {
     if let Some(place) = model.tour {
         show(model, place + 1);
     }
 }
 
 /// Ends the tour.
-pub(crate) fn end(model: &mut Model) {
+pub(super) fn end(model: &mut Model) {
     model.tour = None;
     let key = model.settings.keymap.key_of(&Msg::Tour);
     model.notice = Some(Notice::Done(format!("{key} shows the tour again")));

@@ -1,331 +1,125 @@
-//! The dashboard's `update` function: applies a message to the UI model, and returns the effects to
-//! perform.
+//! The one way to change the dashboard's model: `Model::update` takes a `Message`, may read the
+//! session, and returns the `Task`s that need more than that. `tui::run` performs them, and reports
+//! their results as further messages.
+//!
+//! Each part of the screen has its own message type and `update` function in a module below.
 
-mod look;
-mod typing;
-
-use std::time::Duration;
-
-use crate::command::screen::Moment;
-use crate::insight::why::{self, Question};
-use crate::sim::ids::ProducerIndex;
-use crate::tui::state::model::{Detail, Layer, Model, Notice, Origin, Rehearsing, Seek, Sheet};
-use crate::tui::state::msg::{Advanced, Branched, Effect, Life, Msg, Sought};
-use crate::tui::state::pace::{Motion, Pace, Speed};
-use crate::tui::state::pane::Pane;
-use crate::tui::state::seek::Target;
-use crate::tui::state::tour;
-
-use look::look_at;
-use typing::type_in;
-
-/// Applies one message to the model, and returns the effects for the caller to perform in order.
-pub fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
-    if is_key(&msg) {
-        model.notice = None;
-    }
-    match msg {
-        Msg::Quit => cancel_or_quit(model),
-        Msg::Close => close(model),
-        Msg::TogglePause
-        | Msg::Step
-        | Msg::StepBack
-        | Msg::Slower
-        | Msg::Faster
-        | Msg::RealTime => set_pace(model, &msg),
-        Msg::Seek(target) => {
-            stay(model);
-            vec![Effect::Seek(target)]
-        }
-        Msg::StopSeek => {
-            stay(model);
-            Vec::new()
-        }
-        Msg::AskWhy => vec![Effect::Why(question(model))],
-        Msg::Jump(number) => jump(model, number),
-        Msg::Restart => vec![Effect::Restart],
-        Msg::Save => vec![Effect::Save],
-        Msg::Copy => vec![Effect::Copy],
-        Msg::Acknowledge => vec![Effect::Acknowledge],
-        Msg::Hint => vec![Effect::Hint],
-        Msg::Fork => vec![Effect::Fork],
-        Msg::Flip => vec![Effect::Flip],
-        Msg::Redraw | Msg::Resized => vec![Effect::Clear],
-        Msg::Suspend => vec![Effect::Suspend],
-        Msg::Edit(_)
-        | Msg::Paste(_)
-        | Msg::Accept
-        | Msg::HistoryOlder
-        | Msg::HistoryNewer
-        | Msg::Complete => type_in(model, msg),
-        Msg::Frame(elapsed) => frame(model, elapsed),
-        _ if !is_key(&msg) => {
-            answer(model, msg);
-            Vec::new()
-        }
-        look => {
-            look_at(model, &look);
-            Vec::new()
-        }
-    }
-}
-
-/// Whether the message is user input, which dismisses the current notice.
-fn is_key(msg: &Msg) -> bool {
-    !matches!(
-        msg,
-        Msg::Frame(_)
-            | Msg::Advanced(_)
-            | Msg::Sought(_)
-            | Msg::Branched(_)
-            | Msg::Resized
-            | Msg::Answered(_)
-            | Msg::Completed(_)
-            | Msg::Explained(_)
-            | Msg::Restarted(_)
-            | Msg::NotRestarted(_)
-            | Msg::Cued(_)
-            | Msg::Decided
-            | Msg::Hinted(_)
-            | Msg::Refused(_)
-    )
-}
-
-/// Ctrl+C discards what is being typed, or closes an empty input. Elsewhere it quits.
-fn cancel_or_quit(model: &mut Model) -> Vec<Effect> {
-    let prompt = &mut model.prompt;
-    match model.layer {
-        Layer::Prompt if !prompt.line.is_empty() || !prompt.earlier().is_empty() => {
-            prompt.clear();
-            Vec::new()
-        }
-        Layer::Prompt | Layer::Filter | Layer::Search(_) => close(model),
-        Layer::None | Layer::Sheet(_) | Layer::Settings(_) | Layer::Leave => vec![Effect::Quit],
-    }
-}
-
-/// Handles `Esc`: closes the top layer or, with nothing open, offers to return to the picker.
-fn close(model: &mut Model) -> Vec<Effect> {
-    match std::mem::replace(&mut model.layer, Layer::None) {
-        Layer::Prompt => model.prompt.clear(),
-        Layer::Filter => {
-            model.filter.take();
-        }
-        Layer::Search(sheet) => {
-            let title = model.view_mut().sheet_title.take();
-            let is_watching = model.view().is_watching;
-            model.open(sheet);
-            model.view_mut().sheet_title = title;
-            model.view_mut().is_watching = is_watching;
-        }
-        Layer::None if model.tour.is_some() => tour::end(model),
-        Layer::None if model.can_go_up() => model.go_up(),
-        Layer::None if model.detail == Detail::Expanded => model.detail = Detail::Dashboard,
-        Layer::None if !model.filter.is_empty() => {
-            model.filter.take();
-        }
-        Layer::None if model.origin == Origin::Picker => model.layer = Layer::Leave,
-        Layer::Sheet(Sheet::Briefing) if model.rehearsing == Rehearsing::Briefing => {
-            model.rehearsing = Rehearsing::UnderWay;
-            model.pace.motion = Motion::Running;
-            model.pace.forget();
-        }
-        Layer::None | Layer::Sheet(_) | Layer::Settings(_) | Layer::Leave => {}
-    }
-    Vec::new()
-}
-
-fn set_pace(model: &mut Model, msg: &Msg) -> Vec<Effect> {
-    match msg {
-        Msg::TogglePause => {
-            model.pace.motion = match model.pace.motion {
-                Motion::Running | Motion::Seeking(_) => Motion::Paused,
-                Motion::Paused => Motion::Running,
-            };
-            model.seek = None;
-            model.pace.forget();
-        }
-        Msg::Step => {
-            stay(model);
-            return vec![Effect::Step];
-        }
-        Msg::StepBack => {
-            stay(model);
-            return vec![Effect::StepBack];
-        }
-        Msg::Slower => set_speed(model, model.pace.speed.slower()),
-        Msg::Faster => set_speed(model, model.pace.speed.faster()),
-        _ => set_speed(model, Speed::REAL),
-    }
-    Vec::new()
-}
-
-fn set_speed(model: &mut Model, speed: Speed) {
-    model.pace.speed = speed;
-    model.pace.forget();
-}
-
-/// Seeks to a numbered event of the open why explanation. Does nothing in other sheets.
-fn jump(model: &mut Model, number: u8) -> Vec<Effect> {
-    let Layer::Sheet(Sheet::Why(chains)) = &model.layer else {
-        return Vec::new();
-    };
-    let moments = why::moments(chains);
-    let named = moments.get(usize::from(number).wrapping_sub(1)).copied();
-    named.map_or_else(Vec::new, |at| {
-        model.layer = Layer::None;
-        stay(model);
-        vec![Effect::Seek(Target::Moment(Moment::At(at)))]
-    })
-}
-
-/// The why question for the focused pane.
-fn question(model: &Model) -> Question {
-    match model.focus {
-        Pane::Fill | Pane::Wait => {
-            let last = model.producers.saturating_sub(1);
-            Question::Producer(ProducerIndex(model.producer.min(last) as u16))
-        }
-        Pane::Partitions | Pane::Ledger => Question::Partitions,
-        Pane::Markers => Question::Transactions,
-        Pane::Cluster => Question::Cluster,
-        Pane::Warnings | Pane::Expectations => Question::Warnings,
-        Pane::Events => Question::Events,
-    }
-}
-
-fn frame(model: &mut Model, elapsed: Duration) -> Vec<Effect> {
-    if model.life == Life::Over || model.pace.motion == Motion::Paused {
-        return Vec::new();
-    }
-    vec![Effect::Advance(elapsed)]
-}
-
-fn advance(model: &mut Model, advanced: Advanced) {
-    model.life = advanced.life;
-    if !advanced.elapsed.is_zero() {
-        model
-            .pace
-            .record(advanced.elapsed, advanced.to.since(advanced.from));
-    }
-    if let Some(seek) = &mut model.seek {
-        seek.spent += advanced.elapsed;
-    }
-    let has_arrived = matches!(model.pace.motion, Motion::Seeking(to) if to <= advanced.to);
-    if has_arrived && let Some(seek) = model.seek.take() {
-        model.notice = Some(Notice::Done(seek.words));
-    }
-    if has_arrived || advanced.life == Life::Over {
-        stay(model);
-    }
-}
-
-/// Pauses the run, and cancels any seek.
-fn stay(model: &mut Model) {
-    model.pace.motion = Motion::Paused;
-    model.pace.forget();
-    model.seek = None;
-}
-
-fn close_prompt(model: &mut Model) {
-    if model.layer == Layer::Prompt {
-        model.prompt.clear();
-        model.layer = Layer::None;
-    }
-}
-
-/// Updates the model after a fork, or after a branch was dropped or focused.
-fn branch(model: &mut Model, branched: Branched) {
-    close_prompt(model);
-    model.fork = branched.focus;
-    model.life = branched.life;
-    model.run = branched.length;
-    model.producers = branched.producers;
-    model.notice = Some(Notice::Done(branched.words));
-    if branched.life == Life::Over {
-        stay(model);
-    }
-}
-
-/// Records the start of a seek. If it has not arrived, later frames continue it.
-fn seek(model: &mut Model, sought: Sought) {
-    close_prompt(model);
-    model.pace.motion = Motion::Seeking(sought.to);
-    model.seek = Some(Seek {
-        from: sought.way.to,
-        spent: Duration::ZERO,
-        words: sought.words,
-    });
-    advance(model, sought.way);
-}
-
-fn answer(model: &mut Model, msg: Msg) {
-    match msg {
-        Msg::Advanced(advanced) => advance(model, advanced),
-        Msg::Branched(branched) => branch(model, branched),
-        Msg::Sought(sought) => seek(model, sought),
-        // Multi-line output opens a sheet.
-        Msg::Answered(Ok(output)) if output.contains('\n') => model.open(Sheet::Output(output)),
-        Msg::Answered(Ok(mut sentence)) => {
-            model.prompt.clear();
-            // A tool that prints nothing has succeeded.
-            if sentence.is_empty() {
-                sentence.push_str("done");
-            }
-            model.layer = Layer::None;
-            model.notice = Some(Notice::Done(sentence));
-        }
-        Msg::Answered(Err(trouble)) if model.layer == Layer::Prompt => {
-            model.prompt.trouble = Some(trouble);
-        }
-        Msg::Answered(Err(trouble)) => model.notice = Some(Notice::Failed(trouble)),
-        Msg::Completed(completion) => model.prompt.complete(&completion),
-        Msg::Explained(chains) => model.open(Sheet::Why(chains)),
-        Msg::Restarted(sentence) => restart(model, sentence),
-        Msg::NotRestarted(text) => model.open(Sheet::Problems(text)),
-        Msg::Decided => {
-            model.rehearsing = Rehearsing::Decided;
-            stay(model);
-            model.open(Sheet::Debrief);
-        }
-        Msg::Refused(trouble) => {
-            model.prompt.clear();
-            if model.layer == Layer::Prompt {
-                model.layer = Layer::None;
-            }
-            model.notice = Some(Notice::Failed(trouble));
-        }
-        Msg::Hinted(text) => model.open(Sheet::Hint(text)),
-        Msg::Cued(words) => {
-            stay(model);
-            let key = model.settings.keymap.key_of(&Msg::TogglePause);
-            model.notice = Some(Notice::Done(format!(
-                "{key} resumes from this mark: {words}"
-            )));
-        }
-        _ => {}
-    }
-}
-
-/// Resets the model for a restarted run, keeping the focus, zoom and speed.
-fn restart(model: &mut Model, sentence: String) {
-    // A run that was over starts moving again; one that was paused stays so.
-    let motion = match model.life {
-        Life::Over => Motion::Running,
-        Life::Going if model.seek.is_some() => Motion::Paused,
-        Life::Going => model.pace.motion,
-    };
-    model.seek = None;
-    model.fork = None;
-    model.pace = Pace::new(motion, model.pace.speed);
-    model.life = Life::Going;
-    model.layer = Layer::None;
-    if model.rehearsing == Rehearsing::Decided {
-        model.rehearsing = Rehearsing::UnderWay;
-    }
-    model.scroll = [0; crate::tui::state::pane::PANES];
-    model.notice = Some(Notice::Done(sentence));
-}
-
+mod action;
+pub(crate) mod checklist;
+mod compat;
+pub(crate) mod console;
+mod dashboard;
+pub(crate) mod dialog;
+pub(crate) mod front_end;
+pub(crate) mod layout;
+pub(crate) mod lesson;
+mod logs;
+pub(crate) mod panes;
+pub(crate) mod rehearsal;
 #[cfg(test)]
 mod tests;
+pub(crate) mod what_if;
+
+use crate::session::Session;
+use crate::tui::state::model::Model;
+use crate::tui::state::msg::{Effect, Msg};
+use crate::tui::state::view::action::Action;
+use crate::tui::state::view::selection::RowKey;
+
+pub use compat::update;
+
+/// Defines [`Message`], and its conversion from the message type of each part.
+macro_rules! messages {
+    ($($variant:ident($kind:ty),)+) => {
+        pub(crate) enum Message {
+            /// A key, a frame or a library user's message. It goes to the part that claims it.
+            Input(Msg),
+            $($variant($kind),)+
+        }
+
+        $(impl From<$kind> for Message {
+            fn from(message: $kind) -> Self {
+                Self::$variant(message)
+            }
+        })+
+    };
+}
+
+messages! {
+    Dashboard(Msg),
+    Action(Action),
+    Checklist(checklist::ChecklistMsg),
+    Console(console::ConsoleMsg),
+    Dialog(dialog::DialogMsg),
+    FrontEnd(front_end::FrontEndMsg),
+    Layout(layout::LayoutMsg),
+    Lesson(lesson::LessonMsg),
+    Panes(panes::PanesMsg),
+    Rehearsal(rehearsal::RehearsalMsg),
+    WhatIf(what_if::WhatIfMsg),
+}
+
+/// Work that changes a session, reads what is drawn or uses a file.
+pub(crate) enum Task {
+    Effect(Effect),
+    /// Record that the user has inspected the focused pane. The first inspection after a page
+    /// counts as detection.
+    RecordInspection,
+    NextView,
+    OpenEvent(RowKey),
+    /// Replay the run with the edits of the controls, or check that they can be deployed.
+    TryEdits,
+    /// Begin the what-if with this index among the offers of the open explanation.
+    AcceptOffer(usize),
+    UndoWhatIf,
+    JudgePrediction,
+    AssessGoals,
+    ShowLessonHints,
+    NextChallenge,
+}
+
+impl Model {
+    pub(crate) fn update(&mut self, message: Message, session: &Session) -> Vec<Task> {
+        let mut task = None;
+        match message {
+            Message::Input(msg) => return self.receive(msg, session),
+            Message::Dashboard(msg) => task = forward(self, msg),
+            Message::Action(action) => task = action::update(self, action, session),
+            Message::Dialog(message) => task = dialog::update(self, message, session),
+            Message::Lesson(message) => task = lesson::update(self, message, session),
+            Message::Checklist(message) => checklist::update(self, message),
+            Message::Console(message) => console::update(self, message),
+            Message::FrontEnd(message) => front_end::update(self, message),
+            Message::Layout(message) => layout::update(self, message),
+            Message::Panes(message) => panes::update(self, message, session),
+            Message::Rehearsal(message) => rehearsal::update(self, message, session),
+            Message::WhatIf(message) => what_if::update(self, message, session),
+        }
+        Vec::from_iter(task)
+    }
+
+    /// Gives an input to the lesson, the console or the dialog, or else to the dashboard.
+    fn receive(&mut self, msg: Msg, session: &Session) -> Vec<Task> {
+        if dashboard::is_key(&msg) {
+            self.notice = None;
+        }
+        // The released `Msg` has no variants for actions, so key bindings encode them.
+        let message = Action::of(&msg).map_or(Message::Dashboard(msg), Message::Action);
+        let claimed = (lesson::claim(self, &message).map(Message::from))
+            .or_else(|| console::claim(self, &message).map(Message::from))
+            .or_else(|| dialog::claim(self, &message).map(Message::from));
+        if let Some(claimed) = claimed {
+            return self.update(claimed, session);
+        }
+        dialog::dismiss_menu(self, &message);
+        let inspection = rehearsal::is_inspection(&message).then_some(Task::RecordInspection);
+        let mut tasks = self.update(message, session);
+        tasks.extend(inspection);
+        tasks
+    }
+}
+
+/// Passes a message on to the dashboard.
+fn forward(model: &mut Model, msg: Msg) -> Option<Task> {
+    dashboard::update(model, msg).map(Task::Effect)
+}

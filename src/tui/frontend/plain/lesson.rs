@@ -5,13 +5,15 @@ use std::io;
 
 use super::changes::Changes;
 use super::{PAGE, Teller};
+use crate::command::prompt::table::{Line, PlainCommand};
 use crate::tui::frontend::input::FRAME;
 use crate::tui::panel;
 use crate::tui::render::draw;
 use crate::tui::state::lesson::{Page, Phase};
-use crate::tui::state::model::{Layer, Sheet};
 use crate::tui::state::msg::Msg;
 use crate::tui::state::pace::Speed;
+use crate::tui::state::update::front_end::FrontEndMsg;
+use crate::tui::state::update::lesson::LessonMsg;
 
 pub(super) const USAGE: &str = "Type config to list the controls, what-if [PRODUCER] KEY=VALUE \
     to change one, and check to be judged.\n\
@@ -20,12 +22,13 @@ pub(super) const USAGE: &str = "Type config to list the controls, what-if [PRODU
 impl Teller<'_> {
     /// Executes a line. After a prediction, plays and prints the whole run.
     pub(super) fn learn(&mut self, line: &str) -> io::Result<()> {
-        match line.trim_start_matches(':') {
-            "" | "pause" => return Ok(()),
-            "help" | "?" => return writeln!(self.out, "{USAGE}"),
-            line => self.obey(line)?,
+        match self.parse(line) {
+            _ if line.trim_start_matches(':').is_empty() => return Ok(()),
+            Line::Plain(PlainCommand::Pause) => return Ok(()),
+            Line::Help(search) if search.is_empty() => return writeln!(self.out, "{USAGE}"),
+            _ => self.obey(line)?,
         }
-        self.run.model.pace.speed = Speed::Max;
+        self.run.send(FrontEndMsg::Speed(Speed::Max));
         while self.is_in(Phase::Watching) && self.run.is_moving() {
             self.pass(FRAME)?;
         }
@@ -44,20 +47,18 @@ impl Teller<'_> {
         };
         if page == Page::Question {
             self.changes = Changes::default();
-            self.use_tables();
+            self.run.send(FrontEndMsg::Plain);
             let title = panel::lesson::page(&self.run.scene(), PAGE.width).map(|it| it.0);
             writeln!(self.out, "\n{}", title.unwrap_or_default())?;
         }
         let text = draw::overlay_text(&self.run.scene(), PAGE);
         writeln!(self.out, "\n{}", text.unwrap_or_default())?;
-        self.run.model.layer = Layer::None;
-        let Some(lesson) = &mut self.run.model.settings.lesson else {
+        let Some(lesson) = self.run.model.lesson() else {
             return Ok(());
         };
         let next = match page {
             Page::Assessment if lesson.assessment.is_solved() => {
-                lesson.page = Page::Explanation;
-                self.run.model.open(Sheet::Briefing);
+                self.run.send(LessonMsg::Proceed);
                 return self.print_page();
             }
             Page::Question => "Type the number of your prediction.",
@@ -66,6 +67,7 @@ impl Teller<'_> {
             Page::Explanation if lesson.next().is_none() => "You have solved the whole course.",
             Page::Explanation => "Type next for the next challenge, or quit.",
         };
+        self.run.send(Msg::Close);
         writeln!(self.out, "{next}")
     }
 }

@@ -75,7 +75,7 @@ fn help_is_output_and_a_reply_is_shown_once() {
 
     press(&mut run, "clear\nescalate security; wait 61s\n");
     let reply = run.session.completions().next().unwrap().1;
-    let console = run.model.console_mut().unwrap();
+    let console = run.model.settings.view.console.as_mut().unwrap();
     console.measure(Size::new(200, 50));
     let rows: Vec<_> = console.visible().map(|it| it.1).collect();
     assert!(rows[0].contains("$ escalate"), "{rows:?}");

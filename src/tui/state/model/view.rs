@@ -1,13 +1,15 @@
 //! `Model` methods that read and change its [`ViewState`]: the dashboard's dialogs, console, pinned
 //! producer, row selection and drill-downs.
 
-use super::{Layer, Model, Sheet};
+use super::{Layer, Model, Rehearsing, Sheet};
+use crate::session::Session;
+use crate::session::live::TIME_IS_REAL;
 use crate::tui::state::checklist::{Checklist, PANE};
 use crate::tui::state::console::Console;
 use crate::tui::state::dialog::{Dialog, Kind, Mode};
 use crate::tui::state::lesson::{Lesson, Page};
 use crate::tui::state::listing::Order;
-use crate::tui::state::msg::Scroll;
+use crate::tui::state::msg::{Scroll, Trouble};
 use crate::tui::state::pane::Pane;
 use crate::tui::state::view::selection::RowKey;
 use crate::tui::state::view::{View, ViewState};
@@ -17,7 +19,7 @@ impl Model {
         &self.settings.view
     }
 
-    pub(crate) const fn view_mut(&mut self) -> &mut ViewState {
+    pub(in crate::tui::state) const fn view_mut(&mut self) -> &mut ViewState {
         &mut self.settings.view
     }
 
@@ -31,7 +33,7 @@ impl Model {
         self.view().console.as_ref()
     }
 
-    pub(crate) const fn console_mut(&mut self) -> Option<&mut Console> {
+    pub(in crate::tui::state) const fn console_mut(&mut self) -> Option<&mut Console> {
         self.view_mut().console.as_mut()
     }
 
@@ -73,13 +75,13 @@ impl Model {
         self.view().followed != Some(self.producer)
     }
 
-    pub(crate) const fn pin(&mut self, producer: usize) {
+    pub(in crate::tui::state) const fn pin(&mut self, producer: usize) {
         self.producer = producer;
         self.view_mut().followed = None;
     }
 
     /// Focuses a pane and shows this view from its top, unfiltered and in its default order.
-    pub(crate) fn show(&mut self, pane: Pane, view: View) {
+    pub(in crate::tui::state) fn show(&mut self, pane: Pane, view: View) {
         self.focus_on(pane);
         self.view_mut().chosen[pane.index()] = Some(view);
         self.view_mut().selected = None;
@@ -107,7 +109,7 @@ impl Model {
     }
 
     /// Returns from a drill-down to the row that opened it, or else clears the selection.
-    pub(crate) fn go_up(&mut self) {
+    pub(in crate::tui::state) fn go_up(&mut self) {
         let (pane, view) = (self.focus, self.view_mut());
         let parent = match pane {
             Pane::Partitions => view
@@ -151,6 +153,31 @@ impl Model {
         self.on_call_panes().is_some_and(|it| !it.contains(&pane))
     }
 
+    /// Whether information that would reveal the incident's cause is hidden now.
+    pub(crate) fn is_secret(&self, session: &Session) -> bool {
+        (session.scenario().is_blind() || session.is_on_call())
+            && matches!(self.rehearsing, Rehearsing::Briefing | Rehearsing::UnderWay)
+    }
+
+    /// The reason that a what-if is not allowed now, if any.
+    pub(crate) fn what_if_obstacle(&self, session: &Session) -> Option<Trouble> {
+        if session.is_live() {
+            return Some(Trouble::new(format!("no what-if: {TIME_IS_REAL}")));
+        }
+        if matches!(self.rehearsing, Rehearsing::Briefing | Rehearsing::UnderWay) {
+            return Some(Trouble::new(
+                "a rehearsal allows a what-if only after its debrief",
+            ));
+        }
+        let forked = || {
+            Trouble::with_hint(
+                "a forked run cannot have a what-if",
+                "`drop a` or `drop b` first",
+            )
+        };
+        self.fork.map(|_| forked())
+    }
+
     pub(crate) const fn checklist(&self) -> Option<&Checklist> {
         self.settings.checklist.as_ref()
     }
@@ -163,14 +190,14 @@ impl Model {
     }
 
     /// Forgets which runbook step was copied to the prompt, when the prompt opens empty.
-    pub(crate) const fn forget_copied_step(&mut self) {
+    pub(in crate::tui::state) const fn forget_copied_step(&mut self) {
         if let Some(checklist) = &mut self.settings.checklist {
             checklist.copied = None;
         }
     }
 
     /// Moves the selection. The first arrow key selects the first visible row.
-    pub(crate) fn select(&mut self, by: Scroll) {
+    pub(in crate::tui::state) fn select(&mut self, by: Scroll) {
         let (top, visible) = self.visible_rows();
         let view = self.view_mut();
         let line = match (view.selected_lines(), by) {
@@ -186,7 +213,7 @@ impl Model {
     }
 
     /// Scrolls to the selected row, or clears the selection if the row is gone.
-    pub(crate) fn reveal_selection(&mut self) {
+    pub(in crate::tui::state) fn reveal_selection(&mut self) {
         let Some((first, last)) = self.view().selected_lines() else {
             self.view_mut().selected = None;
             return;

@@ -2,11 +2,15 @@
 
 use std::time::Duration;
 
-use super::*;
+use super::update;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::keys::line_edit::Edit;
+use crate::tui::state::model::{Detail, Layer, Model, Notice, Origin, Sheet};
 use crate::tui::state::model::{Extent, RunFacts};
+use crate::tui::state::msg::{Advanced, Effect, Life, Msg};
 use crate::tui::state::msg::{Completion, Scroll, Trouble};
+use crate::tui::state::pace::Motion;
+use crate::tui::state::pane::Pane;
 use crate::tui::state::settings::Settings;
 use crate::tui::style::theme::{Charset, Colors};
 

@@ -1,12 +1,11 @@
-//! Dashboard prompt commands that open a view: `chart`, `config`, `producers`, `topics` and
-//! `heatmap`.
+//! The `chart` command of the prompt: finds the metrics, samples them, and replays the run for
+//! their history.
 
 use std::time::Duration;
 
 use tokio::time::Instant;
 
 use super::{Patience, Run};
-use crate::compact::SortedSet;
 use crate::insight::exposition::SIMULATOR_PREFIX;
 use crate::insight::metrics::subject::Subject;
 use crate::insight::metrics::{MetricId, inventory, pattern};
@@ -16,10 +15,8 @@ use crate::sim::Progress;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimTime;
 use crate::text::pattern::contains;
-use crate::tui::state::model::Detail;
-use crate::tui::state::msg::{Completion, Trouble};
-use crate::tui::state::pane::Pane;
-use crate::tui::state::view::View;
+use crate::tui::state::msg::Trouble;
+use crate::tui::state::update::panes::PanesMsg;
 
 /// Real time that replaying the history of a chart may take when it opens, and after a seek.
 const REPLAY_TIME: Duration = Duration::from_secs(2);
@@ -28,42 +25,9 @@ pub(super) const REPLAY_TIME_SEEKING: Duration = Duration::from_millis(200);
 const SEARCHED_MAX: usize = 10_000;
 const USAGE: &str = "usage: chart METRIC... or chart off; Tab completes metric paths";
 
-/// Runs a view command; `None` if the line is something else.
-pub(super) fn run(run: &mut Run, line: &str) -> Option<Result<String, Trouble>> {
-    let words: Vec<_> = line.split_whitespace().collect();
-    let (verb, arguments) = words.split_first()?;
-    let (pane, view, notice) = match *verb {
-        "chart" => return Some(chart(run, arguments)),
-        "config" => {
-            let opened = run.open_controls(None, &arguments.join(" "));
-            return Some(opened.map(|()| "showing the producer's settings".to_owned()));
-        }
-        "producers" => (Pane::Expectations, View::Producers, "producers by service"),
-        "topics" => (Pane::Partitions, View::Topics, "load by topic"),
-        "heatmap" => (Pane::Partitions, View::HeatMap, "records/s by partition"),
-        _ => return None,
-    };
-    if run.model.is_on_call() {
-        return Some(Err(Trouble::with_hint(
-            "hidden until the debrief",
-            "use `query` or Kafka's tools",
-        )));
-    }
-    run.model.show(pane, view);
-    run.model.detail = Detail::Expanded;
-    match pane {
-        Pane::Partitions => run.model.view_mut().topic = None,
-        _ => run.model.view_mut().service = None,
-    }
-    run.model.filtered = pane;
-    run.model.filter.set(&arguments.join(" "));
-    Some(Ok(format!("showing {notice}")))
-}
-
-pub(super) fn chart(run: &mut Run, paths: &[&str]) -> Result<String, Trouble> {
+pub(super) fn command(run: &mut Run, paths: &[String]) -> Result<String, Trouble> {
     if paths == ["off"] {
-        run.model.view_mut().charted.clear();
-        run.model.detail = Detail::Dashboard;
+        run.send(PanesMsg::Chart(Vec::new()));
         return Ok("chart closed".to_owned());
     }
     let metrics = resolve(paths, &run.session, run.scene().producer())?;
@@ -82,9 +46,7 @@ pub(super) fn chart(run: &mut Run, paths: &[&str]) -> Result<String, Trouble> {
             ));
         }
     }
-    run.model.view_mut().charted = metrics;
-    run.model.show(Pane::Wait, View::Chart);
-    run.model.detail = Detail::Expanded;
+    run.send(PanesMsg::Chart(metrics));
     let notice = if backfill(run, REPLAY_TIME) {
         "`chart off` closes the chart"
     } else {
@@ -93,12 +55,12 @@ pub(super) fn chart(run: &mut Run, paths: &[&str]) -> Result<String, Trouble> {
     Ok(notice.to_owned())
 }
 
-fn is_visible(metric: MetricId, session: &Session) -> bool {
+pub(super) fn is_visible(metric: MetricId, session: &Session) -> bool {
     !session.is_on_call() || !metric.definition().prometheus.starts_with(SIMULATOR_PREFIX)
 }
 
 fn resolve(
-    paths: &[&str],
+    paths: &[String],
     session: &Session,
     followed: Option<ProducerIndex>,
 ) -> Result<Vec<MetricId>, Trouble> {
@@ -189,56 +151,4 @@ fn replay(session: &mut Session, deadline: Option<Instant>) -> bool {
     }
     *session = copy;
     true
-}
-
-/// Completes a metric path after `chart`, up to the first segment that is ambiguous.
-pub(super) fn complete(session: &Session, line: &str) -> Option<Completion> {
-    let config = session.simulation().config();
-    let begun = line
-        .trim_start()
-        .strip_prefix("chart ")?
-        .rsplit(' ')
-        .next()?;
-    let paths = inventory::select(config, |_| true)
-        .filter(|it| is_visible(*it, session))
-        .map(|it| it.path(config))
-        .chain(["off".to_owned()]);
-    Some(complete_path(paths, line, begun, '.'))
-}
-
-fn complete_path(
-    paths: impl Iterator<Item = String>,
-    line: &str,
-    begun: &str,
-    separator: char,
-) -> Completion {
-    let paths: Vec<_> = paths.filter(|it| it.starts_with(begun)).collect();
-    let mut known = begun.len();
-    loop {
-        let segment_end = |path: &str| {
-            path[known..]
-                .find(separator)
-                .map_or(path.len(), |at| known + at + 1)
-        };
-        let words: SortedSet<_> = paths.iter().map(|it| &it[..segment_end(it)]).collect();
-        match words.first() {
-            Some(only) if words.len() == 1 && only.ends_with(separator) => known = only.len(),
-            _ => {
-                let words = words.into_iter().map(str::to_owned).collect();
-                return Completion {
-                    start: line.len() - begun.len(),
-                    words,
-                };
-            }
-        }
-    }
-}
-
-/// Completes a metric name after `query`, up to the first part that is ambiguous.
-pub(super) fn complete_query(session: &Session, line: &str) -> Option<Completion> {
-    let expr = line.trim_start().strip_prefix("query ")?;
-    let begun = expr
-        .rsplit(|c: char| !c.is_alphanumeric() && c != '_')
-        .next()?;
-    Some(complete_path(session.query_names(), line, begun, '_'))
 }

@@ -6,7 +6,7 @@ use crate::tui::state::model::{Layer, Model};
 use crate::tui::state::msg::{Effect, Msg};
 use crate::tui::state::tour;
 
-pub(super) fn type_in(model: &mut Model, msg: Msg) -> Vec<Effect> {
+pub(super) fn type_in(model: &mut Model, msg: Msg) -> Option<Effect> {
     match &model.layer {
         Layer::Prompt => return type_command(model, msg),
         Layer::Filter => {
@@ -22,15 +22,15 @@ pub(super) fn type_in(model: &mut Model, msg: Msg) -> Vec<Effect> {
             }
         }
         _ if msg != Msg::Accept => {}
-        Layer::Leave => return vec![Effect::ToPicker],
-        Layer::Settings(setting) => return vec![Effect::Keep(*setting)],
+        Layer::Leave => return Some(Effect::ToPicker),
+        Layer::Settings(setting) => return Some(Effect::Keep(*setting)),
         Layer::None => tour::go_on(model),
         Layer::Sheet(_) => {}
     }
-    Vec::new()
+    None
 }
 
-fn type_command(model: &mut Model, msg: Msg) -> Vec<Effect> {
+fn type_command(model: &mut Model, msg: Msg) -> Option<Effect> {
     let prompt = &mut model.prompt;
     match msg {
         Msg::Edit(Edit::Backspace) if prompt.line.is_empty() && prompt.reopen_line() => {}
@@ -41,7 +41,7 @@ fn type_command(model: &mut Model, msg: Msg) -> Vec<Effect> {
         Msg::HistoryOlder => prompt.older(),
         Msg::HistoryNewer => prompt.newer(),
         Msg::Complete if !prompt.next_offer() => {
-            return vec![Effect::Complete(prompt.line.before_cursor())];
+            return Some(Effect::Complete(prompt.line.before_cursor()));
         }
         // A trailing backslash continues the command, as in a shell.
         Msg::Accept if prompt.line.text().ends_with('\\') => {
@@ -50,12 +50,12 @@ fn type_command(model: &mut Model, msg: Msg) -> Vec<Effect> {
         }
         Msg::Accept if prompt.open_line() => {}
         Msg::Accept => match prompt.accept() {
-            Some(line) => return vec![Effect::Command(line)],
+            Some(line) => return Some(Effect::Command(line)),
             None => model.layer = Layer::None,
         },
         _ => {}
     }
-    Vec::new()
+    None
 }
 
 /// Applies a message to a filter or search line, and returns whether editing is finished.

@@ -13,7 +13,7 @@ use crate::tui::state::tour;
 use crate::tui::state::view::Help;
 use crate::tui::state::zoom::Zoom;
 
-pub(super) fn look_at(model: &mut Model, msg: &Msg) {
+pub(super) fn update(model: &mut Model, msg: &Msg) {
     let whole = model.view().axis_span.unwrap_or(model.run);
     match *msg {
         Msg::Help => model.open(Sheet::Help),

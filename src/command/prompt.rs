@@ -1,0 +1,192 @@
+//! The grammar of the prompt's own words, such as `goto`, `what-if`, `wait` and `hint`: every
+//! command that neither changes the simulated cluster nor belongs to the shell.
+//!
+//! [`table::WORDS`] gives each word's help, modes, parser and completion, and the functions here
+//! only look it up. To add a word, add its row and its variant in [`table`], and handle the variant
+//! where the compiler asks for it.
+
+pub(crate) mod table;
+#[cfg(test)]
+mod tests;
+
+use super::{CommandProblem, Names};
+use crate::text::strings::{listed, nearest};
+use table::{Line, SHELL, SessionCommand, WORDS};
+
+/// A state of the program that makes more words available. Several can be active at once.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Mode {
+    Rehearsal,
+    /// A challenge of `kdrill learn`.
+    Lesson,
+    /// The scrollback of a rehearsal has the prompt.
+    Console,
+    /// `--plain`, where words replace the dashboard's keys.
+    Plain,
+}
+
+impl Mode {
+    const fn name(self) -> &'static str {
+        match self {
+            Self::Rehearsal => "a rehearsal",
+            Self::Lesson => "a lesson",
+            Self::Console => "a rehearsal's console",
+            Self::Plain => "plain mode",
+        }
+    }
+}
+
+/// What Tab offers after a word. The front end looks up the values that depend on the run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Arguments {
+    /// These, as the first argument.
+    Fixed(&'static [&'static str]),
+    MetricPaths,
+    SeriesNames,
+    LogSources,
+    ProducerSettings,
+    /// A team, and then the broker or client to ask it about.
+    Teams,
+    Causes,
+}
+
+type Parse<T> = fn(&str, &Names) -> Result<T, CommandProblem>;
+
+enum Parser {
+    /// The word takes no arguments.
+    Bare(Line),
+    FrontEnd(Parse<Line>),
+    /// The shell runs the word too, so it works in pipelines, loops, runbooks and scripts.
+    Session(Parse<SessionCommand>),
+}
+
+/// One row of [`table::WORDS`].
+pub(crate) struct Word {
+    /// The word itself, followed by its arguments.
+    pub(crate) usage: &'static str,
+    pub(crate) help: &'static str,
+    alias: Option<&'static str>,
+    /// The word exists if any of these is active; without any, it always exists.
+    modes: &'static [Mode],
+    pub(crate) arguments: Arguments,
+    parser: Parser,
+}
+
+impl Word {
+    const fn new(usage: &'static str, parser: Parser) -> Self {
+        Self {
+            usage,
+            help: "",
+            alias: None,
+            modes: &[],
+            arguments: Arguments::Fixed(&[]),
+            parser,
+        }
+    }
+
+    const fn help(mut self, help: &'static str) -> Self {
+        self.help = help;
+        self
+    }
+
+    const fn alias(mut self, alias: &'static str) -> Self {
+        self.alias = Some(alias);
+        self
+    }
+
+    const fn only_in(mut self, modes: &'static [Mode]) -> Self {
+        self.modes = modes;
+        self
+    }
+
+    const fn completes(mut self, arguments: Arguments) -> Self {
+        self.arguments = arguments;
+        self
+    }
+
+    pub(crate) fn name(&self) -> &'static str {
+        self.usage.split(' ').next().unwrap_or_default()
+    }
+
+    pub(crate) fn exists_in(&self, active: &[Mode]) -> bool {
+        self.modes.is_empty() || self.modes.iter().any(|mode| active.contains(mode))
+    }
+
+    /// The modes that have the word, such as "a rehearsal or a lesson".
+    fn required_modes(&self) -> String {
+        let names: Vec<_> = self.modes.iter().map(|mode| mode.name()).collect();
+        listed(&names, "or")
+    }
+}
+
+/// The word that a line starts with, whichever modes have it.
+pub(crate) fn word(line: &str) -> Option<&'static Word> {
+    let first = line.split_whitespace().next()?;
+    (WORDS.iter()).find(|word| word.name() == first || word.alias == Some(first))
+}
+
+/// Parses an input of the prompt or of a script.
+///
+/// A word that does not exist in the `active` modes goes to the shell, where the user may have
+/// defined it. So does a session's word with invalid arguments, which may be variables or a pipe.
+pub(crate) fn parse(input: &str, names: &Names, active: &[Mode]) -> Line {
+    let word = word(input).filter(|word| word.exists_in(active) && !input.trim().contains('\n'));
+    let parsed = match word.map(|word| &word.parser) {
+        None => Ok(Line::Shell),
+        Some(Parser::Bare(line)) => table::no_arguments(input).map(|()| line.clone()),
+        Some(Parser::FrontEnd(parse)) => parse(input, names),
+        Some(Parser::Session(parse)) => Ok(parse(input, names).map_or(Line::Shell, Line::Session)),
+    };
+    parsed.unwrap_or_else(Line::Invalid)
+}
+
+/// Parses one command that the shell has expanded; `None` if it is not a session's word.
+pub(crate) fn parse_session_command(
+    line: &str,
+    names: &Names,
+    active: &[Mode],
+) -> Option<Result<SessionCommand, CommandProblem>> {
+    let word = word(line)?;
+    let Parser::Session(parse) = word.parser else {
+        return None;
+    };
+    Some(if word.exists_in(active) {
+        parse(line, names)
+    } else {
+        let message = format!("only {} has this command", word.required_modes());
+        Err(CommandProblem::on_line(message, line))
+    })
+}
+
+/// The names of the words that exist in the `active` modes.
+pub(crate) fn names(active: &[Mode]) -> impl Iterator<Item = &'static str> {
+    let words = WORDS.iter().filter(|word| word.exists_in(active));
+    words.map(Word::name)
+}
+
+/// A hint for a line that the shell has rejected, if it starts with a word of another mode or with
+/// a misspelt one.
+pub(crate) fn hint(line: &str, cluster: &Names, active: &[Mode]) -> Option<String> {
+    if let Some(word) = word(line) {
+        let is_elsewhere = !word.exists_in(active) && !matches!(word.parser, Parser::Session(_));
+        let hint = || format!("only {} has `{}`", word.required_modes(), word.name());
+        return is_elsewhere.then(hint);
+    }
+    let others = super::complete("", 0, cluster);
+    let mut known: Vec<&str> = names(active).collect();
+    known.extend(others.iter().map(|offer| offer.text.as_str()));
+    let near = word(nearest(line.split_whitespace().next()?, known)?)?;
+    Some(format!("did you mean `{}`?", near.name()))
+}
+
+/// The usage and help of the words of one mode. `None` gives those of every run, and the shell's.
+pub(crate) fn reference(mode: Option<Mode>) -> Vec<(&'static str, &'static str)> {
+    let is_listed =
+        |word: &&Word| mode.map_or(word.modes.is_empty(), |it| word.modes.contains(&it));
+    let words = WORDS.iter().filter(is_listed);
+    let shell = SHELL.iter().copied().filter(|_| mode.is_none());
+    words
+        .map(|word| (word.usage, word.help))
+        .chain(shell)
+        .collect()
+}

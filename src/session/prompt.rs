@@ -1,0 +1,65 @@
+//! Runs the prompt words that belong to the session rather than to a front end, so that they also
+//! work in scripts: `wait`, `query`, `logs`, and the commands of a rehearsal.
+
+use super::Session;
+use super::live::TIME_IS_REAL;
+use crate::command::prompt::table::{RehearsalCommand, SessionCommand};
+use crate::command::prompt::{self, Mode};
+use crate::command::{CommandProblem, Problem};
+use crate::sim::command::operation::Verb;
+use crate::sim::command::operation::meaning::Meaning;
+
+impl Session {
+    /// Runs an expanded command if it is a [`SessionCommand`], and returns its output.
+    pub(super) fn session_command(&mut self, line: &str) -> Option<Result<String, Problem>> {
+        let mode = self.rehearsal.as_ref().map(|_| Mode::Rehearsal);
+        let command = prompt::parse_session_command(line, &self.names, mode.as_slice())?;
+        Some((command.map_err(Problem::from)).and_then(|command| self.run_command(command, line)))
+    }
+
+    fn run_command(&mut self, command: SessionCommand, line: &str) -> Result<String, Problem> {
+        Ok(match command {
+            SessionCommand::Wait(_) if self.is_live() => {
+                return Err(CommandProblem::on_line(TIME_IS_REAL, line).into());
+            }
+            SessionCommand::Wait(span) => self.wait(span),
+            SessionCommand::Query(query) => {
+                let output = self.query(&query, line)?;
+                self.record_read(line, Meaning::read(Verb::Query));
+                output
+            }
+            SessionCommand::Logs(logs) => self.read_logs(&logs),
+            SessionCommand::Escalate(words) => match &borrowed(&words)[..] {
+                [] => self.escalations(),
+                [team, subject @ ..] => self.escalate(team, subject, line)?,
+            },
+            SessionCommand::Diagnose(words) if words.is_empty() => self.causes_table(),
+            SessionCommand::Diagnose(words) => self.diagnose(&borrowed(&words), line)?,
+        })
+    }
+
+    /// Runs `ack`, `hint` or `give-up`, and returns the reply or the reason that nothing happened.
+    pub(crate) fn rehearsal_command(
+        &mut self,
+        command: RehearsalCommand,
+    ) -> Result<String, &'static str> {
+        match command {
+            RehearsalCommand::Acknowledge => match &self.acknowledge_all()[..] {
+                [] => Err("no alert is firing"),
+                firing => Ok(format!("acknowledged: {}", firing.join(", "))),
+            },
+            RehearsalCommand::Hint => self.take_hint().ok_or("no hint available"),
+            RehearsalCommand::GiveUp => {
+                if self.awaits_diagnosis() {
+                    self.reveal();
+                }
+                self.give_up();
+                Ok("given up".to_owned())
+            }
+        }
+    }
+}
+
+fn borrowed(words: &[String]) -> Vec<&str> {
+    words.iter().map(String::as_str).collect()
+}

@@ -1,0 +1,188 @@
+//! Executes a line that was typed at the dashboard's prompt or in plain mode. `command::prompt`
+//! parses it; the words of the front end run here, and everything else in the session's shell.
+
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use super::runbook::Outcome;
+use super::{Patience, Run, chart, fork, moved, refused, rehearsing, sought, watch, what_if};
+use crate::command::CommandProblem;
+use crate::command::logs::LogsCommand;
+use crate::command::prompt::table::{Line, RehearsalCommand, SessionCommand, Table};
+use crate::command::prompt::{self, Mode};
+use crate::command::screen::Moment;
+use crate::logs;
+use crate::secrets::Syntax;
+use crate::session::Session;
+use crate::shell::input::is_plain_logs;
+use crate::sim::config::Peer;
+use crate::tui::state::lesson::Phase;
+use crate::tui::state::model::Rehearsing;
+use crate::tui::state::msg::{Msg, Trouble};
+use crate::tui::state::seek::Target;
+use crate::tui::state::update::Message;
+use crate::tui::state::update::checklist::ChecklistMsg;
+use crate::tui::state::update::console::ConsoleMsg;
+use crate::tui::state::update::dialog::{self, DialogMsg};
+use crate::tui::state::update::lesson::LessonMsg;
+use crate::tui::state::update::panes::PanesMsg;
+
+/// Real time that `wait` may take before anything is drawn.
+const WAIT_AT_ONCE: Duration = Duration::from_millis(500);
+
+impl Run {
+    /// The modes that decide which words the prompt has.
+    pub(crate) fn modes(&self) -> Vec<Mode> {
+        let modes = [
+            (self.model.rehearsing != Rehearsing::Not).then_some(Mode::Rehearsal),
+            self.model.lesson().map(|_| Mode::Lesson),
+            self.model.is_at_console().then_some(Mode::Console),
+        ];
+        modes.into_iter().flatten().collect()
+    }
+
+    fn parse(&self, input: &str) -> Line {
+        prompt::parse(input, self.session.names(), &self.modes())
+    }
+}
+
+/// Runs an input, or the runbook's command that it names, and returns the result for the model.
+pub(super) fn execute(run: &mut Run, input: &str) -> Message {
+    let (mut input, mut line) = (input.to_owned(), run.parse(input));
+    if let Line::Runbook(command) = line {
+        match run.runbook_command(command) {
+            Ok(Outcome::Step(step)) => (line, input) = (run.parse(&step), step),
+            Ok(Outcome::Reply(text)) => return Msg::Answered(Ok(text)).into(),
+            Err(text) => return Msg::Answered(Err(Trouble::new(text))).into(),
+        }
+    }
+    let mut result = match run.session.secrets().learn(&input, Syntax::Command) {
+        Ok(()) => run_line(run, line, &input),
+        Err(error) => refused(String::from(error)).into(),
+    };
+    run.share_secrets();
+    if let Message::Dashboard(Msg::Answered(Err(error)) | Msg::Refused(error)) = &mut result {
+        // An error may quote the command.
+        for text in std::iter::once(&mut error.text).chain(&mut error.hint) {
+            *text = run.model.prompt.secrets.mask_error(text, &input);
+        }
+    } else if run.session.partial_output().is_none() {
+        run.send(ChecklistMsg::Ran(input));
+    }
+    result
+}
+
+fn run_line(run: &mut Run, line: Line, input: &str) -> Message {
+    let phase = run.model.lesson().map(|it| it.phase);
+    let msg = match line {
+        Line::Next => return LessonMsg::NextChallenge.into(),
+        Line::Briefing if phase.is_some() => return LessonMsg::Briefing.into(),
+        _ if phase == Some(Phase::Predicting) => {
+            return LessonMsg::Predict(input.trim().parse().unwrap_or(0)).into();
+        }
+        Line::Rehearsal(RehearsalCommand::Hint) if phase.is_some() => {
+            return LessonMsg::Hint.into();
+        }
+        Line::Check => return LessonMsg::Check.into(),
+        Line::Clear => return ConsoleMsg::Clear.into(),
+        Line::Restart => Msg::Restart,
+        Line::Briefing => Msg::OpenBriefing,
+        Line::Help(search) => Msg::HelpOn(search),
+        Line::Goto(time) => sought(run, Target::Moment(time)),
+        Line::Save(file) => save(&run.session, file.as_deref()),
+        Line::Fork => fork::split(run),
+        Line::Drop(branch) => fork::drop_branch(run, branch),
+        Line::Config(search) => Msg::Answered(open_controls(run, search)),
+        Line::WhatIf(command) => what_if::command(run, command),
+        Line::Chart(paths) => Msg::Answered(chart::command(run, &paths)),
+        Line::Table(table, filter) => Msg::Answered(open_table(run, table, filter)),
+        Line::Rehearsal(command) => rehearsing::command(&mut run.session, command),
+        Line::Session(SessionCommand::Logs(command))
+            if command.follows && is_plain_logs(input, run.session.names()) =>
+        {
+            Msg::Answered(Ok(follow_logs(run, command)))
+        }
+        // Run a long wait as a seek, to show progress. Not in the console, which it would pause.
+        Line::Session(SessionCommand::Wait(span))
+            if run.patience == Patience::Frame
+                && !run.model.is_at_console()
+                && run.session.replay_time(span) > WAIT_AT_ONCE =>
+        {
+            sought(run, Target::Moment(Moment::Later(span)))
+        }
+        Line::Invalid(problem) => Msg::Answered(Err(Trouble::of(problem))),
+        Line::Session(_) | Line::Runbook(_) | Line::Plain(_) | Line::Shell => {
+            Msg::Answered(run_in_shell(run, input).map_err(|mut problem| {
+                problem.hint =
+                    prompt::hint(input, run.session.names(), &run.modes()).or(problem.hint);
+                Trouble::of(problem)
+            }))
+        }
+    };
+    msg.into()
+}
+
+fn open_controls(run: &mut Run, search: String) -> Result<String, Trouble> {
+    dialog::check_controls(&run.model, &run.session)?;
+    run.send(DialogMsg::OpenControls(search));
+    Ok("showing the producer's settings".to_owned())
+}
+
+fn open_table(run: &mut Run, table: Table, filter: String) -> Result<String, Trouble> {
+    if run.model.is_on_call() {
+        let hint = "use `query` or Kafka's tools";
+        return Err(Trouble::with_hint("hidden until the debrief", hint));
+    }
+    run.send(PanesMsg::Table(table, filter));
+    let shown = match table {
+        Table::Producers => "producers by service",
+        Table::Topics => "load by topic",
+        Table::HeatMap => "records/s by partition",
+    };
+    Ok(format!("showing {shown}"))
+}
+
+fn follow_logs(run: &mut Run, command: LogsCommand) -> String {
+    let source = command.source.unwrap_or(Peer::Any);
+    // Following a log counts as reading it.
+    run.session.record_logs_read(source);
+    run.send(PanesMsg::FollowLogs(command));
+    let config = run.session.simulation().config();
+    format!("following {}", logs::source_name(config, source))
+}
+
+/// Hands an input to the session, and returns what to show.
+fn run_in_shell(run: &mut Run, text: &str) -> Result<String, CommandProblem> {
+    let result = run.session.command(text);
+    // Process the command's immediate events, so that they show in a paused run too.
+    moved(run, |session| {
+        let _reached = session.advance_to(session.now(), u64::MAX);
+    });
+    let is_watched = run.session.watch().is_some();
+    match (result, run.session.partial_output()) {
+        // Left at the prompt, the input would invite repeating the commands that did run.
+        (Err(_), Some(output)) => Ok(output.to_owned()),
+        (Err(problem), None) if is_watched => Ok(format!("error: {problem}\n")),
+        (Ok(output), _) if output.is_empty() && is_watched => Ok(watch::NO_OUTPUT.to_owned()),
+        (Ok(output), _) if is_watched => Ok(format!("{}\n", output.trim_end())),
+        (Ok(output), _) if output.is_empty() && run.session.exit_status() != 0 => Ok(format!(
+            "no output; exit status {}",
+            run.session.exit_status()
+        )),
+        (Ok(output), _) if output.is_empty() && text.contains('|') && !text.contains('>') => {
+            Ok("no output".to_owned())
+        }
+        (result, _) => result,
+    }
+}
+
+/// Writes the run as a scenario.
+pub(super) fn save(session: &Session, file: Option<&Path>) -> Msg {
+    let saved = session.save(file);
+    let words = |path: PathBuf| format!("saved: replay with `kdrill run {}`", path.display());
+    Msg::Answered(
+        saved
+            .map(words)
+            .map_err(|error| Trouble::new(error.to_string())),
+    )
+}

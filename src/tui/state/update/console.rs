@@ -1,0 +1,142 @@
+//! Updates the command console of a rehearsal: its keys, and the commands, output and alerts in its
+//! scrollback.
+
+use super::{Message, dashboard};
+use crate::tui::keys::line_edit::Edit;
+use crate::tui::state::console::{Console, Kind};
+use crate::tui::state::model::{Layer, Model, Notice};
+use crate::tui::state::msg::{Msg, Scroll};
+
+const INTRODUCTION: &str = "Use Kafka's tools, logs, query, kubectl get events, kubectl rollout \
+    undo, wait, escalate and diagnose. `help` says more.";
+
+pub(crate) enum ConsoleMsg {
+    /// Create the console, with this shell prompt.
+    Open(String),
+    Scroll(Scroll),
+    ScrollLeft,
+    ScrollRight,
+    ToggleSize,
+    /// Discard the typed line, end a watch and scroll to the end.
+    Cancel,
+    Leave,
+    /// Return to the prompt from the sheet that a command opened.
+    Resume,
+    /// A key that does nothing here.
+    Ignore,
+    Clear,
+    /// A command has run. `prompt` is for the next one.
+    Echo {
+        time: String,
+        command: String,
+        prompt: String,
+        has_changed_view: bool,
+    },
+    /// The result of that command, and the status of the watch that it began.
+    Reply(Msg, Option<String>),
+    /// The new output of a watch, if it was due, and its status.
+    Renew(Option<String>, Option<String>),
+    /// Replies and alerts. The notice follows them if the open prompt would hide it.
+    News {
+        blocks: Vec<(Kind, String)>,
+        alerts_seen: usize,
+    },
+}
+
+/// The console's meaning of an input, if it differs from the dashboard's.
+pub(super) fn claim(model: &Model, message: &Message) -> Option<ConsoleMsg> {
+    let (console, prompt) = (model.console()?, &model.prompt);
+    let Message::Dashboard(msg) = message else {
+        return None;
+    };
+    let is_empty = prompt.line.is_empty() && prompt.earlier().is_empty();
+    let is_blank = prompt.line.text().trim().is_empty() && prompt.earlier().is_empty();
+    Some(match *msg {
+        Msg::Close if console.resumes_prompt && matches!(model.layer, Layer::Sheet(_)) => {
+            ConsoleMsg::Resume
+        }
+        _ if model.layer != Layer::Prompt => return None,
+        Msg::Scroll(by) => ConsoleMsg::Scroll(by),
+        Msg::Expand => ConsoleMsg::ToggleSize,
+        Msg::Edit(Edit::Left) if is_empty => ConsoleMsg::ScrollLeft,
+        Msg::Edit(Edit::Right) if is_empty => ConsoleMsg::ScrollRight,
+        // Users type `:` before each command from habit, and hold Backspace down.
+        Msg::Edit(Edit::Insert(':') | Edit::Backspace) if is_empty => ConsoleMsg::Ignore,
+        Msg::Quit if is_empty && console.watch.is_none() => ConsoleMsg::Leave,
+        // Ctrl+C cancels, as in a shell.
+        Msg::Quit => ConsoleMsg::Cancel,
+        Msg::Accept if is_blank => ConsoleMsg::Cancel,
+        _ => return None,
+    })
+}
+
+pub(super) fn update(model: &mut Model, message: ConsoleMsg) {
+    let (is_at_console, has_dialog) = (model.is_at_console(), model.view().dialog.is_some());
+    let console = model.settings.view.console.get_or_insert_default();
+    match message {
+        ConsoleMsg::Open(prompt) => {
+            *console = Console::default();
+            console.prompt = prompt;
+            console.push(Kind::Hint, INTRODUCTION.to_owned());
+        }
+        ConsoleMsg::Scroll(by) => console.scroll(by),
+        ConsoleMsg::ScrollLeft => console.scroll_left(),
+        ConsoleMsg::ScrollRight => console.scroll_right(),
+        ConsoleMsg::ToggleSize => console.is_enlarged = !console.is_enlarged,
+        ConsoleMsg::Cancel => {
+            console.return_to_end();
+            model.prompt.clear();
+        }
+        ConsoleMsg::Leave => model.layer = Layer::None,
+        ConsoleMsg::Resume => (console.resumes_prompt, model.layer) = (false, Layer::Prompt),
+        ConsoleMsg::Ignore => {}
+        ConsoleMsg::Clear => console.clear(),
+        ConsoleMsg::Echo {
+            time,
+            command,
+            prompt,
+            has_changed_view,
+        } => {
+            let before = std::mem::replace(&mut console.prompt, prompt);
+            let command = command.replace('\n', "\n> ");
+            console.push(Kind::Command, format!("{time} {before}{command}"));
+            console.return_to_end();
+            console.is_enlarged &= !has_changed_view;
+            model.prompt.clear();
+        }
+        ConsoleMsg::Reply(Msg::Answered(Err(error)) | Msg::Refused(error), _) => {
+            console.push_error(error);
+        }
+        ConsoleMsg::Reply(Msg::Answered(Ok(text)) | Msg::Hinted(text), watch) if !has_dialog => {
+            console.push(Kind::Output, text);
+            console.watch = watch;
+        }
+        ConsoleMsg::Reply(other, _) => {
+            console.resumes_prompt = other == Msg::OpenBriefing;
+            dashboard::update(model, other);
+            if model.layer == Layer::None && !has_dialog {
+                model.layer = Layer::Prompt;
+            }
+        }
+        ConsoleMsg::Renew(output, watch) => {
+            console.watch = watch;
+            if let Some(output) = output {
+                console.renew(output);
+            }
+        }
+        ConsoleMsg::News {
+            blocks,
+            alerts_seen,
+        } => {
+            console.alerts_seen = alerts_seen;
+            for (kind, text) in blocks {
+                console.push(kind, text);
+            }
+            match model.notice.take_if(|_| is_at_console) {
+                Some(Notice::Done(text)) => console.push(Kind::Hint, text),
+                Some(Notice::Failed(error)) => console.push_error(error),
+                None => {}
+            }
+        }
+    }
+}

@@ -1,0 +1,368 @@
+//! Updates the dashboard's two dialogs: the producer controls, which try or deploy settings, and
+//! the action menu of faults and repairs.
+
+use super::{Message, Task, forward};
+use crate::command::screen::Moment;
+use crate::session::Session;
+use crate::sim::Simulation;
+use crate::sim::ids::ProducerIndex;
+use crate::tui::keys::line_edit::Edit;
+use crate::tui::state::dialog::controls::{self, Control};
+use crate::tui::state::dialog::menu::{Choice, Menu, Target};
+use crate::tui::state::dialog::{Controls, Dialog, Edited, Kind, Mode};
+use crate::tui::state::model::{Layer, Model};
+use crate::tui::state::msg::{Effect, Msg, Scroll, Trouble};
+use crate::tui::state::seek;
+use crate::tui::state::view::action::Action;
+use crate::tui::state::view::selection::RowKey;
+
+pub(crate) enum DialogMsg {
+    /// Open the controls of the followed producer, with this search text.
+    OpenControls(String),
+    /// Open the menu of the selected row.
+    OpenMenu,
+    Close,
+    Select(Scroll),
+    BeginSearch,
+    /// Stop typing the search text, and keep it.
+    EndSearch,
+    ClearSearch,
+    Edit(Edit),
+    Paste(String),
+    Row(RowMsg),
+    /// The result of [`Task::TryEdits`].
+    Tried {
+        has_replayed: bool,
+        error: Option<String>,
+    },
+}
+
+/// A key whose meaning depends on the kind of dialog and on its selected row.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum RowMsg {
+    Accept,
+    Next,
+    Previous,
+    /// Change between trying and deploying the edits.
+    SwitchMode,
+    /// Leave the command at the prompt, to be changed there.
+    EditCommand,
+    /// Take back all edits.
+    Revert,
+}
+
+/// The open dialog's meaning of an input, if it has one.
+pub(super) fn claim(model: &Model, message: &Message) -> Option<DialogMsg> {
+    let dialog = model.dialog()?;
+    let msg = match (message, &dialog.kind) {
+        (Message::Dashboard(msg), _) => msg,
+        (Message::Action(Action::Menu), Kind::Menu(_))
+        | (Message::Action(Action::Controls), Kind::Controls(_)) => return Some(DialogMsg::Close),
+        (Message::Action(Action::Undo), Kind::Controls(controls)) if !controls.edits.is_empty() => {
+            return Some(DialogMsg::Row(RowMsg::Revert));
+        }
+        _ => return None,
+    };
+    let (is_searching, has_text) = (dialog.is_searching, !dialog.search.is_empty());
+    Some(match msg {
+        Msg::Scroll(by) => DialogMsg::Select(*by),
+        Msg::OpenFilter => DialogMsg::BeginSearch,
+        Msg::Edit(Edit::Backspace) if !has_text => DialogMsg::EndSearch,
+        Msg::Edit(edit) => DialogMsg::Edit(*edit),
+        Msg::Paste(text) if is_searching => DialogMsg::Paste(text.clone()),
+        Msg::Close if is_searching || has_text => DialogMsg::ClearSearch,
+        Msg::Quit if is_searching => DialogMsg::ClearSearch,
+        Msg::Accept if is_searching && matches!(dialog.kind, Kind::Controls(_)) => {
+            DialogMsg::EndSearch
+        }
+        Msg::Close => DialogMsg::Close,
+        Msg::Accept => DialogMsg::Row(RowMsg::Accept),
+        Msg::ValueNext => DialogMsg::Row(RowMsg::Next),
+        Msg::ValuePrevious => DialogMsg::Row(RowMsg::Previous),
+        Msg::Complete => DialogMsg::Row(RowMsg::SwitchMode),
+        Msg::OpenPrompt => DialogMsg::Row(RowMsg::EditCommand),
+        _ => return None,
+    })
+}
+
+/// Closes the menu before an input that does more than set the pace: after a rewind or in another
+/// branch, the menu's targets may not exist.
+pub(super) fn dismiss_menu(model: &mut Model, message: &Message) {
+    use Msg::{Faster, Frame, Redraw, Resized, Slower, TogglePause};
+    let stays = matches!(
+        message,
+        Message::Dashboard(Frame(_) | TogglePause | Slower | Faster | Resized | Redraw)
+    );
+    if !stays
+        && model
+            .dialog()
+            .is_some_and(|it| matches!(it.kind, Kind::Menu(_)))
+    {
+        model.view_mut().dialog = None;
+    }
+}
+
+pub(super) fn update(model: &mut Model, message: DialogMsg, session: &Session) -> Option<Task> {
+    let outcome = match message {
+        DialogMsg::OpenControls(search) => open_controls(model, None, &search, session),
+        DialogMsg::OpenMenu => {
+            let target = target_of(model.view().selected, session.simulation());
+            open_menu(model, target, session)
+        }
+        DialogMsg::Close => Ok(close(model, None)),
+        DialogMsg::Row(key) => {
+            let dialog = model.view().dialog.clone()?;
+            match &dialog.kind {
+                Kind::Menu(menu) => {
+                    let entry = menu.matching(&dialog.search).nth(dialog.selected);
+                    in_menu(model, entry.map(|it| &it.choice), key, session)
+                }
+                Kind::Controls(controls) => {
+                    in_controls(model, &dialog, controls.clone(), key, session)
+                }
+            }
+        }
+        DialogMsg::Tried {
+            has_replayed,
+            error,
+        } => {
+            // The controls show the result, instead of the replay's notice.
+            model.notice = None;
+            if let Kind::Controls(controls) = &mut model.view_mut().dialog.as_mut()?.kind {
+                (controls.has_replayed, controls.error) = (has_replayed, error);
+            }
+            Ok(None)
+        }
+        _ => {
+            search_or_select(model.view_mut().dialog.as_mut()?, message, session);
+            Ok(None)
+        }
+    };
+    outcome.unwrap_or_else(|error| forward(model, Msg::Refused(error)))
+}
+
+fn search_or_select(dialog: &mut Dialog, message: DialogMsg, session: &Session) {
+    match message {
+        DialogMsg::Select(by) => {
+            let rows = match &dialog.kind {
+                Kind::Controls(it) => controls::list(session, it.producer, &dialog.search).len(),
+                Kind::Menu(menu) => menu.matching(&dialog.search).count(),
+            };
+            dialog.select(by, rows);
+        }
+        DialogMsg::BeginSearch => dialog.is_searching = true,
+        DialogMsg::EndSearch => dialog.is_searching = false,
+        DialogMsg::ClearSearch => *dialog = Dialog::new(dialog.kind.clone()),
+        DialogMsg::Edit(edit) => dialog.selected *= usize::from(!dialog.search.apply(edit)),
+        DialogMsg::Paste(text) => {
+            dialog.search.paste(&text);
+            dialog.selected = 0;
+        }
+        _ => {}
+    }
+}
+
+/// The task that a key leads to, or the reason that it is refused.
+type Outcome = Result<Option<Task>, Trouble>;
+
+fn open_controls(
+    model: &mut Model,
+    producer: Option<ProducerIndex>,
+    search: &str,
+    session: &Session,
+) -> Outcome {
+    let followed = check_controls(model, session)?;
+    let mut dialog = Dialog::new(Kind::Controls(Controls {
+        producer: producer.unwrap_or(followed),
+        mode: model
+            .what_if_obstacle(session)
+            .map_or(Mode::WhatIf, |_| Mode::Apply),
+        edits: Vec::new(),
+        error: None,
+        has_replayed: false,
+    }));
+    dialog.search.set(search);
+    model.view_mut().dialog = Some(dialog);
+    Ok(None)
+}
+
+fn open_menu(model: &mut Model, target: Target, session: &Session) -> Outcome {
+    check_off_call(model)?;
+    if session.is_over() {
+        return Err(Trouble::new(over_text(model)));
+    }
+    let producer = followed_producer(model, session);
+    let menu = Menu::of(
+        target,
+        session.simulation(),
+        producer,
+        model.is_secret(session),
+    );
+    model.view_mut().dialog = Some(Dialog::new(Kind::Menu(menu)));
+    Ok(None)
+}
+
+/// The producer whose controls would open, or the reason that none can.
+pub(crate) fn check_controls(model: &Model, session: &Session) -> Result<ProducerIndex, Trouble> {
+    check_off_call(model)?;
+    followed_producer(model, session).ok_or_else(|| Trouble::new("the scenario has no producer"))
+}
+
+fn followed_producer(model: &Model, session: &Session) -> Option<ProducerIndex> {
+    let last = session
+        .simulation()
+        .config()
+        .producers
+        .len()
+        .checked_sub(1)?;
+    Some(ProducerIndex(model.producer.min(last) as u16))
+}
+
+fn over_text(model: &Model) -> String {
+    let start = Msg::Seek(seek::Target::Moment(Moment::START));
+    format!(
+        "the run is over; {} rewinds it",
+        model.settings.keymap.key_of(&start)
+    )
+}
+
+fn check_off_call(model: &Model) -> Result<(), Trouble> {
+    let text = "on call, use Kafka's tools, `deploy` and `escalate` at the prompt";
+    model
+        .is_on_call()
+        .then(|| Trouble::new(text))
+        .map_or(Ok(()), Err)
+}
+
+/// Closes the dialog, and runs a command as if it were typed.
+fn close(model: &mut Model, command: Option<String>) -> Option<Task> {
+    model.view_mut().dialog = None;
+    command.map(|line| Task::Effect(Effect::Command(line)))
+}
+
+/// Closes the dialog, and leaves its command at the prompt to be changed.
+fn edit_command(model: &mut Model, command: &str) -> Option<Task> {
+    model.prompt.clear();
+    model.prompt.paste(command);
+    model.layer = Layer::Prompt;
+    close(model, None)
+}
+
+fn in_menu(model: &mut Model, choice: Option<&Choice>, key: RowMsg, session: &Session) -> Outcome {
+    match (key, choice) {
+        (RowMsg::Accept, Some(Choice::Command(line))) => Ok(close(model, Some(line.clone()))),
+        (RowMsg::EditCommand, Some(Choice::Command(line))) => Ok(edit_command(model, line)),
+        (RowMsg::EditCommand, _) => {
+            Ok(close(model, None).or_else(|| forward(model, Msg::OpenPrompt)))
+        }
+        (RowMsg::Accept | RowMsg::Next, Some(Choice::Open(target))) => {
+            open_menu(model, *target, session)
+        }
+        (RowMsg::Accept | RowMsg::Next, Some(Choice::Controls(producer))) => {
+            open_controls(model, Some(*producer), "", session)
+        }
+        (RowMsg::Previous, _) => open_menu(model, Target::All, session),
+        _ => Ok(None),
+    }
+}
+
+fn in_controls(
+    model: &mut Model,
+    dialog: &Dialog,
+    mut controls: Controls,
+    key: RowMsg,
+    session: &Session,
+) -> Outcome {
+    let rows = controls::list(session, controls.producer, &dialog.search);
+    let name = session.names().producer_name(controls.producer);
+    let has_changed = match (key, rows.get(dialog.selected)) {
+        (RowMsg::Next, Some(row)) => step(&mut controls, row, 1, session),
+        (RowMsg::Previous, Some(row)) => step(&mut controls, row, -1, session),
+        (RowMsg::Next | RowMsg::Previous, None) => false,
+        (RowMsg::SwitchMode, _) => {
+            let (mode, obstacle) = match controls.mode {
+                Mode::WhatIf => (
+                    Mode::Apply,
+                    deploy_obstacle(model, &controls, session).map(Trouble::new),
+                ),
+                Mode::Apply => (Mode::WhatIf, model.what_if_obstacle(session)),
+            };
+            obstacle.map_or(Ok(()), Err)?;
+            controls.mode = mode;
+            true
+        }
+        (RowMsg::Accept, _) if controls.error.is_some() && !controls.edits.is_empty() => false,
+        (RowMsg::Accept, _) => {
+            let deploys = controls.mode == Mode::Apply && !controls.edits.is_empty();
+            let command = deploys.then(|| controls.command(name, &controls.changes()));
+            return Ok(close(model, command));
+        }
+        (RowMsg::EditCommand, Some(row)) => {
+            // The selected key comes last, where the cursor is.
+            let mut changes = controls.changes();
+            changes.retain(|(key, _)| *key != row.key && !controls.has_replayed);
+            changes.push((row.key.clone(), controls.value(row, session)));
+            return Ok(edit_command(model, &controls.command(name, &changes)));
+        }
+        (RowMsg::EditCommand, None) => return Ok(forward(model, Msg::OpenPrompt)),
+        (RowMsg::Revert, _) => {
+            controls.edits.clear();
+            true
+        }
+    };
+    if let Some(dialog) = &mut model.view_mut().dialog {
+        (dialog.kind, dialog.is_searching) = (Kind::Controls(controls), false);
+    }
+    Ok(has_changed.then_some(Task::TryEdits))
+}
+
+/// Gives a setting its next or previous value, and returns whether there is one.
+fn step(controls: &mut Controls, row: &Control, by: isize, session: &Session) -> bool {
+    let value = controls.value(row, session);
+    let original = controls
+        .edited(&row.key)
+        .map_or(&value, |it| &it.original)
+        .clone();
+    let Some(value) = row.step(&original, &value, by) else {
+        return false;
+    };
+    controls.edits.retain(|it| it.control.key != row.key);
+    if value != row.scale.canonical(&original) {
+        let control = row.clone();
+        controls.edits.push(Edited {
+            control,
+            original,
+            value,
+        });
+    }
+    true
+}
+
+/// Why the edits cannot be deployed, whatever their values.
+pub(crate) fn deploy_obstacle(
+    model: &Model,
+    controls: &Controls,
+    session: &Session,
+) -> Option<String> {
+    let fixed = controls.edits.iter().find(|it| !it.control.is_deployable());
+    let fixed = fixed.map(|it| format!("only a what-if can change {}", it.control.name));
+    fixed.or_else(|| session.is_over().then(|| over_text(model)))
+}
+
+/// The action menu's target for the selected row.
+fn target_of(row: Option<RowKey>, simulation: &Simulation) -> Target {
+    match row {
+        Some(RowKey::Broker(it)) => Target::Broker(it),
+        Some(RowKey::Topic(it)) => Target::Topic(it),
+        Some(RowKey::Partition(it)) => Target::Partition(it),
+        Some(RowKey::Producers(from, to)) => Target::Producers(from, to),
+        Some(RowKey::Group(it)) => Target::Group(it),
+        Some(RowKey::Consumer(group, it)) => {
+            let before = simulation
+                .members_of(group)
+                .take_while(|&other| other != it);
+            Target::Member(group, before.count() as u16 + 1)
+        }
+        Some(RowKey::Warning(_) | RowKey::Event(..) | RowKey::Step(_)) | None => Target::All,
+    }
+}

@@ -1,0 +1,60 @@
+//! Applies the messages of a front end: the event loop, plain mode or a recording.
+
+use crate::secrets::Secrets;
+use crate::tui::state::model::{Model, Notice};
+use crate::tui::state::pace::{Motion, Pace, Speed};
+use crate::tui::state::pane::Pane;
+use crate::tui::state::prompt::Prompt;
+use crate::tui::state::settings::Switch;
+use crate::tui::state::tour;
+use crate::tui::state::view::{TimeSource, View};
+use crate::tui::style::theme::Charset;
+
+pub(crate) enum FrontEndMsg {
+    Notice(Notice),
+    /// The notice and the prompt's error have been printed.
+    NoticePrinted,
+    /// Show this instead of the scenario's caption.
+    Caption(String),
+    /// Replace the prompt, for example to bring the history of earlier runs.
+    Prompt(Box<Prompt>),
+    /// The credentials that the prompt must mask.
+    Secrets(Secrets),
+    /// The descriptions beside the words that the prompt offers.
+    CompletionNotes(Vec<(String, String)>),
+    Speed(Speed),
+    Motion(Motion),
+    /// Play at this speed, and forget the frames so far.
+    Play(Speed),
+    /// Real clients take part from now on.
+    WallClock,
+    /// Begin the tour, and keep the notice.
+    Tour,
+    /// Do not pause at marks, because a script has its own pauses or nobody could resume.
+    StopPresenting,
+    /// Use ASCII, and tables instead of the flow and activity views.
+    Plain,
+}
+
+pub(super) fn update(model: &mut Model, message: FrontEndMsg) {
+    match message {
+        FrontEndMsg::NoticePrinted => (model.notice, model.prompt.trouble) = (None, None),
+        FrontEndMsg::Notice(notice) => model.notice = Some(notice),
+        FrontEndMsg::Caption(text) => model.caption = Some(text),
+        FrontEndMsg::Prompt(prompt) => model.prompt = *prompt,
+        FrontEndMsg::Secrets(secrets) => model.prompt.secrets = secrets,
+        FrontEndMsg::CompletionNotes(notes) => model.view_mut().completion_notes = notes,
+        FrontEndMsg::Speed(speed) => model.pace.speed = speed,
+        FrontEndMsg::Motion(motion) => model.pace.motion = motion,
+        FrontEndMsg::Play(speed) => model.pace = Pace::new(Motion::Running, speed),
+        FrontEndMsg::WallClock => model.view_mut().time = TimeSource::WallClock,
+        FrontEndMsg::Tour => tour::begin(model),
+        FrontEndMsg::StopPresenting => model.settings.presenter = Switch::Off,
+        FrontEndMsg::Plain => {
+            for pane in [Pane::Fill, Pane::Warnings] {
+                model.view_mut().chosen[pane.index()] = Some(View::Standard);
+            }
+            model.change(|settings| settings.charset = Some(Charset::Ascii));
+        }
+    }
+}

@@ -1,0 +1,56 @@
+//! Updates the dashboard's logs pane: following a log, switching between processes, and freezing
+//! the pane while it is scrolled up.
+
+use crate::command::logs::LogsCommand;
+use crate::logs;
+use crate::session::Session;
+use crate::sim::config::Peer;
+use crate::tui::state::model::{Detail, Model};
+use crate::tui::state::pane::Pane;
+use crate::tui::state::settings::round;
+use crate::tui::state::view::{LogsView, View};
+
+pub(super) fn follow(model: &mut Model, command: LogsCommand) {
+    open(model);
+    model.view_mut().logs = LogsView {
+        source: command.source,
+        greps: command.greps,
+        held_at: None,
+    };
+}
+
+fn open(model: &mut Model) {
+    model.show(Pane::Events, View::Logs);
+    model.detail = Detail::Expanded;
+}
+
+/// Opens the pane or, if it has the focus, advances its source by `steps`. The filter stays.
+pub(super) fn turn(model: &mut Model, session: &Session, steps: isize) {
+    if !model.is_reading_logs() {
+        return open(model);
+    }
+    let config = session.simulation().config();
+    let mut sources = vec![Peer::Any];
+    for process in logs::processes(config, Peer::Any) {
+        let peer = logs::peer(config, process);
+        if let Peer::Member(group, 1) = peer {
+            sources.push(Peer::Group(group));
+        }
+        sources.push(peer);
+    }
+    let view = &mut model.view_mut().logs;
+    view.source = round(&sources, &view.source(), steps).copied();
+    model.scroll[Pane::Events.index()] = 0;
+}
+
+/// Freezes the pane while it is scrolled up. Rewinding to before the freeze releases it.
+pub(super) fn hold(model: &mut Model, session: &Session) {
+    let (now, index) = (session.now(), Pane::Events.index());
+    let view = model.view();
+    let (held_at, is_shown) = (view.logs.held_at, model.shows_logs());
+    if is_shown && held_at.is_some_and(|at| now < at) {
+        model.scroll[index] = 0;
+    }
+    let is_held = is_shown && model.scroll[index] > 0;
+    model.view_mut().logs.held_at = is_held.then(|| held_at.unwrap_or(now));
+}

@@ -1,0 +1,191 @@
+//! Updates what the dashboard's panes and sheets show, on behalf of the scenario, the progress of
+//! the run and prompt commands.
+
+use super::logs;
+use crate::command::logs::LogsCommand;
+use crate::command::prompt::table::Table;
+use crate::insight::metrics::MetricId;
+use crate::insight::overview::board;
+use crate::rehearsal::Mode;
+use crate::session::Session;
+use crate::sim::ids::TopicIndex;
+use crate::sim::time::SimTime;
+use crate::tui::state::model::{Detail, Layer, Model, Sheet};
+use crate::tui::state::pane::Pane;
+use crate::tui::state::settings::{Settings, meant};
+use crate::tui::state::view::View;
+
+pub(crate) enum PanesMsg {
+    /// Apply the scenario's `[view]`.
+    Open,
+    /// The scenario has been loaded again.
+    Reloaded {
+        has_changed: bool,
+    },
+    /// The session may have moved or been replaced.
+    Follow,
+    Show(Pane, View),
+    /// Give a pane the whole screen, in this view or in its current one.
+    Maximize(Pane, Option<View>),
+    /// Open a table with this row filter.
+    Table(Table, String),
+    /// Chart these metrics; none closes the chart.
+    Chart(Vec<MetricId>),
+    FollowLogs(LogsCommand),
+    /// Open a sheet with this title.
+    Sheet(String, Sheet),
+    /// The open sheet shows a repeated command. `output` replaces its text.
+    Watch {
+        title: String,
+        output: Option<String>,
+    },
+}
+
+pub(super) fn update(model: &mut Model, message: PanesMsg, session: &Session) {
+    match message {
+        PanesMsg::Open => open(model, session),
+        PanesMsg::Reloaded { has_changed } => {
+            model.view_mut().what_if = None;
+            model.view_mut().dialog = None;
+            copy_size(model, session);
+            // Indices into the previous scenario may now name something else.
+            if has_changed {
+                model.change(Settings::reset_view);
+                model.producer = 0;
+            }
+        }
+        PanesMsg::Follow => follow(model, session),
+        PanesMsg::Show(pane, view) => model.show(pane, view),
+        PanesMsg::Maximize(pane, view) => {
+            model.view_mut().charted.clear();
+            if let Some(view) = view {
+                model.show(pane, view);
+            }
+            (model.focus, model.detail) = (pane, Detail::Expanded);
+        }
+        PanesMsg::Table(table, filter) => open_table(model, table, &filter),
+        PanesMsg::Chart(metrics) => {
+            model.detail = Detail::Dashboard;
+            if !metrics.is_empty() {
+                model.show(Pane::Wait, View::Chart);
+                model.detail = Detail::Expanded;
+            }
+            model.view_mut().charted = metrics;
+        }
+        PanesMsg::FollowLogs(command) => logs::follow(model, command),
+        PanesMsg::Sheet(title, sheet) => model.open_titled(title, sheet),
+        PanesMsg::Watch { title, output } => watch(model, title, output, session),
+    }
+}
+
+fn open(model: &mut Model, session: &Session) {
+    if session.is_on_call() {
+        return model.focus_on(Pane::Expectations);
+    }
+    let (view, config) = (session.view(), &session.scenario().config);
+    if let Some(preset) = view.preset.as_deref().and_then(meant) {
+        model.change(|settings| settings.suggest_preset(preset));
+    }
+    let mut producers = config.producers.iter();
+    if let Some(index) = producers.position(|it| Some(&it.name) == view.producer.as_ref()) {
+        model.pin(index);
+    }
+    let mut topics = config.topics.iter();
+    let topic = topics.position(|it| Some(&it.name) == view.topic.as_ref());
+    model.view_mut().topic = topic.map(|index| TopicIndex(index as u16));
+    focus_named(model, session, view.focus.as_deref());
+}
+
+/// Focuses the pane that a scenario names, unless the user's own preset leaves it out.
+fn focus_named(model: &mut Model, session: &Session, name: Option<&str>) {
+    let settings = &model.settings;
+    let is_scenarios = settings.view.scenario_preset == Some(settings.preset);
+    let panes = settings.layouts.panes(settings.preset);
+    let Some(pane) = name
+        .and_then(meant)
+        .filter(|it| is_scenarios || panes.contains(it))
+    else {
+        return;
+    };
+    // The activity returns when a caption moves on from a pane in its slot.
+    if model.shared == model.focus && session.rehearsal().is_none() {
+        model.shared = Pane::Warnings;
+    }
+    model.focus_on(pane);
+    let chosen = &mut model.view_mut().chosen[pane.index()];
+    match name {
+        Some("consumers") => *chosen = Some(View::Consumers),
+        Some("markers") if *chosen == Some(View::Consumers) => *chosen = None,
+        Some("expectations") => *chosen = Some(View::Standard),
+        _ => {}
+    }
+}
+
+/// Copies the length of the run and the number of producers that the user can select.
+fn copy_size(model: &mut Model, session: &Session) {
+    model.run = session.end().since(SimTime::ZERO);
+    model.producers = match (session.board(), session.mode()) {
+        (Some(board), _) => board.len(board::Table::Fill),
+        (None, Mode::Operator) => session.scenario().config.producers.len(),
+        (None, _) => session.simulation().config().producers.len(),
+    };
+}
+
+/// Shows the producer under most pressure and the pane that the latest caption is about.
+fn follow(model: &mut Model, session: &Session) {
+    copy_size(model, session);
+    model.view_mut().shift.is_on_call = session.is_on_call();
+    if model.hides(model.focus) {
+        model.focus_on(Pane::Fill);
+    }
+    logs::hold(model, session);
+    if !model.is_pinned() {
+        model.producer = session.producer_under_pressure();
+        model.view_mut().followed = Some(model.producer);
+    }
+    let fired = session.captions().count();
+    let is_new = std::mem::replace(&mut model.view_mut().captions_seen, fired) != fired;
+    let is_user_busy = model.detail == Detail::Expanded
+        || !matches!(model.layer, Layer::None | Layer::Prompt)
+        || model.view().dialog.is_some()
+        || model.view().selected.is_some();
+    if is_new && !is_user_busy && !model.view().hides_captions {
+        let mut names = session
+            .captions()
+            .filter_map(|(_, caption)| caption.focus.as_deref());
+        let name = names.next_back().or(session.view().focus.as_deref());
+        focus_named(model, session, name);
+    }
+}
+
+fn open_table(model: &mut Model, table: Table, filter: &str) {
+    let (pane, view) = match table {
+        Table::Producers => (Pane::Expectations, View::Producers),
+        Table::Topics => (Pane::Partitions, View::Topics),
+        Table::HeatMap => (Pane::Partitions, View::HeatMap),
+    };
+    model.show(pane, view);
+    model.detail = Detail::Expanded;
+    match pane {
+        Pane::Partitions => model.view_mut().topic = None,
+        _ => model.view_mut().service = None,
+    }
+    model.filtered = pane;
+    model.filter.set(filter);
+}
+
+/// A followed log stays at its end, unless the user has scrolled up.
+fn watch(model: &mut Model, title: String, output: Option<String>, session: &Session) {
+    let is_at_end = output.is_none() || model.layer_extent.scroll_max() <= model.sheet_scroll;
+    if is_at_end && session.watch().is_some_and(|it| it.follows_from.is_some()) {
+        model.sheet_scroll = u16::MAX;
+    }
+    if let Layer::Sheet(Sheet::Output(shown)) | Layer::Search(Sheet::Output(shown)) =
+        &mut model.layer
+        && let Some(output) = output
+    {
+        *shown = output;
+    }
+    model.view_mut().is_watching = true;
+    model.view_mut().sheet_title = Some(title);
+}
