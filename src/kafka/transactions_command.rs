@@ -5,7 +5,6 @@
 
 use crate::kafka::error::ErrorCode;
 use crate::kafka::transaction::{ProducerIdAndEpoch, TransactionState};
-use crate::text::columns::Columns;
 
 /// The result of one of the tool's subcommands.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -225,12 +224,22 @@ fn or_minus_one(value: Option<impl ToString>) -> String {
 
 /// `ToolsUtils.prettyPrintTable`: every cell as wide as its column, and a tab behind it.
 pub fn pretty_print_table(headers: &[&str], rows: &[Vec<String>]) -> String {
-    let headers: Vec<_> = headers.iter().map(ToString::to_string).collect();
-    let rows = rows.iter().map(|row| &row[..row.len().min(headers.len())]);
-    let rows = std::iter::once(&headers[..]).chain(rows);
-    let columns = Columns::by_characters(rows.clone());
-    let end = |row: &[String]| if row.is_empty() { "\n" } else { "\t\n" };
-    rows.map(|row| columns.line(row, "\t") + end(row)).collect()
+    let width = |place: usize| {
+        let cells = rows.iter().filter_map(|row| row.get(place));
+        let widest = cells.map(|cell| cell.chars().count()).max();
+        widest.unwrap_or(0).max(headers[place].len())
+    };
+    let widths: Vec<usize> = (0..headers.len()).map(width).collect();
+    let line = |cells: &mut dyn Iterator<Item = &str>| {
+        let cells = cells.zip(&widths);
+        let cells = cells.map(|(cell, &width)| format!("{cell:width$}\t"));
+        cells.collect::<Vec<_>>().concat() + "\n"
+    };
+    let mut text = line(&mut headers.iter().copied());
+    for row in rows {
+        text.push_str(&line(&mut row.iter().map(String::as_str)));
+    }
+    text
 }
 
 impl AbortTransactionSpec {

@@ -17,7 +17,6 @@ use crate::sim::config::Config;
 use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicPartition};
 use crate::sim::log::partition::Assignment;
 use crate::sim::runtime::context::Context;
-use crate::text::number::plural;
 
 /// The brokers that a partition is copied from, and those that it is copied to.
 type Move = [Vec<BrokerIndex>; 2];
@@ -280,9 +279,9 @@ fn unclean_cancellation(config: &Config, refused: &[PartitionIndex]) -> String {
         )
     };
     let reasons: Vec<_> = refused.iter().map(reason).collect();
-    let s = plural(refused.len(), "", "s");
+    let plural = if refused.len() == 1 { "" } else { "s" };
     format!(
-        "Error cancelling partition reassignment{s} for: {}",
+        "Error cancelling partition reassignment{plural} for: {}",
         reasons.join(" ")
     )
 }
