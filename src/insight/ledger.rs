@@ -175,8 +175,8 @@ impl Ledger {
                 records,
             } = *flow
             {
-                let place = self.place(producer, partition);
-                self.resent.touch(place, first_ordinal, u64::from(records));
+                let index = self.entry_index(producer, partition);
+                self.resent.touch(index, first_ordinal, u64::from(records));
                 let (entry, pending) = self.entry(producer, partition);
                 pending.truncate(entry, first_ordinal, u64::from(records));
             }
@@ -229,7 +229,7 @@ impl Ledger {
         for (producer, records) in self.records_of(partition) {
             match records {
                 Records::InOrder(prefix) => sum.add(&prefix.tally(self.confirmation_of(producer))),
-                Records::Entered(place) => sum.add(self.entries[place as usize].tally()),
+                Records::Entered(index) => sum.add(self.entries[index as usize].tally()),
             }
         }
         sum
@@ -298,10 +298,11 @@ impl Ledger {
     ) -> Account {
         let mut sum = Account::new(Tally::default(), 0);
         for producer in producers {
-            let own = self.account_of(producer, simulation.producer_totals(producer).records_sent);
-            sum.tally = sum.tally.plus(own.tally);
-            sum.sent += own.sent;
-            sum.under_way += (simulation.records_pending(producer)).unwrap_or(own.under_way);
+            let account =
+                self.account_of(producer, simulation.producer_totals(producer).records_sent);
+            sum.tally = sum.tally.plus(account.tally);
+            sum.sent += account.sent;
+            sum.under_way += (simulation.records_pending(producer)).unwrap_or(account.under_way);
         }
         sum
     }
@@ -320,11 +321,11 @@ impl Ledger {
     fn is_in_order(&mut self, flows: &[Flow]) -> bool {
         let mut in_order = true;
         for appended in appends(flows) {
-            let place = appended.partition.index();
-            if self.last_appends.len() <= place {
-                self.last_appends.resize(place + 1, SimTime::ZERO);
+            let index = appended.partition.index();
+            if self.last_appends.len() <= index {
+                self.last_appends.resize(index + 1, SimTime::ZERO);
             }
-            let last = &mut self.last_appends[place];
+            let last = &mut self.last_appends[index];
             in_order &= *last <= appended.at;
             *last = appended.at.max(*last);
         }
@@ -338,15 +339,15 @@ impl Ledger {
         }) {
             return;
         }
-        let place = self.place(appended.producer, appended.partition);
-        self.resent.touch(place, range.0, range.1);
-        let entry = &mut self.entries[place as usize];
+        let index = self.entry_index(appended.producer, appended.partition);
+        self.resent.touch(index, range.0, range.1);
+        let entry = &mut self.entries[index as usize];
         let sequenced = self.sequenced.get(&(appended.producer, appended.partition));
         entry.is_sequenced = sequenced == Some(&true);
-        let nobody = Identity::default();
+        let no_identity = Identity::default();
         let identity = self.identities.get(appended.producer.index());
-        let identity = identity.unwrap_or(&nobody);
-        self.pending[place as usize].append(entry, range, appended.at, identity);
+        let identity = identity.unwrap_or(&no_identity);
+        self.pending[index as usize].append(entry, range, appended.at, identity);
     }
 
     fn fold_trace(&mut self, trace: &Trace) {
@@ -359,8 +360,8 @@ impl Ledger {
                     .note(trace.at, (trace.first_ordinal, end), error);
             }
             TraceStep::SentAgain { partition, ordinal } => {
-                let old = (self.place(trace.producer, partition), ordinal);
-                let new = self.place(trace.producer, trace.partition);
+                let old = (self.entry_index(trace.producer, partition), ordinal);
+                let new = self.entry_index(trace.producer, trace.partition);
                 self.resent.note(old, (new, trace.first_ordinal));
             }
             _ => {}
@@ -413,13 +414,13 @@ impl Ledger {
             }
             Flow::Refused {
                 producer, records, ..
-            } => self.count_apart(producer, |tally| tally.refused += u64::from(records)),
+            } => self.count_unpartitioned(producer, |tally| tally.refused += u64::from(records)),
             Flow::Unassigned {
                 producer,
                 records,
                 end,
                 ..
-            } => self.count_apart(producer, |tally| match end {
+            } => self.count_unpartitioned(producer, |tally| match end {
                 UnassignedEnd::Failed => tally.failed_absent += u64::from(records),
                 UnassignedEnd::Abandoned => tally.abandoned_absent += u64::from(records),
             }),
@@ -427,7 +428,7 @@ impl Ledger {
     }
 
     /// Counts records that never had a partition, and so have no entry.
-    fn count_apart(&mut self, producer: ProducerIndex, count: impl Fn(&mut Tally)) {
+    fn count_unpartitioned(&mut self, producer: ProducerIndex, count: impl Fn(&mut Tally)) {
         if let Some(tally) = self.tallies.get_mut(producer.index()) {
             count(tally);
             count(&mut self.total);
@@ -440,8 +441,8 @@ impl Ledger {
         producer: ProducerIndex,
         partition: PartitionIndex,
     ) -> (&mut Entry, &mut Pending) {
-        let place = self.place(producer, partition) as usize;
-        (&mut self.entries[place], &mut self.pending[place])
+        let index = self.entry_index(producer, partition) as usize;
+        (&mut self.entries[index], &mut self.pending[index])
     }
 
     fn confirmation_of(&self, producer: ProducerIndex) -> Confirmation {
@@ -484,10 +485,10 @@ impl Ledger {
     }
 
     /// Like [`Ledger::entry`], but returns the entry's index.
-    fn place(&mut self, producer: ProducerIndex, partition: PartitionIndex) -> u32 {
+    fn entry_index(&mut self, producer: ProducerIndex, partition: PartitionIndex) -> u32 {
         let next = self.entries.len() as u32;
-        let place = match *self.records_mut(producer, partition) {
-            Records::Entered(place) => place,
+        let index = match *self.records_mut(producer, partition) {
+            Records::Entered(index) => index,
             Records::InOrder(prefix) => {
                 *self.records_mut(producer, partition) = Records::Entered(next);
                 let mut entry = Entry::new(producer, self.confirmation_of(producer));
@@ -496,23 +497,23 @@ impl Ledger {
                 next
             }
         };
-        let pending = &mut self.pending[place as usize];
+        let pending = &mut self.pending[index as usize];
         if !pending.is_changed {
             pending.is_changed = true;
-            self.changed.push(place);
+            self.changed.push(index);
         }
-        place
+        index
     }
 
     /// Recounts the changed entries, which brings the totals up to date.
     pub fn count(&mut self) {
-        for &place in &self.changed {
-            self.pending[place as usize].enter(&mut self.entries[place as usize]);
+        for &index in &self.changed {
+            self.pending[index as usize].enter(&mut self.entries[index as usize]);
         }
         let resent = self.resent.count(&mut self.entries);
         self.changed.extend(resent);
-        for place in self.changed.drain(..) {
-            let entry = &mut self.entries[place as usize];
+        for index in self.changed.drain(..) {
+            let entry = &mut self.entries[index as usize];
             let before = *entry.tally();
             entry.recount();
             let tally = &mut self.tallies[entry.producer.index()];
@@ -531,9 +532,9 @@ fn appends(flows: &[Flow]) -> impl Iterator<Item = &Appended> {
 
 fn confirmation(client: &ClientConfig) -> Confirmation {
     match client {
-        ClientConfig::Java(settings) if settings.acks == Acks::None => Confirmation::ByNobody,
+        ClientConfig::Java(settings) if settings.acks == Acks::None => Confirmation::Unconfirmed,
         ClientConfig::Rdkafka(settings) if settings.acks == RequiredAcks::Valid(Acks::None) => {
-            Confirmation::ByNobody
+            Confirmation::Unconfirmed
         }
         ClientConfig::Java(_) | ClientConfig::Rdkafka(_) => Confirmation::ByLeader,
     }

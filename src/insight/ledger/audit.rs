@@ -57,22 +57,22 @@ impl Ledger {
             logs.entry(producer).or_default().1 = records;
         }
         for (producer, (mut log, records)) in logs {
-            let said = match records {
+            let in_ledger = match records {
                 Records::InOrder(prefix) => prefix.present(),
-                Records::Entered(place) => {
-                    let entry = &self.entries[place as usize];
+                Records::Entered(index) => {
+                    let entry = &self.entries[index as usize];
                     let (present, floor) = entry.present();
                     log.cut_below(floor);
                     present.clone()
                 }
             };
-            if log != said {
+            if log != in_ledger {
                 return Some(format!(
                     "{} holds {} records of {}, but the ledger counts {}",
                     simulation.partition_name(partition),
                     log.sum_within(0, u64::MAX),
                     simulation.config().producers[producer.index()].name,
-                    said.sum_within(0, u64::MAX),
+                    in_ledger.sum_within(0, u64::MAX),
                 ));
             }
         }

@@ -202,9 +202,9 @@ mod tests {
     }
 
     #[test]
-    fn every_cause_has_its_own_place_and_name() {
-        for (place, cause) in DuplicateCause::ALL.into_iter().enumerate() {
-            assert_eq!(cause.index(), place);
+    fn every_cause_has_a_distinct_index_and_name() {
+        for (index, cause) in DuplicateCause::ALL.into_iter().enumerate() {
+            assert_eq!(cause.index(), index);
             assert!(cause.name().starts_with("by-"));
         }
     }

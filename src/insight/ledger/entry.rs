@@ -18,7 +18,7 @@ pub(super) enum Confirmation {
     /// `acks=1` or `all`: a leader appended it.
     ByLeader,
     /// `acks=0`: the client only wrote it to the socket.
-    ByNobody,
+    Unconfirmed,
 }
 
 /// The records of one producer in one partition.
@@ -255,7 +255,7 @@ impl Entry {
         let (abandoned_present, abandoned_absent) = split(&self.abandoned);
         let unconfirmed = match self.confirmation {
             Confirmation::ByLeader => 0,
-            Confirmation::ByNobody => {
+            Confirmation::Unconfirmed => {
                 let reached = self.present.end_positive().max(start);
                 self.acknowledged.count_within(reached, end)
             }
@@ -345,7 +345,7 @@ mod tests {
 
     #[test]
     fn without_acks_a_record_on_the_wire_is_not_lost_yet() {
-        let mut entry = Entry::new(ProducerIndex(0), Confirmation::ByNobody);
+        let mut entry = Entry::new(ProducerIndex(0), Confirmation::Unconfirmed);
         entry.acknowledge(0, 40);
         entry.append(0, 10);
         entry.append(20, 10);

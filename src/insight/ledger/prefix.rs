@@ -38,7 +38,7 @@ impl Prefix {
         tally.acknowledged_present += present(self) - present(before);
         let missing = match confirmation {
             Confirmation::ByLeader => &mut tally.acknowledged_lost,
-            Confirmation::ByNobody => &mut tally.unconfirmed,
+            Confirmation::Unconfirmed => &mut tally.unconfirmed,
         };
         *missing = *missing + absent(self) - absent(before);
     }

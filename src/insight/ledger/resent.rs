@@ -60,8 +60,8 @@ impl Resent {
     /// Recounts the marked groups. Returns the entries whose counts changed.
     pub(super) fn count(&mut self, entries: &mut [Entry]) -> Vec<u32> {
         let mut changed = Vec::new();
-        for place in std::mem::take(&mut self.dirty) {
-            let group = &mut self.groups[place as usize];
+        for index in std::mem::take(&mut self.dirty) {
+            let group = &mut self.groups[index as usize];
             let members = group
                 .members
                 .iter()

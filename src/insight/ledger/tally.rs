@@ -283,9 +283,9 @@ mod tests {
             failed_absent: 4,
             ..Tally::default()
         };
-        let words = Account::new(tally, 10).imbalance().unwrap();
+        let message = Account::new(tally, 10).imbalance().unwrap();
         assert_eq!(
-            words,
+            message,
             "10 records were sent, but 7 acknowledged + 4 failed + 0 abandoned + 0 pending = 11"
         );
     }

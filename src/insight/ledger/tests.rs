@@ -180,14 +180,14 @@ fn appends_of_an_old_and_a_new_leader_are_taken_in_order_of_time() {
 proptest! {
     #[test]
     fn the_order_between_entities_does_not_matter(
-        fates in prop::collection::vec(0u8..4, 1..60),
+        outcomes in prop::collection::vec(0u8..4, 1..60),
         seed in any::<u64>(),
     ) {
         let mut flows = Vec::new();
-        for (batch, fate) in (0u64..).zip(&fates) {
+        for (batch, outcome) in (0u64..).zip(&outcomes) {
             let partition = (batch % 3) as u32;
             let append = appended(partition, batch, batch * 10, batch);
-            match fate {
+            match outcome {
                 0 => flows.extend([append, acknowledged(partition, batch)]),
                 1 => flows.extend([append, failed(partition, batch)]),
                 2 => flows.push(failed(partition, batch)),
@@ -196,17 +196,17 @@ proptest! {
         }
         let mut shuffled = flows.clone();
         let mut state = seed | 1;
-        for place in (1..shuffled.len()).rev() {
+        for index in (1..shuffled.len()).rev() {
             state = state.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1);
-            shuffled.swap(place, (state >> 33) as usize % (place + 1));
+            shuffled.swap(index, (state >> 33) as usize % (index + 1));
         }
         let (mut one, mut two) = (Ledger::new(&config()), Ledger::new(&config()));
         one.fold(&flows);
         two.fold(&shuffled);
         prop_assert_eq!(one.total(), two.total());
-        let account = one.account(fates.len() as u64 * 10);
+        let account = one.account(outcomes.len() as u64 * 10);
         prop_assert_eq!(account.imbalance(), None);
-        let open = fates.iter().filter(|&&fate| 2 < fate).count() as u64;
+        let open = outcomes.iter().filter(|&&outcome| 2 < outcome).count() as u64;
         prop_assert_eq!(account.under_way, open * 10);
     }
 
@@ -217,9 +217,9 @@ proptest! {
     ) {
         let flows: Vec<Flow> = (0u64..)
             .zip(&batches)
-            .map(|(moment, &(batch, is_append))| {
+            .map(|(millis, &(batch, is_append))| {
                 if is_append {
-                    appended(0, batch, moment * 10, moment)
+                    appended(0, batch, millis * 10, millis)
                 } else {
                     acknowledged(0, batch)
                 }

@@ -117,7 +117,7 @@ impl Latency {
             .peekable();
         while let Some(&first) = batches.peek() {
             let further = first.producer.index().checked_sub(PRODUCERS_MAX);
-            let mut own = further.map(|index| {
+            let mut producer_histogram = further.map(|index| {
                 if self.further_totals.len() <= index {
                     self.further_totals.resize(index + 1, empty());
                 }
@@ -137,8 +137,8 @@ impl Latency {
                     1,
                 );
                 record(&mut set[Stage::Total as usize], total, 1);
-                if let Some(own) = &mut own {
-                    record(own, total, 1);
+                if let Some(producer_histogram) = &mut producer_histogram {
+                    record(producer_histogram, total, 1);
                 }
             }
             for (stage, from, to) in [
@@ -163,7 +163,7 @@ impl Latency {
     pub fn percentiles(&self, producer: ProducerIndex, stage: Stage) -> Option<Percentiles> {
         let last = self.sets.len().saturating_sub(1);
         let set = self.sets.get(producer.index().min(last))?;
-        summed_up(&set[stage as usize])
+        percentiles_of(&set[stage as usize])
     }
 
     /// Starts a new window of recent latencies if one is due.
@@ -214,7 +214,7 @@ impl Latency {
             // Both resize themselves, so adding cannot fail; a failure would only leave some out.
             let _added = all.add(&set[stage as usize]);
         }
-        summed_up(&all)
+        percentiles_of(&all)
     }
 }
 
@@ -246,7 +246,7 @@ fn empty() -> Histogram<u32> {
     Histogram::new(DIGITS).expect("two significant digits are a valid precision")
 }
 
-fn summed_up(histogram: &Histogram<u32>) -> Option<Percentiles> {
+fn percentiles_of(histogram: &Histogram<u32>) -> Option<Percentiles> {
     let at = |quantile| SimSpan::from_micros(histogram.value_at_quantile(quantile));
     (!histogram.is_empty()).then(|| Percentiles {
         batches: histogram.len(),
