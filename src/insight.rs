@@ -116,7 +116,7 @@ pub struct Insight {
     ledger: Ledger,
     aborted: Aborted,
     /// The batch history of individually tracked records.
-    diary: Diary,
+    batch_history: Diary,
     /// The comparison of the ledger with the partition logs at the end of the run.
     audit: Audit,
     log: EventLog,
@@ -152,7 +152,7 @@ impl Insight {
             transaction_history: TransactionHistory::default(),
             ledger: Ledger::new(config),
             aborted: Aborted::default(),
-            diary: Diary::new(config),
+            batch_history: Diary::new(config),
             audit: Audit::NothingSeen,
             log: EventLog::default(),
             history: why::History::default(),
@@ -197,7 +197,7 @@ impl Insight {
     /// Processes the engine's output since the last call.
     pub(crate) fn observe_batch(&mut self, batch: &EventBatch) {
         self.ledger.begin_batch(batch);
-        self.diary.observe_batch(batch);
+        self.batch_history.observe_batch(batch);
         self.transaction_history.observe(batch, &self.config);
         self.aborted.observe(batch, &self.config);
         self.diagnoses.observe(batch, &self.config);
@@ -350,7 +350,8 @@ impl Insight {
 
     /// Records the overview and scrapes the metrics that `other` does, from now on.
     pub(crate) fn watch_like(&mut self, other: &Self) {
-        self.monitor.want(other.monitor.wanted().cloned());
+        self.monitor
+            .select_metrics(other.monitor.selected_metrics().cloned());
         if other.overview.is_some() {
             self.start_overview();
         }
@@ -402,8 +403,8 @@ impl Insight {
     }
 
     /// The series of one of kdrill's own producer metrics, if it is sampled.
-    pub fn own_series(&self, producer: ProducerIndex, figure: OwnFigure) -> Option<&Series> {
-        self.series(Metric::own(producer, figure))
+    pub fn own_series(&self, producer: ProducerIndex, metric: OwnFigure) -> Option<&Series> {
+        self.series(Metric::own(producer, metric))
     }
 
     /// All series and sums.
@@ -427,10 +428,10 @@ impl Insight {
     pub(crate) fn scrape(
         &self,
         simulation: &Simulation,
-        wanted: &dyn Fn(&str) -> bool,
+        is_selected: &dyn Fn(&str) -> bool,
     ) -> Vec<(Labels, f64)> {
         let naming = &self.monitor.setup().naming;
-        naming.scrape(&self.reading(simulation), wanted)
+        naming.scrape(&self.reading(simulation), is_selected)
     }
 
     pub(crate) const fn overview(&self) -> Option<&Overview> {
@@ -463,7 +464,7 @@ impl Insight {
 
     /// The batch history of individually tracked records.
     pub fn diary(&self) -> &Diary {
-        &self.diary
+        &self.batch_history
     }
 
     /// The record trace of a key's records, or of one of them. The error says why there is none.
@@ -473,7 +474,7 @@ impl Insight {
         key: &str,
         record: Option<u32>,
     ) -> Result<String, String> {
-        record_trace::record::follow(&self.diary, simulation, (key, record))
+        record_trace::record::follow(&self.batch_history, simulation, (key, record))
     }
 
     /// The result of comparing the ledger with the partition logs when the run finished.

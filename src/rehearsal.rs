@@ -48,7 +48,7 @@ use crate::sim::fact::event_batch::EventBatch;
 use crate::sim::time::{SimSpan, SimTime};
 
 use attempt::Attempt;
-use goals::Referee;
+use goals::Exemptions;
 use log::{Entry, Kind};
 use plan::Plan;
 use playbook::{Check, Opening, Playbook, PlaybookStep, Task};
@@ -172,7 +172,7 @@ pub struct Rehearsal {
     pages: Vec<Page>,
     steps: Vec<Progress>,
     goals: Vec<Watch>,
-    referee: Referee,
+    exemptions: Exemptions,
     /// The number of command log entries that have been evaluated.
     taken: usize,
     /// Records that were acknowledged later than the objective allows.
@@ -217,7 +217,7 @@ impl Rehearsal {
             pages: Vec::new(),
             steps,
             goals,
-            referee: Referee::new(playbook),
+            exemptions: Exemptions::new(playbook),
             taken: 0,
             late: 0,
             chains: Vec::new(),
@@ -280,7 +280,7 @@ impl Rehearsal {
         self.sample_alerts(insight, now);
         if self.chains.is_empty() && self.verdict == Verdict::UnderWay {
             let mut new = self.pages[pages..].iter();
-            let chain = new.find_map(|page| self.ask_why(page, attempt, insight, simulation));
+            let chain = new.find_map(|page| self.explain_page(page, attempt, insight, simulation));
             self.chains.extend(chain);
         }
         let firing = self.firing();
@@ -308,9 +308,9 @@ impl Rehearsal {
             });
             self.steps[index].sample(step, is_unblocked, &sample);
         }
-        let moment = (sample.has_begun, firing.as_slice());
-        self.referee
-            .sample(&mut self.goals, (insight, simulation), moment);
+        let state_now = (sample.has_begun, firing.as_slice());
+        self.exemptions
+            .sample(&mut self.goals, (insight, simulation), state_now);
         self.verdict = self.verdict_after(entries);
         if self.verdict == Verdict::UnderWay {
             self.verdict = self.judged(now);
@@ -360,15 +360,15 @@ impl Rehearsal {
     }
 
     /// The state of the alert at this index in the plan.
-    pub fn alert(&self, place: usize) -> AlertState {
+    pub fn alert(&self, index: usize) -> AlertState {
         self.alerts
-            .get(place)
+            .get(index)
             .map_or(AlertState::Inactive, |(_, state)| *state)
     }
 
     /// The last value that the alert at this index evaluated.
-    pub fn alert_seen(&self, place: usize) -> Option<f64> {
-        self.alerts.get(place).and_then(|(watch, _)| watch.seen())
+    pub fn alert_seen(&self, index: usize) -> Option<f64> {
+        self.alerts.get(index).and_then(|(watch, _)| watch.seen())
     }
 
     /// All alert firings, oldest first.
@@ -377,9 +377,9 @@ impl Rehearsal {
     }
 
     /// The progress of the step at this index in the plan.
-    pub fn step(&self, place: usize) -> StepState {
+    pub fn step(&self, index: usize) -> StepState {
         self.steps
-            .get(place)
+            .get(index)
             .map_or_else(StepState::default, |step| step.state)
     }
 
@@ -412,8 +412,8 @@ impl Rehearsal {
     }
 
     /// The progress of the goal at this index in the plan.
-    pub fn goal(&self, place: usize) -> Option<GoalState> {
-        let (watch, goal) = (self.goals.get(place)?, self.playbook.victory.get(place)?);
+    pub fn goal(&self, index: usize) -> Option<GoalState> {
+        let (watch, goal) = (self.goals.get(index)?, self.playbook.victory.get(index)?);
         Some(GoalState {
             since: watch.since(),
             is_reached: watch.holds(goal.check.hold, self.now),
@@ -433,9 +433,9 @@ impl Rehearsal {
     }
 
     /// The time left to meet a step's requirement; `None` unless it is open and has a limit.
-    pub fn time_left(&self, place: usize) -> Option<SimSpan> {
-        let state = self.step(place);
-        let (opened, before) = (state.opened?, self.playbook.steps.get(place)?.before?);
+    pub fn time_left(&self, index: usize) -> Option<SimSpan> {
+        let state = self.step(index);
+        let (opened, before) = (state.opened?, self.playbook.steps.get(index)?.before?);
         let is_open = state.done.is_none() && state.missed.is_none();
         is_open.then(|| (opened + before).since(self.now))
     }
@@ -462,7 +462,7 @@ impl Rehearsal {
 
     // === Internals ===
 
-    fn ask_why(
+    fn explain_page(
         &self,
         page: &Page,
         attempt: &Attempt,
@@ -490,7 +490,7 @@ impl Rehearsal {
 
     fn sample_alerts(&mut self, insight: &Insight, now: SimTime) {
         let plan = &self.playbook;
-        for (place, ((watch, state), rule)) in self.alerts.iter_mut().zip(&plan.alerts).enumerate()
+        for (index, ((watch, state), rule)) in self.alerts.iter_mut().zip(&plan.alerts).enumerate()
         {
             // An alert depends on metrics and events, not on other alerts.
             watch.sample(insight, (now, &[]));
@@ -499,7 +499,7 @@ impl Rehearsal {
                 (AlertState::Firing { since }, _) if fires => AlertState::Firing { since },
                 (AlertState::Firing { .. }, _) => {
                     let mut pages = self.pages.iter_mut().rev();
-                    if let Some(page) = pages.find(|page| page.alert == place) {
+                    if let Some(page) = pages.find(|page| page.alert == index) {
                         page.resolved = Some(now);
                     }
                     AlertState::Resolved { since: now }
@@ -510,7 +510,7 @@ impl Rehearsal {
                         watch.is_rule() && !plan.victory.is_empty() && now <= plan.begins;
                     if self.pages.len() < PAGES_MAX && !is_unrelated {
                         self.pages.push(Page {
-                            alert: place,
+                            alert: index,
                             fired: now,
                             resolved: None,
                         });
@@ -519,7 +519,7 @@ impl Rehearsal {
                 }
                 (_, Some(since)) => AlertState::Pending { since },
                 (AlertState::Resolved { since }, None) => AlertState::Resolved { since },
-                (_, None) if self.pages.iter().any(|page| page.alert == place) => {
+                (_, None) if self.pages.iter().any(|page| page.alert == index) => {
                     AlertState::Resolved { since: now }
                 }
                 (_, None) => AlertState::Inactive,

@@ -273,7 +273,7 @@ impl Session {
         let mut budget = events_max;
         loop {
             let advance = self.simulation.advance_to(self.next_stop(target), budget);
-            let said = self.observe();
+            let emitted = self.observe();
             listener(self, &self.output);
             self.known.reach(self.now());
             // The engine always completes an instant, so sampling is safe with a spent budget.
@@ -281,7 +281,7 @@ impl Session {
             if advance.progress == Progress::BudgetSpent {
                 return advance;
             }
-            if self.give_due() {
+            if self.submit_due() {
                 // Handle the command's effects at this instant first.
                 continue;
             }
@@ -302,7 +302,7 @@ impl Session {
                 };
             }
             // The engine does not return an event count, so its output size stands in for one.
-            budget = budget.saturating_sub(said + 1);
+            budget = budget.saturating_sub(emitted + 1);
             if budget == 0 {
                 return Advance {
                     reached: self.now(),
@@ -449,8 +449,8 @@ impl Session {
         match command {
             Command::Inquire(inquiry) => Ok(output::answer(inquiry, simulation)),
             Command::Follow { key, record } => {
-                let told = self.insight.follow(simulation, key, *record);
-                told.map_err(|text| CommandProblem::new(text, 0..line.trim_end().len()))
+                let trace = self.insight.follow(simulation, key, *record);
+                trace.map_err(|text| CommandProblem::new(text, 0..line.trim_end().len()))
             }
             // These print nothing on success.
             &Command::AddPartitions { topic, partitions } => simulation
@@ -487,7 +487,7 @@ impl Session {
     fn follow_topics(&mut self) {
         self.names_version = self.simulation.metadata_version();
         let topics = 0..self.simulation.config().topics.len();
-        for topic in topics.map(|place| TopicIndex(place as u16)) {
+        for topic in topics.map(|index| TopicIndex(index as u16)) {
             let partitions = self.simulation.partitions_of(topic);
             self.names.set_partitions(topic, partitions);
         }

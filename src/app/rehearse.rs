@@ -201,7 +201,11 @@ pub(crate) fn conclude(
     format: Format,
 ) -> Exit {
     match format {
-        Format::Text => print(&Page::parting(review, was_shown), &review.markdown(), file),
+        Format::Text => print(
+            &Page::exit_text(review, was_shown),
+            &review.markdown(),
+            file,
+        ),
         Format::Json => publish_review(review, file, format),
     }
 }
@@ -282,7 +286,7 @@ mod tests {
         let scenario = open_rehearsal_with(&source, None, &[]).unwrap();
         let review = Session::open(scenario, Memory::ForwardsOnly).quick_review();
         let review = review.unwrap();
-        let [summary, whole] = [true, false].map(|it| Page::parting(&review, it));
+        let [summary, whole] = [true, false].map(|it| Page::exit_text(&review, it));
         assert!(summary.contains("Score: ") && summary.contains(&review.debrief.cause));
         assert!(!summary.contains("Goals") && whole.contains("\nGoals\n"));
         assert!(whole.ends_with(&summary));

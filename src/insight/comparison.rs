@@ -186,7 +186,7 @@ pub(crate) fn brief_changes(before: &Summary, after: &Summary) -> Vec<Change> {
 fn of_measure(measure: Measure, before: &Summary, after: &Summary) -> Vec<Change> {
     let total = [before.value(measure), after.value(measure)];
     let mut changed = before.paired_with(after, measure);
-    changed.retain(|(_, pair)| measure.matters(*pair));
+    changed.retain(|(_, pair)| measure.is_significant(*pair));
     let change = |subject: Option<&str>, [old, new]: Pair| Change {
         name: measure.key(),
         subject: subject.map(str::to_owned),
@@ -204,7 +204,7 @@ fn of_measure(measure: Measure, before: &Summary, after: &Summary) -> Vec<Change
     let mut changes = Vec::new();
     for sign in [1.0, -1.0] {
         let size = |pair| sign * measure.increase(pair);
-        if measure.matters(total) && size(total) > 0.0 {
+        if measure.is_significant(total) && size(total) > 0.0 {
             changes.insert(0, change(None, total));
         } else {
             let all = changed.iter().rev().filter(|(_, pair)| size(*pair) > 0.0);

@@ -139,39 +139,47 @@ impl Naming {
     pub(crate) fn scrape(
         &self,
         run: &Reading<'_>,
-        wanted: &dyn Fn(&str) -> bool,
+        is_selected: &dyn Fn(&str) -> bool,
     ) -> Vec<(Labels, f64)> {
         let mut series = Vec::new();
-        self.each_series(run, wanted, &mut |name, labels, value| {
+        self.each_series(run, is_selected, &mut |name, labels, value| {
             let labels = labels.iter().copied().chain([("__name__", name)]);
             series.push((Labels::new(labels), value));
         });
         series
     }
 
-    fn each_series(&self, run: &Reading<'_>, wanted: &dyn Fn(&str) -> bool, out: &mut Sink<'_>) {
+    fn each_series(
+        &self,
+        run: &Reading<'_>,
+        is_selected: &dyn Fn(&str) -> bool,
+        out: &mut Sink<'_>,
+    ) {
         let simulation = run.simulation;
         let catalog = self.profile.catalog().iter();
-        let families: Vec<_> = catalog.filter(|it| wanted(&it.name)).collect();
-        let wants_up = wanted(UP);
+        let families: Vec<_> = catalog.filter(|it| is_selected(&it.name)).collect();
+        let includes_up = is_selected(UP);
         for (target, is_up) in Target::all(self.profile, run) {
-            if !wants_up && !families.iter().any(|it| it.role == target.role()) {
+            if !includes_up && !families.iter().any(|it| it.role == target.role()) {
                 continue;
             }
-            let own = self.target_labels(target, simulation);
-            let mut own: Vec<_> = own.iter().map(|(k, v)| (k.as_str(), v.as_str())).collect();
-            if wants_up {
-                out(UP, &own, is_up.into());
+            let target_labels = self.target_labels(target, simulation);
+            let mut target_labels: Vec<_> = target_labels
+                .iter()
+                .map(|(k, v)| (k.as_str(), v.as_str()))
+                .collect();
+            if includes_up {
+                out(UP, &target_labels, is_up.into());
             }
             if let Some(job) = self.borrowed_job(target) {
-                own.retain(|it| it.0 != JOB);
-                own.push((JOB, job));
+                target_labels.retain(|it| it.0 != JOB);
+                target_labels.push((JOB, job));
             }
             if is_up {
                 for (family, subject, value) in target.read(self.profile, &families, run) {
                     let more = family.labels(self.profile, subject, simulation.config());
-                    let mut all = Vec::with_capacity(own.len() + more.len());
-                    all.extend_from_slice(&own);
+                    let mut all = Vec::with_capacity(target_labels.len() + more.len());
+                    all.extend_from_slice(&target_labels);
                     all.extend(more.iter().map(|(k, v)| (*k, v.as_str())));
                     out(&family.name, &all, value);
                 }
@@ -285,14 +293,14 @@ mod tests {
             naming.set_label("env=ours").unwrap();
             let names: BTreeSet<_> = naming.metric_names().collect();
             let mut seen = BTreeSet::new();
-            let wanted = |name: &str| !name.starts_with("kafka_log");
+            let is_selected = |name: &str| !name.starts_with("kafka_log");
             naming.each_series(
                 &insight.reading(&simulation),
-                &wanted,
+                &is_selected,
                 &mut |name, labels, _| {
                     let keys: BTreeSet<_> = labels.iter().map(|it| it.0).collect();
                     assert!(keys.len() == labels.len() && labels.contains(&("env", "ours")));
-                    assert!(wanted(name) && names.contains(name), "{name}");
+                    assert!(is_selected(name) && names.contains(name), "{name}");
                     assert!(
                         seen.insert(format!("{name} {labels:?}")),
                         "{profile}: {name}"

@@ -99,7 +99,7 @@ pub(crate) fn for_harm<'a>(
     warnings: &Warnings,
     setup: &Setup,
 ) -> Vec<(Fix, u64)> {
-    let mut alike: SortedMap<Harm, Vec<&Diagnosis>> = SortedMap::new();
+    let mut by_harm: SortedMap<Harm, Vec<&Diagnosis>> = SortedMap::new();
     for diagnosis in diagnoses {
         let harm = match diagnosis.harm {
             harm @ Harm::Duplicated(DuplicateCause::Application | DuplicateCause::StateExpired) => {
@@ -108,12 +108,12 @@ pub(crate) fn for_harm<'a>(
             Harm::Duplicated(_) => Harm::Duplicated(DuplicateCause::Unknown),
             harm => harm,
         };
-        alike.entry(harm).or_default().push(diagnosis);
+        by_harm.entry(harm).or_default().push(diagnosis);
     }
     let has_timed_out =
         (warnings.all().iter()).any(|it| it.kind() == Some(WarningKind::TransactionTimedOut));
     let mut fixes = Vec::new();
-    for (&harm, diagnoses) in &alike {
+    for (&harm, diagnoses) in &by_harm {
         let producers = diagnoses.iter().flat_map(|it| it.producers.iter().copied());
         let start = |it: &Diagnosis| it.cause.command().map_or(it.first, |(at, _)| at);
         let duration = diagnoses.iter().map(|it| it.last.since(start(it))).max();
@@ -176,7 +176,7 @@ fn remedies(harm: Harm) -> &'static [&'static [Remedy]] {
         (Harm::Reordered, _) => &[&[to::idempotence], &[to::one_in_flight]],
         (Harm::Abandoned, _) => &[&[to::flush]],
         (Harm::Aborted, _) | (_, Some(Family::Fenced)) => {
-            &[&[to::own_transactional_id], &[to::longer_transactions]]
+            &[&[to::unique_transactional_id], &[to::longer_transactions]]
         }
         // This refusal waits for metadata, not for memory.
         (Harm::Refused(ErrorClass::Java(ExceptionClass::Timeout)), _) => &[&[to::longer_block]],
@@ -241,8 +241,8 @@ pub(crate) fn for_warnings(warnings: &[&Warning], setup: &Setup) -> Vec<Fix> {
     let subjects: SortedSet<Subject> = subjects.collect();
     let is_concerned = |&producer: &ProducerIndex| {
         let written = topics(&config.producers[producer.index()]).map(Subject::Topic);
-        let mut own = written.chain([Subject::Producer(producer), Subject::Run]);
-        own.any(|subject| subjects.contains(&subject))
+        let mut candidates = written.chain([Subject::Producer(producer), Subject::Run]);
+        candidates.any(|subject| subjects.contains(&subject))
     };
     let duration = warnings.iter().map(|it| it.last.since(it.first)).max();
     let producers = config.producer_indices().filter(is_concerned);
@@ -328,7 +328,7 @@ impl<'a> Draft<'a> {
             .timeline
             .iter()
             .flat_map(|(_, operation)| operation.client_changes());
-        let mut own = deploys.filter(|deploy| {
+        let mut of_services = deploys.filter(|deploy| {
             let service = |host: Peer| match host {
                 Peer::Producer(producer) => self.setup.focus.service_of(producer),
                 _ => None,
@@ -336,8 +336,8 @@ impl<'a> Draft<'a> {
             let mut services = deploy.target.hosts().into_iter().filter_map(service);
             services.any(|service| self.services.iter().any(|(name, _)| *name == service.name))
         });
-        let is_set = |(key, _): &(String, _)| self.fix.settings.iter().any(|(own, _)| own == key);
-        own.any(|deploy| deploy.settings.iter().any(is_set))
+        let is_set = |(key, _): &(String, _)| self.fix.settings.iter().any(|(name, _)| name == key);
+        of_services.any(|deploy| deploy.settings.iter().any(is_set))
     }
 
     /// Sets `path` in the table of this kind and name. The user sees the path's last key.

@@ -139,8 +139,8 @@ impl CountMap {
 
     /// The count of one ordinal.
     pub fn number_of(&self, ordinal: u64) -> i32 {
-        let place = self.runs.partition_point(|run| run.1 <= ordinal);
-        let run = self.runs.get(place).filter(|run| run.0 <= ordinal);
+        let index = self.runs.partition_point(|run| run.1 <= ordinal);
+        let run = self.runs.get(index).filter(|run| run.0 <= ordinal);
         run.map_or(0, |run| run.2)
     }
 

@@ -152,7 +152,7 @@ impl Measure {
         }
     }
 
-    pub(super) fn matters(self, pair: Pair) -> bool {
+    pub(super) fn is_significant(self, pair: Pair) -> bool {
         let larger = pair.into_iter().flatten().fold(0.0, f64::max);
         let noise = match self {
             Self::Skew if larger <= EVEN => return false,

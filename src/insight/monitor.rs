@@ -35,7 +35,7 @@ pub(crate) struct Monitor {
     epoch_ms: i64,
     retention_ms: i64,
     /// The metrics that are scraped, each with the time of its first scrape.
-    wanted: Arc<SortedMap<String, SimTime>>,
+    selected_metrics: Arc<SortedMap<String, SimTime>>,
     next_scrape: SimTime,
     store: Store,
     evaluator: Evaluator,
@@ -79,14 +79,14 @@ impl Monitor {
         };
         let offset_ms = setup.groups.iter().map(|it| it.query_offset_ms).max();
         let reach_ms = queries().map(|(_, it)| it.reach_ms()).max().unwrap_or(0);
-        let wanted = queries().flat_map(|(_, it)| setup.inputs(it));
+        let inputs = queries().flat_map(|(_, it)| setup.inputs(it));
         let derived = |query: &Query| query.selectors().map(|it| setup.is_derived(it)).collect();
         let interval_ms = setup.evaluation_interval.as_millis() as i64;
         Self {
             setup: Arc::clone(setup),
             epoch_ms,
             retention_ms: RETENTION_MS.max(reach_ms + offset_ms.unwrap_or(0)),
-            wanted: Arc::new(wanted.map(|name| (name, SimTime::ZERO)).collect()),
+            selected_metrics: Arc::new(inputs.map(|name| (name, SimTime::ZERO)).collect()),
             next_scrape: SimTime::ZERO,
             store: Store::default(),
             evaluator: Evaluator::new(Arc::clone(&setup.groups), interval_ms),
@@ -153,20 +153,20 @@ impl Monitor {
         missing.map(ToString::to_string)
     }
 
-    pub(crate) fn wanted(&self) -> impl Iterator<Item = &String> {
-        self.wanted.keys()
+    pub(crate) fn selected_metrics(&self) -> impl Iterator<Item = &String> {
+        self.selected_metrics.keys()
     }
 
     /// The time from which all of these metrics are scraped; `None` if one is not.
     pub(crate) fn scraped_since(&self, names: &SortedSet<String>) -> Option<SimTime> {
-        let mut times = names.iter().map(|name| self.wanted.get(name));
+        let mut times = names.iter().map(|name| self.selected_metrics.get(name));
         times.try_fold(SimTime::ZERO, |latest, it| Some(latest.max(*it?)))
     }
 
     /// Includes these metrics from the next scrape on.
-    pub(crate) fn want(&mut self, names: impl IntoIterator<Item = String>) {
+    pub(crate) fn select_metrics(&mut self, names: impl IntoIterator<Item = String>) {
         for name in names {
-            Arc::make_mut(&mut self.wanted)
+            Arc::make_mut(&mut self.selected_metrics)
                 .entry(name)
                 .or_insert(self.next_scrape);
         }
@@ -291,9 +291,9 @@ impl Monitor {
             let interval = self.setup.scrape_interval;
             self.next_scrape =
                 SimTime::ZERO + interval.times(now.as_nanos() / interval.as_nanos() + 1);
-            if !self.wanted.is_empty() {
-                let wanted = |name: &str| self.wanted.contains_key(name);
-                self.ingest(now, self.setup.naming.scrape(run, &wanted));
+            if !self.selected_metrics.is_empty() {
+                let is_selected = |name: &str| self.selected_metrics.contains_key(name);
+                self.ingest(now, self.setup.naming.scrape(run, &is_selected));
             }
         }
         if self.setup.groups.is_empty() {

@@ -245,9 +245,9 @@ pub(super) fn ranked(
 
 /// The obstacle that delays all partitions of a producer.
 fn of_client(view: &ProducerView, simulation: &Simulation) -> Option<Bottleneck> {
-    let own = |obstacle| Bottleneck::new(obstacle, None, Awaited::Produce);
+    let at_client = |obstacle| Bottleneck::new(obstacle, None, Awaited::Produce);
     if finding::holding_up(view.index, simulation).is_some() {
-        return Some(own(Obstacle::Client));
+        return Some(at_client(Obstacle::Client));
     }
     let (queue, wait) = (view.queue.unwrap_or_default(), longest_wait(view));
     let overdue = overdue(view.index, simulation);
@@ -258,7 +258,7 @@ fn of_client(view: &ProducerView, simulation: &Simulation) -> Option<Bottleneck>
         }
         Some((BlockedOn::Transaction(_), _)) => (of_coordinator(view.index, simulation)?, true),
         _ if queue.reported > queue.messages / 2 => {
-            (own(Obstacle::Unpolled), UNPOLLED_MIN <= view.fill().0)
+            (at_client(Obstacle::Unpolled), UNPOLLED_MIN <= view.fill().0)
         }
         _ if queue.unassigned > queue.messages / 2 => (of_metadata(view.index, simulation), is_old),
         _ => return None,
@@ -288,9 +288,9 @@ pub(super) fn of_metadata(producer: ProducerIndex, simulation: &Simulation) -> B
     let first = (missing.map(Obstacle::NoTopic))
         .or_else(|| config.broker_indices().find_map(outage))
         .unwrap_or(Obstacle::NoMetadata);
-    let is_alike = |&broker: &BrokerIndex| outage(broker).is_some_and(|it| it.is_like(first));
+    let is_similar = |&broker: &BrokerIndex| outage(broker).is_some_and(|it| it.is_like(first));
     Bottleneck {
-        brokers: config.broker_indices().filter(is_alike).collect(),
+        brokers: config.broker_indices().filter(is_similar).collect(),
         ..Bottleneck::new(first, None, Awaited::Metadata)
     }
 }

@@ -175,8 +175,8 @@ impl Overview {
         let now = run.simulation.now();
         self.board.sample(now, monitor, Tool::new(run.simulation));
         if self.next_scrape <= now {
-            let wanted = |name: &str| QUERIES.1.contains(name);
-            self.record(now, Naming::default().scrape(run, &wanted));
+            let is_selected = |name: &str| QUERIES.1.contains(name);
+            self.record(now, Naming::default().scrape(run, &is_selected));
         }
     }
 
@@ -212,9 +212,9 @@ impl Overview {
 }
 
 fn name(labels: &Labels) -> Option<String> {
-    let own = labels
+    let from_labels = labels
         .get("consumergroup")
         .or_else(|| labels.get("producer"));
     let host = || Some(labels.get("instance")?.rsplit_once(':')?.0);
-    own.or_else(host).map(str::to_owned)
+    from_labels.or_else(host).map(str::to_owned)
 }

@@ -8,7 +8,7 @@ use crate::sim::ids::{ProducerIndex, TopicIndex};
 
 /// The maximum number of a load's keys that are tested to see whether keys decide the partition.
 /// One is not enough, because a partitioner may spread some keys and hash others.
-const KEYS_LOOKED_AT_MAX: usize = 64;
+const KEYS_SAMPLED_MAX: usize = 64;
 
 /// How a load chooses the partition of a record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -56,18 +56,18 @@ impl<'a> Placing<'a> {
     pub fn words(self, key: &[u8], partitions: u32) -> String {
         match (self, self.place(Some(key), partitions)) {
             (Self::Named(number), _) => format!("sets partition {number} explicitly"),
-            (_, Some(place)) => format!("maps it to partition {place}"),
+            (_, Some(partition)) => format!("maps it to partition {partition}"),
             (_, None) => "maps it to any partition".to_owned(),
         }
     }
 
     /// Whether any of these keys determines its records' partition.
     fn is_decided_by(self, keys: &KeyConfig, partitions: u32) -> bool {
-        let mut looked_at = keys.keys.iter().take(KEYS_LOOKED_AT_MAX);
+        let mut sampled = keys.keys.iter().take(KEYS_SAMPLED_MAX);
         match self {
             Self::Named(_) => false,
             _ if keys.keys.is_empty() => self.place(None, partitions).is_some(),
-            _ => looked_at.any(|key| self.place(Some(key), partitions).is_some()),
+            _ => sampled.any(|key| self.place(Some(key), partitions).is_some()),
         }
     }
 }

@@ -97,8 +97,8 @@ impl Skew {
     }
 
     /// [`Cause::words`], as far as the cause is known.
-    pub(crate) fn words(&self, simulation: &Simulation) -> String {
-        (self.cause).words_for(self.spread.fullest.name().topic, simulation)
+    pub(crate) fn text(&self, simulation: &Simulation) -> String {
+        (self.cause).text_for(self.spread.fullest.name().topic, simulation)
     }
 
     /// [`Cause::brief`], as far as the cause is known.
@@ -116,7 +116,7 @@ impl Skew {
 
 impl Cause {
     /// [`Cause::words`], unless real clients write to the topic.
-    pub(super) fn words_for(&self, topic: TopicIndex, simulation: &Simulation) -> String {
+    pub(super) fn text_for(&self, topic: TopicIndex, simulation: &Simulation) -> String {
         if simulation.has_real_records(topic) {
             return "the keys or partitioner of a real client favor it".to_owned();
         }
@@ -221,13 +221,13 @@ pub fn cause(
     {
         return Cause::Named;
     }
-    let null_place = |load: &Placer<'_>| {
+    let null_key_partition = |load: &Placer<'_>| {
         let is_null = load.load.keys.keys.is_empty();
         is_null.then(|| load.placing.place(None, count)).flatten()
     };
     if loads
         .iter()
-        .any(|load| null_place(load) == Some(fullest.number))
+        .any(|load| null_key_partition(load) == Some(fullest.number))
     {
         return Cause::NullKey;
     }
@@ -249,8 +249,8 @@ fn cause_among_keys(
     if 0 < keys && keys < partitions.len() as u64 {
         return Cause::FewKeys(keys);
     }
-    let there = simulation.hottest_keys_of(topic, fullest.number, HOTTEST_MAX);
-    match there.first() {
+    let in_partition = simulation.hottest_keys_of(topic, fullest.number, HOTTEST_MAX);
+    match in_partition.first() {
         Some(hot) if CAUSE_SHARE * fullest.records_in as f64 <= hot.records as f64 => {
             // Other producers may send the key elsewhere: its share is that of all its records.
             let everywhere = simulation.hottest_keys(topic, HOTTEST_MAX);
@@ -321,10 +321,10 @@ fn preferred_rack<'a>(
 fn is_link_slow(simulation: &Simulation, loads: &[Placer<'_>], broker: BrokerIndex) -> bool {
     loads.iter().any(|load| {
         let connections = simulation.producer(load.producer).connections;
-        let mut there = connections
+        let mut in_partition = connections
             .iter()
             .filter(|it| it.node == Node::Broker(broker));
-        there.any(|connection| connection.link != LinkState::Up)
+        in_partition.any(|connection| connection.link != LinkState::Up)
     })
 }
 
@@ -365,7 +365,7 @@ pub fn shown(key: &[u8]) -> String {
 
 fn is_enough(config: &Config, topic: TopicIndex, partitions: &[PartitionView]) -> bool {
     let count = partitions.len() as u64;
-    let sum = |figure: fn(&PartitionView) -> u64| partitions.iter().map(figure).sum::<u64>();
+    let sum = |value: fn(&PartitionView) -> u64| partitions.iter().map(value).sum::<u64>();
     if is_keyed(config, topic, partitions.len() as u32) {
         SPREAD_RECORDS * count <= sum(|partition| partition.records_in)
     } else {

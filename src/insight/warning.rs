@@ -189,8 +189,8 @@ impl<'a> Checkup<'a> {
 /// All warnings of a run.
 #[derive(Clone, Debug, Default)]
 pub struct Warnings {
-    made: Vec<Warning>,
-    /// In the order of `made`.
+    raised: Vec<Warning>,
+    /// In the order of `raised`.
     histories: Vec<History>,
     /// Times that a warning was dropped because [`WARNINGS_MAX`] was reached.
     unlisted: u64,
@@ -201,11 +201,11 @@ pub struct Warnings {
 impl Warnings {
     /// All warnings, in the order in which they were first raised.
     pub fn all(&self) -> &[Warning] {
-        &self.made
+        &self.raised
     }
 
     pub(crate) fn with_history(&self) -> impl Iterator<Item = (&Warning, &History)> {
-        self.made.iter().zip(&self.histories)
+        self.raised.iter().zip(&self.histories)
     }
 
     /// The history of the warning at `index` in [`Self::all`].
@@ -215,7 +215,7 @@ impl Warnings {
 
     /// The warnings that hold now.
     pub fn active(&self) -> impl Iterator<Item = &Warning> {
-        self.made
+        self.raised
             .iter()
             .filter(|warning| warning.standing == Standing::Active)
     }
@@ -234,9 +234,9 @@ impl Warnings {
     pub(super) fn check(&mut self, checkup: &Checkup<'_>) {
         self.checked = Some(checkup.now().as_nanos() / NANOS_PER_SECOND);
         for &kind in WarningKind::VARIANTS {
-            let made = self.made.iter().enumerate();
-            let made = made.filter(|(_, it)| it.name == kind.name());
-            let known: SortedMap<_, _> = made.map(|(index, it)| (it.subject, index)).collect();
+            let raised = self.raised.iter().enumerate();
+            let raised = raised.filter(|(_, it)| it.name == kind.name());
+            let known: SortedMap<_, _> = raised.map(|(index, it)| (it.subject, index)).collect();
             for subject in subjects(kind.scope(), checkup.simulation) {
                 let verdict = kind.check(subject, checkup);
                 let index = known.get(&subject).copied();
@@ -253,8 +253,8 @@ impl Warnings {
         verdict: Verdict,
         now: SimTime,
     ) {
-        let has_room = self.made.len() < WARNINGS_MAX;
-        let known = index.map(|index| (&mut self.made[index], &mut self.histories[index]));
+        let has_capacity = self.raised.len() < WARNINGS_MAX;
+        let known = index.map(|index| (&mut self.raised[index], &mut self.histories[index]));
         match (known, verdict) {
             (Some((warning, history)), Verdict::Raised(text)) => {
                 match warning.standing {
@@ -266,11 +266,11 @@ impl Warnings {
                 warning.standing = Standing::Active;
             }
             (Some((warning, _)), Verdict::Quiet) => warning.standing = Standing::Past,
-            (None, Verdict::Raised(text)) if has_room => {
+            (None, Verdict::Raised(text)) if has_capacity => {
                 let mut history = History::default();
                 history.begin(now, &text);
                 self.histories.push(history);
-                self.made.push(Warning {
+                self.raised.push(Warning {
                     name: kind.name(),
                     summary: kind.definition().summary,
                     subject,

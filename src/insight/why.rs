@@ -8,11 +8,11 @@
 
 mod aborts;
 mod actions;
-mod clues;
 mod cluster;
 mod consumers;
 mod delivery;
 mod diagnosis;
+mod evidence;
 mod findings;
 mod groups;
 mod harm;
@@ -108,7 +108,7 @@ enum Effect {
     /// A producer's records stay unacknowledged.
     Unfinished(ProducerIndex),
     /// A producer's requests to a broker get no response, or cannot be sent.
-    Unanswered(ProducerIndex, BrokerIndex, Obstacle),
+    NoResponse(ProducerIndex, BrokerIndex, Obstacle),
     /// A producer exceeds its quota.
     Throttled(ProducerIndex),
     /// A client lacks the metadata of its topics.
@@ -136,7 +136,7 @@ enum Effect {
     /// A leader waits for a follower before it responds to an `acks=all` request.
     FollowerBehind(PartitionIndex, Option<BrokerIndex>),
     /// A broker is not running normally.
-    Away(BrokerIndex),
+    Unavailable(BrokerIndex),
     /// A broker halted by itself, or had to recover its logs.
     Halted(BrokerIndex, SymptomKind),
     /// A broker's disk has a write backlog.
@@ -208,18 +208,18 @@ pub(crate) struct Explanation {
 
 /// The context of an analysis: the engine's state and the run's history.
 #[derive(Clone, Copy)]
-struct Case<'a> {
+struct Context<'a> {
     simulation: &'a Simulation,
     insight: &'a Insight,
 }
 
 /// The chains that answer a question; none where nothing is wrong.
 pub fn why(question: Question, simulation: &Simulation, insight: &Insight) -> Vec<Chain> {
-    let case = Case {
+    let context = Context {
         simulation,
         insight,
     };
-    case.chains(case.asked(question))
+    context.chains(context.initial_effects(question))
 }
 
 /// [`why`], followed by the diagnoses of the harm so far. If both are empty, explains the warnings,
@@ -236,7 +236,7 @@ pub(crate) fn with_diagnoses(
         simulation,
         insight,
         |producer| match question {
-            Question::Producer(asked) => asked == producer,
+            Question::Producer(selected) => selected == producer,
             Question::Transactions => transactional_id(config, producer).is_some(),
             Question::Partitions | Question::Warnings | Question::Events => true,
             Question::Cluster => false,
@@ -253,16 +253,16 @@ pub(crate) fn with_diagnoses(
 }
 
 /// The cause of a producer's current delay.
-pub(crate) fn holdup(
+pub(crate) fn delay_cause(
     producer: ProducerIndex,
     simulation: &Simulation,
     insight: &Insight,
 ) -> Explanation {
-    let case = Case {
+    let context = Context {
         simulation,
         insight,
     };
-    case.follow(case.holdup(producer))
+    context.follow(context.delay_cause(producer))
 }
 
 /// Adds the diagnoses of some producers. One whose root is shown already keeps only its harm, its
@@ -271,11 +271,11 @@ fn add_diagnoses(
     chains: &mut Vec<Chain>,
     simulation: &Simulation,
     insight: &Insight,
-    is_asked: impl Fn(ProducerIndex) -> bool,
+    is_selected: impl Fn(ProducerIndex) -> bool,
 ) {
     let all = insight.diagnoses().all().into_iter();
     for diagnosis in all
-        .filter(|it| it.producers.iter().copied().any(&is_asked))
+        .filter(|it| it.producers.iter().copied().any(&is_selected))
         .take(CHAINS_MAX)
     {
         let mut chain = diagnosis.chain(simulation.config());
@@ -286,7 +286,7 @@ fn add_diagnoses(
     }
 }
 
-impl<'a> Case<'a> {
+impl<'a> Context<'a> {
     fn chains(self, effects: Vec<Effect>) -> Vec<Chain> {
         let mut chains: Vec<Chain> = Vec::new();
         for effect in effects {
@@ -298,7 +298,7 @@ impl<'a> Case<'a> {
                 _ => other.last() == chain.last(),
             };
             match chains.iter().position(is_same) {
-                Some(place) if chains[place].len() < chain.len() => chains[place] = chain,
+                Some(index) if chains[index].len() < chain.len() => chains[index] = chain,
                 None if chains.len() < CHAINS_MAX => chains.push(chain),
                 _ => {}
             }
@@ -311,7 +311,7 @@ impl<'a> Case<'a> {
     }
 
     /// The effects at which a question's chains begin.
-    fn asked(self, question: Question) -> Vec<Effect> {
+    fn initial_effects(self, question: Question) -> Vec<Effect> {
         match question {
             Question::Producer(producer) => self.of_producer(producer),
             Question::Partitions => self.of_partitions(),
@@ -414,7 +414,7 @@ impl<'a> Case<'a> {
             Effect::Restarting(producer) => self.restarting(producer),
             Effect::Full(producer) => self.full(producer),
             Effect::Unfinished(producer) => self.unfinished(producer),
-            Effect::Unanswered(producer, broker, it) => self.unanswered(producer, broker, it),
+            Effect::NoResponse(producer, broker, it) => self.no_response(producer, broker, it),
             Effect::Throttled(producer) => self.throttled(producer),
             Effect::NoMetadata(producer) => self.no_metadata(producer),
             Effect::Coordinator(producer) => self.coordinator(producer),
@@ -430,7 +430,7 @@ impl<'a> Case<'a> {
             Effect::FollowerBehind(partition, follower) => {
                 self.follower_behind(partition, follower)
             }
-            Effect::Away(broker) => self.away(broker),
+            Effect::Unavailable(broker) => self.broker_unavailable(broker),
             Effect::Halted(broker, kind) => self.halted(broker, kind),
             Effect::DiskBehind(broker) => self.disk_behind(broker),
             Effect::SlowRequests(broker) => self.slow_requests(broker),

@@ -39,30 +39,30 @@ impl Rehearsal {
     }
 
     /// Evaluates the current sample, and the commands given before it.
-    pub fn sample(&mut self, insight: &Insight, deeds: &[Deed], simulation: &Simulation) {
-        self.evaluate(insight, &attempt(deeds), simulation);
+    pub fn sample(&mut self, insight: &Insight, actions: &[Deed], simulation: &Simulation) {
+        self.evaluate(insight, &attempt(actions), simulation);
     }
 
     /// Decides the verdict at the end of the run, if it is still open.
-    pub fn finish(&mut self, deeds: &[Deed], now: SimTime) {
-        self.conclude(attempt(deeds).log.entries(), now);
+    pub fn finish(&mut self, actions: &[Deed], now: SimTime) {
+        self.conclude(attempt(actions).log.entries(), now);
     }
 
     /// The verdict so far. Giving up loses at once, before the next sample.
-    pub fn verdict(&self, deeds: &[Deed]) -> Verdict {
-        self.verdict_after(attempt(deeds).log.entries())
+    pub fn verdict(&self, actions: &[Deed]) -> Verdict {
+        self.verdict_after(attempt(actions).log.entries())
     }
 
     /// The next hint: of the first step that is not done, or else of any step.
-    pub fn next_hint(&self, deeds: &[Deed]) -> Option<(HintId, &str)> {
-        self.available_hints(attempt(deeds).log.entries())
+    pub fn next_hint(&self, actions: &[Deed]) -> Option<(HintId, &str)> {
+        self.available_hints(attempt(actions).log.entries())
             .into_iter()
             .next()
     }
 
     /// How many hints are available now.
-    pub fn hints_left(&self, deeds: &[Deed]) -> usize {
-        self.available_hints(attempt(deeds).log.entries()).len()
+    pub fn hints_left(&self, actions: &[Deed]) -> usize {
+        self.available_hints(attempt(actions).log.entries()).len()
     }
 }
 
@@ -70,18 +70,25 @@ impl Debrief {
     /// The debrief of `rehearsal` so far. The first pair is the scenario's name and title.
     pub fn of(
         (name, title): (&str, &str),
-        (rehearsal, deeds): (&Rehearsal, &[Deed]),
+        (rehearsal, actions): (&Rehearsal, &[Deed]),
         insight: &Insight,
         simulation: &Simulation,
     ) -> Self {
-        Self::new(name, title, rehearsal, &attempt(deeds), insight, simulation)
+        Self::new(
+            name,
+            title,
+            rehearsal,
+            &attempt(actions),
+            insight,
+            simulation,
+        )
     }
 }
 
-fn attempt(deeds: &[Deed]) -> Attempt {
+fn attempt(actions: &[Deed]) -> Attempt {
     let mut attempt = Attempt::default();
-    for deed in deeds {
-        let kind = match &deed.kind {
+    for action in actions {
+        let kind = match &action.kind {
             DeedKind::Acted(_) => Kind::Change,
             DeedKind::Looked(_) => Kind::Read,
             DeedKind::Refused(why) => Kind::Refused(why.clone()),
@@ -91,8 +98,8 @@ fn attempt(deeds: &[Deed]) -> Attempt {
             DeedKind::GaveUp => Kind::GaveUp,
         };
         attempt.log.record(Entry {
-            operation: deed.kind.command().map(|it| Arc::new(it.clone().into())),
-            ..Entry::new(deed.at, &deed.line, kind)
+            operation: action.kind.command().map(|it| Arc::new(it.clone().into())),
+            ..Entry::new(action.at, &action.line, kind)
         });
     }
     attempt
@@ -102,8 +109,8 @@ impl Playbook {
     /// Adopts a plan that a library user wrote or changed. The playbook keeps its own alerts, steps
     /// and goals wherever the plan still matches their summary.
     pub(crate) fn with_plan(mut self, plan: &Plan, config: &Config) -> Self {
-        let own = Plan::summarizing(&self);
-        if own.alerts != plan.alerts {
+        let summarized = Plan::summarizing(&self);
+        if summarized.alerts != plan.alerts {
             let alerts = plan.alerts.iter().map(|it| Alert {
                 name: it.name.clone(),
                 check: check(&it.sustained),
@@ -111,10 +118,10 @@ impl Playbook {
             });
             self.alerts = alerts.collect();
         }
-        if own.steps != plan.steps {
+        if summarized.steps != plan.steps {
             self.steps = plan.steps.iter().map(step).collect();
         }
-        if own.victory != plan.victory {
+        if summarized.victory != plan.victory {
             let goals = plan.victory.iter().map(|it| Victory {
                 name: it.name.clone(),
                 check: check(&it.sustained),

@@ -230,7 +230,7 @@ impl Debrief {
             chains: rehearsal
                 .chains()
                 .iter()
-                .map(|it| told(it, Clock(None)))
+                .map(|it| chain_lines(it, Clock(None)))
                 .collect(),
             cause: plan.cause.trim().to_owned(),
             solution: plan
@@ -261,12 +261,12 @@ pub(super) fn sorted_json(report: &impl Serialize) -> String {
 }
 
 /// The text of each link of a causal chain, with its time.
-pub(super) fn told(chain: &Chain, clock: Clock) -> Vec<String> {
-    let words = chain.iter().map(|link| match link.at {
+pub(super) fn chain_lines(chain: &Chain, clock: Clock) -> Vec<String> {
+    let lines = chain.iter().map(|link| match link.at {
         Some(at) => format!("{} ({})", link.text, clock.show(at.as_seconds())),
         None => link.text.clone(),
     });
-    words.collect()
+    lines.collect()
 }
 
 pub(super) fn verdict_text(verdict: Verdict, clock: Clock) -> String {
@@ -328,7 +328,7 @@ fn pages(rehearsal: &Rehearsal) -> Vec<PageLine> {
 }
 
 fn requirements(rehearsal: &Rehearsal, entries: &[Entry]) -> Vec<RequirementLine> {
-    let asked = rehearsal.step_states().filter_map(|(step, state)| {
+    let required = rehearsal.step_states().filter_map(|(step, state)| {
         let mut then = entries.iter().filter(|it| Some(it.at) == state.done);
         let taken = then.find_map(|it| Some((it, steps::meets(it, step.required())?)));
         // A step with alternatives is listed by the one that was taken.
@@ -344,13 +344,13 @@ fn requirements(rehearsal: &Rehearsal, entries: &[Entry]) -> Vec<RequirementLine
             is_missed: state.missed.is_some(),
         })
     });
-    asked.collect()
+    required.collect()
 }
 
 fn goals(rehearsal: &Rehearsal) -> Vec<GoalLine> {
     let goals = rehearsal.playbook.victory.iter().enumerate();
-    let lines = goals.filter_map(|(place, goal)| {
-        let state = rehearsal.goal(place)?;
+    let lines = goals.filter_map(|(index, goal)| {
+        let state = rehearsal.goal(index)?;
         Some(GoalLine {
             name: goal.name.clone(),
             is_reached: state.is_reached,

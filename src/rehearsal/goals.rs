@@ -29,16 +29,16 @@ type Backlogs = Vec<SortedMap<TopicPartition, Backlog>>;
 
 /// The exemptions that apply when a rehearsal's goals are judged.
 #[derive(Clone, Debug)]
-pub(super) struct Referee {
+pub(super) struct Exemptions {
     /// Whether the reference solution skips records.
     allows_skipping: bool,
     /// The producers that the reference solution stops.
-    expendable: Vec<ProducerIndex>,
+    may_stop: Vec<ProducerIndex>,
     /// Each group's backlog when the operator was called. Records skipped by then are exempt.
     at_call: Option<Backlogs>,
 }
 
-impl Referee {
+impl Exemptions {
     pub(super) fn new(playbook: &Playbook) -> Self {
         let steps = || playbook.solution.operations.iter().flat_map(|it| &it.steps);
         let stopped = steps().filter_map(|it| match *it {
@@ -47,7 +47,7 @@ impl Referee {
         });
         Self {
             allows_skipping: steps().any(skips_records),
-            expendable: stopped.collect(),
+            may_stop: stopped.collect(),
             at_call: None,
         }
     }
@@ -97,12 +97,12 @@ impl Referee {
                     .at_call
                     .as_ref()
                     .and_then(|it| it.get(group)?.get(name));
-                let excused = if self.allows_skipping {
+                let exempt = if self.allows_skipping {
                     backlog.skipped
                 } else {
                     before.map_or(0, |it| it.skipped)
                 };
-                backlog.skipped = backlog.skipped.saturating_sub(excused);
+                backlog.skipped = backlog.skipped.saturating_sub(exempt);
             }
         }
         all
@@ -115,7 +115,7 @@ impl Referee {
         };
         let view = insight.producers().get(producer.index());
         view.is_some_and(|it| it.state == ProcessState::Exited)
-            && !self.expendable.contains(&producer)
+            && !self.may_stop.contains(&producer)
     }
 }
 
@@ -146,8 +146,8 @@ fn unconsumed(metric: MetricId, backlogs: &Backlogs, config: &Config) -> u64 {
     let amounts: Vec<u64> = match metric.subject {
         Subject::Group(group) => of(group).map(|it| total(it.1)).collect(),
         Subject::GroupTopic(group, topic) => {
-            let own = of(group).filter(|it| it.0.topic == topic);
-            own.map(|it| total(it.1)).collect()
+            let matching = of(group).filter(|it| it.0.topic == topic);
+            matching.map(|it| total(it.1)).collect()
         }
         Subject::GroupPartition(group, name) => {
             let backlog = backlogs.get(group.index()).and_then(|it| it.get(&name));
@@ -160,8 +160,8 @@ fn unconsumed(metric: MetricId, backlogs: &Backlogs, config: &Config) -> u64 {
         Subject::GroupClient(group) => of(group).map(|it| unmeasured(it.1)).collect(),
         Subject::Member(member) => {
             let all = of(config.consumers[member.index()].group);
-            let own = all.filter(|it| it.1.reader.is_none_or(|it| it == member));
-            own.map(|it| unmeasured(it.1)).collect()
+            let matching = all.filter(|it| it.1.reader.is_none_or(|it| it == member));
+            matching.map(|it| unmeasured(it.1)).collect()
         }
         _ => return 0,
     };

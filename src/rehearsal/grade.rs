@@ -172,16 +172,16 @@ fn needless<'a>(rehearsal: &Rehearsal, acts: &[Act<'a>]) -> Vec<Act<'a>> {
             Verb::Deploy | Verb::StopClient | Verb::RestartClient
         )
     });
-    let culprits: Vec<Peer> = fixes.flat_map(Meaning::hosts).collect();
-    needless.retain(|it| !contains(it.meaning, &culprits));
+    let fixed_hosts: Vec<Peer> = fixes.flat_map(Meaning::hosts).collect();
+    needless.retain(|it| !contains(it.meaning, &fixed_hosts));
     needless
 }
 
 /// Whether a change stops or redeploys only clients that the fix changes too. Scaling down,
 /// throttling and rolling back are all deploys.
-fn contains(change: &Meaning, culprits: &[Peer]) -> bool {
+fn contains(change: &Meaning, fixed_hosts: &[Peer]) -> bool {
     matches!(change.verb, Verb::StopClient | Verb::Deploy)
-        && (change.hosts()).all(|host| culprits.iter().any(|it| it.includes(host)))
+        && (change.hosts()).all(|host| fixed_hosts.iter().any(|it| it.includes(host)))
 }
 
 /// Inspections that the playbook asks for and that were never made.

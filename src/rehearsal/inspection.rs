@@ -7,10 +7,10 @@ use crate::sim::command::TransactionsInquiry;
 use crate::sim::command::operation::Verb;
 use crate::sim::command::operation::meaning::Meaning;
 
-/// Whether `typed` shows what `wanted` would, with another tool.
-pub(super) fn shows_same(wanted: &Meaning, typed: &Meaning) -> bool {
+/// Whether `typed` shows what `required` would, with another tool.
+pub(super) fn shows_same(required: &Meaning, typed: &Meaning) -> bool {
     let is_equivalent = matches!(
-        (wanted.verb, typed.verb),
+        (required.verb, typed.verb),
         (Verb::DumpLog, Verb::ConsoleConsume)
             | (Verb::ConsoleConsume, Verb::DumpLog)
             | (Verb::ListTopics, Verb::DescribeTopics)
@@ -19,8 +19,8 @@ pub(super) fn shows_same(wanted: &Meaning, typed: &Meaning) -> bool {
     );
     is_equivalent && {
         let mut respelled = typed.clone();
-        respelled.verb = wanted.verb;
-        wanted.is_met_by(&respelled)
+        respelled.verb = required.verb;
+        required.is_met_by(&respelled)
     }
 }
 

@@ -238,7 +238,7 @@ impl Review {
                 chains: rehearsal
                     .chains()
                     .iter()
-                    .map(|it| debrief::told(it, clock))
+                    .map(|it| debrief::chain_lines(it, clock))
                     .collect(),
                 conditions: (rehearsal.playbook.victory.iter().zip(&debrief.goals))
                     .map(|(victory, goal)| condition(&victory.check, goal.seen?))

@@ -82,10 +82,10 @@ pub struct Item {
 
 /// The score of a win, and its deductions.
 pub fn of_win(costs: &Costs) -> (u32, Vec<Item>) {
-    let mut bill = Vec::new();
+    let mut deductions = Vec::new();
     let mut cost = |what: String, points: u32| {
         if 0 < points {
-            bill.push(Item { what, points });
+            deductions.push(Item { what, points });
         }
     };
     let counted = |count: u32, what| message::count(u64::from(count), what);
@@ -113,8 +113,8 @@ pub fn of_win(costs: &Costs) -> (u32, Vec<Item>) {
         let points = (share(taken).min(1.0) * f64::from(TIME)).round() as u32;
         cost(format!("{taken} from page to mitigation"), points);
     }
-    let sum: u32 = bill.iter().map(|item| item.points).sum();
-    (FULL.saturating_sub(sum), bill)
+    let sum: u32 = deductions.iter().map(|item| item.points).sum();
+    (FULL.saturating_sub(sum), deductions)
 }
 
 #[cfg(test)]
@@ -152,10 +152,10 @@ mod tests {
             ..Costs::default()
         });
         assert_eq!(slow.0, FULL - 2 * HINT - MISSED - TIME / 2);
-        let hopeless = of_win(&Costs {
+        let worst = of_win(&Costs {
             hints: 40,
             ..Costs::default()
         });
-        assert_eq!(hopeless.0, 0);
+        assert_eq!(worst.0, 0);
     }
 }

@@ -93,18 +93,18 @@ pub fn parse_line(line: &str, number: usize) -> Result<ScriptLine, String> {
         .strip_prefix("at")
         .filter(|it| it.starts_with(char::is_whitespace))
         .ok_or_else(|| EXPECTED.to_owned())?;
-    let (moment, command) = rest
+    let (time, command) = rest
         .trim_start()
         .split_once(char::is_whitespace)
         .ok_or_else(|| EXPECTED.to_owned())?;
     let span = |text: &str| units::duration(text).map_err(|problem| problem.to_string());
-    let when = match moment.strip_prefix("page") {
+    let when = match time.strip_prefix("page") {
         Some("") => Moment::AfterPage(SimSpan::ZERO),
         Some(after) => {
             let after = after.strip_prefix('+').ok_or_else(|| EXPECTED.to_owned())?;
             Moment::AfterPage(span(after)?)
         }
-        None => Moment::At(SimTime::ZERO + span(moment)?),
+        None => Moment::At(SimTime::ZERO + span(time)?),
     };
     Ok(ScriptLine {
         number,

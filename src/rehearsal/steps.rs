@@ -77,12 +77,12 @@ impl Progress {
 /// The index of the first alternative that an entry meets.
 pub(super) fn meets(entry: &Entry, alternatives: &[Meaning]) -> Option<usize> {
     let queried = inspection::of_query(&entry.line);
-    let is_met = |wanted: &Meaning| {
+    let is_met = |required: &Meaning| {
         let mut typed = entry
             .meanings
             .iter()
             .chain(queried.iter().filter(|_| entry.kind == Kind::Read));
-        typed.any(|it| wanted.is_met_by(it) || inspection::shows_same(wanted, it))
+        typed.any(|it| required.is_met_by(it) || inspection::shows_same(required, it))
     };
     let index = alternatives.iter().position(is_met);
     index.filter(|_| entry.request != Some(Request::Misdirected))

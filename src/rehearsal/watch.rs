@@ -93,8 +93,8 @@ impl Watch {
     }
 
     /// Evaluates the condition at `now`. `firing` has the state of each alert.
-    pub(super) fn sample(&mut self, insight: &Insight, moment: (SimTime, &[bool])) {
-        self.sample_with(insight, moment, &|_, value| Some(value));
+    pub(super) fn sample(&mut self, insight: &Insight, state_now: (SimTime, &[bool])) {
+        self.sample_with(insight, state_now, &|_, value| Some(value));
     }
 
     /// [`Watch::sample`], where `correct` replaces the sampled value of each metric.

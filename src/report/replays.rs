@@ -258,7 +258,7 @@ impl Replays<'_> {
         };
         let gains = trial.changes.iter().filter(is_gain).take(gains_max);
         let others = trial
-            .price()
+            .regressions()
             .filter(is_price)
             .chain(gains)
             .map(|change| change.text("→"));

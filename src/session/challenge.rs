@@ -60,10 +60,10 @@ pub(crate) fn outcome(
     scenario: &Loaded,
     challenge: &Challenge,
 ) -> Result<(Vec<Check>, Vec<Check>), Interrupted> {
-    let mut asked = scenario.clone();
+    let mut configured = scenario.clone();
     let choices = challenge.choices.iter().map(|it| &it.spec);
-    asked.specs = choices.chain(&*scenario.specs).cloned().collect();
-    let mut session = Session::open(asked, Memory::ForwardsOnly);
+    configured.specs = choices.chain(&*scenario.specs).cloned().collect();
+    let mut session = Session::open(configured, Memory::ForwardsOnly);
     session.run_to("judging the prediction", session.end())?;
     let mut choices = session.checks();
     let goals = choices.split_off(challenge.choices.len());

@@ -53,12 +53,12 @@ impl Session {
     pub fn deeds(&self) -> &[Deed] {
         let entries = self.command_log().entries().iter();
         let entries = entries.filter(|_| self.rehearsal.is_some());
-        (self.views.deeds).get_or_init(|| entries.flat_map(deeds).collect())
+        (self.views.deeds).get_or_init(|| entries.flat_map(actions_of).collect())
     }
 }
 
 /// One [`Deed`] for each [`Command`] of an entry. An entry without any appears as `Viewed`.
-fn deeds(entry: &Entry) -> impl Iterator<Item = Deed> {
+fn actions_of(entry: &Entry) -> impl Iterator<Item = Deed> {
     let steps = entry.operation.iter().flat_map(|it| &it.steps);
     let commands = steps.flat_map(|step| match *step {
         Step::Command(ref command) => vec![command.clone()],

@@ -57,7 +57,7 @@ impl Session {
         self.known.forget_after(entry.at);
         self.log_mut().truncate(entry.at);
         self.log_mut().record(entry);
-        let _given = self.give_due();
+        let _given = self.submit_due();
         Ok(())
     }
 
@@ -78,12 +78,12 @@ impl Session {
 
     /// Submits the next operation to the engine if it is due, and returns whether it was.
     /// Operations go one at a time, so that each follows all other events of its instant.
-    pub(super) fn give_due(&mut self) -> bool {
+    pub(super) fn submit_due(&mut self) -> bool {
         let Some(next) = self.pending().filter(|it| it.at <= self.now()) else {
             return false;
         };
         let (at, operation) = (next.at, Operation::clone(&next.operation));
-        let brings_more = self.simulation.config().lacks_slot_for(&operation);
+        let needs_slot = self.simulation.config().lacks_slot_for(&operation);
         let omitted = self
             .omitted
             .iter()
@@ -94,7 +94,7 @@ impl Session {
             self.simulation.cancel(at, &omitted.operation);
         }
         self.given += 1;
-        if brings_more {
+        if needs_slot {
             self.follow_config();
         }
         true

@@ -163,9 +163,9 @@ impl Session {
 
     /// The causes that `diagnose` accepts, by name, with their descriptions.
     pub(crate) fn causes(&self) -> Vec<(&str, &str)> {
-        let own = self.scenario.playbook.diagnoses.iter();
-        let own = own.filter(|it| CAUSES.iter().all(|known| known.0 != *it));
-        let mut causes: Vec<_> = own.map(|it| (it.as_str(), "")).chain(CAUSES).collect();
+        let custom = self.scenario.playbook.diagnoses.iter();
+        let custom = custom.filter(|it| CAUSES.iter().all(|known| known.0 != *it));
+        let mut causes: Vec<_> = custom.map(|it| (it.as_str(), "")).chain(CAUSES).collect();
         causes.stable_sort();
         causes
     }

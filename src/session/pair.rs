@@ -12,7 +12,7 @@ use super::Session;
 /// Simulated time between digest comparisons, until the runs diverge.
 const STEP: SimSpan = SimSpan::from_millis(100);
 /// The most event messages reported for each run at the divergence.
-const SENTENCES_MAX: usize = 3;
+const MESSAGES_MAX: usize = 3;
 
 /// The point at which two runs diverge.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -32,7 +32,7 @@ pub struct Pair {
     pub a: Session,
     /// Run B.
     pub b: Session,
-    parting: Option<Parting>,
+    divergence: Option<Parting>,
 }
 
 impl Pair {
@@ -41,11 +41,11 @@ impl Pair {
         let mut pair = Self {
             a,
             b,
-            parting: None,
+            divergence: None,
         };
         if pair.differs() {
             // The brokers, topics, producers or consumers differ.
-            pair.parting = Some(Parting {
+            pair.divergence = Some(Parting {
                 at: SimTime::ZERO,
                 a: Vec::new(),
                 b: Vec::new(),
@@ -56,7 +56,7 @@ impl Pair {
 
     /// The divergence, if the runs have reached one.
     pub fn parting(&self) -> Option<&Parting> {
-        self.parting.as_ref()
+        self.divergence.as_ref()
     }
 
     /// The later of the two runs' current times.
@@ -75,10 +75,10 @@ impl Pair {
         let target = target.min(self.a.end().max(self.b.end()));
         let before = self.now();
         let next = target.min(before + STEP);
-        if self.parting.is_none() {
+        if self.divergence.is_none() {
             self.go(next);
             if self.differs() {
-                self.parting = Some(self.find(before, next));
+                self.divergence = Some(self.find(before, next));
             }
         } else {
             let sides = [&mut self.a, &mut self.b];
@@ -130,13 +130,13 @@ impl Pair {
             self.go(next);
         }
         let at = self.now();
-        let parting = Parting {
+        let divergence = Parting {
             at,
             a: notable(&self.a, at),
             b: notable(&self.b, at),
         };
         self.go(after);
-        parting
+        divergence
     }
 }
 
@@ -144,11 +144,11 @@ impl Pair {
 fn notable(session: &Session, at: SimTime) -> Vec<String> {
     let config = session.simulation().config();
     let entries = session.insight().log().entries().rev();
-    let mut sentences: Vec<String> = entries
+    let mut messages: Vec<String> = entries
         .take_while(|entry| entry.last_at == at)
         .map(|entry| sentence(&entry.first.fact, config))
         .collect();
-    sentences.reverse();
-    sentences.truncate(SENTENCES_MAX);
-    sentences
+    messages.reverse();
+    messages.truncate(MESSAGES_MAX);
+    messages
 }

@@ -50,8 +50,8 @@ impl Session {
                 Err(error.to_string())
             }
         };
-        let paid = allowance::spend(work.used(), Work::UNIT_NANOS);
-        if paid.is_err() || work.check().is_err() {
+        let spent = allowance::spend(work.used(), Work::UNIT_NANOS);
+        if spent.is_err() || work.check().is_err() {
             kind = Kind::Unsupported;
         }
         let problem = |text| {
@@ -59,7 +59,9 @@ impl Session {
                 .hint(USAGE)
                 .of_kind(kind)
         };
-        answer.and_then(|text| paid.map(|()| text)).map_err(problem)
+        answer
+            .and_then(|text| spent.map(|()| text))
+            .map_err(problem)
     }
 
     fn unknown_series(&self, expr: &str, query: &Query) -> Option<String> {
@@ -172,14 +174,17 @@ impl Session {
             || self.replay_time(self.now().since(SimTime::ZERO)) <= REPLAY_TIME_MAX;
         if self.insight.monitor().scraped_since(names).is_none() && is_quick {
             let mut replay = Self::open((*self.scenario).clone(), Memory::ForwardsOnly);
-            let wanted = self.insight.monitor().wanted().chain(names);
-            replay.insight.monitor_mut().want(wanted.cloned());
+            let selected = self.insight.monitor().selected_metrics().chain(names);
+            replay
+                .insight
+                .monitor_mut()
+                .select_metrics(selected.cloned());
             replay.log_mut().clone_from(self.command_log());
             replay.run_to(REPLAYING, self.now())?;
             std::mem::swap(self.insight.monitor_mut(), replay.insight.monitor_mut());
         }
         let monitor = self.insight.monitor_mut();
-        monitor.want(names.iter().cloned());
+        monitor.select_metrics(names.iter().cloned());
         Ok(monitor.scraped_since(names).unwrap_or(SimTime::ZERO))
     }
 
@@ -201,7 +206,7 @@ impl Session {
         let selected: SortedSet<_> = patterns.flat_map(|it| setup.inputs(&it)).collect();
         let is_used = |name: &String| words.contains(name.as_str()) || selected.contains(name);
         let names: Vec<_> = self.query_names().filter(is_used).collect();
-        self.insight.monitor_mut().want(names);
+        self.insight.monitor_mut().select_metrics(names);
     }
 
     /// The names of all metrics that `query` knows.

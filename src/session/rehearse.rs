@@ -46,9 +46,9 @@ impl Session {
         let Some(input) = log.input.take() else {
             return;
         };
-        let is_own =
+        let is_of_input =
             |entry: &&Entry| (entry.input.as_ref()).is_some_and(|it| Arc::ptr_eq(it, &input));
-        let mut entries = log.entries().iter().rev().filter(is_own);
+        let mut entries = log.entries().iter().rev().filter(is_of_input);
         // The times of a script replace its waits.
         let line = prompt::parse(text, &self.names, &[]);
         let is_wait = matches!(line, Line::Session(SessionCommand::Wait(_)));
@@ -195,7 +195,7 @@ impl Session {
         };
         let alerts = rehearsal.playbook().alerts.iter().enumerate();
         let firing: Vec<String> = alerts
-            .filter(|(place, _)| matches!(rehearsal.alert(*place), AlertState::Firing { .. }))
+            .filter(|(index, _)| matches!(rehearsal.alert(*index), AlertState::Firing { .. }))
             .map(|(_, rule)| rule.name.clone())
             .collect();
         for name in &firing {

@@ -185,7 +185,7 @@ impl<'a> Replayer<'a> {
     }
 
     /// Whether this many full replays are expected to fit in the budget.
-    fn affords(&self, replays: u64) -> bool {
+    fn fits_budget(&self, replays: u64) -> bool {
         let needed = (self.cost + self.cost / MARGIN_PARTS).saturating_mul(replays);
         self.spent.saturating_add(needed) <= self.limit
     }
@@ -228,13 +228,13 @@ impl<'a> Replayer<'a> {
         let mut loaded = if variation.overrides.is_empty() {
             Loaded::clone(&self.run.scenario)
         } else {
-            let (own, mut origin) = (&self.run.scenario, self.run.scenario.origin.clone());
+            let (original, mut origin) = (&self.run.scenario, self.run.scenario.origin.clone());
             origin.overrides.set.extend_from_slice(&variation.overrides);
             // A pipe cannot be read again.
             let is_pipe = |file: &PathBuf| !file.is_file() || file.starts_with("/dev");
-            match own.files() {
-                [only] if is_pipe(only) && own.path.is_some() => {
-                    let (name, text) = (own.name.clone(), own.text.clone());
+            match original.files() {
+                [only] if is_pipe(only) && original.path.is_some() => {
+                    let (name, text) = (original.name.clone(), original.text.clone());
                     origin.source = Source::Text { name, text };
                 }
                 files if files.iter().any(is_pipe) => return Err(Skipped::Invalid),

@@ -68,7 +68,7 @@ impl Session {
             let from = grid_before(latest, cells);
             self.rewind_to(from);
             self.keep_near();
-            if let Some(last) = self.last_said(latest) {
+            if let Some(last) = self.last_emitted(latest) {
                 self.rewind_to(last);
                 return;
             }
@@ -86,7 +86,7 @@ impl Session {
     }
 
     /// Advances to `to`, and returns the last time at which the engine emitted anything.
-    fn last_said(&mut self, to: SimTime) -> Option<SimTime> {
+    fn last_emitted(&mut self, to: SimTime) -> Option<SimTime> {
         let mut digest = self.digest();
         let mut last = None;
         while self.now() < to {

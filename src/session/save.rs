@@ -46,25 +46,25 @@ impl fmt::Display for SaveError {
 impl std::error::Error for SaveError {}
 
 impl Session {
-    /// Saves the run as a scenario at `wanted`, or as `NAME-saved.toml` in the working directory. A
-    /// number is appended if the name is taken. Returns the path used.
-    pub fn save(&self, wanted: Option<&Path>) -> Result<PathBuf, SaveError> {
-        let wanted = match wanted {
+    /// Saves the run as a scenario at `requested`, or as `NAME-saved.toml` in the working
+    /// directory. A number is appended if the name is taken. Returns the path used.
+    pub fn save(&self, requested: Option<&Path>) -> Result<PathBuf, SaveError> {
+        let requested = match requested {
             Some(path) => with_extension(path),
             None => PathBuf::from(format!("{}{ADDED}.toml", stem(self.shown_name()))),
         };
         if self.is_live() {
             let why = "a run with real clients cannot be replayed";
-            return Err(SaveError::Unwritten(wanted, io::Error::other(why)));
+            return Err(SaveError::Unwritten(requested, io::Error::other(why)));
         }
         if self.is_on_call() {
             let why = "a saved run contains the cause; save it after the debrief";
-            return Err(SaveError::Unwritten(wanted, io::Error::other(why)));
+            return Err(SaveError::Unwritten(requested, io::Error::other(why)));
         }
-        let names = (1..=NAMES_MAX).map(|number| numbered(&wanted, number));
+        let names = (1..=NAMES_MAX).map(|number| numbered(&requested, number));
         for path in names.filter(|path| path.symlink_metadata().is_err()) {
             let unwritten = |cause| SaveError::Unwritten(path.clone(), cause);
-            match self.proven(&path)?.persist_noclobber(&path) {
+            match self.write_verified(&path)?.persist_noclobber(&path) {
                 Ok(_) => return Ok(path),
                 // Another process created the file first.
                 Err(PersistError { error, .. }) if error.kind() == ErrorKind::AlreadyExists => {}
@@ -72,11 +72,11 @@ impl Session {
             }
         }
         let taken = io::Error::new(ErrorKind::AlreadyExists, "no unused file name is available");
-        Err(SaveError::Unwritten(wanted, taken))
+        Err(SaveError::Unwritten(requested, taken))
     }
 
     /// A temporary file beside `path` that was read back and reproduces the run.
-    fn proven(&self, path: &Path) -> Result<NamedTempFile, SaveError> {
+    fn write_verified(&self, path: &Path) -> Result<NamedTempFile, SaveError> {
         let is_omitted = |at, operation: &Operation| {
             self.omitted
                 .iter()
@@ -90,7 +90,7 @@ impl Session {
         let mut typed = self.command_log().schedule().to_vec();
         typed.retain(|command| !self.omitted.contains(command));
         for text in continued::candidates(&scenario, &typed, path) {
-            let written = written(path, &text);
+            let written = write_temporary(path, &text);
             let file = written.map_err(|cause| SaveError::Unwritten(path.to_owned(), cause))?;
             let source = Source::Path(file.path().to_owned());
             let read = open(source, &Overrides::default());
@@ -122,7 +122,7 @@ fn with_extension(path: &Path) -> PathBuf {
 }
 
 /// Writes `text` to a temporary file beside `path`.
-fn written(path: &Path, text: &str) -> io::Result<NamedTempFile> {
+fn write_temporary(path: &Path, text: &str) -> io::Result<NamedTempFile> {
     let folder = continued::folder_of(path);
     if !folder.is_dir() {
         return Err(io::Error::new(ErrorKind::NotFound, "no such directory"));

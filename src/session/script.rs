@@ -106,8 +106,8 @@ impl Session {
     /// reference solution. The comparison takes two more runs, unless their results are cached.
     pub fn review(&self) -> Option<Review> {
         let mut review = self.quick_review()?;
-        let own = self.summary();
-        let compared = |(outcome, other): &(Outcome, Summary)| outcome.compared(other, &own);
+        let summary = self.summary();
+        let compared = |(outcome, other): &(Outcome, Summary)| outcome.compared(other, &summary);
         if let Some((_, outcomes)) = self.trials.as_ref().filter(|it| it.0 == self.mode()) {
             review.comparison.extend(outcomes.iter().map(compared));
             return Some(review);

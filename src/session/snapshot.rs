@@ -141,7 +141,7 @@ impl Snapshots {
     }
 
     /// Drops snapshots until one of this size fits.
-    fn make_room(&mut self, bytes: usize) {
+    fn free_capacity(&mut self, bytes: usize) {
         let limit = (bytes * LARGE_COUNT).clamp(BYTES_MAX, LARGE_BYTES_MAX);
         // Below two there is nothing to thin out.
         while limit < self.bytes + bytes && 1 < self.kept.len() {
@@ -155,13 +155,13 @@ impl Snapshots {
     }
 
     fn thin_out(&mut self) {
-        let (mut place, count) = (0, self.kept.len() as u64);
+        let (mut index, count) = (0, self.kept.len() as u64);
         let covered = self.kept.last().map_or(0, |last| last.effort.0);
         self.spacing = self.spacing.max(Effort(covered / count));
         // The first one, at time zero, stays.
         self.kept.retain(|_| {
-            place += 1;
-            place % 2 == 1
+            index += 1;
+            index % 2 == 1
         });
         self.bytes = self.kept.iter().map(|kept| kept.bytes).sum();
         self.spacing = Effort(self.spacing.0.saturating_mul(2));
@@ -209,7 +209,7 @@ impl Session {
         if self.snapshots.is_due(self.now(), effort) {
             let bytes = self.simulation.bytes_copied() + self.insight.bytes_copied();
             let bytes = bytes + self.logs.bytes_copied();
-            self.snapshots.make_room(bytes);
+            self.snapshots.free_capacity(bytes);
             self.snapshots.keep(Kept {
                 snapshot: self.copied(),
                 effort,
@@ -220,8 +220,8 @@ impl Session {
 
     /// Replaces the `near` snapshot, used for stepping back, with the current state.
     pub(super) fn keep_near(&mut self) {
-        let is_there = |near: &Arc<Snapshot>| near.now() == self.simulation.now();
-        if !self.snapshots.near.as_ref().is_some_and(is_there) {
+        let is_current = |near: &Arc<Snapshot>| near.now() == self.simulation.now();
+        if !self.snapshots.near.as_ref().is_some_and(is_current) {
             // Drop the old one first, so that the two are never in memory together.
             self.snapshots.near = None;
             self.snapshots.near = Some(Arc::new(self.copied()));

@@ -88,20 +88,27 @@ impl Session {
 
     /// A label for the what-ifs applied after those of `base`; `None` if there are none.
     pub(crate) fn what_if_label(&self, base: Option<&Self>) -> Option<String> {
-        let own = self
+        let labels = self
             .what_ifs
             .get(base.map_or(0, |it| it.what_ifs.len())..)?;
-        (!own.is_empty()).then(|| format!("what if {}", own.join("; ")))
+        (!labels.is_empty()).then(|| format!("what if {}", labels.join("; ")))
     }
 
     /// Takes over the commands of a run that differs from this one only by a what-if.
     pub(crate) fn adopt_commands(&mut self, other: &Self) {
-        let (own, others) = (
+        let (commands, other_commands) = (
             self.command_log().schedule(),
             other.command_log().schedule(),
         );
-        let common = own.iter().zip(others).take_while(|(a, b)| a == b).count();
-        let differing = own.get(common).into_iter().chain(others.get(common));
+        let common = commands
+            .iter()
+            .zip(other_commands)
+            .take_while(|(a, b)| a == b)
+            .count();
+        let differing = commands
+            .get(common)
+            .into_iter()
+            .chain(other_commands.get(common));
         let Some(from) = differing.map(|it| it.at).min() else {
             return;
         };

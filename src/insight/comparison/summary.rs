@@ -81,8 +81,9 @@ impl Summary {
     }
 
     pub(super) fn has_subjects_of(&self, other: &Self, measure: Measure) -> bool {
-        let [own, others] = [self, other].map(|it| it.subjects(measure).map(|(name, _)| name));
-        own.eq(others)
+        let [names, other_names] =
+            [self, other].map(|it| it.subjects(measure).map(|(name, _)| name));
+        names.eq(other_names)
     }
 
     fn subjects(&self, measure: Measure) -> impl ExactSizeIterator<Item = (&str, Option<f64>)> {

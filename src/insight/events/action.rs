@@ -115,14 +115,14 @@ pub fn words(command: &Command, config: &Config) -> String {
         }
         Command::Reassign(reassign) => reassignment(reassign, config),
         Command::AbortTransaction(abort) => {
-            let which = match abort.which {
+            let transaction = match abort.which {
                 TransactionToAbort::StartOffset(offset) => format!("starting at offset {offset}"),
                 TransactionToAbort::Producer((id, epoch), _) => {
                     format!("of producer id {id}, epoch {epoch}")
                 }
             };
             let partition = names::topic_partition(config, abort.partition);
-            format!("operator aborted the transaction {which} on {partition}")
+            format!("operator aborted the transaction {transaction} on {partition}")
         }
         Command::ForceTerminate(id) => format!(
             "operator force-terminated transaction `{}`",

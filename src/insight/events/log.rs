@@ -168,7 +168,7 @@ impl EventLog {
     }
 
     fn mark(&mut self, stamped: &Stamped) {
-        if !deserves_mark(&stamped.fact) {
+        if !needs_mark(&stamped.fact) {
             return;
         }
         let latest = self.markers.iter_mut().rev().take(MARKS_SEARCHED);
@@ -193,7 +193,7 @@ impl EventLog {
 
 /// Whether a fact gets a marker: commands, the cluster's reactions to them, and errors do. The
 /// direct effect of a command does not, since the command has one.
-fn deserves_mark(fact: &Fact) -> bool {
+fn needs_mark(fact: &Fact) -> bool {
     match fact {
         Fact::CommandApplied(_)
         | Fact::TransactionsShown { .. }

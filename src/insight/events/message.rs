@@ -61,8 +61,8 @@ pub fn sentence(fact: &Fact, config: &Config) -> String {
             exception,
         } => {
             let (records, partition) = (record_count(records), partition_name(partition));
-            let what = format!("failed to deliver {records} to {partition}");
-            failure(exception, &producer_name(producer), &what)
+            let context = format!("failed to deliver {records} to {partition}");
+            failure(exception, &producer_name(producer), &context)
         }
         Fact::UnassignedFailed {
             producer,
@@ -71,8 +71,8 @@ pub fn sentence(fact: &Fact, config: &Config) -> String {
             exception,
         } => {
             let (records, topic) = (record_count(records), topic_name(topic));
-            let what = format!("failed to deliver {records} to {topic} (no partition known)");
-            failure(exception, &producer_name(producer), &what)
+            let context = format!("failed to deliver {records} to {topic} (no partition known)");
+            failure(exception, &producer_name(producer), &context)
         }
         Fact::BatchRetried {
             producer,
@@ -392,8 +392,8 @@ pub fn sentence(fact: &Fact, config: &Config) -> String {
             exception,
         } => {
             let call = names::transactional_call(config, *producer, *operation);
-            let what = format!("failed in {call}()");
-            failure(exception, &producer_name(producer), &what)
+            let context = format!("failed in {call}()");
+            failure(exception, &producer_name(producer), &context)
         }
         Fact::TransactionFailed {
             producer,
@@ -414,17 +414,17 @@ pub fn sentence(fact: &Fact, config: &Config) -> String {
 }
 
 /// A count with its noun: `1 record`, `30,720 records`.
-pub fn count(number: u64, thing: &str) -> String {
+pub fn count(number: u64, noun: &str) -> String {
     let s = plural(number, "", "s");
-    format!("{} {thing}{s}", number::count(number))
+    format!("{} {noun}{s}", number::count(number))
 }
 
 /// The error class, librdkafka's classification if any, the context, then the client's message.
-fn failure(exception: &Exception, client: &str, what: &str) -> String {
+fn failure(exception: &Exception, client: &str, context: &str) -> String {
     let (class, text) = (exception.name(), &exception.text);
     match exception.remedy.words() {
-        "" => format!("{class}: {client} {what}: {text}"),
-        remedy => format!("{class} ({remedy}): {client} {what}: {text}"),
+        "" => format!("{class}: {client} {context}: {text}"),
+        remedy => format!("{class} ({remedy}): {client} {context}: {text}"),
     }
 }
 

@@ -96,20 +96,20 @@ impl Bound {
             Self::Above(limit) => limit < value,
             Self::Between(low, high) => low <= value && value <= high,
             Self::Equals(0.0) => value == 0.0,
-            Self::Equals(wanted) => (value - wanted).abs() <= half_of_digit(decimals(wanted)),
+            Self::Equals(expected) => (value - expected).abs() <= half_of_digit(decimals(expected)),
         }
     }
 
     /// Equality at the precision of `written`, where trailing zeros count: `0.40` or `4.0e-1`.
-    pub(crate) fn equal_to(wanted: f64, written: &str) -> Self {
+    pub(crate) fn equal_to(expected: f64, written: &str) -> Self {
         let (digits, exponent) = written.split_once(['e', 'E']).unwrap_or((written, "0"));
         let fraction = digits.split_once('.').map_or(0, |(_, it)| it.len() as i64);
-        let places = fraction.saturating_sub(exponent.parse().unwrap_or(0));
-        if wanted == 0.0 || places <= decimals(wanted) {
-            return Self::Equals(wanted);
+        let decimal_places = fraction.saturating_sub(exponent.parse().unwrap_or(0));
+        if expected == 0.0 || decimal_places <= decimals(expected) {
+            return Self::Equals(expected);
         }
-        let half = half_of_digit(places);
-        Self::Between(wanted - half, wanted + half)
+        let half = half_of_digit(decimal_places);
+        Self::Between(expected - half, expected + half)
     }
 }
 
@@ -120,9 +120,9 @@ fn decimals(number: f64) -> i64 {
 }
 
 /// 0.05 for one decimal place.
-fn half_of_digit(places: i64) -> f64 {
+fn half_of_digit(digits: i64) -> f64 {
     // Slightly more, so that a value on the edge is not lost to its binary representation.
-    0.5 * libm::pow(10.0, -places as f64) * (1.0 + 1e-9)
+    0.5 * libm::pow(10.0, -digits as f64) * (1.0 + 1e-9)
 }
 
 /// A check on the count and timing of an event.

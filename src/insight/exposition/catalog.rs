@@ -189,13 +189,14 @@ impl Profile {
 
     /// The series names that `other` lacks, each with its name for the same metric.
     pub(crate) fn renamed_in(self, other: Self) -> Vec<(String, String)> {
-        let renamed = |own: &Family| {
+        let renamed = |family: &Family| {
             let same = other.catalog().iter();
-            let mut same =
-                same.filter(|it| (it.role, it.scope, it.index) == (own.role, own.scope, own.index));
+            let mut same = same.filter(|it| {
+                (it.role, it.scope, it.index) == (family.role, family.scope, family.index)
+            });
             let first = same.next()?;
-            let is_shared = first.name == own.name || same.any(|it| it.name == own.name);
-            (!is_shared).then(|| (own.name.clone(), first.name.clone()))
+            let is_shared = first.name == family.name || same.any(|it| it.name == family.name);
+            (!is_shared).then(|| (family.name.clone(), first.name.clone()))
         };
         self.catalog().iter().filter_map(renamed).collect()
     }
@@ -247,13 +248,13 @@ impl Profile {
 
     /// The process that reports a metric; `None` if another metric has its name in this profile.
     pub(crate) fn role(self, scope: Scope, definition: &Definition) -> Option<Role> {
-        let is_own = definition.prometheus.starts_with(super::SIMULATOR_PREFIX);
+        let is_simulator_metric = definition.prometheus.starts_with(super::SIMULATOR_PREFIX);
         Some(match (scope, definition.origin) {
             (_, Origin::Bean(..)) => Role::Server,
             (_, Origin::KafkaExporter(_)) => Role::KafkaExporter,
             (Scope::GroupClient, _) => return None,
             (Scope::Member, _) => Role::Consumer,
-            _ if is_own => Role::Simulator,
+            _ if is_simulator_metric => Role::Simulator,
             // The controller's view of leaders and partitions stands in for the brokers' own.
             (Scope::Broker | Scope::Partition, _) if self != Self::Kdrill => return None,
             (Scope::Broker, _) => Role::Server,
@@ -263,27 +264,32 @@ impl Profile {
     }
 
     fn names(self, role: Role, definition: &Definition) -> impl Iterator<Item = (String, Kind)> {
-        let own = &definition.prometheus;
+        let kdrill_name = &definition.prometheus;
         let name = match definition.origin {
-            Origin::Bean(bean, attribute) => self.bean_name(bean, attribute, own),
-            Origin::KafkaExporter(_) | Origin::Other => Some((own.clone(), Kind::Gauge)),
+            Origin::Bean(bean, attribute) => self.bean_name(bean, attribute, kdrill_name),
+            Origin::KafkaExporter(_) | Origin::Other => Some((kdrill_name.clone(), Kind::Gauge)),
         };
         // From version 1.0 the JMX exporter removes `_total` from the name of a gauge.
         let is_client = matches!(role, Role::Producer | Role::Consumer);
-        let is_cut = self == Self::Jmx && is_client && own.starts_with("kafka_");
-        let cut = own.strip_suffix("_total").filter(|_| is_cut);
+        let is_cut = self == Self::Jmx && is_client && kdrill_name.starts_with("kafka_");
+        let cut = kdrill_name.strip_suffix("_total").filter(|_| is_cut);
         name.into_iter()
             .chain(cut.map(|it| (it.to_owned(), Kind::Gauge)))
     }
 
-    fn bean_name(self, bean: &str, attribute: Attribute, own: &str) -> Option<(String, Kind)> {
+    fn bean_name(
+        self,
+        bean: &str,
+        attribute: Attribute,
+        kdrill_name: &str,
+    ) -> Option<(String, Kind)> {
         let suffixed = attribute.suffixed(bean);
         let kind = match attribute {
             Attribute::Count => Kind::Counter,
             _ => Kind::Gauge,
         };
         Some(match (self, attribute) {
-            (Self::Kdrill, _) => (own.to_owned(), Kind::Gauge),
+            (Self::Kdrill, _) => (kdrill_name.to_owned(), Kind::Gauge),
             (Self::Jmx, Attribute::MeanRate)
             | (Self::Strimzi | Self::Wikimedia, Attribute::OneMinuteRate) => return None,
             (Self::Strimzi, _) | (Self::Jmx, Attribute::OneMinuteRate) => {

@@ -226,7 +226,7 @@ pub(super) fn longer_transactions(draft: &mut Draft<'_>) {
 
 /// Gives each service its own `transactional.id`. Skipped if the timeline has a producer fault: a
 /// shared id is then meant to fence the old instance.
-pub(super) fn own_transactional_id(draft: &mut Draft<'_>) {
+pub(super) fn unique_transactional_id(draft: &mut Draft<'_>) {
     let setup = draft.setup;
     let mut steps = setup
         .timeline
@@ -253,8 +253,12 @@ pub(super) fn own_transactional_id(draft: &mut Draft<'_>) {
             .iter()
             .filter(|other| id_of(other) == id_of(service));
         if let Some(id) = id_of(service).filter(|id| ids.contains(id) && users.count() > 1) {
-            let own = toml_value(&format!("{id}-{}", service.name));
-            draft.set(("producer", &service.name), "config.transactional.id", own);
+            let unique_id = toml_value(&format!("{id}-{}", service.name));
+            draft.set(
+                ("producer", &service.name),
+                "config.transactional.id",
+                unique_id,
+            );
         }
     }
 }

@@ -37,14 +37,14 @@ impl ProducerFigure {
     pub const fn name(self) -> &'static str {
         match self {
             Self::Client(metric) => metric.name(),
-            Self::Own(figure) => figure.name(),
+            Self::Own(simulator_metric) => simulator_metric.name(),
         }
     }
 
     /// The metric with this name.
     pub fn from_name(name: &str) -> Option<Self> {
-        let own = OwnFigure::from_name(name).map(Self::Own);
-        own.or_else(|| ProducerMetric::from_name(name).map(Self::Client))
+        let simulator = OwnFigure::from_name(name).map(Self::Own);
+        simulator.or_else(|| ProducerMetric::from_name(name).map(Self::Client))
     }
 }
 
@@ -86,8 +86,8 @@ impl Metric {
     }
 
     /// A producer metric that kdrill measures itself.
-    pub const fn own(producer: ProducerIndex, figure: OwnFigure) -> Self {
-        Self::Producer(producer, ProducerFigure::Own(figure))
+    pub const fn own(producer: ProducerIndex, metric: OwnFigure) -> Self {
+        Self::Producer(producer, ProducerFigure::Own(metric))
     }
 }
 

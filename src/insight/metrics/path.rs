@@ -138,7 +138,7 @@ pub(crate) fn resolve(path: &str, config: &Config) -> Resolved {
 fn producer(producer: ProducerIndex, rest: &str, config: &Config) -> Resolved {
     let is_java = config.producers[producer.index()].client.java().is_some();
     let statistics = |scope: Scope, object| scope.metrics(Subject::Rdkafka(producer, object));
-    let own = Scope::Producer.metrics(Subject::Producer(producer));
+    let simulator = Scope::Producer.metrics(Subject::Producer(producer));
     match split(rest) {
         ("topic", rest) if is_java => topic(rest, config, |topic, name| {
             let subject = Subject::JavaTopic(producer, topic);
@@ -169,11 +169,11 @@ fn producer(producer: ProducerIndex, rest: &str, config: &Config) -> Resolved {
         }
         _ if is_java => {
             let client = Scope::Java.metrics(Subject::Producer(producer));
-            find("Java producer", own.chain(client), rest)
+            find("Java producer", simulator.chain(client), rest)
         }
         _ => {
             let client = statistics(Scope::Rdkafka, Statistics::Client);
-            find("librdkafka producer", own.chain(client), rest)
+            find("librdkafka producer", simulator.chain(client), rest)
         }
     }
 }
@@ -228,9 +228,9 @@ fn consumer(group: GroupIndex, rest: &str, config: &Config) -> Resolved {
         });
     }
     let Some((number, name)) = numbered(rest) else {
-        let own = Scope::Group.metrics(Subject::Group(group));
+        let simulator = Scope::Group.metrics(Subject::Group(group));
         let clients = Scope::GroupClient.metrics(Subject::GroupClient(group));
-        return find("consumer group", own.chain(clients), rest);
+        return find("consumer group", simulator.chain(clients), rest);
     };
     let mut consumers = config.consumers.iter();
     let index = consumers.position(|it| it.group == group && u32::from(it.number) == number);

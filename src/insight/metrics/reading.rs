@@ -52,9 +52,13 @@ impl<'a> Reading<'a> {
         (producer.index() < self.simulation.config().producers.len()).then_some(producer)
     }
 
-    pub(super) fn statistic(&self, producer: ProducerIndex, which: RdkafkaFigure) -> Option<f64> {
+    pub(super) fn statistic(
+        &self,
+        producer: ProducerIndex,
+        statistic: RdkafkaFigure,
+    ) -> Option<f64> {
         self.simulation
-            .rdkafka_figure(self.existing(producer)?, which)
+            .rdkafka_figure(self.existing(producer)?, statistic)
     }
 
     pub(super) fn partition(&self, name: TopicPartition) -> Option<&PartitionView> {

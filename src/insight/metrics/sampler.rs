@@ -56,9 +56,9 @@ pub const BUCKETS_TOTAL_MAX: usize = 16 * 1024 * 1024 / size_of::<Bucket>();
 /// The maximum buckets of one series: enough for a sample every 100 ms for 400 s.
 pub const BUCKETS_MAX: usize = 4_096;
 /// The number of requested series that the bucket budget allows for.
-const ASKED_EXPECTED: usize = 64;
+const REQUESTED_EXPECTED: usize = 64;
 /// Requested series beyond this many get progressively fewer buckets.
-const ASKED_IN_FULL: usize = 1_024;
+const REQUESTED_IN_FULL: usize = 1_024;
 /// The minimum buckets of a shown series, so that its chart is still readable.
 const SHOWN_BUCKETS_MIN: usize = 40;
 
@@ -82,7 +82,7 @@ pub struct Sampler {
     buckets_max: usize,
     /// Added and released metrics count separately, so that adding a metric to the registry does
     /// not push an existing `--metric` pattern over the limit.
-    asked: [usize; 2],
+    requested: [usize; 2],
     /// Every client metric of every producer; empty when there are too many producers.
     sums: Vec<(MetricId, Bucket)>,
     pressure: Pressure,
@@ -109,14 +109,14 @@ struct Entry {
 #[derive(Clone, Debug)]
 struct Probe {
     metric: MetricId,
-    made: Made,
+    transform: Transform,
     /// The last sample.
     value: Option<f64>,
 }
 
 /// How a sample is derived from the raw readings.
 #[derive(Clone, Debug)]
-enum Made {
+enum Transform {
     /// The reading itself.
     AsRead,
     /// From a counter: its increase over the last second, per second.
@@ -141,7 +141,7 @@ impl Sampler {
     /// Like [`Sampler::new`], but without the background clients.
     pub(crate) fn focused(config: &Config, focus: &Focus) -> Self {
         let shown = shown(config, focus);
-        let planned = shown.len() + ASKED_EXPECTED;
+        let planned = shown.len() + REQUESTED_EXPECTED;
         let summed = focus.producers(config).count() <= PRODUCERS_SUMMED_MAX;
         let producers = focus.producers(config).filter(|_| summed);
         let sums = producers.flat_map(|producer| reported(config, producer));
@@ -152,7 +152,7 @@ impl Sampler {
             probe_of: SortedMap::new(),
             sample: config.sample,
             buckets_max: (BUCKETS_TOTAL_MAX / planned).clamp(SHOWN_BUCKETS_MIN, BUCKETS_MAX),
-            asked: [0; 2],
+            requested: [0; 2],
             pressure: Pressure::default(),
             traffic: Traffic::default(),
             ack_rates: AckRates::default(),
@@ -204,11 +204,11 @@ impl Sampler {
         if let Some(&id) = self.by_metric.get(&metric) {
             return Ok(id);
         }
-        let asked = &mut self.asked[usize::from(metric.definition().is_released)];
-        if ASKED_MAX <= *asked {
+        let requested = &mut self.requested[usize::from(metric.definition().is_released)];
+        if ASKED_MAX <= *requested {
             return Err(TooManySeries);
         }
-        *asked += 1;
+        *requested += 1;
         Ok(self.add(metric, start, config))
     }
 
@@ -364,9 +364,9 @@ impl Sampler {
 
     fn add(&mut self, metric: MetricId, start: SimTime, config: &Config) -> SeriesId {
         let id = SeriesId(self.entries.len() as u32);
-        let buckets_max = match self.asked.iter().sum() {
-            ..=ASKED_IN_FULL => self.buckets_max,
-            asked => self.buckets_max.min(BUCKETS_TOTAL_MAX / asked),
+        let buckets_max = match self.requested.iter().sum() {
+            ..=REQUESTED_IN_FULL => self.buckets_max,
+            requested => self.buckets_max.min(BUCKETS_TOTAL_MAX / requested),
         };
         let series = Series::new(start, self.sample, buckets_max);
         self.entries.push(Entry {
@@ -380,14 +380,14 @@ impl Sampler {
 
 impl Probe {
     fn new(metric: MetricId, config: &Config) -> Self {
-        let made = match metric.definition().derivation {
-            Derivation::None => Made::AsRead,
-            Derivation::PerSecond => Made::PerSecond(Lookback::new(config.sample)),
-            Derivation::ThreadShare => Made::WaitShare { before: None },
+        let transform = match metric.definition().derivation {
+            Derivation::None => Transform::AsRead,
+            Derivation::PerSecond => Transform::PerSecond(Lookback::new(config.sample)),
+            Derivation::ThreadShare => Transform::WaitShare { before: None },
         };
         Self {
             metric,
-            made,
+            transform,
             value: None,
         }
     }
@@ -399,10 +399,10 @@ impl Probe {
     /// Reads the metric one `interval` after the previous reading, and derives the sample.
     fn next_value(&mut self, reading: &Reading<'_>, interval: SimSpan) -> Option<f64> {
         let raw = self.metric.read(reading)?;
-        match &mut self.made {
-            Made::AsRead => Some(raw),
-            Made::PerSecond(lookback) => lookback.per_second(raw, interval),
-            Made::WaitShare { before } => {
+        match &mut self.transform {
+            Transform::AsRead => Some(raw),
+            Transform::PerSecond(lookback) => lookback.per_second(raw, interval),
+            Transform::WaitShare { before } => {
                 let increase = raw - before.replace(raw)?;
                 let threads = match self.metric.subject {
                     Subject::Producer(producer) => reading
@@ -442,8 +442,8 @@ impl Lookback {
 
 /// The metrics of a partition on the dashboard's first screen.
 fn shown_of(partition: TopicPartition) -> [Metric; 2] {
-    let figures = [PartitionFigure::RecordsInRate, PartitionFigure::QueuedBytes];
-    figures.map(|figure| Metric::Partition(partition, figure))
+    let kinds = [PartitionFigure::RecordsInRate, PartitionFigure::QueuedBytes];
+    kinds.map(|kind| Metric::Partition(partition, kind))
 }
 
 /// The client metrics of a producer that a report lists. For librdkafka, these are the statistics
@@ -476,12 +476,12 @@ fn shown(config: &Config, focus: &Focus) -> Vec<Metric> {
         metrics.extend(shown_of_producer(config, producer));
     }
     for broker in config.broker_indices() {
-        let figures = [
+        let kinds = [
             BrokerFigure::AppendRate,
             BrokerFigure::DiskBacklogMs,
             BrokerFigure::Requests,
         ];
-        metrics.extend(figures.map(|figure| Metric::Broker(broker, figure)));
+        metrics.extend(kinds.map(|kind| Metric::Broker(broker, kind)));
     }
     let partitions = config.topic_indices().flat_map(|topic| {
         let numbers = 0..config.partitions_of(topic);
@@ -493,19 +493,19 @@ fn shown(config: &Config, focus: &Focus) -> Vec<Metric> {
     let mut groups: Vec<_> = config.group_indices().collect();
     groups.stable_sort_by_key(|it| !focus.has_group(*it));
     for group in groups.into_iter().take(GROUPS_SHOWN_MAX) {
-        let figures = [
+        let kinds = [
             GroupFigure::Lag,
             GroupFigure::ConsumeRate,
             GroupFigure::IdleMembers,
         ];
-        metrics.extend(figures.map(|figure| Metric::Group(group, figure)));
+        metrics.extend(kinds.map(|kind| Metric::Group(group, kind)));
     }
     metrics
 }
 
 /// The metrics of a producer on the dashboard's first screen.
 pub(crate) fn shown_of_producer(config: &Config, producer: ProducerIndex) -> Vec<Metric> {
-    const OWN: [OwnFigure; 13] = [
+    const SIMULATOR: [OwnFigure; 13] = [
         OwnFigure::TrueWaitShare,
         OwnFigure::TrueBufferpoolWaitRatio,
         OwnFigure::OpenBytes,
@@ -525,7 +525,7 @@ pub(crate) fn shown_of_producer(config: &Config, producer: ProducerIndex) -> Vec
         ProducerMetric::BufferpoolWaitRatio,
         ProducerMetric::WaitingThreads,
     ];
-    const RDKAFKA_OWN: [OwnFigure; 10] = [
+    const RDKAFKA_SIMULATOR: [OwnFigure; 10] = [
         OwnFigure::TrueWaitShare,
         OwnFigure::InFlightMessages,
         OwnFigure::ReportedMessages,
@@ -542,12 +542,12 @@ pub(crate) fn shown_of_producer(config: &Config, producer: ProducerIndex) -> Vec
         RdkafkaMetric::MsgSize,
         RdkafkaMetric::Replyq,
     ];
-    let own = |figure| Metric::own(producer, figure);
+    let simulator = |kind| Metric::own(producer, kind);
     if config.producers[producer.index()].client.java().is_some() {
         let client = |metric| Metric::client(producer, metric);
-        [&OWN.map(own)[..], &CLIENT.map(client)].concat()
+        [&SIMULATOR.map(simulator)[..], &CLIENT.map(client)].concat()
     } else {
         let client = |metric| Metric::Rdkafka(producer, RdkafkaFigure::Client(metric));
-        [&RDKAFKA_OWN.map(own)[..], &RDKAFKA.map(client)].concat()
+        [&RDKAFKA_SIMULATOR.map(simulator)[..], &RDKAFKA.map(client)].concat()
     }
 }

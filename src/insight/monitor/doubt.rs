@@ -94,9 +94,9 @@ impl Monitor {
                 Some(name.trim_end_matches("_total").to_owned())
             };
             let mut others = query.selectors().filter(|other| is_known(other, known));
-            let has_twin =
+            let has_equivalent =
                 others.any(|other| stem(other).is_some() && stem(other) == stem(selector));
-            return (!has_twin).then(|| format!("the series `{selector}` is unknown"));
+            return (!has_equivalent).then(|| format!("the series `{selector}` is unknown"));
         }
         let mut candidates = self.store.candidates(selector).peekable();
         let has_other_labels = selector.name() != Some("ALERTS")

@@ -77,7 +77,7 @@ impl Board {
         };
         let queries: Arc<[_]> = Figure::VARIANTS.iter().map(parse).collect();
         for (_, query) in &*queries {
-            monitor.want(monitor.setup().inputs(query));
+            monitor.select_metrics(monitor.setup().inputs(query));
         }
         Self {
             queries,

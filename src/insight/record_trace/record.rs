@@ -43,7 +43,7 @@ pub struct Story {
 }
 
 /// The data collected for one record's trace.
-struct Gathered {
+struct RecordData {
     producer: ProducerIndex,
     partition: PartitionIndex,
     ordinal: u64,
@@ -56,10 +56,10 @@ struct Gathered {
 
 /// The traces of all tracked records of a key, in send order. Takes one pass over the batch history
 /// and the logs, however many records there are.
-pub fn stories(diary: &Diary, simulation: &Simulation, key: &[u8]) -> Vec<Story> {
+pub fn stories(history: &Diary, simulation: &Simulation, key: &[u8]) -> Vec<Story> {
     let records = simulation.records_of_key(key).into_iter();
-    let mut gathered: Vec<Gathered> = records
-        .map(|(producer, partition, ordinal, sent)| Gathered {
+    let mut collected: Vec<RecordData> = records
+        .map(|(producer, partition, ordinal, sent)| RecordData {
             producer,
             partition,
             ordinal,
@@ -69,23 +69,23 @@ pub fn stories(diary: &Diary, simulation: &Simulation, key: &[u8]) -> Vec<Story>
             given: Vec::new(),
         })
         .collect();
-    gathered.stable_sort_by_key(|record| (record.partition, record.producer, record.ordinal));
-    for of_partition in gathered.chunk_by_mut(|one, two| one.partition == two.partition) {
-        gather(diary, simulation, of_partition);
+    collected.stable_sort_by_key(|record| (record.partition, record.producer, record.ordinal));
+    for of_partition in collected.chunk_by_mut(|one, two| one.partition == two.partition) {
+        collect_history(history, simulation, of_partition);
     }
-    gathered.stable_sort_by_key(|record| record.sent);
-    let numbered = (1..).zip(&gathered);
+    collected.stable_sort_by_key(|record| record.sent);
+    let numbered = (1..).zip(&collected);
     numbered
-        .map(|(number, record)| tell(simulation, record, number))
+        .map(|(number, record)| build_trace(simulation, record, number))
         .collect()
 }
 
 /// Collects the history of one partition's `records`, which are sorted by producer and ordinal.
-fn gather(diary: &Diary, simulation: &Simulation, records: &mut [Gathered]) {
+fn collect_history(history: &Diary, simulation: &Simulation, records: &mut [RecordData]) {
     let Some(partition) = records.first().map(|record| record.partition) else {
         return;
     };
-    for step in diary.steps(partition) {
+    for step in history.steps(partition) {
         let from = records.partition_point(|record| {
             (record.producer, record.ordinal) < (step.producer, step.first_ordinal)
         });
@@ -96,43 +96,43 @@ fn gather(diary: &Diary, simulation: &Simulation, records: &mut [Gathered]) {
             record.steps.push(*step);
         }
     }
-    let mut places: Vec<(u64, usize)> = Vec::new();
+    let mut by_offset: Vec<(u64, usize)> = Vec::new();
     for (offset, producer, ordinal) in simulation.log_records(partition) {
-        let place = records.binary_search_by_key(&(producer, ordinal), |r| (r.producer, r.ordinal));
-        if let Ok(place) = place {
-            records[place].offsets.push(offset);
-            places.push((offset, place));
+        let index = records.binary_search_by_key(&(producer, ordinal), |r| (r.producer, r.ordinal));
+        if let Ok(index) = index {
+            records[index].offsets.push(offset);
+            by_offset.push((offset, index));
         }
     }
-    for given in diary.deliveries(partition) {
-        let from = places.partition_point(|(offset, _)| *offset < given.from_offset);
-        let to = places.partition_point(|(offset, _)| *offset < given.to_offset);
-        for &(offset, place) in &places[from..to] {
-            records[place].given.push((offset, *given));
+    for given in history.deliveries(partition) {
+        let from = by_offset.partition_point(|(offset, _)| *offset < given.from_offset);
+        let to = by_offset.partition_point(|(offset, _)| *offset < given.to_offset);
+        for &(offset, index) in &by_offset[from..to] {
+            records[index].given.push((offset, *given));
         }
     }
 }
 
 /// The output of `follow KEY`: one line per record of the key, and the full trace of one of them.
 pub(crate) fn follow(
-    diary: &Diary,
+    history: &Diary,
     simulation: &Simulation,
     (key, record): (&str, Option<u32>),
 ) -> Result<String, String> {
-    let mut all = stories(diary, simulation, key.as_bytes());
+    let mut all = stories(history, simulation, key.as_bytes());
     if all.is_empty()
         && let Some(bytes) = from_hex(key)
     {
-        all = stories(diary, simulation, &bytes);
+        all = stories(history, simulation, &bytes);
     }
     if all.is_empty() {
-        return Err(nothing(simulation, key));
+        return Err(no_records_text(simulation, key));
     }
     let chosen = match record {
-        Some(number) => all.iter().find(|story| story.number == number as usize),
+        Some(number) => all.iter().find(|trace| trace.number == number as usize),
         None => all
             .iter()
-            .max_by_key(|story| (story.is_troubled, story.steps.len(), story.number)),
+            .max_by_key(|trace| (trace.is_troubled, trace.steps.len(), trace.number)),
     };
     let chosen =
         chosen.ok_or_else(|| format!("{} has {} records so far", names::shown(key), all.len()))?;
@@ -145,63 +145,63 @@ pub(crate) fn follow(
         if skipped > 0 {
             let _written = writeln!(text, "  … {skipped} earlier records");
         }
-        for story in all.iter().skip(skipped) {
-            let _written = writeln!(text, "  {}", in_a_line(story, config));
+        for trace in all.iter().skip(skipped) {
+            let _written = writeln!(text, "  {}", summary_line(trace, config));
         }
         text.push('\n');
     }
-    whole(&mut text, chosen, config);
+    write_trace(&mut text, chosen, config);
     Ok(text)
 }
 
 /// A one-line summary of a record and its outcome.
-fn in_a_line(story: &Story, config: &Config) -> String {
-    let offsets = match story.offsets.as_slice() {
+fn summary_line(trace: &Story, config: &Config) -> String {
+    let offsets = match trace.offsets.as_slice() {
         [] => String::new(),
         [one] => format!(", offset {one}"),
         many => format!(", offsets {}", listed(many)),
     };
     format!(
         "{:>3}  {:>10}  {} to {}: {}{offsets}",
-        story.number,
-        moment(story.sent),
-        names::producer(config, story.producer),
-        names::partition(config, story.partition),
-        story.fate,
+        trace.number,
+        time_text(trace.sent),
+        names::producer(config, trace.producer),
+        names::partition(config, trace.partition),
+        trace.fate,
     )
 }
 
-fn whole(text: &mut String, story: &Story, config: &Config) {
-    let _written = writeln!(text, "record {}", in_a_line(story, config).trim_start());
-    for (at, words) in &story.steps {
-        let _written = writeln!(text, "  {:>10}  {words}", moment(*at));
+fn write_trace(text: &mut String, trace: &Story, config: &Config) {
+    let _written = writeln!(text, "record {}", summary_line(trace, config).trim_start());
+    for (at, description) in &trace.steps {
+        let _written = writeln!(text, "  {:>10}  {description}", time_text(*at));
     }
 }
 
-fn tell(simulation: &Simulation, record: &Gathered, number: usize) -> Story {
+fn build_trace(simulation: &Simulation, record: &RecordData, number: usize) -> Story {
     let config = simulation.config();
     let mut steps = record.steps.clone();
     steps.stable_sort_by_key(|step| (step.at, step.happened.rank()));
     let offsets = &record.offsets;
-    let mut told = vec![(record.sent, "accepted by send()".to_owned())];
+    let mut timeline = vec![(record.sent, "accepted by send()".to_owned())];
     let of_steps = steps.iter();
-    told.extend(of_steps.map(|step| (step.at, words(step, record.ordinal, config))));
+    timeline.extend(of_steps.map(|step| (step.at, step_text(step, record.ordinal, config))));
     for (offset, given) in record.given.iter().take(READERS_MAX) {
         let reader = names::consumer(config, given.consumer);
-        told.push((given.at, format!("consumed by {reader} at offset {offset}")));
+        timeline.push((given.at, format!("consumed by {reader} at offset {offset}")));
     }
-    told.stable_sort_by_key(|(at, _)| *at);
+    timeline.stable_sort_by_key(|(at, _)| *at);
     for &offset in offsets {
-        let mut words = standing(simulation, record.partition, offset);
+        let mut description = replicas_text(simulation, record.partition, offset);
         let appended = appended_at(&steps, record.ordinal, offset);
         if let Some(outcome) = outcome(simulation, record.partition, (offset, appended)) {
-            told.extend(outcome.decided);
-            let _written = write!(words, "; {}", outcome.standing);
+            timeline.extend(outcome.decided);
+            let _written = write!(description, "; {}", outcome.visibility);
         }
-        told.push((simulation.now(), words));
+        timeline.push((simulation.now(), description));
     }
-    told.stable_sort_by_key(|(at, _)| *at);
-    let is_calm = |step: &Step| {
+    timeline.stable_sort_by_key(|(at, _)| *at);
+    let is_routine = |step: &Step| {
         matches!(
             step.happened,
             Happened::Sent { attempt: 1, .. }
@@ -215,10 +215,10 @@ fn tell(simulation: &Simulation, record: &Gathered, number: usize) -> Story {
         partition: record.partition,
         ordinal: record.ordinal,
         sent: record.sent,
-        fate: fate(&steps, offsets.len()),
-        is_troubled: offsets.len() > 1 || !steps.iter().all(is_calm),
+        fate: outcome_text(&steps, offsets.len()),
+        is_troubled: offsets.len() > 1 || !steps.iter().all(is_routine),
         offsets: offsets.clone(),
-        steps: told,
+        steps: timeline,
     }
 }
 
@@ -234,7 +234,7 @@ fn appended_at(steps: &[Step], ordinal: u64, offset: u64) -> SimTime {
 }
 
 /// Describes which replicas now hold an offset.
-fn standing(simulation: &Simulation, partition: PartitionIndex, offset: u64) -> String {
+fn replicas_text(simulation: &Simulation, partition: PartitionIndex, offset: u64) -> String {
     let config = simulation.config();
     let ends = simulation.replica_ends(partition);
     let (with, without): (Vec<_>, Vec<_>) = ends.iter().partition(|(_, end)| offset < *end);
@@ -244,14 +244,14 @@ fn standing(simulation: &Simulation, partition: PartitionIndex, offset: u64) -> 
             .map(|(broker, _)| names::broker(config, *broker));
         ids.collect::<Vec<_>>().join(", ")
     };
-    let mut words = format!("stored at offset {offset} on broker {}", brokers(&with));
+    let mut description = format!("stored at offset {offset} on broker {}", brokers(&with));
     if !without.is_empty() {
-        let _written = write!(words, ", not on {}", brokers(&without));
+        let _written = write!(description, ", not on {}", brokers(&without));
     }
-    words
+    description
 }
 
-fn fate(steps: &[Step], copies: usize) -> &'static str {
+fn outcome_text(steps: &[Step], copies: usize) -> &'static str {
     let happened = |is_it: fn(&Happened) -> bool| steps.iter().any(|step| is_it(&step.happened));
     let is_present = copies > 0;
     if happened(|h| matches!(h, Happened::Acknowledged(_))) {
@@ -279,38 +279,43 @@ fn fate(steps: &[Step], copies: usize) -> &'static str {
     }
 }
 
-fn words(step: &Step, ordinal: u64, config: &Config) -> String {
-    let place = ordinal - step.first_ordinal;
+fn step_text(step: &Step, ordinal: u64, config: &Config) -> String {
+    let position = ordinal - step.first_ordinal;
     let batch = match step.records {
         1 => "alone in its batch".to_owned(),
-        records => format!("record {} of {records} in its batch", place + 1),
+        records => format!("record {} of {records} in its batch", position + 1),
     };
     match step.happened {
         Happened::Sent { broker, attempt } => format!(
             "sent to broker {}, attempt {attempt}, {batch}",
             names::broker(config, broker)
         ),
-        Happened::Appended { base_offset } => format!("appended at offset {}", base_offset + place),
+        Happened::Appended { base_offset } => {
+            format!("appended at offset {}", base_offset + position)
+        }
         Happened::Recognised {
             broker,
             base_offset,
         } => format!(
             "deduplicated: broker {} already has it at offset {}",
             names::broker(config, broker),
-            base_offset + place
+            base_offset + position
         ),
         Happened::Retried(error) => {
             format!("queued for retry: {}", error.name())
         }
         Happened::Acknowledged(ref acked) => format!(
             "acknowledged; reached the broker at {}, response sent at {}",
-            moment(acked.arrived),
-            moment(acked.answered)
+            time_text(acked.arrived),
+            time_text(acked.answered)
         ),
         Happened::Failed(error) => format!("failed: the callback received {}", error.name()),
         Happened::Abandoned => "abandoned when the process exited".to_owned(),
         Happened::Truncated { from_offset } => {
-            format!("truncated from the log at offset {}", from_offset + place)
+            format!(
+                "truncated from the log at offset {}",
+                from_offset + position
+            )
         }
         Happened::SentAgain { partition, ordinal } => format!(
             "application resend of record {ordinal} of {}",
@@ -319,7 +324,7 @@ fn words(step: &Step, ordinal: u64, config: &Config) -> String {
     }
 }
 
-fn nothing(simulation: &Simulation, key: &str) -> String {
+fn no_records_text(simulation: &Simulation, key: &str) -> String {
     let config = simulation.config();
     let topics = (0..config.topics.len() as u16).map(crate::sim::ids::TopicIndex);
     let remembers = topics
@@ -333,7 +338,7 @@ fn nothing(simulation: &Simulation, key: &str) -> String {
     format!("no record with key {} has been sent yet", names::shown(key))
 }
 
-fn moment(at: SimTime) -> String {
+fn time_text(at: SimTime) -> String {
     format!("{:.3} s", at.as_seconds())
 }
 

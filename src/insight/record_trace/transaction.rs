@@ -14,7 +14,7 @@ pub(crate) struct Outcome {
     /// The time and reason of the decision; `None` while it is open, or if no longer known.
     pub decided: Option<(SimTime, String)>,
     /// A description of the record's visibility to `read_committed` consumers.
-    pub standing: String,
+    pub visibility: String,
 }
 
 /// The outcome of the record at `offset`, appended at `appended`; `None` if it is in no
@@ -40,18 +40,18 @@ pub(crate) fn outcome(
         _ => None,
     });
     let ids = simulation.transactions();
-    let id = ids.iter().find(|id| knows(id, producer_id));
+    let id = ids.iter().find(|id| has_producer_id(id, producer_id));
     let decision = id.and_then(|id| decision(id, producer_id, appended));
     Some(Outcome {
         decided: id.zip(decision).map(|(id, step)| (step.at, why(id, step))),
-        standing: match marker {
-            Some((at, result, by)) => seen(result, at, by),
-            None => still_open(id, decision),
+        visibility: match marker {
+            Some((at, result, by)) => visibility_after_marker(result, at, by),
+            None => visibility_while_open(id, decision),
         },
     })
 }
 
-fn knows(id: &TransactionView, producer_id: i64) -> bool {
+fn has_producer_id(id: &TransactionView, producer_id: i64) -> bool {
     let mut steps = id.steps.iter();
     id.producer.0 == producer_id || steps.any(|step| step.producer.0 == producer_id)
 }
@@ -86,7 +86,11 @@ fn why(id: &TransactionView, step: &TransactionStep) -> String {
     )
 }
 
-fn seen(result: TransactionResult, at: u64, (producer_id, epoch): ProducerIdAndEpoch) -> String {
+fn visibility_after_marker(
+    result: TransactionResult,
+    at: u64,
+    (producer_id, epoch): ProducerIdAndEpoch,
+) -> String {
     let readers = match result {
         TransactionResult::Commit => "visible to all consumers",
         TransactionResult::Abort => "hidden from read_committed consumers",
@@ -97,7 +101,10 @@ fn seen(result: TransactionResult, at: u64, (producer_id, epoch): ProducerIdAndE
     )
 }
 
-fn still_open(id: Option<&TransactionView>, decision: Option<&TransactionStep>) -> String {
+fn visibility_while_open(
+    id: Option<&TransactionView>,
+    decision: Option<&TransactionStep>,
+) -> String {
     if decision.is_some() {
         return "transaction marker not written yet".to_owned();
     }

@@ -48,13 +48,13 @@ pub(super) fn dead_leader_pins_pool(checkup: &Checkup<'_>) -> Option<Verdict> {
         queues.retain(|it| 0 < it.len());
         let share: f64 = queues.iter().map(|it| it.share).sum();
         let name = names::partition(config, queues.first()?.partition);
-        let who = match queues.len() - 1 {
+        let subject = match queues.len() - 1 {
             0 => format!("{name} has no live leader, and its"),
             more => format!("{name} and {more} more have no live leader, and their"),
         };
         (PINNED_SHARE <= share).then(|| {
             Verdict::Raised(format!(
-                "{who} records hold {:.0}% of {limit} of producer {} until {timeout}{harm}",
+                "{subject} records hold {:.0}% of {limit} of producer {} until {timeout}{harm}",
                 share * 100.0,
                 names::producer(config, view.index),
             ))

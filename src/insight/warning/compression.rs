@@ -7,7 +7,7 @@ use crate::kafka::settings::{CompressionType, StoredCompression};
 use crate::sim::ids::{ProducerIndex, TopicIndex};
 
 /// The compression ratio at or above which compression is useless.
-const IN_VAIN_SHARE: f64 = 0.95;
+const INEFFECTIVE_RATIO: f64 = 0.95;
 /// Compressing fewer records costs nothing worth a warning.
 const RECORDS_MIN: u64 = 100;
 
@@ -27,7 +27,7 @@ pub(super) fn compressed_in_vain(
     match rate {
         _ if codec == CompressionType::None || view.totals.records_sent < RECORDS_MIN => None,
         None => Some(Verdict::Unsure),
-        Some(rate) if rate < IN_VAIN_SHARE => None,
+        Some(rate) if rate < INEFFECTIVE_RATIO => None,
         Some(rate) => Some(Verdict::Raised(format!(
             "producer {name} gains little from {}: batches have {:.0}% of their original \
              size; values are incompressible or batches are too small",

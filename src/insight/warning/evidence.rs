@@ -265,8 +265,8 @@ impl ProducerEvidence {
     /// The snapshot `seconds` before the latest one, and the latest; `None` if the run is younger.
     pub(super) fn over(&self, seconds: usize) -> Option<(&Counts, &Counts)> {
         let latest = self.seconds.back()?;
-        let place = self.seconds.len().checked_sub(seconds + 1)?;
-        Some((self.seconds.get(place)?, latest))
+        let index = self.seconds.len().checked_sub(seconds + 1)?;
+        Some((self.seconds.get(index)?, latest))
     }
 
     /// The increase of a counter over the retained history.

@@ -76,9 +76,9 @@ impl Progress {
     fn is_waiting(&self, view: &ProducerView, simulation: &Simulation) -> bool {
         let is_down = matches!(view.state, ProcessState::Paused | ProcessState::Exited);
         let has_failed = self.error().is_some();
-        let is_hindered = is_down || has_failed || self.blocker.is_some();
+        let is_blocked = is_down || has_failed || self.blocker.is_some();
         let linger = simulation.client_settings(view.index).linger();
-        (is_hindered && !self.is_idle)
+        (is_blocked && !self.is_idle)
             || (has_failed && self.last_ack.is_none())
             || view.oldest_age().is_some_and(|age| linger < age)
             || blocked_on(view).is_some()

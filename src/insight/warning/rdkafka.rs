@@ -31,14 +31,14 @@ pub(super) fn queue_full(producer: ProducerIndex, checkup: &Checkup<'_>) -> Opti
     let (view, _, name) = checkup.producer(producer)?;
     let queue = view.queue.as_ref()?;
     let (used, limit) = queue.fill();
-    let under_way = queue.messages - queue.reported;
-    if used < FULL_SHARE || under_way < queue.reported {
+    let pending = queue.messages - queue.reported;
+    if used < FULL_SHARE || pending < queue.reported {
         return None;
     }
     let text = format!(
         "producer {name} has a full queue ({limit}) of {}, so produce() blocks or fails with \
          _QUEUE_FULL",
-        count(under_way, "undelivered message"),
+        count(pending, "undelivered message"),
     );
     Some(bottleneck::raise(text, producer, checkup.simulation))
 }

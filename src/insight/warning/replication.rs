@@ -18,14 +18,14 @@ pub(super) fn has_too_few_replicas(topic: TopicIndex, simulation: &Simulation) -
 
 /// A partition has no leader (Kafka's `OfflinePartitionsCount`).
 pub(super) fn partitions_offline(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
-    let (first, more) = concerned(topic, checkup, |p| p.leader.is_none())?;
-    let heirs = heirs(first).into_iter();
-    let heirs: Vec<String> = heirs
+    let (first, more) = first_matching(topic, checkup, |p| p.leader.is_none())?;
+    let candidates = leader_candidates(first).into_iter();
+    let candidates: Vec<String> = candidates
         .map(|broker| names::broker(checkup.config(), broker))
         .collect();
-    let until = match &heirs[..] {
+    let until = match &candidates[..] {
         [] => ", and no replica is eligible, so it needs an unclean election".to_owned(),
-        heirs => format!(" until broker {} returns", heirs.join(" or ")),
+        candidates => format!(" until broker {} returns", candidates.join(" or ")),
     };
     let name = names::partition(checkup.config(), first.index);
     Some(Verdict::Raised(match more {
@@ -37,10 +37,10 @@ pub(super) fn partitions_offline(topic: TopicIndex, checkup: &Checkup<'_>) -> Op
 /// The ISR is smaller than `acks=all` requires (Kafka's `UnderMinIsrPartitionCount`).
 pub(super) fn under_min_isr(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
     let is_under = |p: &PartitionView| p.leader.is_some() && p.isr.len() < p.min_isr;
-    let (first, more) = concerned(topic, checkup, is_under)?;
+    let (first, more) = first_matching(topic, checkup, is_under)?;
     let (in_sync, needed) = (first.isr.len(), first.min_isr);
     let name = names::partition(checkup.config(), first.index);
-    let who = match more {
+    let subject = match more {
         0 => name,
         more => format!("{name} (and {more} more)"),
     };
@@ -51,13 +51,13 @@ pub(super) fn under_min_isr(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<
         _ => String::new(),
     };
     Some(Verdict::Raised(format!(
-        "{who} is under min ISR (ISR size {in_sync}, min.insync.replicas={needed}): acks=all \
+        "{subject} is under min ISR (ISR size {in_sync}, min.insync.replicas={needed}): acks=all \
          writes are rejected{reason}"
     )))
 }
 
 /// The first partition of a topic for which `holds` is true, and the number of others.
-fn concerned<'a>(
+fn first_matching<'a>(
     topic: TopicIndex,
     checkup: &Checkup<'a>,
     holds: impl Fn(&PartitionView) -> bool,
@@ -68,12 +68,12 @@ fn concerned<'a>(
 }
 
 /// The replicas that can lead an offline partition as soon as they return.
-pub(in crate::insight) fn heirs(partition: &PartitionView) -> Vec<BrokerIndex> {
-    let mut heirs = partition.isr.clone();
-    heirs.extend(&partition.elr);
-    if heirs.is_empty() {
-        heirs.extend(partition.last_known_leader);
+pub(in crate::insight) fn leader_candidates(partition: &PartitionView) -> Vec<BrokerIndex> {
+    let mut candidates = partition.isr.clone();
+    candidates.extend(&partition.elr);
+    if candidates.is_empty() {
+        candidates.extend(partition.last_known_leader);
     }
-    heirs.retain(|it| partition.replicas.contains(it));
-    heirs
+    candidates.retain(|it| partition.replicas.contains(it));
+    candidates
 }

@@ -27,7 +27,7 @@ pub(super) fn skewed_partitions(topic: TopicIndex, checkup: &Checkup<'_>) -> Opt
             names::partition(config, skew.spread.fullest),
             skew.spread.max_over_mean,
             names::topic(config, topic),
-            skew.words(checkup.simulation),
+            skew.text(checkup.simulation),
         ))),
     }
 }
@@ -43,7 +43,7 @@ pub(super) fn mixed_hashing(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<
     let (placers, count) = (distinct(checkup, topic), partitions.len() as u32);
     for (at, one) in placers.iter().enumerate() {
         for other in &placers[at + 1..] {
-            if let Some(key) = apart(one, other, count) {
+            if let Some(key) = key_mapped_differently(one, other, count) {
                 return Some(Verdict::Raised(format!(
                     "key {} of topic {} is on several partitions: producer {} {}, producer \
                      {} {}; per-key ordering is lost",
@@ -78,14 +78,18 @@ fn distinct<'a>(checkup: &Checkup<'a>, topic: TopicIndex) -> Vec<Placer<'a>> {
 }
 
 /// A key that two loads of different producers send to different partitions.
-fn apart<'a>(one: &Placer<'a>, other: &Placer<'a>, partitions: u32) -> Option<&'a Vec<u8>> {
+fn key_mapped_differently<'a>(
+    one: &Placer<'a>,
+    other: &Placer<'a>,
+    partitions: u32,
+) -> Option<&'a Vec<u8>> {
     if one.placing == other.placing || one.producer == other.producer {
         return None;
     }
     let compared = |placer: &Placer<'a>| placer.load.keys.keys.iter().take(COMPARED_KEYS_MAX);
     let known: SortedSet<&Vec<u8>> = compared(one).collect();
     compared(other).find(|key| {
-        let places = [one, other].map(|placer| placer.placing.place(Some(key), partitions));
-        known.contains(key) && places[0] != places[1]
+        let targets = [one, other].map(|placer| placer.placing.place(Some(key), partitions));
+        known.contains(key) && targets[0] != targets[1]
     })
 }

@@ -79,7 +79,9 @@ pub(in crate::insight) fn find(
 fn is_backlogged(group: &GroupView, partition: PartitionIndex) -> bool {
     let all = group.partitions.iter();
     let total: u64 = all.clone().filter_map(GroupPartitionView::unread).sum();
-    let mut there = all.filter(|it| it.partition == partition);
-    let unread = there.find_map(GroupPartitionView::unread).unwrap_or(0);
+    let mut of_partition = all.filter(|it| it.partition == partition);
+    let unread = of_partition
+        .find_map(GroupPartitionView::unread)
+        .unwrap_or(0);
     1 < group.members && BACKLOG_RECORDS.max(total / 2) <= unread
 }

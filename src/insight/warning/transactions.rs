@@ -18,10 +18,10 @@ const OPEN_FOR: SimSpan = SimSpan::from_seconds(5);
 pub(super) fn readers_wait(group: GroupIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
     let view = stuck_at(group, checkup)?;
     let (offset, owner) = first_open(view.index, view, checkup)?;
-    let because = because(view.index, owner, checkup)?;
+    let blocker = blocking_transaction(view.index, owner, checkup)?;
     Some(Verdict::Raised(format!(
         "group {} is blocked on {} at last stable offset {offset} (high watermark {}) by \
-         {because}",
+         {blocker}",
         names::group(checkup.config(), group),
         names::partition(checkup.config(), view.index),
         view.high_watermark,
@@ -61,7 +61,7 @@ fn first_open(
 }
 
 /// Describes the blocking transaction; `None` if it is still young or already being completed.
-fn because(
+fn blocking_transaction(
     partition: PartitionIndex,
     (producer_id, epoch): ProducerIdAndEpoch,
     checkup: &Checkup<'_>,
@@ -114,10 +114,10 @@ fn owner(id: &TransactionView, checkup: &Checkup<'_>) -> String {
 pub(super) fn marker_skipped(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
     let all = checkup.simulation.skipped_markers();
     let harmful =
-        all.filter(|(it, fate)| it.partition.name().topic == topic && it.is_harmful(*fate));
+        all.filter(|(it, outcome)| it.partition.name().topic == topic && it.is_harmful(*outcome));
     // One that is still open can be repaired, so it comes first.
-    let (skipped, fate) = harmful.min_by_key(|(it, fate)| (*fate != Fate::Open, it.at))?;
-    let consequence = match fate {
+    let (skipped, outcome) = harmful.min_by_key(|(it, outcome)| (*outcome != Fate::Open, it.at))?;
+    let consequence = match outcome {
         Fate::Open => {
             let cost = match skipped.result {
                 TransactionResult::Commit => ", which discards these committed records",

@@ -20,7 +20,7 @@ const FORECAST_SECONDS_MAX: f64 = 60.0;
 /// The wait for metadata that raises a warning.
 const METADATA_WAIT: SimSpan = SimSpan::from_millis(1_000);
 /// A wait for memory of this length should be visible in `bufferpool-wait-ratio`.
-const LYING_WAIT: SimSpan = SimSpan::from_seconds(5);
+const UNREPORTED_WAIT: SimSpan = SimSpan::from_seconds(5);
 
 /// Threads spend their time waiting for `buffer.memory`.
 pub(super) fn buffer_bound(producer: ProducerIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
@@ -57,8 +57,8 @@ pub(super) fn buffer_filling(producer: ProducerIndex, checkup: &Checkup<'_>) -> 
     let used = evidence.last(FILLING_SECONDS).map(|it| it.used_bytes);
     let total = view.buffer.total_bytes;
     let is_growing = used.is_sorted_by(|earlier, later| earlier < later);
-    let is_little = (latest.used_bytes as f64) < FILLING_SHARE * total as f64;
-    if !is_growing || is_little || 0 < view.buffer.waiting_threads {
+    let is_low = (latest.used_bytes as f64) < FILLING_SHARE * total as f64;
+    if !is_growing || is_low || 0 < view.buffer.waiting_threads {
         return None;
     }
     let spent = latest.at.since(before.at).as_seconds();
@@ -71,13 +71,13 @@ pub(super) fn buffer_filling(producer: ProducerIndex, checkup: &Checkup<'_>) -> 
         "producer {name} is filling its buffer at {}/s: buffer.memory ({}) will be full {}",
         bytes(growth as u64),
         bytes(total),
-        moment(left),
+        time_ahead(left),
     );
     Some(bottleneck::raise(text, producer, checkup.simulation))
 }
 
 /// Describes a time this many seconds ahead.
-fn moment(seconds: f64) -> String {
+fn time_ahead(seconds: f64) -> String {
     if seconds < 1.0 {
         "within a second".to_owned()
     } else {
@@ -109,7 +109,7 @@ pub(super) fn metadata_blocked(producer: ProducerIndex, checkup: &Checkup<'_>) -
 pub(super) fn metric_lies(producer: ProducerIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
     let (view, evidence, name) = checkup.producer(producer)?;
     let since = memory_wait(view)?;
-    if checkup.now().since(since) < LYING_WAIT {
+    if checkup.now().since(since) < UNREPORTED_WAIT {
         return None;
     }
     let Some((before, latest)) = evidence.over(2) else {
@@ -145,10 +145,10 @@ mod tests {
 
     #[test]
     fn what_is_less_than_a_second_ahead_is_not_said_to_be_now() {
-        assert_eq!(moment(0.0), "within a second");
-        assert_eq!(moment(0.4), "within a second");
-        assert_eq!(moment(0.99), "within a second");
-        assert_eq!(moment(1.0), "in about 1 s");
-        assert_eq!(moment(20.6), "in about 21 s");
+        assert_eq!(time_ahead(0.0), "within a second");
+        assert_eq!(time_ahead(0.4), "within a second");
+        assert_eq!(time_ahead(0.99), "within a second");
+        assert_eq!(time_ahead(1.0), "in about 1 s");
+        assert_eq!(time_ahead(20.6), "in about 21 s");
     }
 }

@@ -1,7 +1,7 @@
 //! Root-cause analysis of why a transaction was aborted, and why its producer was fenced.
 
-use super::clues::Clues;
-use super::{Case, Cause, Explanation, Link};
+use super::evidence::Evidence;
+use super::{Cause, Context, Explanation, Link};
 use crate::insight::names;
 use crate::insight::names::transactional_id;
 use crate::insight::transaction_history::Activity;
@@ -11,9 +11,9 @@ use crate::sim::ids::{GroupIndex, ProducerIndex};
 use crate::sim::time::SimTime;
 use crate::sim::view::{Abort, EndedBy};
 
-impl Case<'_> {
+impl Context<'_> {
     /// Why a producer's records have just been aborted.
-    pub(super) fn abort(self, producer: ProducerIndex, clues: &Clues) -> Explanation {
+    pub(super) fn abort(self, producer: ProducerIndex, evidence: &Evidence) -> Explanation {
         let abort = self.last_abort(producer);
         let since = abort.map_or(SimTime::ZERO, |it| it.at);
         let by_tool = self.caused_by(|it| matches!(it, Command::AbortTransaction(_)));
@@ -25,19 +25,19 @@ impl Case<'_> {
             (None, _) => return self.follow(Cause::Unknown),
         };
         let failure = || {
-            let failed = clues.failed.clone().filter(|it| abort.started <= it.1);
-            (failed.map(|it| it.0)).or_else(|| clues.longest_delay(abort.started))
+            let failed = evidence.failed.clone().filter(|it| abort.started <= it.1);
+            (failed.map(|it| it.0)).or_else(|| evidence.longest_delay(abort.started))
         };
         let (text, cause) = match abort.by {
-            Some(EndedBy::Timeout) => return self.timed_out(producer, abort, clues),
+            Some(EndedBy::Timeout) => return self.timed_out(producer, abort, evidence),
             Some(EndedBy::NewOwner) => {
                 let replaced = self.fault(self.process_change(producer, abort.started));
                 let terminated = || self.fault(self.termination(producer, abort.started));
-                let cause = (self.rival(producer).map(|it| it.0))
+                let cause = (self.fencing_producer(producer).map(|it| it.0))
                     .or(replaced)
                     .or_else(terminated)
                     .or_else(failure)
-                    .or_else(|| self.earlier(producer, clues));
+                    .or_else(|| self.earlier_fault(producer, evidence));
                 (
                     "a new InitProducerId request aborted the open transaction",
                     cause,
@@ -55,20 +55,24 @@ impl Case<'_> {
     }
 
     /// Why the epoch of a producer's transactional id was bumped since it initialized.
-    pub(super) fn fencing(self, producer: ProducerIndex, clues: &Clues) -> Option<Explanation> {
+    pub(super) fn fencing(
+        self,
+        producer: ProducerIndex,
+        evidence: &Evidence,
+    ) -> Option<Explanation> {
         let initialized = self.initialized(producer)?;
         let abort = self.last_abort(producer);
         let abort = abort.filter(|it| initialized < it.at && it.by == Some(EndedBy::Timeout));
-        match (abort, self.rival(producer)) {
-            (Some(abort), rival) if rival.as_ref().is_none_or(|it| abort.at < it.1) => {
-                Some(self.timed_out(producer, abort, clues))
+        match (abort, self.fencing_producer(producer)) {
+            (Some(abort), fencer) if fencer.as_ref().is_none_or(|it| abort.at < it.1) => {
+                Some(self.timed_out(producer, abort, evidence))
             }
             (_, Some((cause, _))) => Some(cause),
             _ => self.fault(self.termination(producer, initialized)),
         }
     }
 
-    fn timed_out(self, producer: ProducerIndex, abort: Abort, clues: &Clues) -> Explanation {
+    fn timed_out(self, producer: ProducerIndex, abort: Abort, evidence: &Evidence) -> Explanation {
         let text = format!(
             "the coordinator aborted the transaction and fenced its producer, because it was \
              open for longer than transaction.timeout.ms={}",
@@ -76,10 +80,10 @@ impl Case<'_> {
         );
         let stopped = || self.fault(self.process_change(producer, abort.started));
         let setting = "the application had neither committed nor aborted it".to_owned();
-        (clues.longest_delay(abort.started))
+        (evidence.longest_delay(abort.started))
             .or_else(stopped)
-            .or_else(|| self.fault(self.holdup(producer)))
-            .or_else(|| self.earlier(producer, clues))
+            .or_else(|| self.fault(self.delay_cause(producer)))
+            .or_else(|| self.earlier_fault(producer, evidence))
             .unwrap_or_else(|| self.follow(Cause::Root(Link::since(abort.started, setting))))
             .after(Link::since(abort.at, text))
     }
@@ -101,28 +105,28 @@ impl Case<'_> {
     }
 
     /// Another producer that initialized the same transactional id later, and when.
-    fn rival(self, producer: ProducerIndex) -> Option<(Explanation, SimTime)> {
+    fn fencing_producer(self, producer: ProducerIndex) -> Option<(Explanation, SimTime)> {
         let config = self.config();
         let id = transactional_id(config, producer)?;
         let others = (config.producer_indices())
             .filter(|&it| it != producer && transactional_id(config, it) == Some(id));
-        let own = self.initialized(producer)?;
+        let initialized_at = self.initialized(producer)?;
         let is_starting = |&it: &ProducerIndex| {
-            let started = self.last_start(it).filter(|&at| own < at)?;
+            let started = self.last_start(it).filter(|&at| initialized_at < at)?;
             Some((it, self.initialized(it).max(Some(started))?))
         };
-        let later = |it| Some((it, self.initialized(it).filter(|&at| own < at)?));
-        let (rival, at) = (others.filter_map(|it| later(it).or_else(|| is_starting(&it))))
+        let later = |it| Some((it, self.initialized(it).filter(|&at| initialized_at < at)?));
+        let (fencer, at) = (others.filter_map(|it| later(it).or_else(|| is_starting(&it))))
             .max_by_key(|it| it.1)?;
         let text = format!(
             "{} initialized the same transactional.id, {}",
-            names::producer(config, rival),
+            names::producer(config, fencer),
             names::shown(id)
         );
         let cloned = self.caused_by(
-            |command| matches!(command, Command::CloneProducer { clone, .. } if *clone == rival),
+            |command| matches!(command, Command::CloneProducer { clone, .. } if *clone == fencer),
         );
-        let cause = cloned.or_else(|| self.process_change(rival, own));
+        let cause = cloned.or_else(|| self.process_change(fencer, initialized_at));
         Some((self.follow(cause).after(Link::since(at, text)), at))
     }
 

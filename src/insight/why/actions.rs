@@ -4,7 +4,7 @@
 use std::mem::discriminant;
 
 use super::history::Applied;
-use super::{Case, Cause, Link};
+use super::{Cause, Context, Link};
 use crate::insight::names;
 use crate::sim::command::deploy::ApplicationChanges;
 use crate::sim::command::operation::Step;
@@ -29,18 +29,18 @@ pub(super) fn joins(named: (Peer, Peer), ends: (Peer, Peer)) -> bool {
 }
 
 /// The command behind a change, if that is a fault.
-pub(super) fn blame(change: Option<Change<'_>>) -> Cause {
+pub(super) fn attribute_to(change: Option<Change<'_>>) -> Cause {
     let fault = change.filter(|it| it.is_fault);
     fault.map_or(Cause::Unknown, |it| Cause::Command(it.applied.clone()))
 }
 
 /// The cause of a symptom that has outlasted its fault.
-pub(super) fn ended(cure: Change<'_>, fault: Cause) -> Cause {
-    let link = Link::since(cure.applied.at, "the fault has since ended".to_owned());
+pub(super) fn ended(repair: Change<'_>, fault: Cause) -> Cause {
+    let link = Link::since(repair.applied.at, "the fault has since ended".to_owned());
     Cause::Via(link, Box::new(fault))
 }
 
-impl<'a> Case<'a> {
+impl<'a> Context<'a> {
     /// The latest step for which `is_fault` is not `None`.
     pub(super) fn last_change(
         self,
@@ -53,19 +53,21 @@ impl<'a> Case<'a> {
     }
 
     /// The latest matching command, as the end of a chain.
-    pub(super) fn caused_by(self, is_it: impl Fn(&Command) -> bool) -> Cause {
-        blame(self.last_change(|it| {
-            matches!(&it.step, Step::Command(command) if is_it(command)).then_some(true)
+    pub(super) fn caused_by(self, is_match: impl Fn(&Command) -> bool) -> Cause {
+        attribute_to(self.last_change(|it| {
+            matches!(&it.step, Step::Command(command) if is_match(command)).then_some(true)
         }))
     }
 
     /// The command that took a broker down, unless the broker has been running again since.
-    pub(super) fn deed_against(self, broker: BrokerIndex) -> Cause {
-        let cause = blame(self.last_change(|it| it.takes_down(broker).then_some(true)));
+    pub(super) fn outage_command(self, broker: BrokerIndex) -> Cause {
+        let cause = attribute_to(self.last_change(|it| it.takes_down(broker).then_some(true)));
         let state = BrokerState::Running;
         let back = self.last(|fact| *fact == Fact::BrokerChanged { broker, state });
         match cause {
-            Cause::Command(it) if Some(it.at) < back && self.is_away(broker) => Cause::Unknown,
+            Cause::Command(it) if Some(it.at) < back && self.is_unavailable(broker) => {
+                Cause::Unknown
+            }
             cause => cause,
         }
     }
@@ -103,12 +105,12 @@ impl<'a> Case<'a> {
             }
             _ => None,
         });
-        blame(fill.filter(|it| it.is_fault).or(resize))
+        attribute_to(fill.filter(|it| it.is_fault).or(resize))
     }
 
     pub(super) fn shrunk_heap(self, broker: BrokerIndex) -> Cause {
         let configured = self.simulation.environment().broker(broker).heap.size;
-        blame(self.last_resize(configured, |step| match *step {
+        attribute_to(self.last_resize(configured, |step| match *step {
             Step::ResizeHeap(other, size) if other == broker => Some(size),
             _ => None,
         }))
@@ -129,8 +131,8 @@ impl<'a> Case<'a> {
     }
 
     /// The command that slowed a broker's requests.
-    pub(super) fn deed_against_requests(self, broker: BrokerIndex) -> Cause {
-        blame(self.last_change(|it| match it.step {
+    pub(super) fn slow_requests_command(self, broker: BrokerIndex) -> Cause {
+        attribute_to(self.last_change(|it| match it.step {
             Step::Command(Command::Broker(other, BrokerFault::Slow(by))) if other == broker => {
                 Some(by > SimSpan::ZERO)
             }
@@ -139,7 +141,7 @@ impl<'a> Case<'a> {
     }
 
     /// The latest fault that is still in force on a link and accounts for its state.
-    pub(super) fn deed_between(self, one: Peer, two: Peer) -> Cause {
+    pub(super) fn link_command(self, one: Peer, two: Peer) -> Cause {
         use LinkFault::{Cut, Delay, Heal, Limit, Loss, Refuse};
         // The value that turns each degradation off stands for its kind.
         const DEGRADATIONS: [LinkFault; 3] = [Delay(SimSpan::ZERO), Limit(None), Loss(0)];
@@ -164,7 +166,7 @@ impl<'a> Case<'a> {
             })
         });
         let faults = changes.filter(|it| it.is_fault);
-        blame(faults.max_by_key(|it| it.applied.at))
+        attribute_to(faults.max_by_key(|it| it.applied.at))
     }
 
     pub(super) fn deletion(self, topic: TopicIndex) -> Cause {
@@ -173,8 +175,8 @@ impl<'a> Case<'a> {
     }
 
     /// The command that stopped a producer's process.
-    pub(super) fn deed_to_process(self, producer: ProducerIndex) -> Cause {
-        blame(self.last_change(|it| match it.step {
+    pub(super) fn process_stop_command(self, producer: ProducerIndex) -> Cause {
+        attribute_to(self.last_change(|it| match it.step {
             Step::Command(Command::Producer(other, fault)) if other == producer => {
                 Some(matches!(fault, ProducerFault::Pause | ProducerFault::Crash))
             }
@@ -206,7 +208,7 @@ impl<'a> Case<'a> {
         producer: ProducerIndex,
         is_set: fn(&ApplicationChanges) -> Option<bool>,
     ) -> Cause {
-        blame(self.last_change(|it| match &it.step {
+        attribute_to(self.last_change(|it| match &it.step {
             Step::Deploy(deploy) if deploy.target.hosts().contains(&Peer::Producer(producer)) => {
                 (deploy.rollback.map(|_| false)).or_else(|| is_set(&deploy.application))
             }
@@ -216,7 +218,7 @@ impl<'a> Case<'a> {
 
     /// The latest command that set the send rate of one of these producers, or this group's rate.
     pub(super) fn rate_change(self, is_affected: impl Fn(Peer) -> bool) -> Cause {
-        blame(self.last_change(|it| {
+        attribute_to(self.last_change(|it| {
             let peers = match &it.step {
                 &Step::Command(Command::SetRate { producer, .. }) => vec![Peer::Producer(producer)],
                 &Step::Command(Command::SetConsumerRate { group, .. }) => vec![Peer::Group(group)],
@@ -229,10 +231,10 @@ impl<'a> Case<'a> {
 
     /// The command or start time that added a producer to a run in progress.
     pub(super) fn arrival(self, producer: ProducerIndex) -> Cause {
-        let is_it =
+        let is_match =
             |it: &Command| matches!(*it, Command::CloneProducer { clone, .. } if clone == producer);
         let config = &self.config().producers[producer.index()];
-        self.caused_by(is_it).or_else(|| {
+        self.caused_by(is_match).or_else(|| {
             if config.start == SimTime::ZERO || self.simulation.now() < config.start {
                 return Cause::Unknown;
             }
@@ -242,7 +244,7 @@ impl<'a> Case<'a> {
     }
 
     /// The latest command that changed a producer's rate or client settings.
-    pub(super) fn deed_to_load(self, producer: ProducerIndex) -> Cause {
+    pub(super) fn load_command(self, producer: ProducerIndex) -> Cause {
         self.caused_by(|command| match command {
             Command::SetRate {
                 producer: other, ..
@@ -255,9 +257,9 @@ impl<'a> Case<'a> {
     }
 
     /// The time of the latest event log entry that matches.
-    pub(super) fn last(self, is_it: impl Fn(&Fact) -> bool) -> Option<SimTime> {
+    pub(super) fn last(self, is_match: impl Fn(&Fact) -> bool) -> Option<SimTime> {
         let entries = self.insight.log().entries().rev();
-        let mut said = entries.filter(|entry| is_it(&entry.first.fact));
-        said.next().map(|entry| entry.first.at)
+        let mut matching = entries.filter(|entry| is_match(&entry.first.fact));
+        matching.next().map(|entry| entry.first.at)
     }
 }

@@ -1,8 +1,8 @@
 //! Root-cause analysis of the cluster: explains brokers that are down or slow, offline and
 //! under-replicated partitions, and broken network links.
 
-use super::actions::{blame, ended, joins};
-use super::{CHAINS_MAX, Case, Cause, Effect, Link};
+use super::actions::{attribute_to, ended, joins};
+use super::{CHAINS_MAX, Cause, Context, Effect, Link};
 use crate::compact::{Sort, SortedMap};
 use crate::insight::events::action;
 use crate::insight::events::message::{count, link_state, state_words};
@@ -11,7 +11,7 @@ use crate::insight::metrics::series::Series;
 use crate::insight::names;
 use crate::insight::obstacle;
 use crate::insight::warning::Subject;
-use crate::insight::warning::replication::heirs;
+use crate::insight::warning::replication::leader_candidates;
 use crate::sim::command::operation::Step;
 use crate::sim::command::{BrokerFault, Command, LinkFault, Reassign};
 use crate::sim::config::Peer;
@@ -21,9 +21,9 @@ use crate::sim::time::SimTime;
 use crate::sim::view::PartitionView;
 use crate::text::number::bytes;
 
-impl Case<'_> {
+impl Context<'_> {
     pub(super) fn of_cluster(self) -> Vec<Effect> {
-        let brokers = (0..self.config().brokers.len()).map(|place| BrokerIndex(place as u16));
+        let brokers = (0..self.config().brokers.len()).map(|index| BrokerIndex(index as u16));
         let mut effects: Vec<Effect> = brokers.flat_map(|broker| self.of_broker(broker)).collect();
         effects.extend(self.of_replication(&self.simulation.partition_views()));
         effects.extend(self.of_producers());
@@ -40,8 +40,8 @@ impl Case<'_> {
     }
 
     pub(super) fn of_broker(self, broker: BrokerIndex) -> Vec<Effect> {
-        if self.is_away(broker) {
-            return vec![Effect::Away(broker)];
+        if self.is_unavailable(broker) {
+            return vec![Effect::Unavailable(broker)];
         }
         let slow = obstacle::slow_broker(broker, self.simulation);
         let mut effects = match slow.map(|it| self.at_broker(None, broker, it)) {
@@ -87,7 +87,7 @@ impl Case<'_> {
             }
         }
         let mut missing: Vec<_> = missing.into_iter().collect();
-        missing.stable_sort_by_cached_key(|&(broker, _)| self.changed(broker));
+        missing.stable_sort_by_cached_key(|&(broker, _)| self.last_state_change(broker));
         effects.extend(
             missing
                 .into_iter()
@@ -111,8 +111,10 @@ impl Case<'_> {
             matches!(fact, Fact::LeaderChanged { partition: other, leader: None, .. }
                 if *other == partition)
         });
-        let heirs = heirs(&view);
-        let ids = heirs.iter().map(|&it| names::broker(self.config(), it));
+        let candidates = leader_candidates(&view);
+        let ids = candidates
+            .iter()
+            .map(|&it| names::broker(self.config(), it));
         let text = match &ids.collect::<Vec<_>>()[..] {
             [] => format!("{name} is offline"),
             [id] => format!("{name} is offline: only broker {id} has all committed records"),
@@ -121,8 +123,10 @@ impl Case<'_> {
                 ids.join(" and ")
             ),
         };
-        let heir = heirs.first().copied();
-        let cause = heir.map_or(Cause::Unknown, |heir| self.last_outage(heir, None));
+        let candidate = candidates.first().copied();
+        let cause = candidate.map_or(Cause::Unknown, |candidate| {
+            self.last_outage(candidate, None)
+        });
         (Link { at, text }, cause)
     }
 
@@ -147,8 +151,8 @@ impl Case<'_> {
         let name = names::partition(self.config(), partition);
         let leader = self.simulation.partition_state(partition).leader;
         let former = self.insight.history.former_leader(partition);
-        let cause = match (leader.filter(|&it| self.is_away(it)), former) {
-            (Some(leader), _) => Cause::Effect(Effect::Away(leader)),
+        let cause = match (leader.filter(|&it| self.is_unavailable(it)), former) {
+            (Some(leader), _) => Cause::Effect(Effect::Unavailable(leader)),
             (None, Some((former, _))) => Cause::Effect(Effect::Deposed(partition, former)),
             (None, None) => leader.map_or(Cause::Unknown, |it| self.last_outage(it, None)),
         };
@@ -162,8 +166,8 @@ impl Case<'_> {
 
     /// The latest cause that took a broker out of the cluster or cut it off from `leader`.
     fn last_outage(self, broker: BrokerIndex, leader: Option<BrokerIndex>) -> Cause {
-        if self.is_away(broker) {
-            return Cause::Effect(Effect::Away(broker));
+        if self.is_unavailable(broker) {
+            return Cause::Effect(Effect::Unavailable(broker));
         }
         let peers = [
             Peer::Controller,
@@ -180,7 +184,7 @@ impl Case<'_> {
             _ => it.takes_down(broker).then_some(true),
         });
         let failure = self.broker_failure(broker, change.map(|it| it.applied.at));
-        failure.unwrap_or_else(|| blame(change))
+        failure.unwrap_or_else(|| attribute_to(change))
     }
 
     pub(super) fn too_few_in_sync(self, partition: PartitionIndex) -> (Link, Cause) {
@@ -210,8 +214,8 @@ impl Case<'_> {
 
     /// The cause that took the latest missing replica out of the ISR.
     fn lost_follower(self, view: &PartitionView) -> Cause {
-        match (self.missing(view), view.leader) {
-            (Some(missing), Some(leader)) => self.parted(missing, leader),
+        match (self.replica_outside_isr(view), view.leader) {
+            (Some(missing), Some(leader)) => self.replication_break(missing, leader),
             _ => Cause::Unknown,
         }
     }
@@ -229,7 +233,7 @@ impl Case<'_> {
         let leader = self.simulation.partition_state(partition).leader;
         (
             Link::now(text),
-            self.parted(broker, leader.unwrap_or(broker)),
+            self.replication_break(broker, leader.unwrap_or(broker)),
         )
     }
 
@@ -253,11 +257,11 @@ impl Case<'_> {
             ),
         );
         let leader = view.leader.unwrap_or(follower);
-        (Link::now(text), self.parted(follower, leader))
+        (Link::now(text), self.replication_break(follower, leader))
     }
 
     /// The cause that keeps a follower from its leader, or did so before it began to catch up.
-    fn parted(self, follower: BrokerIndex, leader: BrokerIndex) -> Cause {
+    fn replication_break(self, follower: BrokerIndex, leader: BrokerIndex) -> Cause {
         match obstacle::of_follower(follower, leader, self.simulation) {
             Some(obstacle) => self.at_broker(None, follower, obstacle),
             None => self.last_outage(follower, Some(leader)),
@@ -265,51 +269,56 @@ impl Case<'_> {
     }
 
     /// A replica outside the ISR, preferring a broker that is down, then the latest to change.
-    fn missing(self, view: &PartitionView) -> Option<BrokerIndex> {
+    fn replica_outside_isr(self, view: &PartitionView) -> Option<BrokerIndex> {
         let missing = view
             .replicas
             .iter()
             .copied()
             .filter(|broker| !view.isr.contains(broker));
-        missing.max_by_key(|broker| (self.is_away(*broker), self.changed(*broker)))
+        missing.max_by_key(|broker| {
+            (
+                self.is_unavailable(*broker),
+                self.last_state_change(*broker),
+            )
+        })
     }
 
-    pub(super) fn is_away(self, broker: BrokerIndex) -> bool {
+    pub(super) fn is_unavailable(self, broker: BrokerIndex) -> bool {
         self.simulation.broker(broker).state != BrokerState::Running
     }
 
     /// When a broker's process or registration last changed.
-    fn changed(self, broker: BrokerIndex) -> Option<SimTime> {
+    fn last_state_change(self, broker: BrokerIndex) -> Option<SimTime> {
         self.last(
             |fact| matches!(fact, Fact::BrokerChanged { broker: other, .. } if *other == broker),
         )
     }
 
-    pub(super) fn away(self, broker: BrokerIndex) -> (Link, Cause) {
+    pub(super) fn broker_unavailable(self, broker: BrokerIndex) -> (Link, Cause) {
         let state = self.simulation.broker(broker).state;
         // A start is later than the effects of the outage that it ends.
         let at = self
-            .changed(broker)
+            .last_state_change(broker)
             .filter(|_| state != BrokerState::Starting);
         let text = format!(
             "broker {} {}",
             names::broker(self.config(), broker),
             state_words(state)
         );
-        let command = self.deed_against(broker);
+        let command = self.outage_command(broker);
         let commanded_at = match &command {
             Cause::Command(applied) => Some(applied.at),
             _ => None,
         };
         let cause = match self.broker_failure(broker, commanded_at).unwrap_or(command) {
             Cause::Unknown => {
-                let (here, there) = (Peer::Broker(broker), Peer::Controller);
-                match self.simulation.link_state(here, there) {
+                let (broker_peer, controller) = (Peer::Broker(broker), Peer::Controller);
+                match self.simulation.link_state(broker_peer, controller) {
                     LinkState::Up => self.caused_by(|command| {
                         matches!(*command, Command::Link(a, b, LinkFault::Cut | LinkFault::Refuse)
-                            if joins((a, b), (here, there)))
+                            if joins((a, b), (broker_peer, controller)))
                     }),
-                    _ => Cause::Effect(Effect::LinkBroken(here, there)),
+                    _ => Cause::Effect(Effect::LinkBroken(broker_peer, controller)),
                 }
             }
             cause => cause,
@@ -334,15 +343,15 @@ impl Case<'_> {
         // Without a configured limit, a backlog can only be left over from a fault.
         let is_limited = self.config().brokers[broker.index()].append_rate.is_some();
         let cause = match self.disk_rate_change(broker) {
-            Some(cure) if !cure.is_fault && !is_limited => {
+            Some(repair) if !repair.is_fault && !is_limited => {
                 let slowed = self.caused_by(|command| {
                     matches!(*command, Command::Broker(it, BrokerFault::DiskRate(Some(_)))
                         if it == broker)
                 });
-                ended(cure, slowed)
+                ended(repair, slowed)
             }
-            change => blame(change)
-                .or_else(|| self.deed_against_requests(broker))
+            change => attribute_to(change)
+                .or_else(|| self.slow_requests_command(broker))
                 .or_else(|| self.heaviest_load()),
         };
         (Link::now(text), cause)
@@ -357,7 +366,7 @@ impl Case<'_> {
         let setting = || Cause::Root(Link::now("that is its configured request-time".to_owned()));
         (
             Link::now(text),
-            self.deed_against_requests(broker).or_else(setting),
+            self.slow_requests_command(broker).or_else(setting),
         )
     }
 
@@ -373,6 +382,6 @@ impl Case<'_> {
     pub(super) fn link_broken(self, one: Peer, two: Peer) -> (Link, Cause) {
         let state = link_state(self.simulation.link_state(one, two));
         let text = action::link(state, one, two, self.config());
-        (Link::now(text), self.deed_between(one, two))
+        (Link::now(text), self.link_command(one, two))
     }
 }

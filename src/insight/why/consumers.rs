@@ -1,7 +1,7 @@
 //! Root-cause analysis of consumer lag, open or hanging transactions, and transaction coordinators.
 
-use super::actions::{blame, joins};
-use super::{Case, Cause, Effect, Link};
+use super::actions::{attribute_to, joins};
+use super::{Cause, Context, Effect, Link};
 use crate::insight::events::message::count;
 use crate::insight::names::transactional_id;
 use crate::insight::warning::Subject;
@@ -21,7 +21,7 @@ use crate::sim::view::{
 /// The lag, in records, from which a group's lag is explained.
 const LAG_MIN: u64 = 100;
 
-impl<'a> Case<'a> {
+impl<'a> Context<'a> {
     pub(super) fn of_transactions(self) -> Vec<Effect> {
         let producers = self.insight.producers().iter();
         let mut effects: Vec<Effect> = producers
@@ -118,8 +118,9 @@ impl<'a> Case<'a> {
                 matches!(fact, Fact::GroupRebalancing { group: other, .. } if *other == group)
             });
             Cause::Via(Link { at, text }, Box::new(self.member_change(group)))
-        } else if let Some(away) = read.find_map(|it| self.leader_away(it.partition)) {
-            Cause::Effect(away)
+        } else if let Some(unavailable) = read.find_map(|it| self.leader_unavailable(it.partition))
+        {
+            Cause::Effect(unavailable)
         } else if let Some(partition) = self.lagging_hot_partition(view, lag) {
             Cause::Effect(Effect::Skewed(partition))
         } else if lag >= LAG_MIN {
@@ -138,11 +139,12 @@ impl<'a> Case<'a> {
         (is_hot && lag >= LAG_MIN && worst.lag()? > lag / 2).then_some(worst.partition)
     }
 
-    fn leader_away(self, partition: PartitionIndex) -> Option<Effect> {
+    fn leader_unavailable(self, partition: PartitionIndex) -> Option<Effect> {
         let Some(leader) = self.simulation.partition_state(partition).leader else {
             return Some(Effect::Leaderless(partition));
         };
-        self.is_away(leader).then_some(Effect::Away(leader))
+        self.is_unavailable(leader)
+            .then_some(Effect::Unavailable(leader))
     }
 
     pub(super) fn slow_consumers(self, group: GroupIndex) -> (Link, Cause) {
@@ -191,9 +193,9 @@ impl<'a> Case<'a> {
                 );
             }
             // A coordinator that is down lists none of its transactions.
-            let away = (self.config().broker_indices()).find(|&it| self.is_away(it));
-            let away = away.filter(|_| self.simulation.hanging_transactions() == 0);
-            let cause = away.map_or(Effect::Hanging(partition), Effect::Away);
+            let unavailable = (self.config().broker_indices()).find(|&it| self.is_unavailable(it));
+            let unavailable = unavailable.filter(|_| self.simulation.hanging_transactions() == 0);
+            let cause = unavailable.map_or(Effect::Hanging(partition), Effect::Unavailable);
             return (Link::now(text), Cause::Effect(cause));
         };
         let shown = names::shown(&id.transactional_id);
@@ -225,13 +227,13 @@ impl<'a> Case<'a> {
                 .then_some(true)
         });
         let text = "the transaction is hanging; abort it with kafka-transactions.sh";
-        (Link::now(text.to_owned()), blame(delay))
+        (Link::now(text.to_owned()), attribute_to(delay))
     }
 
     /// Skipped markers whose records do not have the outcome that was decided.
     pub(super) fn harmful_skips(self) -> impl Iterator<Item = &'a SkippedMarker> {
         let all = self.simulation.skipped_markers();
-        all.filter_map(|(skipped, fate)| skipped.is_harmful(fate).then_some(skipped))
+        all.filter_map(|(skipped, outcome)| skipped.is_harmful(outcome).then_some(skipped))
     }
 
     pub(super) fn marker_skipped(self, partition: PartitionIndex) -> (Link, Cause) {
@@ -284,7 +286,7 @@ impl<'a> Case<'a> {
         let ids = self.simulation.transactions();
         let known = ids.iter().find(|view| &*view.transactional_id == id);
         let obstacle = self.producer_finding(producer).or_else(|| {
-            Some(self.behind(
+            Some(self.obstacle_cause(
                 producer,
                 &obstacle::of_coordinator(producer, self.simulation)?,
             ))
@@ -293,7 +295,7 @@ impl<'a> Case<'a> {
             let text = format!("the coordinator of {shown} is unavailable");
             let cause =
                 (obstacle.unwrap_or_else(|| self.held_request(producer, None))).or_else(|| {
-                    self.behind(producer, &obstacle::of_metadata(producer, self.simulation))
+                    self.obstacle_cause(producer, &obstacle::of_metadata(producer, self.simulation))
                 });
             return (Link::now(text), cause.or_else(|| self.aftermath(producer)));
         };

@@ -1,7 +1,7 @@
 //! Root-cause analysis of undelivered records: maps a producer's obstacle, such as a dead leader or
 //! a quota, to the next effect or command in the causal chain.
 
-use super::{Case, Cause, Effect, Link};
+use super::{Cause, Context, Effect, Link};
 use crate::insight::events::message::count;
 use crate::insight::names;
 use crate::insight::obstacle::{self, Awaited, Bottleneck, Obstacle, connection, longest_wait};
@@ -11,27 +11,31 @@ use crate::sim::fact::{BlockedOn, Fact, Node};
 use crate::sim::ids::{BrokerIndex, PartitionIndex, ProducerIndex};
 use crate::sim::view::{ConnectionState, ProducerView};
 
-impl Case<'_> {
+impl Context<'_> {
     /// A producer's first obstacle, or else its load.
-    pub(super) fn suspect(self, view: &ProducerView) -> Cause {
-        self.through(view.index, obstacle::first(view, self.simulation))
+    pub(super) fn first_obstacle(self, view: &ProducerView) -> Cause {
+        self.blocked_request(view.index, obstacle::first(view, self.simulation))
     }
 
     /// The request that a bottleneck holds up, as the step before its obstacle.
-    pub(super) fn through(self, producer: ProducerIndex, bottleneck: Option<Bottleneck>) -> Cause {
+    pub(super) fn blocked_request(
+        self,
+        producer: ProducerIndex,
+        bottleneck: Option<Bottleneck>,
+    ) -> Cause {
         let Some(bottleneck) = bottleneck else {
             return Cause::Effect(Effect::Load(producer));
         };
         Cause::Effect(match (bottleneck.awaited, bottleneck.brokers.first()) {
             (Awaited::Metadata, _) => Effect::NoMetadata(producer),
             (Awaited::Transaction, _) => Effect::Coordinator(producer),
-            (_, Some(&broker)) => Effect::Unanswered(producer, broker, bottleneck.obstacle),
-            (_, None) => return self.behind(producer, &bottleneck),
+            (_, Some(&broker)) => Effect::NoResponse(producer, broker, bottleneck.obstacle),
+            (_, None) => return self.obstacle_cause(producer, &bottleneck),
         })
     }
 
     /// The cause of a bottleneck's obstacle.
-    pub(super) fn behind(self, producer: ProducerIndex, bottleneck: &Bottleneck) -> Cause {
+    pub(super) fn obstacle_cause(self, producer: ProducerIndex, bottleneck: &Bottleneck) -> Cause {
         let text = || bottleneck.obstacle.text(&[], producer, self.simulation);
         let wait = || longest_wait(&self.simulation.producer(producer));
         match (bottleneck.obstacle, bottleneck.brokers.first()) {
@@ -61,7 +65,7 @@ impl Case<'_> {
         obstacle: Obstacle,
     ) -> Cause {
         Cause::Effect(match (obstacle, producer) {
-            (Obstacle::Broker(_), _) => Effect::Away(broker),
+            (Obstacle::Broker(_), _) => Effect::Unavailable(broker),
             (Obstacle::Link(_, peer), _) => Effect::LinkBroken(peer, Peer::Broker(broker)),
             (Obstacle::MinIsr(partition), _) => Effect::TooFewInSync(partition),
             (Obstacle::Stalled(partition), _) => Effect::Stalled(partition),
@@ -104,11 +108,11 @@ impl Case<'_> {
         let view = self.simulation.producer(producer);
         match obstacle::at_leader(&view, leader, partitions, self.simulation) {
             Some(obstacle) => self.at_broker(Some(producer), leader, obstacle),
-            None => self.through(producer, obstacle::indirect(&view, self.simulation)),
+            None => self.blocked_request(producer, obstacle::indirect(&view, self.simulation)),
         }
     }
 
-    /// Like [`Case::obstacle`], but only if the obstacle stops every write.
+    /// Like [`Context::obstacle`], but only if the obstacle stops every write.
     pub(super) fn outage(
         self,
         producer: ProducerIndex,
@@ -120,7 +124,7 @@ impl Case<'_> {
         (obstacle.is_outage()).then(|| self.at_broker(Some(producer), leader, obstacle))
     }
 
-    pub(super) fn unanswered(
+    pub(super) fn no_response(
         self,
         producer: ProducerIndex,
         broker: BrokerIndex,

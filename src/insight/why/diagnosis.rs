@@ -2,14 +2,14 @@
 //! reordered records by their root cause.
 //!
 //! A chain describes the present, and a fault is often over before its records fail. Each sample
-//! therefore also explains the retries and delays of producers, and keeps those [`Clues`] until a
-//! record is harmed.
+//! therefore also explains the retries and delays of producers, and keeps those [`Evidence`] until
+//! a record is harmed.
 
 use std::sync::Arc;
 
-use super::clues::{Clues, Interruption};
+use super::evidence::{Evidence, Interruption};
 use super::harm::{Harm, Incident};
-use super::{Case, Cause, Chain, Explanation, Link};
+use super::{Cause, Chain, Context, Explanation, Link};
 use crate::compact::{Sort, SortedMap, SortedSet};
 use crate::insight::ledger::{DuplicateCause, Tally};
 use crate::insight::warning::WarningKind;
@@ -74,14 +74,14 @@ impl Diagnosis {
     pub(crate) fn headline(&self, config: &Config) -> Link {
         let first = self.producers.first().copied();
         let name = first.map_or("", |it| names::producer(config, it));
-        let whose = match self.producers.len() {
+        let owner = match self.producers.len() {
             0 | 1 => name.to_owned(),
             2 => format!("{name} and 1 other producer"),
             count => format!("{name} and {} other producers", count - 1),
         };
         let text = self
             .harm
-            .text(self.records, &whose, self.exception.as_deref());
+            .text(self.records, &owner, self.exception.as_deref());
         Link::since(self.first, text)
     }
 }
@@ -101,7 +101,7 @@ pub(crate) struct Diagnoses {
 /// The diagnostic state of a producer that has had delays or errors.
 #[derive(Clone, Debug, Default)]
 struct Watch {
-    clues: Clues,
+    evidence: Evidence,
     counted: Counts,
     harms: SortedMap<Harm, Ongoing>,
 }
@@ -159,7 +159,7 @@ impl Diagnoses {
         }
         for trace in &batch.traces {
             if let TraceStep::Truncated { .. } = trace.step {
-                self.watch(trace.producer).clues.truncated = Some((trace.partition, trace.at));
+                self.watch(trace.producer).evidence.truncated = Some((trace.partition, trace.at));
             }
         }
         for (&(producer, class), &calls) in &batch.repeated_refusals {
@@ -169,8 +169,8 @@ impl Diagnoses {
         }
     }
 
-    pub(super) fn clues(&self, producer: ProducerIndex) -> Option<&Clues> {
-        self.watches.get(&producer).map(|it| &it.clues)
+    pub(super) fn evidence(&self, producer: ProducerIndex) -> Option<&Evidence> {
+        self.watches.get(&producer).map(|it| &it.evidence)
     }
 
     fn watch(&mut self, producer: ProducerIndex) -> &mut Watch {
@@ -249,31 +249,31 @@ impl Diagnoses {
             }
             _ => return,
         };
-        self.watch(producer).clues.note(interruption);
+        self.watch(producer).evidence.note(interruption);
     }
 
     /// Explains what has happened since the last sample.
     pub(in crate::insight) fn sample(&mut self, simulation: &Simulation, insight: &Insight) {
-        let case = Case {
+        let context = Context {
             simulation,
             insight,
         };
-        self.count(case);
+        self.count(context);
         // A clue is only of use if it leads to a command.
         if !insight.history.is_empty() {
-            self.update_clues(case);
+            self.update_evidence(context);
         }
         for (_, watch) in self.watches.iter_mut() {
             for ongoing in watch.harms.values_mut() {
-                ongoing.diagnose(case, &mut watch.clues, &mut self.found);
+                ongoing.diagnose(context, &mut watch.evidence, &mut self.found);
             }
         }
-        self.explain_warnings(case);
+        self.explain_warnings(context);
     }
 
-    fn explain_warnings(&mut self, case: Case<'_>) {
-        for warning in &case.insight.warnings().all()[self.warnings.len()..] {
-            let effects = case.of_warning(warning).into_iter();
+    fn explain_warnings(&mut self, context: Context<'_>) {
+        for warning in &context.insight.warnings().all()[self.warnings.len()..] {
+            let effects = context.of_warning(warning).into_iter();
             let cause = effects.map(Cause::Effect).next().unwrap_or(Cause::Unknown);
             let is_loss = warning.kind() == Some(WarningKind::AcknowledgedLoss);
             let loss = self
@@ -281,24 +281,24 @@ impl Diagnoses {
                 .iter()
                 .find(|it| is_loss && it.harm == Harm::Lost);
             self.warnings
-                .push(loss.map_or_else(|| case.follow(cause), |it| it.cause.clone()));
+                .push(loss.map_or_else(|| context.follow(cause), |it| it.cause.clone()));
         }
     }
 
-    fn count(&mut self, case: Case<'_>) {
-        let (ledger, aborted) = (case.insight.ledger(), case.insight.aborted());
+    fn count(&mut self, context: Context<'_>) {
+        let (ledger, aborted) = (context.insight.ledger(), context.insight.aborted());
         let total = Counts::of(&ledger.total(), aborted.total());
         if std::mem::replace(&mut self.counted, total) == total {
             return;
         }
-        for producer in case.simulation.exact_producers() {
+        for producer in context.simulation.exact_producers() {
             let counts = Counts::of(&ledger.of(producer), aborted.of(producer));
             let known = self.watches.get(&producer).map(|it| it.counted);
             let before = known.unwrap_or_default();
             for ((harm, now), (_, before)) in counts.harms().zip(before.harms()) {
                 if now != before {
                     let watch = self.watch(producer);
-                    let incident = Incident::new(producer, harm, case.simulation.now());
+                    let incident = Incident::new(producer, harm, context.simulation.now());
                     watch.add(incident, now.cast_signed() - before.cast_signed());
                     watch.counted = counts;
                 }
@@ -306,24 +306,24 @@ impl Diagnoses {
         }
     }
 
-    fn update_clues(&mut self, case: Case<'_>) {
-        let views = case.insight.producers();
+    fn update_evidence(&mut self, context: Context<'_>) {
+        let views = context.insight.producers();
         let (done, due) = views.split_at(self.next.min(views.len()));
         let mut updates = 0;
-        let is_exact = |it: &&ProducerView| case.simulation.focus().has_producer(it.index);
+        let is_exact = |it: &&ProducerView| context.simulation.focus().has_producer(it.index);
         for view in due.iter().chain(done).filter(is_exact) {
-            let clues = self.watches.get(&view.index).map(|it| &it.clues);
-            let is_interrupted = clues.is_some_and(Clues::has_unexplained);
-            let is_due = clues.is_none_or(|it| it.is_due(case.simulation.now()));
-            let delay = case.delay(view).filter(|_| is_due);
+            let evidence = self.watches.get(&view.index).map(|it| &it.evidence);
+            let is_interrupted = evidence.is_some_and(Evidence::has_unexplained);
+            let is_due = evidence.is_none_or(|it| it.is_due(context.simulation.now()));
+            let delay = context.delay(view).filter(|_| is_due);
             if !is_interrupted && delay.is_none() {
                 continue;
             }
-            let clues = &mut self.watch(view.index).clues;
+            let evidence = &mut self.watch(view.index).evidence;
             if let Some(since) = delay {
-                clues.explain_delay(case, view.index, since);
+                evidence.explain_delay(context, view.index, since);
             }
-            clues.explain_interruptions(case, view.index);
+            evidence.explain_interruptions(context, view.index);
             updates += 1;
             if updates == UPDATES_MAX {
                 self.next = view.index.index() + 1;
@@ -351,22 +351,28 @@ impl Watch {
 }
 
 impl Ongoing {
-    fn diagnose(&mut self, case: Case<'_>, clues: &mut Clues, found: &mut Vec<Arc<Diagnosis>>) {
+    fn diagnose(
+        &mut self,
+        context: Context<'_>,
+        evidence: &mut Evidence,
+        found: &mut Vec<Arc<Diagnosis>>,
+    ) {
         let Some((records, first)) = self.new.take() else {
             return;
         };
-        let now = case.simulation.now();
+        let now = context.simulation.now();
         if first == SimTime::NEVER {
             // Repeated refusals have no time of their own.
             self.incident.at = now;
         }
-        let is_stale = |(_, made): (usize, SimTime)| {
-            REVIEW <= now.since(made) || case.insight.history.has_steps_after(made)
+        let is_stale = |(_, diagnosed_at): (usize, SimTime)| {
+            REVIEW <= now.since(diagnosed_at)
+                || context.insight.history.has_steps_after(diagnosed_at)
         };
         if records > 0 && self.diagnosis.is_none_or(is_stale) {
-            clues.explain_interruptions(case, self.incident.producer);
-            let cause = case.cause_of(&self.incident, clues);
-            let index = self.enter(cause, first.min(now), case.config(), found);
+            evidence.explain_interruptions(context, self.incident.producer);
+            let cause = context.cause_of(&self.incident, evidence);
+            let index = self.enter(cause, first.min(now), context.config(), found);
             self.diagnosis = index.map(|index| (index, now)).or(self.diagnosis);
         }
         if let Some((index, _)) = self.diagnosis {
@@ -392,8 +398,11 @@ impl Ongoing {
     ) -> Option<usize> {
         let service = |producer| names::service(names::producer(config, producer));
         let is_same = |other: &Diagnosis| {
-            let own = service(self.incident.producer);
-            let is_service = other.producers.iter().any(|&it| service(it) == own);
+            let incident_service = service(self.incident.producer);
+            let is_service = other
+                .producers
+                .iter()
+                .any(|&it| service(it) == incident_service);
             let (a, b) = (&other.cause.chain, &cause.chain);
             match (other.cause.is_fault, cause.is_fault) {
                 (true, true) => a.last() == b.last() && (is_service || a.first() == b.first()),

@@ -1,8 +1,8 @@
 //! Root-cause analysis of infrastructure findings, such as failed authentication, saturated threads
 //! or a full disk or heap, and of brokers that halted because of them.
 
-use super::actions::blame;
-use super::{Case, Cause, Effect, Link};
+use super::actions::attribute_to;
+use super::{Cause, Context, Effect, Link};
 use crate::insight::finding::Observed;
 use crate::insight::warning::{Subject, WarningKind};
 use crate::sim::command::operation::Step;
@@ -11,7 +11,7 @@ use crate::sim::fact::symptom::{Seen, SymptomKind};
 use crate::sim::ids::{BrokerIndex, ProducerIndex};
 use crate::sim::time::{SimSpan, SimTime};
 
-impl<'a> Case<'a> {
+impl<'a> Context<'a> {
     pub(super) fn findings(self, subject: Subject) -> Vec<Effect> {
         let findings = WarningKind::findings(subject, self.simulation);
         findings
@@ -54,8 +54,8 @@ impl<'a> Case<'a> {
                 .churning_producer()
                 .or_else(|| self.shrunk_heap(broker)),
             (WarningKind::HandlersSaturated, Subject::Broker(broker)) => self
-                .deed_against_requests(broker)
-                .or_else(|| blame(self.disk_rate_change(broker))),
+                .slow_requests_command(broker)
+                .or_else(|| attribute_to(self.disk_rate_change(broker))),
             (WarningKind::SlowCallbacks, Subject::Producer(producer)) => {
                 self.deployed(producer, |it| Some(it.callback_time? > SimSpan::ZERO))
             }
@@ -138,7 +138,7 @@ impl<'a> Case<'a> {
             Cause::Root(Link::now(finding.definition().cause.to_owned()))
         };
         let cause = crash.map_or_else(
-            || blame(change).or_else(setting),
+            || attribute_to(change).or_else(setting),
             |it| Cause::Effect(Effect::Halted(broker, it.symptom.kind)),
         );
         (

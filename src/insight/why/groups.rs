@@ -1,8 +1,8 @@
 //! Root-cause analysis of a consumer group's repeated rebalances, and of lag or duplicates in a
 //! consume-transform-produce (`source`) load.
 
-use super::actions::blame;
-use super::{Case, Cause, Effect, Link};
+use super::actions::attribute_to;
+use super::{Cause, Context, Effect, Link};
 use crate::insight::events::message::count;
 use crate::insight::names;
 use crate::insight::warning::rebalances;
@@ -12,7 +12,7 @@ use crate::sim::fact::Fact;
 use crate::sim::ids::GroupIndex;
 use crate::sim::simulation::source::{Interruption, InterruptionKind};
 
-impl Case<'_> {
+impl Context<'_> {
     pub(super) fn rebalances(self, group: GroupIndex) -> (Link, Cause) {
         let name = names::group(self.config(), group);
         let generation = self.simulation.group(group).generation;
@@ -109,7 +109,7 @@ impl Case<'_> {
 
     /// The last command that stopped the producer before the interruption.
     fn stopped_at(self, interruption: Interruption) -> Cause {
-        blame(self.last_change(|it| match it.step {
+        attribute_to(self.last_change(|it| match it.step {
             Step::Command(Command::Producer(producer, fault)) => {
                 let stops = producer == interruption.producer && fault != ProducerFault::Resume;
                 (stops && it.at <= interruption.at).then_some(true)

@@ -3,8 +3,8 @@
 
 use std::sync::Arc;
 
-use super::clues::{Clues, Interruption};
-use super::{Case, Cause, Effect, Explanation, Link};
+use super::evidence::{Evidence, Interruption};
+use super::{Cause, Context, Effect, Explanation, Link};
 use crate::insight::events::log::{exception_of, producer_of};
 use crate::insight::events::message::{count, sentence};
 use crate::insight::ledger::DuplicateCause;
@@ -59,7 +59,7 @@ impl Harm {
         }
     }
 
-    pub(super) fn text(self, records: u64, whose: &str, exception: Option<&Exception>) -> String {
+    pub(super) fn text(self, records: u64, owner: &str, exception: Option<&Exception>) -> String {
         let error = exception.map_or_else(String::new, |it| {
             format!("{}: {}", it.name(), it.text.trim_end_matches('.'))
         });
@@ -73,7 +73,7 @@ impl Harm {
             Self::Duplicated(_) => ("record", format!("{were} written again")),
             Self::Reordered => ("record", format!("{were} written out of order")),
         };
-        format!("{} of {whose} {what}", count(records, noun))
+        format!("{} of {owner} {what}", count(records, noun))
     }
 }
 
@@ -203,43 +203,43 @@ fn code_of(class: ErrorClass) -> Option<ErrorCode> {
     }
 }
 
-impl Case<'_> {
-    /// Also notes a failure's fault in `clues`, for the errors that follow from it.
-    pub(super) fn cause_of(self, incident: &Incident, clues: &mut Clues) -> Explanation {
+impl Context<'_> {
+    /// Also notes a failure's fault in `evidence`, for the errors that follow from it.
+    pub(super) fn cause_of(self, incident: &Incident, evidence: &mut Evidence) -> Explanation {
         let producer = incident.producer;
         let cause = match incident.harm {
-            Harm::Failed(class) | Harm::Refused(class) => self.error(incident, class, clues),
-            Harm::Lost => self.loss(producer, clues),
-            Harm::Abandoned => self.abandonment(producer, clues),
-            Harm::Aborted => self.abort(producer, clues),
-            Harm::Duplicated(cause) => self.duplicate(producer, cause, clues),
-            Harm::Reordered => self.reordering(producer, clues),
+            Harm::Failed(class) | Harm::Refused(class) => self.error(incident, class, evidence),
+            Harm::Lost => self.loss(producer, evidence),
+            Harm::Abandoned => self.abandonment(producer, evidence),
+            Harm::Aborted => self.abort(producer, evidence),
+            Harm::Duplicated(cause) => self.duplicate(producer, cause, evidence),
+            Harm::Reordered => self.reordering(producer, evidence),
         };
         if incident.harm.error().is_some() && cause.is_fault {
-            clues.failed = Some((cause.clone(), incident.at));
+            evidence.failed = Some((cause.clone(), incident.at));
         }
         cause
     }
 
-    fn error(self, incident: &Incident, class: ErrorClass, clues: &Clues) -> Explanation {
+    fn error(self, incident: &Incident, class: ErrorClass, evidence: &Evidence) -> Explanation {
         let (producer, code) = (incident.producer, code_of(class));
         let injected = || self.fault(self.injected(Some(incident.partition?), code, None));
         let recent = injected().filter(|it| it.is_recent(incident.at));
         let found = recent.or_else(|| match Family::of(class) {
-            Family::Timeout => Some(self.timeout(incident, class, clues)),
-            Family::Retriable => Some(self.retriable(incident, code, clues)),
+            Family::Timeout => Some(self.timeout(incident, class, evidence)),
+            Family::Retriable => Some(self.retriable(incident, code, evidence)),
             Family::Denied => self.denial(producer).map(|it| self.follow(it)),
             Family::TooLarge => self.too_large(incident),
             Family::Fenced => self
-                .fencing(producer, clues)
-                .or_else(|| self.earlier(producer, clues)),
+                .fencing(producer, evidence)
+                .or_else(|| self.earlier_fault(producer, evidence)),
             Family::Consequence => self
-                .earlier(producer, clues)
-                .or_else(|| self.fencing(producer, clues)),
+                .earlier_fault(producer, evidence)
+                .or_else(|| self.fencing(producer, evidence)),
             Family::Rebalanced => self.rebalance(producer, SimTime::ZERO),
             Family::Invalid => self.missing_key(incident),
             Family::UnknownId => (self.producer_finding(producer).map(|it| self.follow(it)))
-                .or_else(|| self.earlier(producer, clues)),
+                .or_else(|| self.earlier_fault(producer, evidence)),
             Family::Other => None,
         });
         match found {
@@ -248,7 +248,7 @@ impl Case<'_> {
         }
     }
 
-    fn timeout(self, incident: &Incident, class: ErrorClass, clues: &Clues) -> Explanation {
+    fn timeout(self, incident: &Incident, class: ErrorClass, evidence: &Evidence) -> Explanation {
         let (producer, now) = (incident.producer, self.simulation.now());
         let is_full = class.is_java(Java::BufferExhausted) || class == Rdkafka::QueueFull.into();
         let present = self.follow(match (incident.harm, incident.partition) {
@@ -258,16 +258,17 @@ impl Case<'_> {
         });
         let limit = self.simulation.client_settings(producer).delivery_timeout();
         let is_in_time = |at: SimTime| limit.is_some_and(|limit| now.since(at) <= limit);
-        let interrupted = clues.interrupted(None).filter(|it| is_in_time(it.1));
+        let interrupted = evidence.interrupted(None).filter(|it| is_in_time(it.1));
         let deposed = incident.partition.and_then(|partition| {
             let (former, at) = self.insight.history.former_leader(partition)?;
             is_in_time(at).then(|| self.fault(Cause::Effect(Effect::Deposed(partition, former))))?
         });
         // The longest delay names the fault. A chain about this record's partition is more exact.
-        let cause = match clues.recent_delay(now) {
+        let cause = match evidence.recent_delay(now) {
             Some(delay) => {
-                let mut own = [Some(present), deposed].into_iter().flatten();
-                own.find(|it| it.chain.last() == delay.chain.last())
+                let mut specific = [Some(present), deposed].into_iter().flatten();
+                specific
+                    .find(|it| it.chain.last() == delay.chain.last())
                     .unwrap_or(delay)
             }
             None if present.is_fault => present,
@@ -321,13 +322,18 @@ impl Case<'_> {
         )))
     }
 
-    fn retriable(self, incident: &Incident, code: Option<ErrorCode>, clues: &Clues) -> Explanation {
+    fn retriable(
+        self,
+        incident: &Incident,
+        code: Option<ErrorCode>,
+        evidence: &Evidence,
+    ) -> Explanation {
         let producer = incident.producer;
         let exists = |it: &PartitionIndex| self.simulation.find_partition(it.name()).is_some();
         let Some(partition) = incident.partition.filter(exists) else {
             return self.follow(Cause::Effect(Effect::NoMetadata(producer)));
         };
-        let cause = self.interruption(producer, Interruption::Error(partition, code), clues);
+        let cause = self.interruption(producer, Interruption::Error(partition, code), evidence);
         let cause = cause.unwrap_or_else(|| self.follow(self.undelivered(producer, partition)));
         let retries = match self.simulation.client_settings(producer) {
             ClientConfig::Java(it) => it.retries,
@@ -391,15 +397,23 @@ impl Case<'_> {
     }
 
     /// The latest fault that left the client in a state from which further errors follow.
-    pub(super) fn earlier(self, producer: ProducerIndex, clues: &Clues) -> Option<Explanation> {
-        let truncated = clues.truncated.and_then(|(partition, at)| {
+    pub(super) fn earlier_fault(
+        self,
+        producer: ProducerIndex,
+        evidence: &Evidence,
+    ) -> Option<Explanation> {
+        let truncated = evidence.truncated.and_then(|(partition, at)| {
             Some((self.fault(Cause::Effect(Effect::Truncated(partition)))?, at))
         });
-        let known = [clues.interrupted(None), truncated, clues.failed.clone()];
+        let known = [
+            evidence.interrupted(None),
+            truncated,
+            evidence.failed.clone(),
+        ];
         let latest = known.into_iter().flatten().max_by_key(|it| it.1);
         (self.denial(producer).and_then(|it| self.fault(it)))
             .or(latest.map(|it| it.0))
-            .or_else(|| clues.longest_delay(SimTime::ZERO))
+            .or_else(|| evidence.longest_delay(SimTime::ZERO))
             .or_else(|| self.fault(self.any_injected(producer)))
     }
 
@@ -411,15 +425,15 @@ impl Case<'_> {
         })
     }
 
-    fn loss(self, producer: ProducerIndex, clues: &Clues) -> Explanation {
+    fn loss(self, producer: ProducerIndex, evidence: &Evidence) -> Explanation {
         let acks = self.simulation.client_settings(producer).acks();
-        let truncated = clues.truncated.filter(|&(_, at)| {
-            acks != Some(Acks::None) || clues.interrupted(None).is_none_or(|it| it.1 <= at)
+        let truncated = evidence.truncated.filter(|&(_, at)| {
+            acks != Some(Acks::None) || evidence.interrupted(None).is_none_or(|it| it.1 <= at)
         });
         let Some((partition, _)) = truncated else {
             let text = "with acks=0, a record counts as delivered once it is written to the socket";
-            let cause = self.earlier(producer, clues);
-            let cause = cause.unwrap_or_else(|| self.present_holdup(producer));
+            let cause = self.earlier_fault(producer, evidence);
+            let cause = cause.unwrap_or_else(|| self.current_delay_cause(producer));
             return cause.after(Link::now(text.to_owned()));
         };
         let view = self.simulation.partition_state(partition);
@@ -441,13 +455,13 @@ impl Case<'_> {
         (self.follow(Cause::Effect(Effect::Truncated(partition)))).after(Link::now(text))
     }
 
-    fn abandonment(self, producer: ProducerIndex, clues: &Clues) -> Explanation {
+    fn abandonment(self, producer: ProducerIndex, evidence: &Evidence) -> Explanation {
         let now = self.simulation.now();
         let ended = self.process_change(producer, now - self.config().sample);
-        let is_fenced = || self.fencing(producer, clues);
-        let failed = || clues.failed.clone().map(|it| it.0);
+        let is_fenced = || self.fencing(producer, evidence);
+        let failed = || evidence.failed.clone().map(|it| it.0);
         let cause = (self.fault(ended))
-            .or_else(|| clues.recent_delay(now))
+            .or_else(|| evidence.recent_delay(now))
             .or_else(failed)
             .or_else(is_fenced);
         let text = "the process ended before an acknowledgement came";
@@ -479,7 +493,12 @@ impl Case<'_> {
         Cause::Root(Link::now(text.to_owned()))
     }
 
-    fn duplicate(self, producer: ProducerIndex, how: DuplicateCause, clues: &Clues) -> Explanation {
+    fn duplicate(
+        self,
+        producer: ProducerIndex,
+        how: DuplicateCause,
+        evidence: &Evidence,
+    ) -> Explanation {
         let text = match how {
             DuplicateCause::Timeout | DuplicateCause::Disconnect | DuplicateCause::BrokerError => {
                 format!(
@@ -499,15 +518,15 @@ impl Case<'_> {
             }
             DuplicateCause::Unknown => "the client retried".into(),
         };
-        let failed = clues
+        let failed = evidence
             .failed
             .clone()
             .filter(|_| how == DuplicateCause::Application);
-        (failed.map_or_else(|| self.retry(producer, Some(how), clues), |it| it.0))
+        (failed.map_or_else(|| self.retry(producer, Some(how), evidence), |it| it.0))
             .after(Link::now(text))
     }
 
-    fn reordering(self, producer: ProducerIndex, clues: &Clues) -> Explanation {
+    fn reordering(self, producer: ProducerIndex, evidence: &Evidence) -> Explanation {
         let client = self.simulation.client_settings(producer);
         let text = match client.max_in_flight() {
             limit @ 2.. if !client.is_idempotent() => format!(
@@ -516,7 +535,7 @@ impl Case<'_> {
             ),
             _ => "a batch that the client had given up on arrived after a later one".to_owned(),
         };
-        self.retry(producer, None, clues).after(Link::now(text))
+        self.retry(producer, None, evidence).after(Link::now(text))
     }
 
     /// Why the client last sent records again.
@@ -524,16 +543,16 @@ impl Case<'_> {
         self,
         producer: ProducerIndex,
         kind: Option<DuplicateCause>,
-        clues: &Clues,
+        evidence: &Evidence,
     ) -> Explanation {
-        (clues.interrupted(kind).map(|it| it.0))
-            .or_else(|| self.earlier(producer, clues))
-            .unwrap_or_else(|| self.present_holdup(producer))
+        (evidence.interrupted(kind).map(|it| it.0))
+            .or_else(|| self.earlier_fault(producer, evidence))
+            .unwrap_or_else(|| self.current_delay_cause(producer))
     }
 
     /// A fault that holds a producer up, or anything else that delays it noticeably.
-    fn present_holdup(self, producer: ProducerIndex) -> Explanation {
-        let cause = self.follow(self.holdup(producer));
+    fn current_delay_cause(self, producer: ProducerIndex) -> Explanation {
+        let cause = self.follow(self.delay_cause(producer));
         if cause.is_fault || self.delay(&self.simulation.producer(producer)).is_some() {
             return cause;
         }

@@ -1,7 +1,7 @@
 //! Root-cause analysis of a firing alert (a page): the causal chain to the fault behind it.
 
 use super::history::Applied;
-use super::{Case, Cause, Chain, Effect, Explanation, Link};
+use super::{Cause, Chain, Context, Effect, Explanation, Link};
 use crate::compact::Sort;
 use crate::insight::metrics::reading::of_topic;
 use crate::insight::names::transactional_id;
@@ -36,12 +36,12 @@ pub(crate) fn of_page(
     simulation: &Simulation,
     insight: &Insight,
 ) -> Option<Chain> {
-    let case = Case {
+    let context = Context {
         simulation,
         insight,
     };
     let all = page.subjects.iter().flat_map(|&subject| {
-        let candidates = case.candidates(subject, page.since).into_iter();
+        let candidates = context.candidates(subject, page.since).into_iter();
         candidates.map(move |it| (subject, it))
     });
     let is_fault = |command: &Applied, chain: &[Link]| {
@@ -73,7 +73,7 @@ pub(crate) fn of_page(
     Some(found.after(link).chain.to_vec())
 }
 
-impl Case<'_> {
+impl Context<'_> {
     /// The chains about a subject that end at a command or a setting, the most direct first.
     fn candidates(self, subject: Subject, since: SimTime) -> Vec<Explanation> {
         let partitions = self.insight.partitions();
@@ -105,9 +105,9 @@ impl Case<'_> {
                 chain: it.chain(self.config()).into(),
                 ..it.cause.clone()
             });
-            let clues = diagnoses.clues(producer).into_iter();
-            let clues = clues.flat_map(|it| [it.latest(), it.interrupted(None)]);
-            let recent = clues
+            let evidence = diagnoses.evidence(producer).into_iter();
+            let evidence = evidence.flat_map(|it| [it.latest(), it.interrupted(None)]);
+            let recent = evidence
                 .flatten()
                 .filter(|(_, at)| since <= *at + METRIC_WINDOW);
             all.extend((harm.chain(recent.map(|(it, _)| it))).filter(|it| it.is_fault));

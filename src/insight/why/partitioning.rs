@@ -1,6 +1,6 @@
 //! Root-cause analysis of hot partitions, and of keys that are split over several partitions.
 
-use super::{Case, Cause, Effect, Link};
+use super::{Cause, Context, Effect, Link};
 use crate::compact::Sort;
 use crate::insight::metrics::metric::{Metric, PartitionFigure};
 use crate::insight::metrics::reading::of_topic;
@@ -13,7 +13,7 @@ use crate::sim::config::Peer;
 use crate::sim::ids::{PartitionIndex, TopicIndex};
 use crate::sim::view::PartitionView;
 
-impl Case<'_> {
+impl Context<'_> {
     /// The partitions that the dashboard flags, for their record count or their present rate.
     pub(super) fn hot_partitions(self, topic: TopicIndex) -> Vec<PartitionIndex> {
         let partitions = of_topic(self.insight.partitions(), topic);
@@ -33,10 +33,10 @@ impl Case<'_> {
 
     /// For each measure of load, every partition's value divided by the mean.
     fn over_mean(self, partitions: &[PartitionView]) -> [(&'static str, Vec<f64>); 3] {
-        let rate = |view: &PartitionView, figure| {
+        let rate = |view: &PartitionView, metric| {
             let series = self
                 .insight
-                .series(Metric::Partition(view.name(), figure))?;
+                .series(Metric::Partition(view.name(), metric))?;
             Some(series.buckets().next_back()?.last)
         };
         let recent =
@@ -101,12 +101,14 @@ impl Case<'_> {
                         obstacle::first(&it, simulation).filter(|it| !it.brokers.is_empty())?,
                     ))
                 });
-                first.map_or(Cause::Unknown, |(producer, it)| self.behind(producer, &it))
+                first.map_or(Cause::Unknown, |(producer, it)| {
+                    self.obstacle_cause(producer, &it)
+                })
             }
             skew::Cause::Hashing => self.mixed_hashing(topic),
             _ => self.rate_change(is_concentrated),
         };
-        (Link::now(reason.words_for(topic, simulation)), cause)
+        (Link::now(reason.text_for(topic, simulation)), cause)
     }
 
     fn mixed_hashing(self, topic: TopicIndex) -> Cause {

@@ -1,6 +1,6 @@
 //! Root-cause analysis of a producer that is blocked, backed up, throttled, overloaded or stopped.
 
-use super::{Case, Cause, Effect, Link};
+use super::{Cause, Context, Effect, Link};
 use crate::insight::events::message::{count, sentence};
 use crate::insight::metrics::metric::{Metric, OwnFigure};
 use crate::insight::metrics::series::Series;
@@ -25,7 +25,7 @@ const AGE_LONG: SimSpan = SimSpan::from_millis(1_000);
 /// The length of a thread's wait from which it is explained.
 const WAIT_LONG: SimSpan = SimSpan::from_millis(100);
 
-impl Case<'_> {
+impl Context<'_> {
     pub(super) fn of_producer(self, producer: ProducerIndex) -> Vec<Effect> {
         let mut effects = self.delays(producer);
         let findings = self.findings(Subject::Producer(producer));
@@ -56,7 +56,10 @@ impl Case<'_> {
             return vec![Effect::Unfinished(producer)];
         }
         let first = obstacle::first(&view, self.simulation).filter(|it| it.is_flagged);
-        match (first.map(|it| self.through(producer, Some(it))), age) {
+        match (
+            first.map(|it| self.blocked_request(producer, Some(it))),
+            age,
+        ) {
             (Some(_), Some(_)) => vec![Effect::Unfinished(producer)],
             (Some(Cause::Effect(effect)), None) => vec![effect],
             _ => Vec::new(),
@@ -125,12 +128,12 @@ impl Case<'_> {
             let parts = [waiting, buffer.in_flight_bytes, buffer.retrying_bytes];
             parts.map(|held| (held, bytes(held)))
         };
-        let words = ["not sent yet", "in flight", "awaiting retry"];
+        let labels = ["not sent yet", "in flight", "awaiting retry"];
         let held: Vec<String> = parts
             .into_iter()
-            .zip(words)
+            .zip(labels)
             .filter(|((held, _), _)| *held > 0)
-            .map(|((_, shown), words)| format!("{shown} {words}"))
+            .map(|((_, shown), label)| format!("{shown} {label}"))
             .collect();
         let reports = view.queue.map_or(0, |queue| queue.reported);
         let text = if held.is_empty() && reports > 0 {
@@ -143,7 +146,7 @@ impl Case<'_> {
         let age = view.oldest_age();
         let at =
             age.map(|age| SimTime::from_nanos(self.simulation.now().as_nanos() - age.as_nanos()));
-        (Link { at, text }, self.suspect(&view))
+        (Link { at, text }, self.first_obstacle(&view))
     }
 
     pub(super) fn no_metadata(self, producer: ProducerIndex) -> (Link, Cause) {
@@ -160,7 +163,7 @@ impl Case<'_> {
         };
         let at = forgot.or_else(|| longest_wait(&view).map(|(_, since)| since));
         let cause = (self.producer_finding(producer)).unwrap_or_else(|| {
-            self.behind(producer, &obstacle::of_metadata(producer, self.simulation))
+            self.obstacle_cause(producer, &obstacle::of_metadata(producer, self.simulation))
         });
         (
             Link { at, text },
@@ -170,8 +173,8 @@ impl Case<'_> {
 
     /// The fault that is over, but since which a producer has not caught up.
     pub(super) fn aftermath(self, producer: ProducerIndex) -> Cause {
-        let clues = self.insight.diagnoses().clues(producer);
-        let fault = clues.and_then(|it| it.backlog_origin(self.simulation.now()));
+        let evidence = self.insight.diagnoses().evidence(producer);
+        let fault = evidence.and_then(|it| it.backlog_origin(self.simulation.now()));
         fault.map_or(Cause::Unknown, |fault| {
             let text = "the client has not yet recovered from an earlier fault".to_owned();
             Cause::Via(Link::now(text), Box::new(Cause::Command(fault.clone())))
@@ -201,29 +204,29 @@ impl Case<'_> {
 
     pub(super) fn load(self, producer: ProducerIndex) -> (Link, Cause) {
         let name = names::producer(self.config(), producer);
-        let change = self.deed_to_load(producer);
-        let clues = self.insight.diagnoses().clues(producer);
-        if let Some(fault) = clues.and_then(|it| it.backlog_origin(self.simulation.now()))
+        let change = self.load_command(producer);
+        let evidence = self.insight.diagnoses().evidence(producer);
+        if let Some(fault) = evidence.and_then(|it| it.backlog_origin(self.simulation.now()))
             && !matches!(&change, Cause::Command(change) if fault.at < change.at)
         {
             let text = format!("{name} is still draining the backlog from an earlier fault");
             return (Link::now(text), Cause::Command(fault.clone()));
         }
-        let figure = |figure| {
-            let series = self.insight.series(Metric::own(producer, figure));
+        let latest = |metric| {
+            let series = self.insight.series(Metric::own(producer, metric));
             series.and_then(Series::last)
         };
-        let asked = self.simulation.producer(producer).rate_asked;
-        let wish = if asked < RATE_MAX as f64 && asked > 0.0 {
-            format!("{name} has a target rate of {asked:.0} records/s")
+        let target_rate = self.simulation.producer(producer).rate_asked;
+        let target = if target_rate < RATE_MAX as f64 && target_rate > 0.0 {
+            format!("{name} has a target rate of {target_rate:.0} records/s")
         } else {
             format!("{name} has no rate limit")
         };
-        let text = match figure(OwnFigure::AckRate) {
+        let text = match latest(OwnFigure::AckRate) {
             Some(acked) => {
-                format!("{wish}; {acked:.0} records were acknowledged in the last second")
+                format!("{target}; {acked:.0} records were acknowledged in the last second")
             }
-            None => wish,
+            None => target,
         };
         (Link::now(text), change)
     }
@@ -251,7 +254,7 @@ impl Case<'_> {
         let command = if self.simulation.has_failed_to_construct(producer) {
             Cause::Unknown
         } else {
-            self.deed_to_process(producer)
+            self.process_stop_command(producer)
         };
         let finding = || self.producer_finding(producer);
         let fenced = || {

@@ -3,7 +3,7 @@
 
 use std::ops::Range;
 
-use super::{CHAINS_MAX, Case, Chain, Effect, add_diagnoses};
+use super::{CHAINS_MAX, Chain, Context, Effect, add_diagnoses};
 use crate::insight::Insight;
 use crate::insight::metrics::reading::of_topic;
 use crate::insight::warning::{Subject, Warning};
@@ -23,29 +23,29 @@ pub(crate) enum About<'a> {
 
 /// The causal chains of a row; none if it is healthy.
 pub(crate) fn explain(about: About<'_>, simulation: &Simulation, insight: &Insight) -> Vec<Chain> {
-    let case = Case {
+    let context = Context {
         simulation,
         insight,
     };
     let mut chains = match about {
-        About::Producers(range) => case.producer_chains(range),
-        About::Topic(topic, only) => case.topic_chains(topic, only),
-        About::Broker(broker) => case.chains(case.of_broker(broker)),
-        About::Group(group) => case.chains(vec![Effect::GroupBehind(group)]),
+        About::Producers(range) => context.producer_chains(range),
+        About::Topic(topic, only) => context.topic_chains(topic, only),
+        About::Broker(broker) => context.chains(context.of_broker(broker)),
+        About::Group(group) => context.chains(vec![Effect::GroupBehind(group)]),
         About::Warning(it) => {
-            let mut chains = case.chains(case.of_warning(it));
+            let mut chains = context.chains(context.of_warning(it));
             add_diagnoses(&mut chains, simulation, insight, |producer| {
                 it.subject == Subject::Producer(producer) || it.subject == Subject::Run
             });
             chains
         }
-        About::Event(fact) => case.chains(case.of_fact(fact)),
+        About::Event(fact) => context.chains(context.of_fact(fact)),
     };
     chains.truncate(CHAINS_MAX);
     chains
 }
 
-impl Case<'_> {
+impl Context<'_> {
     fn producer_chains(self, range: Range<u16>) -> Vec<Chain> {
         let producers = range.clone().map(ProducerIndex);
         let effects = producers.flat_map(|it| self.of_producer(it));
@@ -59,9 +59,9 @@ impl Case<'_> {
     fn topic_chains(self, topic: TopicIndex, only: Option<PartitionIndex>) -> Vec<Chain> {
         let views = self.simulation.partition_views();
         let views = of_topic(&views, topic);
-        let is_asked = |partition| only.is_none_or(|it| it == partition);
+        let is_selected = |partition| only.is_none_or(|it| it == partition);
         let (mut effects, mut has_queue) = (Vec::new(), false);
-        for view in views.iter().filter(|view| is_asked(view.index)) {
+        for view in views.iter().filter(|view| is_selected(view.index)) {
             effects.extend(self.of_replicas(view.index));
             for effect in view.replicas.iter().flat_map(|it| self.of_broker(*it)) {
                 if !effects.contains(&effect) {
@@ -79,7 +79,7 @@ impl Case<'_> {
             }
         }
         let hot = self.hot_partitions(topic).into_iter();
-        effects.splice(..0, hot.filter(|&it| is_asked(it)).map(Effect::Skewed));
+        effects.splice(..0, hot.filter(|&it| is_selected(it)).map(Effect::Skewed));
         effects.extend(self.of_warnings(|it| only.is_none() && it == Subject::Topic(topic)));
         self.chains(effects)
     }

@@ -1,8 +1,8 @@
 //! Root-cause analysis of a client's network or security symptom, such as a denied ACL or a refused
 //! address: finds the command that caused it.
 
-use super::actions::{Change, blame, ended, joins};
-use super::{Case, Cause, Link};
+use super::actions::{Change, attribute_to, ended, joins};
+use super::{Cause, Context, Link};
 use crate::insight::finding::RECENT;
 use crate::insight::obstacle;
 use crate::kafka::acl::{AclOperation, Authorizer};
@@ -14,7 +14,7 @@ use crate::sim::fact::symptom::{Detail, Seen, SymptomKind};
 use crate::sim::ids::{BrokerIndex, ProducerIndex};
 use crate::sim::time::SimTime;
 
-impl<'a> Case<'a> {
+impl<'a> Context<'a> {
     /// The fault that affects this client and broker, came first, and is still in force.
     pub(super) fn symptom_cause(self, seen: &Seen) -> Cause {
         let change = match &seen.symptom.detail {
@@ -26,10 +26,10 @@ impl<'a> Case<'a> {
             }),
         };
         match change {
-            Some(cure) if !cure.is_fault && seen.last <= cure.applied.at => {
-                ended(cure, self.fault_before(seen))
+            Some(repair) if !repair.is_fault && seen.last <= repair.applied.at => {
+                ended(repair, self.fault_before(seen))
             }
-            change => blame(change),
+            change => attribute_to(change),
         }
     }
 
@@ -51,7 +51,7 @@ impl<'a> Case<'a> {
 
     /// The fault that was in force when a symptom was last seen.
     fn fault_before(self, seen: &Seen) -> Cause {
-        blame(match &seen.symptom.detail {
+        attribute_to(match &seen.symptom.detail {
             Detail::AuthorizationFailed(denial) => self.acl_change(denial, seen.last),
             _ => self.last_change(|it| {
                 self.is_fault_for(&it.step, seen)

@@ -1,7 +1,7 @@
 //! Root-cause analysis of warnings: maps each kind to the effect at which its causal chain begins.
 
-use super::clues::Clues;
-use super::{Case, Cause, Effect, Link};
+use super::evidence::Evidence;
+use super::{Cause, Context, Effect, Link};
 use crate::insight::metrics::reading::of_topic;
 use crate::insight::obstacle::longest_wait;
 use crate::insight::warning::{Subject, Warning, WarningKind as Kind};
@@ -10,11 +10,11 @@ use crate::sim::time::SimSpan;
 /// The time between two checks of the warnings.
 const CHECK_INTERVAL: SimSpan = SimSpan::from_seconds(1);
 
-impl<'a> Case<'a> {
-    pub(super) fn of_warnings(self, is_asked: impl Fn(Subject) -> bool) -> Vec<Effect> {
+impl<'a> Context<'a> {
+    pub(super) fn of_warnings(self, is_selected: impl Fn(Subject) -> bool) -> Vec<Effect> {
         let warnings = self.insight.warnings().active();
-        let asked = warnings.filter(|it| is_asked(it.subject));
-        let mut effects: Vec<_> = asked.flat_map(|it| self.of_warning(it)).collect();
+        let selected = warnings.filter(|it| is_selected(it.subject));
+        let mut effects: Vec<_> = selected.flat_map(|it| self.of_warning(it)).collect();
         effects.dedup();
         effects
     }
@@ -112,7 +112,11 @@ impl<'a> Case<'a> {
                 | Kind::NoProgress
                 | Kind::TransactionTimedOut,
             ) => {
-                let fault = self.insight.diagnoses().clues(it).and_then(Clues::latest);
+                let fault = self
+                    .insight
+                    .diagnoses()
+                    .evidence(it)
+                    .and_then(Evidence::latest);
                 (fault.and_then(|(it, _)| it.command))
                     .map_or(Cause::Unknown, |it| Cause::Command((*it).clone()))
             }

@@ -7,7 +7,7 @@ use crate::rehearsal::clock::Clock;
 use crate::rehearsal::{Review, score};
 
 /// The most warnings that are listed.
-const WARNINGS_TOLD: usize = 12;
+const WARNINGS_MAX: usize = 12;
 /// The most changes that are listed for each run of the comparison.
 const CHANGES_MAX: usize = 4;
 
@@ -20,7 +20,7 @@ impl Page {
     }
 
     /// The text printed on exit: the details, unless they have been shown, and then the summary.
-    pub(crate) fn parting(review: &Review, was_shown: bool) -> String {
+    pub(crate) fn exit_text(review: &Review, was_shown: bool) -> String {
         let mut page = Self::default();
         if !was_shown {
             details(&review.debrief, Some(review), &mut page);
@@ -72,9 +72,10 @@ fn details(debrief: &Debrief, review: Option<&Review>, page: &mut Page) {
         list("Left behind", &review.left_behind, page);
     }
     damage(debrief, review.map_or(0, |it| it.unavoidable), page);
-    let deeds = review.map_or(&debrief.deeds, |it| &it.inputs).iter();
-    let deeds = deeds.map(|it| format!("{}: {} ({})", clock.show(it.at), code(&it.line), it.kind));
-    list("Operator actions", &deeds.collect::<Vec<_>>(), page);
+    let actions = review.map_or(&debrief.deeds, |it| &it.inputs).iter();
+    let actions =
+        actions.map(|it| format!("{}: {} ({})", clock.show(it.at), code(&it.line), it.kind));
+    list("Operator actions", &actions.collect::<Vec<_>>(), page);
     let chains = review.map_or(&debrief.chains, |it| &it.wording.chains);
     timeline(debrief, chains, clock, page);
     commands("Reference solution", &debrief.solution, page);
@@ -195,11 +196,14 @@ fn goals(debrief: &Debrief, review: Option<&Review>, clock: Clock, page: &mut Pa
             unmet.unwrap_or_default()
         ));
     }
-    for (index, asked) in debrief.requirements.iter().enumerate() {
+    for (index, requirement) in debrief.requirements.iter().enumerate() {
         let step = review.and_then(|it| it.steps.get(index));
-        let is_complete = step.map_or(asked.done.is_some(), |it| it.is_complete);
+        let is_complete = step.map_or(requirement.done.is_some(), |it| it.is_complete);
         let mark = if is_complete { "x" } else { " " };
-        let when = match (asked.done.map(|it| clock.show(it)), asked.is_missed) {
+        let when = match (
+            requirement.done.map(|it| clock.show(it)),
+            requirement.is_missed,
+        ) {
             (Some(done), _) if !is_complete => {
                 format!("tried at {done}, but the goals were not met")
             }
@@ -208,10 +212,10 @@ fn goals(debrief: &Debrief, review: Option<&Review>, clock: Clock, page: &mut Pa
             (None, true) => "missed".to_owned(),
             (None, false) => "not done".to_owned(),
         };
-        let say = step
+        let step_text = step
             .map(|it| it.say.trim_end_matches('.'))
             .filter(|it| !it.is_empty());
-        let what = say.unwrap_or(&asked.what);
+        let what = step_text.unwrap_or(&requirement.what);
         let command = step.and_then(|it| it.command.as_deref());
         let command = command.map_or_else(String::new, |it| format!(": {}", code(it)));
         page.item(format!("[{mark}] playbook: {what}, {when}{command}"));
@@ -270,11 +274,11 @@ fn list(title: &str, items: &[String], page: &mut Page) {
 }
 
 fn timeline(debrief: &Debrief, chains: &[Vec<String>], clock: Clock, page: &mut Page) {
-    let moment = |it: &Moment| vec![format!("{}: {}", clock.show(it.at), it.text)];
-    let faults: Vec<_> = debrief.faults.iter().map(moment).collect();
-    let mut warnings: Vec<_> = debrief.warnings.iter().map(moment).collect();
-    if let Some(more @ 1..) = warnings.len().checked_sub(WARNINGS_TOLD) {
-        warnings.truncate(WARNINGS_TOLD);
+    let item_of = |it: &Moment| vec![format!("{}: {}", clock.show(it.at), it.text)];
+    let faults: Vec<_> = debrief.faults.iter().map(item_of).collect();
+    let mut warnings: Vec<_> = debrief.warnings.iter().map(item_of).collect();
+    if let Some(more @ 1..) = warnings.len().checked_sub(WARNINGS_MAX) {
+        warnings.truncate(WARNINGS_MAX);
         warnings.push(vec![format!("and {more} more")]);
     }
     let parts = [
@@ -288,8 +292,8 @@ fn timeline(debrief: &Debrief, chains: &[Vec<String>], clock: Clock, page: &mut 
         }
         page.paragraph(title);
         page.space();
-        for (place, text) in items.iter().flat_map(|it| it.iter().enumerate()) {
-            page.push(if place == 0 { Role::Item } else { Role::Link }, text);
+        for (depth, text) in items.iter().flat_map(|it| it.iter().enumerate()) {
+            page.push(if depth == 0 { Role::Item } else { Role::Link }, text);
         }
     }
 }

@@ -44,7 +44,7 @@ fn summary(session: &Session, topic: TopicIndex, partitions: &[PartitionView]) -
         Finding::Skewed(skew) => Some(SkewSummary {
             partition: names::partition(config, skew.spread.fullest),
             cause: skew.name(simulation),
-            text: skew.words(simulation),
+            text: skew.text(simulation),
         }),
         Finding::Even | Finding::TooFew => None,
     };

@@ -117,11 +117,11 @@ impl Reach<'_> {
             Step::Command(Command::Link(a, b, _)) | Step::IdleTimeout(a, b, _) => match (a, b) {
                 (Peer::Broker(broker), client @ Peer::Producer(_))
                 | (client @ Peer::Producer(_), Peer::Broker(broker)) => {
-                    self.uses(client) && self.talks_to(broker)
+                    self.uses(client) && self.contacts(broker)
                 }
                 _ => self.uses(a) && self.uses(b),
             },
-            Step::Command(Command::SwallowResponses { broker, .. }) => self.talks_to(broker),
+            Step::Command(Command::SwallowResponses { broker, .. }) => self.contacts(broker),
             Step::DelayRequest(delay) if self.simulation.is_delay_waiting(delay) => false,
             // A client that stays connected never resolves an address again.
             Step::Address(..) if !self.usage.was_refused => false,
@@ -130,7 +130,7 @@ impl Reach<'_> {
     }
 
     /// Whether the clients have sent requests to a broker, or would have if they had reached it.
-    fn talks_to(&self, broker: BrokerIndex) -> bool {
+    fn contacts(&self, broker: BrokerIndex) -> bool {
         let simulation = self.simulation;
         let is_used = |partition: &PartitionIndex| {
             let mut used = self.usage.partitions.iter();

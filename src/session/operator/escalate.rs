@@ -22,8 +22,8 @@ impl Session {
              costs points.\n"
         );
         for team in TEAMS {
-            let asked = self.escalation_to(team);
-            let status = match asked.and_then(|it| it.completion.as_ref()) {
+            let escalation = self.escalation_to(team);
+            let status = match escalation.and_then(|it| it.completion.as_ref()) {
                 Some((at, reply)) if *at <= self.now() => escaped(reply),
                 Some(_) => "investigating".to_owned(),
                 None => "not asked".to_owned(),

@@ -61,9 +61,10 @@ fn distinguishing<'a>(series: &[&'a Labels]) -> Vec<&'a str> {
     };
     let mut kept: Vec<&str> = Vec::new();
     for name in names {
-        let own = count([name, name]);
-        let repeats = |other: &&str| count([other, other]) == own && count([name, other]) == own;
-        if own > 1 && !kept.iter().any(repeats) {
+        let distinct = count([name, name]);
+        let repeats =
+            |other: &&str| count([other, other]) == distinct && count([name, other]) == distinct;
+        if distinct > 1 && !kept.iter().any(repeats) {
             kept.push(name);
         }
     }

@@ -122,7 +122,7 @@ impl Replayer<'_> {
         for offset in 1..=SEEDS_MAX {
             let variation = Variation::seed(offset);
             // Another seed proves nothing alone, so the budget must also cover a second replay.
-            if !self.affords(2) && self.known(&variation).is_none() {
+            if !self.fits_budget(2) && self.known(&variation).is_none() {
                 break;
             }
             let amount = self.amount(variation, symptom)?;
@@ -168,7 +168,7 @@ impl Replayer<'_> {
         let Some(noise) = suspects.first().and_then(|_| self.noise(symptom)) else {
             return (causes, claims.iter().map(unconfirmed).collect());
         };
-        let mut inquiry = Inquiry {
+        let mut experiment = Experiment {
             replayer: self,
             symptom,
             noise,
@@ -176,25 +176,25 @@ impl Replayer<'_> {
             attributions: claims.iter().map(unconfirmed).collect(),
             claims,
         };
-        inquiry.leave_out_each(&suspects);
-        inquiry
+        experiment.leave_out_each(&suspects);
+        experiment
             .causes
             .effects
             .stable_sort_by_key(|&(_, amount)| amount);
-        inquiry.attribute();
-        inquiry.causes.conclusion = inquiry.conclude(&suspects).unwrap_or_default();
-        (inquiry.causes, inquiry.attributions)
+        experiment.attribute();
+        experiment.causes.conclusion = experiment.conclude(&suspects).unwrap_or_default();
+        (experiment.causes, experiment.attributions)
     }
 }
 
 /// The amount of the claims whose chain ends at this fault.
 fn claimed(claims: &[Claim], fault: usize) -> u64 {
-    let own = claims.iter().filter(|claim| claim.fault == Some(fault));
-    own.map(|claim| claim.amount).sum()
+    let of_fault = claims.iter().filter(|claim| claim.fault == Some(fault));
+    of_fault.map(|claim| claim.amount).sum()
 }
 
 /// The replays about one symptom.
-struct Inquiry<'a, 'run> {
+struct Experiment<'a, 'run> {
     replayer: &'a mut Replayer<'run>,
     symptom: Symptom,
     noise: Noise,
@@ -203,7 +203,7 @@ struct Inquiry<'a, 'run> {
     attributions: Vec<Attribution>,
 }
 
-impl Inquiry<'_, '_> {
+impl Experiment<'_, '_> {
     /// Replays without each suspect. Faults in no chain are first omitted together, to clear them.
     fn leave_out_each(&mut self, suspects: &[usize]) {
         let total = self.noise.total;
@@ -224,9 +224,9 @@ impl Inquiry<'_, '_> {
             return;
         }
         // Testing only a few of many faults would waste the budget.
-        let is_affordable = minor.len() < GROUP_MIN || self.replayer.affords(minor.len() as u64);
+        let fits_budget = minor.len() < GROUP_MIN || self.replayer.fits_budget(minor.len() as u64);
         for &fault in minor {
-            self.leave_out(fault, is_affordable);
+            self.leave_out(fault, fits_budget);
         }
     }
 

@@ -164,7 +164,7 @@ impl<'a> Replayer<'a> {
     /// Spends the budget first on harm with several suspect faults. The replays are cached.
     fn decide_between_faults(&mut self, symptoms: &[Symptom], claims: &[Vec<Claim>]) {
         // A decision takes another seed and at least two faults.
-        if !self.affords(3) {
+        if !self.fits_budget(3) {
             return;
         }
         let mut disputed: Vec<_> = symptoms.iter().copied().zip(claims).collect();
@@ -230,14 +230,14 @@ impl<'a> Replayer<'a> {
             .max_by_key(amount)?;
         // The condition that kept records from being sent may have ended.
         let warnings = insight.warnings().with_history().enumerate();
-        let own = warnings.filter(|(_, (it, _))| {
+        let of_producer = warnings.filter(|(_, (it, _))| {
             symptom == Symptom::Unsent && it.subject == Subject::Producer(producer)
         });
-        let longest = own.max_by_key(|(_, (_, history))| history.held);
+        let longest = of_producer.max_by_key(|(_, (_, history))| history.held);
         let earlier = longest.and_then(|(index, _)| insight.diagnoses().of_warning(index).cloned());
         Some((
             producer,
-            earlier.unwrap_or_else(|| why::holdup(producer, simulation, insight)),
+            earlier.unwrap_or_else(|| why::delay_cause(producer, simulation, insight)),
         ))
     }
 
@@ -323,7 +323,7 @@ impl<'a> Replayer<'a> {
             .collect();
         for (harm, to) in moved {
             let is_same = |other: &&mut Revised| {
-                other.explained.attribution.fault == to.fault && is_alike(&other.harm, harm)
+                other.explained.attribution.fault == to.fault && is_similar(&other.harm, harm)
             };
             match result.iter_mut().find(is_same) {
                 Some(other) => other.harm.absorb(harm),
@@ -339,9 +339,10 @@ impl<'a> Replayer<'a> {
         let unfixed = self
             .outcomes
             .iter()
-            .filter(|(how, _)| how.overrides.is_empty() && how.seed == 0);
+            .filter(|(variation, _)| variation.overrides.is_empty() && variation.seed == 0);
         let candidates = unfixed.flat_map(|(_, outcome)| &outcome.diagnoses);
-        let seen = candidates.filter(|it| is_alike(it, harm) && self.fault_of(&it.cause) == fault);
+        let seen =
+            candidates.filter(|it| is_similar(it, harm) && self.fault_of(&it.cause) == fault);
         match seen.max_by_key(|it| it.records) {
             Some(seen) => {
                 let mut links = seen.cause.links().to_vec();
@@ -393,6 +394,6 @@ impl<'a> Replayer<'a> {
 }
 
 /// Whether two diagnoses have the same harm and at least one producer in common.
-fn is_alike(one: &Diagnosis, other: &Diagnosis) -> bool {
+fn is_similar(one: &Diagnosis, other: &Diagnosis) -> bool {
     one.harm == other.harm && one.producers.iter().any(|it| other.producers.contains(it))
 }

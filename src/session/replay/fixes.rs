@@ -52,13 +52,13 @@ impl Trial {
     /// Lower is better: by verdict, remaining amount, and number of kinds of harm added.
     fn rank(&self) -> (Verdict, Option<u64>, usize) {
         let harms = self
-            .price()
+            .regressions()
             .filter(|change| change.measure() <= Some(Measure::Reordered));
         (self.verdict, self.amount, harms.count())
     }
 
     /// The measures that the fix makes worse.
-    pub(crate) fn price(&self) -> impl Iterator<Item = &Change> {
+    pub(crate) fn regressions(&self) -> impl Iterator<Item = &Change> {
         self.changes.iter().filter(|change| change.is_worse())
     }
 }
@@ -85,7 +85,7 @@ impl Replayer<'_> {
     }
 
     /// `None` if the scenario rejects the fix.
-    fn trial(&mut self, symptom: Symptom, fix: Fix, aim: u64) -> Option<Trial> {
+    fn trial(&mut self, symptom: Symptom, fix: Fix, target: u64) -> Option<Trial> {
         let variation = Variation {
             overrides: fix.overrides(),
             ..Variation::default()
@@ -104,7 +104,7 @@ impl Replayer<'_> {
         match self.replay(variation) {
             Ok(outcome) => {
                 let original = self.original();
-                trial.verdict = judge(symptom, [&original, &outcome], aim, noise);
+                trial.verdict = judge(symptom, [&original, &outcome], target, noise);
                 trial.amount = Some(outcome.amount(symptom));
                 trial.changes = changes(&original.summary, &outcome.summary);
                 trial.stuck = outcome.stuck;
@@ -122,7 +122,7 @@ impl Replayer<'_> {
 }
 
 /// A fix must prevent at least a quarter of the amount that it targets.
-fn judge(symptom: Symptom, [before, after]: [&Outcome; 2], aim: u64, noise: Noise) -> Verdict {
+fn judge(symptom: Symptom, [before, after]: [&Outcome; 2], target: u64, noise: Noise) -> Verdict {
     let saved = before.amount(symptom).saturating_sub(after.amount(symptom));
     let increase = |measure| {
         let value = |outcome: &Outcome| outcome.summary.value(measure).unwrap_or(0.0);
@@ -132,20 +132,20 @@ fn judge(symptom: Symptom, [before, after]: [&Outcome; 2], aim: u64, noise: Nois
         Symptom::Records(Measure::Aborted) | Symptom::Warning(WarningKind::TransactionTimedOut) => {
             increase(Measure::Commits) <= 0.0
         }
-        Symptom::Records(own @ (Measure::Failed | Measure::Refused | Measure::Abandoned)) => {
-            let own = if own == Measure::Refused {
+        Symptom::Records(failure @ (Measure::Failed | Measure::Refused | Measure::Abandoned)) => {
+            let failure = if failure == Measure::Refused {
                 Measure::Dropped
             } else {
-                own
+                failure
             };
             // Most of the records that it saves are undelivered in another way.
-            UNDELIVERED.into_iter().map(increase).sum::<f64>() >= increase(own) / 2.0
-                && (increase(own) < 0.0 || increase(Measure::Acked) <= 0.0)
+            UNDELIVERED.into_iter().map(increase).sum::<f64>() >= increase(failure) / 2.0
+                && (increase(failure) < 0.0 || increase(Measure::Acked) <= 0.0)
         }
         Symptom::Unsent | Symptom::Stuck => 2.0 * increase(Measure::Acked) < saved as f64,
         _ => false,
     };
-    if saved == 0 || 4 * saved < aim {
+    if saved == 0 || 4 * saved < target {
         Verdict::NoEffect
     } else if is_postponed {
         Verdict::Postpones

@@ -56,8 +56,8 @@ impl EventState {
         self.count += 1;
         let first = self.span.map_or(at, |(first, _)| first);
         self.span = Some((first, at));
-        let is_mistimed = check.first_at.is_some_and(|(wanted, within)| {
-            within < wanted.since(first) || within < first.since(wanted)
+        let is_mistimed = check.first_at.is_some_and(|(expected, within)| {
+            within < expected.since(first) || within < first.since(expected)
         });
         if is_mistimed || check.at_most.is_some_and(|most| most < self.count) {
             Outcome::Failed
@@ -70,8 +70,8 @@ impl EventState {
 
     /// Fails if the first event should have occurred by `now`.
     pub(super) fn overdue(&self, check: &EventCheck, now: SimTime) -> Option<Decision> {
-        let (wanted, within) = check.first_at?;
-        (self.count == 0 && wanted + within < now).then(|| Outcome::Failed.with(self.observed()))
+        let (expected, within) = check.first_at?;
+        (self.count == 0 && expected + within < now).then(|| Outcome::Failed.with(self.observed()))
     }
 
     pub(super) fn finish(&self, check: &EventCheck) -> Decision {
@@ -116,12 +116,12 @@ pub(super) fn alert_gap(spec: &Spec, monitor: &Monitor) -> Option<String> {
     if monitor.setup().groups.is_empty() && monitor.setup().skipped.is_empty() {
         return Some("the run has no alert rules".to_owned());
     }
-    let is_meant = |name: &str| {
+    let is_selected = |name: &str| {
         let message = spec.options.message.as_ref();
         message.is_none_or(|it| it.contains(name) || pattern::contains(it, name))
     };
     let mut alerts = monitor.unobserved_alerts().into_iter();
-    let (name, reason) = alerts.find(|(name, _)| is_meant(name))?;
+    let (name, reason) = alerts.find(|(name, _)| is_selected(name))?;
     Some(format!("alert {name} is undecided: {reason}"))
 }
 
@@ -182,13 +182,13 @@ pub(crate) fn matches(
     is_kind
         && check
             .producer
-            .is_none_or(|wanted| producer() == Some(wanted))
-        && options.producers.as_ref().is_none_or(|wanted| {
-            producer().is_some_and(|it| pattern::matches(wanted, names::producer(config, it)))
+            .is_none_or(|expected| producer() == Some(expected))
+        && options.producers.as_ref().is_none_or(|expected| {
+            producer().is_some_and(|it| pattern::matches(expected, names::producer(config, it)))
         })
-        && options.message.as_ref().is_none_or(|wanted| {
-            exception().is_some_and(|it| pattern::contains(wanted, &it.text))
-                || pattern::contains(wanted, &event.text(config))
+        && options.message.as_ref().is_none_or(|expected| {
+            exception().is_some_and(|it| pattern::contains(expected, &it.text))
+                || pattern::contains(expected, &event.text(config))
         })
 }
 

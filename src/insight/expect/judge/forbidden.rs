@@ -30,14 +30,14 @@ pub(super) fn check(spec: &Spec, records: Records<'_>) -> Decision {
         return Outcome::Inconclusive.with("the list is empty".to_owned());
     }
     let judge = |&item: &Forbidden| {
-        let (count, words) = (records.count(item, spec.only), records.words(item));
+        let (count, text) = (records.count(item, spec.only), records.text(item));
         match (count.found, count.gap) {
-            (0, None) => (Outcome::Held, format!("0 {words}")),
+            (0, None) => (Outcome::Held, format!("0 {text}")),
             (0, Some(gap)) => (
                 Outcome::Inconclusive,
-                format!("{words}: unknown, because {gap}"),
+                format!("{text}: unknown, because {gap}"),
             ),
-            (found, _) => (Outcome::Failed, format!("{found} {words}")),
+            (found, _) => (Outcome::Failed, format!("{found} {text}")),
         }
     };
     let mut items: Vec<_> = spec.forbidden.iter().map(judge).collect();
@@ -49,8 +49,8 @@ pub(super) fn check(spec: &Spec, records: Records<'_>) -> Decision {
 }
 
 impl Records<'_> {
-    fn words(self, item: Forbidden) -> String {
-        let words = match item {
+    fn text(self, item: Forbidden) -> String {
+        let text = match item {
             Forbidden::AcknowledgedLoss => "acknowledged but lost",
             Forbidden::Duplicate => "duplicated",
             Forbidden::Reorder => "reordered",
@@ -64,9 +64,9 @@ impl Records<'_> {
         };
         match self.contents.map(|it| &it.rejections[..]) {
             Some(errors @ [_, ..]) if item == Forbidden::Unwritten => {
-                format!("{words} (rejected with {})", errors.join(" or "))
+                format!("{text} (rejected with {})", errors.join(" or "))
             }
-            _ => words.to_owned(),
+            _ => text.to_owned(),
         }
     }
 

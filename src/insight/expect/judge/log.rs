@@ -36,7 +36,9 @@ pub(super) fn check(
         .count();
     let observed = match (actual.get(equal), expected.get(equal)) {
         (None, None) => return (Outcome::Held.with(format!("{records} as expected")), None),
-        (Some(found), Some(wanted)) => escaped(&format!("'{found}' instead of '{wanted}'")),
+        (Some(found), Some(expected_line)) => {
+            escaped(&format!("'{found}' instead of '{expected_line}'"))
+        }
         _ => format!("{records} instead of {}", expected.len()),
     };
     let start = equal.saturating_sub(CONTEXT);

@@ -415,10 +415,10 @@ impl MetricState {
                 let span = self.interval.times(track.missing).as_seconds();
                 format!("; the metric had no value in the last {} s", number(span))
             }
-            (Some(value), Bound::Equals(wanted))
-                if self.holds(track) && number(value) != number(wanted) =>
+            (Some(value), Bound::Equals(expected))
+                if self.holds(track) && number(value) != number(expected) =>
             {
-                format!("; this rounds to {wanted}")
+                format!("; this rounds to {expected}")
             }
             _ => String::new(),
         }
@@ -488,7 +488,7 @@ fn margin(bound: Bound, value: f64) -> f64 {
     match bound {
         Bound::Below(limit) => limit - value,
         Bound::Above(limit) => value - limit,
-        Bound::Equals(wanted) => -(value - wanted).abs(),
+        Bound::Equals(expected) => -(value - expected).abs(),
         Bound::Between(low, high) => (value - low).min(high - value),
     }
 }

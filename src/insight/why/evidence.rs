@@ -3,9 +3,9 @@
 
 use std::sync::Arc;
 
-use super::actions::{blame, joins};
+use super::actions::{attribute_to, joins};
 use super::history::Applied;
-use super::{Case, Cause, Effect, Explanation, Link};
+use super::{Cause, Context, Effect, Explanation, Link};
 use crate::compact::SortedMap;
 use crate::insight::ledger::DuplicateCause;
 use crate::insight::obstacle::longest_wait;
@@ -37,7 +37,7 @@ pub(super) enum Interruption {
 }
 
 #[derive(Clone, Debug, Default)]
-pub(super) struct Clues {
+pub(super) struct Evidence {
     /// The latest interruption of each kind since the last update.
     unexplained: SortedMap<DuplicateCause, Interruption>,
     /// The partition that last lost records of this producer, and when.
@@ -61,22 +61,22 @@ struct Delay {
     last: SimTime,
 }
 
-impl Clues {
+impl Evidence {
     pub(super) fn is_due(&self, now: SimTime) -> bool {
         self.delayed.is_none_or(|(at, _)| DELAYED <= now.since(at))
     }
 
     pub(super) fn explain_delay(
         &mut self,
-        case: Case<'_>,
+        context: Context<'_>,
         producer: ProducerIndex,
         since: SimTime,
     ) {
-        let now = case.simulation.now();
+        let now = context.simulation.now();
         let is_new = (self.delayed.replace((now, since)))
             .is_none_or(|(at, _)| at < since && AFTERMATH < now.since(at));
         self.origin.take_if(|_| is_new);
-        let Some(cause) = case.fault(case.holdup(producer)) else {
+        let Some(cause) = context.fault(context.delay_cause(producer)) else {
             return;
         };
         let is_onset = |fault: &Applied| is_new && fault.at <= since + DELAYED;
@@ -116,10 +116,10 @@ impl Clues {
         !self.unexplained.is_empty()
     }
 
-    pub(super) fn explain_interruptions(&mut self, case: Case<'_>, producer: ProducerIndex) {
-        let now = case.simulation.now();
+    pub(super) fn explain_interruptions(&mut self, context: Context<'_>, producer: ProducerIndex) {
+        let now = context.simulation.now();
         for (&kind, &interruption) in &std::mem::take(&mut self.unexplained) {
-            match case.interruption(producer, interruption, self) {
+            match context.interruption(producer, interruption, self) {
                 Some(cause) => drop(self.interrupted.insert(kind, (cause.dated(now), now))),
                 // Retries can outlast their fault, but not by much.
                 None => (self.interrupted)
@@ -152,7 +152,7 @@ impl Clues {
         Some(longest.cause.clone())
     }
 
-    /// [`Clues::longest_delay`] for the wait that is in progress or has just ended.
+    /// [`Evidence::longest_delay`] for the wait that is in progress or has just ended.
     pub(super) fn recent_delay(&self, now: SimTime) -> Option<Explanation> {
         let (at, since) = self.delayed?;
         self.longest_delay(since)
@@ -160,7 +160,7 @@ impl Clues {
     }
 }
 
-impl Case<'_> {
+impl Context<'_> {
     /// The start of a producer's current wait, if that is long enough to be a delay.
     pub(super) fn delay(self, view: &ProducerView) -> Option<SimTime> {
         let now = self.simulation.now();
@@ -175,7 +175,7 @@ impl Case<'_> {
     }
 
     /// The cause of a producer's current delay.
-    pub(super) fn holdup(self, producer: ProducerIndex) -> Cause {
+    pub(super) fn delay_cause(self, producer: ProducerIndex) -> Cause {
         let view = self.simulation.producer(producer);
         match longest_wait(&view) {
             _ if view.state != ProcessState::Running => {
@@ -183,7 +183,7 @@ impl Case<'_> {
             }
             Some((BlockedOn::Metadata { .. }, _)) => Cause::Effect(Effect::NoMetadata(producer)),
             Some((BlockedOn::Transaction(_), _)) => Cause::Effect(Effect::Coordinator(producer)),
-            _ => self.suspect(&view),
+            _ => self.first_obstacle(&view),
         }
     }
 
@@ -197,7 +197,7 @@ impl Case<'_> {
         self,
         producer: ProducerIndex,
         interruption: Interruption,
-        clues: &Clues,
+        evidence: &Evidence,
     ) -> Option<Explanation> {
         let now = self.simulation.now();
         let (partition, error, broker) = match interruption {
@@ -218,12 +218,12 @@ impl Case<'_> {
         };
         let deposed = || {
             let (former, at) = self.insight.history.former_leader(partition?)?;
-            let is_recent = now.since(at) <= AFTERMATH || self.is_away(former);
+            let is_recent = now.since(at) <= AFTERMATH || self.is_unavailable(former);
             is_recent.then(|| self.fault(Cause::Effect(Effect::Deposed(partition?, former))))?
         };
         let finding = || self.fault(self.producer_finding(producer)?);
         let brief = || self.fault(self.brief_fault(producer, broker?));
-        let delay = || clues.recent_delay(now);
+        let delay = || evidence.recent_delay(now);
         let slow = || self.fault(self.obstacle(producer, broker?, partitions));
         let is_timeout = error == Some(ErrorCode::RequestTimedOut);
         (injected().filter(|it| it.is_recent(now)))
@@ -273,7 +273,7 @@ impl Case<'_> {
             _ => it.takes_down(broker).then_some(true),
         });
         let now = self.simulation.now();
-        blame(change.filter(|it| now.since(it.applied.at) <= AFTERMATH))
+        attribute_to(change.filter(|it| now.since(it.applied.at) <= AFTERMATH))
     }
 }
 
