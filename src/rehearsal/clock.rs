@@ -22,7 +22,7 @@ impl Clock {
     }
 
     /// `HH:MM:SS` in UTC, or `12.5s`.
-    pub(crate) fn moment(self, at: SimTime) -> String {
+    pub(crate) fn short_time(self, at: SimTime) -> String {
         (self.0).map_or_else(|| number::moment(at), |_| self.time(at))
     }
 }

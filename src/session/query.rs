@@ -148,7 +148,7 @@ impl Session {
             let times = times(at_ms, span_ms, step_ms, steps.min(affordable));
             query.history(&store, times.take_while(is_running), work)
         };
-        let show_time = |at| self.clock().moment(monitor.time_of(at));
+        let show_time = |at| self.clock().short_time(monitor.time_of(at));
         let chart = |history: &Matrix| render::charts(history, &show_time);
         let is_empty = matches!(&value, Value::Vector(it) if it.is_empty());
         let mut text = match value {

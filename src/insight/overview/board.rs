@@ -5,7 +5,7 @@
 //! `kafka-transactions.sh`. Its values change only at a scrape, and its row order also when an
 //! alert fires. Clones share its data.
 
-mod figure;
+mod metric;
 mod transactions;
 
 use std::cmp::Reverse;
@@ -18,7 +18,7 @@ use crate::insight::monitor::{Monitor, RETENTION_MS};
 use crate::promql::{Labels, Query, Value};
 use crate::sim::time::{SimSpan, SimTime};
 
-pub(crate) use figure::{Figure, Table};
+pub(crate) use metric::{BoardMetric, Table};
 pub(super) use transactions::Tool;
 pub(crate) use transactions::Transactions;
 
@@ -32,7 +32,7 @@ type Key = (String, Option<u32>);
 
 #[derive(Clone, Debug)]
 pub(crate) struct Board {
-    /// The expression of each [`Figure`].
+    /// The expression of each [`BoardMetric`].
     queries: Arc<[(String, Query)]>,
     next_scrape: SimTime,
     /// Producers, then partitions.
@@ -56,13 +56,13 @@ struct Rows {
 #[derive(Debug)]
 struct Scrape {
     at: SimTime,
-    /// By [`Figure`] and row; NaN where there was no series.
+    /// By [`BoardMetric`] and row; NaN where there was no series.
     columns: Vec<Arc<[f64]>>,
 }
 
 impl Scrape {
-    fn value(&self, figure: Figure, row: usize) -> Option<f64> {
-        let value = self.columns[figure as usize].get(row).copied();
+    fn value(&self, metric: BoardMetric, row: usize) -> Option<f64> {
+        let value = self.columns[metric as usize].get(row).copied();
         value.filter(|it| it.is_finite())
     }
 }
@@ -70,12 +70,12 @@ impl Scrape {
 impl Board {
     /// An empty board. The monitor scrapes its series from now on.
     pub(super) fn new(monitor: &mut Monitor) -> Self {
-        let parse = |figure: &Figure| {
-            let text = figure.expression(monitor.setup());
+        let parse = |metric: &BoardMetric| {
+            let text = metric.expression(monitor.setup());
             let query = Query::parse(&text).expect("a valid built-in query");
             (text, query)
         };
-        let queries: Arc<[_]> = Figure::VARIANTS.iter().map(parse).collect();
+        let queries: Arc<[_]> = BoardMetric::VARIANTS.iter().map(parse).collect();
         for (_, query) in &*queries {
             monitor.select_metrics(monitor.setup().inputs(query));
         }
@@ -105,25 +105,25 @@ impl Board {
         let interval = monitor.setup().scrape_interval;
         self.next_scrape = SimTime::ZERO + interval.times(now.as_nanos() / interval.as_nanos() + 1);
         let mut columns = Vec::new();
-        for &figure in Figure::VARIANTS {
-            let query = &self.queries[figure as usize].1;
+        for &metric in BoardMetric::VARIANTS {
+            let query = &self.queries[metric as usize].1;
             let vector = match query.eval(monitor.store(), monitor.timestamp(now)) {
                 Ok(Value::Vector(vector)) => vector,
                 _ => Vec::new(),
             };
-            columns.push(self.column(figure, &vector));
+            columns.push(self.column(metric, &vector));
         }
         let oldest = now - SimSpan::from_millis(RETENTION_MS as u64);
         self.scrapes.retain(|it| oldest <= it.at);
         self.scrapes.push(Arc::new(Scrape { at: now, columns }));
         let keys = self.rows(Table::Transactions).keys.iter().enumerate();
-        let unstable = keys.filter(|(row, _)| self.value(Figure::LsoLag, *row) > Some(0.0));
+        let unstable = keys.filter(|(row, _)| self.value(BoardMetric::LsoLag, *row) > Some(0.0));
         self.transactions = Arc::new(tool.read(unstable));
     }
 
     /// The largest value of each row. An unchanged column is shared with the previous scrape.
-    fn column(&mut self, figure: Figure, vector: &[(Labels, f64)]) -> Arc<[f64]> {
-        if figure >= Figure::UnderReplicated {
+    fn column(&mut self, metric: BoardMetric, vector: &[(Labels, f64)]) -> Arc<[f64]> {
+        if metric >= BoardMetric::UnderReplicated {
             return vector.iter().map(|it| it.1).collect();
         }
         let mut series: Vec<_> = vector
@@ -131,7 +131,7 @@ impl Board {
             .filter_map(|it| Some((key(&it.0)?, it)))
             .collect();
         series.stable_sort_by(|a, b| a.0.cmp(&b.0));
-        let rows = &mut self.rows[usize::from(!figure.is_of_producer())];
+        let rows = &mut self.rows[usize::from(!metric.is_of_producer())];
         let (mut values, mut groups) = (Vec::new(), SortedMap::new());
         for (key, (labels, value)) in series {
             let row = rows.indices.get(&key).copied().unwrap_or_else(|| {
@@ -146,11 +146,11 @@ impl Board {
                 groups.extend(labels.get("consumergroup").map(|it| (row, it.to_owned())));
             }
         }
-        if figure == Figure::Lag {
+        if metric == BoardMetric::Lag {
             self.groups = Arc::new(groups);
         }
         let bits = |it: &f64| it.to_bits();
-        let previous = self.scrapes.last().map(|it| &it.columns[figure as usize]);
+        let previous = self.scrapes.last().map(|it| &it.columns[metric as usize]);
         let same = previous.filter(|it| it.iter().map(bits).eq(values.iter().map(bits)));
         same.map_or_else(|| values.into(), Arc::clone)
     }
@@ -180,20 +180,21 @@ impl Board {
     }
 
     fn severity(&self, table: Table, row: usize) -> (bool, bool, u64) {
-        let number = |figure| self.value(figure, row).unwrap_or(0.0);
+        let number = |metric| self.value(metric, row).unwrap_or(0.0);
         match table {
             Table::Fill | Table::Wait => {
-                let pressure = number(Figure::Fill).max(number(Figure::WaitRatio));
+                let pressure = number(BoardMetric::Fill).max(number(BoardMetric::WaitRatio));
                 let steps = (pressure * PRESSURE_STEPS) as u64;
                 (steps > 1, self.is_down(table, row), steps)
             }
             Table::Partitions => {
-                let records = number(Figure::Lag) + number(Figure::Rate) * RATE_WEIGHT_SECONDS;
+                let records =
+                    number(BoardMetric::Lag) + number(BoardMetric::Rate) * RATE_WEIGHT_SECONDS;
                 let size = (records as u64).checked_ilog2().unwrap_or(0).into();
                 (self.is_offline(row), self.is_under_replicated(row), size)
             }
             Table::Transactions => {
-                let lag = number(Figure::LsoLag) as u64;
+                let lag = number(BoardMetric::LsoLag) as u64;
                 (lag > 0, self.is_offline(row), lag)
             }
         }
@@ -220,58 +221,58 @@ impl Board {
     }
 
     /// The value at the latest scrape.
-    pub(crate) fn value(&self, figure: Figure, row: usize) -> Option<f64> {
-        self.scrapes.last()?.value(figure, row)
+    pub(crate) fn value(&self, metric: BoardMetric, row: usize) -> Option<f64> {
+        self.scrapes.last()?.value(metric, row)
     }
 
     /// Whether any scrape that is still kept had a value.
-    pub(crate) fn has_had(&self, figure: Figure, row: usize) -> bool {
+    pub(crate) fn has_had(&self, metric: BoardMetric, row: usize) -> bool {
         let mut scrapes = self.scrapes.iter().rev();
-        scrapes.any(|it| it.value(figure, row).is_some())
+        scrapes.any(|it| it.value(metric, row).is_some())
     }
 
     /// The largest value that was current between two times; `None` if there was a gap.
     pub(crate) fn peak(
         &self,
-        figure: Figure,
+        metric: BoardMetric,
         row: usize,
         from: SimTime,
         to: SimTime,
     ) -> Option<f64> {
         let [first, end] = [from, to].map(|at| self.scrapes.partition_point(|it| it.at <= at));
         let mut scrapes = self.scrapes[first.checked_sub(1)?..end].iter();
-        scrapes.try_fold(f64::MIN, |peak, it| Some(peak.max(it.value(figure, row)?)))
+        scrapes.try_fold(f64::MIN, |peak, it| Some(peak.max(it.value(metric, row)?)))
     }
 
     /// Whether the latest scrape of a producer failed, or a partition's leader did not respond.
     pub(crate) fn is_down(&self, table: Table, row: usize) -> bool {
         if table.is_of_producers() {
-            return self.value(Figure::Up, row).is_none_or(|it| it < 1.0);
+            return self.value(BoardMetric::Up, row).is_none_or(|it| it < 1.0);
         }
-        self.value(Figure::HighWatermark, row).is_none()
+        self.value(BoardMetric::HighWatermark, row).is_none()
     }
 
     fn is_offline(&self, row: usize) -> bool {
-        self.is_down(Table::Partitions, row) && self.value(Figure::Replicas, row).is_some()
+        self.is_down(Table::Partitions, row) && self.value(BoardMetric::Replicas, row).is_some()
     }
 
     pub(crate) fn is_under_replicated(&self, row: usize) -> bool {
-        self.value(Figure::Isr, row) < self.value(Figure::Replicas, row)
+        self.value(BoardMetric::Isr, row) < self.value(BoardMetric::Replicas, row)
     }
 
-    /// The consumer group that a partition's [`Figure::Lag`] belongs to.
+    /// The consumer group that a partition's [`BoardMetric::Lag`] belongs to.
     pub(crate) fn group(&self, row: usize) -> Option<&str> {
         self.groups.get(&row).map(String::as_str)
     }
 
     /// A total of the cluster at the latest scrape; 0 without a series.
-    pub(crate) fn total(&self, figure: Figure) -> usize {
-        self.value(figure, 0).unwrap_or(0.0) as usize
+    pub(crate) fn total(&self, metric: BoardMetric) -> usize {
+        self.value(metric, 0).unwrap_or(0.0) as usize
     }
 
     /// Whether any broker listed the partitions at the latest scrape.
     pub(crate) fn has_metadata(&self) -> bool {
-        (0..self.len(Table::Partitions)).any(|it| self.value(Figure::Replicas, it).is_some())
+        (0..self.len(Table::Partitions)).any(|it| self.value(BoardMetric::Replicas, it).is_some())
     }
 
     pub(crate) fn transactions(&self) -> &Transactions {
@@ -279,8 +280,8 @@ impl Board {
     }
 
     /// The `PromQL` expression of a value, as typed after `query`.
-    pub(crate) fn expression(&self, figure: Figure) -> &str {
-        &self.queries[figure as usize].0
+    pub(crate) fn expression(&self, metric: BoardMetric) -> &str {
+        &self.queries[metric as usize].0
     }
 }
 

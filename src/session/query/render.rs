@@ -29,12 +29,12 @@ pub(super) fn value(value: f64) -> String {
 }
 
 pub(super) fn footer(now: SimTime, interval: SimSpan, since: SimTime, clock: Clock) -> String {
-    let (interval, at) = (number::span(interval), clock.moment(now));
+    let (interval, at) = (number::span(interval), clock.short_time(now));
     match since {
         SimTime::ZERO => format!("\nat {at}, scraped every {interval}\n"),
         _ => format!(
             "\nat {at}, scraped every {interval} from {}\n",
-            clock.moment(since)
+            clock.short_time(since)
         ),
     }
 }

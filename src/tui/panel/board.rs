@@ -15,7 +15,7 @@ use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
 use super::{Panel, highlight, list};
-use crate::insight::overview::board::{Board, Figure, Table};
+use crate::insight::overview::board::{Board, BoardMetric, Table};
 use crate::text::number;
 use crate::tui::render::layout::{below, right_of};
 use crate::tui::render::scene::Scene;
@@ -49,7 +49,7 @@ pub(in crate::tui) struct BoardPane<'a> {
     /// The rows that pass the filter, in the order shown.
     rows: Cow<'a, [usize]>,
     /// The metric that the rows are sorted by.
-    sorted_by: Option<Figure>,
+    sorted_by: Option<BoardMetric>,
     scroll: u16,
     /// The row of the selected producer, and whether it is pinned.
     selected: Option<(usize, bool)>,
@@ -222,8 +222,11 @@ impl BoardPane<'_> {
             }
             _ if !board.has_metadata() => vec!["no data".to_owned()],
             (Table::Partitions, _) => [
-                (board.total(Figure::Offline), "offline"),
-                (board.total(Figure::UnderReplicated), "under-replicated"),
+                (board.total(BoardMetric::Offline), "offline"),
+                (
+                    board.total(BoardMetric::UnderReplicated),
+                    "under-replicated",
+                ),
             ]
             .into_iter()
             .filter(|it| it.0 > 0)

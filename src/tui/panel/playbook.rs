@@ -87,7 +87,7 @@ fn activity(scene: &Scene<'_>, width: u16, lines: &mut Vec<Line<'static>>) {
         let mark = (glyphs.pending, styles.tone.warn);
         lines.extend(text::marked(mark, &note, styles.text.plain, width));
     }
-    let (now, time) = (scene.now(), |at| scene.session.clock().moment(at));
+    let (now, time) = (scene.now(), |at| scene.session.clock().short_time(at));
     for action in scene.session.command_log().until(now) {
         let (mark, words) = match &action.completion {
             Some((at, _)) if now < *at => (
@@ -124,7 +124,7 @@ fn steps(scene: &Scene<'_>, rehearsal: &Rehearsal, width: u16, lines: &mut Vec<L
             (false, Some(_)) => ((glyphs.failed, styles.tone.bad), styles.text.plain),
             (false, None) => ((glyphs.pending, styles.text.accent), styles.text.plain),
         };
-        let mut words = format!("{} {}", scene.session.clock().moment(opened), rule.say);
+        let mut words = format!("{} {}", scene.session.clock().short_time(opened), rule.say);
         if let (Some(left), false) = (rehearsal.time_left(place), is_done) {
             words = format!("{words} ({:.0} s left)", left.as_seconds());
         }
@@ -180,7 +180,7 @@ fn alerts(scene: &Scene<'_>, rehearsal: &Rehearsal, width: u16, lines: &mut Vec<
             AlertState::Pending { since }
             | AlertState::Firing { since }
             | AlertState::Resolved { since } => {
-                words = format!("{words} since {}", scene.session.clock().moment(since));
+                words = format!("{words} since {}", scene.session.clock().short_time(since));
             }
         }
         if matches!(state, AlertState::Firing { .. }) {
@@ -245,7 +245,7 @@ pub fn alarm(scene: &Scene<'_>) -> Option<Line<'static>> {
         let more = format!(" and {} more", firing.len() - 1);
         spans.push(Span::styled(more, tone));
     }
-    let since = scene.session.clock().moment(*since);
+    let since = scene.session.clock().short_time(*since);
     let summary = scene.session.page_text(*alert, scene.now());
     let parts = [
         format!(", since {since}"),

@@ -2,7 +2,7 @@
 //! transactions), and formats their cells.
 
 use super::BoardPane;
-use crate::insight::overview::board::{Figure, Table};
+use crate::insight::overview::board::{BoardMetric, Table};
 use crate::kafka::metric_name::MetricUnit;
 use crate::sim::time::SimSpan;
 use crate::text::number;
@@ -15,7 +15,7 @@ const WAIT_RATIO_FLAGGED: f64 = 0.1;
 
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Cell {
-    Figure(Figure),
+    BoardMetric(BoardMetric),
     Group,
     OpenTransactions,
     ProducerId,
@@ -31,41 +31,44 @@ pub(super) struct Spec {
     /// fit.
     pub(super) essential: usize,
     /// The metrics that get charts. The first also has the sparklines.
-    pub(super) charted: &'static [Figure],
+    pub(super) charted: &'static [BoardMetric],
     pub(super) about: &'static str,
 }
 
 const FILL: Spec = Spec {
     columns: &[
-        ("fill", Cell::Figure(Figure::Fill)),
-        ("used", Cell::Figure(Figure::UsedBytes)),
-        ("messages", Cell::Figure(Figure::Messages)),
+        ("fill", Cell::BoardMetric(BoardMetric::Fill)),
+        ("used", Cell::BoardMetric(BoardMetric::UsedBytes)),
+        ("messages", Cell::BoardMetric(BoardMetric::Messages)),
     ],
     essential: 1,
-    charted: &[Figure::Fill],
+    charted: &[BoardMetric::Fill],
     about: "The used share of buffer.memory at the last scrape. For librdkafka it is the share of \
             the nearer queue limit, in messages or bytes.",
 };
 const WAIT: Spec = Spec {
     columns: &[
-        ("ratio", Cell::Figure(Figure::WaitRatio)),
-        ("waiting threads", Cell::Figure(Figure::WaitingThreads)),
+        ("ratio", Cell::BoardMetric(BoardMetric::WaitRatio)),
+        (
+            "waiting threads",
+            Cell::BoardMetric(BoardMetric::WaitingThreads),
+        ),
     ],
     essential: 1,
-    charted: &[Figure::WaitRatio],
+    charted: &[BoardMetric::WaitRatio],
     about: "What the Java client reported at the last scrape. It records a wait when the wait \
             ends, so the ratio rises late and can exceed 1. librdkafka has no such metric.",
 };
 const PARTITIONS: Spec = Spec {
     columns: &[
-        ("rec/s", Cell::Figure(Figure::Rate)),
-        ("leader", Cell::Figure(Figure::Leader)),
-        ("ISR", Cell::Figure(Figure::Isr)),
-        ("lag", Cell::Figure(Figure::Lag)),
+        ("rec/s", Cell::BoardMetric(BoardMetric::Rate)),
+        ("leader", Cell::BoardMetric(BoardMetric::Leader)),
+        ("ISR", Cell::BoardMetric(BoardMetric::Isr)),
+        ("lag", Cell::BoardMetric(BoardMetric::Lag)),
         ("group", Cell::Group),
     ],
     essential: 4,
-    charted: &[Figure::Rate, Figure::Lag],
+    charted: &[BoardMetric::Rate, BoardMetric::Lag],
     about: "From kafka_exporter at the last scrape. The rate is the rise of the high watermark \
             since the scrape before. The lag is that of the group that is furthest behind. \
             The counts in the title are the brokers' and the controller's, as in alerts. They \
@@ -73,8 +76,8 @@ const PARTITIONS: Spec = Spec {
 };
 const TRANSACTIONS: Spec = Spec {
     columns: &[
-        ("LSO lag", Cell::Figure(Figure::LsoLag)),
-        ("LSO", Cell::Figure(Figure::Lso)),
+        ("LSO lag", Cell::BoardMetric(BoardMetric::LsoLag)),
+        ("LSO", Cell::BoardMetric(BoardMetric::Lso)),
         ("open", Cell::OpenTransactions),
         ("PID", Cell::ProducerId),
         ("open for", Cell::Duration),
@@ -82,7 +85,7 @@ const TRANSACTIONS: Spec = Spec {
         ("transactional.id", Cell::TransactionalId),
     ],
     essential: 2,
-    charted: &[Figure::LsoLag],
+    charted: &[BoardMetric::LsoLag],
     about: "Broker metrics and kafka-transactions.sh at the last scrape. For a partition with LSO \
             lag, describe-producers gives the number of open transactions and the producer id \
             (PID) of the oldest. list gives that producer's transactional.id and state, and \
@@ -100,22 +103,22 @@ impl Spec {
     }
 
     /// The columns that are queries, with their headings.
-    pub(super) fn figures(&self) -> impl Iterator<Item = (&'static str, Figure)> {
+    pub(super) fn figures(&self) -> impl Iterator<Item = (&'static str, BoardMetric)> {
         self.columns
             .iter()
             .filter_map(|&(heading, cell)| match cell {
-                Cell::Figure(figure) => Some((heading, figure)),
+                Cell::BoardMetric(figure) => Some((heading, figure)),
                 _ => None,
             })
     }
 }
 
 /// The label formatter of a metric's axis, and the top of an axis that reaches `peak`.
-pub(super) fn axis(figure: Figure, peak: f64) -> (fn(f64) -> String, f64) {
+pub(super) fn axis(figure: BoardMetric, peak: f64) -> (fn(f64) -> String, f64) {
     let (unit, least) = match figure {
-        Figure::Fill => return (|it| format!("{:.0}%", it * 100.0), 1.0),
-        Figure::WaitRatio => (MetricUnit::Ratio, WAIT_RATIO_FLAGGED),
-        Figure::UsedBytes => (MetricUnit::Bytes, 1.0),
+        BoardMetric::Fill => return (|it| format!("{:.0}%", it * 100.0), 1.0),
+        BoardMetric::WaitRatio => (MetricUnit::Ratio, WAIT_RATIO_FLAGGED),
+        BoardMetric::UsedBytes => (MetricUnit::Bytes, 1.0),
         _ => (MetricUnit::Count, 1.0),
     };
     (unit::label(unit), unit::top(unit, peak.max(least)))
@@ -126,7 +129,7 @@ impl BoardPane<'_> {
     pub(super) fn cell(&self, cell: Cell, row: usize) -> Option<(String, bool)> {
         let open = || self.board.transactions().open.get(&row);
         let words = match cell {
-            Cell::Figure(figure) => return self.figure(figure, row),
+            Cell::BoardMetric(figure) => return self.figure(figure, row),
             Cell::Group => self.board.group(row)?.to_owned(),
             Cell::OpenTransactions => open()?.count.to_string(),
             Cell::ProducerId => open()?.producer_id.to_string(),
@@ -140,35 +143,39 @@ impl BoardPane<'_> {
         Some((text::visible(&words).into_owned(), false))
     }
 
-    fn figure(&self, figure: Figure, row: usize) -> Option<(String, bool)> {
+    fn figure(&self, figure: BoardMetric, row: usize) -> Option<(String, bool)> {
         let board = self.board;
-        let replicas = || board.value(Figure::Replicas, row);
+        let replicas = || board.value(BoardMetric::Replicas, row);
         let Some(value) = board.value(figure, row) else {
             return match figure {
-                Figure::Leader if replicas().is_some() => Some(("none".to_owned(), true)),
-                Figure::WaitRatio | Figure::WaitingThreads if self.note(row).is_some() => None,
-                Figure::Lag | Figure::Messages if !board.has_had(figure, row) => None,
+                BoardMetric::Leader if replicas().is_some() => Some(("none".to_owned(), true)),
+                BoardMetric::WaitRatio | BoardMetric::WaitingThreads
+                    if self.note(row).is_some() =>
+                {
+                    None
+                }
+                BoardMetric::Lag | BoardMetric::Messages if !board.has_had(figure, row) => None,
                 _ => Some(("no data".to_owned(), false)),
             };
         };
         Some(match figure {
-            Figure::Fill => (number::percent(value), value >= FILL_FLAGGED),
-            Figure::WaitRatio => (number::ratio(value), value >= WAIT_RATIO_FLAGGED),
-            Figure::UsedBytes => (number::bytes_f64(value), false),
-            Figure::Rate => (unit::label(MetricUnit::PerSecond)(value), false),
-            Figure::Isr => (
+            BoardMetric::Fill => (number::percent(value), value >= FILL_FLAGGED),
+            BoardMetric::WaitRatio => (number::ratio(value), value >= WAIT_RATIO_FLAGGED),
+            BoardMetric::UsedBytes => (number::bytes_f64(value), false),
+            BoardMetric::Rate => (unit::label(MetricUnit::PerSecond)(value), false),
+            BoardMetric::Isr => (
                 format!("{value}/{}", replicas()?),
                 board.is_under_replicated(row),
             ),
             // No thousands separators, as Kafka's tools print and accept these.
-            Figure::Leader | Figure::Lso => (value.to_string(), false),
+            BoardMetric::Leader | BoardMetric::Lso => (value.to_string(), false),
             _ => (number::count(value as u64), false),
         })
     }
 
     /// The reason that a row has no history, if it cannot have one.
     pub(super) fn note(&self, row: usize) -> Option<&'static str> {
-        let is_librdkafka = || self.board.has_had(Figure::Messages, row);
+        let is_librdkafka = || self.board.has_had(BoardMetric::Messages, row);
         (self.table == Table::Wait && is_librdkafka()).then_some("not in librdkafka")
     }
 }

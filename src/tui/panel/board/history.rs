@@ -7,7 +7,7 @@ use ratatui::widgets::Widget;
 
 use super::BoardPane;
 use super::columns::axis;
-use crate::insight::overview::board::Figure;
+use crate::insight::overview::board::BoardMetric;
 use crate::tui::panel::trend::places;
 use crate::tui::render::layout::below;
 use crate::tui::style::text;
@@ -20,7 +20,7 @@ const SPARKLINE_CELLS_MIN: u16 = 6;
 const CHART_MIN: (u16, u16) = (32, 4);
 
 impl BoardPane<'_> {
-    fn history(&self, figure: Figure, row: usize, columns: u16) -> Vec<Option<f64>> {
+    fn history(&self, figure: BoardMetric, row: usize, columns: u16) -> Vec<Option<f64>> {
         let start = |column| self.window.start_of(column, columns);
         let peak = |column| {
             self.board
@@ -60,8 +60,9 @@ impl BoardPane<'_> {
         if area.width < CHART_MIN.0 || area.height < CHART_MIN.1 {
             return;
         }
-        let is_charted =
-            |it: &(_, Figure)| self.spec.charted.contains(&it.1) && self.board.has_had(it.1, row);
+        let is_charted = |it: &(_, BoardMetric)| {
+            self.spec.charted.contains(&it.1) && self.board.has_had(it.1, row)
+        };
         let figures: Vec<_> = self
             .spec
             .figures()

@@ -27,9 +27,9 @@ impl Table {
     }
 }
 
-/// A value for each producer, or from [`Figure::Replicas`] on for each partition.
+/// A value for each producer, or from [`BoardMetric::Replicas`] on for each partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, VariantArray)]
-pub(crate) enum Figure {
+pub(crate) enum BoardMetric {
     Up,
     /// The used share of `buffer.memory`, or of the nearer of librdkafka's two queue limits.
     Fill,
@@ -54,7 +54,7 @@ pub(crate) enum Figure {
     Offline,
 }
 
-impl Figure {
+impl BoardMetric {
     pub(super) fn is_of_producer(self) -> bool {
         self < Self::Replicas
     }
