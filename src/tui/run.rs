@@ -245,7 +245,7 @@ impl Run {
     fn go_while(&mut self, at: SimTime, mut continues: impl FnMut(SimTime) -> bool) {
         while self.session.now() < at.min(self.session.end()) && continues(self.session.now()) {
             let next = (self.session.now() + UNSEEN_STEP).min(at);
-            let arrived = moved(self, |session| {
+            let arrived = move_session(self, |session| {
                 let _reached = session.advance_to(next, u64::MAX);
             });
             self.send(Msg::Advanced(arrived));
@@ -270,12 +270,12 @@ fn perform(run: &mut Run, load: &Loader<'_>, effect: Effect) -> Option<Effect> {
         Effect::Advance(elapsed) => advance(run, elapsed),
         Effect::Step => {
             let next = fork::next_at(run);
-            Msg::Advanced(moved(run, |session| {
+            Msg::Advanced(move_session(run, |session| {
                 let _reached = session.advance_to(next, u64::MAX);
             }))
         }
         Effect::StepBack => step_back(run),
-        Effect::Seek(target) => sought(run, target),
+        Effect::Seek(target) => seek_target(run, target),
         Effect::Save => prompt::save(&run.session, None),
         Effect::Fork => fork::split(run),
         Effect::Flip => fork::flip(run),
@@ -341,10 +341,10 @@ fn step_back(run: &mut Run) -> Msg {
     if run.patience == Patience::Frame && run.session.is_slow_to_step_back() {
         return seek_to(run, SimTime::ZERO + now.since(SimTime::ZERO + BUSY_STEP));
     }
-    Msg::Advanced(moved(run, Session::step_back))
+    Msg::Advanced(move_session(run, Session::step_back))
 }
 
-fn sought(run: &mut Run, target: Target) -> Msg {
+fn seek_target(run: &mut Run, target: Target) -> Msg {
     match seek::moment(&run.session, target, &run.scene().marks) {
         Ok(to) => seek_to(run, to),
         Err(trouble) => Msg::Answered(Err(trouble)),
@@ -361,7 +361,7 @@ fn seek_to(run: &mut Run, to: SimTime) -> Msg {
         Patience::Whole => Wait::Long,
     };
     let mut gone = Ok(());
-    let way = moved(run, |session| gone = seek::go(session, to, wait));
+    let way = move_session(run, |session| gone = seek::go(session, to, wait));
     chart::backfill(run, chart::REPLAY_TIME_SEEKING);
     match gone {
         Ok(()) => Msg::Sought(Sought {
@@ -392,7 +392,7 @@ fn advance(run: &mut Run, elapsed: Duration) -> Msg {
         } else {
             target
         };
-        let way = moved(run, |session| {
+        let way = move_session(run, |session| {
             while session.advance_slice(stop) == Progress::BudgetSpent && !is_late() {}
         });
         let advanced = Msg::Advanced(Advanced {
@@ -419,7 +419,7 @@ pub(super) fn next_step(now: SimTime) -> SimTime {
 }
 
 /// Moves the session, brings the other branch and the view along, and returns the time range.
-fn moved(run: &mut Run, movement: impl FnOnce(&mut Session)) -> Advanced {
+fn move_session(run: &mut Run, movement: impl FnOnce(&mut Session)) -> Advanced {
     let from = run.session.now();
     let partitions = run.session.simulation().partition_count();
     movement(&mut run.session);

@@ -24,7 +24,7 @@ const BAR_CELLS: usize = 12;
 
 /// Terminal activity while a long command ran.
 #[derive(Default)]
-pub(crate) struct Meanwhile {
+pub(crate) struct BusyActivity {
     /// The progress line is on the screen.
     pub(crate) has_drawn: bool,
     /// Input that is still to be handled.
@@ -32,8 +32,8 @@ pub(crate) struct Meanwhile {
 }
 
 /// Runs `work`, which a key or a signal may interrupt.
-pub(crate) fn supervised<T>(work: impl FnOnce() -> T) -> (T, Meanwhile) {
-    let meanwhile = Rc::new(RefCell::new(Meanwhile::default()));
+pub(crate) fn supervised<T>(work: impl FnOnce() -> T) -> (T, BusyActivity) {
+    let meanwhile = Rc::new(RefCell::new(BusyActivity::default()));
     let shared = Rc::clone(&meanwhile);
     let mut due = Instant::now() + DELAY;
     let _supervision = interrupt::supervise(move |status| {

@@ -56,7 +56,7 @@ pub(crate) fn dashboard(
             drag: None,
             typed_ahead: VecDeque::new(),
         }
-        .go(inputs)
+        .run_loop(inputs)
         .await
     })
 }
@@ -105,7 +105,7 @@ struct App<'a> {
 }
 
 impl App<'_> {
-    async fn go(mut self, mut inputs: Inputs) -> io::Result<Outcome> {
+    async fn run_loop(mut self, mut inputs: Inputs) -> io::Result<Outcome> {
         // Draw a first frame before any slow work.
         self.draw()?;
         loop {
@@ -173,10 +173,10 @@ impl App<'_> {
             },
             Input::Mouse(event) if matches!(event.kind, MouseEventKind::Drag(_)) => {
                 self.drag = Some(event);
-                self.changed();
+                self.mark_stale();
                 Ok(None)
             }
-            Input::Mouse(event) => self.point(event).map(|()| None),
+            Input::Mouse(event) => self.handle_mouse(event).map(|()| None),
             Input::Paste(text) => self.apply(Msg::Paste(text)),
             Input::Resized => self.apply(Msg::Resized),
             Input::Frame => self.frame(),
@@ -184,7 +184,7 @@ impl App<'_> {
             Input::Continued => {
                 self.clock = None;
                 self.screen.retake()?;
-                self.changed();
+                self.mark_stale();
                 Ok(None)
             }
             Input::Ended(signal) => Ok(Some(Exit::Signal(signal))),
@@ -199,7 +199,7 @@ impl App<'_> {
         }
     }
 
-    fn point(&mut self, event: MouseEvent) -> io::Result<()> {
+    fn handle_mouse(&mut self, event: MouseEvent) -> io::Result<()> {
         let messages = match &self.stage {
             Stage::Pick(_) => Vec::from_iter(mouse::wheel(event)),
             Stage::Run(run) => self.grip.meaning(event, &run.scene()),
@@ -213,7 +213,7 @@ impl App<'_> {
     fn frame(&mut self) -> io::Result<Option<Exit>> {
         if let (Some(server), Stage::Run(run)) = (&mut self.server, &mut self.stage) {
             run.serve(server, FRAME);
-            self.changed();
+            self.mark_stale();
             return Ok(None);
         }
         if !self.is_moving() {
@@ -227,7 +227,7 @@ impl App<'_> {
     }
 
     fn apply(&mut self, msg: Msg) -> io::Result<Option<Exit>> {
-        self.changed();
+        self.mark_stale();
         match &mut self.stage {
             Stage::Pick(picker) => {
                 let choice = picker::update(picker, msg);
@@ -249,7 +249,7 @@ impl App<'_> {
         }
     }
 
-    fn changed(&mut self) {
+    fn mark_stale(&mut self) {
         if let Some(drawn) = &mut self.drawn {
             drawn.is_stale = true;
         }
@@ -302,7 +302,7 @@ impl App<'_> {
                 (Effect::ToPicker, _) => self.back_to_picker(),
                 (Effect::Clipboard(text), _) => self.screen.copy(&text)?,
                 (Effect::Remember(line), Stage::Run(run)) => self.launch.remember(run, &line),
-                (Effect::Keep(setting), Stage::Run(run)) => self.launch.keep(run, setting),
+                (Effect::Keep(setting), Stage::Run(run)) => self.launch.save_setting(run, setting),
                 // The run has performed all others.
                 _ => {}
             }
@@ -329,7 +329,7 @@ impl App<'_> {
 
     fn draw(&mut self) -> io::Result<()> {
         if let Some(drag) = self.drag.take() {
-            self.point(drag)?;
+            self.handle_mouse(drag)?;
         }
         self.screen.listen_to_mouse(self.settings().mouse)?;
         if let Stage::Run(run) = &mut self.stage {

@@ -158,7 +158,7 @@ impl Launch<'_> {
     }
 
     /// Saves a setting to the configuration file, and shows the result as a notice.
-    pub(crate) fn keep(&self, run: &mut Run, setting: Setting) {
+    pub(crate) fn save_setting(&self, run: &mut Run, setting: Setting) {
         let failed = |text| Notice::Failed(Trouble::new(text));
         run.notify(match self.config_file {
             None => failed(

@@ -85,7 +85,7 @@ impl Picker {
             selected: 0,
             shown: None,
         };
-        picker.look();
+        picker.load_preview();
         picker
     }
 
@@ -93,12 +93,12 @@ impl Picker {
     pub fn select(&mut self, name: &str) {
         if let Some(place) = self.matching().iter().position(|entry| entry.name == name) {
             self.selected = place;
-            self.look();
+            self.load_preview();
         }
     }
 
     /// Loads the selected scenario for the preview, unless it is already loaded.
-    fn look(&mut self) {
+    fn load_preview(&mut self) {
         let selected = self.selected().map(|entry| &entry.name);
         let mut matches = self.matches().into_iter();
         let wanted = matches
@@ -168,7 +168,7 @@ impl Picker {
 /// Applies one message to the picker.
 pub fn update(picker: &mut Picker, msg: Msg) -> Choice {
     let choice = take(picker, msg);
-    picker.look();
+    picker.load_preview();
     choice
 }
 

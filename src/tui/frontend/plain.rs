@@ -60,7 +60,7 @@ pub(crate) fn print(
     keyboard: Option<&Receiver<String>>,
     out: &mut dyn Write,
 ) -> io::Result<Outcome> {
-    let mut teller = Teller {
+    let mut teller = PlainFrontEnd {
         run: launch.open(session, Origin::CommandLine),
         launch,
         out,
@@ -82,7 +82,7 @@ pub(crate) fn print(
             Ok(line) if teller.parse(&line) == Line::Plain(PlainCommand::Quit) => break,
             Err(RecvTimeoutError::Disconnected) => break,
             Ok(line) => teller.take(&line)?,
-            Err(RecvTimeoutError::Timeout) => teller.pass(began.elapsed())?,
+            Err(RecvTimeoutError::Timeout) => teller.advance(began.elapsed())?,
         }
         if keyboard.is_none() {
             teller.run.send(FrontEndMsg::Motion(Motion::Running));
@@ -97,7 +97,7 @@ pub(crate) fn print(
     })
 }
 
-struct Teller<'a> {
+struct PlainFrontEnd<'a> {
     run: Box<Run>,
     launch: &'a Launch<'a>,
     out: &'a mut dyn Write,
@@ -110,7 +110,7 @@ struct Teller<'a> {
     watched: Option<String>,
 }
 
-impl Teller<'_> {
+impl PlainFrontEnd<'_> {
     fn begin(&mut self, is_listened_to: bool) -> io::Result<()> {
         self.run.patience = Patience::Whole;
         self.run.send(FrontEndMsg::Plain);
@@ -118,7 +118,7 @@ impl Teller<'_> {
             self.run.send(FrontEndMsg::StopPresenting);
         }
         if self.run.model.lesson().is_some() {
-            return self.answer();
+            return self.print_response();
         }
         let session = &self.run.session;
         let (name, origin, end) = (
@@ -141,9 +141,9 @@ impl Teller<'_> {
             writeln!(self.out, "{limit}")?;
             self.apply(Msg::Close);
         }
-        self.answer()?;
+        self.print_response()?;
         if self.run.model.is_on_call() {
-            self.news()?;
+            self.print_changes()?;
         }
         if is_listened_to {
             writeln!(self.out, "{USAGE}")?;
@@ -164,7 +164,7 @@ impl Teller<'_> {
 
     /// Advances by `elapsed` real time. Changes are reported at the same simulated times at any
     /// speed.
-    fn pass(&mut self, elapsed: Duration) -> io::Result<()> {
+    fn advance(&mut self, elapsed: Duration) -> io::Result<()> {
         let now = self.run.session.now();
         let target = self.run.model.pace.target(now, elapsed).min(now + STRIDE);
         while self.run.is_moving() && self.run.session.now() < target {
@@ -172,8 +172,8 @@ impl Teller<'_> {
             self.run.horizon = look.min(target);
             self.apply(Msg::Frame(elapsed));
             if self.run.session.now() == look || !self.run.is_moving() {
-                self.news()?;
-                self.answer()?;
+                self.print_changes()?;
+                self.print_response()?;
                 self.renew_watch()?;
             }
             if self.run.session.is_over() && self.run.model.lesson().is_none() {
@@ -183,7 +183,7 @@ impl Teller<'_> {
         Ok(())
     }
 
-    fn news(&mut self) -> io::Result<()> {
+    fn print_changes(&mut self) -> io::Result<()> {
         let lines = self.changes.take(&self.run.scene());
         lines
             .iter()
@@ -257,7 +257,7 @@ impl Teller<'_> {
     fn follow_runbook(&mut self, line: &str) -> io::Result<()> {
         let state = |checklist: &Checklist| (checklist.progress(), checklist.next());
         let before = self.run.model.checklist().map(state);
-        self.obey(line)?;
+        self.execute(line)?;
         let changed = self
             .run
             .model
@@ -271,7 +271,7 @@ impl Teller<'_> {
             return Ok(());
         };
         (0..checklist.entries().len())
-            .try_for_each(|it| writeln!(self.out, "{}", checklist.said(it)))
+            .try_for_each(|it| writeln!(self.out, "{}", checklist.plain_line(it)))
     }
 
     fn parse(&self, input: &str) -> Line {
@@ -283,7 +283,7 @@ impl Teller<'_> {
         )
     }
 
-    fn obey(&mut self, input: &str) -> io::Result<()> {
+    fn execute(&mut self, input: &str) -> io::Result<()> {
         let input = input.trim_start_matches(':');
         match self.parse(input) {
             _ if input.trim().is_empty() => self.pace(Msg::TogglePause),
@@ -338,7 +338,7 @@ impl Teller<'_> {
                 }
             }
         }
-        self.answer()
+        self.print_response()
     }
 
     /// Focuses the pane that the user named, or prints the known names.
@@ -365,7 +365,7 @@ impl Teller<'_> {
             _ => None,
         };
         if self.run.model.is_on_call() {
-            self.news()?;
+            self.print_changes()?;
         } else if self.run.session.now() != before {
             // Of what was skipped, only the current caption is printed.
             self.changes.take(&self.run.scene());
@@ -378,7 +378,7 @@ impl Teller<'_> {
                 )?;
             }
         }
-        self.answer()
+        self.print_response()
     }
 
     fn apply(&mut self, msg: Msg) {
@@ -403,7 +403,7 @@ impl Teller<'_> {
     }
 
     /// Prints and closes the notice, overlay or dialog that the dashboard would show.
-    fn answer(&mut self) -> io::Result<()> {
+    fn print_response(&mut self) -> io::Result<()> {
         let error = self.run.model.prompt.trouble.clone().map(Notice::Failed);
         let notice = error.or(self.run.model.notice.clone());
         self.run.send(FrontEndMsg::NoticePrinted);

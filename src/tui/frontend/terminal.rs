@@ -47,7 +47,7 @@ impl Screen {
                 mouse: Switch::Off,
             }),
             Err(error) => {
-                give_back();
+                restore();
                 Err(error)
             }
         }
@@ -101,7 +101,7 @@ impl Screen {
     /// Restores the terminal, stops the process as Ctrl+Z does, and re-enters full-screen mode when
     /// the process is continued.
     pub fn suspend(&mut self) -> io::Result<()> {
-        give_back();
+        restore();
         #[cfg(unix)]
         signal_hook::low_level::emulate_default_handler(signal_hook::consts::SIGTSTP)?;
         self.retake()
@@ -119,7 +119,7 @@ impl Screen {
 
 impl Drop for Screen {
     fn drop(&mut self) {
-        give_back();
+        restore();
     }
 }
 
@@ -132,13 +132,13 @@ fn take() -> io::Result<()> {
         cursor::Hide
     );
     if entered.is_err() {
-        give_back();
+        restore();
     }
     entered
 }
 
 /// Restores the terminal as far as possible. Idempotent.
-fn give_back() {
+fn restore() {
     // Errors are ignored, because nothing can be done if the terminal is gone.
     let mut out = io::stdout();
     let _left = execute!(
@@ -161,7 +161,7 @@ fn restore_on_panic() {
         let before = panic::take_hook();
         panic::set_hook(Box::new(move |info| {
             if thread::current().id() == screens {
-                give_back();
+                restore();
             }
             before(info);
         }));

@@ -134,12 +134,12 @@ impl Keymap {
 
     /// The effective keys of a binding.
     pub fn keys(&self, binding: &Binding) -> &[Key] {
-        self.own(binding).unwrap_or(binding.keys)
+        self.rebound_keys(binding).unwrap_or(binding.keys)
     }
 
     /// The display label of a binding's first effective key.
     pub fn shown(&self, binding: &Binding) -> String {
-        match self.own(binding) {
+        match self.rebound_keys(binding) {
             Some(keys) => keys.first().map(Key::to_string).unwrap_or_default(),
             None => binding.shown.to_owned(),
         }
@@ -176,7 +176,7 @@ impl Keymap {
 
     /// The user's keys for a binding, if rebound. Rebinding affects the dashboard context. Quit
     /// also follows in overlays, so that a user who unbound `q` cannot quit with it from the help.
-    fn own(&self, binding: &Binding) -> Option<&[Key]> {
+    fn rebound_keys(&self, binding: &Binding) -> Option<&[Key]> {
         let follows = binding.msg == Msg::Quit
             && !matches!(binding.context, Context::Everywhere | Context::Prompt);
         let Some((_, keys)) = self.rebound.iter().find(|(msg, _)| **msg == binding.msg) else {

@@ -102,14 +102,14 @@ pub fn lookup(context: Context, model: Option<&Model>, event: &KeyEvent) -> Opti
     let here = |binding: &&Binding| {
         (binding.context == context || binding.context == Context::Everywhere)
             && keys(binding, model).contains(&pressed)
-            && (is_so(binding.when, model) || is_of_lesson(binding))
+            && (condition_holds(binding.when, model) || is_of_lesson(binding))
             && (context.types() || !matches!(binding.msg, Msg::Edit(_)))
     };
     if let Some(binding) = KEYMAP.iter().find(here) {
         if model.is_some_and(|it| is_disabled_on_call(&binding.msg, it)) {
             return Some(Msg::Refused(Trouble::new("hidden until the debrief")));
         }
-        if let Some(action) = model.and_then(|it| needs_own_time(&binding.msg, it)) {
+        if let Some(action) = model.and_then(|it| needs_simulated_time(&binding.msg, it)) {
             return Some(Msg::Refused(Trouble::new(format!(
                 "no {action}: {TIME_IS_REAL}"
             ))));
@@ -134,17 +134,17 @@ pub fn offered(context: Context, model: Option<&Model>) -> impl Iterator<Item = 
             && !binding.footer.is_empty()
             && !model.is_some_and(|it| is_disabled_on_call(&binding.msg, it))
             && !waits
-            && model.is_none_or(|it| needs_own_time(&binding.msg, it).is_none())
+            && model.is_none_or(|it| needs_simulated_time(&binding.msg, it).is_none())
             && Action::of(&binding.msg)
                 .zip(model)
                 .is_none_or(|(action, model)| action.is_offered(model))
             && !keys(binding, model).is_empty()
-            && is_so(binding.when, model)
+            && condition_holds(binding.when, model)
     })
 }
 
 /// The name of the action, if connected real clients rule it out because time must be real.
-fn needs_own_time(msg: &Msg, model: &Model) -> Option<&'static str> {
+fn needs_simulated_time(msg: &Msg, model: &Model) -> Option<&'static str> {
     Some(match msg {
         _ if model.view().time == TimeSource::Pace => return None,
         Msg::TogglePause | Msg::Step => "pause",
@@ -169,7 +169,7 @@ fn is_disabled_on_call(msg: &Msg, model: &Model) -> bool {
 }
 
 /// Whether a condition holds. Without a run, every condition but `Seeking` does.
-fn is_so(when: When, model: Option<&Model>) -> bool {
+fn condition_holds(when: When, model: Option<&Model>) -> bool {
     model.map_or(when != When::Seeking, |model| when.holds(model))
 }
 

@@ -33,7 +33,7 @@ pub(super) use history::raised;
 
 /// Names are shortened to no fewer cells than this.
 const NAME_CELLS_MIN: u16 = 9;
-const WORD_CELLS_MAX: u16 = 24;
+const TEXT_CELLS_MAX: u16 = 24;
 /// Optional columns leave this many cells to the history.
 const HISTORY_CELLS: u16 = 18;
 /// From this height on, a long table leaves a third of the pane to charts.
@@ -71,7 +71,7 @@ pub(in crate::tui) fn read<'a>(
         scene.model.orders[pane.index()],
         board.len(table),
     );
-    let sorted_by = order.column.and_then(|it| Some(spec.figures().nth(it)?.1));
+    let sorted_by = order.column.and_then(|it| Some(spec.metrics().nth(it)?.1));
     let mut rows: Cow<'_, [usize]> =
         if order == Order::default() && count > rows_fitting(area).into() {
             board.worst_first(table).into()
@@ -139,7 +139,7 @@ impl BoardPane<'_> {
     pub(in crate::tui) fn sources(&self) -> String {
         let query =
             |(heading, figure)| format!("{heading}: query {}", self.board.expression(figure));
-        let queries = self.spec.figures().map(query);
+        let queries = self.spec.metrics().map(query);
         let paragraphs: Vec<_> = [self.spec.about.to_owned()]
             .into_iter()
             .chain(queries)
@@ -186,7 +186,7 @@ impl BoardPane<'_> {
             let cells = text::widest(spans.iter().map(|it| &*it.content).chain([heading]));
             let column = match cell {
                 Cell::Group | Cell::TransactionalId | Cell::State => {
-                    Column::words(heading, cells.min(WORD_CELLS_MAX))
+                    Column::words(heading, cells.min(TEXT_CELLS_MAX))
                 }
                 _ => Column::numbers(heading, cells),
             };
@@ -256,7 +256,7 @@ impl Panel for BoardPane<'_> {
     }
 
     fn listing(&self) -> Listing {
-        Listing::Table(self.spec.figures().map(|it| it.0).collect())
+        Listing::Table(self.spec.metrics().map(|it| it.0).collect())
     }
 
     fn draw(&self, area: Rect, buffer: &mut Buffer) {

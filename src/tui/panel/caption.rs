@@ -18,7 +18,7 @@ use crate::tui::widget::digits;
 use crate::tui::{state::tour, style::text};
 
 /// From this width on, two lines hold a caption.
-const WIDTH_ROOMY: u16 = 100;
+const WIDTH_WIDE: u16 = 100;
 /// Columns taken by the marker before a caption and the padding around it.
 const MARGINS: u16 = 5;
 /// Precedes a caption once the user has changed the run that it was written for.
@@ -35,7 +35,7 @@ pub fn lines(model: &Model, width: u16) -> u16 {
     match model.settings.presenter {
         Switch::On => digits::LINES,
         Switch::Off if model.tour.is_none() && model.caption.is_none() => 0,
-        Switch::Off if width < WIDTH_ROOMY => 3,
+        Switch::Off if width < WIDTH_WIDE => 3,
         Switch::Off => 2,
     }
 }
@@ -59,8 +59,8 @@ pub fn draw(scene: &Scene<'_>, area: Rect, buffer: &mut Buffer) {
     let theme = scene.theme();
     let (lead, (words, style)) = match tour::caption(scene.model) {
         Some((place, words)) => (vec![place], (words, theme.styles.text.strong)),
-        None if scene.model.settings.presenter == Switch::On => (clock(scene), words(scene)),
-        None => (vec![theme.glyphs.selected.to_owned()], words(scene)),
+        None if scene.model.settings.presenter == Switch::On => (clock(scene), current_text(scene)),
+        None => (vec![theme.glyphs.selected.to_owned()], current_text(scene)),
     };
     let lead = (0..)
         .zip(&lead)
@@ -111,7 +111,7 @@ fn clock(scene: &Scene<'_>) -> Vec<String> {
 
 /// The first of: a script's text, the current caption or the latest playbook entry, the latest
 /// event, and the scenario's question.
-fn words(scene: &Scene<'_>) -> (String, Style) {
+fn current_text(scene: &Scene<'_>) -> (String, Style) {
     let styles = scene.theme().styles.text;
     if let Some(said) = scene.model.caption.as_ref().filter(|said| !said.is_empty()) {
         return (said.clone(), styles.strong);

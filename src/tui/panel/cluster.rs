@@ -56,7 +56,7 @@ pub struct Cluster<'a> {
     /// The active controller.
     pub control: Control,
     /// The indexes of the shown brokers, in display order.
-    places: Vec<usize>,
+    broker_indices: Vec<usize>,
     /// The share in use of each broker's disk and heap, where the scenario gives them a size.
     usage: Vec<(&'static str, Vec<Option<f64>>)>,
     links_down: usize,
@@ -90,7 +90,7 @@ impl<'a> Cluster<'a> {
         let first = scene.model.scroll[Pane::Cluster.index()];
         let pane = Self {
             theme: scene.theme(),
-            places,
+            broker_indices: places,
             brokers,
             usage: usage(scene),
             links_down: links_down(scene, &producers),
@@ -191,7 +191,10 @@ impl Panel for Cluster<'_> {
     }
 
     fn extent(&self, area: Rect) -> Extent {
-        list(self.places.len() + 1 + self.producers.len(), area.height)
+        list(
+            self.broker_indices.len() + 1 + self.producers.len(),
+            area.height,
+        )
     }
 
     fn draw(&self, area: Rect, buffer: &mut Buffer) {
@@ -204,7 +207,7 @@ impl Widget for &Cluster<'_> {
         let first = usize::from(self.first.min(self.extent(area).scroll_max()));
         let row = self.draw_brokers(first, area, buffer);
         self.draw_links(
-            first.saturating_sub(self.places.len()),
+            first.saturating_sub(self.broker_indices.len()),
             below(area, row),
             buffer,
         );

@@ -190,7 +190,7 @@ fn member_line(scene: &Scene<'_>, group: &GroupView, view: &ConsumerView) -> Lin
     };
     Line::from(vec![
         name,
-        Span::styled(read_words(scene, view), styles.text.plain),
+        Span::styled(assignment_text(scene, view), styles.text.plain),
         Span::styled(format!("  lag {}", number::short(lag as f64)), lag_style),
         Span::styled(format!("  {words}"), style),
     ])
@@ -220,7 +220,7 @@ fn state(scene: &Scene<'_>, view: &ConsumerView) -> (&'static str, Style) {
 }
 
 /// The partitions of a member: `events 0-3, 7`.
-fn read_words(scene: &Scene<'_>, view: &ConsumerView) -> String {
+fn assignment_text(scene: &Scene<'_>, view: &ConsumerView) -> String {
     let mut runs: Vec<(&str, u32, u32)> = Vec::new();
     for assigned in &view.assigned {
         let name = assigned.partition.name();

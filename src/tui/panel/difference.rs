@@ -44,7 +44,7 @@ pub const fn lines(height: u16) -> u16 {
 
 /// One compared value of a branch.
 #[derive(Clone, Copy, Debug)]
-struct Figure {
+struct ComparedValue {
     name: &'static str,
     value: Option<f64>,
     show: fn(f64) -> String,
@@ -211,7 +211,7 @@ pub fn row(scene: &Scene<'_>, pane: Pane, width: u16) -> Option<Line<'static>> {
     Some(line)
 }
 
-impl Figure {
+impl ComparedValue {
     fn count(name: &'static str, value: u64) -> Self {
         Self {
             name,
@@ -226,10 +226,10 @@ impl Figure {
 }
 
 /// The main value of a pane.
-fn of_pane(scene: &Scene<'_>, pane: Pane) -> Figure {
+fn of_pane(scene: &Scene<'_>, pane: Pane) -> ComparedValue {
     let (simulation, insight) = (scene.session.simulation(), scene.session.insight());
     match pane {
-        Pane::Fill => Figure {
+        Pane::Fill => ComparedValue {
             name: "buffered",
             show: number::bytes_f64,
             value: scene.producer().map(|producer| {
@@ -240,17 +240,17 @@ fn of_pane(scene: &Scene<'_>, pane: Pane) -> Figure {
                 }
             }),
         },
-        Pane::Wait => Figure {
+        Pane::Wait => ComparedValue {
             name: "true wait",
             show: number::ratio,
             value: scene.producer().and_then(|producer| {
                 scene.recent(Metric::own(producer, OwnFigure::TrueWaitShare), WAIT_SPAN)
             }),
         },
-        Pane::Partitions => Figure::count("appended", appended(scene)),
+        Pane::Partitions => ComparedValue::count("appended", appended(scene)),
         Pane::Markers if insight.groups().is_empty() => {
             let views = simulation.partition_views();
-            Figure::count(
+            ComparedValue::count(
                 "behind the LSO",
                 views
                     .iter()
@@ -258,23 +258,25 @@ fn of_pane(scene: &Scene<'_>, pane: Pane) -> Figure {
                     .sum(),
             )
         }
-        Pane::Markers => Figure::count(
+        Pane::Markers => ComparedValue::count(
             "lag",
             insight.groups().iter().filter_map(GroupView::lag).sum(),
         ),
         Pane::Cluster => {
             let brokers = (0..scene.config().brokers.len())
                 .map(|place| simulation.broker(BrokerIndex(place as u16)));
-            Figure::count(
+            ComparedValue::count(
                 "running",
                 brokers
                     .filter(|view| view.state == BrokerState::Running)
                     .count() as u64,
             )
         }
-        Pane::Warnings => Figure::count("warnings", insight.warnings().active().count() as u64),
-        Pane::Events => Figure::count("events", insight.log().seen()),
-        Pane::Expectations => Figure::count(
+        Pane::Warnings => {
+            ComparedValue::count("warnings", insight.warnings().active().count() as u64)
+        }
+        Pane::Events => ComparedValue::count("events", insight.log().seen()),
+        Pane::Expectations => ComparedValue::count(
             "held",
             insight
                 .judgements()
@@ -282,7 +284,7 @@ fn of_pane(scene: &Scene<'_>, pane: Pane) -> Figure {
                 .filter(|one| one.outcome == Outcome::Held)
                 .count() as u64,
         ),
-        Pane::Ledger => Figure::count("acked", total(scene, |of| of.records_acked)),
+        Pane::Ledger => ComparedValue::count("acked", total(scene, |of| of.records_acked)),
     }
 }
 

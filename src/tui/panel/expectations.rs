@@ -72,7 +72,7 @@ impl<'a> Expectations<'a> {
             .count()
     }
 
-    fn look(&self, outcome: Outcome) -> (&'static str, Style) {
+    fn appearance(&self, outcome: Outcome) -> (&'static str, Style) {
         let (glyphs, styles) = (self.theme.glyphs, self.theme.styles);
         let (mark, tone) = match outcome {
             Outcome::Pending => (glyphs.pending, styles.text.dim),
@@ -94,7 +94,7 @@ impl<'a> Expectations<'a> {
     fn lines(&self, width: u16) -> Vec<Line<'static>> {
         let (styles, mut lines) = (self.theme.styles, Vec::new());
         for &judgement in &self.judgements {
-            let (mark, tone) = self.look(judgement.outcome);
+            let (mark, tone) = self.appearance(judgement.outcome);
             let lead = match width {
                 64.. => format!("{mark} {:<8} ", judgement.outcome.word()),
                 _ => format!("{mark} "),
@@ -147,7 +147,7 @@ impl Panel for Expectations<'_> {
             let count = self.count(outcome);
             if count > 0 {
                 let gap = if spans.is_empty() { "" } else { ", " };
-                let (_, style) = self.look(outcome);
+                let (_, style) = self.appearance(outcome);
                 spans.push(Span::styled(gap, styles.text.dim));
                 spans.push(Span::styled(format!("{count} {word}"), style));
             }

@@ -5,7 +5,7 @@
 //! differ, and the allocated bytes decide when the pool is full.
 
 mod read;
-mod words;
+mod text_lines;
 
 pub(super) use read::absence;
 
@@ -205,7 +205,7 @@ impl Widget for &Fill<'_> {
             rest: self.free(),
         };
         let mut rest = draw_bar(&bar, area, buffer);
-        let lines = self.words(rest);
+        let lines = self.text_lines(rest);
         text::put_lines(buffer, rest, &lines);
         let used = lines.len() as u16;
         rest = below(rest, used + u16::from(rest.height >= used + 12));

@@ -135,7 +135,7 @@ impl Footer<'_> {
             return Vec::new();
         }
         if let Some(trouble) = &self.model.prompt.trouble {
-            return trouble_lines(&self.model.theme, trouble, width);
+            return error_lines(&self.model.theme, trouble, width);
         }
         let Some(offer) = &self.model.prompt.offer else {
             return self.earlier_lines();
@@ -184,7 +184,7 @@ fn notice(theme: &Theme, mark: &str, tone: Style, words: &str) -> Line<'static> 
 }
 
 /// An error message, with its hint below.
-fn trouble_lines(theme: &Theme, trouble: &Trouble, width: u16) -> Vec<Line<'static>> {
+fn error_lines(theme: &Theme, trouble: &Trouble, width: u16) -> Vec<Line<'static>> {
     let styles = theme.styles;
     let room = width.saturating_sub(4);
     let mut lines: Vec<Line<'static>> = Vec::new();

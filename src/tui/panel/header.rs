@@ -22,7 +22,7 @@ use crate::tui::style::theme::Theme;
 use crate::tui::widget::timeline::{Mark, Timeline};
 
 /// In a narrower header, an alarm displaces the actual speed and the seed.
-const ROOMY_CELLS_MIN: u16 = 100;
+const WIDE_CELLS_MIN: u16 = 100;
 /// A part of an alarm is left out, rather than cut to fewer cells than this.
 const ALARM_PART_CELLS_MIN: usize = 16;
 
@@ -223,7 +223,10 @@ fn speed(scene: &Scene<'_>) -> Line<'static> {
             styles.text.dim
         };
         spans.push(Span::styled(", actual ", styles.text.dim));
-        spans.push(Span::styled(format!("{times}{}", figure(reached)), style));
+        spans.push(Span::styled(
+            format!("{times}{}", format_factor(reached)),
+            style,
+        ));
     }
     Line::from(spans)
 }
@@ -234,7 +237,7 @@ fn lags(pace: &Pace, reached: f64) -> bool {
 }
 
 /// Formats a speed factor, with fewer decimals the larger it is.
-fn figure(factor: f64) -> String {
+fn format_factor(factor: f64) -> String {
     if factor >= 100.0 {
         crate::text::number::count(factor.round() as u64)
     } else if factor >= 10.0 {
@@ -267,7 +270,7 @@ impl Header<'_> {
             ..area
         };
         let styles = self.theme.styles;
-        let is_roomy = self.alarm.is_none() || area.width >= ROOMY_CELLS_MIN;
+        let is_roomy = self.alarm.is_none() || area.width >= WIDE_CELLS_MIN;
         let mut right = self.state.clone();
         if self.speed.width() > 0 {
             right.push_span(Span::raw("   "));

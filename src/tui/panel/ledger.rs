@@ -36,7 +36,7 @@ pub struct Ledger<'a> {
     /// Accounts by producer, if the pane is expanded.
     pub producers: Vec<(String, Account)>,
     /// The indexes of the shown producers, in display order.
-    places: Vec<usize>,
+    producer_indices: Vec<usize>,
     first: u16,
     /// The name of the producer that stands for real clients.
     real: Option<&'a str>,
@@ -125,7 +125,7 @@ impl<'a> Ledger<'a> {
             outside: 0,
             unsent: simulation.all_records_unsent().total(),
             producers,
-            places,
+            producer_indices: places,
             first,
             real: (simulation.external_producer()).map(|it| names::producer(scene.config(), it)),
         }
@@ -187,22 +187,22 @@ impl<'a> Ledger<'a> {
     }
 
     /// A count, dim if it is zero.
-    fn figure(&self, value: u64, style: Style) -> Span<'static> {
+    fn count_span(&self, value: u64, style: Style) -> Span<'static> {
         let dim = self.theme.styles.text.dim;
         Span::styled(number::count(value), if value == 0 { dim } else { style })
     }
 
     /// A count that only clients know. With real clients it is a lower bound.
-    fn client_figure(&self, value: u64, style: Style, includes_real: bool) -> Span<'static> {
+    fn client_count_span(&self, value: u64, style: Style, includes_real: bool) -> Span<'static> {
         match value {
-            _ if !includes_real => self.figure(value, style),
+            _ if !includes_real => self.count_span(value, style),
             0 => self.theme.dim("unknown"),
             _ => Span::styled(format!("{} or more", number::count(value)), style),
         }
     }
 
     fn value_of(&self, item: &Item) -> Span<'static> {
-        self.client_figure(
+        self.client_count_span(
             item.value,
             item.style,
             item.needs_client && self.real.is_some(),
@@ -215,7 +215,7 @@ impl<'a> Ledger<'a> {
     }
 
     /// All counts on as few lines as possible, for a low pane.
-    fn flowing(&self, width: u16) -> Vec<Line<'static>> {
+    fn compact_lines(&self, width: u16) -> Vec<Line<'static>> {
         let styles = self.theme.styles;
         let first = vec![
             Span::styled("sent ", styles.text.dim),
@@ -244,7 +244,7 @@ impl<'a> Ledger<'a> {
     }
 
     /// One item a line, for a tall pane.
-    fn tall(&self, area: Rect, buffer: &mut Buffer) {
+    fn draw_tall(&self, area: Rect, buffer: &mut Buffer) {
         let styles = self.theme.styles;
         let room = Rect {
             width: area.width.min(46),
@@ -310,9 +310,9 @@ impl<'a> Ledger<'a> {
             Column::numbers("reordered", 10),
         ];
         let styles = self.theme.styles;
-        let figure = |value, style| self.figure(value, style);
+        let figure = |value, style| self.count_span(value, style);
         let rows: Vec<Vec<Span<'_>>> = self
-            .places
+            .producer_indices
             .iter()
             .map(|&place| &self.producers[place])
             .skip(usize::from(self.first))
@@ -324,9 +324,9 @@ impl<'a> Ledger<'a> {
                     figure(account.sent, styles.text.strong),
                     figure(tally.acknowledged(), styles.text.plain),
                     figure(account.under_way, styles.text.plain),
-                    self.client_figure(tally.failed(), styles.tone.warn, is_real),
-                    self.client_figure(tally.failed_present, styles.tone.warn, is_real),
-                    self.client_figure(tally.refused, styles.tone.warn, is_real),
+                    self.client_count_span(tally.failed(), styles.tone.warn, is_real),
+                    self.client_count_span(tally.failed_present, styles.tone.warn, is_real),
+                    self.client_count_span(tally.refused, styles.tone.warn, is_real),
                     figure(tally.acknowledged_lost, styles.tone.bad),
                     figure(tally.duplicated, styles.tone.bad),
                     figure(tally.reordered, styles.tone.bad),
@@ -366,7 +366,7 @@ impl Panel for Ledger<'_> {
         if area.width < 72 {
             area.height
         } else {
-            self.flowing(area.width).len() as u16
+            self.compact_lines(area.width).len() as u16
         }
     }
 
@@ -375,7 +375,7 @@ impl Panel for Ledger<'_> {
             return crate::tui::panel::whole(area);
         }
         list(
-            self.places.len(),
+            self.producer_indices.len(),
             area.height.saturating_sub(LEDGER_LINES + 2),
         )
     }
@@ -388,10 +388,10 @@ impl Panel for Ledger<'_> {
 impl Widget for &Ledger<'_> {
     fn render(self, area: Rect, buffer: &mut Buffer) {
         if area.height < LEDGER_LINES {
-            text::put_lines(buffer, area, &self.flowing(area.width));
+            text::put_lines(buffer, area, &self.compact_lines(area.width));
             return;
         }
-        self.tall(area, buffer);
+        self.draw_tall(area, buffer);
         if !self.producers.is_empty() {
             self.causes(area, buffer);
             let rest = crate::tui::render::layout::below(area, LEDGER_LINES + 1);

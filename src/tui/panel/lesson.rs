@@ -49,7 +49,7 @@ pub(crate) fn page(scene: &Scene<'_>, width: u16) -> Option<(String, Vec<Line<'s
 }
 
 impl Writer<'_> {
-    fn say(&mut self, words: &str) {
+    fn push_text(&mut self, words: &str) {
         self.lines.extend(paragraphs(self.theme, words, self.width));
     }
 
@@ -83,7 +83,7 @@ impl Writer<'_> {
 
     fn question(&mut self, challenge: &Challenge) {
         let styles = self.theme.styles.text;
-        self.say(&challenge.story);
+        self.push_text(&challenge.story);
         self.heading(&challenge.question, styles.strong);
         for (number, choice) in (1..).zip(&challenge.choices) {
             let mark = (&*format!("{number})"), styles.accent);
@@ -141,7 +141,7 @@ impl Writer<'_> {
         // Plain mode has no screen, and the story is still above.
         if !scene.model.area.is_empty() {
             self.heading("The story", styles.text.dim);
-            self.say(&challenge.story);
+            self.push_text(&challenge.story);
         }
     }
 
@@ -168,7 +168,7 @@ impl Writer<'_> {
 
     fn explanation(&mut self, challenge: &Challenge) {
         let strong = self.theme.styles.text.strong;
-        self.say(&challenge.explanation);
+        self.push_text(&challenge.explanation);
         self.heading(
             &format!("One solution: {}", typed(&challenge.solution)),
             strong,
@@ -177,7 +177,7 @@ impl Writer<'_> {
             &format!("Tempting, but wrong: {}", typed(&challenge.wrong)),
             strong,
         );
-        self.say(&challenge.why_wrong);
+        self.push_text(&challenge.why_wrong);
     }
 }
 

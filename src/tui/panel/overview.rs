@@ -7,7 +7,7 @@ use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
 use super::board::raised;
-use super::trend::{places, unit};
+use super::trend::{chart_areas, unit};
 use super::{Panel, list};
 use crate::insight::overview::{Overview, Signal};
 use crate::sim::time::SimSpan;
@@ -167,7 +167,7 @@ impl Panel for OverviewPane<'_> {
         let rest = below(area, visible.len() as u16 + 1);
         let room = (rest.width / (CHART_MIN.0 + 3)) * (rest.height / CHART_MIN.1);
         if room > 0 {
-            let places = places(rest, room.min(charted.len() as u16));
+            let places = chart_areas(rest, room.min(charted.len() as u16));
             for (signal, place) in charted.iter().zip(places) {
                 self.draw_chart(signal, place, buffer);
             }

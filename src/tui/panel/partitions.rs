@@ -106,7 +106,7 @@ pub struct Partitions<'a> {
     /// The hottest keys of that topic.
     pub hottest: Vec<HotKey>,
     /// The indexes of the shown rows, in display order.
-    places: Vec<usize>,
+    row_indices: Vec<usize>,
     first: u16,
     /// Set with real clients, whose queued batches are unknown.
     has_unknown_queues: bool,
@@ -158,7 +158,7 @@ impl Panel for Partitions<'_> {
     }
 
     fn extent(&self, area: Rect) -> Extent {
-        list(self.places.len(), self.visible(area.height))
+        list(self.row_indices.len(), self.visible(area.height))
     }
 
     fn draw(&self, area: Rect, buffer: &mut Buffer) {
@@ -201,7 +201,7 @@ impl Partitions<'_> {
     /// Whether the cause and the hottest keys share a line, so that one more row fits.
     fn shares_line(&self, height: u16) -> bool {
         let both = self.shows_keys(height) && self.shows_cause(height);
-        both && usize::from(height) < self.places.len() + 3
+        both && usize::from(height) < self.row_indices.len() + 3
     }
 
     fn shows_cause(&self, height: u16) -> bool {
@@ -234,7 +234,7 @@ impl Partitions<'_> {
     }
 
     /// A formatted value, flagged if it is above twice the mean.
-    fn figure(&self, show: fn(f64) -> String, value: Option<f64>, mean: f64) -> Span<'static> {
+    fn value_span(&self, show: fn(f64) -> String, value: Option<f64>, mean: f64) -> Span<'static> {
         let styles = self.theme.styles;
         let Some(value) = value else {
             return Span::styled(self.theme.glyphs.none, styles.text.dim);
@@ -284,9 +284,9 @@ impl Partitions<'_> {
             Span::styled(shown_name(row, way), styles.text.plain),
             leader,
             Span::styled(format!("{}/{}", row.isr, row.replicas), isr_style),
-            self.figure(number::short, row.records, means.records),
-            self.figure(number::bytes_f64, row.bytes, means.bytes),
-            self.figure(number::bytes_f64, is_known.then_some(queued), queued_mean),
+            self.value_span(number::short, row.records, means.records),
+            self.value_span(number::bytes_f64, row.bytes, means.bytes),
+            self.value_span(number::bytes_f64, is_known.then_some(queued), queued_mean),
         ];
         let counted = |value, style| Span::styled(number::count(value), style);
         cells.extend([
@@ -314,7 +314,7 @@ impl Partitions<'_> {
     }
 
     /// Why a partition is flagged.
-    fn cause_words(&self) -> Line<'static> {
+    fn cause_line(&self) -> Line<'static> {
         let words = self.cause.as_deref().unwrap_or_default();
         let line = format!("{}{words}", self.theme.glyphs.alert);
         Line::from(Span::styled(line, self.theme.styles.tone.warn))
@@ -392,7 +392,7 @@ impl Widget for &Partitions<'_> {
         let longest = text::widest(self.rows.iter().map(|row| row.name.as_str()));
         let visible = usize::from(self.visible(area.height));
         let first = usize::from(self.first.min(self.extent(area).scroll_max()));
-        let places = &self.places[first..(first + visible).min(self.places.len())];
+        let places = &self.row_indices[first..(first + visible).min(self.row_indices.len())];
         let has_readers = places.iter().any(|&it| self.rows[it].lag.is_some());
         // A terminal may be narrower than a partition's name.
         let name = longest
@@ -412,7 +412,7 @@ impl Widget for &Partitions<'_> {
         let (bars, history) = split(bars, history_cells(area.width));
         self.draw_bars(places, columns::has_totals(area.width), bars, buffer);
         self.draw_histories(shown.map(|(row, _)| row), history, buffer);
-        if self.places.is_empty() {
+        if self.row_indices.is_empty() {
             text::put(
                 buffer,
                 area,
@@ -456,7 +456,7 @@ impl Partitions<'_> {
         let height = area.height;
 
         if self.shares_line(height) {
-            let mut line = self.cause_words();
+            let mut line = self.cause_line();
             let used = u16::try_from(line.width()).unwrap_or(u16::MAX);
             let room = area.width.saturating_sub(used.saturating_add(3));
             if KEYS_WIDTH_MIN <= room {
@@ -468,7 +468,7 @@ impl Partitions<'_> {
         }
         if self.shows_cause(height) {
             let below = 1 + u16::from(self.shows_keys(height));
-            text::put_line(buffer, area, height - below, &self.cause_words());
+            text::put_line(buffer, area, height - below, &self.cause_line());
         }
         if self.shows_keys(height) {
             text::put_line(buffer, area, height - 1, &self.keys(area.width));

@@ -37,14 +37,14 @@ impl Playbook {
             alerts(scene, rehearsal, area.width, &mut lines);
             activity(scene, area.width, &mut lines);
             steps(scene, rehearsal, area.width, &mut lines);
-            value = standing(scene, rehearsal);
+            value = status_line(scene, rehearsal);
         } else if let Some(rehearsal) = rehearsal {
             activity(scene, area.width, &mut lines);
             steps(scene, rehearsal, area.width, &mut lines);
             alerts(scene, rehearsal, area.width, &mut lines);
             if !rehearsal.playbook().victory.is_empty() {
                 goals(scene, rehearsal, area.width, &mut lines);
-                value = standing(scene, rehearsal);
+                value = status_line(scene, rehearsal);
             }
         }
         Self {
@@ -56,7 +56,7 @@ impl Playbook {
 }
 
 /// The verdict, or else the time and the hints left.
-fn standing(scene: &Scene<'_>, rehearsal: &Rehearsal) -> Line<'static> {
+fn status_line(scene: &Scene<'_>, rehearsal: &Rehearsal) -> Line<'static> {
     let styles = scene.theme().styles;
     match scene.session.verdict() {
         Verdict::Won { .. } => Line::from(Span::styled("won", styles.tone.good)),

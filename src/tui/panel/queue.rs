@@ -29,7 +29,7 @@ use crate::tui::widget::legend::{keys, legend};
 use crate::tui::widget::timeline::Mark;
 
 /// From this width on, words are spelled out.
-const ROOMY: u16 = 56;
+const WIDTH_WIDE: u16 = 56;
 /// Cells of the vertical axis' labels.
 const LABEL_CELLS: u16 = 6;
 
@@ -162,7 +162,7 @@ impl<'a> Queue<'a> {
     }
 
     fn legend(&self, width: u16) -> Vec<Line<'static>> {
-        if width < ROOMY {
+        if width < WIDTH_WIDE {
             // With their values, only two states would fit.
             let parts = self
                 .parts()
@@ -180,7 +180,7 @@ impl<'a> Queue<'a> {
         let bytes = self.theme.plain(number::bytes(queue.value_bytes));
         let limit = format!(" of {}", number::bytes(queue.value_bytes_max));
         let mut line = Line::from(vec![bytes, self.theme.dim(limit)]);
-        if width >= ROOMY {
+        if width >= WIDTH_WIDE {
             line.push_span(self.theme.dim(" of values"));
         }
         if let Some(age) = queue.oldest_age {
@@ -191,7 +191,7 @@ impl<'a> Queue<'a> {
             ]);
         }
         if queue.reports > 0 {
-            let word = if width >= ROOMY {
+            let word = if width >= WIDTH_WIDE {
                 " reports awaiting poll()"
             } else {
                 " to poll"

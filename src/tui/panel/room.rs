@@ -120,7 +120,7 @@ impl<'a> Room<'a> {
     }
 
     /// The waiting threads, or else the accepted rate.
-    fn present(&self) -> Line<'static> {
+    fn status_line(&self) -> Line<'static> {
         let styles = self.theme.styles;
         if let Some(restart) = &self.restart {
             return restart.clone();
@@ -176,7 +176,7 @@ impl Panel for Room<'_> {
         }
         let area = threads::draw(&self.threads, self.first, area, buffer);
         // The title has the refusals too.
-        let lines = [self.refused(), self.shared(), self.present()];
+        let lines = [self.refused(), self.shared(), self.status_line()];
         let lines = &lines[usize::from(area.height < 9)..];
         text::put_lines(buffer, area, lines);
         let rest = below(area, lines.len() as u16 + u16::from(area.height >= 12));

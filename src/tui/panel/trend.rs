@@ -34,7 +34,7 @@ const GAP: u16 = 3;
 /// The maximum number of trends per pane.
 const TRENDS_MAX: usize = 12;
 /// Cells of the current value after a name.
-const FIGURE_CELLS: u16 = 11;
+const VALUE_CELLS: u16 = 11;
 
 const OF_TOPIC: [(&str, TopicFigure); 2] = [
     ("records/s", TopicFigure::RecordsInRate),
@@ -66,7 +66,7 @@ pub fn draw(scene: &Scene<'_>, pane: Pane, area: Rect, buffer: &mut Buffer) -> u
     let mut trends = trends(scene, pane);
     trends.retain(|trend| trend.series(scene).is_some());
     trends.truncate(TRENDS_MAX);
-    let places = places(area, trends.len() as u16);
+    let places = chart_areas(area, trends.len() as u16);
     draw_all(scene, &trends, pane == Pane::Cluster, &places, buffer);
     places.len() as u16
 }
@@ -97,7 +97,7 @@ fn draw_all(
     let widest = text::widest(names.iter().map(AsRef::as_ref));
     let cells = places.first().map_or(0, |place| match place.height {
         1 => widest.min(place.width / 2),
-        _ => place.width - FIGURE_CELLS,
+        _ => place.width - VALUE_CELLS,
     });
     let theme = scene.theme();
     let shortener = Shortener::of(
@@ -129,7 +129,7 @@ fn draw_all(
 }
 
 /// Areas for up to `wanted` trends, stacked in preference to side by side, to keep time axes wide.
-pub(super) fn places(area: Rect, wanted: u16) -> Vec<Rect> {
+pub(super) fn chart_areas(area: Rect, wanted: u16) -> Vec<Rect> {
     let rows_max = (area.height / HEIGHT_STACKED).max(1);
     let columns_max = (area.width + GAP) / (WIDTH_MIN + GAP);
     let columns_min = wanted.div_ceil(rows_max).clamp(1, columns_max);
@@ -278,7 +278,7 @@ impl Trend {
     ) {
         let theme = scene.theme();
         let words = Rect {
-            width: name_cells + FIGURE_CELLS,
+            width: name_cells + VALUE_CELLS,
             ..area
         };
         text::put_right(buffer, words, 0, &self.now(scene), theme.styles.text.strong);

@@ -314,7 +314,7 @@ impl Wait<'_> {
         }
         let long = |wait: &&MemoryWait| self.now.since(wait.since) >= LONG_WAIT;
         let Some(first) = self.waits.first().filter(long) else {
-            return self.coming_and_going(width);
+            return self.rates_line(width);
         };
         let waited = self.now.since(first.since);
         let count = self.waits.len();
@@ -347,7 +347,7 @@ impl Wait<'_> {
 }
 
 impl Wait<'_> {
-    fn coming_and_going(&self, width: u16) -> Line<'static> {
+    fn rates_line(&self, width: u16) -> Line<'static> {
         let styles = self.theme.styles;
         match (self.truth, self.rates) {
             (Some(truth), Some([loops, asked])) if truth > 0.0 => Line::from(vec![

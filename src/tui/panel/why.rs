@@ -10,7 +10,7 @@ use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
 
 /// The width of an event's number and time, with the gap after them.
-const MOMENT_CELLS: usize = 12;
+const TIME_CELLS: usize = 12;
 /// The number of events that get a digit key to seek to them.
 const DIGITS_MAX: usize = 9;
 /// Cells of the arrow and the gap behind it.
@@ -107,11 +107,11 @@ fn link_lines(
     } else {
         styles.text.plain
     };
-    let room = usize::from(width).saturating_sub(MOMENT_CELLS + ARROW_CELLS);
+    let room = usize::from(width).saturating_sub(TIME_CELLS + ARROW_CELLS);
     let words = text::wrap(&text::visible(&link.text), room as u16);
     let mut lead = [number, moment, arrow];
     let wrapped = words.into_iter().map(|words| {
-        let blanks = [2, MOMENT_CELLS - 2, ARROW_CELLS].map(|cells| " ".repeat(cells));
+        let blanks = [2, TIME_CELLS - 2, ARROW_CELLS].map(|cells| " ".repeat(cells));
         let [number, moment, arrow] = std::mem::replace(&mut lead, blanks);
         Line::from(vec![
             Span::styled(number, styles.text.accent),

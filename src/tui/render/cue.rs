@@ -135,7 +135,7 @@ fn all<'a>(scene: &Scene<'a>) -> Vec<Cue<'a>> {
 /// Reports each cue once, including decided expectations. A rewind makes later cues new again.
 #[derive(Debug, Default)]
 pub struct News {
-    told: SortedSet<Id>,
+    reported: SortedSet<Id>,
     captions: usize,
 }
 
@@ -156,7 +156,7 @@ impl News {
             what: What::Judged(&one.name, one.outcome),
             id: Id::Judged(place),
         }));
-        let told = std::mem::replace(&mut self.told, cues.iter().map(|cue| cue.id).collect());
+        let told = std::mem::replace(&mut self.reported, cues.iter().map(|cue| cue.id).collect());
         cues.retain(|cue| !told.contains(&cue.id) && !cue.is_hidden(scene));
         cues
     }

@@ -38,11 +38,11 @@ use crate::tui::widget::raster::DOTS_X;
 use crate::tui::widget::timeline::Mark;
 
 /// The maximum number of partitions whose rates are sampled for panes.
-const PARTITIONS_ASKED_MAX: usize = 128;
+const PARTITIONS_SAMPLED_MAX: usize = 128;
 /// Beyond this many producers, tables read the last sample.
 const PRODUCERS_LIVE_MAX: usize = 32;
 /// The maximum number of topics with charts.
-const TOPICS_ASKED_MAX: usize = 4;
+const TOPICS_SAMPLED_MAX: usize = 4;
 
 /// The UI model and the session, borrowed for drawing one frame.
 pub struct Scene<'a> {
@@ -78,7 +78,7 @@ pub fn ask_for_series(session: &mut Session) {
         .config()
         .topics
         .len()
-        .min(TOPICS_ASKED_MAX)
+        .min(TOPICS_SAMPLED_MAX)
     {
         for figure in [TopicFigure::RecordsInRate, TopicFigure::QueuedBytes] {
             let _asked = session.ask(Metric::Topic(TopicIndex(topic as u16), figure));
@@ -86,7 +86,7 @@ pub fn ask_for_series(session: &mut Session) {
     }
     let partitions = session.simulation().partitions();
     let names: Vec<_> = partitions
-        .take(PARTITIONS_ASKED_MAX)
+        .take(PARTITIONS_SAMPLED_MAX)
         .map(PartitionIndex::name)
         .collect();
     for name in names {
@@ -221,7 +221,7 @@ impl<'a> Scene<'a> {
     /// Whether the run is so large that tables read the last sample instead of the engine.
     pub(crate) fn is_fleet(&self) -> bool {
         let insight = self.session.insight();
-        insight.partitions().len() > PARTITIONS_ASKED_MAX
+        insight.partitions().len() > PARTITIONS_SAMPLED_MAX
             || insight.producers().len() > PRODUCERS_LIVE_MAX
     }
 

@@ -18,7 +18,7 @@ use crate::tui::state::update::front_end::FrontEndMsg;
 /// The completions of the last word of `line`.
 pub(super) fn complete(run: &mut Run, line: &str) -> Completion {
     let (session, followed) = (&run.session, run.scene().producer());
-    let mut completion = words(session, line, &run.modes());
+    let mut completion = candidates(session, line, &run.modes());
     let mut notes = Vec::new();
     if let Some(producer) = producer_of(session, line, followed) {
         let start = line.rfind(' ').map_or(0, |at| at + 1);
@@ -130,7 +130,7 @@ fn values(
 }
 
 /// Commands, names and paths.
-fn words(session: &Session, line: &str, modes: &[Mode]) -> Completion {
+fn candidates(session: &Session, line: &str, modes: &[Mode]) -> Completion {
     let start = line.trim_end_matches(|c: char| !c.is_whitespace()).len();
     let (before, begun) = line.split_at(start);
     if let Some(completion) = arguments(session, line, before) {

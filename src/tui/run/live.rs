@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use super::{Run, moved, refused};
+use super::{Run, move_session, refused};
 use crate::session::live::TIME_IS_REAL;
 use crate::tui::state::model::Notice;
 use crate::tui::state::msg::{Advanced, Msg, Trouble};
@@ -14,7 +14,7 @@ impl Run {
     /// Serves real clients for one frame.
     pub(crate) fn serve(&mut self, server: &mut Server, elapsed: Duration) {
         self.send(FrontEndMsg::WallClock);
-        let way = moved(self, |session| server.serve_for(session, elapsed));
+        let way = move_session(self, |session| server.serve_for(session, elapsed));
         self.send(Msg::Advanced(Advanced { elapsed, ..way }));
         if let Some(note) = server.take_notes().iter().rfind(|it| it.is_problem) {
             self.notify(Notice::Failed(Trouble::new(note.text.clone())));

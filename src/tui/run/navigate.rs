@@ -10,7 +10,7 @@ use crate::insight::why::row::{About, explain};
 use crate::sim::ids::ProducerIndex;
 use crate::tui::panel::{events, producers};
 use crate::tui::state::model::Sheet;
-use crate::tui::state::settings::round;
+use crate::tui::state::settings::cycle;
 use crate::tui::state::update::panes::PanesMsg;
 use crate::tui::state::view::selection::RowKey;
 
@@ -40,7 +40,7 @@ impl Run {
 
     pub(super) fn next_view(&self) -> Option<PanesMsg> {
         let (scene, pane) = (self.scene(), self.model.focus);
-        let next = round(scene.views(pane), &scene.pane_view(pane), 1)?;
+        let next = cycle(scene.views(pane), &scene.pane_view(pane), 1)?;
         Some(PanesMsg::Show(pane, *next))
     }
 

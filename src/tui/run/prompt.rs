@@ -5,7 +5,9 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use super::runbook::Outcome;
-use super::{Patience, Run, chart, fork, moved, refused, rehearsing, sought, watch, what_if};
+use super::{
+    Patience, Run, chart, fork, move_session, refused, rehearsing, seek_target, watch, what_if,
+};
 use crate::command::CommandProblem;
 use crate::command::logs::LogsCommand;
 use crate::command::prompt::table::{Line, RehearsalCommand, SessionCommand, Table};
@@ -88,7 +90,7 @@ fn run_line(run: &mut Run, line: Line, input: &str) -> Message {
         Line::Restart => Msg::Restart,
         Line::Briefing => Msg::OpenBriefing,
         Line::Help(search) => Msg::HelpOn(search),
-        Line::Goto(time) => sought(run, Target::Moment(time)),
+        Line::Goto(time) => seek_target(run, Target::Moment(time)),
         Line::Save(file) => save(&run.session, file.as_deref()),
         Line::Fork => fork::split(run),
         Line::Drop(branch) => fork::drop_branch(run, branch),
@@ -108,7 +110,7 @@ fn run_line(run: &mut Run, line: Line, input: &str) -> Message {
                 && !run.model.is_at_console()
                 && run.session.replay_time(span) > WAIT_AT_ONCE =>
         {
-            sought(run, Target::Moment(Moment::Later(span)))
+            seek_target(run, Target::Moment(Moment::Later(span)))
         }
         Line::Invalid(problem) => Msg::Answered(Err(Trouble::of(problem))),
         Line::Session(_) | Line::Runbook(_) | Line::Plain(_) | Line::Shell => {
@@ -155,7 +157,7 @@ fn follow_logs(run: &mut Run, command: LogsCommand) -> String {
 fn run_in_shell(run: &mut Run, text: &str) -> Result<String, CommandProblem> {
     let result = run.session.command(text);
     // Process the command's immediate events, so that they show in a paused run too.
-    moved(run, |session| {
+    move_session(run, |session| {
         let _reached = session.advance_to(session.now(), u64::MAX);
     });
     let is_watched = run.session.watch().is_some();

@@ -86,12 +86,12 @@ impl Checklist {
     pub(crate) fn summary(&self) -> String {
         let (done, all) = self.progress();
         let next =
-            (self.next()).map_or_else(String::new, |it| format!("; next, {}", self.said(it)));
+            (self.next()).map_or_else(String::new, |it| format!("; next, {}", self.plain_line(it)));
         format!("runbook: {done} of {all} commands run{next}")
     }
 
     /// One entry as a line of plain mode.
-    pub(crate) fn said(&self, index: usize) -> String {
+    pub(crate) fn plain_line(&self, index: usize) -> String {
         let entry = &self.entries()[index];
         let state = match entry.command().and_then(|it| it.skip) {
             _ if self.is_done(index) => "done",

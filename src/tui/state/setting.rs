@@ -80,7 +80,7 @@ pub fn meant<T: ValueEnum>(word: &str) -> Option<T> {
 }
 
 /// The element `places` after `from`, wrapping around; the first if `from` is absent.
-pub(crate) fn round<'a, T: PartialEq>(ring: &'a [T], from: &T, places: isize) -> Option<&'a T> {
+pub(crate) fn cycle<'a, T: PartialEq>(ring: &'a [T], from: &T, places: isize) -> Option<&'a T> {
     let place = ring.iter().position(|one| one == from);
     let next = |place| (place as isize + places).rem_euclid(ring.len() as isize) as usize;
     ring.get(place.map_or(0, next))

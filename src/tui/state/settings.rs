@@ -14,7 +14,7 @@ use crate::tui::state::setting::AUTO;
 use crate::tui::state::view::ViewState;
 use crate::tui::style::theme::{Charset, Colors, Marker, Theme, ThemeName};
 
-pub(crate) use crate::tui::state::setting::round;
+pub(crate) use crate::tui::state::setting::cycle;
 pub use crate::tui::state::setting::{Setting, Switch, meant, word, words};
 
 /// The user's dashboard preferences.
@@ -148,7 +148,7 @@ impl Settings {
 
     /// Moves a setting through its values by `places`, wrapping around.
     pub fn turn(&mut self, setting: Setting, places: isize) {
-        if let Some(value) = round(&setting.values(), &self.get(setting), places) {
+        if let Some(value) = cycle(&setting.values(), &self.get(setting), places) {
             self.set(setting, value);
         }
     }

@@ -43,7 +43,7 @@ pub(super) fn begin(model: &mut Model) {
 }
 
 /// Shows the next one, if there is a tour.
-pub(super) fn go_on(model: &mut Model) {
+pub(super) fn show_next(model: &mut Model) {
     if let Some(place) = model.tour {
         show(model, place + 1);
     }

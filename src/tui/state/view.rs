@@ -136,7 +136,7 @@ impl LogsView {
 pub(crate) struct Shift {
     /// A copy of `Session::is_on_call`, because `update` and the keymap see only the model.
     pub(crate) is_on_call: bool,
-    pub(crate) has_asked_for_diagnosis: bool,
+    pub(crate) has_prompted_for_diagnosis: bool,
     /// The number of completed actions and replies that were announced.
     pub(crate) announced: usize,
     pub(crate) review: Option<Review>,

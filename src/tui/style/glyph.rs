@@ -185,14 +185,14 @@ pub const ASCII: Glyphs = Glyphs {
 pub fn asciify(buffer: &mut Buffer) {
     for cell in &mut buffer.content {
         if !cell.symbol().is_ascii() {
-            let twin = twin_of(cell.symbol().chars().next().unwrap_or('?'));
+            let twin = ascii_equivalent(cell.symbol().chars().next().unwrap_or('?'));
             cell.set_char(twin);
         }
     }
 }
 
 /// The closest ASCII equivalent of a character.
-fn twin_of(c: char) -> char {
+fn ascii_equivalent(c: char) -> char {
     match c {
         '·' | '–' | '—' | '‑' | '−' => '-',
         '…' => '~',

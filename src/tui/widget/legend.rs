@@ -8,7 +8,7 @@ use crate::tui::style::theme::Theme;
 use crate::tui::widget::bar::Part;
 
 /// The fixed width of a value, so that the legend does not shift as values change.
-const FIGURE_CELLS: usize = 8;
+const VALUE_CELLS: usize = 8;
 /// The maximum number of lines. A value that does not fit is also in the pane's title.
 const LINES_MAX: usize = 2;
 
@@ -31,7 +31,7 @@ pub fn legend(
         let item = [
             Span::styled(format!("{} ", part.glyph), glyph),
             Span::styled(name, dim),
-            Span::styled(format!(" {:>FIGURE_CELLS$}", figure(part.value)), value),
+            Span::styled(format!(" {:>VALUE_CELLS$}", figure(part.value)), value),
         ];
         let cells: usize = item.iter().map(Span::width).sum();
         let used = lines.last().map_or(0, Line::width);

@@ -201,7 +201,7 @@ impl Map<'_> {
             return;
         }
         let tile = (self.tile)(cell);
-        let (style, fill, glyph) = look(tile.heat, self.theme);
+        let (style, fill, glyph) = appearance(tile.heat, self.theme);
         for y in 0..area.height {
             text::put(buffer, area, (0, y), &fill.repeat(area.width.into()), style);
         }
@@ -226,7 +226,7 @@ impl Map<'_> {
     fn legend(&self) -> Line<'static> {
         let dim = self.theme.styles.text.dim;
         let swatch = |heat| {
-            let (style, fill, glyph) = look(heat, self.theme);
+            let (style, fill, glyph) = appearance(heat, self.theme);
             let middle = if glyph.is_empty() { fill } else { glyph };
             Span::styled(format!("{fill}{middle}{fill}"), style)
         };
@@ -256,7 +256,7 @@ fn fit_end(name: &str, cells: u16, ellipsis: &str) -> String {
 }
 
 /// A tile's style, fill and glyph. Without colours, the fill tells tiles apart.
-fn look(heat: Heat, theme: &Theme) -> (Style, &'static str, &'static str) {
+fn appearance(heat: Heat, theme: &Theme) -> (Style, &'static str, &'static str) {
     let (styles, glyphs) = (theme.styles, theme.glyphs);
     let shades = match theme.charset {
         Charset::Unicode => ["·", "░", "▒", "▓"],

@@ -68,11 +68,11 @@ fn draw_whole(buffer: &mut Buffer, area: Rect, picker: &Picker) -> Position {
         height: area.height - 3,
         ..area
     };
-    let [list, preview] = places(body);
+    let [list, preview] = areas(body);
     Grid::new(&picker.theme, &[list, preview], Some(list)).render(area, buffer);
     draw_list(buffer, list, picker);
     preview::draw(buffer, preview, picker);
-    draw_trouble(buffer, body, picker);
+    draw_error(buffer, body, picker);
     let mut line = Line::from(Span::raw(" "));
     line.extend(keys_line(
         &picker.theme,
@@ -87,7 +87,7 @@ fn draw_whole(buffer: &mut Buffer, area: Rect, picker: &Picker) -> Position {
 }
 
 /// The areas of the list and the preview, side by side or stacked.
-fn places(body: Rect) -> [Rect; 2] {
+fn areas(body: Rect) -> [Rect; 2] {
     if body.width >= 100 {
         layout::columns(body, LIST_PERCENT)
     } else {
@@ -188,7 +188,7 @@ fn draw_row(buffer: &mut Buffer, line: Rect, theme: &Theme, row: &Row<'_>, chose
     }
 }
 
-fn draw_trouble(buffer: &mut Buffer, body: Rect, picker: &Picker) {
+fn draw_error(buffer: &mut Buffer, body: Rect, picker: &Picker) {
     let Some(trouble) = &picker.trouble else {
         return;
     };

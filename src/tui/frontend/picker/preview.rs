@@ -78,7 +78,7 @@ fn lines(theme: &Theme, scenario: &Scenario, width: u16) -> Vec<Line<'static>> {
             paragraph(&words.replace('\n', " "), styles.text.plain);
         }
     }
-    lines.extend(made_of(theme, scenario, width));
+    lines.extend(summary_lines(theme, scenario, width));
     lines.push(Line::default());
     for line in scenario
         .text
@@ -99,7 +99,7 @@ fn lines(theme: &Theme, scenario: &Scenario, width: u16) -> Vec<Line<'static>> {
 
 /// The counts of brokers, partitions, producers and expectations, and the timeline's first
 /// commands.
-fn made_of(theme: &Theme, scenario: &Scenario, width: u16) -> Vec<Line<'static>> {
+fn summary_lines(theme: &Theme, scenario: &Scenario, width: u16) -> Vec<Line<'static>> {
     let styles = theme.styles;
     let config = &scenario.config;
     let partitions: usize = config

@@ -4,7 +4,7 @@
 use std::io;
 
 use super::changes::Changes;
-use super::{PAGE, Teller};
+use super::{PAGE, PlainFrontEnd};
 use crate::command::prompt::table::{Line, PlainCommand};
 use crate::tui::frontend::input::FRAME;
 use crate::tui::panel;
@@ -19,18 +19,18 @@ pub(super) const USAGE: &str = "Type config to list the controls, what-if [PRODU
     to change one, and check to be judged.\n\
     Also: hint, briefing, restart, next, show PANE, why, goto TIME, quit.";
 
-impl Teller<'_> {
+impl PlainFrontEnd<'_> {
     /// Executes a line. After a prediction, plays and prints the whole run.
     pub(super) fn learn(&mut self, line: &str) -> io::Result<()> {
         match self.parse(line) {
             _ if line.trim_start_matches(':').is_empty() => return Ok(()),
             Line::Plain(PlainCommand::Pause) => return Ok(()),
             Line::Help(search) if search.is_empty() => return writeln!(self.out, "{USAGE}"),
-            _ => self.obey(line)?,
+            _ => self.execute(line)?,
         }
         self.run.send(FrontEndMsg::Speed(Speed::Max));
         while self.is_in(Phase::Watching) && self.run.is_moving() {
-            self.pass(FRAME)?;
+            self.advance(FRAME)?;
         }
         self.apply(Msg::StopSeek);
         Ok(())

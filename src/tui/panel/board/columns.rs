@@ -15,7 +15,7 @@ const WAIT_RATIO_FLAGGED: f64 = 0.1;
 
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Cell {
-    BoardMetric(BoardMetric),
+    Metric(BoardMetric),
     Group,
     OpenTransactions,
     ProducerId,
@@ -37,9 +37,9 @@ pub(super) struct Spec {
 
 const FILL: Spec = Spec {
     columns: &[
-        ("fill", Cell::BoardMetric(BoardMetric::Fill)),
-        ("used", Cell::BoardMetric(BoardMetric::UsedBytes)),
-        ("messages", Cell::BoardMetric(BoardMetric::Messages)),
+        ("fill", Cell::Metric(BoardMetric::Fill)),
+        ("used", Cell::Metric(BoardMetric::UsedBytes)),
+        ("messages", Cell::Metric(BoardMetric::Messages)),
     ],
     essential: 1,
     charted: &[BoardMetric::Fill],
@@ -48,11 +48,8 @@ const FILL: Spec = Spec {
 };
 const WAIT: Spec = Spec {
     columns: &[
-        ("ratio", Cell::BoardMetric(BoardMetric::WaitRatio)),
-        (
-            "waiting threads",
-            Cell::BoardMetric(BoardMetric::WaitingThreads),
-        ),
+        ("ratio", Cell::Metric(BoardMetric::WaitRatio)),
+        ("waiting threads", Cell::Metric(BoardMetric::WaitingThreads)),
     ],
     essential: 1,
     charted: &[BoardMetric::WaitRatio],
@@ -61,10 +58,10 @@ const WAIT: Spec = Spec {
 };
 const PARTITIONS: Spec = Spec {
     columns: &[
-        ("rec/s", Cell::BoardMetric(BoardMetric::Rate)),
-        ("leader", Cell::BoardMetric(BoardMetric::Leader)),
-        ("ISR", Cell::BoardMetric(BoardMetric::Isr)),
-        ("lag", Cell::BoardMetric(BoardMetric::Lag)),
+        ("rec/s", Cell::Metric(BoardMetric::Rate)),
+        ("leader", Cell::Metric(BoardMetric::Leader)),
+        ("ISR", Cell::Metric(BoardMetric::Isr)),
+        ("lag", Cell::Metric(BoardMetric::Lag)),
         ("group", Cell::Group),
     ],
     essential: 4,
@@ -76,8 +73,8 @@ const PARTITIONS: Spec = Spec {
 };
 const TRANSACTIONS: Spec = Spec {
     columns: &[
-        ("LSO lag", Cell::BoardMetric(BoardMetric::LsoLag)),
-        ("LSO", Cell::BoardMetric(BoardMetric::Lso)),
+        ("LSO lag", Cell::Metric(BoardMetric::LsoLag)),
+        ("LSO", Cell::Metric(BoardMetric::Lso)),
         ("open", Cell::OpenTransactions),
         ("PID", Cell::ProducerId),
         ("open for", Cell::Duration),
@@ -103,11 +100,11 @@ impl Spec {
     }
 
     /// The columns that are queries, with their headings.
-    pub(super) fn figures(&self) -> impl Iterator<Item = (&'static str, BoardMetric)> {
+    pub(super) fn metrics(&self) -> impl Iterator<Item = (&'static str, BoardMetric)> {
         self.columns
             .iter()
             .filter_map(|&(heading, cell)| match cell {
-                Cell::BoardMetric(figure) => Some((heading, figure)),
+                Cell::Metric(figure) => Some((heading, figure)),
                 _ => None,
             })
     }
@@ -129,7 +126,7 @@ impl BoardPane<'_> {
     pub(super) fn cell(&self, cell: Cell, row: usize) -> Option<(String, bool)> {
         let open = || self.board.transactions().open.get(&row);
         let words = match cell {
-            Cell::BoardMetric(figure) => return self.figure(figure, row),
+            Cell::Metric(figure) => return self.metric_cell(figure, row),
             Cell::Group => self.board.group(row)?.to_owned(),
             Cell::OpenTransactions => open()?.count.to_string(),
             Cell::ProducerId => open()?.producer_id.to_string(),
@@ -143,7 +140,7 @@ impl BoardPane<'_> {
         Some((text::visible(&words).into_owned(), false))
     }
 
-    fn figure(&self, figure: BoardMetric, row: usize) -> Option<(String, bool)> {
+    fn metric_cell(&self, figure: BoardMetric, row: usize) -> Option<(String, bool)> {
         let board = self.board;
         let replicas = || board.value(BoardMetric::Replicas, row);
         let Some(value) = board.value(figure, row) else {

@@ -8,7 +8,7 @@ use ratatui::widgets::Widget;
 use super::BoardPane;
 use super::columns::axis;
 use crate::insight::overview::board::BoardMetric;
-use crate::tui::panel::trend::places;
+use crate::tui::panel::trend::chart_areas;
 use crate::tui::render::layout::below;
 use crate::tui::style::text;
 use crate::tui::widget::chart::{Chart, Extras, Layer, Sample, Shape, TimeAxis, plot_columns};
@@ -65,11 +65,13 @@ impl BoardPane<'_> {
         };
         let figures: Vec<_> = self
             .spec
-            .figures()
+            .metrics()
             .filter(is_charted)
             .take(room.into())
             .collect();
-        for (&(heading, figure), place) in figures.iter().zip(places(area, figures.len() as u16)) {
+        for (&(heading, figure), place) in
+            figures.iter().zip(chart_areas(area, figures.len() as u16))
+        {
             let theme = self.theme;
             let title = format!("{} {heading}", self.name(row));
             let title = text::fit(&title, place.width, theme.glyphs.ellipsis);

@@ -28,7 +28,7 @@ const REQUESTS_MANY: u32 = 100;
 /// A broker's id with its rack takes at most this many cells.
 const BROKER_CELLS: usize = 12;
 /// Disk and heap usage come after this many columns.
-const USAGE_PLACE: usize = 3;
+const USAGE_COLUMN: usize = 3;
 
 pub(super) const SORT_KEYS: [SortKey<BrokerRow>; 4] = [
     ("leaders", |row| f64::from(row.leaders)),
@@ -65,7 +65,7 @@ impl Cluster<'_> {
     /// Draws the brokers from row `first` on, and returns the number of lines used.
     pub(super) fn draw_brokers(&self, first: usize, area: Rect, buffer: &mut Buffer) -> u16 {
         let rows: Vec<Vec<Span<'_>>> = self
-            .places
+            .broker_indices
             .iter()
             .skip(first)
             .take(usize::from(area.height))
@@ -108,7 +108,7 @@ impl Cluster<'_> {
             Some(share) => Span::styled(whole_percent(share), styles.text.plain),
             None => Span::styled(self.theme.glyphs.none, styles.text.dim),
         });
-        cells.splice(USAGE_PLACE..USAGE_PLACE, usage);
+        cells.splice(USAGE_COLUMN..USAGE_COLUMN, usage);
         cells
     }
 }
@@ -129,7 +129,7 @@ fn broker_columns(width: u16, name_cells: u16, pane: &Cluster<'_>) -> Vec<Column
         columns[2] = Column::numbers("ldrs", 4);
     }
     let usage = pane.usage.iter().map(|(name, _)| Column::numbers(name, 4));
-    columns.splice(USAGE_PLACE..USAGE_PLACE, usage);
+    columns.splice(USAGE_COLUMN..USAGE_COLUMN, usage);
     columns
 }
 

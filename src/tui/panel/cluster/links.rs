@@ -21,7 +21,7 @@ const NAME_CELLS: u16 = 12;
 /// A link to a broker with a one-digit id takes this many cells.
 const LINK_CELLS: u16 = 13;
 /// The width of a link without its glyph.
-const LINK_WORDS_CELLS: u16 = 10;
+const LINK_TEXT_CELLS: u16 = 10;
 
 /// One producer's link and connection to one broker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -102,7 +102,7 @@ impl Cluster<'_> {
         let is_tight = usize::from(room / link_cells) < cells.len();
         let places = usize::from(
             room / if is_tight {
-                LINK_WORDS_CELLS + extra_digits
+                LINK_TEXT_CELLS + extra_digits
             } else {
                 link_cells
             },

@@ -20,7 +20,7 @@ use crate::tui::widget::chart::{Sample, bytes_top, plot_columns};
 /// Time over which the pool's growth is measured.
 const OUTLOOK_SPAN: SimSpan = SimSpan::from_seconds(2);
 /// Time after a wait during which a pool still counts as full.
-const BREATH: SimSpan = SimSpan::from_seconds(1);
+const FULL_GRACE: SimSpan = SimSpan::from_seconds(1);
 /// A pool that fills more slowly than in this time is called steady.
 const OUTLOOK_MAX: SimSpan = SimSpan::from_seconds(600);
 /// Four batches of the default size: a single batch must not look like pressure.
@@ -150,7 +150,7 @@ fn outlook(scene: &Scene<'_>, producer: ProducerIndex, buffer: &BufferView) -> O
         return Outlook::Steady;
     }
     // A full pool fluctuates: a response frees some batches, and new records take them again.
-    let waited = scene.recent(Metric::own(producer, OwnFigure::TrueWaitShare), BREATH);
+    let waited = scene.recent(Metric::own(producer, OwnFigure::TrueWaitShare), FULL_GRACE);
     let no_batch_fits = buffer.available_bytes < u64::from(settings.batch_size);
     if no_batch_fits || buffer.waiting_threads > 0 || waited.is_some_and(|share| share > 0.0) {
         return full_since(scene, producer);

@@ -51,13 +51,13 @@ struct Token {
 }
 
 /// A label below a lane, with the cell that it begins in.
-struct Placed {
+struct RulerLabel {
     at: usize,
     text: String,
     style: Style,
 }
 
-impl Placed {
+impl RulerLabel {
     fn end(&self) -> usize {
         self.at + usize::from(text::width(&self.text))
     }
@@ -236,7 +236,7 @@ fn ruler(theme: &Theme, column: u16, tokens: &[Token], view: &PartitionView) -> 
         (String::new(), styles.text.dim)
     };
     let words = text::fit(&words, room, "").into_owned();
-    let mut labels: Vec<Placed> = Vec::new();
+    let mut labels: Vec<RulerLabel> = Vec::new();
     let mut at = usize::from(column);
     let end = tokens.last().map(|last| last.end_offset);
     let places = tokens.iter().map(|token| (token.offset, cells_of(token)));
@@ -254,7 +254,7 @@ fn ruler(theme: &Theme, column: u16, tokens: &[Token], view: &PartitionView) -> 
             labels.pop();
         }
         if is_caret || (is_free && Some(offset) != end) {
-            labels.push(Placed { at, text, style });
+            labels.push(RulerLabel { at, text, style });
         }
         at += cells;
     }

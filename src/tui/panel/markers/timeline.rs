@@ -161,7 +161,7 @@ impl<'a> Timeline<'a> {
     fn draw_legend(&self, mut symbols: SortedSet<Symbol>, area: Rect, buffer: &mut Buffer) {
         let theme = self.scene.theme();
         symbols.remove(&Symbol::One(Activity::Idle));
-        let keys = symbols.iter().map(|symbol| symbol.look(theme));
+        let keys = symbols.iter().map(|symbol| symbol.appearance(theme));
         let mut lines = legend::keys(theme, area.width, keys.clone());
         if lines.len() > self.legend_height.into() {
             lines = legend::keys(theme, area.width, keys.rev());

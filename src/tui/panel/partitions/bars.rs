@@ -16,7 +16,7 @@ use crate::tui::widget::sparkline::Sparkline;
 
 const HEADING: &str = "share";
 /// The width of a share's percentage, if it is shown.
-const FIGURE_CELLS: u16 = 7;
+const VALUE_CELLS: u16 = 7;
 
 /// A row's share of its topic.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -55,7 +55,7 @@ impl Partitions<'_> {
         if area.width < 4 {
             return;
         }
-        let figures = if area.width >= 14 { FIGURE_CELLS } else { 0 };
+        let figures = if area.width >= 14 { VALUE_CELLS } else { 0 };
         let styles = self.theme.styles;
         let all: Vec<_> = topics(&self.rows).flat_map(shares).collect();
         let shown: Vec<_> = places.iter().map(|&place| all[place]).collect();
@@ -103,7 +103,7 @@ impl Partitions<'_> {
     fn draw_totals(&self, places: &[usize], area: Rect, buffer: &mut Buffer) {
         let (area, styles) = (
             Rect {
-                width: area.width.min(FIGURE_CELLS),
+                width: area.width.min(VALUE_CELLS),
                 ..area
             },
             self.theme.styles.text,

@@ -37,8 +37,8 @@ impl<'a> Partitions<'a> {
         let spread = least_even(views);
         let topic = spread.map(|spread| spread.fullest.name().topic);
         let cause = topic
-            .and_then(|topic| why_records(scene, of_topic(views, topic)))
-            .or_else(|| why_queue(scene, views))
+            .and_then(|topic| skew_cause(scene, of_topic(views, topic)))
+            .or_else(|| queue_cause(scene, views))
             .filter(|_| !scene.is_secret());
         let hottest = topic.map_or(Vec::new(), |topic| hottest(scene, topic));
 
@@ -50,21 +50,21 @@ impl<'a> Partitions<'a> {
             cause,
             spread,
             hottest,
-            places,
+            row_indices: places,
             first,
             has_unknown_queues: scene.session.is_live(),
         };
         let (height, severities) = (pane.visible(area.height), severity::of_all(views, &lags));
-        scene.worst_first(Pane::Partitions, &mut pane.places, height, |it| {
+        scene.worst_first(Pane::Partitions, &mut pane.row_indices, height, |it| {
             severities[it]
         });
-        for &index in scene.visible(Pane::Partitions, &pane.places, height) {
+        for &index in scene.visible(Pane::Partitions, &pane.row_indices, height) {
             let (row, view) = (&mut pane.rows[index], &views[index]);
             label(scene, row, view);
             row.history = history(scene, view, history_cells(area.width));
         }
         let keys = pane
-            .places
+            .row_indices
             .iter()
             .map(|&it| RowKey::Partition(views[it].index))
             .collect();
@@ -133,7 +133,7 @@ fn least_even(views: &[PartitionView]) -> Option<Spread> {
 }
 
 /// Why the fullest partition of a topic has so many records, where it has too many.
-fn why_records(scene: &Scene<'_>, topic: &[PartitionView]) -> Option<String> {
+fn skew_cause(scene: &Scene<'_>, topic: &[PartitionView]) -> Option<String> {
     let first = topic.first()?;
     let Finding::Skewed(skew) = skew::find(scene.session.simulation(), first.topic, topic) else {
         return None;
@@ -144,7 +144,7 @@ fn why_records(scene: &Scene<'_>, topic: &[PartitionView]) -> Option<String> {
 }
 
 /// Why the longest queue is so long, where it is too long and a broker is the reason.
-fn why_queue(scene: &Scene<'_>, rows: &[PartitionView]) -> Option<String> {
+fn queue_cause(scene: &Scene<'_>, rows: &[PartitionView]) -> Option<String> {
     let longest = rows.iter().max_by_key(|row| row.queued_bytes)?;
     let topic = rows.iter().filter(|row| row.topic == longest.topic);
     let (count, sum) = topic.fold((0_u64, 0_u64), |(count, sum), row| {

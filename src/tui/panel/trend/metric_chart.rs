@@ -3,7 +3,7 @@
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
-use super::{Trend, WIDTH_MIN, draw_all, places};
+use super::{Trend, WIDTH_MIN, chart_areas, draw_all};
 use crate::compact::Sort;
 use crate::insight::metrics::MetricId;
 use crate::tui::render::scene::Scene;
@@ -23,7 +23,7 @@ pub(crate) fn draw(scene: &Scene<'_>, metrics: &[MetricId], area: Rect, buffer: 
     };
     let mut trends: Vec<_> = metrics.iter().map(trend).collect();
     let wanted = u16::try_from(trends.len()).unwrap_or(u16::MAX);
-    if places(area, wanted).len() < trends.len() {
+    if chart_areas(area, wanted).len() < trends.len() {
         let peak = |trend: &Trend| {
             trend
                 .series(scene)
@@ -32,11 +32,11 @@ pub(crate) fn draw(scene: &Scene<'_>, metrics: &[MetricId], area: Rect, buffer: 
         trends.stable_sort_by(|a, b| peak(b).total_cmp(&peak(a)));
         let whole = area;
         area.height -= 1;
-        let hidden = trends.len().saturating_sub(places(area, wanted).len());
+        let hidden = trends.len().saturating_sub(chart_areas(area, wanted).len());
         if hidden > 0 {
             let note = format!("{hidden} more not shown; highest peaks first");
             text::put(buffer, whole, (0, area.height), &note, dim);
         }
     }
-    draw_all(scene, &trends, true, &places(area, wanted), buffer);
+    draw_all(scene, &trends, true, &chart_areas(area, wanted), buffer);
 }

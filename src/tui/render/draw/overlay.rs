@@ -36,7 +36,7 @@ impl Overlay {
         let model = scene.model;
         let room = body.width.saturating_sub(AROUND_CELLS);
         let (title, lines) = match &model.layer {
-            Layer::Sheet(sheet) | Layer::Search(sheet) => searched(scene, sheet, room),
+            Layer::Sheet(sheet) | Layer::Search(sheet) => matching_lines(scene, sheet, room),
             Layer::Settings(selected) => (
                 "Settings".to_owned(),
                 settings::lines(model, *selected, room),
@@ -100,8 +100,8 @@ impl Overlay {
 }
 
 /// A sheet's title, and its lines that match the search.
-fn searched(scene: &Scene<'_>, sheet: &Sheet, room: u16) -> (String, Vec<Line<'static>>) {
-    let (title, mut lines) = whole(scene, sheet, room);
+fn matching_lines(scene: &Scene<'_>, sheet: &Sheet, room: u16) -> (String, Vec<Line<'static>>) {
+    let (title, mut lines) = sheet_lines(scene, sheet, room);
     let own_title = scene.model.view().sheet_title.as_deref();
     let title = own_title.map_or(title, |it| text::visible(it).into_owned());
     let search = &scene.model.search;
@@ -118,7 +118,7 @@ fn searched(scene: &Scene<'_>, sheet: &Sheet, room: u16) -> (String, Vec<Line<'s
     (format!("{title} /{}", text::visible(&search.text())), lines)
 }
 
-fn whole(scene: &Scene<'_>, sheet: &Sheet, room: u16) -> (String, Vec<Line<'static>>) {
+fn sheet_lines(scene: &Scene<'_>, sheet: &Sheet, room: u16) -> (String, Vec<Line<'static>>) {
     let (theme, width) = (scene.theme(), room.min(LINE_CELLS));
     let content = scene.content(scene.model.focus);
     if *sheet == Sheet::Card
@@ -142,9 +142,9 @@ fn whole(scene: &Scene<'_>, sheet: &Sheet, room: u16) -> (String, Vec<Line<'stat
         ),
         Sheet::Problems(words) => (
             "Could not reload the scenario".to_owned(),
-            printed(words, room),
+            output_lines(words, room),
         ),
-        Sheet::Output(words) => ("Output".to_owned(), printed(words, room)),
+        Sheet::Output(words) => ("Output".to_owned(), output_lines(words, room)),
         Sheet::Briefing => lesson::page(scene, width)
             .unwrap_or_else(|| ("Briefing".to_owned(), sheet::briefing(scene, width))),
         Sheet::Debrief => ("Debrief".to_owned(), sheet::debrief(scene, width)),
@@ -152,7 +152,7 @@ fn whole(scene: &Scene<'_>, sheet: &Sheet, room: u16) -> (String, Vec<Line<'stat
     }
 }
 
-fn printed(words: &str, width: u16) -> Vec<Line<'static>> {
+fn output_lines(words: &str, width: u16) -> Vec<Line<'static>> {
     let rows = output::rows(words, width);
     rows.into_iter().map(Line::from).collect()
 }

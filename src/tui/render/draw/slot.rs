@@ -85,8 +85,8 @@ fn title<'a>(scene: &Scene<'a>, slot: &Slot, panel: &dyn Panel) -> Title<'a> {
         arrangement(scene, pane, panel),
         scene.theme().styles.text.accent,
     ));
-    let mut room = value_room(slot.outline, &name);
-    let words = producer_words(scene, pane);
+    let mut room = value_width(slot.outline, &name);
+    let words = producer_labels(scene, pane);
     let fits = |words: &&String| {
         let left = room.saturating_sub(text::width(words) + 1);
         panel.value(left).width() <= usize::from(left)
@@ -154,14 +154,14 @@ fn title_style(scene: &Scene<'_>, pane: Pane) -> Style {
 }
 
 /// Cells that a title leaves for the value.
-fn value_room(outline: Rect, name: &Line<'_>) -> u16 {
+fn value_width(outline: Rect, name: &Line<'_>) -> u16 {
     const AROUND: u16 = 8;
     let used = u16::try_from(name.width()).unwrap_or(u16::MAX);
     outline.width.saturating_sub(used.saturating_add(AROUND))
 }
 
 /// Labels for the pane's producer, longest first. The caller uses the first that fits.
-fn producer_words(scene: &Scene<'_>, pane: Pane) -> Vec<String> {
+fn producer_labels(scene: &Scene<'_>, pane: Pane) -> Vec<String> {
     let is_of_one =
         pane.is_of_one_producer() && matches!(scene.pane_view(pane), View::Standard | View::Flow);
     let Some(producer) = scene.producer().filter(|_| is_of_one) else {

@@ -123,7 +123,7 @@ fn of_challenge(challenge: &Challenge, usual: Vec<Control>, producer: &str) -> V
             variants: it.variants.iter().map(|it| it.name.clone()).collect(),
             ..Control::new(
                 (&it.name, &it.meaning),
-                Scale::Words(&[]),
+                Scale::Choices(&[]),
                 Source::Challenge(index),
             )
         });

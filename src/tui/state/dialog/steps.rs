@@ -14,7 +14,7 @@ const COUNT_MAX: u64 = 10_000_000;
 /// The sensible values of a setting. Ranges include both ends.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) enum Scale {
-    Words(&'static [&'static str]),
+    Choices(&'static [&'static str]),
     /// Powers of two, in units of `unit` bytes.
     Size {
         unit: u64,
@@ -44,8 +44,9 @@ impl Scale {
         min: 16,
         max: 4 << 20,
     };
-    pub(super) const RATIO: Self = Self::Words(&["0.1", "0.2", "0.3", "0.5", "0.8", "1"]);
-    pub(super) const PARTITIONS: Self = Self::Words(&["1", "2", "3", "6", "12", "24", "48", "96"]);
+    pub(super) const RATIO: Self = Self::Choices(&["0.1", "0.2", "0.3", "0.5", "0.8", "1"]);
+    pub(super) const PARTITIONS: Self =
+        Self::Choices(&["1", "2", "3", "6", "12", "24", "48", "96"]);
 
     /// The scale of a client configuration key. `name` is the key's name or one of its aliases.
     pub(crate) fn of(name: &str, key: &ConfigKey) -> Self {
@@ -66,13 +67,13 @@ impl Scale {
             ValueKind::Short | ValueKind::Int | ValueKind::Long | ValueKind::Double
         );
         match (name.rsplit('.').next().unwrap_or(name), key.valid) {
-            ("acks", _) => Self::Words(&["0", "1", "all"]),
+            ("acks", _) => Self::Choices(&["0", "1", "all"]),
             ("type" | "codec", _) if name.starts_with("compression") => {
-                Self::Words(&["none", "lz4", "snappy", "zstd", "gzip"])
+                Self::Choices(&["none", "lz4", "snappy", "zstd", "gzip"])
             }
-            _ if key.kind == ValueKind::Boolean => Self::Words(&["false", "true"]),
-            (_, Valid::OneOf(words) | Valid::OneOfIgnoringCase(words)) => Self::Words(words),
-            _ if !is_number => Self::Words(&[]),
+            _ if key.kind == ValueKind::Boolean => Self::Choices(&["false", "true"]),
+            (_, Valid::OneOf(words) | Valid::OneOfIgnoringCase(words)) => Self::Choices(words),
+            _ if !is_number => Self::Choices(&[]),
             ("ms", _) => Self::Millis { min, max },
             ("kbytes", _) => size(1 << 10, 64 << 10),
             ("memory", _) => size(1, 64 << 10),
@@ -92,7 +93,7 @@ impl Scale {
                 .collect()
         };
         let mut values = match self {
-            Self::Words(words) => words.iter().map(|&it| it.to_owned()).collect(),
+            Self::Choices(words) => words.iter().map(|&it| it.to_owned()).collect(),
             Self::Size { min, max, .. } => within(min, max, &mut (0..31).map(|it| 1 << it)),
             Self::Count { min, max } => {
                 let round = (0..8).flat_map(|power| [1, 2, 5].map(|it| it * 10_u64.pow(power)));
@@ -124,7 +125,7 @@ impl Scale {
     /// `acks=-1` is `acks=all`.
     pub(crate) fn canonical(self, value: &str) -> &str {
         match self {
-            Self::Words([.., "all"]) if value == "-1" => "all",
+            Self::Choices([.., "all"]) if value == "-1" => "all",
             _ => value,
         }
     }

@@ -56,7 +56,7 @@ pub fn parse(name: &str, text: &str, settings: Settings) -> Result<Settings, Str
     }
     reader
         .problems
-        .stable_sort_by_key(|problem| problem.place.start);
+        .stable_sort_by_key(|problem| problem.span.start);
     let problems = reader.problems.iter().take(PROBLEMS_MAX);
     let drawn: Vec<String> = problems.map(|problem| problem.render(name, text)).collect();
     Err(drawn.join("\n\n"))
@@ -89,24 +89,24 @@ pub fn write(path: &Path, text: &str) -> io::Result<()> {
         .map_err(|error| error.cause)
 }
 
-type Place = Option<Range<usize>>;
+type SourceSpan = Option<Range<usize>>;
 
 struct Problem {
     title: String,
-    place: Range<usize>,
+    span: Range<usize>,
     hint: String,
 }
 
 impl Problem {
-    fn new(title: &str, place: Place, hint: &str) -> Self {
+    fn new(title: &str, place: SourceSpan, hint: &str) -> Self {
         Self {
             title: escaped(title),
-            place: place.unwrap_or_default(),
+            span: place.unwrap_or_default(),
             hint: hint.to_owned(),
         }
     }
 
-    fn unknown(what: &str, written: &str, place: Place, known: &[impl AsRef<str>]) -> Self {
+    fn unknown(what: &str, written: &str, place: SourceSpan, known: &[impl AsRef<str>]) -> Self {
         let known: Vec<&str> = known.iter().map(AsRef::as_ref).collect();
         let hint = match nearest(written, known.iter().copied()) {
             Some(near) => format!("did you mean `{near}`?"),
@@ -117,7 +117,7 @@ impl Problem {
     }
 
     fn render(&self, name: &str, text: &str) -> String {
-        let caret = AnnotationKind::Primary.span(self.place.clone());
+        let caret = AnnotationKind::Primary.span(self.span.clone());
         let group = Level::ERROR
             .primary_title(&self.title)
             .element(Snippet::source(text).path(name).annotation(caret))
@@ -131,7 +131,7 @@ impl Problem {
 /// A TOML value, with its dotted name and the source span of its key.
 struct Entry<'a> {
     name: String,
-    place: Place,
+    span: SourceSpan,
     item: &'a Item,
 }
 
@@ -147,7 +147,7 @@ impl Entry<'_> {
 
     /// A part of its name is not among the `known` ones.
     fn unknown(&self, what: &str, written: &str, known: &[impl AsRef<str>]) -> Problem {
-        Problem::unknown(what, written, self.place.clone(), known)
+        Problem::unknown(what, written, self.span.clone(), known)
     }
 
     fn wrong(&self, title: &str, hint: &str) -> Problem {

@@ -37,8 +37,8 @@ pub(super) fn update(model: &mut Model, action: Action, session: &Session) -> Op
             model.notice = Some(Notice::Done(notice.to_owned()));
         }
         Action::Pin => model.pin(producer),
-        Action::NextLog => logs::turn(model, session, 1),
-        Action::PreviousLog => logs::turn(model, session, -1),
+        Action::NextLog => logs::cycle_source(model, session, 1),
+        Action::PreviousLog => logs::cycle_source(model, session, -1),
         Action::Captions => view.hides_captions = !view.hides_captions,
         Action::Left => view.sheet_left = view.sheet_left.saturating_sub(SIDEWAYS_CELLS),
         Action::Right => {

@@ -32,11 +32,11 @@ pub(super) fn update(model: &mut Model, msg: Msg) -> Option<Effect> {
         | Msg::Faster
         | Msg::RealTime => set_pace(model, &msg),
         Msg::Seek(target) => {
-            stay(model);
+            pause(model);
             Some(Effect::Seek(target))
         }
         Msg::StopSeek => {
-            stay(model);
+            pause(model);
             None
         }
         Msg::AskWhy => Some(Effect::Why(question(model))),
@@ -58,7 +58,7 @@ pub(super) fn update(model: &mut Model, msg: Msg) -> Option<Effect> {
         | Msg::Complete => type_in(model, msg),
         Msg::Frame(elapsed) => frame(model, elapsed),
         _ if !is_key(&msg) => {
-            answer(model, msg);
+            handle_response(model, msg);
             None
         }
         _ => {
@@ -144,11 +144,11 @@ fn set_pace(model: &mut Model, msg: &Msg) -> Option<Effect> {
             model.pace.forget();
         }
         Msg::Step => {
-            stay(model);
+            pause(model);
             return Some(Effect::Step);
         }
         Msg::StepBack => {
-            stay(model);
+            pause(model);
             return Some(Effect::StepBack);
         }
         Msg::Slower => set_speed(model, model.pace.speed.slower()),
@@ -172,7 +172,7 @@ fn jump(model: &mut Model, number: u8) -> Option<Effect> {
     let named = moments.get(usize::from(number).wrapping_sub(1)).copied();
     named.map(|at| {
         model.layer = Layer::None;
-        stay(model);
+        pause(model);
         Effect::Seek(Target::Moment(Moment::At(at)))
     })
 }
@@ -214,12 +214,12 @@ fn advance(model: &mut Model, advanced: Advanced) {
         model.notice = Some(Notice::Done(seek.words));
     }
     if has_arrived || advanced.life == Life::Over {
-        stay(model);
+        pause(model);
     }
 }
 
 /// Pauses the run, and cancels any seek.
-pub(super) fn stay(model: &mut Model) {
+pub(super) fn pause(model: &mut Model) {
     model.pace.motion = Motion::Paused;
     model.pace.forget();
     model.seek = None;
@@ -241,7 +241,7 @@ fn branch(model: &mut Model, branched: Branched) {
     model.producers = branched.producers;
     model.notice = Some(Notice::Done(branched.words));
     if branched.life == Life::Over {
-        stay(model);
+        pause(model);
     }
 }
 
@@ -257,7 +257,7 @@ fn seek(model: &mut Model, sought: Sought) {
     advance(model, sought.way);
 }
 
-fn answer(model: &mut Model, msg: Msg) {
+fn handle_response(model: &mut Model, msg: Msg) {
     match msg {
         Msg::Advanced(advanced) => advance(model, advanced),
         Msg::Branched(branched) => branch(model, branched),
@@ -283,7 +283,7 @@ fn answer(model: &mut Model, msg: Msg) {
         Msg::NotRestarted(text) => model.open(Sheet::Problems(text)),
         Msg::Decided => {
             model.rehearsing = Rehearsing::Decided;
-            stay(model);
+            pause(model);
             model.open(Sheet::Debrief);
         }
         Msg::Refused(trouble) => {
@@ -295,7 +295,7 @@ fn answer(model: &mut Model, msg: Msg) {
         }
         Msg::Hinted(text) => model.open(Sheet::Hint(text)),
         Msg::Cued(words) => {
-            stay(model);
+            pause(model);
             let key = model.settings.keymap.key_of(&Msg::TogglePause);
             model.notice = Some(Notice::Done(format!(
                 "{key} resumes from this mark: {words}"

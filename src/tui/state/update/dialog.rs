@@ -189,7 +189,7 @@ fn open_controls(
 fn open_menu(model: &mut Model, target: Target, session: &Session) -> Outcome {
     check_off_call(model)?;
     if session.is_over() {
-        return Err(Trouble::new(over_text(model)));
+        return Err(Trouble::new(run_over_text(model)));
     }
     let producer = followed_producer(model, session);
     let menu = Menu::of(
@@ -218,7 +218,7 @@ fn followed_producer(model: &Model, session: &Session) -> Option<ProducerIndex> 
     Some(ProducerIndex(model.producer.min(last) as u16))
 }
 
-fn over_text(model: &Model) -> String {
+fn run_over_text(model: &Model) -> String {
     let start = Msg::Seek(seek::Target::Moment(Moment::START));
     format!(
         "the run is over; {} rewinds it",
@@ -346,7 +346,7 @@ pub(crate) fn deploy_obstacle(
 ) -> Option<String> {
     let fixed = controls.edits.iter().find(|it| !it.control.is_deployable());
     let fixed = fixed.map(|it| format!("only a what-if can change {}", it.control.name));
-    fixed.or_else(|| session.is_over().then(|| over_text(model)))
+    fixed.or_else(|| session.is_over().then(|| run_over_text(model)))
 }
 
 /// The action menu's target for the selected row.

@@ -7,7 +7,7 @@ use crate::session::Session;
 use crate::sim::config::Peer;
 use crate::tui::state::model::{Detail, Model};
 use crate::tui::state::pane::Pane;
-use crate::tui::state::settings::round;
+use crate::tui::state::settings::cycle;
 use crate::tui::state::view::{LogsView, View};
 
 pub(super) fn follow(model: &mut Model, command: LogsCommand) {
@@ -25,7 +25,7 @@ fn open(model: &mut Model) {
 }
 
 /// Opens the pane or, if it has the focus, advances its source by `steps`. The filter stays.
-pub(super) fn turn(model: &mut Model, session: &Session, steps: isize) {
+pub(super) fn cycle_source(model: &mut Model, session: &Session, steps: isize) {
     if !model.is_reading_logs() {
         return open(model);
     }
@@ -39,7 +39,7 @@ pub(super) fn turn(model: &mut Model, session: &Session, steps: isize) {
         sources.push(peer);
     }
     let view = &mut model.view_mut().logs;
-    view.source = round(&sources, &view.source(), steps).copied();
+    view.source = cycle(&sources, &view.source(), steps).copied();
     model.scroll[Pane::Events.index()] = 0;
 }
 

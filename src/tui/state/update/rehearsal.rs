@@ -63,9 +63,9 @@ pub(super) fn update(model: &mut Model, message: RehearsalMsg, session: &Session
         }
         RehearsalMsg::AwaitDiagnosis => {
             let is_due = model.rehearsing == Rehearsing::UnderWay && session.awaits_diagnosis();
-            let has_asked = &mut model.view_mut().shift.has_asked_for_diagnosis;
+            let has_asked = &mut model.view_mut().shift.has_prompted_for_diagnosis;
             if !std::mem::replace(has_asked, is_due) && is_due {
-                ask_for_diagnosis(model, session);
+                prompt_for_diagnosis(model, session);
             }
         }
         RehearsalMsg::Decided(review) => {
@@ -81,7 +81,7 @@ pub(super) fn update(model: &mut Model, message: RehearsalMsg, session: &Session
 }
 
 /// Pauses, and lists the causes.
-fn ask_for_diagnosis(model: &mut Model, session: &Session) {
+fn prompt_for_diagnosis(model: &mut Model, session: &Session) {
     let question = match session.verdict() {
         Verdict::Won { .. } => "The service has recovered. What was the cause?",
         _ => "Time is up. What was the cause?",

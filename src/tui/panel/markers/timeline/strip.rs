@@ -27,7 +27,7 @@ pub(super) enum Symbol {
 
 impl Symbol {
     /// Glyph, name and style.
-    pub(super) fn look(self, theme: &Theme) -> (&'static str, &'static str, Style) {
+    pub(super) fn appearance(self, theme: &Theme) -> (&'static str, &'static str, Style) {
         let (glyphs, text, tone) = (theme.glyphs, theme.styles.text, theme.styles.tone);
         let either = |unicode, ascii| {
             if glyphs.bar == ASCII.bar {
@@ -119,12 +119,12 @@ pub(super) fn layout(
             }
         }
     }
-    place(events, &mut cells);
+    place_events(events, &mut cells);
     cells
 }
 
 /// Places each column's events in time order. If they do not fit, the least important are dropped.
-fn place(columns: Vec<Vec<(SimTime, Activity)>>, cells: &mut [Option<Symbol>]) {
+fn place_events(columns: Vec<Vec<(SimTime, Activity)>>, cells: &mut [Option<Symbol>]) {
     let mut placed = Vec::new();
     let mut free = 0;
     for (x, mut events) in columns.into_iter().enumerate() {
@@ -153,7 +153,7 @@ pub(super) fn line(mut cells: &[Option<Symbol>], theme: &Theme) -> Line<'static>
         |cell: &&Option<Symbol>| matches!(cell, None | Some(Symbol::One(Activity::Idle)));
     let mut line = Line::default();
     while let Some((&cell, rest)) = cells.split_first() {
-        let (glyph, name, style) = cell.map_or((" ", "", Style::new()), |it| it.look(theme));
+        let (glyph, name, style) = cell.map_or((" ", "", Style::new()), |it| it.appearance(theme));
         let length = cells.iter().take_while(|&&next| next == cell).count();
         let text = match cell {
             Some(Symbol::One(event)) if event.is_event() => {

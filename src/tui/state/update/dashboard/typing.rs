@@ -24,7 +24,7 @@ pub(super) fn type_in(model: &mut Model, msg: Msg) -> Option<Effect> {
         _ if msg != Msg::Accept => {}
         Layer::Leave => return Some(Effect::ToPicker),
         Layer::Settings(setting) => return Some(Effect::Keep(*setting)),
-        Layer::None => tour::go_on(model),
+        Layer::None => tour::show_next(model),
         Layer::Sheet(_) => {}
     }
     None

@@ -8,7 +8,7 @@ use crate::tui::state::model::{Detail, Layer, Model, Notice, Rehearsing, Sheet};
 use crate::tui::state::msg::{Msg, Scroll};
 use crate::tui::state::pane::Pane;
 use crate::tui::state::preset::Preset;
-use crate::tui::state::settings::{Setting, round, word};
+use crate::tui::state::settings::{Setting, cycle, word};
 use crate::tui::state::tour;
 use crate::tui::state::view::Help;
 use crate::tui::state::zoom::Zoom;
@@ -61,8 +61,8 @@ pub(super) fn update(model: &mut Model, msg: &Msg) {
             };
         }),
         Msg::OpenSettings => model.layer = Layer::Settings(Setting::Theme),
-        Msg::ValueNext => turn_selected(model, 1),
-        Msg::ValuePrevious => turn_selected(model, -1),
+        Msg::ValueNext => cycle_selected(model, 1),
+        Msg::ValuePrevious => cycle_selected(model, -1),
         Msg::Turn(setting) => {
             model.change(|settings| settings.turn(setting, 1));
             let (name, value) = (word(&setting), model.settings.get(setting));
@@ -83,7 +83,7 @@ fn move_focus(model: &mut Model, places: isize) {
     let panes = model
         .on_call_panes()
         .unwrap_or_else(|| model.settings.layouts.panes(model.settings.preset));
-    if let Some(pane) = round(&panes, &model.focus, places) {
+    if let Some(pane) = cycle(&panes, &model.focus, places) {
         model.focus_on(*pane);
     }
 }
@@ -105,7 +105,7 @@ fn open_filter(model: &mut Model) {
     model.layer = Layer::Filter;
 }
 
-fn turn_selected(model: &mut Model, places: isize) {
+fn cycle_selected(model: &mut Model, places: isize) {
     if let Layer::Settings(setting) = model.layer {
         model.change(|settings| settings.turn(setting, places));
     }
@@ -137,7 +137,7 @@ fn scroll(model: &mut Model, by: Scroll) {
     let (place, extent, by) = match &mut model.layer {
         Layer::Settings(setting) => {
             let places = if by == Scroll::Up { -1 } else { 1 };
-            *setting = *round(Setting::value_variants(), setting, places).unwrap_or(setting);
+            *setting = *cycle(Setting::value_variants(), setting, places).unwrap_or(setting);
             return;
         }
         Layer::Sheet(_) | Layer::Search(_) => (&mut model.sheet_scroll, layer_extent, by),

@@ -11,19 +11,19 @@ use crate::tui::style::text;
 use crate::tui::widget::legend::{keys, legend};
 
 /// From this width on, words are spelled out.
-const ROOMY: u16 = 56;
+const WIDTH_WIDE: u16 = 56;
 /// In fewer rows, details give way to the chart.
 const DETAILS_HEIGHT_MIN: u16 = 9;
 
 impl Fill<'_> {
     /// All lines above the chart.
-    pub(super) fn words(&self, area: Rect) -> Vec<Line<'static>> {
+    pub(super) fn text_lines(&self, area: Rect) -> Vec<Line<'static>> {
         let width = area.width;
         if area.height < 2 {
             return vec![self.sums(width)];
         }
         if area.height < DETAILS_HEIGHT_MIN
-            || (width < ROOMY && area.height < 2 * DETAILS_HEIGHT_MIN)
+            || (width < WIDTH_WIDE && area.height < 2 * DETAILS_HEIGHT_MIN)
         {
             return vec![self.keys(width), self.sums(width)];
         }
@@ -73,7 +73,7 @@ impl Fill<'_> {
         } else {
             styles.text.dim
         };
-        let words = match (width >= ROOMY, self.threads) {
+        let words = match (width >= WIDTH_WIDE, self.threads) {
             (true, 1) => format!("{waiting}/1 thread blocked"),
             (true, threads) => format!("{waiting}/{threads} threads blocked"),
             (false, threads) => format!("{waiting}/{threads} blocked"),
@@ -86,7 +86,7 @@ impl Fill<'_> {
     fn contents(&self, width: u16, threads: Option<Span<'static>>) -> Line<'static> {
         let dot = format!(" {} ", self.theme.glyphs.dot);
         let mut items = vec![self.counted(u64::from(self.buffer.batches), "batch", "batches")];
-        if width >= ROOMY {
+        if width >= WIDTH_WIDE {
             items.push(self.counted(self.buffer.records, "record", "records"));
         }
         if let Some(age) = self.buffer.oldest_batch_age {
