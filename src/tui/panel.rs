@@ -56,8 +56,8 @@ use crate::tui::style::theme::Theme;
 
 /// A pane's content, read from the session and ready to draw.
 pub trait Panel: Debug {
-    /// The summary value for the pane's title, given `room` free cells.
-    fn value(&self, room: u16) -> Line<'static>;
+    /// The summary value for the pane's title, given `width` free cells.
+    fn value(&self, width: u16) -> Line<'static>;
 
     /// The total and the visible number of lines in `area`.
     fn extent(&self, area: Rect) -> Extent;
@@ -144,7 +144,7 @@ fn without_rows<'a>(panel: impl Panel + 'a) -> Selectable<'a> {
 struct MetricChart<'a>(&'a Scene<'a>);
 
 impl Panel for MetricChart<'_> {
-    fn value(&self, _room: u16) -> Line<'static> {
+    fn value(&self, _width: u16) -> Line<'static> {
         Line::default()
     }
 

@@ -326,11 +326,11 @@ fn refused(text: impl Into<String>) -> Msg {
 fn copy(run: &mut Run) -> Effect {
     let text = draw::copied(&run.scene());
     // Terminals do not confirm an OSC 52 copy.
-    let words = format!(
+    let message = format!(
         "copied {} lines to the clipboard (requires OSC 52)",
         text.lines().count()
     );
-    run.notify(Notice::Done(words));
+    run.notify(Notice::Done(message));
     run.announce(&[]);
     Effect::Clipboard(text)
 }
@@ -347,7 +347,7 @@ fn step_back(run: &mut Run) -> Msg {
 fn seek_target(run: &mut Run, target: Target) -> Msg {
     match seek::moment(&run.session, target, &run.scene().marks) {
         Ok(to) => seek_to(run, to),
-        Err(trouble) => Msg::Answered(Err(trouble)),
+        Err(error) => Msg::Answered(Err(error)),
     }
 }
 
@@ -360,16 +360,16 @@ fn seek_to(run: &mut Run, to: SimTime) -> Msg {
         Patience::Frame => Wait::Short,
         Patience::Whole => Wait::Long,
     };
-    let mut gone = Ok(());
-    let way = move_session(run, |session| gone = seek::go(session, to, wait));
+    let mut result = Ok(());
+    let movement = move_session(run, |session| result = seek::go(session, to, wait));
     chart::backfill(run, chart::REPLAY_TIME_SEEKING);
-    match gone {
+    match result {
         Ok(()) => Msg::Sought(Sought {
-            way,
+            way: movement,
             to,
             words: seek::words(&run.session, to),
         }),
-        Err(trouble) => Msg::Answered(Err(trouble)),
+        Err(error) => Msg::Answered(Err(error)),
     }
 }
 
@@ -392,22 +392,22 @@ fn advance(run: &mut Run, elapsed: Duration) -> Msg {
         } else {
             target
         };
-        let way = move_session(run, |session| {
+        let movement = move_session(run, |session| {
             while session.advance_slice(stop) == Progress::BudgetSpent && !is_late() {}
         });
         let advanced = Msg::Advanced(Advanced {
             from,
             elapsed,
-            ..way
+            ..movement
         });
-        if !presents || way.life == Life::Over {
+        if !presents || movement.life == Life::Over {
             return advanced;
         }
         let scene = run.scene();
         if let Some(text) = cue::pause_text(&scene, from) {
             return Msg::Cued(text);
         }
-        if target <= way.to || is_late() {
+        if target <= movement.to || is_late() {
             return advanced;
         }
     }

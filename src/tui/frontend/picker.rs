@@ -91,8 +91,8 @@ impl Picker {
 
     /// Selects the scenario of this name, if there is one.
     pub fn select(&mut self, name: &str) {
-        if let Some(place) = self.matching().iter().position(|entry| entry.name == name) {
-            self.selected = place;
+        if let Some(index) = self.matching().iter().position(|entry| entry.name == name) {
+            self.selected = index;
             self.load_preview();
         }
     }

@@ -60,7 +60,7 @@ pub(crate) fn print(
     keyboard: Option<&Receiver<String>>,
     out: &mut dyn Write,
 ) -> io::Result<Outcome> {
-    let mut teller = PlainFrontEnd {
+    let mut plain = PlainFrontEnd {
         run: launch.open(session, Origin::CommandLine),
         launch,
         out,
@@ -69,30 +69,30 @@ pub(crate) fn print(
         commands: Commands::default(),
         watched: None,
     };
-    teller.begin(keyboard.is_some())?;
+    plain.begin(keyboard.is_some())?;
     // Without a keyboard, sleep by waiting on a channel that never receives.
     let (_never_sends, silent) = std::sync::mpsc::channel();
-    while keyboard.is_some() || teller.run.is_moving() {
-        let hurries = teller.run.is_moving() && teller.run.model.pace.speed == Speed::Max;
+    while keyboard.is_some() || plain.run.is_moving() {
+        let hurries = plain.run.is_moving() && plain.run.model.pace.speed == Speed::Max;
         let began = Instant::now();
         match keyboard
             .unwrap_or(&silent)
             .recv_timeout(if hurries { Duration::ZERO } else { FRAME })
         {
-            Ok(line) if teller.parse(&line) == Line::Plain(PlainCommand::Quit) => break,
+            Ok(line) if plain.parse(&line) == Line::Plain(PlainCommand::Quit) => break,
             Err(RecvTimeoutError::Disconnected) => break,
-            Ok(line) => teller.take(&line)?,
-            Err(RecvTimeoutError::Timeout) => teller.advance(began.elapsed())?,
+            Ok(line) => plain.take(&line)?,
+            Err(RecvTimeoutError::Timeout) => plain.advance(began.elapsed())?,
         }
         if keyboard.is_none() {
-            teller.run.send(FrontEndMsg::Motion(Motion::Running));
+            plain.run.send(FrontEndMsg::Motion(Motion::Running));
         }
-        launch.publish(&teller.run);
+        launch.publish(&plain.run);
     }
-    launch.close(&teller.run);
+    launch.close(&plain.run);
     Ok(Outcome {
         exit: Exit::Quit,
-        run: Some(teller.run),
+        run: Some(plain.run),
         last_frame: None,
     })
 }
@@ -111,10 +111,10 @@ struct PlainFrontEnd<'a> {
 }
 
 impl PlainFrontEnd<'_> {
-    fn begin(&mut self, is_listened_to: bool) -> io::Result<()> {
+    fn begin(&mut self, has_keyboard: bool) -> io::Result<()> {
         self.run.patience = Patience::Whole;
         self.run.send(FrontEndMsg::Plain);
-        if !is_listened_to {
+        if !has_keyboard {
             self.run.send(FrontEndMsg::StopPresenting);
         }
         if self.run.model.lesson().is_some() {
@@ -145,7 +145,7 @@ impl PlainFrontEnd<'_> {
         if self.run.model.is_on_call() {
             self.print_changes()?;
         }
-        if is_listened_to {
+        if has_keyboard {
             writeln!(self.out, "{USAGE}")?;
             // Pause, so that the user can read the briefing first.
             if self.run.model.rehearsing == Rehearsing::UnderWay {
@@ -168,10 +168,10 @@ impl PlainFrontEnd<'_> {
         let now = self.run.session.now();
         let target = self.run.model.pace.target(now, elapsed).min(now + STRIDE);
         while self.run.is_moving() && self.run.session.now() < target {
-            let look = next_step(self.run.session.now());
-            self.run.horizon = look.min(target);
+            let report_at = next_step(self.run.session.now());
+            self.run.horizon = report_at.min(target);
             self.apply(Msg::Frame(elapsed));
-            if self.run.session.now() == look || !self.run.is_moving() {
+            if self.run.session.now() == report_at || !self.run.is_moving() {
                 self.print_changes()?;
                 self.print_response()?;
                 self.renew_watch()?;
@@ -408,7 +408,7 @@ impl PlainFrontEnd<'_> {
         let notice = error.or(self.run.model.notice.clone());
         self.run.send(FrontEndMsg::NoticePrinted);
         match notice {
-            Some(Notice::Done(words)) => writeln!(self.out, "{}", text::visible(&words))?,
+            Some(Notice::Done(message)) => writeln!(self.out, "{}", text::visible(&message))?,
             Some(Notice::Failed(Trouble { text: wrong, hint })) => {
                 let hint = hint.map_or_else(String::new, |hint| format!("; {hint}"));
                 writeln!(

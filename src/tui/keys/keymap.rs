@@ -187,8 +187,8 @@ mod tests {
 
     #[test]
     fn no_key_means_two_things_in_one_place_and_state() {
-        for (place, one) in KEYMAP.iter().enumerate() {
-            for other in &KEYMAP[place + 1..] {
+        for (index, one) in KEYMAP.iter().enumerate() {
+            for other in &KEYMAP[index + 1..] {
                 let shared = one.keys.iter().any(|key| other.keys.contains(key));
                 let same = one.context == other.context && one.when == other.when;
                 assert!(

@@ -72,11 +72,11 @@ fn seek(timeline: Rect, at: Position, end: SimTime) -> Msg {
         from: SimTime::ZERO,
         to: end,
     };
-    let moment = run.start_of(
+    let time = run.start_of(
         at.x.saturating_sub(timeline.x),
         timeline.width.saturating_sub(1),
     );
-    Msg::Seek(Target::Moment(Moment::At(moment)))
+    Msg::Seek(Target::Moment(Moment::At(time)))
 }
 
 fn focus(plan: &Plan, at: Position, scene: &Scene<'_>) -> Vec<Msg> {

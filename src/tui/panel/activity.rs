@@ -69,7 +69,7 @@ impl<'a> Activity<'a> {
 }
 
 impl Panel for Activity<'_> {
-    fn value(&self, _room: u16) -> Line<'static> {
+    fn value(&self, _width: u16) -> Line<'static> {
         let (theme, warnings) = (self.scene.theme(), self.scene.session.insight().warnings());
         let active = warnings.active().count();
         match (active, warnings.all().len() - active) {

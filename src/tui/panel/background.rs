@@ -34,7 +34,7 @@ impl<'a> NotSimulated<'a> {
 }
 
 impl Panel for NotSimulated<'_> {
-    fn value(&self, _room: u16) -> Line<'static> {
+    fn value(&self, _width: u16) -> Line<'static> {
         self.theme.dim("not simulated").into()
     }
 
@@ -43,12 +43,12 @@ impl Panel for NotSimulated<'_> {
     }
 
     fn draw(&self, area: Rect, buffer: &mut Buffer) {
-        let words = format!(
+        let text = format!(
             "{} is outside the focus, and only loads the brokers. A command that names one of its \
              producers, such as `logs`, replays the run with it in focus.",
             text::visible(self.service)
         );
-        for (row, line) in (0..area.height).zip(textwrap::wrap(&words, usize::from(area.width))) {
+        for (row, line) in (0..area.height).zip(textwrap::wrap(&text, usize::from(area.width))) {
             text::put(buffer, area, (0, row), &line, self.theme.styles.text.dim);
         }
     }

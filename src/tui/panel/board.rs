@@ -138,7 +138,7 @@ impl BoardPane<'_> {
     /// The text of the Sources sheet: where the values come from, with the `query` for each.
     pub(in crate::tui) fn sources(&self) -> String {
         let query =
-            |(heading, figure)| format!("{heading}: query {}", self.board.expression(figure));
+            |(heading, metric)| format!("{heading}: query {}", self.board.expression(metric));
         let queries = self.spec.metrics().map(query);
         let paragraphs: Vec<_> = [self.spec.about.to_owned()]
             .into_iter()
@@ -155,10 +155,8 @@ impl BoardPane<'_> {
         let (styles, glyphs) = (self.theme.styles, self.theme.glyphs);
         match self.cell(cell, row) {
             None => Span::styled(glyphs.none, styles.text.dim),
-            Some((words, true)) => {
-                Span::styled(format!("{}{words}", glyphs.alert), styles.tone.warn)
-            }
-            Some((words, false)) => Span::styled(words, styles.text.plain),
+            Some((text, true)) => Span::styled(format!("{}{text}", glyphs.alert), styles.tone.warn),
+            Some((text, false)) => Span::styled(text, styles.text.plain),
         }
     }
 
@@ -243,9 +241,9 @@ impl BoardPane<'_> {
 }
 
 impl Panel for BoardPane<'_> {
-    fn value(&self, room: u16) -> Line<'static> {
+    fn value(&self, width: u16) -> Line<'static> {
         let mut parts = self.summary();
-        while text::width(&parts.join(", ")) > room {
+        while text::width(&parts.join(", ")) > width {
             parts.pop();
         }
         Span::styled(parts.join(", "), self.theme.styles.text.dim).into()
@@ -265,12 +263,12 @@ impl Panel for BoardPane<'_> {
         let rows = &self.rows[first..self.rows.len().min(first + usize::from(extent.visible))];
         if rows.is_empty() {
             let has_rows = self.board.len(self.table) > 0;
-            let words = if has_rows {
+            let text = if has_rows {
                 "no matching rows"
             } else {
                 "no data"
             };
-            text::put(buffer, area, (0, 0), words, self.theme.styles.text.dim);
+            text::put(buffer, area, (0, 0), text, self.theme.styles.text.dim);
             return;
         }
         let width = self.draw_table(rows, area, buffer);

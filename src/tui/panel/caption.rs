@@ -57,8 +57,8 @@ pub fn draw(scene: &Scene<'_>, area: Rect, buffer: &mut Buffer) {
         return;
     }
     let theme = scene.theme();
-    let (lead, (words, style)) = match tour::caption(scene.model) {
-        Some((place, words)) => (vec![place], (words, theme.styles.text.strong)),
+    let (lead, (text, style)) = match tour::caption(scene.model) {
+        Some((title, text)) => (vec![title], (text, theme.styles.text.strong)),
         None if scene.model.settings.presenter == Switch::On => (clock(scene), current_text(scene)),
         None => (vec![theme.glyphs.selected.to_owned()], current_text(scene)),
     };
@@ -71,16 +71,16 @@ pub fn draw(scene: &Scene<'_>, area: Rect, buffer: &mut Buffer) {
         width: area.width.saturating_sub(left + 1),
         ..area
     };
-    let mut lines = text::wrap(&text::visible(&words.replace('\n', " ")), area.width);
+    let mut lines = text::wrap(&text::visible(&text.replace('\n', " ")), area.width);
     // Put the overflow into the last line, where it is cut with an ellipsis.
     let rest = lines.split_off(lines.len().min(usize::from(area.height)) - 1);
     lines.push(rest.join(" "));
     let top = (area.height - lines.len() as u16) / 2;
     let mut styles = [style, theme.styles.text.selected];
-    for (row, words) in (top..).zip(&lines) {
+    for (row, text) in (top..).zip(&lines) {
         // Highlight text between backticks.
-        let spans = words.split('`').enumerate().map(|(place, part)| {
-            if place > 0 {
+        let spans = text.split('`').enumerate().map(|(index, part)| {
+            if index > 0 {
                 styles.reverse();
             }
             Span::styled(part, styles[0])
@@ -113,8 +113,13 @@ fn clock(scene: &Scene<'_>) -> Vec<String> {
 /// event, and the scenario's question.
 fn current_text(scene: &Scene<'_>) -> (String, Style) {
     let styles = scene.theme().styles.text;
-    if let Some(said) = scene.model.caption.as_ref().filter(|said| !said.is_empty()) {
-        return (said.clone(), styles.strong);
+    if let Some(scripted) = scene
+        .model
+        .caption
+        .as_ref()
+        .filter(|scripted| !scripted.is_empty())
+    {
+        return (scripted.clone(), styles.strong);
     }
     let cues = cue::so_far(scene);
     let narrated = cues.iter().rfind(|cue| !matches!(cue.what, What::Fact(_)));

@@ -69,9 +69,9 @@ impl<'a> Cluster<'a> {
         let (config, height) = (scene.config(), height.saturating_sub(1));
         let indices = config.broker_indices();
         let brokers: Vec<_> = indices.clone().map(|it| read_broker(scene, it)).collect();
-        let places = broker_order(scene, &brokers, height);
-        let order = producer_order(scene, height.saturating_sub(places.len() as u16));
-        let keys = places
+        let broker_indices = broker_order(scene, &brokers, height);
+        let order = producer_order(scene, height.saturating_sub(broker_indices.len() as u16));
+        let keys = broker_indices
             .iter()
             .map(|&it| RowKey::Broker(BrokerIndex(it as u16)));
         let keys: Vec<_> = keys
@@ -90,7 +90,7 @@ impl<'a> Cluster<'a> {
         let first = scene.model.scroll[Pane::Cluster.index()];
         let pane = Self {
             theme: scene.theme(),
-            broker_indices: places,
+            broker_indices,
             brokers,
             usage: usage(scene),
             links_down: links_down(scene, &producers),
@@ -142,7 +142,7 @@ fn cross_rack_bytes(scene: &Scene<'_>) -> Option<u64> {
 }
 
 impl Panel for Cluster<'_> {
-    fn value(&self, _room: u16) -> Line<'static> {
+    fn value(&self, _width: u16) -> Line<'static> {
         let styles = self.theme.styles;
         let running = self
             .brokers
@@ -158,12 +158,12 @@ impl Panel for Cluster<'_> {
         };
         let mut spans = vec![Span::styled(format!("{running} of {all} up"), style)];
         if cut > 0 {
-            let words = if cut == 1 {
+            let text = if cut == 1 {
                 ", 1 link down".to_owned()
             } else {
                 format!(", {cut} links down")
             };
-            spans.push(Span::styled(words, styles.tone.bad));
+            spans.push(Span::styled(text, styles.tone.bad));
         }
         match &self.control {
             Control::Apart => {}
@@ -173,8 +173,8 @@ impl Panel for Cluster<'_> {
             Control::Vacant => spans.push(Span::styled(", no controller", styles.tone.bad)),
         }
         if let Some(bytes) = self.cross_rack_bytes {
-            let words = format!(", {} cross-rack", number::bytes(bytes));
-            spans.push(Span::styled(words, styles.text.dim));
+            let text = format!(", {} cross-rack", number::bytes(bytes));
+            spans.push(Span::styled(text, styles.text.dim));
         }
         Line::from(spans)
     }

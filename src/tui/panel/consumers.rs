@@ -83,7 +83,7 @@ impl<'a> Consumers<'a> {
 }
 
 impl Panel for Consumers<'_> {
-    fn value(&self, _room: u16) -> Line<'static> {
+    fn value(&self, _width: u16) -> Line<'static> {
         let styles = self.theme.styles;
         match self.idle {
             0 => Span::styled(
@@ -169,18 +169,18 @@ fn member_line(scene: &Scene<'_>, group: &GroupView, view: &ConsumerView) -> Lin
     let styles = scene.theme().styles;
     let number = scene.config().consumers[view.index.index()].number;
     let name = Span::styled(format!("  /{number:<3}"), styles.text.dim);
-    let (words, style) = state(scene, view);
+    let (text, style) = state(scene, view);
     if view.assigned.is_empty() {
-        return Line::from(vec![name, Span::styled(words, style)]);
+        return Line::from(vec![name, Span::styled(text, style)]);
     }
-    let is_own = |partition: PartitionIndex| {
+    let is_assigned = |partition: PartitionIndex| {
         let mut assigned = view.assigned.iter();
-        assigned.any(|own| own.partition == partition)
+        assigned.any(|assignment| assignment.partition == partition)
     };
     let lag: u64 = group
         .partitions
         .iter()
-        .filter(|partition| is_own(partition.partition))
+        .filter(|partition| is_assigned(partition.partition))
         .filter_map(GroupPartitionView::lag)
         .sum();
     let lag_style = if lag == 0 {
@@ -192,7 +192,7 @@ fn member_line(scene: &Scene<'_>, group: &GroupView, view: &ConsumerView) -> Lin
         name,
         Span::styled(assignment_text(scene, view), styles.text.plain),
         Span::styled(format!("  lag {}", number::short(lag as f64)), lag_style),
-        Span::styled(format!("  {words}"), style),
+        Span::styled(format!("  {text}"), style),
     ])
 }
 
@@ -230,24 +230,24 @@ fn assignment_text(scene: &Scene<'_>, view: &ConsumerView) -> String {
             _ => runs.push((topic, number, number)),
         }
     }
-    let mut words = String::new();
+    let mut text = String::new();
     let mut topic = "";
     for (name, from, to) in runs {
         if name == topic {
-            words.push(',');
+            text.push(',');
         } else {
             if !topic.is_empty() {
-                words.push_str("; ");
+                text.push_str("; ");
             }
-            words.push_str(&text::visible(name));
+            text.push_str(&text::visible(name));
             topic = name;
         }
-        words.push(' ');
-        words.push_str(&from.to_string());
+        text.push(' ');
+        text.push_str(&from.to_string());
         if to > from {
-            words.push('-');
-            words.push_str(&to.to_string());
+            text.push('-');
+            text.push_str(&to.to_string());
         }
     }
-    words
+    text
 }

@@ -264,7 +264,7 @@ fn of_pane(scene: &Scene<'_>, pane: Pane) -> ComparedValue {
         ),
         Pane::Cluster => {
             let brokers = (0..scene.config().brokers.len())
-                .map(|place| simulation.broker(BrokerIndex(place as u16)));
+                .map(|index| simulation.broker(BrokerIndex(index as u16)));
             ComparedValue::count(
                 "running",
                 brokers
@@ -289,7 +289,7 @@ fn of_pane(scene: &Scene<'_>, pane: Pane) -> ComparedValue {
 }
 
 fn total(scene: &Scene<'_>, of: fn(&ProducerTotals) -> u64) -> u64 {
-    let producers = (0..scene.config().producers.len()).map(|place| ProducerIndex(place as u16));
+    let producers = (0..scene.config().producers.len()).map(|index| ProducerIndex(index as u16));
     producers
         .map(|producer| of(&scene.session.simulation().producer_totals(producer)))
         .sum()

@@ -119,14 +119,14 @@ pub(super) fn items<'a>(scene: &Scene<'a>) -> Vec<Item<'a>> {
         items.stable_sort_by_key(|it| std::cmp::Reverse(it.row.order()));
     }
     items.retain(|Item { row, .. }| {
-        let words = || {
+        let text = || {
             format!(
                 "{} {}",
                 row.event.kind(),
                 text::visible(&row.event.text(scene.config()))
             )
         };
-        !scene.hides_row(row) && scene.shows(Pane::Events, words)
+        !scene.hides_row(row) && scene.shows(Pane::Events, text)
     });
     items
 }
@@ -205,15 +205,15 @@ fn line(scene: &Scene<'_>, item: &Item<'_>, width: u16) -> Line<'static> {
         .repeats()
         .map_or_else(String::new, |it| format!(" {}{it}", theme.glyphs.times));
     let used: u16 = spans.iter().map(|it| text::width(&it.content)).sum();
-    let room = width.saturating_sub(used + text::width(&repeats));
-    let room = if rest.is_empty() {
-        room.max(width / 2)
+    let available = width.saturating_sub(used + text::width(&repeats));
+    let available = if rest.is_empty() {
+        available.max(width / 2)
     } else {
         width
     };
     spans.extend([
         Span::styled(
-            text::fit(lead, room, theme.glyphs.ellipsis).into_owned(),
+            text::fit(lead, available, theme.glyphs.ellipsis).into_owned(),
             plain,
         ),
         Span::styled(repeats, styles.text.strong),
@@ -223,7 +223,7 @@ fn line(scene: &Scene<'_>, item: &Item<'_>, width: u16) -> Line<'static> {
 }
 
 impl Panel for Events<'_> {
-    fn value(&self, _room: u16) -> Line<'static> {
+    fn value(&self, _width: u16) -> Line<'static> {
         let styles = self.theme.styles;
         if self.filter.is_empty() {
             return Line::from(Span::styled(number::count(self.seen), styles.text.dim));
@@ -243,12 +243,12 @@ impl Panel for Events<'_> {
 impl Widget for &Events<'_> {
     fn render(self, area: Rect, buffer: &mut Buffer) {
         if self.lines.is_empty() {
-            let words = if self.filter.is_empty() {
+            let text = if self.filter.is_empty() {
                 "no events yet"
             } else {
                 "no matching events"
             };
-            text::put(buffer, area, (0, 0), words, self.theme.styles.text.dim);
+            text::put(buffer, area, (0, 0), text, self.theme.styles.text.dim);
         }
         for (row, line) in self.lines.iter().take(usize::from(area.height)).enumerate() {
             let ellipsis = self.theme.glyphs.ellipsis;

@@ -103,15 +103,16 @@ impl<'a> Expectations<'a> {
                 Outcome::Pending => styles.text.dim,
                 _ => styles.text.plain,
             };
-            let room = width.saturating_sub(text::width(&lead));
+            let available = width.saturating_sub(text::width(&lead));
             let (name, observed) = (
                 text::visible(&judgement.name),
                 text::visible(&judgement.observed),
             );
-            let gap = room.checked_sub(text::width(&name).saturating_add(text::width(&observed)));
+            let gap =
+                available.checked_sub(text::width(&name).saturating_add(text::width(&observed)));
             let ellipsis = self.theme.glyphs.ellipsis;
-            let rest = room.saturating_sub(text::width(&name).saturating_add(2));
-            let name = text::fit(&name, room, ellipsis).into_owned();
+            let rest = available.saturating_sub(text::width(&name).saturating_add(2));
+            let name = text::fit(&name, available, ellipsis).into_owned();
             let mut line = Line::from(vec![Span::styled(lead, tone), Span::styled(name, plain)]);
             if let Some(gap @ 2..) = gap {
                 line.push_span(Span::raw(" ".repeat(gap.into())));
@@ -135,7 +136,7 @@ impl<'a> Expectations<'a> {
 }
 
 impl Panel for Expectations<'_> {
-    fn value(&self, room: u16) -> Line<'static> {
+    fn value(&self, width: u16) -> Line<'static> {
         let styles = self.theme.styles;
         let mut spans = Vec::new();
         for (outcome, word) in [
@@ -154,7 +155,7 @@ impl Panel for Expectations<'_> {
         }
         if self.is_outdated && !spans.is_empty() {
             spans.push(Span::styled(", outdated", styles.tone.warn));
-            if Line::from(spans.clone()).width() > room.into() {
+            if Line::from(spans.clone()).width() > width.into() {
                 return Span::styled("outdated", styles.tone.warn).into();
             }
         }
@@ -173,8 +174,8 @@ impl Panel for Expectations<'_> {
 impl Widget for &Expectations<'_> {
     fn render(self, area: Rect, buffer: &mut Buffer) {
         if self.judgements.is_empty() {
-            let words = "no expectations";
-            text::put(buffer, area, (0, 0), words, self.theme.styles.text.dim);
+            let text = "no expectations";
+            text::put(buffer, area, (0, 0), text, self.theme.styles.text.dim);
         }
         let first = usize::from(self.first.min(self.extent(area).scroll_max()));
         text::put_lines(buffer, area, &self.lines(area.width)[first..]);
@@ -194,7 +195,7 @@ pub fn verdict(judgements: &[Judgement]) -> Option<(Outcome, String)> {
         .into_iter()
         .find(|&outcome| count(outcome) > 0)
         .unwrap_or(Outcome::Held);
-    let words = match (all, worst) {
+    let text = match (all, worst) {
         (0, _) => return None,
         (1, Outcome::Held) => "the expectation held".to_owned(),
         (_, Outcome::Held) => format!("all {all} expectations held"),
@@ -204,5 +205,5 @@ pub fn verdict(judgements: &[Judgement]) -> Option<(Outcome, String)> {
         }
         _ => format!("{} of {all} expectations undecided", count(worst)),
     };
-    Some((worst, words))
+    Some((worst, text))
 }

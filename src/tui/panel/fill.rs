@@ -96,8 +96,8 @@ pub fn axis_label(value: f64) -> String {
 }
 
 impl Panel for Fill<'_> {
-    fn value(&self, room: u16) -> Line<'static> {
-        self.title_value(room)
+    fn value(&self, width: u16) -> Line<'static> {
+        self.title_value(width)
     }
 
     fn listing(&self) -> Listing {
@@ -115,7 +115,7 @@ impl Panel for Fill<'_> {
 
 impl Fill<'_> {
     /// The value in the pane's title.
-    pub fn title_value(&self, room: u16) -> Line<'static> {
+    pub fn title_value(&self, width: u16) -> Line<'static> {
         if let Some(absence) = self.absence {
             return Line::from(Span::styled(absence, self.theme.styles.text.dim));
         }
@@ -132,12 +132,12 @@ impl Fill<'_> {
         let (used, total) = (number::bytes(used), number::bytes(self.buffer.total_bytes));
         let share = number::percent(share);
         let long = format!("{used} of {total}  {share}");
-        let words = if text::width(&long) <= room {
+        let text = if text::width(&long) <= width {
             long
         } else {
             share
         };
-        Line::from(Span::styled(words, style))
+        Line::from(Span::styled(text, style))
     }
 
     fn parts(&self) -> [(&'static str, Part); 4] {

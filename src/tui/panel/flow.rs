@@ -142,8 +142,8 @@ fn divide(area: Rect, wanted: u16) -> [Rect; 2] {
 }
 
 impl Panel for FlowPane<'_> {
-    fn value(&self, room: u16) -> Line<'static> {
-        self.history.value(room)
+    fn value(&self, width: u16) -> Line<'static> {
+        self.history.value(width)
     }
 
     fn listing(&self) -> Listing {

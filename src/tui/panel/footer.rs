@@ -134,8 +134,8 @@ impl Footer<'_> {
         if self.model.layer != Layer::Prompt {
             return Vec::new();
         }
-        if let Some(trouble) = &self.model.prompt.trouble {
-            return error_lines(&self.model.theme, trouble, width);
+        if let Some(error) = &self.model.prompt.trouble {
+            return error_lines(&self.model.theme, error, width);
         }
         let Some(offer) = &self.model.prompt.offer else {
             return self.earlier_lines();
@@ -145,8 +145,8 @@ impl Footer<'_> {
         let mut chosen_row = 0;
         let notes = &self.model.view().completion_notes;
         let widest = text::widest(offer.words.iter().map(String::as_str));
-        for (place, word) in offer.words.iter().enumerate() {
-            let chosen = offer.chosen == Some(place);
+        for (index, word) in offer.words.iter().enumerate() {
+            let chosen = offer.chosen == Some(index);
             let style = if chosen {
                 styles.text.selected
             } else {
@@ -154,12 +154,12 @@ impl Footer<'_> {
             };
             let word = Span::styled(format!(" {} ", text::visible(word)), style);
             let is_full = usize::from(width) < line.width() + word.width();
-            if is_full || (place > 0 && !notes.is_empty()) {
+            if is_full || (index > 0 && !notes.is_empty()) {
                 lines.push(std::mem::replace(&mut line, Line::from(" ")));
             }
             let padding = " ".repeat((usize::from(widest) + 2).saturating_sub(word.width()));
             line.push_span(word);
-            if let Some((_, note)) = notes.iter().find(|it| it.0 == offer.words[place]) {
+            if let Some((_, note)) = notes.iter().find(|it| it.0 == offer.words[index]) {
                 line.push_span(
                     self.model
                         .theme
@@ -176,25 +176,29 @@ impl Footer<'_> {
 }
 
 /// A status glyph followed by text.
-fn notice(theme: &Theme, mark: &str, tone: Style, words: &str) -> Line<'static> {
+fn notice(theme: &Theme, mark: &str, tone: Style, text: &str) -> Line<'static> {
     Line::from(vec![
         Span::styled(format!(" {mark} "), tone),
-        theme.plain(text::visible(words)),
+        theme.plain(text::visible(text)),
     ])
 }
 
 /// An error message, with its hint below.
-fn error_lines(theme: &Theme, trouble: &Trouble, width: u16) -> Vec<Line<'static>> {
+fn error_lines(theme: &Theme, error: &Trouble, width: u16) -> Vec<Line<'static>> {
     let styles = theme.styles;
-    let room = width.saturating_sub(4);
+    let available = width.saturating_sub(4);
     let mut lines: Vec<Line<'static>> = Vec::new();
-    for (row, words) in text::wrap(&trouble.text, room).iter().enumerate() {
+    for (row, text) in text::wrap(&error.text, available).iter().enumerate() {
         let mark = if row == 0 { theme.glyphs.failed } else { " " };
-        lines.push(notice(theme, mark, styles.tone.bad, words));
+        lines.push(notice(theme, mark, styles.tone.bad, text));
     }
-    for words in trouble.hint.iter().flat_map(|hint| text::wrap(hint, room)) {
-        let words = text::visible(&words).into_owned();
-        lines.push(Line::from(theme.dim(format!("   {words}"))));
+    for text in error
+        .hint
+        .iter()
+        .flat_map(|hint| text::wrap(hint, available))
+    {
+        let text = text::visible(&text).into_owned();
+        lines.push(Line::from(theme.dim(format!("   {text}"))));
     }
     lines
 }
@@ -210,7 +214,7 @@ pub fn keys_line(
     let mut bindings: Vec<_> = keymap::offered(context, model).collect();
     // Help and quit end the line, so reserve their space first.
     let last = bindings.iter().position(|binding| binding.msg == Msg::Help);
-    let closing = last.map_or(Vec::new(), |place| bindings.split_off(place));
+    let closing = last.map_or(Vec::new(), |index| bindings.split_off(index));
     let keys = |binding: &keymap::Binding| {
         model.map_or(binding.footer_keys.to_owned(), |model| {
             model.settings.keymap.footer_keys(binding)
@@ -219,14 +223,14 @@ pub fn keys_line(
     let cells = |binding: &&keymap::Binding| {
         text::width(&keys(binding)) + 1 + text::width(binding.footer) + 2
     };
-    let mut room = width.saturating_sub(closing.iter().map(cells).sum());
+    let mut available = width.saturating_sub(closing.iter().map(cells).sum());
     let mut spans = Vec::new();
-    for (place, binding) in bindings.iter().chain(&closing).enumerate() {
-        if place < bindings.len() {
-            if cells(binding) > room {
+    for (index, binding) in bindings.iter().chain(&closing).enumerate() {
+        if index < bindings.len() {
+            if cells(binding) > available {
                 continue;
             }
-            room -= cells(binding);
+            available -= cells(binding);
         }
         spans.push(Span::styled(keys(binding), styles.text.accent));
         spans.push(theme.dim(format!(" {}  ", binding.footer)));
@@ -271,11 +275,11 @@ impl Widget for &Footer<'_> {
                 line.extend(self.keys(Context::Leave, area.width));
                 line
             }
-            (_, Some(Notice::Done(sentence))) => {
-                notice(theme, theme.glyphs.held, styles.tone.good, sentence)
+            (_, Some(Notice::Done(message))) => {
+                notice(theme, theme.glyphs.held, styles.tone.good, message)
             }
-            (_, Some(Notice::Failed(trouble))) => {
-                notice(theme, theme.glyphs.failed, styles.tone.bad, &trouble.text)
+            (_, Some(Notice::Failed(error))) => {
+                notice(theme, theme.glyphs.failed, styles.tone.bad, &error.text)
             }
             (layer, None) => {
                 let mut line = Line::from(Span::raw(" "));
@@ -294,8 +298,8 @@ impl Widget for &Footer<'_> {
 impl Footer<'_> {
     fn draw_above(&self, area: Rect, buffer: &mut Buffer) {
         let lines = self.above(area.width);
-        let room = area.y.saturating_sub(buffer.area.y).min(ABOVE_MAX);
-        let height = (lines.len().min(usize::from(u16::MAX)) as u16).min(room);
+        let height_max = area.y.saturating_sub(buffer.area.y).min(ABOVE_MAX);
+        let height = (lines.len().min(usize::from(u16::MAX)) as u16).min(height_max);
         let above = Rect {
             y: area.y - height,
             height,

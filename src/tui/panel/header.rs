@@ -139,9 +139,9 @@ fn state(scene: &Scene<'_>) -> Line<'static> {
         state.push_span(scene.theme().dim(seconds));
     }
     if let Some(branch) = scene.model.fork {
-        let words = format!("branch {}, ", branch.name());
+        let text = format!("branch {}, ", branch.name());
         let style = scene.theme().styles.text.subject;
-        state.spans.insert(0, Span::styled(words, style));
+        state.spans.insert(0, Span::styled(text, style));
     }
     state
 }
@@ -165,7 +165,7 @@ fn run_state(scene: &Scene<'_>) -> Line<'static> {
     let mut spans = vec![Span::styled("ended", styles.text.strong)];
     // A lesson reports its goals itself.
     let shows_verdict = !scene.model.is_on_call() && scene.model.lesson().is_none();
-    if let Some((worst, words)) =
+    if let Some((worst, text)) =
         verdict(scene.session.insight().judgements()).filter(|_| shows_verdict)
     {
         if scene.session.altered_since().is_some() {
@@ -178,7 +178,7 @@ fn run_state(scene: &Scene<'_>) -> Line<'static> {
             Outcome::Pending | Outcome::Inconclusive => styles.tone.warn,
         };
         spans.push(Span::styled(": ", styles.text.dim));
-        spans.push(Span::styled(words, style));
+        spans.push(Span::styled(text, style));
     }
     Line::from(spans)
 }
@@ -208,13 +208,13 @@ fn speed(scene: &Scene<'_>) -> Line<'static> {
         return Line::default();
     }
     let times = model.theme.glyphs.times;
-    let asked = match model.pace.speed {
+    let requested = match model.pace.speed {
         Speed::Max => Speed::Max.name(),
         speed @ Speed::Power(_) => format!("{times}{}", speed.name()),
     };
     let mut spans = vec![
         Span::styled("speed ", styles.text.dim),
-        Span::styled(asked, styles.text.accent),
+        Span::styled(requested, styles.text.accent),
     ];
     if let Some(reached) = model.pace.reached() {
         let style = if lags(&model.pace, reached) {
@@ -270,15 +270,15 @@ impl Header<'_> {
             ..area
         };
         let styles = self.theme.styles;
-        let is_roomy = self.alarm.is_none() || area.width >= WIDE_CELLS_MIN;
+        let is_wide = self.alarm.is_none() || area.width >= WIDE_CELLS_MIN;
         let mut right = self.state.clone();
         if self.speed.width() > 0 {
             right.push_span(Span::raw("   "));
             // The first two spans are the speed that was asked for.
-            let spans = if is_roomy { usize::MAX } else { 2 };
+            let spans = if is_wide { usize::MAX } else { 2 };
             right.extend(self.speed.iter().take(spans).cloned());
         }
-        right.extend(is_roomy.then(|| self.theme.dim(format!("   {}", labels.origin))));
+        right.extend(is_wide.then(|| self.theme.dim(format!("   {}", labels.origin))));
         let right_width = (right.width() as u16).min(area.width);
         let start = right_of(area, area.width - right_width);
         text::put_line(buffer, start, 0, &right);
@@ -288,19 +288,19 @@ impl Header<'_> {
         };
         let name = text::visible(self.name);
         let after = text::put(buffer, left, (0, 0), &name, styles.text.subject);
-        let place = right_of(left, after + 2);
+        let title_area = right_of(left, after + 2);
         if let Some(mut alarm) = self.alarm.clone() {
             while let [_, .., last] = &alarm.spans[..]
                 && alarm.width() - last.width().saturating_sub(ALARM_PART_CELLS_MIN)
-                    > place.width.into()
+                    > title_area.width.into()
             {
                 alarm.spans.pop();
             }
-            text::put_line_cut(buffer, place, 0, &alarm, self.theme.glyphs.ellipsis);
+            text::put_line_cut(buffer, title_area, 0, &alarm, self.theme.glyphs.ellipsis);
         } else {
             let title = text::visible(self.title);
-            let title = text::fit(&title, place.width, self.theme.glyphs.ellipsis);
-            text::put(buffer, place, (0, 0), &title, styles.text.plain);
+            let title = text::fit(&title, title_area.width, self.theme.glyphs.ellipsis);
+            text::put(buffer, title_area, (0, 0), &title, styles.text.plain);
         }
         self.draw_timeline(labels, area, line, buffer);
     }

@@ -259,9 +259,9 @@ fn sections(model: &Model, search: &LineEdit) -> Vec<(&'static str, Vec<Entry>)>
 
 fn entry_lines(model: &Model, (what, help): &Entry, width: u16) -> Vec<Line<'static>> {
     let styles = model.theme.styles;
-    let key = |words: &str| {
+    let key = |text: &str| {
         Span::styled(
-            format!("  {words:<0$}", KEY_CELLS.into()),
+            format!("  {text:<0$}", KEY_CELLS.into()),
             styles.text.accent,
         )
     };
@@ -275,10 +275,10 @@ fn entry_lines(model: &Model, (what, help): &Entry, width: u16) -> Vec<Line<'sta
         );
         beside = "";
     }
-    for words in text::wrap(help, width.saturating_sub(KEY_CELLS + 2)) {
+    for text in text::wrap(help, width.saturating_sub(KEY_CELLS + 2)) {
         lines.push(Line::from(vec![
             key(std::mem::take(&mut beside)),
-            Span::styled(words, styles.text.plain),
+            Span::styled(text, styles.text.plain),
         ]));
     }
     lines

@@ -99,12 +99,13 @@ impl<'a> Ledger<'a> {
         } else {
             Vec::new()
         };
-        let mut places = scene.arranged(Pane::Ledger, &producers, &SORT_KEYS, |(name, _)| {
-            name.clone()
-        });
+        let mut producer_indices =
+            scene.arranged(Pane::Ledger, &producers, &SORT_KEYS, |(name, _)| {
+                name.clone()
+            });
         scene.worst_first(
             Pane::Ledger,
-            &mut places,
+            &mut producer_indices,
             height.saturating_sub(LEDGER_LINES + 2),
             |index| {
                 let tally = &producers[index].1.tally;
@@ -125,7 +126,7 @@ impl<'a> Ledger<'a> {
             outside: 0,
             unsent: simulation.all_records_unsent().total(),
             producers,
-            producer_indices: places,
+            producer_indices,
             first,
             real: (simulation.external_producer()).map(|it| names::producer(scene.config(), it)),
         }
@@ -237,8 +238,8 @@ impl<'a> Ledger<'a> {
         // Non-zero counts go first, so that a single line does not hide duplicates behind zeros.
         harm.stable_sort_by_key(|item| (item.value == 0, item.needs_client && self.real.is_some()));
         let harm = harm.iter().filter(|item| item.is_shown_flat());
-        for (place, item) in harm.enumerate() {
-            add(item, if place == 0 { "   " } else { "  " });
+        for (index, item) in harm.enumerate() {
+            add(item, if index == 0 { "   " } else { "  " });
         }
         lines
     }
@@ -246,24 +247,24 @@ impl<'a> Ledger<'a> {
     /// One item a line, for a tall pane.
     fn draw_tall(&self, area: Rect, buffer: &mut Buffer) {
         let styles = self.theme.styles;
-        let room = Rect {
+        let inner = Rect {
             width: area.width.min(46),
             ..area
         };
-        text::put(buffer, room, (2, 0), "sent", styles.text.plain);
+        text::put(buffer, inner, (2, 0), "sent", styles.text.plain);
         text::put_right(
             buffer,
-            room,
+            inner,
             0,
             &number::count(self.total.sent),
             styles.text.strong,
         );
         for (row, item) in (1..).zip(self.sum().iter().chain(&self.harm())) {
             let row = if item.sign.is_empty() { row + 1 } else { row };
-            let figure = self.value_of(item);
-            text::put(buffer, room, (0, row), item.sign, styles.text.dim);
-            text::put(buffer, room, (2, row), item.name, styles.text.dim);
-            text::put_right(buffer, room, row, &figure.content, figure.style);
+            let value = self.value_of(item);
+            text::put(buffer, inner, (0, row), item.sign, styles.text.dim);
+            text::put(buffer, inner, (2, row), item.name, styles.text.dim);
+            text::put_right(buffer, inner, row, &value.content, value.style);
         }
     }
 
@@ -275,14 +276,14 @@ impl<'a> Ledger<'a> {
         if tally.duplicated == 0 || area.width < LEFT + 46 {
             return;
         }
-        let room = Rect {
+        let inner = Rect {
             x: area.x + LEFT,
             width: (area.width - LEFT).min(56),
             ..area
         };
         text::put(
             buffer,
-            room,
+            inner,
             (0, 0),
             "duplicates by cause",
             styles.text.plain,
@@ -291,8 +292,8 @@ impl<'a> Ledger<'a> {
         let causes = causes.filter(|cause| tally.duplicated_by(*cause) > 0);
         for (row, cause) in (1..).zip(causes) {
             let count = number::count(tally.duplicated_by(cause));
-            text::put(buffer, room, (2, row), cause.words(), styles.text.dim);
-            text::put_right(buffer, room, row, &count, styles.tone.bad);
+            text::put(buffer, inner, (2, row), cause.words(), styles.text.dim);
+            text::put_right(buffer, inner, row, &count, styles.tone.bad);
         }
     }
 
@@ -310,26 +311,26 @@ impl<'a> Ledger<'a> {
             Column::numbers("reordered", 10),
         ];
         let styles = self.theme.styles;
-        let figure = |value, style| self.count_span(value, style);
+        let count = |value, style| self.count_span(value, style);
         let rows: Vec<Vec<Span<'_>>> = self
             .producer_indices
             .iter()
-            .map(|&place| &self.producers[place])
+            .map(|&index| &self.producers[index])
             .skip(usize::from(self.first))
             .take(usize::from(area.height))
             .map(|(name, account)| {
                 let (tally, is_real) = (&account.tally, self.real == Some(name));
                 vec![
                     Span::styled(text::visible(name).into_owned(), styles.text.plain),
-                    figure(account.sent, styles.text.strong),
-                    figure(tally.acknowledged(), styles.text.plain),
-                    figure(account.under_way, styles.text.plain),
+                    count(account.sent, styles.text.strong),
+                    count(tally.acknowledged(), styles.text.plain),
+                    count(account.under_way, styles.text.plain),
                     self.client_count_span(tally.failed(), styles.tone.warn, is_real),
                     self.client_count_span(tally.failed_present, styles.tone.warn, is_real),
                     self.client_count_span(tally.refused, styles.tone.warn, is_real),
-                    figure(tally.acknowledged_lost, styles.tone.bad),
-                    figure(tally.duplicated, styles.tone.bad),
-                    figure(tally.reordered, styles.tone.bad),
+                    count(tally.acknowledged_lost, styles.tone.bad),
+                    count(tally.duplicated, styles.tone.bad),
+                    count(tally.reordered, styles.tone.bad),
                 ]
             })
             .collect();
@@ -338,7 +339,7 @@ impl<'a> Ledger<'a> {
 }
 
 impl Panel for Ledger<'_> {
-    fn value(&self, _room: u16) -> Line<'static> {
+    fn value(&self, _width: u16) -> Line<'static> {
         let styles = self.theme.styles;
         let tally = &self.total.tally;
         match self.total.imbalance() {

@@ -49,22 +49,22 @@ pub(crate) fn page(scene: &Scene<'_>, width: u16) -> Option<(String, Vec<Line<'s
 }
 
 impl Writer<'_> {
-    fn push_text(&mut self, words: &str) {
-        self.lines.extend(paragraphs(self.theme, words, self.width));
+    fn push_text(&mut self, text: &str) {
+        self.lines.extend(paragraphs(self.theme, text, self.width));
     }
 
     /// Starts a paragraph that stands out.
-    fn heading(&mut self, words: &str, style: Style) {
+    fn heading(&mut self, text: &str, style: Style) {
         if !self.lines.is_empty() {
             self.lines.push(Line::default());
         }
-        let lines = text::wrap(&text::visible(&words.replace('\n', " ")), self.width);
+        let lines = text::wrap(&text::visible(&text.replace('\n', " ")), self.width);
         self.lines.extend(text::styled(lines, style));
     }
 
-    fn item(&mut self, mark: (&str, Style), words: &str) {
+    fn item(&mut self, mark: (&str, Style), text: &str) {
         let plain = self.theme.styles.text.plain;
-        (self.lines).extend(text::marked(mark, words, plain, self.width));
+        (self.lines).extend(text::marked(mark, text, plain, self.width));
     }
 
     fn check(&mut self, check: &Check) {
@@ -215,9 +215,9 @@ pub(crate) fn band(scene: &Scene<'_>, width: u16) -> Vec<Line<'static>> {
         .get(lesson.prediction)
         .map(|it| &it.answer);
     let predicted = predicted.filter(|_| lesson.phase < Phase::Solving);
-    let words = predicted.map_or(challenge.task.clone(), |it| format!("You predicted: {it}"));
+    let text = predicted.map_or(challenge.task.clone(), |it| format!("You predicted: {it}"));
     let mark = (theme.glyphs.selected, styles.subject);
-    let mut lines = text::marked(mark, &words.replace('\n', " "), styles.strong, width);
+    let mut lines = text::marked(mark, &text.replace('\n', " "), styles.strong, width);
     lines.truncate(2);
     if predicted.is_none() && !challenge.limits.is_empty() {
         let simulation = scene.session.simulation();

@@ -83,13 +83,13 @@ fn rows(scene: &Scene<'_>, line: &logs::Line, width: u16) -> Vec<Line<'static>> 
         Level::Warn => styles.tone.warn,
         Level::Error => styles.tone.bad,
     };
-    let room = width.saturating_sub(text::width(INDENT));
+    let available = width.saturating_sub(text::width(INDENT));
     let parts = if scene.is_expanded() {
-        text::wrap(&line.labelled(), room)
+        text::wrap(&line.labelled(), available)
     } else if line.level == Level::Info {
         vec![shortened(line)]
     } else {
-        let mut parts = text::wrap(&shortened(line), room);
+        let mut parts = text::wrap(&shortened(line), available);
         let rest = parts.split_off(parts.len().min(PROBLEM_ROWS_MAX) - 1);
         parts.push(rest.join(" "));
         parts
@@ -137,7 +137,7 @@ fn shortened(line: &logs::Line) -> String {
 }
 
 impl Panel for LogsPane<'_> {
-    fn value(&self, room: u16) -> Line<'static> {
+    fn value(&self, width: u16) -> Line<'static> {
         let (view, theme) = (&self.scene.model.view().logs, self.scene.theme());
         let name = logs::source_name(self.scene.config(), source(self.scene));
         let grep = if view.greps.is_empty() { "" } else { " | grep" };
@@ -146,7 +146,7 @@ impl Panel for LogsPane<'_> {
             .map(|at| format!("held at {}", clock::wall(self.scene.session, at)));
         let state = state.as_deref().unwrap_or("following");
         let text = format!("{name}{grep}, {state}");
-        let text = text::fit(&text, room, theme.glyphs.ellipsis).into_owned();
+        let text = text::fit(&text, width, theme.glyphs.ellipsis).into_owned();
         Span::styled(text, theme.styles.text.accent).into()
     }
 
@@ -157,12 +157,12 @@ impl Panel for LogsPane<'_> {
     fn draw(&self, area: Rect, buffer: &mut Buffer) {
         let theme = self.scene.theme();
         if self.rows.is_empty() {
-            let words = if self.is_filtered {
+            let text = if self.is_filtered {
                 "no matching lines"
             } else {
                 "no lines yet"
             };
-            text::put(buffer, area, (0, 0), words, theme.styles.text.dim);
+            text::put(buffer, area, (0, 0), text, theme.styles.text.dim);
         }
         let visible = self.scene.visible(Pane::Events, &self.rows, area.height);
         for (row, line) in (0..).zip(visible.iter().rev()) {

@@ -117,8 +117,8 @@ fn title(theme: &Theme, counts: Option<(usize, usize)>) -> Line<'static> {
         open => Span::styled(format!("{open} open"), styles.text.plain),
     };
     let hanging = (hanging > 0).then(|| {
-        let words = format!(", {hanging} hanging");
-        Span::styled(words, styles.tone.warn)
+        let text = format!(", {hanging} hanging");
+        Span::styled(text, styles.tone.warn)
     });
     [Some(open), hanging].into_iter().flatten().collect()
 }
@@ -181,8 +181,8 @@ fn in_detail(
         }
     }
     if ids.is_empty() {
-        let words = "no transactional.id initialized yet";
-        of_ids.push(Line::styled(words, scene.theme().styles.text.dim));
+        let text = "no transactional.id initialized yet";
+        of_ids.push(Line::styled(text, scene.theme().styles.text.dim));
     }
     let of_lanes = lane::lanes(scene, partitions, width, detail);
     // Many ids would hide the lanes.
@@ -194,7 +194,7 @@ fn in_detail(
 }
 
 impl Panel for Markers<'_> {
-    fn value(&self, _room: u16) -> Line<'static> {
+    fn value(&self, _width: u16) -> Line<'static> {
         title(
             self.theme,
             (!self.lines.is_empty()).then_some((self.open, self.hanging)),

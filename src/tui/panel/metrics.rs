@@ -45,12 +45,12 @@ impl<'a> Metrics<'a> {
             let client = reported(config, producer).into_iter();
             let client = client.map(|metric| (metric, metric.read(&reading)));
             let transaction = Subject::transaction_of(producer, config).into_iter();
-            let own = Scope::Producer
+            let simulated = Scope::Producer
                 .metrics(Subject::Producer(producer))
                 .chain(transaction.flat_map(|subject| Scope::Transaction.metrics(subject)))
                 .map(|metric| (metric, insight.value(metric, simulation)));
             client
-                .chain(own)
+                .chain(simulated)
                 .map(|(metric, value)| {
                     let path = metric.path(config);
                     let name = path.strip_prefix(prefix.as_str()).unwrap_or(&path);
@@ -58,10 +58,10 @@ impl<'a> Metrics<'a> {
                 })
                 .collect()
         });
-        let places = scene.arranged(Pane::Fill, &rows, &SORT_KEYS, |(name, ..)| name.clone());
+        let indices = scene.arranged(Pane::Fill, &rows, &SORT_KEYS, |(name, ..)| name.clone());
         Self {
             theme: scene.theme(),
-            rows: places.into_iter().map(|it| rows[it].clone()).collect(),
+            rows: indices.into_iter().map(|it| rows[it].clone()).collect(),
         }
     }
 
@@ -91,15 +91,15 @@ impl<'a> Metrics<'a> {
         let styles = self.theme.styles;
         let lines = self.lines(area.width);
         let cells = area.width / Self::columns(area.width);
-        for (place, (name, value, unit)) in self.rows.iter().enumerate() {
-            let (column, line) = (place / lines.max(1), place % lines.max(1));
+        for (index, (name, value, unit)) in self.rows.iter().enumerate() {
+            let (column, line) = (index / lines.max(1), index % lines.max(1));
             let Some(row) = line.checked_sub(usize::from(first)) else {
                 continue;
             };
             if row >= usize::from(area.height) {
                 continue;
             }
-            let room = Rect {
+            let cell_area = Rect {
                 x: area.x + column as u16 * cells,
                 y: area.y + row as u16,
                 width: cells.saturating_sub(3),
@@ -110,8 +110,8 @@ impl<'a> Metrics<'a> {
             } else {
                 styles.text.plain
             };
-            text::put(buffer, room, (0, 0), name.as_str(), styles.text.dim);
-            text::put_right(buffer, room, 0, &formatted(*value, *unit), style);
+            text::put(buffer, cell_area, (0, 0), name.as_str(), styles.text.dim);
+            text::put_right(buffer, cell_area, 0, &formatted(*value, *unit), style);
         }
     }
 }

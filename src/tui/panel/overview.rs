@@ -69,13 +69,13 @@ impl<'a> OverviewPane<'a> {
             theme.styles.text.heading,
         );
         let mut used = (TITLE_CELLS + VALUE_CELLS).min(area.width);
-        let words = Rect {
+        let text_area = Rect {
             width: used,
             ..area
         };
         text::put_right(
             buffer,
-            words,
+            text_area,
             0,
             &self.current(signal),
             theme.styles.text.strong,
@@ -134,10 +134,10 @@ impl<'a> OverviewPane<'a> {
 }
 
 impl Panel for OverviewPane<'_> {
-    fn value(&self, room: u16) -> Line<'static> {
+    fn value(&self, width: u16) -> Line<'static> {
         let theme = self.scene.theme();
-        let words = text::fit("more with :query", room, theme.glyphs.ellipsis).into_owned();
-        Span::styled(words, theme.styles.text.dim).into()
+        let text = text::fit("more with :query", width, theme.glyphs.ellipsis).into_owned();
+        Span::styled(text, theme.styles.text.dim).into()
     }
 
     fn listing(&self) -> Listing {
@@ -165,11 +165,11 @@ impl Panel for OverviewPane<'_> {
             |it: &&&Signal| self.history(it, 200).0.iter().flatten().any(|it| *it > 0.0);
         let charted: Vec<_> = self.signals.iter().filter(has_moved).collect();
         let rest = below(area, visible.len() as u16 + 1);
-        let room = (rest.width / (CHART_MIN.0 + 3)) * (rest.height / CHART_MIN.1);
-        if room > 0 {
-            let places = chart_areas(rest, room.min(charted.len() as u16));
-            for (signal, place) in charted.iter().zip(places) {
-                self.draw_chart(signal, place, buffer);
+        let capacity = (rest.width / (CHART_MIN.0 + 3)) * (rest.height / CHART_MIN.1);
+        if capacity > 0 {
+            let areas = chart_areas(rest, capacity.min(charted.len() as u16));
+            for (signal, chart_area) in charted.iter().zip(areas) {
+                self.draw_chart(signal, chart_area, buffer);
             }
         }
     }

@@ -137,9 +137,9 @@ fn topics(rows: &[Row]) -> impl Iterator<Item = &[Row]> {
 }
 
 impl Panel for Partitions<'_> {
-    fn value(&self, room: u16) -> Line<'static> {
+    fn value(&self, width: u16) -> Line<'static> {
         let mut value = self.title_value();
-        if usize::from(room) < value.width() {
+        if usize::from(width) < value.width() {
             value.spans.truncate(2);
         }
         value
@@ -217,8 +217,8 @@ impl Partitions<'_> {
         let mut all = Vec::with_capacity(self.rows.len());
         for rows in topics(&self.rows) {
             // Partitions that are not sampled are left out of the mean, not counted as zero.
-            let mean = |figure: fn(&Row) -> Option<f64>| {
-                let sampled = rows.iter().filter_map(figure);
+            let mean = |value_of: fn(&Row) -> Option<f64>| {
+                let sampled = rows.iter().filter_map(value_of);
                 let (count, sum) =
                     sampled.fold((0_u32, 0.0), |(n, sum), value| (n + 1, sum + value));
                 sum / f64::from(count.max(1))
@@ -256,15 +256,15 @@ impl Partitions<'_> {
     fn shortener(&self, cells: u16) -> Shortener {
         let names = || self.rows.iter().map(|row| topic_and_number(&row.name));
         let numbers = text::widest(names().map(|(_, number)| number));
-        let room = cells.saturating_sub(numbers + 1);
+        let width = cells.saturating_sub(numbers + 1);
         Shortener::of(
             names().map(|(topic, _)| topic),
-            room,
+            width,
             self.theme.glyphs.ellipsis,
         )
     }
 
-    fn cells(&self, row: &Row, means: &Means, way: (Shortener, u16)) -> Vec<Span<'static>> {
+    fn cells(&self, row: &Row, means: &Means, name_format: (Shortener, u16)) -> Vec<Span<'static>> {
         let styles = self.theme.styles;
         let leader = match &row.leader {
             Some(id) => Span::styled(id.clone(), styles.text.plain),
@@ -281,7 +281,7 @@ impl Partitions<'_> {
         let few = row.queued_batches < QUEUE_BATCHES_MIN || row.queued_bytes < QUEUE_BYTES_MIN;
         let queued_mean = if few { f64::INFINITY } else { means.queued };
         let mut cells = vec![
-            Span::styled(shown_name(row, way), styles.text.plain),
+            Span::styled(shown_name(row, name_format), styles.text.plain),
             leader,
             Span::styled(format!("{}/{}", row.isr, row.replicas), isr_style),
             self.value_span(number::short, row.records, means.records),
@@ -315,8 +315,8 @@ impl Partitions<'_> {
 
     /// Why a partition is flagged.
     fn cause_line(&self) -> Line<'static> {
-        let words = self.cause.as_deref().unwrap_or_default();
-        let line = format!("{}{words}", self.theme.glyphs.alert);
+        let text = self.cause.as_deref().unwrap_or_default();
+        let line = format!("{}{text}", self.theme.glyphs.alert);
         Line::from(Span::styled(line, self.theme.styles.tone.warn))
     }
 
@@ -324,29 +324,29 @@ impl Partitions<'_> {
         let styles = self.theme.styles;
         let mut spans = vec![Span::styled("hottest keys  ", styles.text.dim)];
         for key in &self.hottest {
-            let place = match key.partition {
+            let destination = match key.partition {
                 Some(partition) => partition.to_string(),
                 None => "several".to_owned(),
             };
             let (share, arrow) = (number::percent(key.share), self.theme.glyphs.arrow);
-            let words = format!(" {share} {arrow}{place}");
+            let text = format!(" {share} {arrow}{destination}");
             let used: usize = spans.iter().map(Span::width).sum();
-            let room = usize::from(width).saturating_sub(used + text::width(&words) as usize);
+            let available = usize::from(width).saturating_sub(used + text::width(&text) as usize);
             // Only the hottest key is truncated to fit; others are left out.
             let is_first = spans.len() == 1;
             let cells = KEY_CELLS_MAX.min(text::width(&key.key));
             let cells = if is_first {
-                cells.min(room as u16)
+                cells.min(available as u16)
             } else {
                 cells
             };
-            if room < usize::from(cells) || cells < KEY_CELLS_MIN.min(text::width(&key.key)) {
+            if available < usize::from(cells) || cells < KEY_CELLS_MIN.min(text::width(&key.key)) {
                 break;
             }
             let name = text::fit(&key.key, cells, self.theme.glyphs.ellipsis).into_owned();
             spans.extend([
                 Span::styled(name, styles.text.plain),
-                Span::styled(words, styles.text.dim),
+                Span::styled(text, styles.text.dim),
                 Span::raw("   "),
             ]);
         }
@@ -355,12 +355,12 @@ impl Partitions<'_> {
 }
 
 /// `events-3`; where there is little room the topic is cut and the number stays.
-fn shown_name(row: &Row, (way, cells): (Shortener, u16)) -> String {
+fn shown_name(row: &Row, (shortener, cells): (Shortener, u16)) -> String {
     if text::width(&row.name) <= cells {
         return row.name.clone();
     }
     let (topic, number) = topic_and_number(&row.name);
-    let topic = way.fit(topic, cells.saturating_sub(text::width(number) + 1));
+    let topic = shortener.fit(topic, cells.saturating_sub(text::width(number) + 1));
     format!("{topic}-{number}")
 }
 
@@ -392,8 +392,8 @@ impl Widget for &Partitions<'_> {
         let longest = text::widest(self.rows.iter().map(|row| row.name.as_str()));
         let visible = usize::from(self.visible(area.height));
         let first = usize::from(self.first.min(self.extent(area).scroll_max()));
-        let places = &self.row_indices[first..(first + visible).min(self.row_indices.len())];
-        let has_readers = places.iter().any(|&it| self.rows[it].lag.is_some());
+        let row_indices = &self.row_indices[first..(first + visible).min(self.row_indices.len())];
+        let has_readers = row_indices.iter().any(|&it| self.rows[it].lag.is_some());
         // A terminal may be narrower than a partition's name.
         let name = longest
             .max(NAME_CELLS_MIN)
@@ -402,15 +402,15 @@ impl Widget for &Partitions<'_> {
         let columns: Vec<Column> = chosen.iter().map(|(_, column)| *column).collect();
         let means = self.means();
 
-        let shown = places
+        let shown = row_indices
             .iter()
-            .map(|&place| (&self.rows[place], &means[place]));
+            .map(|&index| (&self.rows[index], &means[index]));
         let rows = self.table_rows(shown.clone(), &chosen);
         let height = area.height.min(visible as u16 + 1);
         Table::new(self.theme, &columns, &rows).render(Rect { height, ..area }, buffer);
         let bars = right_of(area, total_cells(&columns) + 2);
         let (bars, history) = split(bars, history_cells(area.width));
-        self.draw_bars(places, columns::has_totals(area.width), bars, buffer);
+        self.draw_bars(row_indices, columns::has_totals(area.width), bars, buffer);
         self.draw_histories(shown.map(|(row, _)| row), history, buffer);
         if self.row_indices.is_empty() {
             text::put(
@@ -433,19 +433,19 @@ impl Partitions<'_> {
         columns: &[(usize, Column)],
     ) -> Vec<Vec<Span<'static>>> {
         let cells_of = |at: usize| {
-            let column = columns.iter().find(|(place, _)| *place == at);
+            let column = columns.iter().find(|(index, _)| *index == at);
             column.map_or(0, |(_, column)| column.cells)
         };
-        let room = usize::from(cells_of(QUEUED));
-        let way = (self.shortener(cells_of(0)), cells_of(0));
+        let width = usize::from(cells_of(QUEUED));
+        let name_format = (self.shortener(cells_of(0)), cells_of(0));
         rows.map(|(row, means)| {
-            let mut cells = self.cells(row, means, way);
+            let mut cells = self.cells(row, means, name_format);
             if let Some(queued) = cells.get_mut(QUEUED)
-                && room < queued.width()
+                && width < queued.width()
             {
                 queued.content = queued.content.replace(' ', "").into();
             }
-            let chosen = columns.iter().filter_map(|(place, _)| cells.get(*place));
+            let chosen = columns.iter().filter_map(|(index, _)| cells.get(*index));
             chosen.cloned().collect()
         })
         .collect()
@@ -458,10 +458,10 @@ impl Partitions<'_> {
         if self.shares_line(height) {
             let mut line = self.cause_line();
             let used = u16::try_from(line.width()).unwrap_or(u16::MAX);
-            let room = area.width.saturating_sub(used.saturating_add(3));
-            if KEYS_WIDTH_MIN <= room {
+            let width = area.width.saturating_sub(used.saturating_add(3));
+            if KEYS_WIDTH_MIN <= width {
                 line.push_span("   ");
-                line.extend(self.keys(room));
+                line.extend(self.keys(width));
             }
             text::put_line(buffer, area, height - 1, &line);
             return;

@@ -79,9 +79,9 @@ fn status_line(scene: &Scene<'_>, rehearsal: &Rehearsal) -> Line<'static> {
 fn activity(scene: &Scene<'_>, width: u16, lines: &mut Vec<Line<'static>>) {
     let (styles, glyphs) = (scene.theme().styles, scene.theme().glyphs);
     if scene.session.awaits_diagnosis() {
-        let words = "Name the cause to see the debrief: diagnose CAUSE";
+        let text = "Name the cause to see the debrief: diagnose CAUSE";
         let mark = (glyphs.alert, styles.tone.warn);
-        lines.extend(text::marked(mark, words, styles.text.strong, width));
+        lines.extend(text::marked(mark, text, styles.text.strong, width));
     }
     if let Some(note) = scene.session.outstanding() {
         let mark = (glyphs.pending, styles.tone.warn);
@@ -89,7 +89,7 @@ fn activity(scene: &Scene<'_>, width: u16, lines: &mut Vec<Line<'static>>) {
     }
     let (now, time) = (scene.now(), |at| scene.session.clock().short_time(at));
     for action in scene.session.command_log().until(now) {
-        let (mark, words) = match &action.completion {
+        let (mark, text) = match &action.completion {
             Some((at, _)) if now < *at => (
                 (glyphs.pending, styles.tone.warn),
                 format!("in progress since {}: {}", time(action.at), action.line),
@@ -100,38 +100,38 @@ fn activity(scene: &Scene<'_>, width: u16, lines: &mut Vec<Line<'static>>) {
             ),
             _ => continue,
         };
-        lines.extend(text::marked(mark, &words, styles.text.plain, width));
+        lines.extend(text::marked(mark, &text, styles.text.plain, width));
     }
 }
 
 /// Adds the opened steps and their hints, newest first. Completed steps are dimmed.
 fn steps(scene: &Scene<'_>, rehearsal: &Rehearsal, width: u16, lines: &mut Vec<Line<'static>>) {
     let (styles, glyphs) = (scene.theme().styles, scene.theme().glyphs);
-    for (place, rule) in rehearsal.playbook().steps.iter().enumerate().rev() {
-        let state = rehearsal.step(place);
+    for (index, rule) in rehearsal.playbook().steps.iter().enumerate().rev() {
+        let state = rehearsal.step(index);
         let hints = scene.session.command_log().entries().iter();
         let mut hints = hints
-            .filter(|it| matches!(it.kind, Kind::Hint(id) if id.step == place))
+            .filter(|it| matches!(it.kind, Kind::Hint(id) if id.step == index))
             .peekable();
         // A hint can be about a step that still waits for an earlier one.
         let opened = state.opened.or(hints.peek().map(|it| it.at));
-        let Some(opened) = opened.filter(|_| scene.session.shows_step(place)) else {
+        let Some(opened) = opened.filter(|_| scene.session.shows_step(index)) else {
             continue;
         };
-        let is_done = rehearsal.is_step_complete(place);
+        let is_done = rehearsal.is_step_complete(index);
         let (mark, plain) = match (is_done, state.missed) {
             (true, _) => ((glyphs.held, styles.tone.good), styles.text.dim),
             (false, Some(_)) => ((glyphs.failed, styles.tone.bad), styles.text.plain),
             (false, None) => ((glyphs.pending, styles.text.accent), styles.text.plain),
         };
-        let mut words = format!("{} {}", scene.session.clock().short_time(opened), rule.say);
-        if let (Some(left), false) = (rehearsal.time_left(place), is_done) {
-            words = format!("{words} ({:.0} s left)", left.as_seconds());
+        let mut text = format!("{} {}", scene.session.clock().short_time(opened), rule.say);
+        if let (Some(left), false) = (rehearsal.time_left(index), is_done) {
+            text = format!("{text} ({:.0} s left)", left.as_seconds());
         }
         if state.done.is_none() && rule.needs_command() && scene.model.is_on_call() {
-            words.push_str(" (use a command)");
+            text.push_str(" (use a command)");
         }
-        lines.extend(text::marked(mark, &words, plain, width));
+        lines.extend(text::marked(mark, &text, plain, width));
         for hint in hints {
             let mark = (glyphs.dot, styles.text.dim);
             lines.extend(text::marked(mark, &hint.line, styles.text.dim, width));
@@ -146,13 +146,13 @@ fn alerts(scene: &Scene<'_>, rehearsal: &Rehearsal, width: u16, lines: &mut Vec<
     let is_on_call = scene.model.is_on_call();
     if total > ALERTS_LISTED_MAX || is_on_call {
         // Hide inactive rules: they, and even their number, differ by incident.
-        rules.retain(|(place, _)| match rehearsal.alert(*place) {
+        rules.retain(|(index, _)| match rehearsal.alert(*index) {
             AlertState::Inactive => false,
             AlertState::Resolved { .. } => !is_on_call,
             AlertState::Pending { .. } | AlertState::Firing { .. } => true,
         });
-        rules.stable_sort_by_key(|(place, _)| {
-            !matches!(rehearsal.alert(*place), AlertState::Firing { .. })
+        rules.stable_sort_by_key(|(index, _)| {
+            !matches!(rehearsal.alert(*index), AlertState::Firing { .. })
         });
     }
     let summary = if is_on_call {
@@ -162,31 +162,31 @@ fn alerts(scene: &Scene<'_>, rehearsal: &Rehearsal, width: u16, lines: &mut Vec<
         (total > ALERTS_LISTED_MAX)
             .then(|| format!("{inactive} of {total} alerting rules are inactive"))
     };
-    if let Some(words) = summary {
+    if let Some(text) = summary {
         let mark = (glyphs.dot, styles.text.dim);
-        lines.extend(text::marked(mark, &words, styles.text.dim, width));
+        lines.extend(text::marked(mark, &text, styles.text.dim, width));
     }
-    for (place, rule) in rules {
-        let state = rehearsal.alert(place);
+    for (index, rule) in rules {
+        let state = rehearsal.alert(index);
         let (mark, plain) = match state {
             AlertState::Inactive => ((glyphs.dot, styles.text.dim), styles.text.dim),
             AlertState::Pending { .. } => ((glyphs.pending, styles.tone.warn), styles.text.plain),
             AlertState::Firing { .. } => ((glyphs.alert, styles.tone.bad), styles.text.plain),
             AlertState::Resolved { .. } => ((glyphs.held, styles.tone.good), styles.text.dim),
         };
-        let mut words = format!("{} {}", rule.name, state.word());
+        let mut text = format!("{} {}", rule.name, state.word());
         match state {
             AlertState::Inactive => {}
             AlertState::Pending { since }
             | AlertState::Firing { since }
             | AlertState::Resolved { since } => {
-                words = format!("{words} since {}", scene.session.clock().short_time(since));
+                text = format!("{text} since {}", scene.session.clock().short_time(since));
             }
         }
         if matches!(state, AlertState::Firing { .. }) {
-            words = format!("{words}: {}", scene.session.page_text(place, scene.now()));
+            text = format!("{text}: {}", scene.session.page_text(index, scene.now()));
         }
-        lines.extend(text::marked(mark, &words, plain, width));
+        lines.extend(text::marked(mark, &text, plain, width));
     }
 }
 
@@ -194,8 +194,8 @@ fn goals(scene: &Scene<'_>, rehearsal: &Rehearsal, width: u16, lines: &mut Vec<L
     let (styles, glyphs) = (scene.theme().styles, scene.theme().glyphs);
     let heading = "victory conditions (all required):";
     lines.push(Line::from(Span::styled(heading, styles.text.dim)));
-    for (place, goal) in rehearsal.playbook().victory.iter().enumerate() {
-        let Some(state) = rehearsal.goal(place) else {
+    for (index, goal) in rehearsal.playbook().victory.iter().enumerate() {
+        let Some(state) = rehearsal.goal(index) else {
             continue;
         };
         let mark = match (state.is_reached, state.since) {
@@ -212,15 +212,17 @@ pub fn alarm(scene: &Scene<'_>) -> Option<Line<'static>> {
     let rehearsal = scene.session.rehearsal()?;
     let styles = scene.theme().styles;
     let is_acknowledged = |name: &str, since| {
-        let mut deeds = scene.session.command_log().entries().iter();
-        deeds.any(|deed| deed.kind == Kind::Acknowledged && since <= deed.at && deed.line == name)
+        let mut entries = scene.session.command_log().entries().iter();
+        entries.any(|entry| {
+            entry.kind == Kind::Acknowledged && since <= entry.at && entry.line == name
+        })
     };
     let rules = rehearsal.playbook().alerts.iter().enumerate();
     let mut firing: Vec<_> = rules
         .filter(|(index, _)| rehearsal.pages().iter().any(|page| page.alert == *index))
-        .filter_map(|(place, rule)| match rehearsal.alert(place) {
+        .filter_map(|(position, rule)| match rehearsal.alert(position) {
             AlertState::Firing { since } => {
-                Some((is_acknowledged(&rule.name, since), since, place, rule))
+                Some((is_acknowledged(&rule.name, since), since, position, rule))
             }
             _ => None,
         })
@@ -256,7 +258,7 @@ pub fn alarm(scene: &Scene<'_>) -> Option<Line<'static>> {
 }
 
 impl Panel for Playbook {
-    fn value(&self, _room: u16) -> Line<'static> {
+    fn value(&self, _width: u16) -> Line<'static> {
         self.value.clone()
     }
 

@@ -82,7 +82,7 @@ impl<'a> Queue<'a> {
             metric.map_or_else(Vec::new, |metric| scene.samples(metric, cells))
         };
         let client = |metric| producer.map(|p| Metric::Rdkafka(p, RdkafkaFigure::Client(metric)));
-        let own = |figure| producer.map(|producer| Metric::own(producer, figure));
+        let metric_of = |kind| producer.map(|producer| Metric::own(producer, kind));
         Self {
             theme: scene.theme(),
             view: queue,
@@ -93,8 +93,8 @@ impl<'a> Queue<'a> {
             queued: samples(client(RdkafkaMetric::MsgCnt)),
             previous: client(RdkafkaMetric::MsgCnt)
                 .map_or_else(Vec::new, |metric| scene.previous_samples(metric, cells)),
-            in_flight: samples(own(OwnFigure::InFlightMessages)),
-            reported: samples(own(OwnFigure::ReportedMessages)),
+            in_flight: samples(metric_of(OwnFigure::InFlightMessages)),
+            reported: samples(metric_of(OwnFigure::ReportedMessages)),
             top: scene
                 .other()
                 .iter()
@@ -207,7 +207,7 @@ impl<'a> Queue<'a> {
 }
 
 impl Panel for Queue<'_> {
-    fn value(&self, room: u16) -> Line<'static> {
+    fn value(&self, width: u16) -> Line<'static> {
         let share = self.view.messages as f64 / self.total() as f64;
         let style = match share {
             full if full >= 1.0 && self.view.messages_max.is_some() => self.theme.styles.tone.bad,
@@ -215,12 +215,12 @@ impl Panel for Queue<'_> {
             _ => self.theme.styles.frame.value,
         };
         let count = number::count(self.view.messages);
-        let words = match self.view.messages_max {
+        let text = match self.view.messages_max {
             Some(most) => {
                 let share = number::percent(share);
                 let most = number::count(u64::from(most));
                 let long = format!("{count} of {most} messages  {share}");
-                if text::width(&long) <= room {
+                if text::width(&long) <= width {
                     long
                 } else {
                     share
@@ -228,7 +228,7 @@ impl Panel for Queue<'_> {
             }
             None => format!("{count} messages"),
         };
-        Line::from(Span::styled(words, style))
+        Line::from(Span::styled(text, style))
     }
 
     fn listing(&self) -> Listing {

@@ -112,7 +112,7 @@ fn label(gauge: Gauge) -> fn(f64) -> String {
 }
 
 impl Panel for RealBuffer<'_> {
-    fn value(&self, _room: u16) -> Line<'static> {
+    fn value(&self, _width: u16) -> Line<'static> {
         let theme = self.scene.theme();
         match self.gauge {
             Some(gauge @ (Gauge::BufferFill | Gauge::WaitRatio)) => {

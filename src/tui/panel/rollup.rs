@@ -49,7 +49,7 @@ pub(super) fn no_value(theme: &Theme) -> Span<'static> {
 }
 
 impl Panel for Rollup<'_> {
-    fn value(&self, _room: u16) -> Line<'static> {
+    fn value(&self, _width: u16) -> Line<'static> {
         Span::styled(self.value.clone(), self.theme.styles.text.dim).into()
     }
 

@@ -111,10 +111,10 @@ impl<'a> Room<'a> {
     fn shared(&self) -> Line<'static> {
         let styles = self.theme.styles;
         let key = Stroke::Thick.key(self.theme);
-        let figure = ratio(self.share);
+        let percent = ratio(self.share);
         Line::from(vec![
             Span::styled(key, styles.chart.truth),
-            Span::styled(format!(" {figure:>5}"), styles.text.strong),
+            Span::styled(format!(" {percent:>5}"), styles.text.strong),
             Span::styled(" of thread time blocked", styles.text.dim),
         ])
     }
@@ -136,10 +136,10 @@ impl<'a> Room<'a> {
             ]);
         }
         match self.rates {
-            Some([loops, asked]) => Line::from(vec![
+            Some([loops, target]) => Line::from(vec![
                 Span::styled(number::rate(loops), styles.text.plain),
                 Span::styled(" of ", styles.text.dim),
-                Span::styled(number::rate(asked), styles.text.plain),
+                Span::styled(number::rate(target), styles.text.plain),
                 Span::styled(" accepted", styles.text.dim),
             ]),
             None => Line::from(Span::styled("no blocked threads", styles.text.dim)),
@@ -148,7 +148,7 @@ impl<'a> Room<'a> {
 }
 
 impl Panel for Room<'_> {
-    fn value(&self, _room: u16) -> Line<'static> {
+    fn value(&self, _width: u16) -> Line<'static> {
         let styles = self.theme.styles;
         let style = if self.queue.full > 0 {
             styles.tone.warn

@@ -21,19 +21,19 @@ pub fn briefing(scene: &Scene<'_>, width: u16) -> Vec<Line<'static>> {
         return Vec::new();
     };
     let mut lines = paragraphs(theme, &plan.briefing, width);
-    let mut say = |words: &str| {
+    let mut push_text = |text: &str| {
         lines.push(Line::default());
-        lines.extend(wrapped(words, width, theme.styles.text.dim));
+        lines.extend(wrapped(text, width, theme.styles.text.dim));
     };
     if let Some(objective) = plan.objective {
         let share = f64::from(objective.share_ppm) / 1e4;
-        say(&format!(
+        push_text(&format!(
             "Objective: {share} % of records are acknowledged within {}.",
             show_duration(objective.within)
         ));
     }
     if let Some(rehearsal) = scene.session.rehearsal() {
-        say(&time_limit(scene.session, rehearsal.deadline()));
+        push_text(&time_limit(scene.session, rehearsal.deadline()));
     }
     let [prompt, help, hint, preset] = [
         Msg::OpenPrompt,
@@ -47,14 +47,14 @@ pub fn briefing(scene: &Scene<'_>, width: u16) -> Vec<Line<'static>> {
             0 => "escalate TEAM",
             _ => "escalate TEAM SUBJECT",
         };
-        say(&format!(
+        push_text(&format!(
             "You have been paged. Press '{prompt}' for Kafka's tools, kubectl, systemctl, logs, \
              query, deploy and wait. `{escalate}` asks another team. Restarts and deploys take \
              time, and needless ones cost points. Name the cause with diagnose. '{help}' lists \
              all commands and '{hint}' shows a hint. Rewinding makes the attempt unscored."
         ));
     } else {
-        say(&format!(
+        push_text(&format!(
             "Inspection is free; changes take simulated time. Press '{prompt}' to enter \
              commands: kafka-topics.sh, kafka-configs.sh, broker, set. '{help}' lists all keys \
              and commands, {preset} shows the playbook, '{hint}' shows a hint, '{prompt}give-up' \
@@ -86,14 +86,14 @@ pub fn debrief(scene: &Scene<'_>, width: u16) -> Vec<Line<'static>> {
     let styles = scene.theme().styles;
     let mut lines = Vec::new();
     let review = scene.model.view().shift.review.as_ref();
-    for (role, words) in Page::of(debrief, review).lines() {
+    for (role, text) in Page::of(debrief, review).lines() {
         let style = match role {
             Role::Title | Role::Heading => styles.text.strong,
             _ => styles.text.plain,
         };
         let indent = text::width(role.mark());
         let mut mark = role.mark();
-        let parts = text::fold(&text::visible(&words), width.saturating_sub(indent)).into_iter();
+        let parts = text::fold(&text::visible(&text), width.saturating_sub(indent)).into_iter();
         let parts =
             parts.map(|it| format!("{:1$}{it}", std::mem::take(&mut mark), usize::from(indent)));
         lines.extend(text::styled(parts.collect(), style));
@@ -102,12 +102,12 @@ pub fn debrief(scene: &Scene<'_>, width: u16) -> Vec<Line<'static>> {
 }
 
 /// Escapes text and wraps it to `width`, keeping its line breaks.
-pub fn paragraphs(theme: &Theme, words: &str, width: u16) -> Vec<Line<'static>> {
-    let lines = words.lines();
+pub fn paragraphs(theme: &Theme, text: &str, width: u16) -> Vec<Line<'static>> {
+    let lines = text.lines();
     let lines = lines.flat_map(|line| wrapped(line, width, theme.styles.text.plain));
     lines.collect()
 }
 
-fn wrapped(words: &str, width: u16, style: ratatui::style::Style) -> Vec<Line<'static>> {
-    text::styled(text::fold(&text::visible(words), width), style)
+fn wrapped(text: &str, width: u16, style: ratatui::style::Style) -> Vec<Line<'static>> {
+    text::styled(text::fold(&text::visible(text), width), style)
 }

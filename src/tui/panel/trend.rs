@@ -66,9 +66,9 @@ pub fn draw(scene: &Scene<'_>, pane: Pane, area: Rect, buffer: &mut Buffer) -> u
     let mut trends = trends(scene, pane);
     trends.retain(|trend| trend.series(scene).is_some());
     trends.truncate(TRENDS_MAX);
-    let places = chart_areas(area, trends.len() as u16);
-    draw_all(scene, &trends, pane == Pane::Cluster, &places, buffer);
-    places.len() as u16
+    let areas = chart_areas(area, trends.len() as u16);
+    draw_all(scene, &trends, pane == Pane::Cluster, &areas, buffer);
+    areas.len() as u16
 }
 
 /// Draws a trend in each area. With `compare`, trends of the same metric share their scale.
@@ -76,54 +76,56 @@ fn draw_all(
     scene: &Scene<'_>,
     trends: &[Trend],
     compare: bool,
-    places: &[Rect],
+    areas: &[Rect],
     buffer: &mut Buffer,
 ) {
     let other = scene.other();
-    let peak = |(trend, place): (&Trend, &Rect)| {
+    let peak = |(trend, chart_area): (&Trend, &Rect)| {
         let branches = other.iter().chain([scene]);
-        let means = branches.flat_map(|it| trend.means(it, usize::from(place.width) * DOTS_X));
+        let means = branches.flat_map(|it| trend.means(it, usize::from(chart_area.width) * DOTS_X));
         means
             .flatten()
             .chain(trend.thresholds(scene))
             .fold(0.0, f64::max)
     };
-    let peaks: Vec<f64> = trends.iter().zip(places).map(peak).collect();
+    let peaks: Vec<f64> = trends.iter().zip(areas).map(peak).collect();
     let names: Vec<_> = trends
         .iter()
-        .take(places.len())
+        .take(areas.len())
         .map(|it| text::visible(&it.name))
         .collect();
     let widest = text::widest(names.iter().map(AsRef::as_ref));
-    let cells = places.first().map_or(0, |place| match place.height {
-        1 => widest.min(place.width / 2),
-        _ => place.width - VALUE_CELLS,
-    });
+    let cells = areas
+        .first()
+        .map_or(0, |chart_area| match chart_area.height {
+            1 => widest.min(chart_area.width / 2),
+            _ => chart_area.width - VALUE_CELLS,
+        });
     let theme = scene.theme();
     let shortener = Shortener::of(
         names.iter().map(AsRef::as_ref),
         cells,
         theme.glyphs.ellipsis,
     );
-    for (index, (trend, &place)) in trends.iter().zip(places).enumerate() {
+    for (index, (trend, &chart_area)) in trends.iter().zip(areas).enumerate() {
         let definition = trend.metric.definition();
         let is_peer = |it: &Trend| compare && it.metric.definition().name == definition.name;
         let peers = trends.iter().zip(&peaks).filter(|(it, _)| is_peer(it));
         let peak = peers.map(|(_, &peak)| peak).fold(peaks[index], f64::max);
         let top = unit::top(definition.unit, peak);
         let name = shortener.fit(&names[index], cells);
-        let end = text::put(buffer, place, (0, 0), &name, theme.styles.text.heading);
-        if place.height == 1 {
-            trend.draw_line(scene, (top, cells), place, buffer);
+        let end = text::put(buffer, chart_area, (0, 0), &name, theme.styles.text.heading);
+        if chart_area.height == 1 {
+            trend.draw_line(scene, (top, cells), chart_area, buffer);
         } else {
             text::put(
                 buffer,
-                place,
+                chart_area,
                 (end + 1, 0),
                 &trend.now(scene),
                 theme.styles.text.strong,
             );
-            trend.draw_chart(scene, top, below(place, 1), buffer);
+            trend.draw_chart(scene, top, below(chart_area, 1), buffer);
         }
     }
 }
@@ -140,15 +142,15 @@ pub(super) fn chart_areas(area: Rect, wanted: u16) -> Vec<Rect> {
         return area.rows().take(wanted.into()).collect();
     }
     let (width, height) = ((area.width + GAP) / columns, area.height / rows);
-    let place = |place| {
+    let chart_area = |index| {
         Rect::new(
-            area.x + place % columns * width,
-            area.y + place / columns * height,
+            area.x + index % columns * width,
+            area.y + index / columns * height,
             width - GAP,
             height,
         )
     };
-    (0..wanted.min(rows * columns)).map(place).collect()
+    (0..wanted.min(rows * columns)).map(chart_area).collect()
 }
 
 /// The trends of a pane, the most useful first.
@@ -166,8 +168,8 @@ fn trends(scene: &Scene<'_>, pane: Pane) -> Vec<Trend> {
         (Pane::Partitions, _) => {
             for topic in config.topic_indices() {
                 let name = names::topic(config, topic);
-                for (what, figure) in OF_TOPIC {
-                    add(name, what, Metric::Topic(topic, figure));
+                for (what, kind) in OF_TOPIC {
+                    add(name, what, Metric::Topic(topic, kind));
                 }
             }
         }
@@ -179,17 +181,17 @@ fn trends(scene: &Scene<'_>, pane: Pane) -> Vec<Trend> {
             }
         }
         (Pane::Markers, _) => {
-            for (what, figure) in OF_GROUP {
+            for (what, kind) in OF_GROUP {
                 for group in config.group_indices() {
                     let name = names::group(config, group);
-                    add(name, what, Metric::Group(group, figure));
+                    add(name, what, Metric::Group(group, kind));
                 }
             }
         }
         (Pane::Ledger, Some(producer)) => {
             let name = names::producer(config, producer);
-            for (what, figure) in OF_PRODUCER {
-                add(name, what, Metric::own(producer, figure));
+            for (what, kind) in OF_PRODUCER {
+                add(name, what, Metric::own(producer, kind));
             }
         }
         (Pane::Expectations, _) => {
@@ -277,12 +279,18 @@ impl Trend {
         buffer: &mut Buffer,
     ) {
         let theme = scene.theme();
-        let words = Rect {
+        let text_area = Rect {
             width: name_cells + VALUE_CELLS,
             ..area
         };
-        text::put_right(buffer, words, 0, &self.now(scene), theme.styles.text.strong);
-        let line = right_of(area, words.width + 1);
+        text::put_right(
+            buffer,
+            text_area,
+            0,
+            &self.now(scene),
+            theme.styles.text.strong,
+        );
+        let line = right_of(area, text_area.width + 1);
         let sparkline = Sparkline {
             theme,
             values: &self.means(scene, line.width.into()),

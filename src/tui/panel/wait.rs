@@ -171,7 +171,7 @@ impl<'a> Wait<'a> {
             metric_history: scene.of_producer(METRIC, cells),
             truth_history: scene.of_producer(TRUTH, cells),
             top_beside: scene.other().map_or(0.0, |other| {
-                let history = |figure| other.of_producer(figure, cells);
+                let history = |kind| other.of_producer(kind, cells);
                 axis_top([&history(METRIC), &history(TRUTH)])
             }),
             previous: producer.map_or_else(Vec::new, |it| {
@@ -219,9 +219,9 @@ fn memory_waits(view: &ProducerView) -> Vec<MemoryWait> {
 }
 
 impl Panel for Wait<'_> {
-    fn value(&self, room: u16) -> Line<'static> {
+    fn value(&self, width: u16) -> Line<'static> {
         let mut value = self.title_value();
-        if usize::from(room) < value.width() {
+        if usize::from(width) < value.width() {
             value.spans.truncate(1);
         }
         value
@@ -350,7 +350,7 @@ impl Wait<'_> {
     fn rates_line(&self, width: u16) -> Line<'static> {
         let styles = self.theme.styles;
         match (self.truth, self.rates) {
-            (Some(truth), Some([loops, asked])) if truth > 0.0 => Line::from(vec![
+            (Some(truth), Some([loops, target])) if truth > 0.0 => Line::from(vec![
                 Span::styled(
                     if width < 48 {
                         "waits"
@@ -362,7 +362,7 @@ impl Wait<'_> {
                 Span::styled(": ", styles.text.dim),
                 Span::styled(number::rate(loops), styles.text.plain),
                 Span::styled(" of ", styles.text.dim),
-                Span::styled(number::rate(asked), styles.text.plain),
+                Span::styled(number::rate(target), styles.text.plain),
                 Span::styled(" accepted", styles.text.dim),
             ]),
             _ => Line::from(self.theme.dim("no thread is waiting for memory")),

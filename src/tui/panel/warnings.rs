@@ -66,8 +66,8 @@ impl<'a> Warnings<'a> {
             }
         }
         if all.is_empty() {
-            let words = "no warnings";
-            lines.push(Line::from(Span::styled(words, theme.styles.text.dim)));
+            let text = "no warnings";
+            lines.push(Line::from(Span::styled(text, theme.styles.text.dim)));
         }
         let pane = Self {
             theme,
@@ -85,13 +85,13 @@ impl<'a> Warnings<'a> {
     /// The pane in a blind rehearsal, where the warnings would reveal the cause.
     fn hidden(scene: &'a Scene<'a>, area: Rect) -> Self {
         let theme = scene.theme();
-        let words = "hidden until the debrief";
+        let text = "hidden until the debrief";
         Self {
             theme,
             active: 0,
             past: 0,
             is_hidden: true,
-            lines: text::styled(text::wrap(words, area.width), theme.styles.text.dim),
+            lines: text::styled(text::wrap(text, area.width), theme.styles.text.dim),
             first: 0,
         }
     }
@@ -103,9 +103,9 @@ pub(super) fn active_lines(
     width: u16,
 ) -> Vec<Line<'static>> {
     let styles = theme.styles;
-    let words = format!("{} ({})", warning.text, raised(history));
+    let text = format!("{} ({})", warning.text, raised(history));
     let mark = (theme.glyphs.alert, styles.tone.warn);
-    text::marked(mark, &words, styles.text.plain, width)
+    text::marked(mark, &text, styles.text.plain, width)
 }
 
 fn past_lines(
@@ -114,9 +114,9 @@ fn past_lines(
     width: u16,
 ) -> Vec<Line<'static>> {
     let styles = theme.styles;
-    let (at, words) = (number::moment(warning.last), text::visible(&warning.text));
-    let words = format!("at {at}: {words} ({})", raised(history));
-    text::wrap(&words, width.saturating_sub(2))
+    let (at, text) = (number::moment(warning.last), text::visible(&warning.text));
+    let text = format!("at {at}: {text} ({})", raised(history));
+    text::wrap(&text, width.saturating_sub(2))
         .into_iter()
         .map(|line| Line::from(Span::styled(format!("  {line}"), styles.text.dim)))
         .collect()
@@ -143,7 +143,7 @@ pub(super) fn counts(theme: &Theme, active: usize, past: usize) -> Line<'static>
 }
 
 impl Panel for Warnings<'_> {
-    fn value(&self, _room: u16) -> Line<'static> {
+    fn value(&self, _width: u16) -> Line<'static> {
         if self.is_hidden {
             return self.theme.dim("hidden").into();
         }

@@ -29,17 +29,17 @@ pub(crate) fn with_offers(
     width: u16,
 ) -> Vec<Line<'static>> {
     if chains.is_empty() {
-        let words = "Nothing in this pane is blocked, failing or at risk.";
-        return vec![Line::from(Span::styled(words, theme.styles.text.plain))];
+        let text = "Nothing in this pane is blocked, failing or at risk.";
+        return vec![Line::from(Span::styled(text, theme.styles.text.plain))];
     }
-    let moments = moments(chains);
+    let times = moments(chains);
     let mut lines = Vec::new();
     for (index, chain) in chains.iter().enumerate() {
         if index > 0 {
             lines.push(Line::default());
         }
-        for (place, link) in chain.iter().enumerate() {
-            lines.extend(link_lines(theme, place, link, &moments, width));
+        for (position, link) in chain.iter().enumerate() {
+            lines.extend(link_lines(theme, position, link, &times, width));
         }
         if index == 0 && !offers.is_empty() {
             lines.push(Line::default());
@@ -53,7 +53,7 @@ pub(crate) fn with_offers(
 fn offer_lines(theme: &Theme, offers: &[Offer], width: u16) -> Vec<Line<'static>> {
     let mut lines = vec![Line::from(theme.dim("Test it:"))];
     for (key, offer) in ('a'..).zip(offers) {
-        let words = match offer {
+        let text = match offer {
             Offer::Without(fault) => {
                 format!(
                     "replay without `{}` at {:.1} s",
@@ -64,11 +64,11 @@ fn offer_lines(theme: &Theme, offers: &[Offer], width: u16) -> Vec<Line<'static>
             Offer::Try(fix) => format!("try {}", fix.label()),
         };
         let mut key = format!("  {key} ");
-        for words in text::wrap(&text::visible(&words), width.saturating_sub(4)) {
+        for text in text::wrap(&text::visible(&text), width.saturating_sub(4)) {
             let key = std::mem::replace(&mut key, " ".repeat(4));
             let spans = [
                 Span::styled(key, theme.styles.text.accent),
-                theme.plain(words),
+                theme.plain(text),
             ];
             let cells: usize = spans.iter().map(Span::width).sum();
             match lines
@@ -87,37 +87,37 @@ fn offer_lines(theme: &Theme, offers: &[Offer], width: u16) -> Vec<Line<'static>
 /// text.
 fn link_lines(
     theme: &Theme,
-    place: usize,
+    index: usize,
     link: &Link,
-    moments: &[SimTime],
+    times: &[SimTime],
     width: u16,
 ) -> Vec<Line<'static>> {
     let styles = theme.styles;
-    let moment = link.at.map(|at| format!("{:.1} s", at.as_seconds()));
-    let moment = format!("{:>8}  ", moment.unwrap_or_default());
+    let time = link.at.map(|at| format!("{:.1} s", at.as_seconds()));
+    let time = format!("{:>8}  ", time.unwrap_or_default());
     let number = link
         .at
-        .and_then(|at| moments.iter().position(|other| *other == at));
-    let number = number.filter(|place| *place < DIGITS_MAX);
-    let number = number.map_or("  ".to_owned(), |place| format!("{} ", place + 1));
-    let arrow = if place == 0 { "" } else { theme.glyphs.because };
+        .and_then(|at| times.iter().position(|other| *other == at));
+    let number = number.filter(|index| *index < DIGITS_MAX);
+    let number = number.map_or("  ".to_owned(), |index| format!("{} ", index + 1));
+    let arrow = if index == 0 { "" } else { theme.glyphs.because };
     let arrow = format!("{arrow:<ARROW_CELLS$}");
-    let style = if place == 0 {
+    let style = if index == 0 {
         styles.text.strong
     } else {
         styles.text.plain
     };
-    let room = usize::from(width).saturating_sub(TIME_CELLS + ARROW_CELLS);
-    let words = text::wrap(&text::visible(&link.text), room as u16);
-    let mut lead = [number, moment, arrow];
-    let wrapped = words.into_iter().map(|words| {
+    let available = usize::from(width).saturating_sub(TIME_CELLS + ARROW_CELLS);
+    let rows = text::wrap(&text::visible(&link.text), available as u16);
+    let mut lead = [number, time, arrow];
+    let wrapped = rows.into_iter().map(|text| {
         let blanks = [2, TIME_CELLS - 2, ARROW_CELLS].map(|cells| " ".repeat(cells));
-        let [number, moment, arrow] = std::mem::replace(&mut lead, blanks);
+        let [number, time, arrow] = std::mem::replace(&mut lead, blanks);
         Line::from(vec![
             Span::styled(number, styles.text.accent),
-            Span::styled(moment, styles.text.dim),
+            Span::styled(time, styles.text.dim),
             Span::styled(arrow, styles.text.accent),
-            Span::styled(words, style),
+            Span::styled(text, style),
         ])
     });
     wrapped.collect()

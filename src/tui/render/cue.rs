@@ -108,23 +108,23 @@ pub(crate) fn pause_text(scene: &Scene<'_>, from: SimTime) -> Option<String> {
 fn all<'a>(scene: &Scene<'a>) -> Vec<Cue<'a>> {
     let mut cues = Vec::new();
     let mut add = |at: Option<SimTime>, what, id| cues.extend(at.map(|at| Cue { at, what, id }));
-    for (place, mark) in scene.session.insight().log().markers().iter().enumerate() {
-        add(Some(mark.at), What::Fact(&mark.fact), Id::Fact(place));
+    for (index, mark) in scene.session.insight().log().markers().iter().enumerate() {
+        add(Some(mark.at), What::Fact(&mark.fact), Id::Fact(index));
     }
     if let Some(rehearsal) = scene.session.rehearsal()
         && let Some(plan) = &scene.session.scenario().plan
     {
-        for (place, page) in rehearsal.pages().iter().enumerate() {
+        for (index, page) in rehearsal.pages().iter().enumerate() {
             let rule = &plan.alerts[page.alert];
-            add(Some(page.fired), What::Fired(rule), Id::Fired(place));
-            add(page.resolved, What::Resolved(rule), Id::Resolved(place));
+            add(Some(page.fired), What::Fired(rule), Id::Fired(index));
+            add(page.resolved, What::Resolved(rule), Id::Resolved(index));
         }
         let steps = plan.steps.iter().enumerate();
-        for (place, rule) in steps.filter(|it| scene.session.shows_step(it.0)) {
+        for (index, rule) in steps.filter(|it| scene.session.shows_step(it.0)) {
             add(
-                rehearsal.step(place).opened,
+                rehearsal.step(index).opened,
                 What::Step(rule),
-                Id::Step(place),
+                Id::Step(index),
             );
         }
     }
@@ -151,13 +151,14 @@ impl News {
         let mut cues = all(scene);
         let judgements = scene.session.insight().judgements().iter().enumerate();
         let decided = judgements.filter(|(_, one)| one.outcome != Outcome::Pending);
-        cues.extend(decided.map(|(place, one)| Cue {
+        cues.extend(decided.map(|(index, one)| Cue {
             at: scene.now(),
             what: What::Judged(&one.name, one.outcome),
-            id: Id::Judged(place),
+            id: Id::Judged(index),
         }));
-        let told = std::mem::replace(&mut self.reported, cues.iter().map(|cue| cue.id).collect());
-        cues.retain(|cue| !told.contains(&cue.id) && !cue.is_hidden(scene));
+        let reported =
+            std::mem::replace(&mut self.reported, cues.iter().map(|cue| cue.id).collect());
+        cues.retain(|cue| !reported.contains(&cue.id) && !cue.is_hidden(scene));
         cues
     }
 }

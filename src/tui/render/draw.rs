@@ -107,17 +107,17 @@ fn draw_slots(
 
 /// Labels each branch of a fork with its name and what distinguishes it from the other.
 fn draw_captions(buffer: &mut Buffer, plan: &Plan, scene: &Scene<'_>, other: &Scene<'_>) {
-    let (Some(places), Some(focus)) = (plan.captions, scene.model.fork) else {
+    let (Some(areas), Some(focus)) = (plan.captions, scene.model.fork) else {
         return;
     };
     let styles = scene.theme().styles;
-    let (own, others) = match focus {
-        Branch::A => (places[0], places[1]),
-        Branch::B => (places[1], places[0]),
+    let (focused, unfocused) = match focus {
+        Branch::A => (areas[0], areas[1]),
+        Branch::B => (areas[1], areas[0]),
     };
-    for (place, branch, scene, other) in [
-        (own, focus, scene, other),
-        (others, focus.other(), other, scene),
+    for (area, branch, scene, other) in [
+        (focused, focus, scene, other),
+        (unfocused, focus.other(), other, scene),
     ] {
         let (mark, style) = if branch == focus {
             (scene.theme().glyphs.selected, styles.text.subject)
@@ -125,12 +125,12 @@ fn draw_captions(buffer: &mut Buffer, plan: &Plan, scene: &Scene<'_>, other: &Sc
             (" ", styles.text.plain)
         };
         let name = format!(" {mark} {}  ", branch.name());
-        let after = text::put(buffer, place, (0, 0), &name, style);
-        let room = place.width.saturating_sub(after);
-        let words = branch_caption(scene.session, other.session);
-        let words = text::visible(&words).into_owned();
-        let words = text::fit(&words, room, scene.theme().glyphs.ellipsis);
-        text::put(buffer, place, (after, 0), &words, styles.text.dim);
+        let after = text::put(buffer, area, (0, 0), &name, style);
+        let width = area.width.saturating_sub(after);
+        let caption = branch_caption(scene.session, other.session);
+        let caption = text::visible(&caption).into_owned();
+        let caption = text::fit(&caption, width, scene.theme().glyphs.ellipsis);
+        text::put(buffer, area, (after, 0), &caption, styles.text.dim);
     }
 }
 
@@ -194,7 +194,7 @@ pub fn copied(scene: &Scene<'_>) -> String {
 
 /// Shows the minimum size in a terminal that is too small.
 fn draw_too_small(buffer: &mut Buffer, area: Rect, model: &Model) {
-    let words = format!(
+    let text = format!(
         "kdrill needs {} columns and {} rows; this terminal has {} and {}. The run \
          continues; q quits.",
         layout::WIDTH_MIN,
@@ -203,7 +203,7 @@ fn draw_too_small(buffer: &mut Buffer, area: Rect, model: &Model) {
         area.height,
     );
     let style = model.theme.styles.text.plain;
-    for (row, line) in (0..area.height).zip(text::wrap(&words, area.width)) {
+    for (row, line) in (0..area.height).zip(text::wrap(&text, area.width)) {
         text::put(buffer, area, (0, row), &line, style);
     }
 }
@@ -212,8 +212,8 @@ fn draw_too_small(buffer: &mut Buffer, area: Rect, model: &Model) {
 fn branch_caption(session: &Session, other: &Session) -> String {
     let (name, beside) = (session.shown_name(), other.shown_name());
     let mut typed = session.command_log().schedule().iter();
-    let own = typed.rfind(|entry| !other.command_log().schedule().contains(entry));
-    match own {
+    let unique = typed.rfind(|entry| !other.command_log().schedule().contains(entry));
+    match unique {
         Some(entry) => format!("{} {}", entry.at, entry.line),
         None if name != beside => name.to_owned(),
         None => session

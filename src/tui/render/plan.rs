@@ -45,11 +45,11 @@ impl Plan {
     pub fn of(area: Rect, scene: &Scene<'_>) -> Self {
         let model = scene.model;
         let other = scene.other();
-        let (own, others) = (scene.usage(), other.as_ref().unwrap_or(scene).usage());
+        let (focused, unfocused) = (scene.usage(), other.as_ref().unwrap_or(scene).usage());
         let usage = Usage {
-            are_buffers_idle: own.are_buffers_idle && others.are_buffers_idle,
-            activity: own.activity.max(others.activity),
-            ..own
+            are_buffers_idle: focused.are_buffers_idle && unfocused.are_buffers_idle,
+            activity: focused.activity.max(unfocused.activity),
+            ..focused
         };
         let wants = (scene.wants(), usage);
         let what_if = u16::from(model.view().what_if.is_some());
@@ -109,11 +109,11 @@ impl Plan {
 
     fn with_branches(mut self, model: &Model, focus: Branch, wants: [(Wants, Usage); 2]) -> Self {
         let [body, _] = layout::with_console(self.dashboard.body, self.console.height);
-        let has_room = match model.detail {
+        let fits = match model.detail {
             Detail::Dashboard => body.width >= WIDTH_BOTH && body.height >= HEIGHT_BOTH,
             Detail::Expanded => body.width >= WIDTH_PANES,
         };
-        if !has_room {
+        if !fits {
             return self;
         }
         let left = Rect {
@@ -121,7 +121,7 @@ impl Plan {
             ..body
         };
         let halves = [left, layout::right_of(body, left.width)];
-        let place = match focus {
+        let focused_half = match focus {
             Branch::A => 0,
             Branch::B => 1,
         };
@@ -133,8 +133,8 @@ impl Plan {
             };
             shown(model, half, wants)
         };
-        self.dashboard.slots = slots(halves[place], wants[0]);
-        self.beside = slots(halves[1 - place], wants[1]);
+        self.dashboard.slots = slots(halves[focused_half], wants[0]);
+        self.beside = slots(halves[1 - focused_half], wants[1]);
         self.captions = Some(halves.map(|half| Rect { height: 1, ..half }));
         self
     }

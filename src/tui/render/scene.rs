@@ -80,8 +80,8 @@ pub fn ask_for_series(session: &mut Session) {
         .len()
         .min(TOPICS_SAMPLED_MAX)
     {
-        for figure in [TopicFigure::RecordsInRate, TopicFigure::QueuedBytes] {
-            let _asked = session.ask(Metric::Topic(TopicIndex(topic as u16), figure));
+        for kind in [TopicFigure::RecordsInRate, TopicFigure::QueuedBytes] {
+            let _requested = session.ask(Metric::Topic(TopicIndex(topic as u16), kind));
         }
     }
     let partitions = session.simulation().partitions();
@@ -129,7 +129,7 @@ impl<'a> Scene<'a> {
     /// The scene at the session's current time.
     pub fn new(model: &'a Model, session: &'a Session) -> Self {
         // Marks would reveal the faults that the user has to find.
-        let told = if model.is_secret(session) {
+        let visibility = if model.is_secret(session) {
             Told::Typed
         } else {
             Told::All
@@ -137,7 +137,7 @@ impl<'a> Scene<'a> {
         Self {
             model,
             session,
-            marks: seek::marks(session, told),
+            marks: seek::marks(session, visibility),
             branch: model.fork,
             beside: None,
             producer: if model.is_pinned() {
@@ -324,11 +324,11 @@ impl<'a> Scene<'a> {
         (self.model.filtered == pane && !filter.is_empty()).then_some(filter)
     }
 
-    /// Whether a row passes the pane's filter. `words` gives its text, and is called only if
+    /// Whether a row passes the pane's filter. `text_of` gives its text, and is called only if
     /// needed.
-    pub fn shows(&self, pane: Pane, words: impl FnOnce() -> String) -> bool {
+    pub fn shows(&self, pane: Pane, text_of: impl FnOnce() -> String) -> bool {
         self.filter(pane)
-            .is_none_or(|filter| filter.is_found_in(&words()))
+            .is_none_or(|filter| filter.is_found_in(&text_of()))
     }
 
     /// The indexes of the rows that pass the pane's filter, in its sort order.
@@ -337,11 +337,11 @@ impl<'a> Scene<'a> {
         pane: Pane,
         rows: &[Row],
         keys: &[SortKey<Row>],
-        words: impl Fn(&Row) -> String,
+        text_of: impl Fn(&Row) -> String,
     ) -> Vec<usize> {
-        let mut places = self.model.orders[pane.index()].places(rows, keys);
-        places.retain(|&place| self.shows(pane, || words(&rows[place])));
-        places
+        let mut indices = self.model.orders[pane.index()].places(rows, keys);
+        indices.retain(|&index| self.shows(pane, || text_of(&rows[index])));
+        indices
     }
 
     /// The thresholds at which alerts on this metric fire.
@@ -471,8 +471,8 @@ impl<'a> Scene<'a> {
     }
 
     /// [`Self::samples`] of the producer that the scene shows; empty if there is none.
-    pub(crate) fn of_producer(&self, figure: ProducerFigure, cells: u16) -> Vec<Option<Sample>> {
-        let metric = self.producer().map(|it| Metric::Producer(it, figure));
+    pub(crate) fn of_producer(&self, kind: ProducerFigure, cells: u16) -> Vec<Option<Sample>> {
+        let metric = self.producer().map(|it| Metric::Producer(it, kind));
         metric.map_or_else(Vec::new, |it| self.samples(it, cells))
     }
 

@@ -23,8 +23,8 @@ pub fn split(run: &mut Run) -> Msg {
         return super::refused("forking is only available in practice mode or after the debrief");
     }
     if end_what_if(run) {
-        let words = "B is the what-if and A the previous run; commands go to B";
-        return branched(run, Some(Branch::B), words.to_owned());
+        let text = "B is the what-if and A the previous run; commands go to B";
+        return branched(run, Some(Branch::B), text.to_owned());
     }
     if run.other.is_some() {
         return failed(
@@ -66,8 +66,8 @@ pub fn drop_branch(run: &mut Run, branch: Branch) -> Msg {
     if focus == branch {
         run.session = other;
     }
-    let words = format!("continuing with branch {}", branch.other().name());
-    branched(run, None, words)
+    let text = format!("continuing with branch {}", branch.other().name());
+    branched(run, None, text)
 }
 
 /// Turns a what-if into an ordinary fork, and returns whether there was one.
@@ -109,14 +109,14 @@ pub fn next_at(run: &Run) -> SimTime {
     others.map_or(next, |other| other.min(next))
 }
 
-pub(super) fn branched(run: &Run, focus: Option<Branch>, words: String) -> Msg {
+pub(super) fn branched(run: &Run, focus: Option<Branch>, text: String) -> Msg {
     let session = &run.session;
     Msg::Branched(Branched {
         focus,
         life: life(session),
         length: session.end().since(SimTime::ZERO),
         producers: session.simulation().config().producers.len(),
-        words,
+        words: text,
     })
 }
 

@@ -14,8 +14,11 @@ impl Run {
     /// Serves real clients for one frame.
     pub(crate) fn serve(&mut self, server: &mut Server, elapsed: Duration) {
         self.send(FrontEndMsg::WallClock);
-        let way = move_session(self, |session| server.serve_for(session, elapsed));
-        self.send(Msg::Advanced(Advanced { elapsed, ..way }));
+        let movement = move_session(self, |session| server.serve_for(session, elapsed));
+        self.send(Msg::Advanced(Advanced {
+            elapsed,
+            ..movement
+        }));
         if let Some(note) = server.take_notes().iter().rfind(|it| it.is_problem) {
             self.notify(Notice::Failed(Trouble::new(note.text.clone())));
         }

@@ -33,7 +33,7 @@ impl Run {
         if (PRODUCERS_SHOWN_MAX..config.producers.len()).contains(&self.model.producer) {
             for metric in shown_of_producer(config, ProducerIndex(self.model.producer as u16)) {
                 // At the limit, the charts say that they have no data.
-                let _asked = self.session.ask(metric);
+                let _requested = self.session.ask(metric);
             }
         }
     }

@@ -181,10 +181,11 @@ fn run_in_shell(run: &mut Run, text: &str) -> Result<String, CommandProblem> {
 /// Writes the run as a scenario.
 pub(super) fn save(session: &Session, file: Option<&Path>) -> Msg {
     let saved = session.save(file);
-    let words = |path: PathBuf| format!("saved: replay with `kdrill run {}`", path.display());
+    let confirmation =
+        |path: PathBuf| format!("saved: replay with `kdrill run {}`", path.display());
     Msg::Answered(
         saved
-            .map(words)
+            .map(confirmation)
             .map_err(|error| Trouble::new(error.to_string())),
     )
 }

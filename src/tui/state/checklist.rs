@@ -39,10 +39,10 @@ impl Checklist {
 
     /// The commands to run that belong to an entry: itself, or those of its item or paragraph.
     pub(crate) fn commands_of(&self, index: usize) -> impl Iterator<Item = usize> {
-        let (entries, own) = (self.entries(), &self.entries()[index]);
-        let is_inside = move |it: &Entry| match (&own.kind, &it.kind) {
-            (Kind::Item(_), Kind::Item(_)) => own.depth < it.depth,
-            (Kind::Item(_), _) => own.depth <= it.depth,
+        let (entries, parent) = (self.entries(), &self.entries()[index]);
+        let is_inside = move |it: &Entry| match (&parent.kind, &it.kind) {
+            (Kind::Item(_), Kind::Item(_)) => parent.depth < it.depth,
+            (Kind::Item(_), _) => parent.depth <= it.depth,
             (Kind::Text, Kind::Command(_) | Kind::Listing) => true,
             _ => false,
         };

@@ -62,9 +62,9 @@ impl Console {
         }
     }
 
-    pub(crate) fn push_error(&mut self, trouble: Trouble) {
-        self.push(Kind::Error, format!("error: {}", trouble.text));
-        self.push(Kind::Hint, trouble.hint.unwrap_or_default());
+    pub(crate) fn push_error(&mut self, error: Trouble) {
+        self.push(Kind::Error, format!("error: {}", error.text));
+        self.push(Kind::Hint, error.hint.unwrap_or_default());
     }
 
     /// Replaces the last command's output.

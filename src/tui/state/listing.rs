@@ -74,14 +74,14 @@ impl Order {
 
     /// The row indexes in this order. The sort is stable, so that equal rows do not flicker.
     pub fn places<Row>(self, rows: &[Row], keys: &[SortKey<Row>]) -> Vec<usize> {
-        let mut places: Vec<usize> = (0..rows.len()).collect();
-        if let Some((_, figure)) = self.column.and_then(|column| keys.get(column)) {
-            let values: Vec<f64> = rows.iter().map(figure).collect();
-            places.stable_sort_by(|&one, &other| values[other].total_cmp(&values[one]));
+        let mut indices: Vec<usize> = (0..rows.len()).collect();
+        if let Some((_, key)) = self.column.and_then(|column| keys.get(column)) {
+            let values: Vec<f64> = rows.iter().map(key).collect();
+            indices.stable_sort_by(|&one, &other| values[other].total_cmp(&values[one]));
         }
         if self.direction == Direction::Rising {
-            places.reverse();
+            indices.reverse();
         }
-        places
+        indices
     }
 }

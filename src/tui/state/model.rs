@@ -191,10 +191,10 @@ pub struct Seek {
 impl Seek {
     /// The estimated real time remaining, extrapolated from the progress so far.
     pub fn left(&self, now: SimTime, to: SimTime) -> Option<Duration> {
-        let gone = now.since(self.from).as_seconds();
+        let covered = now.since(self.from).as_seconds();
         let rest = to.since(now).as_seconds();
         // The first frames after restoring a large snapshot are too slow to extrapolate from.
-        (gone > rest / 200.0).then(|| self.spent.mul_f64(rest / gone))
+        (covered > rest / 200.0).then(|| self.spent.mul_f64(rest / covered))
     }
 }
 

@@ -200,7 +200,7 @@ impl Prompt {
         let typed = self.line.before_cursor();
         let start = (0..=completion.start.min(typed.len()))
             .rev()
-            .find(|&place| typed.is_char_boundary(place))
+            .find(|&offset| typed.is_char_boundary(offset))
             .unwrap_or(0);
         let before = typed[..start].to_owned();
         match completion.words.as_slice() {
@@ -242,7 +242,7 @@ fn shared_beginning(words: &[String]) -> &str {
             .take_while(|((_, a), b)| a == b);
         length = length.min(
             same.last()
-                .map_or(0, |((place, c), _)| place + c.len_utf8()),
+                .map_or(0, |((offset, c), _)| offset + c.len_utf8()),
         );
     }
     &first[..length]

@@ -41,10 +41,10 @@ pub enum Told {
 
 /// The timeline's marks: past and future faults and commands, and the errors, pages and steps
 /// simulated so far. If two share a cell, the later in this list is drawn.
-pub fn marks(session: &Session, told: Told) -> Vec<Mark> {
+pub fn marks(session: &Session, visibility: Told) -> Vec<Mark> {
     let mut marks = Vec::new();
-    let mut add = |kind, moments: &mut dyn Iterator<Item = SimTime>| {
-        marks.extend(moments.map(|at| Mark { at, kind }));
+    let mut add = |kind, instants: &mut dyn Iterator<Item = SimTime>| {
+        marks.extend(instants.map(|at| Mark { at, kind }));
     };
     let harms = session
         .marks()
@@ -55,14 +55,14 @@ pub fn marks(session: &Session, told: Told) -> Vec<Mark> {
         let steps = (0..rehearsal.playbook().steps.len()).filter(|it| session.shows_step(*it));
         add(
             MarkKind::Step,
-            &mut steps.filter_map(|place| rehearsal.step(place).opened),
+            &mut steps.filter_map(|index| rehearsal.step(index).opened),
         );
         add(
             MarkKind::Page,
             &mut rehearsal.pages().iter().map(|page| page.fired),
         );
     }
-    if told == Told::All {
+    if visibility == Told::All {
         let simulation = session.simulation();
         let waiting = session.is_live().then(|| session.now());
         let start = (simulation.timeline_start().or(waiting)).unwrap_or(SimTime::ZERO);
@@ -82,7 +82,7 @@ pub fn moment(session: &Session, target: Target, marks: &[Mark]) -> Result<SimTi
     let marks = || marks.iter().map(|mark| mark.at);
     let none = |side: &str| Trouble::new(format!("no known mark {side} the current time"));
     match target {
-        Target::Moment(moment) => Ok(moment.from(now, session.end())),
+        Target::Moment(time) => Ok(time.from(now, session.end())),
         Target::MarkBefore => marks()
             .filter(|mark| *mark < now)
             .max()

@@ -79,9 +79,9 @@ pub fn meant<T: ValueEnum>(word: &str) -> Option<T> {
     T::from_str(word, false).ok()
 }
 
-/// The element `places` after `from`, wrapping around; the first if `from` is absent.
-pub(crate) fn cycle<'a, T: PartialEq>(ring: &'a [T], from: &T, places: isize) -> Option<&'a T> {
-    let place = ring.iter().position(|one| one == from);
-    let next = |place| (place as isize + places).rem_euclid(ring.len() as isize) as usize;
-    ring.get(place.map_or(0, next))
+/// The element `steps` after `from`, wrapping around; the first if `from` is absent.
+pub(crate) fn cycle<'a, T: PartialEq>(ring: &'a [T], from: &T, steps: isize) -> Option<&'a T> {
+    let index = ring.iter().position(|one| one == from);
+    let next = |index| (index as isize + steps).rem_euclid(ring.len() as isize) as usize;
+    ring.get(index.map_or(0, next))
 }

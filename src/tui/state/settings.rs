@@ -146,9 +146,9 @@ impl Settings {
         Some(())
     }
 
-    /// Moves a setting through its values by `places`, wrapping around.
-    pub fn turn(&mut self, setting: Setting, places: isize) {
-        if let Some(value) = cycle(&setting.values(), &self.get(setting), places) {
+    /// Moves a setting through its values by `steps`, wrapping around.
+    pub fn turn(&mut self, setting: Setting, steps: isize) {
+        if let Some(value) = cycle(&setting.values(), &self.get(setting), steps) {
             self.set(setting, value);
         }
     }

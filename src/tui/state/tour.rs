@@ -44,8 +44,8 @@ pub(super) fn begin(model: &mut Model) {
 
 /// Shows the next one, if there is a tour.
 pub(super) fn show_next(model: &mut Model) {
-    if let Some(place) = model.tour {
-        show(model, place + 1);
+    if let Some(index) = model.tour {
+        show(model, index + 1);
     }
 }
 
@@ -58,24 +58,24 @@ pub(super) fn end(model: &mut Model) {
 
 /// The tour's progress label and current caption.
 pub(crate) fn caption(model: &Model) -> Option<(String, String)> {
-    let place = model.tour?;
-    let (_, words) = CAPTIONS.get(place)?;
+    let index = model.tour?;
+    let (_, text) = CAPTIONS.get(index)?;
     let keymap = &model.settings.keymap;
-    let words = ACTIONS
+    let text = ACTIONS
         .iter()
-        .fold((*words).to_owned(), |words, (name, action)| {
-            words.replace(
+        .fold((*text).to_owned(), |text, (name, action)| {
+            text.replace(
                 &format!("{{{name}}}"),
                 &format!("`{}`", keymap.key_of(action)),
             )
         });
-    Some((format!("Tour {}/{}", place + 1, CAPTIONS.len()), words))
+    Some((format!("Tour {}/{}", index + 1, CAPTIONS.len()), text))
 }
 
-fn show(model: &mut Model, place: usize) {
-    match CAPTIONS.get(place) {
+fn show(model: &mut Model, index: usize) {
+    match CAPTIONS.get(index) {
         Some((pane, _)) => {
-            model.tour = Some(place);
+            model.tour = Some(index);
             model.focus_on(*pane);
         }
         None => end(model),

@@ -29,11 +29,11 @@ fn block_rows(block: &[&str], width: u16) -> Vec<String> {
     if fits(&lines) || !lines.iter().any(has_columns) {
         return lines.iter().flat_map(|it| text::fold(it, width)).collect();
     }
-    let roomy = without_padding(&lines, 2);
-    if fits(&roomy) {
-        return roomy;
+    let padded = without_padding(&lines, 2);
+    if fits(&padded) {
+        return padded;
     }
-    with_prose_wrapped(&roomy, width).unwrap_or_else(|| without_padding(&spaced(1), 1))
+    with_prose_wrapped(&padded, width).unwrap_or_else(|| without_padding(&spaced(1), 1))
 }
 
 /// Wraps the last column, if it is prose in a line that is too wide.

@@ -33,13 +33,16 @@ impl Shortener {
         if names.iter().all(|name| text::width(name) <= cells) {
             return plain;
         }
-        let room = cells.saturating_sub(text::width(ellipsis));
+        let width = cells.saturating_sub(text::width(ellipsis));
         let mut best = (0, plain);
-        for tail in 0..room.max(1) {
-            let way = Self { tail, ellipsis };
-            let distinct: SortedSet<_> = names.iter().map(|name| way.fit(name, cells)).collect();
+        for tail in 0..width.max(1) {
+            let shortener = Self { tail, ellipsis };
+            let distinct: SortedSet<_> = names
+                .iter()
+                .map(|name| shortener.fit(name, cells))
+                .collect();
             if best.0 < distinct.len() {
-                best = (distinct.len(), way);
+                best = (distinct.len(), shortener);
             }
             if distinct.len() == names.len() {
                 break;
@@ -81,8 +84,10 @@ mod tests {
     use super::*;
 
     fn cut(names: &[&str], cells: u16) -> Vec<String> {
-        let way = Shortener::of(names.iter().copied(), cells, "…");
-        let cut = names.iter().map(|name| way.fit(name, cells).into_owned());
+        let shortener = Shortener::of(names.iter().copied(), cells, "…");
+        let cut = names
+            .iter()
+            .map(|name| shortener.fit(name, cells).into_owned());
         cut.collect()
     }
 

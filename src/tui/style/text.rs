@@ -82,8 +82,8 @@ pub fn fit<'a>(text: &'a str, cells: u16, ellipsis: &str) -> Cow<'a, str> {
     if width(text) <= cells {
         return Cow::Borrowed(text);
     }
-    let room = cells.saturating_sub(width(ellipsis));
-    let mut out = cut::beginning(text, room).to_owned();
+    let available = cells.saturating_sub(width(ellipsis));
+    let mut out = cut::beginning(text, available).to_owned();
     if cells >= width(ellipsis) {
         out.push_str(ellipsis);
     }
@@ -124,7 +124,7 @@ pub(crate) fn styled(lines: Vec<String>, style: Style) -> Vec<Line<'static>> {
 /// A marker glyph followed by text, which is made [`visible`] and wrapped with a hanging indent.
 pub(crate) fn marked(
     (mut mark, tone): (&str, Style),
-    words: &str,
+    text: &str,
     style: Style,
     cells: u16,
 ) -> Vec<Line<'static>> {
@@ -132,7 +132,7 @@ pub(crate) fn marked(
         let lead = format!("{} ", std::mem::replace(&mut mark, " "));
         Line::from(vec![Span::styled(lead, tone), Span::styled(part, style)])
     };
-    let parts = wrap(&visible(words), cells.saturating_sub(2));
+    let parts = wrap(&visible(text), cells.saturating_sub(2));
     parts.into_iter().map(line).collect()
 }
 
@@ -143,9 +143,9 @@ pub fn put(buffer: &mut Buffer, area: Rect, at: (u16, u16), text: &str, style: S
     if dy >= area.height || dx >= area.width {
         return dx;
     }
-    let room = cut::shown(text, area.width - dx);
-    let (end, _) = buffer.set_stringn(x, area.y + dy, text, room.into(), style);
-    if room < area.width - dx {
+    let width = cut::shown(text, area.width - dx);
+    let (end, _) = buffer.set_stringn(x, area.y + dy, text, width.into(), style);
+    if width < area.width - dx {
         // Report the line as full, so that nothing is drawn where a number was dropped.
         return area.width;
     }
@@ -163,11 +163,11 @@ pub fn put_right(buffer: &mut Buffer, area: Rect, dy: u16, text: &str, style: St
 /// Draws one styled line at row `dy` of `area`, cut at its right edge.
 pub fn put_line(buffer: &mut Buffer, area: Rect, dy: u16, line: &Line<'_>) {
     if dy < area.height && area.width > 0 {
-        let mut room = area.width;
-        if line.width() > room.into() {
-            room = cut::shown(&line.to_string(), room);
+        let mut width = area.width;
+        if line.width() > width.into() {
+            width = cut::shown(&line.to_string(), width);
         }
-        buffer.set_line(area.x, area.y + dy, line, room);
+        buffer.set_line(area.x, area.y + dy, line, width);
     }
 }
 

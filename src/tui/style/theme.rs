@@ -90,7 +90,7 @@ pub enum Marker {
 
 impl ThemeName {
     /// The theme's styles with the user's overrides (see [`Styles::named`]), at this colour depth.
-    pub fn styles(self, colors: Colors, own: &[(&str, Style)]) -> Styles {
+    pub fn styles(self, colors: Colors, overrides: &[(&str, Style)]) -> Styles {
         let colors = if self == Self::Mono {
             Colors::None
         } else {
@@ -99,11 +99,11 @@ impl ThemeName {
         let mut styles = palette::styles(self, colors);
         for (name, style) in styles.named() {
             // Without colours the theme's modifiers are all that tells things apart.
-            if let Some((_, own)) = own.iter().find(|(of, _)| *of == name) {
+            if let Some((_, custom)) = overrides.iter().find(|(of, _)| *of == name) {
                 *style = if colors == Colors::None {
-                    style.patch(*own)
+                    style.patch(*custom)
                 } else {
-                    *own
+                    *custom
                 };
             }
             style.fg = style.fg.and_then(|color| colors.nearest(color));
@@ -177,8 +177,8 @@ mod tests {
     use super::*;
 
     fn colors_of(name: ThemeName, colors: Colors) -> Vec<Color> {
-        let own = [("tone.bad", parse_style("#ff0000 on 200").unwrap())];
-        let mut styles = name.styles(colors, &own);
+        let overrides = [("tone.bad", parse_style("#ff0000 on 200").unwrap())];
+        let mut styles = name.styles(colors, &overrides);
         let both = styles.named().map(|(_, style)| [style.fg, style.bg]);
         both.into_iter().flatten().flatten().collect()
     }

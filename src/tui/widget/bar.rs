@@ -58,7 +58,7 @@ fn paint(buffer: &mut Buffer, at: (u16, u16), part: &Part) {
 
 /// The cells of each part. Cumulative ends are rounded, so a tiny part may get none.
 fn shares(parts: &[Part], total: u64, width: u16) -> Vec<u16> {
-    let place = |sum: u64| {
+    let cell_at = |sum: u64| {
         let cells = (u128::from(sum) * u128::from(width) + u128::from(total) / 2)
             / u128::from(total.max(1));
         cells.min(u128::from(width)) as u16
@@ -69,7 +69,7 @@ fn shares(parts: &[Part], total: u64, width: u16) -> Vec<u16> {
         .iter()
         .map(|part| {
             sum = sum.saturating_add(part.value);
-            let start = std::mem::replace(&mut end, place(sum));
+            let start = std::mem::replace(&mut end, cell_at(sum));
             end - start
         })
         .collect()

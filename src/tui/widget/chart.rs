@@ -251,8 +251,8 @@ impl Chart<'_> {
         if self.top <= 0.0 || value <= 0.0 {
             return 0;
         }
-        let place = value / self.top * (rows.saturating_sub(1)) as f64;
-        (place.round() as usize).min(rows.saturating_sub(1))
+        let position = value / self.top * (rows.saturating_sub(1)) as f64;
+        (position.round() as usize).min(rows.saturating_sub(1))
     }
 
     /// Each threshold that the axis reaches, with its line of the plot.
@@ -345,14 +345,14 @@ impl Chart<'_> {
             let is_area = layer.shape != Shape::Line;
             for at in plot.positions() {
                 let (column, row) = (usize::from(at.x - plot.x), usize::from(at.y - plot.y));
-                let own = dots.bits(column, row);
-                if own == 0 {
+                let layer_bits = dots.bits(column, row);
+                if layer_bits == 0 {
                     continue;
                 }
                 let bits = if is_area {
-                    areas.add_bits(column, row, own)
+                    areas.add_bits(column, row, layer_bits)
                 } else {
-                    own
+                    layer_bits
                 };
                 let c = layer.shape.glyph(self.theme.marker, bits);
                 buffer[at].reset();
@@ -382,11 +382,11 @@ impl Chart<'_> {
                 _ => continue,
             };
             let label = (self.label)(self.top * share);
-            let room = Rect {
+            let label_area = Rect {
                 width: axis - area.x,
                 ..area
             };
-            text::put_right(buffer, room, row, &label, style);
+            text::put_right(buffer, label_area, row, &label, style);
             buffer[(axis, plot.y + row)]
                 .set_symbol(glyphs.axis_y_tick)
                 .set_style(style);

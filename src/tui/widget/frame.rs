@@ -46,9 +46,9 @@ impl Widget for &Grid<'_> {
                 joints[usize::from(y - area.y) * columns + usize::from(x - area.x)] |= sides;
             });
         }
-        for (place, &sides) in joints.iter().enumerate().filter(|(_, sides)| **sides != 0) {
-            let x = area.x + (place % columns) as u16;
-            let y = area.y + (place / columns) as u16;
+        for (index, &sides) in joints.iter().enumerate().filter(|(_, sides)| **sides != 0) {
+            let x = area.x + (index % columns) as u16;
+            let y = area.y + (index / columns) as u16;
             let glyph = self.theme.glyphs.joints[usize::from(sides)];
             buffer[(x, y)]
                 .set_symbol(glyph)
@@ -98,14 +98,14 @@ pub struct Title<'a> {
 impl Widget for &Title<'_> {
     /// Draws into the outline `area` of a pane.
     fn render(self, area: Rect, buffer: &mut Buffer) {
-        let room = area.width.saturating_sub(4);
-        if room == 0 || area.height == 0 || area.intersection(buffer.area) != area {
+        let width = area.width.saturating_sub(4);
+        if width == 0 || area.height == 0 || area.intersection(buffer.area) != area {
             return;
         }
-        let name_width = (self.name.width() as u16).min(room.saturating_sub(2));
+        let name_width = (self.name.width() as u16).min(width.saturating_sub(2));
         put_padded(buffer, (area.x + 1, area.y), &self.name, name_width);
         let value_width = self.value.width() as u16;
-        let left = room.saturating_sub(name_width + 2);
+        let left = width.saturating_sub(name_width + 2);
         if value_width > 0 && value_width + 2 <= left {
             let x = area.right() - 3 - value_width;
             put_padded(buffer, (x, area.y), &self.value, value_width);
@@ -118,21 +118,21 @@ fn put_padded(buffer: &mut Buffer, at: (u16, u16), line: &Line<'_>, cells: u16) 
     let (x, y) = at;
     buffer[(x, y)].reset();
     let mut end = x + 1;
-    let mut room = cells;
+    let mut width = cells;
     for span in line {
-        let is_cut = span.width() > room.into();
-        let span = Span::styled(text::fit(&span.content, room, ""), span.style);
+        let is_cut = span.width() > width.into();
+        let span = Span::styled(text::fit(&span.content, width, ""), span.style);
         let before = end;
         for cell in end..end.saturating_add(span.width() as u16) {
             if let Some(cell) = buffer.cell_mut((cell, y)) {
                 cell.reset();
             }
         }
-        (end, _) = buffer.set_span(end, y, &span, room);
+        (end, _) = buffer.set_span(end, y, &span, width);
         if is_cut {
             break;
         }
-        room = room.saturating_sub(end - before);
+        width = width.saturating_sub(end - before);
     }
     if let Some(cell) = buffer.cell_mut((end, y)) {
         cell.reset();

@@ -17,7 +17,7 @@ pub fn legend(
     theme: &Theme,
     width: u16,
     parts: impl IntoIterator<Item = (&'static str, Part)>,
-    figure: fn(u64) -> String,
+    format_value: fn(u64) -> String,
 ) -> Vec<Line<'static>> {
     let dim = theme.styles.text.dim;
     let gap = if width >= 50 { "   " } else { " " };
@@ -31,7 +31,10 @@ pub fn legend(
         let item = [
             Span::styled(format!("{} ", part.glyph), glyph),
             Span::styled(name, dim),
-            Span::styled(format!(" {:>VALUE_CELLS$}", figure(part.value)), value),
+            Span::styled(
+                format!(" {:>VALUE_CELLS$}", format_value(part.value)),
+                value,
+            ),
         ];
         let cells: usize = item.iter().map(Span::width).sum();
         let used = lines.last().map_or(0, Line::width);

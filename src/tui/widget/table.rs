@@ -84,7 +84,7 @@ impl Widget for &Table<'_> {
             if cells == 0 || (cells < column.cells && column.align == Align::Right) {
                 break;
             }
-            let room = Rect {
+            let cell_area = Rect {
                 x: area.x + x,
                 width: cells,
                 ..area
@@ -93,14 +93,14 @@ impl Widget for &Table<'_> {
             let names = self.rows.iter().filter_map(|spans| spans.get(index));
             let names = names.map(|span| span.content.as_ref());
             let ellipsis = self.theme.glyphs.ellipsis;
-            let way = match column.align {
+            let shortener = match column.align {
                 Align::Left => Shortener::of(names, cells, ellipsis),
                 Align::Right => Shortener::at_ends(ellipsis),
             };
-            put(buffer, room, 0, column.align, &heading, way);
+            put(buffer, cell_area, 0, column.align, &heading, shortener);
             for (dy, spans) in (1..area.height).zip(self.rows) {
                 if let Some(span) = spans.get(index) {
-                    put(buffer, room, dy, column.align, span, way);
+                    put(buffer, cell_area, dy, column.align, span, shortener);
                 }
             }
             x = x.saturating_add(column.cells + 1);
@@ -109,13 +109,20 @@ impl Widget for &Table<'_> {
 }
 
 /// Draws one cell, aligned and shortened as its column requires.
-fn put(buffer: &mut Buffer, room: Rect, dy: u16, align: Align, span: &Span<'_>, way: Shortener) {
-    let shown = way.fit(&span.content, room.width);
+fn put(
+    buffer: &mut Buffer,
+    cell_area: Rect,
+    dy: u16,
+    align: Align,
+    span: &Span<'_>,
+    shortener: Shortener,
+) {
+    let shown = shortener.fit(&span.content, cell_area.width);
     let start = match align {
         Align::Left => 0,
-        Align::Right => room.width.saturating_sub(text::width(&shown)),
+        Align::Right => cell_area.width.saturating_sub(text::width(&shown)),
     };
-    text::put(buffer, room, (start, dy), &shown, span.style);
+    text::put(buffer, cell_area, (start, dy), &shown, span.style);
 }
 
 /// Cells that columns take together, with the blanks between them.

@@ -84,16 +84,16 @@ fn draw_header(buffer: &mut Buffer, layout: &Layout, status: &Status, theme: &Th
     ]);
     text::put_line_cut(buffer, area, 0, &heading, glyphs.ellipsis);
     let line = match status {
-        Status::Done(words) => Line::from(Span::styled(words.as_str(), styles.dim)),
+        Status::Done(label) => Line::from(Span::styled(label.as_str(), styles.dim)),
         &Status::Running(done, all) => {
-            let words = format!("  {} of {} runs", number::count(done), number::count(all));
+            let label = format!("  {} of {} runs", number::count(done), number::count(all));
             let longest = text::width(&format!("  {0} of {0} runs", number::count(all)));
             let width = u64::from(area.width.saturating_sub(longest));
             let passed = width * done.min(all) / all.max(1);
             Line::from(vec![
                 Span::styled(glyphs.passed.repeat(passed as usize), styles.accent),
                 Span::styled(glyphs.ahead.repeat((width - passed) as usize), styles.dim),
-                Span::styled(words, styles.plain),
+                Span::styled(label, styles.plain),
             ])
         }
     };

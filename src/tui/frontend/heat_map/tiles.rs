@@ -51,13 +51,13 @@ fn axis_width(axis: &Axis) -> u16 {
         + 2
 }
 
-/// Returns `room` indexes that include `selected`, moving `first` as little as possible.
-fn visible(first: &mut usize, selected: usize, room: usize, all: usize) -> Range<usize> {
-    let room = room.clamp(1, all);
+/// Returns `available` indexes that include `selected`, moving `first` as little as possible.
+fn visible(first: &mut usize, selected: usize, available: usize, all: usize) -> Range<usize> {
+    let available = available.clamp(1, all);
     *first = (*first)
-        .clamp((selected + 1).saturating_sub(room), selected)
-        .min(all - room);
-    *first..*first + room
+        .clamp((selected + 1).saturating_sub(available), selected)
+        .min(all - available);
+    *first..*first + available
 }
 
 impl Map<'_> {
@@ -83,13 +83,13 @@ impl Map<'_> {
         let (rows, columns) = (self.layout.rows(), self.layout.columns());
         let labels: u16 = self.layout.down.iter().map(axis_width).sum();
         let label_width = labels.min(area.width.saturating_sub(self.tile_width()));
-        let room = (
+        let available = (
             area.width - label_width,
             area.height.saturating_sub(EXTRA_LINES),
         );
-        let share = |room: u16, count: usize| (usize::from(room) / count) as u16;
-        let width = share(room.0, columns).clamp(self.tile_width(), TILE_WIDTH_MAX);
-        let height = share(room.1, rows).clamp(1, TILE_HEIGHT_MAX);
+        let share = |available: u16, count: usize| (usize::from(available) / count) as u16;
+        let width = share(available.0, columns).clamp(self.tile_width(), TILE_WIDTH_MAX);
+        let height = share(available.1, rows).clamp(1, TILE_HEIGHT_MAX);
         // Text cannot be centred in two lines.
         let height = if height == 3 { 2 } else { height };
         let selected = self.selected.unwrap_or(0);
@@ -97,13 +97,13 @@ impl Map<'_> {
             rows: visible(
                 &mut scroll.0,
                 selected / columns,
-                (room.1 / height).into(),
+                (available.1 / height).into(),
                 rows,
             ),
             columns: visible(
                 &mut scroll.1,
                 selected % columns,
-                (room.0 / width).into(),
+                (available.0 / width).into(),
                 columns,
             ),
             label_width,
@@ -123,8 +123,8 @@ impl Map<'_> {
             self.draw_row_labels(buffer, labels.intersection(area), row, line == 0);
             for (nth, column) in (0..).zip(window.columns.clone()) {
                 let x = area.x + window.label_width + nth * width;
-                let place = Rect::new(x, y, width - 1, tile_height).intersection(area);
-                self.draw_tile(buffer, place, row * self.layout.columns() + column);
+                let tile_area = Rect::new(x, y, width - 1, tile_height).intersection(area);
+                self.draw_tile(buffer, tile_area, row * self.layout.columns() + column);
             }
         }
         let last = area.height.saturating_sub(1);
@@ -205,13 +205,13 @@ impl Map<'_> {
         for y in 0..area.height {
             text::put(buffer, area, (0, y), &fill.repeat(area.width.into()), style);
         }
-        let words = format!("{glyph} {}", tile.text);
-        let words = text::fit(words.trim(), area.width - 2, self.theme.glyphs.ellipsis);
-        let (x, y) = ((area.width - text::width(&words)) / 2, area.height / 2);
+        let label = format!("{glyph} {}", tile.text);
+        let label = text::fit(label.trim(), area.width - 2, self.theme.glyphs.ellipsis);
+        let (x, y) = ((area.width - text::width(&label)) / 2, area.height / 2);
         let padded = if x > 1 {
-            (x - 1, format!(" {words} "))
+            (x - 1, format!(" {label} "))
         } else {
-            (x, words.into_owned())
+            (x, label.into_owned())
         };
         text::put(buffer, area, (padded.0, y), &padded.1, style);
         if self.selected == Some(cell) {

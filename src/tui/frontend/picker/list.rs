@@ -47,21 +47,21 @@ pub fn draw(buffer: &mut Buffer, picker: &Picker) -> Option<Position> {
 
 fn draw_whole(buffer: &mut Buffer, area: Rect, picker: &Picker) -> Position {
     let styles = picker.theme.styles;
-    let room = Rect {
+    let header = Rect {
         x: area.x + 1,
         width: area.width - 2,
         ..area
     };
-    let after = text::put(buffer, room, (0, 0), "kdrill", styles.text.subject);
+    let after = text::put(buffer, header, (0, 0), "kdrill", styles.text.subject);
     let about = "rehearse Kafka producer incidents in simulated time";
-    text::put(buffer, room, (after + 2, 0), about, styles.text.plain);
+    text::put(buffer, header, (after + 2, 0), about, styles.text.plain);
     let prompt = "find ";
-    let after = text::put(buffer, room, (0, 1), prompt, styles.text.dim);
+    let after = text::put(buffer, header, (0, 1), prompt, styles.text.dim);
     let typed = text::visible(&picker.filter.text()).into_owned();
-    text::put(buffer, room, (after, 1), &typed, styles.text.accent);
+    text::put(buffer, header, (after, 1), &typed, styles.text.accent);
     if picker.filter.is_empty() {
         let hint = "search by name, description or level, or paste an error message";
-        text::put(buffer, room, (after + 1, 1), hint, styles.text.dim);
+        text::put(buffer, header, (after + 1, 1), hint, styles.text.dim);
     }
     let body = Rect {
         y: area.y + 2,
@@ -82,7 +82,7 @@ fn draw_whole(buffer: &mut Buffer, area: Rect, picker: &Picker) -> Position {
     ));
     text::put_line(buffer, area, area.height - 1, &line);
     let before = text::width(&text::visible(&picker.filter.before_cursor()));
-    let x = (room.x + after + before).min(area.right() - 1);
+    let x = (header.x + after + before).min(area.right() - 1);
     Position { x, y: area.y + 1 }
 }
 
@@ -122,8 +122,8 @@ fn draw_list(buffer: &mut Buffer, outline: Rect, picker: &Picker) {
     }
     let height = usize::from(inside.height);
     let first = (chosen_row + 1).saturating_sub(height);
-    for (line, (place, row)) in inside.rows().zip(rows.iter().enumerate().skip(first)) {
-        draw_row(buffer, line, theme, row, place == chosen_row);
+    for (line, (index, row)) in inside.rows().zip(rows.iter().enumerate().skip(first)) {
+        draw_row(buffer, line, theme, row, index == chosen_row);
     }
     if matching.is_empty() {
         text::put(
@@ -180,8 +180,8 @@ fn draw_row(buffer: &mut Buffer, line: Rect, theme: &Theme, row: &Row<'_>, chose
             };
             let title = text::visible(&title);
             let start = after.max(22) + 1;
-            let room = left.width.saturating_sub(start);
-            let title = text::fit(&title, room, theme.glyphs.ellipsis);
+            let width = left.width.saturating_sub(start);
+            let title = text::fit(&title, width, theme.glyphs.ellipsis);
             text::put(buffer, left, (start, 0), &title, styles.text.dim);
             text::put_right(buffer, line, 0, &length, styles.text.dim);
         }
@@ -189,11 +189,11 @@ fn draw_row(buffer: &mut Buffer, line: Rect, theme: &Theme, row: &Row<'_>, chose
 }
 
 fn draw_error(buffer: &mut Buffer, body: Rect, picker: &Picker) {
-    let Some(trouble) = &picker.trouble else {
+    let Some(error) = &picker.trouble else {
         return;
     };
     let theme = &picker.theme;
-    let lines: Vec<&str> = trouble.lines().collect();
+    let lines: Vec<&str> = error.lines().collect();
     let height = u16::try_from(lines.len())
         .unwrap_or(u16::MAX)
         .saturating_add(2);

@@ -43,9 +43,9 @@ pub(super) fn draw(buffer: &mut Buffer, outline: Rect, picker: &Picker) {
         let set = variant.origin.overrides.set.iter();
         let set: Vec<_> = set.map(|it| shell_words::quote(it)).collect();
         let (name, set) = (&variant.name, set.join(" --set "));
-        let words = format!("Produces this error as: kdrill {name} --set {set}");
+        let text = format!("Produces this error as: kdrill {name} --set {set}");
         all.extend(text::styled(
-            text::wrap(&words, inside.width),
+            text::wrap(&text, inside.width),
             styles.text.accent,
         ));
         all.push(Line::default());
@@ -57,8 +57,8 @@ pub(super) fn draw(buffer: &mut Buffer, outline: Rect, picker: &Picker) {
 fn lines(theme: &Theme, scenario: &Scenario, width: u16) -> Vec<Line<'static>> {
     let styles = theme.styles;
     let mut lines = Vec::new();
-    let mut paragraph = |words: &str, style| {
-        let wrapped = text::wrap(&text::visible(words), width);
+    let mut paragraph = |text: &str, style| {
+        let wrapped = text::wrap(&text::visible(text), width);
         lines.extend(text::styled(wrapped, style));
         lines.push(Line::default());
     };
@@ -72,10 +72,10 @@ fn lines(theme: &Theme, scenario: &Scenario, width: u16) -> Vec<Line<'static>> {
         );
         return lines;
     }
-    let answer = scenario.question[scenario.asks().len()..].trim();
-    for words in [answer, scenario.description.as_str()] {
-        if !words.is_empty() {
-            paragraph(&words.replace('\n', " "), styles.text.plain);
+    let after_question = scenario.question[scenario.asks().len()..].trim();
+    for text in [after_question, scenario.description.as_str()] {
+        if !text.is_empty() {
+            paragraph(&text.replace('\n', " "), styles.text.plain);
         }
     }
     lines.extend(summary_lines(theme, scenario, width));
@@ -130,8 +130,8 @@ fn summary_lines(theme: &Theme, scenario: &Scenario, width: u16) -> Vec<Line<'st
     }
     let more = config.timeline.len().saturating_sub(COMMANDS_MAX);
     if more > 0 {
-        let words = format!("  and {more} more");
-        lines.push(Line::from(Span::styled(words, styles.text.dim)));
+        let text = format!("  and {more} more");
+        lines.push(Line::from(Span::styled(text, styles.text.dim)));
     }
     lines
 }

@@ -45,11 +45,11 @@ impl Changes {
         }
         changes
             .iter()
-            .map(|(at, words)| {
+            .map(|(at, text)| {
                 format!(
                     "{} {}",
                     scene.session.clock().time(*at),
-                    text::visible(words)
+                    text::visible(text)
                 )
             })
             .collect()
@@ -58,11 +58,11 @@ impl Changes {
     /// New event log entries above info severity. Repeats of an existing entry are skipped.
     fn events(&mut self, scene: &Scene<'_>) -> Vec<(SimTime, String)> {
         let log = scene.session.insight().log();
-        let told = std::mem::replace(&mut self.facts, log.seen());
+        let reported = std::mem::replace(&mut self.facts, log.seen());
         let mut before = log.seen();
         let fresh = log.entries().rev().take_while(|entry| {
             before -= entry.count;
-            told <= before
+            reported <= before
         });
         let fresh: Vec<_> = fresh
             .map(|entry| &entry.first)

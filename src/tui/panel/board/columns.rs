@@ -104,15 +104,15 @@ impl Spec {
         self.columns
             .iter()
             .filter_map(|&(heading, cell)| match cell {
-                Cell::Metric(figure) => Some((heading, figure)),
+                Cell::Metric(metric) => Some((heading, metric)),
                 _ => None,
             })
     }
 }
 
 /// The label formatter of a metric's axis, and the top of an axis that reaches `peak`.
-pub(super) fn axis(figure: BoardMetric, peak: f64) -> (fn(f64) -> String, f64) {
-    let (unit, least) = match figure {
+pub(super) fn axis(metric: BoardMetric, peak: f64) -> (fn(f64) -> String, f64) {
+    let (unit, least) = match metric {
         BoardMetric::Fill => return (|it| format!("{:.0}%", it * 100.0), 1.0),
         BoardMetric::WaitRatio => (MetricUnit::Ratio, WAIT_RATIO_FLAGGED),
         BoardMetric::UsedBytes => (MetricUnit::Bytes, 1.0),
@@ -125,8 +125,8 @@ impl BoardPane<'_> {
     /// A cell's text, and whether it is flagged; `None` if it does not apply to the row.
     pub(super) fn cell(&self, cell: Cell, row: usize) -> Option<(String, bool)> {
         let open = || self.board.transactions().open.get(&row);
-        let words = match cell {
-            Cell::Metric(figure) => return self.metric_cell(figure, row),
+        let text = match cell {
+            Cell::Metric(metric) => return self.metric_cell(metric, row),
             Cell::Group => self.board.group(row)?.to_owned(),
             Cell::OpenTransactions => open()?.count.to_string(),
             Cell::ProducerId => open()?.producer_id.to_string(),
@@ -137,25 +137,25 @@ impl BoardPane<'_> {
             }
             Cell::Duration => number::span(SimSpan::from_millis(open()?.duration_ms?)),
         };
-        Some((text::visible(&words).into_owned(), false))
+        Some((text::visible(&text).into_owned(), false))
     }
 
-    fn metric_cell(&self, figure: BoardMetric, row: usize) -> Option<(String, bool)> {
+    fn metric_cell(&self, metric: BoardMetric, row: usize) -> Option<(String, bool)> {
         let board = self.board;
         let replicas = || board.value(BoardMetric::Replicas, row);
-        let Some(value) = board.value(figure, row) else {
-            return match figure {
+        let Some(value) = board.value(metric, row) else {
+            return match metric {
                 BoardMetric::Leader if replicas().is_some() => Some(("none".to_owned(), true)),
                 BoardMetric::WaitRatio | BoardMetric::WaitingThreads
                     if self.note(row).is_some() =>
                 {
                     None
                 }
-                BoardMetric::Lag | BoardMetric::Messages if !board.has_had(figure, row) => None,
+                BoardMetric::Lag | BoardMetric::Messages if !board.has_had(metric, row) => None,
                 _ => Some(("no data".to_owned(), false)),
             };
         };
-        Some(match figure {
+        Some(match metric {
             BoardMetric::Fill => (number::percent(value), value >= FILL_FLAGGED),
             BoardMetric::WaitRatio => (number::ratio(value), value >= WAIT_RATIO_FLAGGED),
             BoardMetric::UsedBytes => (number::bytes_f64(value), false),

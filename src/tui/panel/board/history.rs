@@ -20,11 +20,11 @@ const SPARKLINE_CELLS_MIN: u16 = 6;
 const CHART_MIN: (u16, u16) = (32, 4);
 
 impl BoardPane<'_> {
-    fn history(&self, figure: BoardMetric, row: usize, columns: u16) -> Vec<Option<f64>> {
+    fn history(&self, metric: BoardMetric, row: usize, columns: u16) -> Vec<Option<f64>> {
         let start = |column| self.window.start_of(column, columns);
         let peak = |column| {
             self.board
-                .peak(figure, row, start(column), start(column + 1))
+                .peak(metric, row, start(column), start(column + 1))
         };
         (0..columns).map(peak).collect()
     }
@@ -34,16 +34,16 @@ impl BoardPane<'_> {
         if area.width < SPARKLINE_CELLS_MIN {
             return;
         }
-        let (theme, figure) = (self.theme, self.sorted_by.unwrap_or(self.spec.charted[0]));
+        let (theme, metric) = (self.theme, self.sorted_by.unwrap_or(self.spec.charted[0]));
         let time_axis = TimeAxis {
             theme,
             window: self.window,
             marks: self.marks,
         };
         time_axis.draw_by(self.clock, Rect { height: 1, ..area }, buffer);
-        let history = |&row: &usize| self.history(figure, row, area.width);
+        let history = |&row: &usize| self.history(metric, row, area.width);
         let histories: Vec<_> = rows.iter().map(history).collect();
-        let top = axis(figure, peak(histories.iter().flatten())).1;
+        let top = axis(metric, peak(histories.iter().flatten())).1;
         for ((&row, values), line) in rows.iter().zip(histories).zip(below(area, 1).rows()) {
             if let Some(note) = self.note(row) {
                 let note = text::fit(note, line.width, theme.glyphs.ellipsis);
@@ -56,29 +56,35 @@ impl BoardPane<'_> {
 
     /// Charts of one row, if there is room.
     pub(super) fn draw_charts(&self, row: usize, area: Rect, buffer: &mut Buffer) {
-        let room = (area.width / (CHART_MIN.0 + 3)).max(1) * (area.height / 6).max(1);
+        let capacity = (area.width / (CHART_MIN.0 + 3)).max(1) * (area.height / 6).max(1);
         if area.width < CHART_MIN.0 || area.height < CHART_MIN.1 {
             return;
         }
         let is_charted = |it: &(_, BoardMetric)| {
             self.spec.charted.contains(&it.1) && self.board.has_had(it.1, row)
         };
-        let figures: Vec<_> = self
+        let metrics: Vec<_> = self
             .spec
             .metrics()
             .filter(is_charted)
-            .take(room.into())
+            .take(capacity.into())
             .collect();
-        for (&(heading, figure), place) in
-            figures.iter().zip(chart_areas(area, figures.len() as u16))
+        for (&(heading, metric), chart_area) in
+            metrics.iter().zip(chart_areas(area, metrics.len() as u16))
         {
             let theme = self.theme;
             let title = format!("{} {heading}", self.name(row));
-            let title = text::fit(&title, place.width, theme.glyphs.ellipsis);
-            text::put(buffer, place, (0, 0), &title, theme.styles.text.heading);
-            let dots = |cells: u16| self.history(figure, row, cells.saturating_mul(DOTS_X as u16));
-            let (label, top) = axis(figure, peak(dots(place.width).iter()));
-            let values = dots(plot_columns(place, Chart::label_width(top, label)));
+            let title = text::fit(&title, chart_area.width, theme.glyphs.ellipsis);
+            text::put(
+                buffer,
+                chart_area,
+                (0, 0),
+                &title,
+                theme.styles.text.heading,
+            );
+            let dots = |cells: u16| self.history(metric, row, cells.saturating_mul(DOTS_X as u16));
+            let (label, top) = axis(metric, peak(dots(chart_area.width).iter()));
+            let values = dots(plot_columns(chart_area, Chart::label_width(top, label)));
             let layers = [Layer {
                 samples: values.iter().map(|it| it.map(Sample::of)).collect(),
                 shape: Shape::Line,
@@ -93,7 +99,7 @@ impl BoardPane<'_> {
                 thresholds: &[],
                 marks: self.marks,
             };
-            chart.draw_by(self.clock, &Extras::default(), below(place, 1), buffer);
+            chart.draw_by(self.clock, &Extras::default(), below(chart_area, 1), buffer);
         }
     }
 }

@@ -69,7 +69,7 @@ impl Cluster<'_> {
             .iter()
             .skip(first)
             .take(usize::from(area.height))
-            .map(|&place| self.broker_cells(place))
+            .map(|&index| self.broker_cells(index))
             .collect();
         let longest = rows.iter().map(|cells| cells[0].width()).max();
         let name_cells = longest.map_or(6, |cells| cells.clamp(6, BROKER_CELLS) as u16);
@@ -78,8 +78,8 @@ impl Cluster<'_> {
         (rows.len() as u16).saturating_add(1)
     }
 
-    fn broker_cells(&self, place: usize) -> Vec<Span<'static>> {
-        let (row, styles) = (&self.brokers[place], self.theme.styles);
+    fn broker_cells(&self, index: usize) -> Vec<Span<'static>> {
+        let (row, styles) = (&self.brokers[index], self.theme.styles);
         let (word, tone) = state(self.theme, row.state);
         let backlog = match row.backlog {
             SimSpan::ZERO => styles.text.dim,
@@ -101,7 +101,7 @@ impl Cluster<'_> {
             Span::styled(number::span(row.backlog), backlog),
             Span::styled(appended, styles.text.plain),
         ];
-        let usage = self.usage.iter().map(|(_, shares)| match shares[place] {
+        let usage = self.usage.iter().map(|(_, shares)| match shares[index] {
             Some(share) if share >= SATURATED => {
                 Span::styled(whole_percent(share), styles.tone.bad)
             }

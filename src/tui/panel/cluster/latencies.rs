@@ -46,18 +46,18 @@ impl Cluster<'_> {
             .latencies
             .iter()
             .enumerate()
-            .filter(|(place, (stage, _))| *place < stages || *stage == Stage::Total)
+            .filter(|(index, (stage, _))| *index < stages || *stage == Stage::Total)
             .map(|(_, (stage, latency))| {
                 let style = match stage {
                     Stage::Total => styles.text.strong,
                     _ => styles.text.plain,
                 };
-                let figure = |span| Span::styled(number::span(span), style);
+                let cell = |span| Span::styled(number::span(span), style);
                 let name = Span::styled(stage.name(), styles.text.dim);
                 let Percentiles {
                     p50, p95, p99, max, ..
                 } = *latency;
-                vec![name, figure(p50), figure(p95), figure(p99), figure(max)]
+                vec![name, cell(p50), cell(p95), cell(p99), cell(max)]
             })
             .collect();
         if !rows.is_empty() {

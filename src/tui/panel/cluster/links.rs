@@ -47,9 +47,15 @@ impl Cluster<'_> {
     pub(super) fn draw_links(&self, skipped: usize, area: Rect, buffer: &mut Buffer) {
         let names = || self.producers.iter().map(|(name, _)| name.as_str());
         let name_cells = text::widest(names()).clamp(6, NAME_CELLS);
-        let way = Shortener::of(names(), name_cells, self.theme.glyphs.ellipsis);
+        let shortener = Shortener::of(names(), name_cells, self.theme.glyphs.ellipsis);
         for (row, (name, cells)) in (0..area.height).zip(self.producers.iter().skip(skipped)) {
-            let line = self.producer_line(&text::visible(name), cells, way, name_cells, area.width);
+            let line = self.producer_line(
+                &text::visible(name),
+                cells,
+                shortener,
+                name_cells,
+                area.width,
+            );
             text::put_line(buffer, area, row, &line);
         }
     }
@@ -74,10 +80,10 @@ impl Cluster<'_> {
             }
             Some(ConnectionState::Disconnected) => ("down".to_owned(), styles.text.dim),
         };
-        let (words, style) = fault.map_or((state.as_str(), style), |word| (word, tone));
+        let (label, style) = fault.map_or((state.as_str(), style), |word| (word, tone));
         [
             Span::styled(glyph, tone),
-            Span::styled(format!(" {words}"), style),
+            Span::styled(format!(" {label}"), style),
         ]
     }
 
@@ -86,42 +92,43 @@ impl Cluster<'_> {
         &self,
         name: &str,
         cells: &[LinkCell],
-        way: Shortener,
+        shortener: Shortener,
         name_cells: u16,
         width: u16,
     ) -> Line<'static> {
         let styles = self.theme.styles;
-        let name = way.fit(name, name_cells).into_owned();
+        let name = shortener.fit(name, name_cells).into_owned();
         let pad = usize::from(name_cells.saturating_sub(text::width(&name)));
         let mut spans = vec![self.theme.plain(format!("{name}{} ", " ".repeat(pad)))];
-        let room = width.saturating_sub(name_cells);
+        let available = width.saturating_sub(name_cells);
         let id_cells = self.brokers.iter().map(|it| it.id.len()).max();
         let extra_digits = id_cells.unwrap_or(1).saturating_sub(1) as u16;
         let link_cells = LINK_CELLS + extra_digits;
         // Drop the link glyphs if not all brokers fit.
-        let is_tight = usize::from(room / link_cells) < cells.len();
-        let places = usize::from(
-            room / if is_tight {
-                LINK_TEXT_CELLS + extra_digits
-            } else {
-                link_cells
-            },
+        let is_tight = usize::from(available / link_cells) < cells.len();
+        let capacity = usize::from(
+            available
+                / if is_tight {
+                    LINK_TEXT_CELLS + extra_digits
+                } else {
+                    link_cells
+                },
         )
         .max(1);
-        for (broker, cell) in self.brokers.iter().zip(cells).take(places) {
+        for (broker, cell) in self.brokers.iter().zip(cells).take(capacity) {
             let link = self.link(*cell);
             let used: usize = link.iter().map(Span::width).sum::<usize>() + broker.id.len() + 1;
             let pad = usize::from(link_cells).saturating_sub(used);
-            let [line, words] = link;
+            let [line, label] = link;
             if !is_tight {
                 spans.extend([line, Span::raw(" ")]);
             }
             spans.push(Span::styled(broker.id.clone(), styles.text.strong));
-            spans.push(words);
+            spans.push(label);
             spans.push(Span::raw(" ".repeat(pad)));
         }
-        if cells.len() > places {
-            let rest = format!("+{}", cells.len() - places);
+        if cells.len() > capacity {
+            let rest = format!("+{}", cells.len() - capacity);
             spans.push(Span::styled(rest, styles.text.dim));
         }
         Line::from(spans)

@@ -43,7 +43,7 @@ impl<'a> Fill<'a> {
             .as_ref()
             .map_or_else(BufferView::default, |view| view.buffer);
         let cells = plot_columns(area, LABEL_CELLS);
-        let samples = |figure| scene.of_producer(figure, cells);
+        let samples = |metric| scene.of_producer(metric, cells);
         let available = samples(ProducerFigure::Client(ProducerMetric::BufferAvailableBytes));
         let states = states(scene, cells);
         let [in_flight, .., retrying] = &states;

@@ -73,12 +73,12 @@ impl Fill<'_> {
         } else {
             styles.text.dim
         };
-        let words = match (width >= WIDTH_WIDE, self.threads) {
+        let text = match (width >= WIDTH_WIDE, self.threads) {
             (true, 1) => format!("{waiting}/1 thread blocked"),
             (true, threads) => format!("{waiting}/{threads} threads blocked"),
             (false, threads) => format!("{waiting}/{threads} blocked"),
         };
-        Span::styled(words, style)
+        Span::styled(text, style)
     }
 
     /// The batch count, the oldest batch's age, the record count and, if given, the blocked
@@ -97,12 +97,12 @@ impl Fill<'_> {
             items.insert(0, vec![threads]);
         }
         let mut line = Line::default();
-        for (place, item) in items.into_iter().enumerate() {
+        for (index, item) in items.into_iter().enumerate() {
             let cells: usize = item.iter().map(Span::width).sum();
             if usize::from(width) < line.width() + usize::from(text::width(&dot)) + cells {
                 break;
             }
-            if place > 0 {
+            if index > 0 {
                 line.push_span(self.theme.dim(dot.as_str()));
             }
             line.extend(item);
@@ -124,15 +124,15 @@ impl Fill<'_> {
         match self.outlook {
             Outlook::Steady => {}
             Outlook::FullIn { by_batches, .. } => {
-                let words = format!(", full in {}", number::seconds(by_batches.as_seconds()));
-                line.push_span(Span::styled(words, styles.tone.warn));
+                let text = format!(", full in {}", number::seconds(by_batches.as_seconds()));
+                line.push_span(Span::styled(text, styles.tone.warn));
             }
             Outlook::FullSince(SimTime::ZERO) => {
                 line.push_span(Span::styled(", full", styles.tone.bad));
             }
             Outlook::FullSince(at) => {
-                let words = format!(", full since {:.1}s", at.as_seconds());
-                line.push_span(Span::styled(words, styles.tone.bad));
+                let text = format!(", full since {:.1}s", at.as_seconds());
+                line.push_span(Span::styled(text, styles.tone.bad));
             }
         }
         let written = number::bytes(self.buffer.written_bytes);

@@ -106,7 +106,7 @@ pub(super) fn line(scene: &Scene<'_>, pipeline: &Pipeline, width: u16) -> Option
     let cause = (pipeline.bottlenecks.first()).and_then(|it| cause(scene, pipeline, it));
     let symptom = stall(scene, pipeline).map(|it| it.text);
     let restart = restart_text(scene.session.simulation(), &pipeline.view);
-    let sentence = match (restart, symptom, cause) {
+    let message = match (restart, symptom, cause) {
         (Some(restart), ..) => restart,
         (None, Some(symptom), Some(cause))
             if text::width(&symptom) + text::width(&cause) + 4 <= width =>
@@ -115,8 +115,8 @@ pub(super) fn line(scene: &Scene<'_>, pipeline: &Pipeline, width: u16) -> Option
         }
         (None, symptom, cause) => cause.or(symptom)?,
     };
-    let sentence = format!("{} {}", theme.glyphs.alert, text::visible(&sentence));
-    Some(Line::from(Span::styled(sentence, theme.styles.tone.warn)))
+    let message = format!("{} {}", theme.glyphs.alert, text::visible(&message));
+    Some(Line::from(Span::styled(message, theme.styles.tone.warn)))
 }
 
 /// A short description of an obstacle; `None` if the symptom already explains it.

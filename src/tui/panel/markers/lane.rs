@@ -80,14 +80,14 @@ pub fn lanes(
         .min(NAME_CELLS_MAX)
         .min(width / 3)
         .saturating_add(2);
-    let way = Shortener::of(whole, column - 2, scene.theme().glyphs.ellipsis);
+    let shortener = Shortener::of(whole, column - 2, scene.theme().glyphs.ellipsis);
     let mut lines = Vec::new();
     for (index, name) in &named {
         let index = *index;
         let view = scene.session.simulation().partition_state(index);
-        let room = width.saturating_sub(column);
-        let tokens = tokens(scene, index, room);
-        let name = way.fit(name, column - 2).into_owned();
+        let available = width.saturating_sub(column);
+        let tokens = tokens(scene, index, available);
+        let name = shortener.fit(name, column - 2).into_owned();
         lines.push(row(scene.theme(), (&name, column), &tokens, &view));
         if detail >= Detail::Offsets {
             lines.push(ruler(scene.theme(), column, &tokens, &view));
@@ -112,10 +112,10 @@ pub(super) fn legend(theme: &Theme, width: u16) -> Vec<Line<'static>> {
 }
 
 /// The tokens that fit: all of them with the longest possible labels, or else the newest without.
-fn tokens(scene: &Scene<'_>, index: PartitionIndex, room: u16) -> Vec<Token> {
-    let room = usize::from(room);
+fn tokens(scene: &Scene<'_>, index: PartitionIndex, width: u16) -> Vec<Token> {
+    let width = usize::from(width);
     // A token takes at least two cells, including its trailing blank.
-    let runs = scene.session.simulation().lane(index, room / 2 + 1);
+    let runs = scene.session.simulation().lane(index, width / 2 + 1);
     let cells = |tokens: &[Token]| -> usize { tokens.iter().map(cells_of).sum() };
     // Reserve space for the caret and offset at the end of the ruler.
     let caret = 8;
@@ -124,12 +124,12 @@ fn tokens(scene: &Scene<'_>, index: PartitionIndex, room: u16) -> Vec<Token> {
             .iter()
             .map(|run| token(scene.theme(), run, label))
             .collect();
-        if cells(&tokens) + caret <= room {
+        if cells(&tokens) + caret <= width {
             return tokens;
         }
     }
     let mut newest = Vec::new();
-    let mut left = room.saturating_sub(caret);
+    let mut left = width.saturating_sub(caret);
     for run in runs.iter().rev() {
         let token = token(scene.theme(), run, Label::None);
         let cells = cells_of(&token);
@@ -156,8 +156,8 @@ fn token(theme: &Theme, run: &Run, label: Label) -> Token {
     };
     let (text, style) = match run.what {
         RunKind::Plain => (counted(glyphs.dot, run.offsets), styles.text.dim),
-        RunKind::Records(producer, fate) => {
-            let (glyph, style) = match fate {
+        RunKind::Records(producer, outcome) => {
+            let (glyph, style) = match outcome {
                 Fate::Open => (glyphs.pending, styles.text.accent),
                 Fate::Committed => (glyphs.now, styles.tone.good),
                 Fate::Aborted => (glyphs.times, styles.tone.warn),
@@ -225,22 +225,22 @@ fn row(
 fn ruler(theme: &Theme, column: u16, tokens: &[Token], view: &PartitionView) -> Line<'static> {
     let styles = theme.styles;
     let held = view.high_watermark.saturating_sub(view.last_stable_offset);
-    let room = column.saturating_sub(1);
-    let (words, style) = if held > 0 {
+    let width = column.saturating_sub(1);
+    let (held_text, style) = if held > 0 {
         // Drop the word rather than truncate it.
         let count = number::count(held);
         let whole = format!("{count} held");
-        let fits = text::width(&whole) <= room;
+        let fits = text::width(&whole) <= width;
         (if fits { whole } else { count }, styles.tone.warn)
     } else {
         (String::new(), styles.text.dim)
     };
-    let words = text::fit(&words, room, "").into_owned();
+    let held_text = text::fit(&held_text, width, "").into_owned();
     let mut labels: Vec<RulerLabel> = Vec::new();
     let mut at = usize::from(column);
     let end = tokens.last().map(|last| last.end_offset);
-    let places = tokens.iter().map(|token| (token.offset, cells_of(token)));
-    for (offset, cells) in places.chain(end.map(|end| (end, 0))) {
+    let offsets = tokens.iter().map(|token| (token.offset, cells_of(token)));
+    for (offset, cells) in offsets.chain(end.map(|end| (end, 0))) {
         let (text, style) = label_at(theme, offset, view);
         let is_caret = style != styles.text.dim;
         let is_free = labels.last().is_none_or(|last| last.end() < at);
@@ -258,8 +258,8 @@ fn ruler(theme: &Theme, column: u16, tokens: &[Token], view: &PartitionView) -> 
         }
         at += cells;
     }
-    let mut used = usize::from(text::width(&words));
-    let mut spans = vec![Span::styled(words, style)];
+    let mut used = usize::from(text::width(&held_text));
+    let mut spans = vec![Span::styled(held_text, style)];
     for label in labels {
         let blank = " ".repeat(label.at.saturating_sub(used));
         used = label.end();

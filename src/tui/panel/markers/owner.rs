@@ -51,8 +51,8 @@ pub fn head(
         spans.extend(age(scene, view, width));
     } else if view.state.prepared().is_some() {
         let missing = view.partitions.len();
-        let words = format!("  markers pending: {missing}");
-        spans.push(Span::styled(words, styles.text.dim));
+        let text = format!("  markers pending: {missing}");
+        spans.push(Span::styled(text, styles.text.dim));
     }
     Line::from(spans)
 }
@@ -79,8 +79,8 @@ fn age(scene: &Scene<'_>, view: &TransactionView, width: u16) -> Vec<Span<'stati
         spans.push(Span::styled(glyphs.free.repeat(rest), styles.text.dim));
         spans.push(Span::raw(" "));
     }
-    let words = format!("{} of {} s", number::span(age), limit_ms / 1000);
-    spans.push(Span::styled(words, style));
+    let text = format!("{} of {} s", number::span(age), limit_ms / 1000);
+    spans.push(Span::styled(text, style));
     spans
 }
 
@@ -100,10 +100,10 @@ pub fn owners(
     let Theme { styles, glyphs, .. } = scene.theme();
     let mut spans = vec![Span::styled("  owner  ", styles.text.dim)];
     sorted.stable_sort_by_key(|client| std::cmp::Reverse(client.owns));
-    for (place, client) in sorted.iter().enumerate() {
+    for (index, client) in sorted.iter().enumerate() {
         let name = names::producer(scene.config(), client.producer);
         let name = text::visible(name).into_owned();
-        if place > 0 {
+        if index > 0 {
             let dot = format!(" {} ", glyphs.dot);
             spans.push(Span::styled(dot, styles.text.dim));
         }
@@ -114,8 +114,8 @@ pub fn owners(
                 spans.push(Span::styled(" fenced", styles.tone.warn));
             }
             Some(owns) => {
-                let words = format!("{name} {}", owner(owns));
-                spans.push(Span::styled(words, styles.text.plain));
+                let text = format!("{name} {}", owner(owns));
+                spans.push(Span::styled(text, styles.text.plain));
             }
             None => spans.push(scene.theme().dim(format!("{name} not initialized"))),
         }
@@ -130,17 +130,17 @@ pub fn owners(
 pub fn log(scene: &Scene<'_>, view: &TransactionView, width: u16) -> Option<Line<'static>> {
     let Theme { styles, glyphs, .. } = scene.theme();
     let head = Span::styled("  log  ", styles.text.dim);
-    let mut room = usize::from(width).saturating_sub(head.width());
+    let mut available = usize::from(width).saturating_sub(head.width());
     let mut steps = Vec::new();
     for step in view.steps.iter().rev() {
         let at = format!("{} ", number::moment(step.at));
         let state = step.state.name();
         let epoch = format!("/{}", step.producer.1);
         let cells = at.len() + state.len() + epoch.len() + 3;
-        if cells > room && !steps.is_empty() {
+        if cells > available && !steps.is_empty() {
             break;
         }
-        room = room.saturating_sub(cells);
+        available = available.saturating_sub(cells);
         steps.push([
             Span::styled(at, styles.text.dim),
             Span::styled(state, style_of(scene.theme(), step.state)),
@@ -152,8 +152,8 @@ pub fn log(scene: &Scene<'_>, view: &TransactionView, width: u16) -> Option<Line
     }
     let arrow = Span::styled(format!(" {} ", glyphs.arrow), styles.text.dim);
     let mut spans = vec![head];
-    for (place, step) in steps.into_iter().rev().enumerate() {
-        if place > 0 {
+    for (index, step) in steps.into_iter().rev().enumerate() {
+        if index > 0 {
             spans.push(arrow.clone());
         }
         spans.extend(step);

@@ -212,7 +212,7 @@ impl<'a> Timeline<'a> {
 }
 
 impl Panel for Timeline<'_> {
-    fn value(&self, _room: u16) -> Line<'static> {
+    fn value(&self, _width: u16) -> Line<'static> {
         let is_transactional = self.scene.config().is_transactional();
         let counts = is_transactional.then(|| super::counts(self.scene, &self.transactions));
         super::title(self.scene.theme(), counts)

@@ -32,22 +32,22 @@ struct Share {
 fn shares(rows: &[Row]) -> Vec<Option<Share>> {
     let rates: Option<Vec<f64>> = rows.iter().map(|row| row.records).collect();
     let totals = || rows.iter().map(|row| row.records_total as f64).collect();
-    let figures: Vec<f64> = rates.unwrap_or_else(totals);
-    let sum: f64 = figures.iter().sum();
-    let share = |figure: &f64| {
+    let values: Vec<f64> = rates.unwrap_or_else(totals);
+    let sum: f64 = values.iter().sum();
+    let share = |value: &f64| {
         (sum > 0.0).then(|| Share {
-            of_topic: figure / sum,
-            of_mean: figure / sum * rows.len() as f64,
+            of_topic: value / sum,
+            of_mean: value / sum * rows.len() as f64,
         })
     };
-    figures.iter().map(share).collect()
+    values.iter().map(share).collect()
 }
 
 impl Partitions<'_> {
     /// Draws a share bar for each of the rows with these indexes.
     pub(super) fn draw_bars(
         &self,
-        places: &[usize],
+        row_indices: &[usize],
         has_totals: bool,
         area: Rect,
         buffer: &mut Buffer,
@@ -55,13 +55,13 @@ impl Partitions<'_> {
         if area.width < 4 {
             return;
         }
-        let figures = if area.width >= 14 { VALUE_CELLS } else { 0 };
+        let value_cells = if area.width >= 14 { VALUE_CELLS } else { 0 };
         let styles = self.theme.styles;
         let all: Vec<_> = topics(&self.rows).flat_map(shares).collect();
-        let shown: Vec<_> = places.iter().map(|&place| all[place]).collect();
+        let shown: Vec<_> = row_indices.iter().map(|&index| all[index]).collect();
         if shown.iter().all(Option::is_none) {
             if !has_totals {
-                self.draw_totals(places, area, buffer);
+                self.draw_totals(row_indices, area, buffer);
             }
             return;
         }
@@ -86,21 +86,21 @@ impl Partitions<'_> {
             } else {
                 styles.buffer.ready
             };
-            if figures > 0 {
-                let figure = format!("{:>6}", number::percent(share.of_topic));
-                text::put(buffer, line, (0, 0), &figure, styles.text.plain);
+            if value_cells > 0 {
+                let percent = format!("{:>6}", number::percent(share.of_topic));
+                text::put(buffer, line, (0, 0), &percent, styles.text.plain);
             }
             (&Gauge {
                 theme: self.theme,
                 share: share.of_topic / largest,
                 style,
             })
-                .render(right_of(line, figures), buffer);
+                .render(right_of(line, value_cells), buffer);
         }
     }
 
     /// In place of the shares of an idle topic: the records so far.
-    fn draw_totals(&self, places: &[usize], area: Rect, buffer: &mut Buffer) {
+    fn draw_totals(&self, row_indices: &[usize], area: Rect, buffer: &mut Buffer) {
         let (area, styles) = (
             Rect {
                 width: area.width.min(VALUE_CELLS),
@@ -109,8 +109,8 @@ impl Partitions<'_> {
             self.theme.styles.text,
         );
         text::put_right(buffer, area, 0, "total", styles.heading);
-        for (y, &place) in (1..area.height).zip(places) {
-            let total = number::short(self.rows[place].records_total as f64);
+        for (y, &index) in (1..area.height).zip(row_indices) {
+            let total = number::short(self.rows[index].records_total as f64);
             text::put_right(buffer, area, y, &total, styles.dim);
         }
     }

@@ -54,11 +54,11 @@ pub(super) fn columns(width: u16, name: u16, has_readers: bool) -> Vec<(usize, C
     };
     for dispensable in dispensable {
         if total(&columns) > width {
-            columns.retain(|(place, _)| place != dispensable);
+            columns.retain(|(index, _)| index != dispensable);
         }
     }
     let over = total(&columns).saturating_sub(width);
-    if let Some((_, queued)) = columns.iter_mut().find(|(place, _)| *place == QUEUED) {
+    if let Some((_, queued)) = columns.iter_mut().find(|(index, _)| *index == QUEUED) {
         queued.cells = queued.cells.saturating_sub(over).max(QUEUED_CELLS_MIN);
     }
     // Shrink the name column rather than cut a number.

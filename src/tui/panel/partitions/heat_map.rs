@@ -115,7 +115,7 @@ impl<'a> HeatMap<'a> {
 }
 
 impl Panel for HeatMap<'_> {
-    fn value(&self, _room: u16) -> Line<'static> {
+    fn value(&self, _width: u16) -> Line<'static> {
         Span::styled("records/s", self.scene.theme().styles.text.dim).into()
     }
 

@@ -33,7 +33,8 @@ impl<'a> Partitions<'a> {
                 label(scene, row, view);
             }
         }
-        let places = scene.arranged(Pane::Partitions, &rows, &SORT_KEYS, |row| row.name.clone());
+        let row_indices =
+            scene.arranged(Pane::Partitions, &rows, &SORT_KEYS, |row| row.name.clone());
         let spread = least_even(views);
         let topic = spread.map(|spread| spread.fullest.name().topic);
         let cause = topic
@@ -50,7 +51,7 @@ impl<'a> Partitions<'a> {
             cause,
             spread,
             hottest,
-            row_indices: places,
+            row_indices,
             first,
             has_unknown_queues: scene.session.is_live(),
         };
@@ -92,7 +93,7 @@ fn history(scene: &Scene<'_>, view: &PartitionView, cells: u16) -> Vec<Option<f6
 }
 
 fn read_row(scene: &Scene<'_>, view: &PartitionView, lag: Option<u64>) -> Row {
-    let rate = |figure| scene.last(Metric::Partition(view.index.name(), figure));
+    let rate = |metric| scene.last(Metric::Partition(view.index.name(), metric));
     let (records, bytes) = if scene.is_fleet() {
         let recent = scene.session.insight().sampler().traffic().recent();
         recent
@@ -155,10 +156,10 @@ fn queue_cause(scene: &Scene<'_>, rows: &[PartitionView]) -> Option<String> {
         && longest.queued_bytes as f64 > skew::FLAG_FACTOR * mean;
     let leader = longest.leader.filter(|_| is_long)?;
     let is_slow = skew::slow_brokers(scene.session.simulation()).contains(&leader);
-    let words = Cause::SlowBroker(leader).words(scene.config());
+    let text = Cause::SlowBroker(leader).words(scene.config());
     is_slow.then(|| {
         format!(
-            "{} blocked: {words}",
+            "{} blocked: {text}",
             names::partition(scene.config(), longest.index)
         )
     })

@@ -71,18 +71,18 @@ fn line(
     thread: &ThreadView,
 ) -> Line<'static> {
     let styles = scene.theme().styles;
-    let (words, style) = state(scene, producer, thread.state);
+    let (text, style) = state(scene, producer, thread.state);
     let mut spans = vec![
         Span::styled(format!("thread {number:<3} "), styles.text.dim),
-        Span::styled(words, style),
+        Span::styled(text, style),
     ];
     for (count, what) in [
         (thread.outside, "in the application backlog"),
         (thread.spilled, "in its local queue"),
     ] {
         if count > 0 {
-            let words = format!(", {} {what}", number::count(count));
-            spans.push(scene.theme().plain(words));
+            let text = format!(", {} {what}", number::count(count));
+            spans.push(scene.theme().plain(text));
         }
     }
     Line::from(spans)
@@ -94,11 +94,11 @@ fn state(scene: &Scene<'_>, producer: ProducerIndex, state: ThreadState) -> (Str
         ThreadState::Working => ("working between calls".to_owned(), styles.text.plain),
         ThreadState::Done => ("finished".to_owned(), styles.text.dim),
         ThreadState::Pausing { until } => {
-            let words = format!(
+            let text = format!(
                 "backing off after a refused send, until {}",
                 number::moment(until)
             );
-            (words, styles.tone.warn)
+            (text, styles.tone.warn)
         }
         ThreadState::Blocked { on, since } => {
             let waited = number::span(scene.now().since(since));

@@ -34,17 +34,17 @@ impl Overlay {
     /// The open overlay, if any, laid out for `body`.
     pub(super) fn read(scene: &Scene<'_>, body: Rect) -> Option<Self> {
         let model = scene.model;
-        let room = body.width.saturating_sub(AROUND_CELLS);
+        let width_max = body.width.saturating_sub(AROUND_CELLS);
         let (title, lines) = match &model.layer {
-            Layer::Sheet(sheet) | Layer::Search(sheet) => matching_lines(scene, sheet, room),
+            Layer::Sheet(sheet) | Layer::Search(sheet) => matching_lines(scene, sheet, width_max),
             Layer::Settings(selected) => (
                 "Settings".to_owned(),
-                settings::lines(model, *selected, room),
+                settings::lines(model, *selected, width_max),
             ),
             Layer::None | Layer::Prompt | Layer::Filter | Layer::Leave => return None,
         };
         let widest = lines.iter().map(Line::width).max().unwrap_or(0);
-        let width = (widest.min(room.into()) as u16).max(LINE_CELLS) + AROUND_CELLS;
+        let width = (widest.min(width_max.into()) as u16).max(LINE_CELLS) + AROUND_CELLS;
         let height = u16::try_from(lines.len() + 2).unwrap_or(u16::MAX);
         Some(Self {
             title,
@@ -100,10 +100,14 @@ impl Overlay {
 }
 
 /// A sheet's title, and its lines that match the search.
-fn matching_lines(scene: &Scene<'_>, sheet: &Sheet, room: u16) -> (String, Vec<Line<'static>>) {
-    let (title, mut lines) = sheet_lines(scene, sheet, room);
-    let own_title = scene.model.view().sheet_title.as_deref();
-    let title = own_title.map_or(title, |it| text::visible(it).into_owned());
+fn matching_lines(
+    scene: &Scene<'_>,
+    sheet: &Sheet,
+    width_max: u16,
+) -> (String, Vec<Line<'static>>) {
+    let (title, mut lines) = sheet_lines(scene, sheet, width_max);
+    let custom_title = scene.model.view().sheet_title.as_deref();
+    let title = custom_title.map_or(title, |it| text::visible(it).into_owned());
     let search = &scene.model.search;
     if search.is_empty() {
         return (title, lines);
@@ -118,8 +122,8 @@ fn matching_lines(scene: &Scene<'_>, sheet: &Sheet, room: u16) -> (String, Vec<L
     (format!("{title} /{}", text::visible(&search.text())), lines)
 }
 
-fn sheet_lines(scene: &Scene<'_>, sheet: &Sheet, room: u16) -> (String, Vec<Line<'static>>) {
-    let (theme, width) = (scene.theme(), room.min(LINE_CELLS));
+fn sheet_lines(scene: &Scene<'_>, sheet: &Sheet, width_max: u16) -> (String, Vec<Line<'static>>) {
+    let (theme, width) = (scene.theme(), width_max.min(LINE_CELLS));
     let content = scene.content(scene.model.focus);
     if *sheet == Sheet::Card
         && let Some(pane) = board::read(scene, scene.model.focus, Rect::ZERO)
@@ -140,19 +144,19 @@ fn sheet_lines(scene: &Scene<'_>, sheet: &Sheet, room: u16) -> (String, Vec<Line
             format!("Why: {}", scene.pane_name(scene.model.focus)),
             why::with_offers(theme, chains, &scene.model.view().offers, width),
         ),
-        Sheet::Problems(words) => (
+        Sheet::Problems(text) => (
             "Could not reload the scenario".to_owned(),
-            output_lines(words, room),
+            output_lines(text, width_max),
         ),
-        Sheet::Output(words) => ("Output".to_owned(), output_lines(words, room)),
+        Sheet::Output(text) => ("Output".to_owned(), output_lines(text, width_max)),
         Sheet::Briefing => lesson::page(scene, width)
             .unwrap_or_else(|| ("Briefing".to_owned(), sheet::briefing(scene, width))),
         Sheet::Debrief => ("Debrief".to_owned(), sheet::debrief(scene, width)),
-        Sheet::Hint(words) => ("Hint".to_owned(), sheet::paragraphs(theme, words, width)),
+        Sheet::Hint(text) => ("Hint".to_owned(), sheet::paragraphs(theme, text, width)),
     }
 }
 
-fn output_lines(words: &str, width: u16) -> Vec<Line<'static>> {
-    let rows = output::rows(words, width);
+fn output_lines(text: &str, width: u16) -> Vec<Line<'static>> {
+    let rows = output::rows(text, width);
     rows.into_iter().map(Line::from).collect()
 }

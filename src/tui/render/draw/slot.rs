@@ -85,21 +85,21 @@ fn title<'a>(scene: &Scene<'a>, slot: &Slot, panel: &dyn Panel) -> Title<'a> {
         arrangement(scene, pane, panel),
         scene.theme().styles.text.accent,
     ));
-    let mut room = value_width(slot.outline, &name);
-    let words = producer_labels(scene, pane);
-    let fits = |words: &&String| {
-        let left = room.saturating_sub(text::width(words) + 1);
+    let mut width = value_width(slot.outline, &name);
+    let labels = producer_labels(scene, pane);
+    let fits = |label: &&String| {
+        let left = width.saturating_sub(text::width(label) + 1);
         panel.value(left).width() <= usize::from(left)
     };
     // With several producers, the producer's name takes priority over the value.
     let is_one_of_several = scene.config().producers.len() > 1;
-    let last_resort = words.last().filter(|_| is_one_of_several);
-    if let Some(words) = words.iter().find(fits).or(last_resort) {
+    let last_resort = labels.last().filter(|_| is_one_of_several);
+    if let Some(label) = labels.iter().find(fits).or(last_resort) {
         let style = scene.theme().styles.text.dim;
-        name.push_span(Span::styled(format!(" {words}"), style));
-        room = room.saturating_sub(text::width(words) + 1);
+        name.push_span(Span::styled(format!(" {label}"), style));
+        width = width.saturating_sub(text::width(label) + 1);
     }
-    let value = panel.value(room);
+    let value = panel.value(width);
     Title {
         theme: scene.theme(),
         name,
@@ -179,15 +179,15 @@ fn producer_labels(scene: &Scene<'_>, pane: Pane) -> Vec<String> {
         name,
     ]
     .into_iter()
-    .map(|words| text::visible(words).into_owned())
+    .map(|label| text::visible(label).into_owned())
     .collect()
 }
 
 /// Arrows for the directions in which the focused pane can scroll.
 fn scrolled(scene: &Scene<'_>, pane: Pane, extent: Extent) -> String {
     let glyphs = scene.theme().glyphs;
-    let place = scene.model.scroll_of(pane, extent);
-    let (back, on) = (place > 0, place < extent.scroll_max());
+    let offset = scene.model.scroll_of(pane, extent);
+    let (back, on) = (offset > 0, offset < extent.scroll_max());
     let (above, below) = if pane == Pane::Events {
         (on, back)
     } else {
@@ -201,7 +201,7 @@ fn scrolled(scene: &Scene<'_>, pane: Pane, extent: Extent) -> String {
 /// Tabs such as `5 Cluster 6 Warn 7 Events`. If they do not fit, only the shown pane is named.
 fn tabs(scene: &Scene<'_>, slot: &Slot, shown: Pane) -> Line<'static> {
     let styles = scene.theme().styles;
-    let room = slot.outline.width.saturating_sub(6);
+    let width = slot.outline.width.saturating_sub(6);
     let spelled: u16 = slot
         .panes
         .iter()
@@ -213,7 +213,7 @@ fn tabs(scene: &Scene<'_>, slot: &Slot, shown: Pane) -> Line<'static> {
         if pane == shown {
             let style = title_style(scene, pane);
             spans.push(Span::styled(format!(" {}", scene.short_name(pane)), style));
-        } else if spelled <= room {
+        } else if spelled <= width {
             spans.push(scene.theme().dim(format!(" {}", scene.short_name(pane))));
         }
         spans.push(Span::raw(" "));

@@ -67,13 +67,13 @@ pub(in crate::tui) fn slots(body: Rect, preset: Preset, focus: Pane) -> Vec<Slot
 
 fn divide(body: Rect, layout: &[Row]) -> Vec<Slot> {
     let (mut slots, mut rest) = (Vec::new(), body);
-    for (index, &(weight, places)) in layout.iter().enumerate() {
+    for (index, &(weight, cells)) in layout.iter().enumerate() {
         let total: u16 = layout[index..].iter().map(|it| it.0).sum();
         let lines = u32::from(rest.height.saturating_sub(1)) * u32::from(weight) / u32::from(total);
         let [mut row, below] = rows(rest, lines as u16 + 1);
         rest = below;
-        for (index, &(weight, panes)) in places.iter().enumerate() {
-            let total: u16 = places[index..].iter().map(|it| it.0).sum();
+        for (index, &(weight, panes)) in cells.iter().enumerate() {
+            let total: u16 = cells[index..].iter().map(|it| it.0).sum();
             let [outline, right] = columns(row, 100 * weight / total);
             row = right;
             slots.push(one(outline, panes));

@@ -165,8 +165,8 @@ impl Demand {
         let mut heights = vec![1_u16; bands.len()];
         for _ in 0..area.height.saturating_sub(2 * bands.len() as u16 + 1) {
             let neediest = |weight: &dyn Fn(usize) -> u16| {
-                let asking = (0..bands.len()).filter(|&it| weight(it) > 0);
-                asking.min_by_key(|&it| 100 * u32::from(heights[it]) / u32::from(weight(it)))
+                let growable = (0..bands.len()).filter(|&it| weight(it) > 0);
+                growable.min_by_key(|&it| 100 * u32::from(heights[it]) / u32::from(weight(it)))
             };
             let short =
                 neediest(&|it| claims[it].weight * u16::from(heights[it] < claims[it].lines));

@@ -122,8 +122,8 @@ fn a_wide_table_loses_its_padding_and_stays_aligned() {
 fn no_cut_splits_a_number() {
     for number in ["38663", "-1.5E-3", "1,2,3", "500ms", "1m30s", "12:30:05"] {
         let (line, cells) = (format!("lag {number} now"), text::width(number));
-        for room in 4..4 + cells {
-            assert_eq!(text::fit(&line, room, ""), "lag ");
+        for width in 4..4 + cells {
+            assert_eq!(text::fit(&line, width, ""), "lag ");
         }
         let rows = text::wrap(&format!("offsets={number}"), cells.max(8) + 1);
         assert_eq!(rows, ["offsets=", number]);

@@ -115,7 +115,7 @@ pub(crate) fn list(session: &Session, producer: ProducerIndex, search: &LineEdit
 
 /// The controls of a challenge, and then those of `usual` that it lets the learner change.
 fn of_challenge(challenge: &Challenge, usual: Vec<Control>, producer: &str) -> Vec<Control> {
-    let own = challenge
+    let declared = challenge
         .controls
         .iter()
         .enumerate()
@@ -129,13 +129,21 @@ fn of_challenge(challenge: &Challenge, usual: Vec<Control>, producer: &str) -> V
         });
     let allows_load = |key| challenge.allows_path(&format!("producer.{producer}.load.1.{key}"));
     let is_allowed = |it: &Control| match it.source {
-        _ if challenge.controls.iter().any(|own| own.name == it.key) => false,
+        _ if challenge
+            .controls
+            .iter()
+            .any(|declared| declared.name == it.key) =>
+        {
+            false
+        }
         Source::Client => true,
         Source::Rate => allows_load("rate"),
         Source::RecordSize | Source::CompressesTo => allows_load("value"),
         _ => challenge.allows_path(&it.key),
     };
-    own.chain(usual.into_iter().filter(is_allowed)).collect()
+    declared
+        .chain(usual.into_iter().filter(is_allowed))
+        .collect()
 }
 
 fn of_application(loads: &[LoadConfig]) -> Vec<Control> {
@@ -156,12 +164,20 @@ fn of_application(loads: &[LoadConfig]) -> Vec<Control> {
 /// The settings of the first topic that a producer sends to, if the scenario creates it.
 fn of_topic(session: &Session, producer: ProducerIndex) -> Option<[Control; 3]> {
     let config = session.simulation().config();
-    let own = &config.producers[producer.index()];
-    let scripted = own.script.iter().filter_map(|step| match &step.call {
-        Call::Produce(record) => Some(record.topic),
-        _ => None,
-    });
-    let index = own.loads.iter().map(|it| it.topic).chain(scripted).next()?;
+    let producer_config = &config.producers[producer.index()];
+    let scripted = producer_config
+        .script
+        .iter()
+        .filter_map(|step| match &step.call {
+            Call::Produce(record) => Some(record.topic),
+            _ => None,
+        });
+    let index = producer_config
+        .loads
+        .iter()
+        .map(|it| it.topic)
+        .chain(scripted)
+        .next()?;
     let topic = Some(&config.topics[index.index()]).filter(|it| it.existing.is_some())?;
     let control = |table: &str, main: Main, scale, source| Control {
         key: format!("topic.{}.{table}{}", topic.name, main.0),

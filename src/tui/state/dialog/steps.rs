@@ -72,7 +72,9 @@ impl Scale {
                 Self::Choices(&["none", "lz4", "snappy", "zstd", "gzip"])
             }
             _ if key.kind == ValueKind::Boolean => Self::Choices(&["false", "true"]),
-            (_, Valid::OneOf(words) | Valid::OneOfIgnoringCase(words)) => Self::Choices(words),
+            (_, Valid::OneOf(choices) | Valid::OneOfIgnoringCase(choices)) => {
+                Self::Choices(choices)
+            }
             _ if !is_number => Self::Choices(&[]),
             ("ms", _) => Self::Millis { min, max },
             ("kbytes", _) => size(1 << 10, 64 << 10),
@@ -85,15 +87,15 @@ impl Scale {
         }
     }
 
-    /// All values in order, with `own` among them.
-    pub(crate) fn values(self, own: &str) -> Vec<String> {
+    /// All values in order, with `current` among them.
+    pub(crate) fn values(self, current: &str) -> Vec<String> {
         let within = |min, max, all: &mut dyn Iterator<Item = u64>| -> Vec<String> {
             all.filter(|it| (min..=max).contains(it))
                 .map(|it| it.to_string())
                 .collect()
         };
         let mut values = match self {
-            Self::Choices(words) => words.iter().map(|&it| it.to_owned()).collect(),
+            Self::Choices(choices) => choices.iter().map(|&it| it.to_owned()).collect(),
             Self::Size { min, max, .. } => within(min, max, &mut (0..31).map(|it| 1 << it)),
             Self::Count { min, max } => {
                 let round = (0..8).flat_map(|power| [1, 2, 5].map(|it| it * 10_u64.pow(power)));
@@ -102,9 +104,9 @@ impl Scale {
             Self::Millis { min, max } => within(min, max, &mut MILLIS.iter().copied()),
             Self::Each(max) => within(1, max, &mut (1..=max)),
         };
-        let own = self.canonical(own);
-        if !values.is_empty() && !own.is_empty() && !values.iter().any(|it| it == own) {
-            values.push(own.to_owned());
+        let current = self.canonical(current);
+        if !values.is_empty() && !current.is_empty() && !values.iter().any(|it| it == current) {
+            values.push(current.to_owned());
             // Words keep their order, after the numbers.
             let rank = |it: &String| it.parse().unwrap_or(f64::INFINITY);
             values.stable_sort_by(|a, b| f64::total_cmp(&rank(a), &rank(b)));

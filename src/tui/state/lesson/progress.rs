@@ -54,8 +54,8 @@ impl Progress {
                 "warning: cannot read the progress in {file}: {cause}"
             ))
         })?;
-        let own = all.into_iter().filter(|it| it.course == self.course);
-        Ok(own.map(|it| it.challenge).collect())
+        let of_course = all.into_iter().filter(|it| it.course == self.course);
+        Ok(of_course.map(|it| it.challenge).collect())
     }
 
     /// Records a solved challenge, and returns a warning to show. A damaged file is set aside, and

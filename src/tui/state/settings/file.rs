@@ -98,22 +98,22 @@ struct Problem {
 }
 
 impl Problem {
-    fn new(title: &str, place: SourceSpan, hint: &str) -> Self {
+    fn new(title: &str, span: SourceSpan, hint: &str) -> Self {
         Self {
             title: escaped(title),
-            span: place.unwrap_or_default(),
+            span: span.unwrap_or_default(),
             hint: hint.to_owned(),
         }
     }
 
-    fn unknown(what: &str, written: &str, place: SourceSpan, known: &[impl AsRef<str>]) -> Self {
+    fn unknown(what: &str, written: &str, span: SourceSpan, known: &[impl AsRef<str>]) -> Self {
         let known: Vec<&str> = known.iter().map(AsRef::as_ref).collect();
         let hint = match nearest(written, known.iter().copied()) {
             Some(near) => format!("did you mean `{near}`?"),
             None if known.len() <= LISTED_MAX => format!("expected {}", listed(&known, "or")),
             None => "`kdrill config defaults` lists them".to_owned(),
         };
-        Self::new(&format!("unknown {what} `{written}`"), place, &hint)
+        Self::new(&format!("unknown {what} `{written}`"), span, &hint)
     }
 
     fn render(&self, name: &str, text: &str) -> String {
@@ -159,10 +159,10 @@ impl Entry<'_> {
 fn entries<'a>(table: &'a dyn TableLike, prefix: &str) -> Vec<Entry<'a>> {
     let below = |(key, item): (&str, &'a Item)| {
         let name = format!("{prefix}{key}");
-        let place = table.key(key).and_then(toml_edit::Key::span);
+        let span = table.key(key).and_then(toml_edit::Key::span);
         match item.as_table_like() {
             Some(inner) => entries(inner, &format!("{name}.")),
-            None => vec![Entry { name, place, item }],
+            None => vec![Entry { name, span, item }],
         }
     };
     table.iter().flat_map(below).collect()

@@ -168,8 +168,8 @@ fn jump(model: &mut Model, number: u8) -> Option<Effect> {
     let Layer::Sheet(Sheet::Why(chains)) = &model.layer else {
         return None;
     };
-    let moments = why::moments(chains);
-    let named = moments.get(usize::from(number).wrapping_sub(1)).copied();
+    let times = why::moments(chains);
+    let named = times.get(usize::from(number).wrapping_sub(1)).copied();
     named.map(|at| {
         model.layer = Layer::None;
         pause(model);
@@ -264,41 +264,41 @@ fn handle_response(model: &mut Model, msg: Msg) {
         Msg::Sought(sought) => seek(model, sought),
         // Multi-line output opens a sheet.
         Msg::Answered(Ok(output)) if output.contains('\n') => model.open(Sheet::Output(output)),
-        Msg::Answered(Ok(mut sentence)) => {
+        Msg::Answered(Ok(mut message)) => {
             model.prompt.clear();
             // A tool that prints nothing has succeeded.
-            if sentence.is_empty() {
-                sentence.push_str("done");
+            if message.is_empty() {
+                message.push_str("done");
             }
             model.layer = Layer::None;
-            model.notice = Some(Notice::Done(sentence));
+            model.notice = Some(Notice::Done(message));
         }
-        Msg::Answered(Err(trouble)) if model.layer == Layer::Prompt => {
-            model.prompt.trouble = Some(trouble);
+        Msg::Answered(Err(error)) if model.layer == Layer::Prompt => {
+            model.prompt.trouble = Some(error);
         }
-        Msg::Answered(Err(trouble)) => model.notice = Some(Notice::Failed(trouble)),
+        Msg::Answered(Err(error)) => model.notice = Some(Notice::Failed(error)),
         Msg::Completed(completion) => model.prompt.complete(&completion),
         Msg::Explained(chains) => model.open(Sheet::Why(chains)),
-        Msg::Restarted(sentence) => restart(model, sentence),
+        Msg::Restarted(message) => restart(model, message),
         Msg::NotRestarted(text) => model.open(Sheet::Problems(text)),
         Msg::Decided => {
             model.rehearsing = Rehearsing::Decided;
             pause(model);
             model.open(Sheet::Debrief);
         }
-        Msg::Refused(trouble) => {
+        Msg::Refused(error) => {
             model.prompt.clear();
             if model.layer == Layer::Prompt {
                 model.layer = Layer::None;
             }
-            model.notice = Some(Notice::Failed(trouble));
+            model.notice = Some(Notice::Failed(error));
         }
         Msg::Hinted(text) => model.open(Sheet::Hint(text)),
-        Msg::Cued(words) => {
+        Msg::Cued(caption) => {
             pause(model);
             let key = model.settings.keymap.key_of(&Msg::TogglePause);
             model.notice = Some(Notice::Done(format!(
-                "{key} resumes from this mark: {words}"
+                "{key} resumes from this mark: {caption}"
             )));
         }
         _ => {}
@@ -306,7 +306,7 @@ fn handle_response(model: &mut Model, msg: Msg) {
 }
 
 /// Resets the model for a restarted run, keeping the focus, zoom and speed.
-fn restart(model: &mut Model, sentence: String) {
+fn restart(model: &mut Model, message: String) {
     // A run that was over starts moving again; one that was paused stays so.
     let motion = match model.life {
         Life::Over => Motion::Running,
@@ -323,5 +323,5 @@ fn restart(model: &mut Model, sentence: String) {
         model.rehearsing = Rehearsing::UnderWay;
     }
     model.scroll = [0; crate::tui::state::pane::PANES];
-    model.notice = Some(Notice::Done(sentence));
+    model.notice = Some(Notice::Done(message));
 }

@@ -89,11 +89,11 @@ pub(super) fn claim(model: &Model, message: &Message) -> Option<DialogMsg> {
 /// branch, the menu's targets may not exist.
 pub(super) fn dismiss_menu(model: &mut Model, message: &Message) {
     use Msg::{Faster, Frame, Redraw, Resized, Slower, TogglePause};
-    let stays = matches!(
+    let keeps_menu = matches!(
         message,
         Message::Dashboard(Frame(_) | TogglePause | Slower | Faster | Resized | Redraw)
     );
-    if !stays
+    if !keeps_menu
         && model
             .dialog()
             .is_some_and(|it| matches!(it.kind, Kind::Menu(_)))

@@ -63,8 +63,8 @@ pub(super) fn update(model: &mut Model, message: RehearsalMsg, session: &Session
         }
         RehearsalMsg::AwaitDiagnosis => {
             let is_due = model.rehearsing == Rehearsing::UnderWay && session.awaits_diagnosis();
-            let has_asked = &mut model.view_mut().shift.has_prompted_for_diagnosis;
-            if !std::mem::replace(has_asked, is_due) && is_due {
+            let has_prompted = &mut model.view_mut().shift.has_prompted_for_diagnosis;
+            if !std::mem::replace(has_prompted, is_due) && is_due {
                 prompt_for_diagnosis(model, session);
             }
         }

@@ -134,13 +134,13 @@ fn a_command_that_fails_stays_to_be_mended_and_one_that_works_is_confirmed() {
     let mut model = model();
     send(&mut model, [Msg::OpenPrompt]);
     send(&mut model, typed("brokr kill 2"));
-    let asked = send(&mut model, [Msg::Accept]);
-    assert_eq!(asked, [Effect::Command("brokr kill 2".to_owned())]);
-    let trouble = Trouble {
+    let effects = send(&mut model, [Msg::Accept]);
+    assert_eq!(effects, [Effect::Command("brokr kill 2".to_owned())]);
+    let error = Trouble {
         text: "unknown command `brokr`".to_owned(),
         hint: Some("did you mean `broker`?".to_owned()),
     };
-    send(&mut model, [Msg::Answered(Err(trouble))]);
+    send(&mut model, [Msg::Answered(Err(error))]);
     assert_eq!(model.prompt.line.text(), "brokr kill 2");
     assert!(model.prompt.trouble.is_some());
     send(&mut model, typed("!"));
@@ -166,8 +166,8 @@ fn tab_asks_once_and_then_goes_round() {
     let mut model = model();
     send(&mut model, [Msg::OpenPrompt]);
     send(&mut model, typed("broker st"));
-    let asked = send(&mut model, [Msg::Complete]);
-    assert_eq!(asked, [Effect::Complete("broker st".to_owned())]);
+    let effects = send(&mut model, [Msg::Complete]);
+    assert_eq!(effects, [Effect::Complete("broker st".to_owned())]);
     let completion = Completion {
         start: 7,
         words: vec!["start".to_owned(), "stop".to_owned()],

@@ -58,20 +58,20 @@ fn number_end(bytes: &[u8], start: usize) -> usize {
     }
 }
 
-/// The columns of `text` to show where `room` are available.
-pub(super) fn shown(text: &str, room: u16) -> u16 {
-    if text.len() <= room.into() {
-        return room;
+/// The columns of `text` to show where `width` are available.
+pub(super) fn shown(text: &str, width: u16) -> u16 {
+    if text.len() <= width.into() {
+        return width;
     }
-    number_at(text, room).map_or(room, |it| it.start)
+    number_at(text, width).map_or(width, |it| it.start)
 }
 
-/// The longest beginning of `text` that fits into `room` columns and splits no number.
-pub(super) fn beginning(text: &str, room: u16) -> &str {
-    let (room, mut used) = (shown(text, room), 0_u16);
+/// The longest beginning of `text` that fits into `width` columns and splits no number.
+pub(super) fn beginning(text: &str, width: u16) -> &str {
+    let (width, mut used) = (shown(text, width), 0_u16);
     let end = text.char_indices().find(|&(_, c)| {
         used = used.saturating_add(char_width(c));
-        used > room
+        used > width
     });
     &text[..end.map_or(text.len(), |it| it.0)]
 }

@@ -77,13 +77,13 @@ pub(super) fn arrange(groups: [Vec<Row<'_>>; 3], page: usize) -> Vec<Row<'_>> {
     for (group, mut rows) in groups.into_iter().enumerate() {
         if overflows {
             rows.stable_sort_by_key(|row| {
-                let trouble = [
+                let failures = [
                     Activity::Fenced,
                     Activity::Abort,
                     Activity::Error,
                     Activity::Exit,
                 ];
-                let seen = trouble.map(|event| row.lane.last(event).is_some());
+                let seen = failures.map(|event| row.lane.last(event).is_some());
                 // A producer that starts late usually replaces one that failed.
                 let is_late = matches!(row.subject, Subject::Producer(_))
                     && row

@@ -17,9 +17,9 @@ pub(super) fn update(model: &mut Model, msg: &Msg) {
     let whole = model.view().axis_span.unwrap_or(model.run);
     match *msg {
         Msg::Help => model.open(Sheet::Help),
-        Msg::HelpOn(ref words) => {
+        Msg::HelpOn(ref text) => {
             model.open(Sheet::Help);
-            model.search.set(words);
+            model.search.set(text);
         }
         Msg::FocusNext => move_focus(model, 1),
         Msg::FocusPrevious => move_focus(model, -1),
@@ -79,11 +79,11 @@ pub(super) fn update(model: &mut Model, msg: &Msg) {
     }
 }
 
-fn move_focus(model: &mut Model, places: isize) {
+fn move_focus(model: &mut Model, steps: isize) {
     let panes = model
         .on_call_panes()
         .unwrap_or_else(|| model.settings.layouts.panes(model.settings.preset));
-    if let Some(pane) = cycle(&panes, &model.focus, places) {
+    if let Some(pane) = cycle(&panes, &model.focus, steps) {
         model.focus_on(*pane);
     }
 }
@@ -105,9 +105,9 @@ fn open_filter(model: &mut Model) {
     model.layer = Layer::Filter;
 }
 
-fn cycle_selected(model: &mut Model, places: isize) {
+fn cycle_selected(model: &mut Model, steps: isize) {
     if let Layer::Settings(setting) = model.layer {
-        model.change(|settings| settings.turn(setting, places));
+        model.change(|settings| settings.turn(setting, steps));
     }
 }
 
@@ -134,10 +134,10 @@ fn scroll(model: &mut Model, by: Scroll) {
     }
     let extent = model.extents[pane.index()];
     let layer_extent = model.layer_extent;
-    let (place, extent, by) = match &mut model.layer {
+    let (offset, extent, by) = match &mut model.layer {
         Layer::Settings(setting) => {
-            let places = if by == Scroll::Up { -1 } else { 1 };
-            *setting = *cycle(Setting::value_variants(), setting, places).unwrap_or(setting);
+            let steps = if by == Scroll::Up { -1 } else { 1 };
+            *setting = *cycle(Setting::value_variants(), setting, steps).unwrap_or(setting);
             return;
         }
         Layer::Sheet(_) | Layer::Search(_) => (&mut model.sheet_scroll, layer_extent, by),
@@ -146,14 +146,14 @@ fn scroll(model: &mut Model, by: Scroll) {
         _ => (&mut model.scroll[pane.index()], extent, by),
     };
     let page = extent.visible.saturating_sub(1).max(1);
-    let from = (*place).min(extent.scroll_max());
+    let from = (*offset).min(extent.scroll_max());
     let to = match by {
         Scroll::Up => from.saturating_sub(1),
         Scroll::Down => from.saturating_add(1),
         Scroll::PageUp => from.saturating_sub(page),
         Scroll::PageDown => from.saturating_add(page),
     };
-    *place = to.min(extent.scroll_max());
+    *offset = to.min(extent.scroll_max());
 }
 
 const fn reversed(by: Scroll) -> Scroll {
