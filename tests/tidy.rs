@@ -201,6 +201,7 @@ fn nothing_is_left_for_later() {
 fn only_hot_loops_compile_their_own_sort() {
     let allowed = [
         "compact/sort.rs",
+        "kafka/rdkafka_window.rs",
         "sim/cluster/broker/fetch_session.rs",
         "sim/runtime/queue/wheel.rs",
         "sim/workload/tally.rs",

@@ -10,8 +10,6 @@
 
 use smallvec::SmallVec;
 
-use crate::compact::Sort;
-
 const LISTED_MAX: usize = 256;
 /// Buckets per power of two, which gives two significant digits.
 const HALF: u64 = 128;
@@ -102,15 +100,19 @@ impl RdkafkaWindow {
 
     /// The buckets that have samples, in order, and how many each has.
     fn filled(&self) -> Vec<(u64, u64)> {
-        let counted = (0..).zip(self.buckets.iter().map(|&count| u64::from(count)));
-        let listed = self.listed.iter().map(|&bucket| (u64::from(bucket), 1));
-        let mut filled: Vec<_> = counted.filter(|it| it.1 > 0).chain(listed).collect();
-        filled.stable_sort_by_key(|it| it.0);
-        filled.dedup_by(|next, kept| {
-            kept.1 += if next.0 == kept.0 { next.1 } else { 0 };
-            next.0 == kept.0
-        });
-        filled
+        let mut listed = self.listed.to_vec();
+        listed.sort_unstable();
+        let runs = listed.chunk_by(|one, next| one == next);
+        let runs = runs.map(|run| (u64::from(run[0]), run.len() as u64));
+        if self.buckets.is_empty() {
+            return runs.collect();
+        }
+        let mut counts: Vec<u64> = self.buckets.iter().map(|&count| count.into()).collect();
+        for (bucket, count) in runs {
+            counts.resize(counts.len().max(bucket as usize + 1), 0);
+            counts[bucket as usize] += count;
+        }
+        (0..).zip(counts).filter(|(_, count)| *count > 0).collect()
     }
 
     fn quantile(&self, filled: &[(u64, u64)], hundredths: u64) -> u64 {

@@ -133,16 +133,17 @@ fn of_producer(session: &Session, producer: ProducerIndex) -> ProducerSummary {
     let sampler = insight.sampler();
     let config = session.simulation().config();
     let prefix = format!("producer.{}.", names::producer(config, producer));
-    let mut metrics: BTreeMap<String, MetricSummary> = reported(config, producer)
-        .into_iter()
-        .map(|metric| {
-            let last = metric.read(&insight.reading(session.simulation()));
-            let summary = summary(sampler.total(metric), last);
-            let path = metric.path(config);
-            let name = path.strip_prefix(prefix.as_str()).unwrap_or(&path);
-            (name.to_owned(), summary)
-        })
-        .collect();
+    let reading = insight.reading(session.simulation());
+    let mut named = Vec::new();
+    for group in reported(config, producer).chunk_by(|one, next| one.subject == next.subject) {
+        let path = group[0].subject.segments(config).join(".") + ".";
+        let subject = path.strip_prefix(prefix.as_str()).unwrap_or(&path);
+        named.extend(group.iter().map(|metric| {
+            let summary = summary(sampler.total(*metric), metric.read(&reading));
+            ([subject, metric.definition().name].concat(), summary)
+        }));
+    }
+    let mut metrics = BTreeMap::from_iter(named);
     for metric in Scope::Producer.metrics(Subject::Producer(producer)) {
         if let Some(series) = sampler.series_of(metric) {
             let summary = summary(Some(series.total()), series.last());

@@ -3,6 +3,9 @@
 
 /// `text` with its control and invisible characters escaped, so that it is safe for a terminal.
 pub fn escaped(text: &str) -> String {
+    if text.bytes().all(|byte| matches!(byte, b' '..=b'~')) {
+        return text.to_owned();
+    }
     let mut shown = String::with_capacity(text.len());
     for c in text.chars() {
         if is_harmless(c) {
