@@ -33,7 +33,17 @@ pub(crate) fn prefetch_from<T>(first: &T, bytes: usize) {
 #[inline]
 pub(crate) fn prefetch_start<T>(slice: &[T]) {
     const LINES_MAX: usize = 8;
-    if let Some(first) = slice.first() {
-        prefetch_from(first, size_of_val(slice).min(LINES_MAX * LINE));
+    let per_line = const {
+        if size_of::<T>() < LINE {
+            LINE / size_of::<T>()
+        } else {
+            1
+        }
+    };
+    let end = slice.len().min(LINES_MAX * per_line);
+    let mut index = 0;
+    while index < end {
+        prefetch_index(slice, index);
+        index += per_line;
     }
 }

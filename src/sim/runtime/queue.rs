@@ -7,12 +7,14 @@
 //! Events of the next milliseconds wait unsorted in a timing wheel, and are sorted a slot at a time
 //! shortly before they are due. Everything else waits in a heap.
 
+mod sorted;
 mod timers;
 mod wheel;
 
 use std::cmp::Ordering;
-use std::collections::{BinaryHeap, VecDeque};
+use std::collections::BinaryHeap;
 
+use sorted::Sorted;
 pub use timers::Timer;
 use timers::Timers;
 use wheel::Wheel;
@@ -42,7 +44,7 @@ const INSERTION_MAX: usize = 64;
 #[derive(Clone, Debug)]
 pub struct EventQueue<E> {
     /// Events of the slots that the wheel has passed, in order.
-    sorted: VecDeque<Entry<E>>,
+    sorted: Sorted<E>,
     wheel: Wheel<E>,
     heap: BinaryHeap<Entry<E>>,
     timers: Timers<E>,
@@ -70,7 +72,7 @@ impl<E: Copy> EventQueue<E> {
     /// An empty queue for entities with ranks below `ranks`.
     pub fn new(ranks: usize) -> Self {
         Self {
-            sorted: VecDeque::new(),
+            sorted: Sorted::new(),
             wheel: Wheel::new(),
             heap: BinaryHeap::new(),
             timers: Timers::new(),
@@ -120,11 +122,8 @@ impl<E: Copy> EventQueue<E> {
         if !self.wheel.has_passed(entry.at()) {
             return self.wheel.push(entry);
         }
-        let earlier = self.sorted.iter().take(INSERTION_MAX);
-        match earlier.take_while(|it| it.key < entry.key).count() {
-            0 => self.sorted.push_front(entry),
-            INSERTION_MAX => self.heap.push(entry),
-            index => self.sorted.insert(index, entry),
+        if !self.sorted.insert(entry, INSERTION_MAX) {
+            self.heap.push(entry);
         }
     }
 
@@ -135,7 +134,7 @@ impl<E: Copy> EventQueue<E> {
 
     /// No event is due before this time.
     pub fn next_at(&self) -> Option<SimTime> {
-        let near = self.sorted.front().map(|it| it.key);
+        let near = self.sorted.get(0).map(|it| it.key);
         let near = near.or_else(|| self.wheel.first_key()).unwrap_or(NEVER);
         let key = near.min(self.first_distant());
         (key != NEVER).then(|| time_of(key))
@@ -158,7 +157,7 @@ impl<E: Copy> EventQueue<E> {
             self.sort_more(limit);
         }
         let distant = self.first_distant();
-        let entry = match self.sorted.front() {
+        let entry = match self.sorted.get(0) {
             Some(first) if first.key < distant && first.at() > limit => None,
             Some(first) if first.key < distant => self.sorted.pop_front(),
             _ => self.pop_distant(limit),
@@ -175,7 +174,7 @@ impl<E: Copy> EventQueue<E> {
     /// Turns the wheel until enough events are sorted, or the next ones are far off.
     fn sort_more(&mut self, limit: SimTime) {
         while self.sorted.len() < LOOKAHEAD {
-            let (until, slack) = match self.sorted.front() {
+            let (until, slack) = match self.sorted.get(0) {
                 Some(first) => (first.at(), LOOKAHEAD_SLOTS),
                 None => (limit.min(time_of(self.first_distant())), 0),
             };
@@ -189,7 +188,7 @@ impl<E: Copy> EventQueue<E> {
     fn pop_distant(&mut self, limit: SimTime) -> Option<Entry<E>> {
         loop {
             self.sort_more(limit);
-            let near = self.sorted.front().map_or(NEVER, |it| it.key);
+            let near = self.sorted.get(0).map_or(NEVER, |it| it.key);
             let key = near.min(self.first_distant());
             if key == NEVER || time_of(key) > limit {
                 return None;

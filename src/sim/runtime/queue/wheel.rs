@@ -1,8 +1,7 @@
 //! The event queue's timing wheel: an unsorted event list for each short slot of the near future.
 
-use std::collections::VecDeque;
-
 use super::Entry;
+use super::sorted::Sorted;
 use crate::sim::cache::prefetch_start;
 use crate::sim::time::SimTime;
 
@@ -82,11 +81,7 @@ impl<E: Copy> Wheel<E> {
     /// Appends the events of the first occupied slot to `sorted`, unless that lies more than
     /// `slack` slots after `until`. Returns whether it did.
     #[inline]
-    pub(super) fn turn(
-        &mut self,
-        (until, slack): (SimTime, u64),
-        sorted: &mut VecDeque<Entry<E>>,
-    ) -> bool {
+    pub(super) fn turn(&mut self, (until, slack): (SimTime, u64), sorted: &mut Sorted<E>) -> bool {
         let Some(first) = self.first_occupied() else {
             if until != SimTime::NEVER {
                 self.next = self.next.max(slot_of(until));
@@ -107,9 +102,7 @@ impl<E: Copy> Wheel<E> {
         let list = &mut self.lists[usize::from(self.slots[slot])];
         self.len -= list.len();
         list.sort_unstable_by_key(|entry| entry.key);
-        for entry in list.iter() {
-            sorted.push_back(*entry);
-        }
+        sorted.extend(list);
         list.clear();
         if let Some(next) = self.first_occupied() {
             prefetch_start(&self.lists[usize::from(self.slots[(next % SLOTS) as usize])]);
