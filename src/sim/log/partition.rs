@@ -429,23 +429,17 @@ impl Partition {
 
     /// The lowest end offset that the leader knows of in the ISR, including pending members.
     fn committed_end(&self) -> Option<u64> {
-        if let [only] = self.replicas.as_slice()
-            && self.isr.first() == Some(&only.broker)
-        {
-            // The leader is the only replica.
-            return only.known_end_offset;
-        }
         let pending = self.pending_isr.as_deref().unwrap_or_default();
-        let add = |all: u128, broker: &BrokerIndex| all | 1 << broker.0;
-        let isr = pending.iter().fold(self.isr.iter().fold(0, add), add);
-        let mut lowest = None;
+        let is_member = |broker| self.isr.iter().chain(pending).any(|it| *it == broker);
+        let mut lowest = u64::MAX;
         for replica in self.replicas.as_slice() {
-            if isr >> replica.broker.0 & 1 == 1 {
-                let end = replica.known_end_offset?;
-                lowest = Some(lowest.map_or(end, |lowest| end.min(lowest)));
+            // A follower that has not fetched yet holds the high watermark where it is.
+            let end = replica.known_end_offset.unwrap_or(0);
+            if end < lowest && is_member(replica.broker) {
+                lowest = end;
             }
         }
-        lowest
+        (lowest < u64::MAX).then_some(lowest)
     }
 
     /// The size of the maximal ISR, which includes members that the controller has yet to confirm.

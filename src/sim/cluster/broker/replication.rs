@@ -247,9 +247,13 @@ impl Cluster {
             state.state = Fetching::Idle;
             return;
         }
-        for taken in std::mem::take(&mut self.fetchers[place].taking) {
+        let mut taking = std::mem::take(&mut self.fetchers[place].taking);
+        for taken in &taking {
             self.note_fetch(ctx, fetcher, taken.partition);
         }
+        // The next response reuses the buffer.
+        taking.clear();
+        self.fetchers[place].taking = taking;
         for index in std::mem::take(&mut self.fetchers[place].brought) {
             self.admit(ctx, fetcher, index);
         }
@@ -360,10 +364,13 @@ impl Cluster {
     fn serve(&mut self, ctx: &mut Context<'_>, follower: BrokerIndex, leader: BrokerIndex) {
         let place = self.fetcher_place(follower, leader);
         let limits = self.brokers[follower.index()].settings.replication;
-        let dirty = std::mem::take(&mut self.fetchers[place].dirty);
-        let (mut taking, mut left, mut bytes) = (SmallVec::new(), SmallVec::new(), 0);
+        let mut dirty = std::mem::take(&mut self.fetchers[place].dirty);
+        let mut taking = std::mem::take(&mut self.fetchers[place].taking);
+        // The first `left` of `dirty` stay for the next response.
+        let (indices, mut left, mut bytes) = (dirty.as_mut_slice(), 0, 0);
         let mut throttled = Vec::new();
-        for index in dirty {
+        for position in 0..indices.len() {
+            let index = indices[position];
             let is_throttled = self.partitions[index.index()].is_throttled;
             let may_send = !is_throttled || self.may_send(ctx, (follower, leader), index);
             let partition = self.partitions.untracked(index.index());
@@ -377,7 +384,8 @@ impl Cluster {
             let room = u64::from(limits.fetch_response_max_bytes).saturating_sub(bytes);
             replica.fetch_pending = room == 0 || !may_send;
             if replica.fetch_pending {
-                left.push(index);
+                indices[left] = index;
+                left += 1;
                 continue;
             }
             let limit = room.min(u64::from(limits.fetch_max_bytes));
@@ -398,14 +406,15 @@ impl Cluster {
             self.record_throttled(ctx.now, (follower, leader), sent);
         }
         let state = &mut self.fetchers[place];
-        if left.is_empty() {
+        if left == 0 {
             self.brokers[leader.index()].lagging &= !(1 << follower.0);
         }
-        state.dirty = left;
-        if taking.is_empty() && state.diverging.is_empty() {
+        dirty.truncate(left);
+        (state.dirty, state.taking) = (dirty, taking);
+        if state.taking.is_empty() && state.diverging.is_empty() {
             return;
         }
-        (state.taking, state.bytes) = (taking, bytes);
+        state.bytes = bytes;
         self.brokers[leader.index()].meters.replication_bytes_out += bytes;
         self.respond(ctx, follower, leader);
     }
