@@ -255,6 +255,7 @@ impl Connections {
         }
     }
 
+    #[inline(never)]
     fn settle_slot(&mut self, slot: Slot) {
         let connection = &self.list[slot as usize];
         if let Some(index) = self.busy.iter().position(|it| it.0 == slot) {

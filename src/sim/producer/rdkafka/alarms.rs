@@ -29,21 +29,21 @@ impl Alarms {
     /// The first thread from `from` on that is due, and the earliest alarm of those before it.
     pub(super) fn next_due(&self, from: u16, now: SimTime) -> (Option<BrokerIndex>, SimTime) {
         let alarms = self.0.as_slice();
-        let (mut due, mut earliest) = (None, SimTime::NEVER);
-        let precedes = |broker: BrokerIndex, due: Option<BrokerIndex>| {
-            broker.0 >= from && due.is_none_or(|due| broker < due)
-        };
-        for &(broker, at) in alarms {
-            if at <= now && precedes(broker, due) {
-                due = Some(broker);
+        let (mut due, mut earliest) = (u16::MAX, SimTime::NEVER);
+        for &(broker, at) in alarms.iter().filter(|(broker, _)| from <= broker.0) {
+            earliest = earliest.min(at);
+            if at <= now {
+                due = due.min(broker.0);
             }
         }
-        for &(broker, at) in alarms {
-            if precedes(broker, due) {
-                earliest = earliest.min(at);
-            }
+        if due == u16::MAX {
+            return (None, earliest);
         }
-        (due, earliest)
+        let before = alarms
+            .iter()
+            .filter(|(broker, _)| (from..due).contains(&broker.0));
+        let earliest = before.fold(SimTime::NEVER, |earliest, (_, at)| earliest.min(*at));
+        (Some(BrokerIndex(due)), earliest)
     }
 
     pub(super) fn of(&self, broker: BrokerIndex) -> SimTime {
