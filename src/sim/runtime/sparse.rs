@@ -42,12 +42,17 @@ impl IndexSet {
 
     /// All indexes from `start` on, then those before it.
     pub(crate) fn rotated(&self, start: u32) -> SmallVec<[u32; 16]> {
-        let (before, after) = self.0.split_at(self.0.partition_point(|&it| it < start));
-        let mut all = SmallVec::from_slice(after);
-        if !before.is_empty() {
-            all.extend_from_slice(before);
+        let all = self.as_slice();
+        let (before, after) = all.split_at(all.partition_point(|&it| it < start));
+        let mut inline = [0; 16];
+        if all.len() > inline.len() {
+            return [after, before].concat().into();
         }
-        all
+        // For so few, this is quicker than two calls of `memcpy`.
+        for (slot, index) in inline.iter_mut().zip(after.iter().chain(before)) {
+            *slot = *index;
+        }
+        SmallVec::from_buf_and_len(inline, all.len())
     }
 }
 
