@@ -170,10 +170,10 @@ fn one(
         outputs.begin_logs(folder, &session, &inputs)?;
     }
     finish(&mut session, request, outputs, interrupted)?;
-    let report = if request.format == Format::Csv {
-        Report::with_series(&session)
-    } else {
-        Report::of(&session)
+    let report = match request.format {
+        Format::Csv => Report::with_series(&session),
+        Format::Text => Report::without_producer_metrics(&session),
+        _ => Report::of(&session),
     };
     let is_printed = request.output.is_some() || !outputs::prints_trace(&request.outputs);
     let budget = match options.replay_budget {

@@ -36,6 +36,19 @@ impl Report {
     /// The report of `session`, which should be finished: expectations that are still pending count
     /// as inconclusive.
     pub fn of(session: &Session) -> Self {
+        let mut report = Self::without_producer_metrics(session);
+        let config = session.simulation().config();
+        for producer in session.simulation().exact_producers() {
+            if let Some(summary) = report.producers.get_mut(names::producer(config, producer)) {
+                summary.metrics = producer_metrics(session, producer);
+            }
+        }
+        report
+    }
+
+    /// [`Report::of`] for a format that does not show [`ProducerSummary::metrics`], which are most
+    /// of the work for a fleet.
+    pub(crate) fn without_producer_metrics(session: &Session) -> Self {
         let config = session.simulation().config();
         let by_topic = topics::totals(session);
         Self {
@@ -128,7 +141,7 @@ fn totals(session: &Session) -> Totals {
     }
 }
 
-fn of_producer(session: &Session, producer: ProducerIndex) -> ProducerSummary {
+fn producer_metrics(session: &Session, producer: ProducerIndex) -> BTreeMap<String, MetricSummary> {
     let insight = session.insight();
     let sampler = insight.sampler();
     let config = session.simulation().config();
@@ -150,6 +163,11 @@ fn of_producer(session: &Session, producer: ProducerIndex) -> ProducerSummary {
             metrics.insert(metric.definition().name.to_owned(), summary);
         }
     }
+    metrics
+}
+
+fn of_producer(session: &Session, producer: ProducerIndex) -> ProducerSummary {
+    let insight = session.insight();
     let errors = insight.errors(producer).iter();
     let latencies = Stage::ALL.into_iter().filter_map(|stage| {
         let found = insight.latency().percentiles(producer, stage)?;
@@ -163,7 +181,7 @@ fn of_producer(session: &Session, producer: ProducerIndex) -> ProducerSummary {
         Some((stage.name().replace(' ', "_"), latencies))
     });
     ProducerSummary {
-        metrics,
+        metrics: BTreeMap::new(),
         errors: errors
             .map(|(class, count)| (class.name().to_owned(), *count))
             .collect(),
