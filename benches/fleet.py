@@ -2,14 +2,17 @@
 """Measure production-shaped fleets, optionally beside another build of kdrill.
 
     benches/fleet.py target/release/kdrill --baseline /path/to/old/kdrill
+    benches/fleet.py target/release/kdrill --only medium-6s --instructions
     benches/fleet.py --print large > large.toml
 
-The builds alternate, and the median of each is reported. Linux only.
+The builds alternate, and the median of each is reported. Instruction counts need
+valgrind; unlike times, they do not depend on the machine's load. Linux only.
 """
 
 import argparse
 import json
 import os
+import shutil
 import statistics
 import subprocess
 import sys
@@ -170,6 +173,7 @@ LARGE = Fleet(brokers=30, topics=200, partitions=50, pods=5)
 WORKLOADS: dict[str, Fleet | OneProducer] = {
     "small": SMALL,
     "medium": MEDIUM,
+    "medium-6s": replace(MEDIUM, seconds=6),
     "medium-50-rules": replace(MEDIUM, has_rules=True),
     "large": LARGE,
     "large-focus": replace(LARGE, focus=5),
@@ -194,10 +198,47 @@ class Cost:
     megabytes: float
 
 
+def command(binary: Path, scenario: Path) -> list[str]:
+    return [str(binary.resolve()), "run", str(scenario), "--headless"]
+
+
+def builds_for(name: str, binaries: list[Path]) -> list[Path]:
+    return binaries[:1] if name in WITHOUT_BASELINE else binaries
+
+
+def instructions(binary: Path, scenario: Path) -> int:
+    """The instructions of one headless run, in all of its threads."""
+    counts = scenario.with_suffix(".cachegrind")
+    valgrind = ["valgrind", "--tool=cachegrind", "--cache-sim=no"]
+    valgrind.append(f"--cachegrind-out-file={counts}")
+    child = subprocess.run(
+        valgrind + command(binary, scenario), capture_output=True, check=False
+    )
+    if child.returncode != 0:
+        sys.exit(f"{binary} failed on {scenario.stem} under valgrind")
+    _, summary = counts.read_text().rsplit("summary:", 1)
+    return int(summary)
+
+
+def count_instructions(names: list[str], binaries: list[Path]) -> None:
+    columns = ["million", "per record", "old million", "ratio"]
+    print(f"\n{'instructions':16}" + "".join(f"{it:>12}" for it in columns))
+    with tempfile.TemporaryDirectory() as folder:
+        for name in names:
+            scenario = Path(folder, f"{name}.toml")
+            scenario.write_text(WORKLOADS[name].scenario())
+            builds = builds_for(name, binaries)
+            count, *baselines = (instructions(it, scenario) for it in builds)
+            row = f"{name:16}{count / 1e6:12.0f}"
+            row += f"{count / WORKLOADS[name].records():12.0f}"
+            for old in baselines:
+                row += f"{old / 1e6:12.0f}{count / old:12.3f}"
+            print(row, flush=True)
+
+
 def run(binary: Path, scenario: Path) -> Cost:
     """CPU time and peak resident memory of one headless run."""
-    command = [str(binary.resolve()), "run", str(scenario), "--headless"]
-    child = subprocess.Popen(command, stdout=subprocess.DEVNULL)
+    child = subprocess.Popen(command(binary, scenario), stdout=subprocess.DEVNULL)
     _, status, usage = os.wait4(child.pid, 0)
     if status != 0:
         sys.exit(f"{binary} failed on {scenario.stem}")
@@ -221,8 +262,7 @@ def measure(
             for name in names:
                 scenario = Path(folder, f"{name}.toml")
                 scenario.write_text(WORKLOADS[name].scenario())
-                builds = binaries[:1] if name in WITHOUT_BASELINE else binaries
-                for index, binary in enumerate(builds):
+                for index, binary in enumerate(builds_for(name, binaries)):
                     costs[name].setdefault(index, []).append(run(binary, scenario))
     return {name: [median(it) for it in costs[name].values()] for name in names}
 
@@ -255,14 +295,23 @@ def main() -> None:
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--only", nargs="+", choices=WORKLOADS, default=[*WORKLOADS])
     parser.add_argument("--print", choices=WORKLOADS, help="print a scenario and exit")
+    parser.add_argument(
+        "--instructions",
+        action="store_true",
+        help="also count instructions, which takes about 15 times as long as a run",
+    )
     args = parser.parse_args()
     if args.print:
         print(WORKLOADS[args.print].scenario(), end="")
     elif args.kdrill is None or args.rounds < 1:
         parser.error("give a binary and at least one round")
+    elif args.instructions and shutil.which("valgrind") is None:
+        parser.error("--instructions needs valgrind")
     else:
         binaries = [args.kdrill] + ([args.baseline] if args.baseline else [])
         report(measure(args.only, binaries, args.rounds))
+        if args.instructions:
+            count_instructions(args.only, binaries)
 
 
 if __name__ == "__main__":
