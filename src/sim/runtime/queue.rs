@@ -34,7 +34,9 @@ impl Rank {
 }
 
 /// Events that are sorted in advance, so that [`EventQueue::upcoming`] can name them.
-const LOOKAHEAD: usize = 12;
+const LOOKAHEAD: usize = 16;
+/// More events are sorted once fewer than this are left, so that one call sorts several slots.
+const LOOKAHEAD_MIN: usize = 8;
 /// The most slots past the next event that are sorted in advance.
 const LOOKAHEAD_SLOTS: u64 = 16;
 /// An event that would move more sorted events than this goes to the heap instead.
@@ -116,13 +118,16 @@ impl<E: Copy> EventQueue<E> {
     }
 
     fn insert(&mut self, entry: Entry<E>) {
-        if !self.wheel.reaches(entry.at()) {
-            return self.heap.push(entry);
+        if self.wheel.reaches(entry.at()) && !self.wheel.has_passed(entry.at()) {
+            self.wheel.push(entry);
+        } else {
+            self.insert_outside_wheel(entry);
         }
-        if !self.wheel.has_passed(entry.at()) {
-            return self.wheel.push(entry);
-        }
-        if !self.sorted.insert(entry, INSERTION_MAX) {
+    }
+
+    #[inline(never)]
+    fn insert_outside_wheel(&mut self, entry: Entry<E>) {
+        if !(self.wheel.reaches(entry.at()) && self.sorted.insert(entry, INSERTION_MAX)) {
             self.heap.push(entry);
         }
     }
@@ -153,7 +158,7 @@ impl<E: Copy> EventQueue<E> {
     /// Takes the next event, unless it is due after `limit`.
     #[inline]
     pub fn pop_until(&mut self, limit: SimTime) -> Option<(SimTime, E)> {
-        if self.sorted.len() < LOOKAHEAD {
+        if self.sorted.len() < LOOKAHEAD_MIN {
             self.sort_more(limit);
         }
         let distant = self.first_distant();
@@ -179,9 +184,10 @@ impl<E: Copy> EventQueue<E> {
                 None => (limit.min(time_of(self.first_distant())), 0),
             };
             if !self.wheel.turn((until, slack), &mut self.sorted) {
-                break;
+                return;
             }
         }
+        self.wheel.prefetch_next();
     }
 
     #[inline(never)]

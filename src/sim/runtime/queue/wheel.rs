@@ -64,13 +64,16 @@ impl<E: Copy> Wheel<E> {
         if *word & bit == 0 {
             *word |= bit;
             self.summary |= 1 << (slot / 64);
-            self.slots[slot] = self.free.pop().unwrap_or_else(|| {
-                self.lists.push(Vec::new());
-                (self.lists.len() - 1) as u16
-            });
+            self.slots[slot] = self.free.pop().unwrap_or_else(|| self.new_list());
         }
         self.lists[usize::from(self.slots[slot])].push(entry);
         self.len += 1;
+    }
+
+    #[cold]
+    fn new_list(&mut self) -> u16 {
+        self.lists.push(Vec::new());
+        (self.lists.len() - 1) as u16
     }
 
     pub(super) fn first_key(&self) -> Option<u128> {
@@ -104,10 +107,14 @@ impl<E: Copy> Wheel<E> {
         list.sort_unstable_by_key(|entry| entry.key);
         sorted.extend(list);
         list.clear();
+        true
+    }
+
+    /// Prefetches the events that the next turn takes.
+    pub(super) fn prefetch_next(&self) {
         if let Some(next) = self.first_occupied() {
             prefetch_start(&self.lists[usize::from(self.slots[(next % SLOTS) as usize])]);
         }
-        true
     }
 
     #[inline]
