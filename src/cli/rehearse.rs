@@ -96,10 +96,9 @@ impl Rehearse {
         let named = named.transpose().map_err(refuse)?;
         let own = &self.options.own;
         // Other options can refer to the names of the incident as written.
-        let picks_variant = is_interactive
-            && (args.seed.is_none() && own.on.is_none() && own.overrides().is_empty())
-            && checklist.is_none()
+        let can_vary = (args.seed.is_none() && own.on.is_none() && own.overrides().is_empty())
             && matches!(named, None | Some(Source::Embedded(_)));
+        let picks_variant = can_vary && is_interactive && checklist.is_none();
         let drawn = || picks_variant.then(|| 1 + fresh_seed() % DRAWN_VARIANTS);
         let variant = own.variant.or_else(drawn).unwrap_or(0);
         // Without a name or variant, each invocation gets a new random seed.
@@ -121,7 +120,11 @@ impl Rehearse {
             None => self.any_incident(setting),
         };
         let (name, arranged) = arranged.map_err(refuse)?;
-        let arguments = setting.arguments(&name, &arranged);
+        let mut arguments = setting.arguments(&name, &arranged);
+        if can_vary && variant == 0 && seed.is_none() {
+            // Without the option, a terminal would draw a variant.
+            arguments += " --variant 0";
+        }
         let request = Request {
             source: arranged.source,
             seed,

@@ -112,10 +112,11 @@ impl Word {
         self.modes.is_empty() || self.modes.iter().any(|mode| active.contains(mode))
     }
 
-    /// The modes that have the word, such as "a rehearsal or a lesson".
-    fn required_modes(&self) -> String {
-        let names: Vec<_> = self.modes.iter().map(|mode| mode.name()).collect();
-        listed(&names, "or")
+    /// The error for using the word in `line`, unless it exists in the `active` modes.
+    fn unavailable(&self, line: &str, active: &[Mode]) -> Option<CommandProblem> {
+        let modes: Vec<_> = self.modes.iter().map(|mode| mode.name()).collect();
+        let message = format!("only {} has this command", listed(&modes, "or"));
+        (!self.exists_in(active)).then(|| CommandProblem::on_line(message, line))
     }
 }
 
@@ -150,12 +151,7 @@ pub(crate) fn parse_session_command(
     let Parser::Session(parse) = word.parser else {
         return None;
     };
-    Some(if word.exists_in(active) {
-        parse(line, names)
-    } else {
-        let message = format!("only {} has this command", word.required_modes());
-        Err(CommandProblem::on_line(message, line))
-    })
+    Some((word.unavailable(line, active)).map_or_else(|| parse(line, names), Err))
 }
 
 /// The names of the words that exist in the `active` modes.
@@ -164,19 +160,30 @@ pub(crate) fn names(active: &[Mode]) -> impl Iterator<Item = &'static str> {
     words.map(Word::name)
 }
 
-/// A hint for a line that the shell has rejected, if it starts with a word of another mode or with
-/// a misspelt one.
-pub(crate) fn hint(line: &str, cluster: &Names, active: &[Mode]) -> Option<String> {
+/// Improves the shell's error for a line that starts with a word of another mode, or with a
+/// misspelt word.
+pub(crate) fn explain(
+    problem: CommandProblem,
+    line: &str,
+    cluster: &Names,
+    active: &[Mode],
+) -> CommandProblem {
     if let Some(word) = word(line) {
-        let is_elsewhere = !word.exists_in(active) && !matches!(word.parser, Parser::Session(_));
-        let hint = || format!("only {} has `{}`", word.required_modes(), word.name());
-        return is_elsewhere.then(hint);
+        // With more text, the error may be that of another command in the line.
+        let is_alone = !line.contains(['\n', ';', '&', '|']);
+        return match word.unavailable(line, active) {
+            Some(unavailable) if is_alone => unavailable,
+            _ => problem,
+        };
     }
     let others = super::complete("", 0, cluster);
     let mut known: Vec<&str> = names(active).collect();
     known.extend(others.iter().map(|offer| offer.text.as_str()));
-    let near = word(nearest(line.split_whitespace().next()?, known)?)?;
-    Some(format!("did you mean `{}`?", near.name()))
+    let first = line.split_whitespace().next().unwrap_or_default();
+    match nearest(first, known).and_then(word) {
+        Some(near) => problem.hint(format!("did you mean `{}`?", near.name())),
+        None => problem,
+    }
 }
 
 /// The usage and help of the words of one mode. `None` gives those of every run, and the shell's.

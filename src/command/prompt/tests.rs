@@ -1,14 +1,20 @@
 //! Tests of the prompt's grammar: modes, hints, and the boundary with the shell.
 
 use super::table::{Line, RehearsalCommand, RunbookCommand, SessionCommand, WORDS};
-use super::{Mode, hint, parse, parse_session_command, reference};
-use crate::command::{self, Names};
+use super::{Mode, explain, parse, parse_session_command, reference};
+use crate::command::{self, CommandProblem, Names};
 use crate::sim::time::SimSpan;
 
 const ALL: [Mode; 4] = [Mode::Rehearsal, Mode::Lesson, Mode::Console, Mode::Plain];
 
 fn cluster() -> Names {
     Names::for_tests(&["trips"], &[1], &[("events", 1)])
+}
+
+/// The error that the user sees if the shell rejects `line`.
+fn rejected(line: &str, active: &[Mode]) -> CommandProblem {
+    let problem = CommandProblem::on_line("from the shell", line);
+    explain(problem, line, &cluster(), active)
 }
 
 #[test]
@@ -28,7 +34,7 @@ fn every_word_is_unique_and_is_in_the_help_of_its_modes() {
 }
 
 #[test]
-fn a_word_of_another_mode_goes_to_the_shell_and_its_hint_names_the_mode() {
+fn a_word_of_another_mode_goes_to_the_shell_and_its_error_names_the_mode() {
     let names = cluster();
     assert_eq!(
         parse("hint", &names, &[Mode::Lesson]),
@@ -36,8 +42,8 @@ fn a_word_of_another_mode_goes_to_the_shell_and_its_hint_names_the_mode() {
     );
     assert_eq!(parse("hint", &names, &[Mode::Plain]), Line::Shell);
     assert_eq!(
-        hint("hint", &names, &[]).unwrap(),
-        "only a rehearsal or a lesson has `hint`"
+        rejected("hint", &[]).message,
+        "only a rehearsal or a lesson has this command"
     );
     let refused = parse_session_command("diagnose quota", &names, &[]).unwrap();
     assert_eq!(
@@ -48,14 +54,13 @@ fn a_word_of_another_mode_goes_to_the_shell_and_its_hint_names_the_mode() {
 
 #[test]
 fn only_a_word_of_an_active_mode_is_suggested() {
-    let names = cluster();
-    assert_eq!(hint("hnit", &names, &ALL).unwrap(), "did you mean `hint`?");
+    assert_eq!(rejected("hnit", &ALL).hint.unwrap(), "did you mean `hint`?");
     assert_ne!(
-        hint("hnit", &names, &[]).as_deref(),
+        rejected("hnit", &[]).hint.as_deref(),
         Some("did you mean `hint`?")
     );
     // The word is right, so the hint of its own error stays.
-    assert_eq!(hint("logs nowhere", &names, &[]), None);
+    assert_eq!(rejected("logs nowhere", &[]).hint, None);
 }
 
 #[test]

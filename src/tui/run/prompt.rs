@@ -114,10 +114,13 @@ fn run_line(run: &mut Run, line: Line, input: &str) -> Message {
         }
         Line::Invalid(problem) => Msg::Answered(Err(Trouble::of(problem))),
         Line::Session(_) | Line::Runbook(_) | Line::Plain(_) | Line::Shell => {
-            Msg::Answered(run_in_shell(run, input).map_err(|mut problem| {
-                problem.hint =
-                    prompt::hint(input, run.session.names(), &run.modes()).or(problem.hint);
-                Trouble::of(problem)
+            Msg::Answered(run_in_shell(run, input).map_err(|problem| {
+                Trouble::of(prompt::explain(
+                    problem,
+                    input,
+                    run.session.names(),
+                    &run.modes(),
+                ))
             }))
         }
     };
