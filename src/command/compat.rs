@@ -1,4 +1,5 @@
-//! Public `command::parse` entry point, kept for API compatibility; kdrill no longer calls it.
+//! The released parser of fault and tool commands, `command::parse`. It is kept for API
+//! compatibility; kdrill no longer calls it.
 
 use super::{Command, CommandProblem, Names, parse_action};
 

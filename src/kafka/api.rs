@@ -1,4 +1,4 @@
-//! The APIs of Kafka's protocol that simulated clients use.
+//! The request types of Kafka's protocol that simulated clients send, such as Produce and Metadata.
 
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, strum::Display, strum::EnumString, strum::VariantNames,

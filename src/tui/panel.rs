@@ -1,5 +1,6 @@
-//! The dashboard's panes: the `Panel` trait, and the choice of a panel for each pane and view. A
-//! panel first reads its data from the session into plain values, then draws them.
+//! The contents of the dashboard's panes. A pane is a place on the screen with one or more views,
+//! and a `Panel` implements one view. A panel first reads its data from the session into plain
+//! values, then draws them.
 
 mod activity;
 mod background;

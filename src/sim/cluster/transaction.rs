@@ -4,7 +4,7 @@
 //! An id maps to a partition of `__transaction_state`, whose leader is its coordinator. `metadata`
 //! is the state machine, `state_log` persists its transitions, `requests` serves producers,
 //! `verification` serves partition leaders, `markers` writes commit and abort markers, `timeouts`
-//! aborts overdue transactions, `offsets` is the group coordinator's part, `peers` carries
+//! aborts overdue transactions, `offsets` commits consumer offsets in transactions, `peers` carries
 //! inter-broker requests, and `tool` and `terminate` implement `kafka-transactions.sh`.
 //!
 //! Source: `TransactionCoordinator`, `TransactionStateManager`, `TransactionMarkerChannelManager`,

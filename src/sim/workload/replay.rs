@@ -1,5 +1,5 @@
-//! The records that a topic-copying producer load (`replay`) has read from another topic and will
-//! re-send, and its read position.
+//! The state of a producer load that copies another topic (the scenario key `replay`): the records
+//! that it has read and will send, and its read position. It is unrelated to replaying a run.
 
 use std::sync::Arc;
 

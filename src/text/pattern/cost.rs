@@ -1,5 +1,6 @@
-//! Upper estimates of the work that a user's regular expression takes, because the regex engines do
-//! not report it. A unit is about a nanosecond of a release build.
+//! Upper estimates of the work that a user's regular expression takes, for the work limit of a
+//! prompt command, because the regex engines do not report it. A unit is about a nanosecond of a
+//! release build.
 
 use fancy_regex::{Assertion, Expr};
 

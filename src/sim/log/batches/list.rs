@@ -1,8 +1,8 @@
 //! The in-memory list of a partition log's batches, in offset order.
 //!
-//! While a replica is down, everything that it lacks is kept, because an unclean election must
-//! report which records it loses. The older part of such a backlog is packed, and shared between
-//! clones.
+//! While a replica is down, all batches that it has missed are kept, because an unclean election
+//! must report which records it loses. The older part of such a backlog is packed, and shared
+//! between snapshots of the simulation.
 
 use std::collections::VecDeque;
 use std::sync::Arc;

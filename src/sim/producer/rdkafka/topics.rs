@@ -1,4 +1,5 @@
-//! Applies responses to librdkafka's view of topics: existence, partition counts and leaders.
+//! Applies Metadata responses and Produce errors to librdkafka's view of topics: existence,
+//! partition counts and leaders.
 //!
 //! Source: `rd_kafka_topic_metadata_update`, `rd_kafka_topic_set_notexists`, `…_set_exists`,
 //! `…_set_error`, `rd_kafka_topic_partition_cnt_update`, `rd_kafka_toppar_leader_update`,

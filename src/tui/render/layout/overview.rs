@@ -1,6 +1,6 @@
-//! The dashboard's default (overview) layout: the four main panes, the activity and the ledger. The
-//! other panes share the activity's slot, unless the terminal is wide. Space goes to panes that
-//! have something to show.
+//! The dashboard's default (overview) layout: the four main panes, the activity pane and the ledger
+//! pane. The other panes take turns in the activity pane's place, unless the terminal is wide.
+//! Space goes to panes that have something to show.
 
 use ratatui::layout::Rect;
 
