@@ -185,3 +185,22 @@ metric = \"ledger.records-sent\"
 above = 50";
     crate::support::assert_kept(&written(client, hangs));
 }
+
+#[test]
+fn a_crash_abandons_messages_that_expired_without_a_partition_and_were_never_polled() {
+    let session = crate::support::run_text(
+        r#"
+        scenario = { format = 1, title = "Never polled", duration = "20s" }
+        cluster.brokers = 1
+        topic = [{ name = "t", partitions = 1, replication-factor = 1 }]
+        timeline = [{ at = "0s", do = "link cut p *" }, { at = "10s", do = "producer crash p" }]
+        [[producer]]
+        name = "p"
+        client = "librdkafka"
+        config."message.timeout.ms" = 2000
+        load = [{ topic = "t", rate = 10, records = 20, poll = "never", value.bytes = 10 }]
+        "#,
+    );
+    let totals = Report::of(&session).totals;
+    assert_eq!((totals.records_sent, totals.records_abandoned), (20, 20));
+}

@@ -6,6 +6,7 @@
 use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::sim::fact::{Disconnect, Fact, Flow, UnassignedEnd};
 use crate::sim::producer::api::Closing;
+use crate::sim::producer::rdkafka::reports::Outcome;
 use crate::sim::producer::rdkafka::{Rdkafka, Woken, exception};
 use crate::sim::runtime::context::Context;
 use crate::sim::time::SimTime;
@@ -101,10 +102,12 @@ impl Rdkafka {
             let runs = batch.runs.iter();
             stretches.extend(runs.map(|run| (batch.toppar, run.first, run.count)));
         }
-        let mut lost = 0;
+        let (mut lost, mut unassigned) = (0, Vec::new());
         for report in self.reports.take() {
             if let Some((place, first)) = report.at {
                 stretches.push((place, first, report.records));
+            } else if let Outcome::Failed { topic, .. } = report.outcome {
+                unassigned.push((topic, report.records));
             }
         }
         for (place, first_ordinal, records) in stretches.into_iter().filter(|(.., n)| *n > 0) {
@@ -121,7 +124,9 @@ impl Rdkafka {
             ctx.flow(self.rank, flow);
         }
         for topic in self.used_topics() {
-            let records = self.topics[topic.index()].unassigned.len() as u32;
+            unassigned.push((topic, self.topics[topic.index()].unassigned.len() as u32));
+        }
+        for (topic, records) in unassigned {
             if records > 0 {
                 lost += u64::from(records);
                 let flow = Flow::Unassigned {
