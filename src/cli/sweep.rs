@@ -20,7 +20,8 @@ Values of --vary:
 Kafka properties accept units here, such as buffer.memory=32MiB.
 
 Exit codes: 0 the sweep finished, 1 --find found no value at which the expectations hold, \
-2 invalid usage, scenario or results file, 4 a file could not be written, 130 stopped early.";
+2 invalid usage, scenario or results file, 3 as 1, but some values are inconclusive, 4 a file \
+could not be written, 130 stopped early.";
 
 const MERGE_HELP: &str = "Exit codes: those of the sweep or swarm; 2 if a shard is missing, \
     incomplete, repeated or mismatched.";

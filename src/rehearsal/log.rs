@@ -173,7 +173,8 @@ impl CommandLog {
     }
 
     fn insert(&mut self, entry: Entry) {
-        if entry.kind != Kind::Change && self.entries.len() >= DEEDS_MAX {
+        let decides_result = matches!(entry.kind, Kind::Change | Kind::Hint(_) | Kind::GaveUp);
+        if !decides_result && self.entries.len() >= DEEDS_MAX {
             return;
         }
         for scheduled in &entry.scheduled {

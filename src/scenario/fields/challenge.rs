@@ -84,7 +84,7 @@ static LIMIT: TableSpec = TableSpec {
 
 static CONTROL: TableSpec = TableSpec {
     name: "[[challenge.control]]",
-    help: "A choice between variants of the scenario",
+    help: "A choice between versions of the scenario",
     fields: &[
         required("name", Kind::Name, "its key in the controls and `what-if`"),
         required("meaning", Kind::Text, "a few words beside the name"),
