@@ -7,6 +7,9 @@ pub(super) mod request;
 pub mod source;
 pub mod transaction;
 
+/// Bytes of a TCP segment without payload (handshake, reset): IPv4 and TCP headers.
+pub(super) const SEGMENT_BYTES: u32 = 40;
+
 /// An inter-broker call's slot in its pool, and the slot's use count, which detects stale ids.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct PeerCallId {

@@ -16,6 +16,7 @@ use crate::sim::consumer::in_flight::{About, InFlight, Sent};
 use crate::sim::fact::Disconnect;
 use crate::sim::fact::log_event::NetworkEvent;
 use crate::sim::ids::BrokerIndex;
+use crate::sim::protocol::SEGMENT_BYTES;
 use crate::sim::protocol::consumer::{CallId, ConnectionId, ConsumerRequest, ConsumerResponse};
 use crate::sim::runtime::access::{Handshake, Progress};
 use crate::sim::runtime::context::Context;
@@ -24,8 +25,6 @@ use crate::sim::runtime::network::{Lane, Way};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::ConnectionState;
 
-/// Bytes of a TCP segment without payload.
-const SEGMENT_BYTES: u32 = 40;
 /// The `JoinGroup` timeout's margin above `max.poll.interval.ms`
 /// (`AbstractCoordinator.JOIN_GROUP_TIMEOUT_LAPSE`).
 const JOIN_TIMEOUT_LAPSE: SimSpan = SimSpan::from_seconds(5);

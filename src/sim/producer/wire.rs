@@ -4,6 +4,7 @@
 use crate::sim::command::operation::{Address, AddressFault};
 use crate::sim::config::environment::ClientIndex;
 use crate::sim::producer::connections::{Connections, InFlight, Slot};
+use crate::sim::protocol::SEGMENT_BYTES;
 use crate::sim::protocol::request::{ApiKey, RequestId};
 use crate::sim::runtime::access::{Handshake, Progress};
 use crate::sim::runtime::context::Context;
@@ -11,9 +12,6 @@ use crate::sim::runtime::event::{Channel, Event, Message};
 use crate::sim::runtime::network::Way;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::ConnectionState;
-
-/// Bytes of a TCP segment without payload.
-const SEGMENT_BYTES: u32 = 40;
 
 /// `net.ipv4.tcp_syn_retries`.
 const SYN_RETRIES: u8 = 6;

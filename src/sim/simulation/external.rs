@@ -19,6 +19,7 @@ use crate::sim::config::{ClientConfig, TOPICS_MAX, TopicConfig};
 use crate::sim::fact::{Acknowledged, BrokerState, Flow};
 use crate::sim::ids::{BrokerIndex, ConsumerIndex, PartitionIndex, ProducerIndex, TopicIndex};
 use crate::sim::log::partition::Partition;
+use crate::sim::protocol::SEGMENT_BYTES;
 use crate::sim::protocol::consumer::{ConsumerRequest, ConsumerResponse};
 use crate::sim::protocol::external::{Details, Exchange, ExternalEvent, ExternalRequest};
 use crate::sim::protocol::metadata::Image;
@@ -30,9 +31,6 @@ use crate::sim::runtime::queue::Rank;
 use crate::sim::simulation::Simulation;
 use crate::sim::time::SimTime;
 use crate::sim::view::ProcessState;
-
-/// Bytes of a TCP segment without payload.
-const SEGMENT_BYTES: u32 = 40;
 
 #[derive(Clone, Debug)]
 pub(super) struct External {

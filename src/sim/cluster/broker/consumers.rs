@@ -9,14 +9,13 @@ use crate::sim::cluster::Cluster;
 use crate::sim::cluster::broker::sockets::Write;
 use crate::sim::cluster::broker::{Process, authorize};
 use crate::sim::ids::{BrokerIndex, ConsumerIndex, PartitionIndex, TopicIndex};
+use crate::sim::protocol::SEGMENT_BYTES;
 use crate::sim::protocol::consumer::{CallId, ConnectionId, ConsumerRequest, ConsumerResponse};
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::{Event, Message};
 use crate::sim::runtime::network::Way;
 use crate::sim::runtime::queue::Rank;
 
-/// Bytes of a TCP segment without payload.
-const SEGMENT_BYTES: u32 = 40;
 /// Bytes of a small response.
 const SMALL_RESPONSE_BYTES: u32 = 50;
 /// Bytes per partition in a `ListOffsets` response.

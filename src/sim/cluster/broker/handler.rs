@@ -18,6 +18,7 @@ use crate::sim::config::{Config, MovedLeader};
 use crate::sim::fact::symptom::Detail;
 use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex};
 use crate::sim::log::partition::{Purgatory, Waiting};
+use crate::sim::protocol::SEGMENT_BYTES;
 use crate::sim::protocol::metadata::Image;
 use crate::sim::protocol::request::{ApiKey, RequestId};
 use crate::sim::protocol::transaction::TxnAnswer;
@@ -26,9 +27,6 @@ use crate::sim::runtime::event::{Channel, Event, Message};
 use crate::sim::runtime::network::Way;
 use crate::sim::runtime::queue::Rank;
 use crate::sim::time::SimSpan;
-
-/// Bytes of a TCP segment without payload (handshake, reset): IPv4 and TCP headers.
-const SEGMENT_BYTES: u32 = 40;
 
 impl Cluster {
     /// Accepts or refuses a producer's connection attempt.

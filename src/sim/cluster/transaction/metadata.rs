@@ -68,7 +68,7 @@ pub enum Decision {
     /// Reject it with this error.
     Refuse(ErrorCode),
     /// Respond with success; no state changes.
-    ConsumerResponse,
+    Respond,
     /// Write this state before responding.
     Write(Box<TransactionMetadata>),
 }
@@ -199,7 +199,7 @@ impl TransactionMetadata {
         let is_open = self.state == TransactionState::Ongoing;
         let is_in = |participant| self.participants.contains(participant);
         if is_open && participants.iter().all(is_in) {
-            return Decision::ConsumerResponse;
+            return Decision::Respond;
         }
         let mut next = Self {
             state: TransactionState::Ongoing,
@@ -258,7 +258,7 @@ impl TransactionMetadata {
                 ..self.clone()
             }),
             (State::CompleteCommit, TransactionResult::Commit)
-            | (State::CompleteAbort, TransactionResult::Abort) => Decision::ConsumerResponse,
+            | (State::CompleteAbort, TransactionResult::Abort) => Decision::Respond,
             (State::PrepareCommit, TransactionResult::Commit)
             | (State::PrepareAbort, TransactionResult::Abort) => {
                 Decision::Refuse(ErrorCode::ConcurrentTransactions)
@@ -301,7 +301,7 @@ impl TransactionMetadata {
             | (State::CompleteAbort, TransactionResult::Abort)
                 if is_retry =>
             {
-                Decision::ConsumerResponse
+                Decision::Respond
             }
             (State::CompleteCommit | State::CompleteAbort, _) if is_retry => invalid,
             (State::Ongoing, _) | (_, TransactionResult::Abort) => {
@@ -431,7 +431,7 @@ mod tests {
         let aborted = open().fence(TWO, NOW).unwrap().complete(NOW);
         assert_eq!(
             end(&aborted, 0, TransactionResult::Abort),
-            Decision::ConsumerResponse
+            Decision::Respond
         );
         let invalid = Decision::Refuse(ErrorCode::InvalidTxnState);
         assert_eq!(end(&aborted, 0, TransactionResult::Commit), invalid);
@@ -468,7 +468,7 @@ mod tests {
             NOW,
             || 4003,
         );
-        assert_eq!(retried, Decision::ConsumerResponse);
+        assert_eq!(retried, Decision::Respond);
     }
 
     #[test]

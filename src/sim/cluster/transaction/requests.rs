@@ -188,7 +188,7 @@ impl Cluster {
                 self.fence_transaction(ctx, (at, place), Then::Fenced(Some(id)));
             }
             Decision::Refuse(error) => self.refuse_transaction(ctx, request, error),
-            Decision::ConsumerResponse => {
+            Decision::Respond => {
                 self.reply(ctx, request, TxnAnswer::Producer(metadata.producer()));
             }
             Decision::Write(target) => {
@@ -264,7 +264,7 @@ impl Cluster {
         };
         match metadata.add(owner.producer, participants, version, ctx.now) {
             Decision::Refuse(error) => Some(Err(error)),
-            Decision::ConsumerResponse => Some(Ok(())),
+            Decision::Respond => Some(Ok(())),
             Decision::Write(target) => {
                 self.write_state(ctx, (at, place), target, Then::Added(adder));
                 None
@@ -316,7 +316,7 @@ impl Cluster {
         let new_producer_id = || self.controller.next_producer_id(at);
         match metadata.end(owner.producer, how, ctx.now, new_producer_id) {
             Decision::Refuse(error) => self.refuse_transaction(ctx, (at, id), error),
-            Decision::ConsumerResponse => {
+            Decision::Respond => {
                 let answer = TxnAnswer::Producer(metadata.producer());
                 self.reply(ctx, (at, id), answer);
             }

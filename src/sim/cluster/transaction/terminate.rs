@@ -83,7 +83,7 @@ impl Cluster {
                 }
                 ask_again(ctx, place, tries);
             }
-            Decision::Refuse(_) | Decision::ConsumerResponse => {}
+            Decision::Refuse(_) | Decision::Respond => {}
             Decision::Write(target) => {
                 self.write_state(ctx, (at, place), target, Then::Terminated(tries));
             }
