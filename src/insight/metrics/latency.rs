@@ -115,6 +115,10 @@ impl Latency {
                 _ => None,
             })
             .peekable();
+        // Most of a fleet shares the last set, and its requests mostly take the same time in a
+        // stage. Equal values are counted here, by stage, and recorded together.
+        let mut repeated = [Repeated::default(); Stage::ALL.len()];
+        let last = self.sets.len().saturating_sub(1);
         while let Some(&first) = batches.peek() {
             let further = first.producer.index().checked_sub(PRODUCERS_MAX);
             let mut producer_histogram = further.map(|index| {
@@ -123,7 +127,6 @@ impl Latency {
                 }
                 &mut self.further_totals[index]
             });
-            let last = self.sets.len().saturating_sub(1);
             let Some(set) = self.sets.get_mut(first.producer.index().min(last)) else {
                 return;
             };
@@ -147,8 +150,18 @@ impl Latency {
                 (Stage::Replication, first.appended, first.answered),
                 (Stage::NetworkBack, first.answered, first.at),
             ] {
-                record(&mut set[stage as usize], (from, to), together);
+                let histogram = &mut set[stage as usize];
+                match further {
+                    Some(_) => repeated[stage as usize].add(histogram, micros(from, to), together),
+                    None => record(histogram, (from, to), together),
+                }
             }
+        }
+        for (rest, histogram) in repeated
+            .iter_mut()
+            .zip(self.sets.last_mut().into_iter().flatten())
+        {
+            rest.flush(histogram);
         }
     }
 
@@ -237,9 +250,35 @@ fn of_one_request(a: &Acknowledged, b: &Acknowledged) -> bool {
 }
 
 fn record(histogram: &mut Histogram<u32>, (from, to): (SimTime, SimTime), batches: u32) {
-    let micros = to.since(from).as_nanos() / 1_000;
     // It resizes itself to any value, so recording cannot fail.
-    let _recorded = histogram.record_n(micros, batches);
+    let _recorded = histogram.record_n(micros(from, to), batches);
+}
+
+fn micros(from: SimTime, to: SimTime) -> u64 {
+    to.since(from).as_nanos() / 1_000
+}
+
+/// Batches of equal latency that are not yet in their histogram.
+#[derive(Clone, Copy, Default)]
+struct Repeated {
+    micros: u64,
+    batches: u32,
+}
+
+impl Repeated {
+    fn add(&mut self, histogram: &mut Histogram<u32>, micros: u64, batches: u32) {
+        if micros != self.micros {
+            self.flush(histogram);
+            self.micros = micros;
+        }
+        self.batches += batches;
+    }
+
+    fn flush(&mut self, histogram: &mut Histogram<u32>) {
+        if self.batches > 0 {
+            let _recorded = histogram.record_n(self.micros, std::mem::take(&mut self.batches));
+        }
+    }
 }
 
 fn empty() -> Histogram<u32> {
@@ -277,6 +316,29 @@ mod tests {
             answered,
             at,
         })
+    }
+
+    #[test]
+    fn the_shared_set_counts_what_one_producer_would() {
+        let times = [
+            [0, 5, 6, 26, 27, 28],
+            [1, 6, 7, 27, 30, 31],
+            [2, 7, 9, 29, 32, 33],
+        ];
+        let (mut single, mut fleet) = (Latency::new(1), Latency::new(PRODUCERS_MAX + 3));
+        single.observe(&times.map(|millis| batch(0, millis)));
+        let producers = PRODUCERS_MAX as u16..;
+        let flows: Vec<_> = producers
+            .zip(times)
+            .map(|(index, millis)| batch(index, millis))
+            .collect();
+        fleet.observe(&flows);
+        for stage in Stage::ALL {
+            assert_eq!(
+                fleet.percentiles_of_all(stage),
+                single.percentiles_of_all(stage)
+            );
+        }
     }
 
     #[test]

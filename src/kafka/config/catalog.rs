@@ -3,17 +3,20 @@
 //! `catalog.tsv` is generated from the `config-keys` recording by the conformance tests. Its
 //! columns are component, name, type, minimum and update mode.
 
-use std::sync::LazyLock;
+use std::sync::{LazyLock, OnceLock};
+
+use strum::EnumCount;
 
 use super::grammar::{self, Value};
 use super::{ConfigKey, DefaultValue, Modelling, Valid, ValueKind};
 use super::{broker, consumer, java, rdkafka, topic};
+use crate::compact::SortedMap;
 use crate::kafka::version::KafkaVersion;
 
 pub(crate) type Pairs = [(String, String)];
 
 /// The Kafka component that a configuration belongs to.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, EnumCount)]
 pub(crate) enum Component {
     Broker,
     Topic,
@@ -121,8 +124,17 @@ impl Component {
     }
 
     pub(crate) fn find(self, name: &str) -> Option<&'static ConfigKey> {
-        self.keys()
-            .find_map(|(known, key)| (known == name).then_some(key))
+        type Index = SortedMap<&'static str, &'static ConfigKey>;
+        static INDEXES: [OnceLock<Index>; Component::COUNT] =
+            [const { OnceLock::new() }; Component::COUNT];
+        let index = INDEXES[self as usize].get_or_init(|| {
+            let mut index = Index::new();
+            for (name, key) in self.keys() {
+                index.entry(name).or_insert(key);
+            }
+            index
+        });
+        index.get(name).copied()
     }
 
     /// A numeric key of a validated configuration, or its default; 0 if it has neither.

@@ -407,16 +407,14 @@ impl Partition {
         if self.has_strict_min_isr && self.isr.len() < self.effective_min_isr() {
             return false;
         }
-        match self.committed_end() {
-            Some(offset) if offset > self.high_watermark => {
-                self.high_watermark = offset;
-                if let Some(transactions) = &mut self.transactions {
-                    transactions.settle(offset);
-                }
-                true
-            }
-            _ => false,
+        let Some(offset) = self.next_high_watermark() else {
+            return false;
+        };
+        self.high_watermark = offset;
+        if let Some(transactions) = &mut self.transactions {
+            transactions.settle(offset);
         }
+        true
     }
 
     /// Whether requests wait at a lone leader although the high watermark could move.
@@ -424,11 +422,12 @@ impl Partition {
         self.isr.len() == 1
             && self.effective_min_isr() <= 1
             && !self.purgatory.is_empty()
-            && Some(self.high_watermark) < self.committed_end()
+            && self.next_high_watermark().is_some()
     }
 
-    /// The lowest end offset that the leader knows of in the ISR, including pending members.
-    fn committed_end(&self) -> Option<u64> {
+    /// The lowest end offset that the leader knows of in the ISR, including pending members, if
+    /// that is above the high watermark.
+    fn next_high_watermark(&self) -> Option<u64> {
         let pending = self.pending_isr.as_deref().unwrap_or_default();
         let is_member = |broker| self.isr.iter().chain(pending).any(|it| *it == broker);
         let mut lowest = u64::MAX;
@@ -436,6 +435,9 @@ impl Partition {
             // A follower that has not fetched yet holds the high watermark where it is.
             let end = replica.known_end_offset.unwrap_or(0);
             if end < lowest && is_member(replica.broker) {
+                if end <= self.high_watermark {
+                    return None;
+                }
                 lowest = end;
             }
         }
