@@ -164,6 +164,10 @@ impl State {
         }
     }
 
+    pub(crate) fn defines(&self, name: &str) -> bool {
+        self.aliases.contains_key(name) || self.functions.contains_key(name)
+    }
+
     /// Runs one complete input. It ends the current watch.
     pub(crate) fn run(&mut self, backend: &mut dyn Backend, text: &str) -> Result<String, Problem> {
         self.watch = None;

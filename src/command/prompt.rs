@@ -179,8 +179,15 @@ pub(crate) fn explain(
     let others = super::complete("", 0, cluster);
     let mut known: Vec<&str> = names(active).collect();
     known.extend(others.iter().map(|offer| offer.text.as_str()));
-    let first = line.split_whitespace().next().unwrap_or_default();
+    let mut words = line
+        .trim_start()
+        .split(|c: char| c.is_whitespace() || ";&|".contains(c));
+    let first = words.next().unwrap_or_default();
     match nearest(first, known).and_then(word) {
+        Some(near) if near.name() == first && matches!(near.parser, Parser::Session(_)) => problem,
+        Some(near) if near.name() == first => {
+            problem.hint(format!("`{first}` must be alone on its line"))
+        }
         Some(near) => problem.hint(format!("did you mean `{}`?", near.name())),
         None => problem,
     }

@@ -72,6 +72,11 @@ impl Session {
         output
     }
 
+    /// Whether the first word of `line` is an alias or a function of the user.
+    pub(crate) fn is_user_defined(&self, line: &str) -> bool {
+        (line.split_whitespace().next()).is_some_and(|name| self.shell.defines(name))
+    }
+
     pub(crate) const fn watch(&self) -> Option<&Watch> {
         self.shell.watch.as_ref()
     }

@@ -113,7 +113,7 @@ impl Run {
     }
 
     /// Copies the session's known secrets to the prompt, which masks them.
-    pub(super) fn share_secrets(&mut self) {
+    pub(crate) fn share_secrets(&mut self) {
         let secrets = self.session.secrets().clone();
         self.send(FrontEndMsg::Secrets(secrets));
     }

@@ -139,6 +139,19 @@ fn type_at_prompt(sandbox: &Sandbox, scenario: &str, commands: &[String]) -> (Se
     (run.session, String::from_utf8_lossy(&screen).into_owned())
 }
 
+#[test]
+fn a_password_after_a_word_of_plain_mode_is_learned() {
+    for word in ["status", "show", "hint"] {
+        let sandbox = Sandbox::of("runbook");
+        let commands = [
+            format!("{word} password={MARK}x1"),
+            format!("echo {MARK}x1"),
+        ];
+        let (_, screen) = type_at_prompt(&sandbox, "base.toml", &commands);
+        assert_clean(word, &screen);
+    }
+}
+
 fn check_cast(sandbox: &Sandbox, commands: &[String]) {
     let mut script = "press space\n".to_owned();
     for command in commands {

@@ -2,6 +2,12 @@
 
 use std::process::Command;
 
+use kdrill::home::State;
+use kdrill::session::Session;
+use kdrill::tui::Options;
+use kdrill::tui::pace::Speed;
+use kdrill::tui::settings::Settings;
+
 fn plain(words: &str) -> (Option<i32>, String) {
     let output = Command::new(env!("CARGO_BIN_EXE_kdrill"))
         .args(words.split(' '))
@@ -43,4 +49,30 @@ fn a_blind_rehearsal_keeps_its_secret_until_the_debrief() {
         "{before}"
     );
     assert!(after.contains("disk"));
+}
+
+#[test]
+fn a_function_with_the_name_of_a_prompt_word_gets_its_arguments_and_shows_its_error() {
+    let input = "status() { echo status of $1; }\nstatus kafka-2\n\
+                 check() { kafka-topics.sh --describe --topic nope; }\ncheck\nnext\nquit\n";
+    let (keys, keyboard) = std::sync::mpsc::channel();
+    input
+        .lines()
+        .for_each(|line| keys.send(line.to_owned()).unwrap());
+    let options = Options {
+        settings: Settings::default(),
+        speed: Speed::REAL,
+        load: Box::new(|_| Err(String::new())),
+        state: State::open(None),
+        config_file: None,
+        exporter: None,
+    };
+    let session = Session::new(crate::support::embedded("zombie"));
+    let mut screen = Vec::new();
+    kdrill::tui::plain::tell(session, &options, Some(&keyboard), &mut screen).unwrap();
+    let screen = String::from_utf8(screen).unwrap();
+    assert!(screen.contains("status of kafka-2"), "{screen}");
+    assert!(screen.contains("Topic 'nope' does not exist"), "{screen}");
+    // Only `next`, which the user has not defined, is refused.
+    assert_eq!(screen.matches("only a lesson has this command").count(), 1);
 }

@@ -261,7 +261,7 @@ fn rest(line: &str) -> String {
 
 pub(in crate::command) fn no_arguments(line: &str) -> Result<(), CommandProblem> {
     match line.split_whitespace().collect::<Vec<_>>()[..] {
-        [word, _, ..] => Err(CommandProblem::on_line(
+        [word, next, ..] if !next.starts_with('#') => Err(CommandProblem::on_line(
             format!("`{word}` takes no arguments"),
             line,
         )),

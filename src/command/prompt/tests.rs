@@ -59,6 +59,8 @@ fn only_a_word_of_an_active_mode_is_suggested() {
         rejected("hnit", &[]).hint.as_deref(),
         Some("did you mean `hint`?")
     );
+    let alone = rejected("hint; hint", &ALL).hint;
+    assert_eq!(alone.unwrap(), "`hint` must be alone on its line");
     // The word is right, so the hint of its own error stays.
     assert_eq!(rejected("logs nowhere", &[]).hint, None);
 }

@@ -16,8 +16,8 @@ use ratatui::layout::Rect;
 use tokio::time::Instant;
 
 use crate::command::prompt::table::{Line, PlainCommand, RUNBOOK_USAGE, RunbookCommand};
-use crate::command::prompt::{self, Mode};
 use crate::compact::SortedSet;
+use crate::secrets::Syntax;
 use crate::session::Session;
 use crate::shell::input::Commands;
 use crate::sim::time::SimSpan;
@@ -275,30 +275,24 @@ impl PlainFrontEnd<'_> {
     }
 
     fn parse(&self, input: &str) -> Line {
-        let modes = [self.run.modes(), vec![Mode::Plain]].concat();
-        prompt::parse(
-            input.trim().trim_start_matches(':'),
-            self.run.session.names(),
-            &modes,
-        )
+        self.run.parse(input.trim().trim_start_matches(':'))
     }
 
     fn execute(&mut self, input: &str) -> io::Result<()> {
         let input = input.trim_start_matches(':');
         match self.parse(input) {
             _ if input.trim().is_empty() => self.pace(Msg::TogglePause),
-            Line::Plain(command) => self.run_command(command),
+            Line::Plain(command) => {
+                // A password in a mistyped line must be masked in later ones.
+                let _too_many = self.run.session.secrets().learn(input, Syntax::Command);
+                self.run.share_secrets();
+                self.run_command(command)
+            }
             Line::Runbook(RunbookCommand::Show) if self.run.model.checklist().is_some() => {
                 self.runbook()
             }
             Line::Help(search) if search.is_empty() => {
                 writeln!(self.out, "{USAGE} `help commands` lists the commands.")
-            }
-            // The dashboard's prompt does not know the words of plain mode.
-            Line::Invalid(problem)
-                if prompt::word(input).is_some_and(|it| !it.exists_in(&self.run.modes())) =>
-            {
-                writeln!(self.out, "error: {}", problem.message)
             }
             _ => self.enter(input),
         }

@@ -34,17 +34,22 @@ const WAIT_AT_ONCE: Duration = Duration::from_millis(500);
 
 impl Run {
     /// The modes that decide which words the prompt has.
-    pub(crate) fn modes(&self) -> Vec<Mode> {
+    pub(super) fn modes(&self) -> Vec<Mode> {
         let modes = [
             (self.model.rehearsing != Rehearsing::Not).then_some(Mode::Rehearsal),
             self.model.lesson().map(|_| Mode::Lesson),
             self.model.is_at_console().then_some(Mode::Console),
+            self.model.view().front_end,
         ];
         modes.into_iter().flatten().collect()
     }
 
-    fn parse(&self, input: &str) -> Line {
-        prompt::parse(input, self.session.names(), &self.modes())
+    /// A line that fits no word's syntax may be a call of the user's function of the same name.
+    pub(crate) fn parse(&self, input: &str) -> Line {
+        match prompt::parse(input, self.session.names(), &self.modes()) {
+            Line::Invalid(_) if self.session.is_user_defined(input) => Line::Shell,
+            line => line,
+        }
     }
 }
 
@@ -114,14 +119,14 @@ fn run_line(run: &mut Run, line: Line, input: &str) -> Message {
         }
         Line::Invalid(problem) => Msg::Answered(Err(Trouble::of(problem))),
         Line::Session(_) | Line::Runbook(_) | Line::Plain(_) | Line::Shell => {
-            Msg::Answered(run_in_shell(run, input).map_err(|problem| {
-                Trouble::of(prompt::explain(
-                    problem,
-                    input,
-                    run.session.names(),
-                    &run.modes(),
-                ))
-            }))
+            let explain = |problem, run: &Run| {
+                if run.session.is_user_defined(input) {
+                    return problem;
+                }
+                prompt::explain(problem, input, run.session.names(), &run.modes())
+            };
+            let result = run_in_shell(run, input);
+            Msg::Answered(result.map_err(|problem| Trouble::of(explain(problem, run))))
         }
     };
     msg.into()

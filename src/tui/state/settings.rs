@@ -102,6 +102,7 @@ impl Settings {
         self.view = ViewState {
             followed: Some(0),
             hides_captions: self.view.hides_captions,
+            front_end: self.view.front_end,
             ..ViewState::default()
         };
     }

@@ -5,6 +5,7 @@ pub(crate) mod action;
 pub(crate) mod selection;
 
 use crate::command::pipe::Grep;
+use crate::command::prompt::Mode;
 use crate::insight::metrics::MetricId;
 use crate::rehearsal::Review;
 use crate::session::replay::offers::Offer;
@@ -82,6 +83,8 @@ pub(crate) struct ViewState {
     /// The preset that the scenario chose; the next run does not inherit it.
     pub(crate) scenario_preset: Option<Preset>,
     pub(crate) time: TimeSource,
+    /// `Mode::Plain` if the front end is plain mode, which adds words to the prompt.
+    pub(crate) front_end: Option<Mode>,
 }
 
 /// The clock that advances the run.

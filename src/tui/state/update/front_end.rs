@@ -1,5 +1,6 @@
 //! Applies the messages of a front end: the event loop, plain mode or a recording.
 
+use crate::command::prompt::Mode;
 use crate::secrets::Secrets;
 use crate::tui::state::model::{Model, Notice};
 use crate::tui::state::pace::{Motion, Pace, Speed};
@@ -32,7 +33,7 @@ pub(crate) enum FrontEndMsg {
     Tour,
     /// Do not pause at marks, because a script has its own pauses or nobody could resume.
     StopPresenting,
-    /// Use ASCII, and tables instead of the flow and activity views.
+    /// Use the words of plain mode, ASCII, and tables instead of the flow and activity views.
     Plain,
 }
 
@@ -51,6 +52,7 @@ pub(super) fn update(model: &mut Model, message: FrontEndMsg) {
         FrontEndMsg::Tour => tour::begin(model),
         FrontEndMsg::StopPresenting => model.settings.presenter = Switch::Off,
         FrontEndMsg::Plain => {
+            model.view_mut().front_end = Some(Mode::Plain);
             for pane in [Pane::Fill, Pane::Warnings] {
                 model.view_mut().chosen[pane.index()] = Some(View::Standard);
             }
