@@ -18,6 +18,7 @@ import subprocess
 import sys
 import tempfile
 from dataclasses import dataclass, replace
+from functools import cache
 from pathlib import Path
 
 EXPRESSIONS = [
@@ -198,8 +199,16 @@ class Cost:
     megabytes: float
 
 
+@cache
+def without_replays(binary: Path) -> list[str]:
+    """Reports replay a small run to test its causes, which would hide how it scales."""
+    usage = subprocess.check_output([binary.resolve(), "run", "--help"], text=True)
+    return ["--replay-budget", "0"] if "--replay-budget" in usage else []
+
+
 def command(binary: Path, scenario: Path) -> list[str]:
-    return [str(binary.resolve()), "run", str(scenario), "--headless"]
+    run = [str(binary.resolve()), "run", str(scenario), "--headless"]
+    return run + without_replays(binary)
 
 
 def builds_for(name: str, binaries: list[Path]) -> list[Path]:
