@@ -160,34 +160,33 @@ pub(crate) fn names(active: &[Mode]) -> impl Iterator<Item = &'static str> {
     words.map(Word::name)
 }
 
-/// Improves the shell's error for a line that starts with a word of another mode, or with a
-/// misspelt word.
+/// Improves the shell's error for a line that starts with a word of another mode, with a word that
+/// the shell cannot run, or with a misspelt word.
 pub(crate) fn explain(
     problem: CommandProblem,
     line: &str,
     cluster: &Names,
     active: &[Mode],
 ) -> CommandProblem {
-    if let Some(word) = word(line) {
-        // With more text, the error may be that of another command in the line.
-        let is_alone = !line.contains(['\n', ';', '&', '|']);
+    const SEPARATORS: [char; 4] = ['\n', ';', '&', '|'];
+    let command = line.trim().split(SEPARATORS).next().unwrap_or_default();
+    if let Some(word) = word(command) {
+        // The error of a longer line may be that of another command in it.
+        let is_alone = command == line.trim();
+        let is_in_shell = matches!(word.parser, Parser::Session(_)) || word.name() == "clear";
         return match word.unavailable(line, active) {
             Some(unavailable) if is_alone => unavailable,
+            None if !is_alone && !is_in_shell => {
+                problem.hint(format!("`{}` must be alone on its line", word.name()))
+            }
             _ => problem,
         };
     }
     let others = super::complete("", 0, cluster);
     let mut known: Vec<&str> = names(active).collect();
     known.extend(others.iter().map(|offer| offer.text.as_str()));
-    let mut words = line
-        .trim_start()
-        .split(|c: char| c.is_whitespace() || ";&|".contains(c));
-    let first = words.next().unwrap_or_default();
+    let first = command.split_whitespace().next().unwrap_or_default();
     match nearest(first, known).and_then(word) {
-        Some(near) if near.name() == first && matches!(near.parser, Parser::Session(_)) => problem,
-        Some(near) if near.name() == first => {
-            problem.hint(format!("`{first}` must be alone on its line"))
-        }
         Some(near) => problem.hint(format!("did you mean `{}`?", near.name())),
         None => problem,
     }
