@@ -1,4 +1,5 @@
-//! Adds a producer's main bottleneck, from the obstacle ranking, to the text of a warning.
+//! Extends the text of a producer's warning with what holds that producer up most, such as a slow
+//! disk or a quota. The causes are ranked in `insight::obstacle`.
 
 use super::Verdict;
 use crate::insight::obstacle;
