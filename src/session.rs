@@ -450,7 +450,7 @@ impl Session {
             Command::Inquire(inquiry) => Ok(output::answer(inquiry, simulation)),
             Command::Follow { key, record } => {
                 let trace = self.insight.follow(simulation, key, *record);
-                trace.map_err(|text| CommandProblem::new(text, 0..line.trim_end().len()))
+                trace.map_err(|text| CommandProblem::on_line(text, line))
             }
             // These print nothing on success.
             &Command::AddPartitions { topic, partitions } => simulation

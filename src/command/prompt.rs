@@ -69,6 +69,8 @@ pub(crate) struct Word {
     /// The word exists if any of these is active; without any, it always exists.
     modes: &'static [Mode],
     pub(crate) arguments: Arguments,
+    /// Whether the shell has a command of this name, which gets the lines that do not parse.
+    is_in_shell: bool,
     parser: Parser,
 }
 
@@ -80,6 +82,7 @@ impl Word {
             alias: None,
             modes: &[],
             arguments: Arguments::Fixed(&[]),
+            is_in_shell: matches!(parser, Parser::Session(_)),
             parser,
         }
     }
@@ -99,6 +102,11 @@ impl Word {
         self
     }
 
+    const fn also_in_shell(mut self) -> Self {
+        self.is_in_shell = true;
+        self
+    }
+
     const fn completes(mut self, arguments: Arguments) -> Self {
         self.arguments = arguments;
         self
@@ -114,9 +122,12 @@ impl Word {
 
     /// The error for using the word in `line`, unless it exists in the `active` modes.
     fn unavailable(&self, line: &str, active: &[Mode]) -> Option<CommandProblem> {
+        if self.exists_in(active) {
+            return None;
+        }
         let modes: Vec<_> = self.modes.iter().map(|mode| mode.name()).collect();
         let message = format!("only {} has this command", listed(&modes, "or"));
-        (!self.exists_in(active)).then(|| CommandProblem::on_line(message, line))
+        Some(CommandProblem::on_line(message, line))
     }
 }
 
@@ -129,16 +140,23 @@ pub(crate) fn word(line: &str) -> Option<&'static Word> {
 /// Parses an input of the prompt or of a script.
 ///
 /// A word that does not exist in the `active` modes goes to the shell, where the user may have
-/// defined it. So does a session's word with invalid arguments, which may be variables or a pipe.
+/// defined it. So does a word of the shell with invalid arguments, which may be variables or a
+/// pipe.
 pub(crate) fn parse(input: &str, names: &Names, active: &[Mode]) -> Line {
     let word = word(input).filter(|word| word.exists_in(active) && !input.trim().contains('\n'));
-    let parsed = match word.map(|word| &word.parser) {
-        None => Ok(Line::Shell),
-        Some(Parser::Bare(line)) => table::no_arguments(input).map(|()| line.clone()),
-        Some(Parser::FrontEnd(parse)) => parse(input, names),
-        Some(Parser::Session(parse)) => Ok(parse(input, names).map_or(Line::Shell, Line::Session)),
+    let Some(word) = word else {
+        return Line::Shell;
     };
-    parsed.unwrap_or_else(Line::Invalid)
+    let parsed = match &word.parser {
+        Parser::Bare(line) => table::no_arguments(input).map(|()| line.clone()),
+        Parser::FrontEnd(parse) => parse(input, names),
+        Parser::Session(parse) => parse(input, names).map(Line::Session),
+    };
+    match parsed {
+        Ok(line) => line,
+        Err(_) if word.is_in_shell => Line::Shell,
+        Err(problem) => Line::Invalid(problem),
+    }
 }
 
 /// Parses one command that the shell has expanded; `None` if it is not a session's word.
@@ -173,10 +191,9 @@ pub(crate) fn explain(
     if let Some(word) = word(command) {
         // The error of a longer line may be that of another command in it.
         let is_alone = command == line.trim();
-        let is_in_shell = matches!(word.parser, Parser::Session(_)) || word.name() == "clear";
         return match word.unavailable(line, active) {
             Some(unavailable) if is_alone => unavailable,
-            None if !is_alone && !is_in_shell => {
+            None if !is_alone && !word.is_in_shell => {
                 problem.hint(format!("`{}` must be alone on its line", word.name()))
             }
             _ => problem,

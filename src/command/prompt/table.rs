@@ -178,8 +178,9 @@ pub(crate) const WORDS: &[Word] = &[
     Word::new("hint", Bare(Line::Rehearsal(RehearsalCommand::Hint)))
         .help("Show the next hint; in a rehearsal, it costs points")
         .only_in(&[Rehearsal, Lesson]),
-    Word::new("clear", FrontEnd(|line, _| Ok(clear(line))))
+    Word::new("clear", Bare(Line::Clear))
         .help("Empty the scrollback")
+        .also_in_shell()
         .only_in(&[Console]),
 
     Word::new("check", Bare(Line::Check))
@@ -407,9 +408,4 @@ fn escalate(line: &str) -> SessionCommand {
         words.remove(0);
     }
     SessionCommand::Escalate(words)
-}
-
-/// The shell runs `clear && COMMAND`.
-fn clear(line: &str) -> Line {
-    no_arguments(line).map_or(Line::Shell, |()| Line::Clear)
 }

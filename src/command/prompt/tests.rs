@@ -70,7 +70,13 @@ fn shell_syntax_around_a_word_of_the_session_is_left_to_the_shell() {
     let names = cluster();
     let wait = SessionCommand::Wait(SimSpan::from_seconds(5));
     assert_eq!(parse("wait 5s", &names, &[]), Line::Session(wait));
-    for input in ["wait $T", "wait 5s && logs", "clear; logs", "goto 1s\nlogs"] {
+    for input in [
+        "wait $T",
+        "wait 5s && logs",
+        "clear; logs",
+        "clear && logs",
+        "goto 1s\nlogs",
+    ] {
         assert_eq!(parse(input, &names, &ALL), Line::Shell, "{input}");
     }
 }

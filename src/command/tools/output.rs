@@ -86,7 +86,7 @@ pub(crate) fn run(
 }
 
 fn failure(text: &str, line: &str) -> CommandProblem {
-    CommandProblem::new(text.trim_end(), 0..line.trim_end().len())
+    CommandProblem::on_line(text.trim_end(), line)
 }
 
 /// Fails with Kafka's exception if the tool needs a broker and none responds.
