@@ -31,7 +31,7 @@ use crate::tui::state::pane::Pane;
 use crate::tui::state::settings::Settings;
 use crate::tui::state::update::front_end::FrontEndMsg;
 use crate::tui::state::update::panes::PanesMsg;
-use crate::tui::state::view::View;
+use crate::tui::state::view::{View, named};
 use crate::tui::style::text::{self, cells};
 
 pub use compat::{run, run_at_key};
@@ -72,8 +72,15 @@ pub struct Request {
 impl Request {
     /// Expands the logs, which [`Pane`] has no variant for.
     pub fn show_logs(&mut self) {
-        self.pane = Some(Pane::Events);
-        self.settings.view.chosen[Pane::Events.index()] = Some(View::Logs);
+        self.show_view("logs");
+    }
+
+    /// Expands the view of this name, if it is one.
+    pub(crate) fn show_view(&mut self, name: &str) {
+        if let Some((pane, view @ Some(_))) = named::resolve(name) {
+            self.pane = Some(pane);
+            self.settings.view.chosen[pane.index()] = view;
+        }
     }
 }
 

@@ -84,7 +84,7 @@ pub enum StillFormatName {
 }
 
 #[derive(Args)]
-#[command(mut_arg("at", accept_key), mut_arg("pane", accept_logs))]
+#[command(mut_arg("at", accept_key), mut_arg("pane", accept_views))]
 pub(super) struct Shot {
     #[command(flatten)]
     args: ShotArgs,
@@ -124,8 +124,8 @@ impl Shot {
             output: args.output,
         };
         let raw = |id| matches.get_raw(id)?.next()?.to_str();
-        if raw("pane") == Some("logs") {
-            request.show_logs();
+        if let Some(name) = raw("pane") {
+            request.show_view(name);
         }
         let is_at_key = raw("at") == Some("key");
         screenshot::execute(&request, &Options { is_at_key })
@@ -144,13 +144,17 @@ fn accept_key(at: clap::Arg) -> clap::Arg {
     })
 }
 
-/// Lets `--pane` take `logs`, a view of [`Pane::Events`]. Callers check the raw value.
-fn accept_logs(pane: clap::Arg) -> clap::Arg {
+/// Lets `--pane` take the views that [`Pane`] has no variant for. Callers check the raw value.
+fn accept_views(pane: clap::Arg) -> clap::Arg {
     let panes = Pane::value_variants()
         .iter()
         .filter_map(Pane::to_possible_value);
-    let logs = PossibleValue::new("logs").help("Logs of all processes");
-    let parser = PossibleValuesParser::new(panes.chain([logs]));
+    let views = [
+        PossibleValue::new("log").help("Each replica's log on one offset axis"),
+        PossibleValue::new("keys").help("The partitions that each key was written to"),
+        PossibleValue::new("logs").help("Logs of all processes"),
+    ];
+    let parser = PossibleValuesParser::new(panes.chain(views));
     pane.value_parser(parser.map(|name| Pane::from_str(&name, false).unwrap_or(Pane::Events)))
 }
 

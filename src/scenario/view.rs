@@ -10,20 +10,47 @@ pub(crate) const PRESETS: &[&str] = &[
     "rehearsal",
 ];
 
-/// The values of `focus`, as for `--pane`.
+/// The names of each pane and of its views, in the order of the panes' digits.
+const NAMES: [&[&str]; 9] = [
+    &["fill"],
+    &["wait", "chart"],
+    &["load", "keys", "heatmap"],
+    &["markers", "log", "consumers"],
+    &["cluster"],
+    &["warnings"],
+    &["events"],
+    &["expectations", "playbook", "producers"],
+    &["ledger"],
+];
+
+/// The values of `focus`, and the words of `panes`.
 pub(crate) const PANES: &[&str] = &[
     "fill",
     "wait",
+    "chart",
     "load",
+    "keys",
+    "heatmap",
     "markers",
+    "log",
     "consumers",
     "cluster",
     "warnings",
     "events",
     "expectations",
     "playbook",
+    "producers",
     "ledger",
 ];
+
+/// The most rows in `panes`, and the most panes in one of them.
+pub(crate) const ROWS_MAX: usize = 4;
+pub(crate) const ROW_PANES_MAX: usize = 2;
+
+/// The digit of the pane that shows `name`.
+pub(crate) fn pane_digit(name: &str) -> Option<usize> {
+    Some(NAMES.iter().position(|names| names.contains(&name))? + 1)
+}
 
 /// The maximum number of metrics in one chart.
 pub(crate) const CHARTED_MAX: usize = 12;
@@ -34,6 +61,8 @@ pub(crate) const CHARTED_MAX: usize = 12;
 pub struct View {
     /// The pane layout.
     pub preset: Option<String>,
+    /// Rows of pane names, which replace the preset.
+    pub(crate) panes: Vec<Vec<String>>,
     /// The focused pane.
     pub focus: Option<String>,
     /// The producer that the buffer panes are pinned to.

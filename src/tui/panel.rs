@@ -25,6 +25,7 @@ mod logs;
 pub mod markers;
 pub mod metrics;
 mod overview;
+pub(super) mod partition_log;
 pub mod partitions;
 pub mod playbook;
 pub(super) mod producers;
@@ -110,7 +111,8 @@ pub(crate) fn read_rows<'a>(scene: &'a Scene<'a>, pane: Pane, area: Rect) -> Sel
         (View::Runbook, _) => with_rows(runbook::read(scene, area)),
         (View::Topics, _) => with_rows(partitions::by_topic::read(scene, area)),
         (View::HeatMap, _) => with_rows(partitions::heat_map::HeatMap::read(scene, area)),
-        (View::Offsets, _) => without_rows(markers::Markers::read(scene, area)),
+        (View::Log, _) => partition_log::read(scene, area),
+        (View::Keys, _) => partitions::key_map::read(scene, area),
         (View::Producers, _) => with_rows(producers::read(scene, area)),
         (View::Consumers, _) | (_, Content::Consumers) => {
             with_rows(consumers::Consumers::read(scene, area))

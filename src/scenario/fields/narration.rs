@@ -9,6 +9,12 @@ pub(super) static VIEW: TableSpec = TableSpec {
     help: "How the dashboard opens. Command-line options take precedence",
     fields: &[
         optional("preset", Kind::Word(PRESETS), "pane layout"),
+        optional(
+            "panes",
+            Kind::List(&Kind::Text),
+            "instead of a preset: up to four rows of one or two values of `focus`, such as \
+             [\"log\", \"warnings ledger\"]",
+        ),
         optional("focus", Kind::Word(PANES), "focused pane"),
         optional(
             "producer",

@@ -11,7 +11,7 @@ use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
 use crate::scenario::sources::Location;
 use crate::scenario::tree::Place;
-use crate::scenario::view::{CHARTED_MAX, View};
+use crate::scenario::view::{CHARTED_MAX, PANES, ROW_PANES_MAX, ROWS_MAX, View, pane_digit};
 use crate::sim::config::Config;
 use crate::sim::time::SimTime;
 use crate::text::strings::nearest;
@@ -116,17 +116,61 @@ fn view(world: &mut World<'_>, fields: &Fields<'_>, filter: &Filter, config: &Co
             Some(name.to_owned())
         })
     };
+    let (preset, focus) = (value("preset", None), value("focus", None));
+    let producer = value("producer", Some(&producers));
+    let topic = value("topic", Some(&topics));
+    // A preset or chart from a later file or from `--set` replaces the inherited panes.
+    let place = fields.place_of("panes");
+    let is_replaced = ["preset", "chart"].into_iter().any(|key| {
+        let other = fields.place_of(key);
+        let is_later = world.is_override(other) || other.source < place.source;
+        fields.has(key) && is_later && !world.is_override(place)
+    });
+    let panes = filter.apply(world, place, |world| Some(panes(world, fields)));
+    let panes = panes.filter(|_| !is_replaced).unwrap_or_default();
     View {
-        preset: value("preset", None),
-        focus: value("focus", None),
-        producer: value("producer", Some(&producers)),
-        topic: value("topic", Some(&topics)),
+        preset: preset.filter(|_| panes.is_empty()),
+        panes,
+        focus,
+        producer,
+        topic,
         chart: filter
             .apply(world, fields.place_of("chart"), |world| {
                 Some(chart(world, fields, config))
             })
             .unwrap_or_default(),
     }
+}
+
+fn panes(world: &mut World<'_>, fields: &Fields<'_>) -> Vec<Vec<String>> {
+    let place = fields.place_of("panes");
+    let texts = fields.texts("panes");
+    let words = |row: &&str| row.split_whitespace().map(str::to_owned).collect();
+    let rows: Vec<Vec<String>> = texts.iter().map(words).collect();
+    if rows.len() > ROWS_MAX {
+        world.problem(too_many("rows of panes", ROWS_MAX, place));
+    }
+    if !rows
+        .iter()
+        .all(|it| (1..=ROW_PANES_MAX).contains(&it.len()))
+    {
+        world.problem(Problem::new("a row needs one or two panes").at(place, ""));
+    }
+    let mut digits = Vec::new();
+    for name in rows.iter().flatten() {
+        match pane_digit(name) {
+            None => {
+                let problem = Problem::unknown(format!("pane `{name}`")).at(place, "");
+                world.problem(problem.maybe(nearest(name, PANES.iter().copied())));
+            }
+            Some(digit) if digits.contains(&digit) => {
+                let problem = Problem::new(format!("`{name}` shows pane {digit} a second time"));
+                world.problem(problem.at(place, "choose one of its views"));
+            }
+            Some(digit) => digits.push(digit),
+        }
+    }
+    rows
 }
 
 fn chart(world: &mut World<'_>, fields: &Fields<'_>, config: &Config) -> Vec<String> {

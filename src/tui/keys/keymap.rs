@@ -55,7 +55,9 @@ impl When {
                 matches!(model.layer, Layer::Sheet(Sheet::Output(_))) || model.is_at_console()
             }
             Self::Sortable => !model.listing.columns().is_empty(),
-            Self::InPreset => model.settings.preset != Preset::Overview,
+            Self::InPreset => {
+                model.settings.preset != Preset::Overview || !model.view().scenario_rows.is_empty()
+            }
             Self::Touring => model.tour.is_some(),
             Self::Scrollable => {
                 model.extents[model.focus.index()].scroll_max() > 0 || !model.view().rows.is_empty()

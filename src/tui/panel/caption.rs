@@ -174,29 +174,3 @@ fn is_current(scene: &Scene<'_>, fired: SimTime) -> bool {
     };
     now.since(fired) <= lifetime && !markers.any(|it| fired + GRACE < it.last_at && is_fault(it))
 }
-
-#[cfg(test)]
-mod tests {
-    use clap::ValueEnum;
-
-    use crate::scenario::view::{PANES, PRESETS};
-    use crate::tui::state::pane::Pane;
-    use crate::tui::state::preset::Preset;
-
-    fn names<T: ValueEnum>() -> Vec<String> {
-        let values: Vec<_> = T::value_variants()
-            .iter()
-            .filter_map(T::to_possible_value)
-            .collect();
-        values
-            .iter()
-            .flat_map(|it| it.get_name_and_aliases().map(str::to_owned))
-            .collect()
-    }
-
-    #[test]
-    fn scenarios_can_name_every_pane_and_preset() {
-        assert_eq!(names::<Pane>(), PANES);
-        assert_eq!(names::<Preset>(), PRESETS);
-    }
-}

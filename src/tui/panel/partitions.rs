@@ -5,6 +5,7 @@ mod bars;
 pub(super) mod by_topic;
 mod columns;
 pub(super) mod heat_map;
+pub(super) mod key_map;
 mod read;
 pub(super) mod severity;
 
@@ -19,6 +20,7 @@ use crate::sim::ids::{BrokerIndex, TopicIndex};
 use crate::text::number;
 use crate::tui::panel::{Panel, list};
 use crate::tui::render::layout::right_of;
+use crate::tui::render::scene::Scene;
 use crate::tui::state::listing::{Listing, SortKey};
 use crate::tui::state::model::Extent;
 use crate::tui::style::shorten::Shortener;
@@ -474,4 +476,9 @@ impl Partitions<'_> {
             text::put_line(buffer, area, height - 1, &self.keys(area.width));
         }
     }
+}
+
+/// The lines that the pane's current view can fill, without charts.
+pub(crate) fn lines(scene: &Scene<'_>) -> u16 {
+    scene.wants().partitions.saturating_add(2)
 }

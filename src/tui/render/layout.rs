@@ -6,10 +6,10 @@
 //! header                    header                       header
 //! ┌ fill ────────────────┐  ┌ fill ───────────────────┐  ┌ fill ──────────────┬ activity ┐
 //! │                      │  │ flow          history   │  │ flow     history   ├ cluster ─┤
-//! ├ load ─────┬ wait ────┤  ├ load ───────┬ wait ─────┤  ├ load ───┬ wait ────┼ expect. ─┤
-//! │           │          │  ├ activity ───┴───────────┤  │         │          ├ ledger ──┤
-//! ├ activity ─┴──────────┤  ├ markers ─┬ ledger ──────┤  ├ markers ┴──────────┤          │
-//! └──────────────────────┘  └──────────┴──────────────┘  └────────────────────┴──────────┘
+//! ├ wait ─────┬ load ────┤  ├ wait ────┬ load ────────┤  ├ wait ───┬ load ────┼ expect. ─┤
+//! │           │          │  ├ activity ┴──────────────┤  │         │          ├ ledger ──┤
+//! ├ activity ─┴──────────┤  ├ ledger ─────────────────┤  ├ log ────┴──────────┤          │
+//! └──────────────────────┘  └─────────────────────────┘  └────────────────────┴──────────┘
 //! footer                    footer                       footer
 //! ```
 
@@ -158,7 +158,10 @@ pub(crate) fn preset_slots(
     let mut wanted = wanted[..count.into()].to_vec();
     for panes in &mut wanted {
         for (pane, is_idle) in [
-            (Pane::Markers, wants.has_no_markers()),
+            (
+                Pane::Markers,
+                wants.has_no_markers() && usage.log_lines == 0,
+            ),
             (Pane::Warnings, usage.activity < Activity::Warnings),
         ] {
             if is_idle && panes.len() > 1 && focus != pane {

@@ -7,7 +7,9 @@
 use ratatui::layout::Rect;
 
 use crate::command::screen::Branch;
-use crate::tui::panel::{caption, difference, lesson, markers, producers};
+use crate::tui::panel::{
+    caption, difference, lesson, markers, partition_log, partitions, producers,
+};
 use crate::tui::render::layout::overview::{self, Usage};
 use crate::tui::render::layout::{self, Dashboard, Slot, Wants};
 use crate::tui::render::scene::Scene;
@@ -49,6 +51,8 @@ impl Plan {
         let usage = Usage {
             are_buffers_idle: focused.are_buffers_idle && unfocused.are_buffers_idle,
             activity: focused.activity.max(unfocused.activity),
+            log_lines: log_lines(scene).max(other.as_ref().map_or(0, log_lines)),
+            load_lines: partitions::lines(scene),
             ..focused
         };
         let wants = (scene.wants(), usage);
@@ -140,6 +144,19 @@ impl Plan {
     }
 }
 
+/// The lines for the log view, once it has shown harm or was asked for; otherwise 0.
+fn log_lines(scene: &Scene<'_>) -> u16 {
+    if scene.pane_view(Pane::Markers) != View::Log {
+        return 0;
+    }
+    let is_chosen = scene.model.view().chosen[Pane::Markers.index()].is_some();
+    if is_chosen || scene.model.focus == Pane::Markers || partition_log::has_harm(scene) {
+        partition_log::lines(scene)
+    } else {
+        0
+    }
+}
+
 /// The height of the console's outline in a body of this height; 0 hides it.
 fn console_lines(model: &Model, body: u16) -> u16 {
     match model.console() {
@@ -159,7 +176,10 @@ fn shown(model: &Model, body: Rect, (wants, usage): (Wants, Usage)) -> Vec<Slot>
         (Detail::Dashboard, _) if model.is_on_call() => {
             layout::on_call::slots(body, model.settings.preset, model.focus)
         }
-        (Detail::Dashboard, None) => overview::slots(body, wants, usage),
+        (Detail::Dashboard, None) => match model.settings.scenario_rows() {
+            Some(rows) => overview::own_slots(body, rows, wants, usage),
+            None => overview::slots(body, wants, usage),
+        },
         (Detail::Dashboard, Some(rows)) => layout::preset_slots(body, rows, wants, usage),
         (Detail::Expanded, _) => vec![Slot {
             outline: body,

@@ -196,6 +196,9 @@ impl<'a> Scene<'a> {
         Usage {
             focus: self.model.focus,
             shared: self.model.shared,
+            // `Plan` measures these.
+            log_lines: 0,
+            load_lines: 0,
             warnings: u16::try_from(insight.warnings().all().len()).unwrap_or(u16::MAX),
             are_buffers_idle: !is_watched
                 && !self.session.is_live()
@@ -264,6 +267,8 @@ impl<'a> Scene<'a> {
     pub fn short_name(&self, pane: Pane) -> &'static str {
         match self.content(pane) {
             _ if self.pane_view(pane) == View::Producers => "Producers",
+            _ if self.pane_view(pane) == View::Log => "Replicas",
+            _ if self.pane_view(pane) == View::Keys => "Keys",
             _ if self.pane_view(pane) == View::Logs => "Logs",
             _ if self.pane_view(pane) == View::Activity => "Activity",
             _ if self.pane_view(pane) == View::Runbook => "Runbook",

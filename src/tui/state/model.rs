@@ -301,12 +301,12 @@ impl Model {
             self.view_mut().rows.clear();
         }
         self.focus = pane;
-        if pane >= Pane::Cluster {
+        if pane >= Pane::Markers {
             self.shared = pane;
         }
     }
 }
 
 fn first_pane(settings: &Settings) -> Pane {
-    settings.layouts.panes(settings.preset)[0]
+    settings.panes()[0]
 }

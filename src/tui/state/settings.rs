@@ -9,6 +9,7 @@ use ratatui::style::Style;
 use crate::tui::keys::bindings::Keymap;
 use crate::tui::state::checklist::Checklist;
 use crate::tui::state::lesson::Lesson;
+use crate::tui::state::pane::Pane;
 use crate::tui::state::preset::{Layouts, Preset};
 use crate::tui::state::setting::AUTO;
 use crate::tui::state::view::ViewState;
@@ -92,6 +93,19 @@ impl Settings {
             self.preset = preset;
             self.view.scenario_preset = Some(preset);
         }
+    }
+
+    /// The rows of `[view] panes`, while they are shown.
+    pub(crate) fn scenario_rows(&self) -> Option<&[Vec<Pane>]> {
+        let rows = self.view.scenario_rows.as_slice();
+        let is_shown = self.preset == Preset::Overview && !self.view.hides_scenario_rows;
+        (is_shown && !rows.is_empty()).then_some(rows)
+    }
+
+    /// The panes of the current layout, in Tab order.
+    pub(crate) fn panes(&self) -> Vec<Pane> {
+        let rows = self.scenario_rows();
+        rows.map_or_else(|| self.layouts.panes(self.preset), <[_]>::concat)
     }
 
     /// Forgets what belonged to the previous run.

@@ -2,6 +2,7 @@
 //! producer, the drill-down and the selected row.
 
 pub(crate) mod action;
+pub(crate) mod named;
 pub(crate) mod selection;
 
 use crate::command::pipe::Grep;
@@ -14,7 +15,7 @@ use crate::sim::ids::TopicIndex;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::state::console::Console;
 use crate::tui::state::dialog::Dialog;
-use crate::tui::state::pane::PANES;
+use crate::tui::state::pane::{PANES, Pane};
 use crate::tui::state::preset::Preset;
 use selection::RowKey;
 
@@ -28,7 +29,10 @@ pub(crate) enum View {
     Chart,
     Topics,
     HeatMap,
-    Offsets,
+    /// The replicas of a partition on one offset axis.
+    Log,
+    /// The partitions that each key was written to.
+    Keys,
     Consumers,
     UnfoldedEvents,
     Logs,
@@ -82,6 +86,10 @@ pub(crate) struct ViewState {
     pub(crate) captions_seen: usize,
     /// The preset that the scenario chose; the next run does not inherit it.
     pub(crate) scenario_preset: Option<Preset>,
+    /// The rows of `[view] panes`, which take the place of the overview.
+    pub(crate) scenario_rows: Vec<Vec<Pane>>,
+    /// Whether the user has asked for the overview instead of `scenario_rows`.
+    pub(crate) hides_scenario_rows: bool,
     pub(crate) time: TimeSource,
     /// `Mode::Plain` if the front end is plain mode, which adds words to the prompt.
     pub(crate) front_end: Option<Mode>,

@@ -14,7 +14,7 @@ const WIDTH_WIDE: u16 = 160;
 /// From this size on, each of the four main panes has its own slot.
 const WIDTH_FULL: u16 = 100;
 const BODY_HEIGHT_FULL: u16 = 27;
-/// Percent of the width for the left pane. It lines the wait ratio up with the buffer's history.
+/// Percent of the width for the wider of two panes.
 pub(super) const LEFT: u16 = 63;
 
 /// Which panes have had content so far. A pane never turns idle again, so the layout is stable.
@@ -27,6 +27,10 @@ pub(crate) struct Usage {
     pub(crate) shared: Pane,
     /// The number of warnings, active and past.
     pub(crate) warnings: u16,
+    /// The lines that the log view can fill; 0 while it is idle or not shown.
+    pub(crate) log_lines: u16,
+    /// The lines that pane 3 can fill; 0 for those of a table of all partitions.
+    pub(crate) load_lines: u16,
 }
 
 /// The most serious thing that the activity pane has had to show.
@@ -45,6 +49,8 @@ impl Default for Usage {
             focus: Fill,
             shared: Warnings,
             warnings: u16::MAX,
+            log_lines: 0,
+            load_lines: 0,
         }
     }
 }
@@ -68,13 +74,45 @@ fn pair(left: Pane, right: &'static [Pane], percent: u16) -> Band {
     (vec![left.alone(), right], percent)
 }
 
+/// The slots of a scenario's own rows. A focused pane that they lack gets a row in the order of its
+/// digit, and the last rows give way if there is no room for all.
+pub(crate) fn own_slots(body: Rect, rows: &[Vec<Pane>], wants: Wants, usage: Usage) -> Vec<Slot> {
+    /// The least height of a row, with its border.
+    const ROW_MIN: u16 = 5;
+    let mut rows = rows.to_vec();
+    if !rows.iter().flatten().any(|it| *it == usage.focus) {
+        let index = rows.iter().take_while(|it| it[0] < usage.focus).count();
+        rows.insert(index, vec![usage.focus]);
+    }
+    while rows.len() > usize::from((body.height / ROW_MIN).max(1))
+        && let Some(last) = rows.iter().rposition(|it| !it.contains(&usage.focus))
+    {
+        rows.remove(last);
+    }
+    let band = |row: &Vec<Pane>| match row[..] {
+        [left, right] => pair(left, right.alone(), left_percent(left, right)),
+        _ => alone(row[0]),
+    };
+    let bands: Vec<_> = rows.iter().map(band).collect();
+    Demand { wants, usage }.stack(body, &bands)
+}
+
+/// The share of a row for its left pane. The ledger and the wait ratio need the least width.
+fn left_percent(left: Pane, right: Pane) -> u16 {
+    match (left, right) {
+        (Fill, _) | (_, Ledger) => LEFT,
+        (Wait, Partitions) | (Ledger, _) => 100 - LEFT,
+        _ => 52,
+    }
+}
+
 /// Slots for all panes, in the order of their digits.
 pub(crate) fn slots(body: Rect, wants: Wants, usage: Usage) -> Vec<Slot> {
     let mut demand = Demand { wants, usage };
     let mut slots = if body.width >= WIDTH_WIDE && body.height >= BODY_HEIGHT_FULL {
         let [main, right] = columns(body, 69);
         let mut bands = demand.named();
-        if wants.lanes == 0 {
+        if !demand.is_fourth_wide() {
             bands.push(alone(Markers));
         }
         let mut slots = demand.stack(main, &bands);
@@ -121,7 +159,9 @@ impl Demand {
             Wait if is_idle => (3, 3, 0),
             Wait => (10, 9, 2),
             // With a heading, and a line for the cause and the hottest keys.
+            Partitions if self.usage.load_lines > 0 => (9, self.usage.load_lines, 2),
             Partitions => (9, queues, 2),
+            Markers if self.usage.log_lines > 0 => (10, self.usage.log_lines, 0),
             Markers if wants.lanes > 0 => (10, wants.lanes, 0),
             Markers if wants.consumers > 0 => (6, wants.consumers, 1),
             Cluster => (7, wants.machines.saturating_add(1), 1),
@@ -132,7 +172,8 @@ impl Demand {
             Expectations => (6, wants.expectations, 0),
             Ledger if width < 72 => (3, LEDGER_LINES, 0),
             Ledger if width < WIDTH_FULL => (5, 4, 0),
-            Markers | Ledger => (1, 1, 0),
+            Markers => (6, 6, 0),
+            Ledger => (1, 1, 0),
         };
         Claim {
             weight,
@@ -188,63 +229,58 @@ impl Demand {
         slots
     }
 
-    /// The bands of the main panes. The markers are left out if they have no lanes.
+    /// Whether pane 4 has lanes or a log that need the whole width.
+    fn is_fourth_wide(self) -> bool {
+        self.wants.lanes > 0 || self.usage.log_lines > 0
+    }
+
+    /// The bands of the main panes, in order. Pane 4 is left out unless it needs the whole width.
     fn named(self) -> Vec<Band> {
         let mut bands = if self.usage.are_buffers_idle {
             vec![pair(Fill, &[Wait], LEFT), alone(Partitions)]
         } else {
-            vec![alone(Fill), pair(Partitions, &[Wait], LEFT)]
+            vec![alone(Fill), pair(Wait, &[Partitions], 100 - LEFT)]
         };
-        if self.wants.lanes > 0 {
-            bands.insert(2 - usize::from(self.usage.are_buffers_idle), alone(Markers));
-        }
+        bands.extend(self.is_fourth_wide().then(|| alone(Markers)));
         bands
     }
 
     fn full(self) -> Vec<Band> {
         let (wants, mut bands) = (self.wants, self.named());
-        let has_consumers = wants.lanes == 0 && wants.consumers > 0;
-        let shared: &[Pane] = &[Cluster, Warnings, Events, Expectations];
+        let has_consumers = !self.is_fourth_wide() && wants.consumers > 0;
+        let is_fourth_idle = !self.is_fourth_wide() && !has_consumers;
+        // An idle pane 4 is the first tab of the shared slot.
+        let first = if is_fourth_idle { Markers } else { Cluster }.index();
+        let shared = &Pane::ALL[first..Ledger.index()];
         if wants.playbook > 0 {
             bands.extend(has_consumers.then(|| alone(Markers)));
-            bands.push(pair(Expectations, &[Cluster, Warnings, Events], 50));
+            bands.push(pair(Expectations, &shared[..shared.len() - 1], 50));
         } else if has_consumers {
             bands.push(pair(Markers, shared, 50));
         } else {
             bands.push((vec![shared], 100));
         }
-        bands.push(if wants.has_no_markers() {
-            pair(Markers, &[Ledger], 28)
-        } else {
-            alone(Ledger)
-        });
+        bands.push(alone(Ledger));
         bands
     }
 
-    /// The bands for a small terminal, where idle panes move into the shared slot too.
+    /// The bands for a small terminal, where idle panes share a slot with the pane beside them.
     fn compact(self) -> Vec<Band> {
-        let (is_idle, has_markers) = (self.usage.are_buffers_idle, !self.wants.has_no_markers());
-        let shared: &[Pane] = match (is_idle, has_markers) {
-            (false, false) => &Pane::ALL[3..],
-            (false, true) => &Pane::ALL[4..],
-            (true, false) => &[
-                Wait,
-                Markers,
-                Cluster,
-                Warnings,
-                Events,
-                Expectations,
-                Ledger,
-            ],
-            (true, true) => &[Wait, Cluster, Warnings, Events, Expectations, Ledger],
+        let has_fourth = self.is_fourth_wide() || self.wants.consumers > 0;
+        let shared = &Pane::ALL[Markers.index() + usize::from(has_fourth)..];
+        let last = if has_fourth {
+            pair(Markers, shared, 52)
+        } else {
+            (vec![shared], 100)
         };
-        let [middle, last] = match (is_idle, has_markers) {
-            (false, false) => [pair(Partitions, &[Wait], 52), (vec![shared], 100)],
-            (false, true) => [pair(Partitions, &[Wait], 52), pair(Markers, shared, 52)],
-            (true, false) => [alone(Partitions), (vec![shared], 100)],
-            (true, true) if self.wants.lanes > 0 => [alone(Markers), pair(Partitions, shared, 52)],
-            (true, true) => [alone(Partitions), pair(Markers, shared, 52)],
-        };
-        vec![alone(Fill), middle, last]
+        let buffers: Band = (vec![&[Fill, Wait]], 100);
+        match (self.usage.are_buffers_idle, self.is_fourth_wide()) {
+            (false, _) => vec![alone(Fill), pair(Wait, &[Partitions], 48), last],
+            (true, false) => vec![buffers, alone(Partitions), last],
+            (true, true) => {
+                let idle = (vec![&Pane::ALL[..Markers.index()]], 100);
+                vec![idle, alone(Markers), (vec![shared], 100)]
+            }
+        }
     }
 }

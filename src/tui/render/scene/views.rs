@@ -14,7 +14,7 @@ const FLEET_MIN: usize = 8;
 impl Scene<'_> {
     /// The views of a pane in this run, the default first.
     pub(crate) fn views(&self, pane: Pane) -> &'static [View] {
-        use View::{Chart, Consumers, HeatMap, Offsets, Producers, Standard, Topics};
+        use View::{Chart, Consumers, HeatMap, Keys, Log, Producers, Standard, Topics};
         let config = self.config();
         let is_on_call = self.model.is_on_call();
         match pane {
@@ -30,11 +30,12 @@ impl Scene<'_> {
             Pane::Wait if !self.model.view().charted.is_empty() => &[Standard, Chart],
             Pane::Fill => &[View::Flow, Standard],
             Pane::Warnings if self.is_overview() => &[View::Activity, Standard],
-            Pane::Partitions if self.rolls_up() => &[Topics, HeatMap, Standard],
-            Pane::Partitions => &[Standard, HeatMap, Topics],
-            Pane::Markers if !config.is_transactional() => &[Standard],
-            Pane::Markers if config.groups.is_empty() => &[Standard, Offsets],
-            Pane::Markers => &[Standard, Offsets, Consumers],
+            Pane::Partitions if self.rolls_up() => &[Topics, HeatMap, Standard, Keys],
+            Pane::Partitions => &[Standard, HeatMap, Topics, Keys],
+            Pane::Markers if !config.is_transactional() && config.groups.is_empty() => &[Log],
+            Pane::Markers if !config.is_transactional() => &[Standard, Log],
+            Pane::Markers if config.groups.is_empty() => &[Standard, Log],
+            Pane::Markers => &[Standard, Log, Consumers],
             Pane::Events => &[Standard, View::UnfoldedEvents, View::Logs],
             Pane::Expectations if self.model.checklist().is_some() => {
                 &[View::Runbook, Standard, Producers]
@@ -55,7 +56,9 @@ impl Scene<'_> {
     /// The title of a pane in its current view.
     pub(crate) fn pane_name(&self, pane: Pane) -> &'static str {
         match self.pane_view(pane) {
-            View::Standard | View::Flow | View::Offsets | View::Topics => self.content(pane).name(),
+            View::Standard | View::Flow | View::Topics => self.content(pane).name(),
+            View::Log => "Partition log",
+            View::Keys => "Key map",
             View::Activity => "Activity",
             View::Chart => "Chart",
             View::HeatMap => "Partition heat map",
@@ -83,7 +86,10 @@ impl Scene<'_> {
     /// Other presets list the events in a pane of their own.
     fn is_overview(&self) -> bool {
         let settings = &self.model.settings;
-        settings.layouts.rows(settings.preset).is_none()
+        match settings.scenario_rows() {
+            Some(rows) => !rows.iter().flatten().any(|it| *it == Pane::Events),
+            None => settings.layouts.rows(settings.preset).is_none(),
+        }
     }
 
     fn rolls_up(&self) -> bool {

@@ -13,7 +13,7 @@ use crate::sim::time::SimTime;
 use crate::tui::state::model::{Detail, Layer, Model, Sheet};
 use crate::tui::state::pane::Pane;
 use crate::tui::state::settings::{Settings, meant};
-use crate::tui::state::view::View;
+use crate::tui::state::view::{View, named};
 
 pub(crate) enum PanesMsg {
     /// Apply the scenario's `[view]`.
@@ -64,6 +64,7 @@ pub(super) fn update(model: &mut Model, message: PanesMsg, session: &Session) {
             (model.focus, model.detail) = (pane, Detail::Expanded);
         }
         PanesMsg::Table(table, filter) => open_table(model, table, &filter),
+        PanesMsg::Chart(metrics) if is_laid_out_chart(model) => model.view_mut().charted = metrics,
         PanesMsg::Chart(metrics) => {
             model.detail = Detail::Dashboard;
             if !metrics.is_empty() {
@@ -86,6 +87,9 @@ fn open(model: &mut Model, session: &Session) {
     if let Some(preset) = view.preset.as_deref().and_then(meant) {
         model.change(|settings| settings.suggest_preset(preset));
     }
+    if !model.settings.has_chosen_preset() {
+        lay_out(model, &view.panes);
+    }
     let mut producers = config.producers.iter();
     if let Some(index) = producers.position(|it| Some(&it.name) == view.producer.as_ref()) {
         model.pin(index);
@@ -96,14 +100,42 @@ fn open(model: &mut Model, session: &Session) {
     focus_named(model, session, view.focus.as_deref());
 }
 
+/// Whether the scenario's own panes have a chart that is still empty.
+fn is_laid_out_chart(model: &Model) -> bool {
+    let view = model.view();
+    view.charted.is_empty()
+        && view.chosen[Pane::Wait.index()] == Some(View::Chart)
+        && model
+            .settings
+            .scenario_rows()
+            .is_some_and(|_| model.settings.panes().contains(&Pane::Wait))
+}
+
+/// Takes the rows of `[view] panes`, and focuses the first.
+fn lay_out(model: &mut Model, names: &[Vec<String>]) {
+    let view = model.view_mut();
+    let mut choose = |name: &String| {
+        let (pane, chosen) = named::resolve(name)?;
+        view.chosen[pane.index()] = chosen.or(view.chosen[pane.index()]);
+        Some(pane)
+    };
+    let rows = names
+        .iter()
+        .map(|row| row.iter().filter_map(&mut choose).collect());
+    view.scenario_rows = rows.collect();
+    if let Some(&first) = view.scenario_rows.iter().flatten().next() {
+        model.focus_on(first);
+    }
+}
+
 /// Focuses the pane that a scenario names, unless the user's own preset leaves it out.
 fn focus_named(model: &mut Model, session: &Session, name: Option<&str>) {
     let settings = &model.settings;
-    let is_scenarios = settings.view.scenario_preset == Some(settings.preset);
-    let panes = settings.layouts.panes(settings.preset);
-    let Some(pane) = name
-        .and_then(meant)
-        .filter(|it| is_scenarios || panes.contains(it))
+    let is_scenarios = settings.view.scenario_preset == Some(settings.preset)
+        || settings.scenario_rows().is_some();
+    let Some((pane, view)) = name
+        .and_then(named::resolve)
+        .filter(|(pane, _)| is_scenarios || settings.panes().contains(pane))
     else {
         return;
     };
@@ -113,11 +145,10 @@ fn focus_named(model: &mut Model, session: &Session, name: Option<&str>) {
     }
     model.focus_on(pane);
     let chosen = &mut model.view_mut().chosen[pane.index()];
-    match name {
-        Some("consumers") => *chosen = Some(View::Consumers),
-        Some("markers") if *chosen == Some(View::Consumers) => *chosen = None,
-        Some("expectations") => *chosen = Some(View::Standard),
-        _ => {}
+    // The plain name of a pane leaves a view that only a name chooses.
+    let is_named_view = matches!(chosen, Some(View::Consumers | View::Log | View::Keys));
+    if view.is_some() || is_named_view {
+        *chosen = view;
     }
 }
 

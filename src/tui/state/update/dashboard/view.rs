@@ -53,6 +53,9 @@ pub(super) fn update(model: &mut Model, msg: &Msg) {
             let order = &mut model.orders[model.focus.index()];
             *order = order.reversed();
         }
+        Msg::Preset(Preset::Overview) if !model.view().scenario_rows.is_empty() => {
+            toggle_overview(model);
+        }
         Msg::Preset(preset) => model.change(|settings| {
             settings.preset = if settings.preset == preset {
                 Preset::Overview
@@ -79,10 +82,24 @@ pub(super) fn update(model: &mut Model, msg: &Msg) {
     }
 }
 
+/// Switches between the overview and the scenario's own panes.
+fn toggle_overview(model: &mut Model) {
+    let is_overview =
+        model.settings.preset == Preset::Overview && model.settings.scenario_rows().is_none();
+    model.view_mut().hides_scenario_rows = !is_overview;
+    model.change(|settings| settings.preset = Preset::Overview);
+    if !is_overview {
+        let key = model.settings.keymap.key_of(&Msg::Preset(Preset::Overview));
+        model.notice = Some(Notice::Done(format!(
+            "{key} returns to the scenario's panes"
+        )));
+    }
+}
+
 fn move_focus(model: &mut Model, steps: isize) {
     let panes = model
         .on_call_panes()
-        .unwrap_or_else(|| model.settings.layouts.panes(model.settings.preset));
+        .unwrap_or_else(|| model.settings.panes());
     if let Some(pane) = cycle(&panes, &model.focus, steps) {
         model.focus_on(*pane);
     }

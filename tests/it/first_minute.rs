@@ -1,0 +1,1 @@
+//! The tour and the picker, as a new user meets them.

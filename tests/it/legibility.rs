@@ -1,0 +1,1 @@
+//! Panes use words that a reader knows, and show error messages whole.
