@@ -7,6 +7,7 @@ mod compat;
 mod complete;
 mod console;
 mod controls;
+mod end_card;
 mod fork;
 mod learning;
 mod live;
