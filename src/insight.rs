@@ -88,6 +88,7 @@ const FLOWS_AT_ONCE: usize = 128;
 pub use expect::judge::{Judgement, Outcome};
 
 use events::log::{EventLog, exception_of, producer_of};
+use expect::judge::gauge::{Gauge, GaugeSpec};
 use expect::judge::{Judge, Records};
 use expect::spec::Spec;
 use ledger::{Aborted, Account, Audit, Ledger};
@@ -126,6 +127,8 @@ pub struct Insight {
     warnings: Warnings,
     evidence: Evidence,
     judge: Judge,
+    /// The measures of the scenario's lesson.
+    pub(crate) gauges: Vec<Gauge>,
     /// By producer: the records for which the application got an exception, by error class.
     errors: Vec<BTreeMap<ErrorClass, u64>>,
     /// The engine's state at the last sample.
@@ -161,6 +164,7 @@ impl Insight {
             warnings: Warnings::default(),
             evidence: Evidence::new(producers),
             judge,
+            gauges: Vec::new(),
             errors: vec![BTreeMap::new(); producers],
             views: Views::default(),
             monitor: Monitor::new(&Arc::default(), config.start_epoch_ms),
@@ -171,6 +175,12 @@ impl Insight {
     /// Replaces the expectations. The new ones are evaluated from now on.
     pub(crate) fn expect(&mut self, expectations: &Arc<[Spec]>) {
         self.judge = Judge::new(expectations, &mut self.sampler, &self.config);
+    }
+
+    /// Reads these measures from now on.
+    pub(crate) fn measure(&mut self, specs: &[GaugeSpec]) {
+        let open = |spec| Gauge::new(spec, &mut self.sampler, &self.config);
+        self.gauges = specs.iter().map(open).collect();
     }
 
     // === Input ===
@@ -230,6 +240,9 @@ impl Insight {
             }
         }
         self.judge.observe(events, &self.config);
+        for gauge in &mut self.gauges {
+            gauge.observe(events, &self.config);
+        }
     }
 
     /// Samples the engine. The session calls this once at every multiple of the sample interval.
@@ -262,6 +275,9 @@ impl Insight {
         self.diagnose(simulation);
         self.sample_monitoring(simulation);
         self.judge.sample(&self.sampler, now);
+        for gauge in &mut self.gauges {
+            gauge.sample(&self.sampler, now);
+        }
     }
 
     /// Runs the simulated Prometheus, and then the overview, which reads its series.
@@ -321,6 +337,9 @@ impl Insight {
             &self.transactions,
         ));
         self.judge.read_end(&self.sampler, now);
+        for gauge in &mut self.gauges {
+            gauge.read_end(&self.sampler, now);
+        }
     }
 
     /// Real clients have produced or consumed records since the sample before this one. With

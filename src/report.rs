@@ -6,6 +6,7 @@
 //! therefore give identical bytes.
 
 mod answer;
+pub(crate) mod assessment;
 pub(crate) mod backfill;
 mod build;
 mod csv;

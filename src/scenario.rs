@@ -12,6 +12,7 @@ pub mod continued;
 mod extend;
 mod fields;
 mod instant;
+pub(crate) mod lesson;
 pub mod library;
 mod loaded;
 mod lower;
@@ -215,6 +216,7 @@ fn open_with(
         view: lowered.view,
         shell: lowered.shell,
         narration: lowered.narration.into(),
+        lesson: Arc::new(lowered.lesson),
         challenge: lowered.challenge.map(Arc::new),
         monitor: lowered.monitor,
         naming: lowered.naming,

@@ -145,6 +145,7 @@ impl Session {
         let config = Arc::clone(&scenario.config);
         let mut insight = Insight::from_specs(&config, &scenario.setup.focus, &scenario.specs);
         *insight.monitor_mut() = Monitor::new(&scenario.monitor, config.start_epoch_ms);
+        insight.measure(&scenario.lesson.measures);
         let plan = scenario.plan.as_ref();
         let rehearsal =
             plan.map(|it| Rehearsal::open(&scenario.playbook, it, &mut insight, &config));

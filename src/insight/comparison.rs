@@ -53,6 +53,11 @@ impl Change {
         Some(self.measured()?.0)
     }
 
+    /// The values before and after; `None` for an expectation.
+    pub(crate) fn values(&self) -> Option<Pair> {
+        Some(self.measured()?.1)
+    }
+
     fn measured(&self) -> Option<(Measure, Pair)> {
         match self.values {
             Values::Measured {

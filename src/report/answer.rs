@@ -33,12 +33,12 @@ const WARNINGS_MAX: usize = 3;
 /// Each part is escaped, and empty if there is nothing to say.
 pub(super) struct Answer {
     question: String,
-    result: String,
+    pub(super) result: String,
     /// From the direct cause to the root.
-    links: Vec<String>,
+    pub(super) links: Vec<String>,
     /// Sentences, the conclusion first.
-    replays: Vec<String>,
-    fix: String,
+    pub(super) replays: Vec<String>,
+    pub(super) fix: String,
 }
 
 impl Answer {

@@ -8,7 +8,7 @@ use crate::text::strings::{append, escaped};
 use super::problem::Paint;
 use super::select::scenarios_in;
 use super::sources::Source;
-use super::{Overrides, open};
+use super::{Loaded, Overrides, Problems, open};
 
 /// Whether all checked scenario files are valid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -57,9 +57,29 @@ pub fn check(paths: &[PathBuf], paint: Paint) -> Checked {
     checked
 }
 
+/// Loads a scenario, and again with each suggestion of its lesson.
+fn open_with_suggestions(source: &Source) -> Result<Loaded, Problems> {
+    let scenario = open(source.clone(), &Overrides::default())?;
+    // A pipe cannot be read again.
+    if scenario
+        .files()
+        .iter()
+        .all(|file| file.is_file() && !file.starts_with("/dev"))
+    {
+        for suggestion in &scenario.lesson.suggestions {
+            let overrides = Overrides {
+                set: suggestion.overrides(),
+                ..Overrides::default()
+            };
+            open(source.clone(), &overrides)?;
+        }
+    }
+    Ok(scenario)
+}
+
 fn one(file: PathBuf, paint: Paint, checked: &mut Checked) {
     let shown = escaped(&file.display().to_string());
-    match open(Source::Path(file), &Overrides::default()) {
+    match open_with_suggestions(&Source::Path(file)) {
         Ok(scenario) => {
             for note in &scenario.notes {
                 checked.text.push_str(&note.rendered);

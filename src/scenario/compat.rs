@@ -80,6 +80,7 @@ impl Loaded {
                 view: loaded.view,
                 shell: loaded.shell,
                 narration: loaded.narration,
+                lesson: loaded.lesson,
                 monitor: loaded.monitor,
                 naming: loaded.naming,
                 ..Arc::new(scenario).into()
@@ -108,6 +109,7 @@ impl From<Arc<Scenario>> for Loaded {
             view: View::default(),
             shell: crate::shell::Profile::default(),
             narration: Arc::default(),
+            lesson: Arc::default(),
             challenge: None,
             monitor: Arc::default(),
             naming: Naming::default(),

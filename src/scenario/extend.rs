@@ -73,6 +73,8 @@ pub(crate) fn read(sources: &mut Sources, first: SourceId, findings: &mut Findin
     }
     let mut merged = Table::default();
     for link in chain.into_iter().rev() {
+        // A lesson's promises hold only for the run that its own file describes.
+        merged.remove("lesson");
         merge(&ROOT, &mut merged, link.table);
         for set in &link.sets {
             super::set::apply(&mut merged, set, sources, findings);

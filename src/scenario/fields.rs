@@ -8,6 +8,7 @@ mod consumer;
 mod expect;
 mod host;
 mod keys;
+mod lesson;
 mod load;
 mod narration;
 mod portable;

@@ -15,6 +15,7 @@ use crate::sim::extension::Setup;
 use crate::sim::ids::ProducerIndex;
 
 use super::challenge::Challenge;
+use super::lesson::Lesson;
 use super::served::Served;
 use super::view::View;
 use super::{Scenario, Source};
@@ -33,6 +34,7 @@ pub struct Loaded {
     pub(crate) view: View,
     pub(crate) shell: crate::shell::Profile,
     pub(crate) narration: Arc<[Caption]>,
+    pub(crate) lesson: Arc<Lesson>,
     /// Not set under `--set`, which could invalidate it. A what-if passes it on.
     pub(crate) challenge: Option<Arc<Challenge>>,
     pub(crate) monitor: Arc<monitor::Setup>,

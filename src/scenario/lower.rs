@@ -14,6 +14,7 @@ mod environment;
 mod expect;
 mod focus;
 mod keys;
+mod lesson;
 mod load;
 mod metric;
 mod narration;
@@ -79,6 +80,7 @@ pub(crate) struct Lowered {
     pub(crate) view: View,
     pub(crate) shell: crate::shell::Profile,
     pub(crate) narration: Vec<Caption>,
+    pub(crate) lesson: super::lesson::Lesson,
     pub(crate) challenge: Option<Challenge>,
     pub(crate) monitor: Arc<monitor::Setup>,
     pub(crate) naming: Naming,
@@ -188,6 +190,7 @@ fn lower_run(
     let playbook = rehearsal::playbook(&mut world, root, &config, first);
     let (view, narration) =
         narration::lower(&mut world, root, overrides, &config, playbook.as_ref());
+    let lesson = lesson::lower(&mut world, root, overrides, &config);
     let challenge = challenge::lower(&mut world, root, &config, overrides);
     let shell = shell::lower(&mut world, root, &config);
     let mut setup = Setup {
@@ -202,6 +205,7 @@ fn lower_run(
     focus::lower(&mut world, root, &mut setup, playbook.as_ref());
     focus::check(&mut world, &root.tables("expect"), &expectations, &setup);
     Lowered {
+        lesson,
         challenge,
         shell,
         setup,

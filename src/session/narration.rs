@@ -1,6 +1,8 @@
-//! Session accessors for a scenario's narration: the initial dashboard view and the captions.
+//! Session accessors for a scenario's narration: the initial dashboard view, the captions and the
+//! lesson.
 
 use crate::rehearsal::narration::Caption;
+use crate::scenario::lesson::Lesson;
 use crate::scenario::view::View;
 use crate::sim::time::SimTime;
 
@@ -25,6 +27,17 @@ impl Session {
     /// The captions that have fired up to now, with their times, oldest first.
     pub fn captions(&self) -> impl DoubleEndedIterator<Item = (SimTime, &Caption)> {
         self.narrator.fired().filter(|_| !self.is_on_call())
+    }
+
+    /// The scenario's `[lesson]`.
+    pub(crate) fn lesson(&self) -> &Lesson {
+        &self.scenario.lesson
+    }
+
+    /// The time of the key caption, once it has fired.
+    pub(crate) fn key_moment(&self) -> Option<SimTime> {
+        let (at, _) = self.captions().find(|(_, caption)| caption.is_key)?;
+        Some(at)
     }
 
     /// The latest caption.

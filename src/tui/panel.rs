@@ -11,6 +11,7 @@ pub mod cluster;
 mod compat;
 mod consumers;
 pub mod difference;
+pub(super) mod end_card;
 pub mod events;
 pub mod expectations;
 mod fidelity;

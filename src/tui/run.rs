@@ -15,6 +15,7 @@ mod navigate;
 mod prompt;
 mod rehearsing;
 mod runbook;
+mod skip;
 mod watch;
 mod what_if;
 
@@ -47,6 +48,7 @@ use crate::tui::state::msg::{Advanced, Effect, Life, Msg, Sought, Trouble};
 use crate::tui::state::pace::{Motion, Speed};
 use crate::tui::state::seek::{self, Target, Wait};
 use crate::tui::state::settings::{Settings, Switch};
+use crate::tui::state::update::end_card::CardMsg;
 use crate::tui::state::update::front_end::FrontEndMsg;
 use crate::tui::state::update::lesson::LessonMsg;
 use crate::tui::state::update::panes::PanesMsg;
@@ -177,6 +179,7 @@ impl Run {
         };
         dialog
             .and_then(|_| Dialog::meaning(key))
+            .or_else(|| end_card::meaning(self, key))
             .or_else(|| learning::meaning(self, key))
             .or_else(|| keymap::lookup(context, Some(&self.model), key))
             .or(is_line_feed.then_some(Msg::Accept))
@@ -187,10 +190,16 @@ impl Run {
     pub(crate) fn handle(&mut self, msg: Msg, load: &Loader<'_>) -> Vec<Effect> {
         self.follow();
         let was_going = self.model.life == Life::Going;
+        let was_replaying = self.is_replaying();
         let mut effects = self.dispatch(Message::Input(msg), load);
+        let has_replayed = was_replaying || self.is_replaying();
         what_if::settle(self);
+        end_card::settle(self);
         if was_going && self.model.life == Life::Over {
             effects.extend(self.dispatch(LessonMsg::Ended.into(), load));
+            if !has_replayed && self.model.end_card().is_none() {
+                effects.extend(self.dispatch(CardMsg::Ended.into(), load));
+            }
         }
         effects
     }
@@ -214,6 +223,16 @@ impl Run {
                 Task::TryEdits => controls::try_edits(self).map(Message::from),
                 Task::AcceptOffer(index) => Some(what_if::accept(self, index).into()),
                 Task::UndoWhatIf => Some(what_if::undo(self).into()),
+                Task::OpenEndCard => {
+                    end_card::open(self);
+                    None
+                }
+                Task::TrySuggestion => end_card::try_selected(self).map(Message::from),
+                Task::ReplayFromStart => {
+                    end_card::replay(self);
+                    None
+                }
+                Task::SkipToCaption => Some(skip::to_next_caption(self).into()),
                 Task::JudgePrediction => learning::judge(self),
                 Task::AssessGoals => learning::assess(self),
                 Task::ShowLessonHints => learning::hints(self).map(Message::from),

@@ -9,6 +9,7 @@
 mod compat;
 mod event;
 mod forbidden;
+pub(crate) mod gauge;
 mod keys;
 mod log;
 mod metric;

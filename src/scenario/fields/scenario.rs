@@ -4,6 +4,7 @@ use super::challenge::CHALLENGE;
 use super::host::{
     ACL, DISK_SIZE, DISK_USED, HEAP_SIZE, HEAP_USED, HOST_BANDWIDTH, IDLE_TIMEOUT, RECOVERY_RATE,
 };
+use super::lesson::LESSON;
 use super::narration::{NARRATION, VIEW};
 use super::portable::PORTABLE;
 use super::prometheus::PROMETHEUS;
@@ -106,6 +107,11 @@ pub(crate) static ROOT: TableSpec = TableSpec {
         ),
         optional("view", Kind::Table(&VIEW), "how the dashboard opens"),
         tables("narration", &NARRATION, "captions that explain the run"),
+        optional(
+            "lesson",
+            Kind::Table(&LESSON),
+            "the measure and suggestions of the end card",
+        ),
         optional(
             "challenge",
             Kind::Table(&CHALLENGE),

@@ -148,7 +148,7 @@ fn metric_check(
 }
 
 /// The sample window and its description.
-fn window(world: &mut World<'_>, fields: &Fields<'_>) -> Option<(Window, String)> {
+pub(super) fn window(world: &mut World<'_>, fields: &Fields<'_>) -> Option<(Window, String)> {
     let shown = |time: SimTime| show_duration(time.since(SimTime::ZERO));
     if fields.has("at") {
         let others = ["from", "to", "reduce"]
@@ -371,7 +371,11 @@ fn producer(world: &mut World<'_>, name: &str, fields: &Fields<'_>) -> Option<Pr
 }
 
 fn count(world: &mut World<'_>, fields: &Fields<'_>) -> (u64, Option<u64>) {
-    let Some(table) = fields.table("count") else {
+    let table = fields
+        .spec
+        .field("count")
+        .and_then(|_| fields.table("count"));
+    let Some(table) = table else {
         return (1, None);
     };
     let (least, most) = (

@@ -27,13 +27,7 @@ pub(super) fn lower(
     config: &Config,
     plan: Option<&Playbook>,
 ) -> (View, Vec<Caption>) {
-    let filter = Filter {
-        is_overridden: !overrides.set.is_empty() || overrides.vary.is_some(),
-        blind: root
-            .table("scenario")
-            .filter(|table| table.flag("blind"))
-            .map(|table| table.place_of("blind")),
-    };
+    let filter = Filter::new(root, overrides);
     let alerts = plan.iter().flat_map(|plan| &plan.alerts);
     let alerts: Vec<&str> = alerts.map(|alert| alert.name.as_str()).collect();
     if let Some(extra) = root.items("narration").get(CAPTIONS_MAX) {
@@ -65,15 +59,25 @@ pub(super) fn lower(
 }
 
 /// Decides which entries apply.
-struct Filter {
+pub(super) struct Filter {
     is_overridden: bool,
     /// Where `blind = true` is set.
     blind: Option<Place>,
 }
 
 impl Filter {
+    pub(super) fn new(root: Fields<'_>, overrides: &Overrides) -> Self {
+        Self {
+            is_overridden: !overrides.set.is_empty() || overrides.vary.is_some(),
+            blind: root
+                .table("scenario")
+                .filter(|table| table.flag("blind"))
+                .map(|table| table.place_of("blind")),
+        }
+    }
+
     /// Lowers the entry at `place`, unless it no longer applies.
-    fn apply<T>(
+    pub(super) fn apply<T>(
         &self,
         world: &mut World<'_>,
         place: Place,
@@ -96,7 +100,7 @@ impl Filter {
             } else if !matches!(world.sources.location(place.source), Location::Library(_)) {
                 world
                     .findings
-                    .note(problem.hint("this caption or view setting is ignored"));
+                    .note(problem.hint("this caption, lesson or view setting is ignored"));
             }
         }
         entry

@@ -81,6 +81,12 @@ impl Action {
             }
             Self::Menu => !model.is_on_call(),
             Self::Undo => view.what_if.is_some(),
+            Self::NextCaption => model.is_plain_run() && view.captions_seen > 0,
+            Self::EndCard => {
+                let is_due = model.life == Life::Over || view.what_if.is_some();
+                model.is_plain_run() && model.fork.is_none() && is_due
+            }
+            Self::Picker => model.origin == Origin::Picker || model.is_plain_run(),
             Self::OfferA | Self::OfferB | Self::OfferC | Self::OfferD | Self::OfferE => {
                 self.offer() < Some(view.offers.len())
             }
@@ -152,6 +158,7 @@ fn needs_simulated_time(msg: &Msg, model: &Model) -> Option<&'static str> {
         Msg::TogglePause | Msg::Step => "pause",
         Msg::Slower | Msg::Faster => "other speed",
         Msg::StepBack | Msg::Seek(_) => "rewind or skip",
+        _ if Action::of(msg) == Some(Action::NextCaption) => "rewind or skip",
         Msg::Fork => "fork",
         Msg::Restart => "restart",
         Msg::Save => "saved run",

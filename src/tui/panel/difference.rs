@@ -27,7 +27,7 @@ const HEIGHT_TABLE: u16 = 44;
 /// Cells of the rows' names.
 const LABEL_CELLS: u16 = 8;
 /// Cells between two columns or effects.
-const GAP: u16 = 3;
+pub(super) const GAP: u16 = 3;
 /// The most cells of a change's label, which may hold a long name.
 const NAME_CELLS: u16 = 44;
 /// The span over which the true wait ratio is averaged.

@@ -91,13 +91,19 @@ impl Footer<'_> {
         if self.model.page().is_some() {
             return super::lesson::keys(self.model);
         }
-        let Some(dialog) = self.model.dialog() else {
-            return keys_line(theme, context, Some(self.model), width);
+        let keys = match self.model.dialog() {
+            Some(dialog) => {
+                let keys = dialog.keys().iter();
+                keys.map(|&(key, action)| (key.to_owned(), action))
+                    .collect()
+            }
+            None if self.model.is_at_end_card() => super::end_card::keys(self.model),
+            None => return keys_line(theme, context, Some(self.model), width),
         };
         let mut line = Line::default();
-        for (key, action) in dialog.keys() {
+        for (key, action) in keys {
             if line.width() + key.len() + 1 + action.len() <= width.into() {
-                line.push_span(Span::styled(*key, theme.styles.text.accent));
+                line.push_span(Span::styled(key, theme.styles.text.accent));
                 line.push_span(theme.dim(format!(" {action}  ")));
             }
         }

@@ -3,21 +3,30 @@
 use ratatui::text::{Line, Span};
 
 use super::difference::{cells, effects, with_effects};
-use crate::insight::comparison::{Measure, brief_changes};
+use crate::insight::comparison::{Change, Measure, brief_changes};
 use crate::insight::expect::judge::Outcome;
+use crate::insight::judge::gauge::Gauge;
+use crate::session::Session;
 use crate::tui::render::scene::Scene;
+use crate::tui::state::end_card::Difference;
 use crate::tui::style::text;
+use crate::tui::style::theme::Theme;
 
 /// The line for this width; `None` without a what-if. The label is truncated before the effects.
 pub(crate) fn line(scene: &Scene<'_>, width: u16) -> Option<Line<'static>> {
     let (what_if, before) = (scene.model.view().what_if.as_ref()?, scene.previous()?);
     let theme = scene.theme();
-    let effects = if what_if.replay.is_some() {
-        vec![vec![theme.dim(format!("replaying to {}", before.now()))]]
+    let effects = if let Some(replay) = what_if.replay {
+        vec![vec![theme.dim(format!("replaying to {}", replay.to))]]
     } else {
         let after = scene.session.summary();
-        let changes = brief_changes(&before.summary(), &after);
-        let mut effects = effects(scene, &changes);
+        let mut changes = brief_changes(&before.summary(), &after);
+        let own = lesson_measure([before, scene.session], 0, &mut changes);
+        let own = own.filter(|it| it.values[0] != it.values[1]);
+        let mut effects = Vec::from_iter(own.map(|it| spans(theme, &it)));
+        if effects.is_empty() || !changes.is_empty() {
+            effects.extend(self::effects(scene, &changes));
+        }
         if scene.session.challenge().is_some() {
             effects.truncate(changes.len());
             effects.insert(
@@ -44,6 +53,55 @@ pub(crate) fn line(scene: &Scene<'_>, width: u16) -> Option<Line<'static>> {
     );
     let label = Span::styled(label.into_owned(), theme.styles.text.accent);
     Some(with_effects(label, &effects, width))
+}
+
+/// The differences between two runs: the lesson's measure of this index, and then the others that
+/// matter.
+pub(crate) fn differences(runs: [&Session; 2], measure: usize) -> Vec<Difference> {
+    let mut changes = brief_changes(&runs[0].summary(), &runs[1].summary());
+    let own = lesson_measure(runs, measure, &mut changes);
+    // The expectations of a lesson describe its fault.
+    changes.retain(|change| own.is_none() || change.measure().is_some());
+    let others = changes.iter().map(|change| Difference {
+        label: change.label(),
+        values: change.shown(),
+        is_worse: change.is_worse(),
+    });
+    own.into_iter().chain(others).collect()
+}
+
+/// A measure of the lesson in both runs. A change that repeats its values is removed.
+fn lesson_measure(
+    runs: [&Session; 2],
+    index: usize,
+    changes: &mut Vec<Change>,
+) -> Option<Difference> {
+    let [before, after] = runs.map(|run| run.insight().gauges.get(index));
+    let gauges = [before?, after?];
+    let values = gauges.map(Gauge::value);
+    if let Some(same) = changes.iter().position(|it| it.values() == Some(values)) {
+        changes.remove(same);
+    }
+    Some(Difference {
+        label: gauges[0].label().to_owned(),
+        values: gauges.map(Gauge::shown),
+        is_worse: false,
+    })
+}
+
+/// `lost 144 → 0`.
+pub(super) fn spans(theme: &Theme, difference: &Difference) -> Vec<Span<'static>> {
+    let ([before, after], arrow) = (&difference.values, theme.glyphs.arrow);
+    let style = if difference.is_worse {
+        theme.styles.tone.warn
+    } else {
+        theme.styles.text.strong
+    };
+    let label = text::visible(&difference.label);
+    vec![
+        theme.plain(format!("{label} {before} {arrow} ")),
+        Span::styled(after.clone(), style),
+    ]
 }
 
 fn goals(scene: &Scene<'_>) -> String {

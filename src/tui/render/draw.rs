@@ -55,6 +55,9 @@ fn draw_scene(buffer: &mut Buffer, area: Rect, scene: &Scene<'_>) -> Option<Posi
         plan.focused(scene.model).map(|slot| slot.outline)
     };
     draw_slots(buffer, &dashboard.slots, plan.console, focused, scene);
+    if plan.console.is_empty() {
+        slot::draw_absent(buffer, &dashboard.slots, scene);
+    }
     if let Some(other) = &other {
         draw_slots(buffer, &plan.beside, Rect::ZERO, None, other);
         draw_captions(buffer, &plan, scene, other);
@@ -63,7 +66,9 @@ fn draw_scene(buffer: &mut Buffer, area: Rect, scene: &Scene<'_>) -> Option<Posi
     if let Some(difference) = Difference::read(scene) {
         (&difference).render(plan.difference, buffer);
     }
-    if let Some(line) = panel::what_if::line(scene, area.width) {
+    if !plan.difference.is_empty()
+        && let Some(line) = panel::what_if::line(scene, area.width)
+    {
         text::put_line_cut(
             buffer,
             plan.difference,
@@ -72,7 +77,10 @@ fn draw_scene(buffer: &mut Buffer, area: Rect, scene: &Scene<'_>) -> Option<Posi
             scene.theme().glyphs.ellipsis,
         );
     }
-    caption::draw(scene, plan.band, buffer);
+    match scene.model.end_card() {
+        Some(_) => panel::end_card::draw(scene, plan.band, buffer),
+        None => caption::draw(scene, plan.band, buffer),
+    }
     let task = layout::right_of(plan.lesson, 1);
     for (row, line) in (0..).zip(panel::lesson::band(scene, task.width)) {
         text::put_line_cut(buffer, task, row, &line, scene.theme().glyphs.ellipsis);

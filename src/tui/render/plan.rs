@@ -8,7 +8,7 @@ use ratatui::layout::Rect;
 
 use crate::command::screen::Branch;
 use crate::tui::panel::{
-    caption, difference, lesson, markers, partition_log, partitions, producers,
+    caption, difference, end_card, lesson, markers, partition_log, partitions, producers,
 };
 use crate::tui::render::layout::overview::{self, Usage};
 use crate::tui::render::layout::{self, Dashboard, Slot, Wants};
@@ -34,7 +34,7 @@ pub struct Plan {
     pub captions: Option<[Rect; 2]>,
     /// The comparison of two branches, or of a what-if with the previous run; otherwise empty.
     pub difference: Rect,
-    /// Captions and the big clock; empty where there are none.
+    /// Captions and the big clock, or the end card; empty where there are none.
     pub band: Rect,
     /// The task and keys of a lesson; otherwise empty.
     pub lesson: Rect,
@@ -56,11 +56,15 @@ impl Plan {
             ..focused
         };
         let wants = (scene.wants(), usage);
-        let what_if = u16::from(model.view().what_if.is_some());
+        // The end card takes the place of the captions and of the what-if's line.
+        let card = end_card::height(scene, area);
+        let what_if = u16::from(model.view().what_if.is_some() && card == 0);
         let differences = model
             .fork
             .map_or(what_if, |_| difference::lines(area.height));
-        let captions = if model.view().hides_captions {
+        let captions = if card > 0 {
+            card
+        } else if model.view().hides_captions {
             caption::lines(model, area.width)
         } else {
             caption::height(model, scene.session, area.width)

@@ -1,11 +1,230 @@
-//! The card at the end of a lesson, and where it leads.
+//! The parts of the dashboard's end card that use a simulation: describing the finished run,
+//! replaying it with a suggestion, and measuring the result.
 
-use crate::tui::run::Run;
+use crossterm::event::{KeyCode, KeyEvent};
+
+use super::what_if::{self, Base};
+use super::{Run, seek_to};
+use crate::report::assessment::Assessment;
+use crate::scenario::lesson::Promise;
+use crate::scenario::library;
+use crate::session::Session;
+use crate::sim::time::SimTime;
+use crate::tui::panel::what_if::differences;
+use crate::tui::state::end_card::{CardState, Choice, Comparison, EndCard, Step};
+use crate::tui::state::msg::{Life, Msg, Scroll};
+use crate::tui::state::pace::Motion;
+use crate::tui::state::update::end_card::CardMsg;
+use crate::tui::state::update::front_end::FrontEndMsg;
+use crate::tui::state::view::action::Action;
+
+/// The most tested fixes that a card offers.
+const FIXES_MAX: usize = 3;
 
 impl Run {
     /// The library scenario to open in place of the picker, when the user leaves this run.
-    #[expect(clippy::unused_self, reason = "no card names a scenario yet")]
-    pub(crate) const fn next_scenario(&self) -> Option<&str> {
-        None
+    pub(crate) fn next_scenario(&self) -> Option<&str> {
+        self.model.view().next_scenario.as_deref()
     }
+
+    /// The run that the card describes: the one before the what-if, if there is one.
+    fn baseline(&self) -> &Session {
+        self.other.as_ref().unwrap_or(&self.session)
+    }
+
+    /// Whether a what-if is catching up.
+    pub(super) fn is_replaying(&self) -> bool {
+        let what_if = self.model.view().what_if.as_ref();
+        what_if.is_some_and(|it| it.replay.is_some())
+    }
+}
+
+/// The message of a key that the open card uses, whatever the focused pane does with it.
+pub(super) fn meaning(run: &Run, key: &KeyEvent) -> Option<Msg> {
+    if !run.model.is_at_end_card() || !key.modifiers.is_empty() {
+        return None;
+    }
+    Some(match key.code {
+        KeyCode::Up | KeyCode::Char('k') => Msg::Scroll(Scroll::Up),
+        KeyCode::Down | KeyCode::Char('j') => Msg::Scroll(Scroll::Down),
+        KeyCode::Enter => Action::Open.msg(),
+        KeyCode::Esc => Msg::Close,
+        KeyCode::Char('r') => Action::Runbook.msg(),
+        _ => return None,
+    })
+}
+
+/// Opens the card of a run that is over.
+pub(super) fn open(run: &mut Run) {
+    let baseline = run.baseline();
+    let mut card = of_lesson(baseline).unwrap_or_else(|| of_diagnosis(baseline));
+    let next = baseline.lesson().next.as_deref();
+    card.choices.push(leaving(next));
+    let comparison = compare(run, &card.choices);
+    run.send(CardMsg::Show(Box::new(card)));
+    run.send(CardMsg::Compared(comparison));
+}
+
+fn card(headline: String, text: Vec<String>, choices: Vec<Choice>, session: &Session) -> EndCard {
+    EndCard {
+        headline,
+        text,
+        choices,
+        selected: 0,
+        key_moment: session.key_moment(),
+        is_trying: false,
+        comparison: None,
+    }
+}
+
+fn of_lesson(session: &Session) -> Option<EndCard> {
+    let gauge = session.insight().gauges.first()?;
+    let applied = &session.scenario().origin.overrides.set;
+    // The closing caption describes the scenario as it is written.
+    let is_as_written = session.altered_since().is_none() && applied.is_empty();
+    let closing = session.captions().next_back();
+    let closing = closing.filter(|(at, _)| is_as_written && *at == session.end());
+    let suggestions = session.lesson().suggestions.iter();
+    let choices = suggestions
+        .filter(|suggestion| !suggestion.overrides().iter().all(|it| applied.contains(it)))
+        .map(|suggestion| Choice {
+            title: suggestion.say.clone(),
+            detail: suggestion.settings(),
+            evidence: None,
+            step: Step::Try {
+                changes: suggestion.changes.clone(),
+                label: suggestion.settings(),
+                promise: Some(suggestion.promise),
+            },
+        });
+    Some(card(
+        format!("{}: {}", gauge.label(), gauge.shown()),
+        Vec::from_iter(closing.map(|(_, caption)| caption.say.clone())),
+        choices.collect(),
+        session,
+    ))
+}
+
+fn of_diagnosis(session: &Session) -> EndCard {
+    let assessment = Assessment::of(session);
+    let mut text = vec![assessment.result, assessment.cause];
+    text.extend(assessment.fixes.is_empty().then_some(assessment.advice));
+    text.retain(|paragraph| !paragraph.is_empty());
+    let fixes = assessment.fixes.into_iter().take(FIXES_MAX);
+    let choices = fixes.map(|(fix, evidence)| Choice {
+        title: format!("Try {}", fix.label()),
+        detail: String::new(),
+        evidence: Some(format!("Tested {evidence}")),
+        step: Step::Try {
+            label: fix.settings(),
+            changes: fix.changes,
+            promise: None,
+        },
+    });
+    card("result".to_owned(), text, choices.collect(), session)
+}
+
+fn leaving(next: Option<&str>) -> Choice {
+    let entry = next.and_then(|name| library::list().into_iter().find(|it| it.name == name));
+    let (title, detail, step) = match entry {
+        Some(entry) => (
+            format!("Next lesson: {}", entry.title),
+            entry.name.clone(),
+            Step::Open(entry.name),
+        ),
+        None => (
+            "Choose another scenario".to_owned(),
+            String::new(),
+            Step::Picker,
+        ),
+    };
+    Choice {
+        title,
+        detail,
+        evidence: None,
+        step,
+    }
+}
+
+/// Compares the what-if, if there is one, with the run before it. Both are over.
+fn compare(run: &Run, choices: &[Choice]) -> Option<Comparison> {
+    let (before, after) = (run.other.as_ref()?, &run.session);
+    let known = before.scenario().origin.overrides.set.len();
+    let added = after.scenario().origin.overrides.set.get(known..);
+    let tried = choices.iter().enumerate().find_map(|(index, choice)| {
+        let Step::Try {
+            changes, promise, ..
+        } = &choice.step
+        else {
+            return None;
+        };
+        let sets = changes
+            .iter()
+            .map(|(path, value)| format!("{path}={value}"));
+        sets.eq(added?.iter().cloned()).then_some((index, *promise))
+    });
+    let promise = tried.and_then(|(_, promise)| promise);
+    Some(Comparison {
+        label: after.what_if_label(Some(before))?,
+        choice: tried.map(|(index, _)| index),
+        effects: differences([before, after], promise.map_or(0, |it| it.measure)),
+        warning: promise.and_then(|promise| broken(promise, [before, after])),
+    })
+}
+
+/// A warning if the runs do not show the promised effect.
+fn broken(promise: Promise, runs: [&Session; 2]) -> Option<String> {
+    let value = |run: &Session| run.insight().gauges.get(promise.measure)?.value();
+    (!promise.effect.is_shown_by(runs.map(value))).then(|| {
+        let verb = promise.effect.verb();
+        format!("The lesson expects its measure to {verb}, which this run does not show.")
+    })
+}
+
+/// Replays the whole run with the selected suggestion, in place of any earlier what-if.
+pub(super) fn try_selected(run: &mut Run) -> Option<Msg> {
+    let card = run.model.end_card()?;
+    let Step::Try { changes, label, .. } = card.choices[card.selected].step.clone() else {
+        return None;
+    };
+    Some(
+        match what_if::begin_whole(run, &changes, label, Base::Previous) {
+            Ok(seek) => {
+                run.send(CardMsg::Trying);
+                seek
+            }
+            Err(trouble) => Msg::Refused(trouble),
+        },
+    )
+}
+
+/// Once a seek has ended, opens the card that waits for it, or reports the suggestion's effects
+/// and shows its key moment.
+pub(super) fn settle(run: &mut Run) {
+    if matches!(run.model.pace.motion, Motion::Seeking(_)) {
+        return;
+    }
+    let is_over = run.model.life == Life::Over;
+    match &run.model.view().end_card {
+        CardState::Wanted if is_over => open(run),
+        CardState::Open(card) if card.is_trying && is_over => {
+            let (comparison, key_moment) = (compare(run, &card.choices), card.key_moment);
+            if let Some(at) = key_moment {
+                let seek = seek_to(run, at);
+                run.send(seek);
+            }
+            run.send(CardMsg::Compared(comparison));
+        }
+        CardState::Open(card) if !card.is_trying => {}
+        CardState::Closed => {}
+        CardState::Wanted | CardState::Open(_) => run.send(CardMsg::Close),
+    }
+}
+
+/// Plays the shown run from its start.
+pub(super) fn replay(run: &mut Run) {
+    let seek = seek_to(run, SimTime::ZERO);
+    run.send(seek);
+    run.send(FrontEndMsg::NoticePrinted);
+    run.send(FrontEndMsg::Motion(Motion::Running));
 }

@@ -10,6 +10,7 @@ use crate::secrets::is_scenario_path;
 use crate::session::Session;
 use crate::session::replay::offers::Offer;
 use crate::sim::ids::ProducerIndex;
+use crate::sim::time::SimTime;
 use crate::tui::panel;
 use crate::tui::render::scene::ask_for_series;
 use crate::tui::state::msg::{Msg, Trouble};
@@ -49,7 +50,10 @@ pub(super) fn offer(run: &mut Run, chains: &[Chain], only: Option<ProducerIndex>
 /// Begins the offered what-if with this index.
 pub(super) fn accept(run: &mut Run, index: usize) -> Msg {
     match run.model.view().offers[index].clone() {
-        Offer::Without(fault) => show(run, run.session.what_if_without(&fault), Base::Shown, None),
+        Offer::Without(fault) => {
+            let session = run.session.what_if_without(&fault);
+            show(run, session, Base::Shown, None, present(run))
+        }
         Offer::Try(fix) => {
             begin(run, None, &fix.changes, fix.settings(), Base::Shown).unwrap_or_else(Msg::Refused)
         }
@@ -64,25 +68,61 @@ pub(super) fn begin(
     label: String,
     base: Base,
 ) -> Result<Msg, Trouble> {
-    (run.model.what_if_obstacle(&run.session)).map_or(Ok(()), Err)?;
-    let previous = run.other.as_ref().filter(|_| base == Base::Previous);
-    let session = previous
-        .unwrap_or(&run.session)
-        .what_if(producer, changes, label);
-    Ok(show(run, session.map_err(Trouble::of)?, base, producer))
+    let session = changed(run, producer, changes, label, base)?;
+    Ok(show(run, session, base, producer, present(run)))
 }
 
-/// Shows another run in place of this one, and starts to replay it to the present.
-fn show(run: &mut Run, mut session: Session, base: Base, changed: Option<ProducerIndex>) -> Msg {
+/// [`begin`] with changes of scenario paths, and a replay to the end of the run.
+pub(super) fn begin_whole(
+    run: &mut Run,
+    changes: &[Change],
+    label: String,
+    base: Base,
+) -> Result<Msg, Trouble> {
+    let session = changed(run, None, changes, label, base)?;
+    let replay = Replay {
+        to: SimTime::NEVER,
+        resumes: false,
+    };
+    Ok(show(run, session, base, None, replay))
+}
+
+fn changed(
+    run: &Run,
+    producer: Option<ProducerIndex>,
+    changes: &[Change],
+    label: String,
+    base: Base,
+) -> Result<Session, Trouble> {
+    (run.model.what_if_obstacle(&run.session)).map_or(Ok(()), Err)?;
+    let previous = run.other.as_ref().filter(|_| base == Base::Previous);
+    let session = previous.unwrap_or(&run.session);
+    session
+        .what_if(producer, changes, label)
+        .map_err(Trouble::of)
+}
+
+/// A replay to the present, which is where an unfinished replay was going.
+fn present(run: &Run) -> Replay {
+    let what_if = run.model.view().what_if.as_ref();
+    what_if.and_then(|it| it.replay).unwrap_or(Replay {
+        to: run.session.now(),
+        resumes: run.is_moving(),
+    })
+}
+
+/// Shows another run in place of this one, and starts to replay it.
+fn show(
+    run: &mut Run,
+    mut session: Session,
+    base: Base,
+    changed: Option<ProducerIndex>,
+    mut replay: Replay,
+) -> Msg {
     ask_for_series(&mut session);
     let earlier = run.model.view().what_if.as_ref();
     let unfinished = earlier.and_then(|it| it.replay);
-    let replay = Replay {
-        to: unfinished
-            .map_or(run.session.now(), |it| it.to)
-            .min(session.end()),
-        resumes: unfinished.map_or(run.is_moving(), |it| it.resumes),
-    };
+    replay.to = replay.to.min(session.end());
     let shown = std::mem::replace(&mut run.session, session);
     // A run that is still replaying cannot serve as the baseline.
     if earlier.is_none() || (base == Base::Shown && unfinished.is_none()) {

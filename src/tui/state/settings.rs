@@ -117,6 +117,7 @@ impl Settings {
             followed: Some(0),
             hides_captions: self.view.hides_captions,
             front_end: self.view.front_end,
+            opens_end_card: self.view.opens_end_card,
             ..ViewState::default()
         };
     }

@@ -10,6 +10,7 @@ mod compat;
 pub(crate) mod console;
 mod dashboard;
 pub(crate) mod dialog;
+pub(crate) mod end_card;
 pub(crate) mod front_end;
 pub(crate) mod layout;
 pub(crate) mod lesson;
@@ -48,6 +49,7 @@ macro_rules! messages {
 messages! {
     Dashboard(Msg),
     Action(Action),
+    Card(end_card::CardMsg),
     Checklist(checklist::ChecklistMsg),
     Console(console::ConsoleMsg),
     Dialog(dialog::DialogMsg),
@@ -72,6 +74,12 @@ pub(crate) enum Task {
     /// Begin the what-if with this index among the offers of the open explanation.
     AcceptOffer(usize),
     UndoWhatIf,
+    /// Describe the finished run, which may need replays.
+    OpenEndCard,
+    /// Begin the what-if that is selected on the end card.
+    TrySuggestion,
+    ReplayFromStart,
+    SkipToCaption,
     JudgePrediction,
     AssessGoals,
     ShowLessonHints,
@@ -85,6 +93,7 @@ impl Model {
             Message::Input(msg) => return self.receive(msg, session),
             Message::Dashboard(msg) => task = forward(self, msg),
             Message::Action(action) => task = action::update(self, action, session),
+            Message::Card(message) => task = end_card::update(self, message, session),
             Message::Dialog(message) => task = dialog::update(self, message, session),
             Message::Lesson(message) => task = lesson::update(self, message, session),
             Message::Checklist(message) => checklist::update(self, message),
@@ -98,7 +107,7 @@ impl Model {
         Vec::from_iter(task)
     }
 
-    /// Gives an input to the lesson, the console or the dialog, or else to the dashboard.
+    /// Gives an input to the lesson, the console, the dialog or the end card, or else to the dashboard.
     fn receive(&mut self, msg: Msg, session: &Session) -> Vec<Task> {
         if dashboard::is_key(&msg) {
             self.notice = None;
@@ -107,11 +116,13 @@ impl Model {
         let message = Action::of(&msg).map_or(Message::Dashboard(msg), Message::Action);
         let claimed = (lesson::claim(self, &message).map(Message::from))
             .or_else(|| console::claim(self, &message).map(Message::from))
-            .or_else(|| dialog::claim(self, &message).map(Message::from));
+            .or_else(|| dialog::claim(self, &message).map(Message::from))
+            .or_else(|| end_card::claim(self, &message).map(Message::from));
         if let Some(claimed) = claimed {
             return self.update(claimed, session);
         }
         dialog::dismiss_menu(self, &message);
+        end_card::dismiss(self, &message);
         let inspection = rehearsal::is_inspection(&message).then_some(Task::RecordInspection);
         let mut tasks = self.update(message, session);
         tasks.extend(inspection);

@@ -15,6 +15,7 @@ use crate::sim::ids::TopicIndex;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::state::console::Console;
 use crate::tui::state::dialog::Dialog;
+use crate::tui::state::end_card::CardState;
 use crate::tui::state::pane::{PANES, Pane};
 use crate::tui::state::preset::Preset;
 use selection::RowKey;
@@ -90,6 +91,11 @@ pub(crate) struct ViewState {
     pub(crate) scenario_rows: Vec<Vec<Pane>>,
     /// Whether the user has asked for the overview instead of `scenario_rows`.
     pub(crate) hides_scenario_rows: bool,
+    pub(crate) end_card: CardState,
+    /// Whether the end card opens by itself. Scripts and library users get it only on request.
+    pub(crate) opens_end_card: bool,
+    /// The library scenario that the user has chosen on the end card.
+    pub(crate) next_scenario: Option<String>,
     pub(crate) time: TimeSource,
     /// `Mode::Plain` if the front end is plain mode, which adds words to the prompt.
     pub(crate) front_end: Option<Mode>,

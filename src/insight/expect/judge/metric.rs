@@ -248,6 +248,15 @@ impl MetricState {
         }
     }
 
+    /// The first series, reduced over the samples so far.
+    pub(super) fn value(&self) -> Option<f64> {
+        self.tracks[0].reduced(self.reduce())
+    }
+
+    pub(super) fn unit(&self) -> MetricUnit {
+        self.tracks[0].unit
+    }
+
     /// Whether any sample was above zero.
     pub(super) fn has_seen_any(&self) -> bool {
         (self.tracks.iter()).any(|track| track.reduced(Reduce::Max).is_some_and(|it| it > 0.0))

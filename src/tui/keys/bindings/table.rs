@@ -65,6 +65,10 @@ pub static KEYMAP: &[Binding] = rows! {
         "stop seeking", "";
     Dashboard Running  [char(' ')] "Space" Msg::TogglePause, "pause or resume", "pause";
     Dashboard Paused   [char(' ')] "Space" Msg::TogglePause, "", "resume";
+    Dashboard Going    [char('N')] "N" Action::NextCaption.msg(),
+        "skip to the next caption, or else to the next mark or the end", "skip";
+    Dashboard Always   [char('E')] "E" Action::EndCard.msg(),
+        "show the end card: the result, and fixes to try", "end card";
     Dashboard Always   [char('r')] "r" Action::Runbook.msg(), "expand or restore the runbook",
         "runbook";
     Dashboard Always   [char('n')] "n" Action::CopyStep.msg(),
@@ -121,8 +125,9 @@ pub static KEYMAP: &[Binding] = rows! {
         "preset: rehearsal", "";
     Dashboard Closable [key(KeyCode::Esc)] "Esc" Msg::Close,
         "leave the drill-down, selection, expanded pane or filter", "close";
-    Dashboard FromPicker [key(KeyCode::Esc)] "Esc" Msg::Close, "return to the scenario picker",
+    Dashboard Always   [char('B')] "B" Action::Picker.msg(), "go back to the scenario picker",
         "scenarios";
+    Dashboard FromPicker [key(KeyCode::Esc)] "Esc" Msg::Close, "return to the scenario picker", "";
     Dashboard SeveralProducers [key(KeyCode::Right)] "Right" Msg::ProducerNext,
         "pin the next producer", "producer" as "Left Right";
     Dashboard SeveralProducers [key(KeyCode::Left)] "Left" Msg::ProducerPrevious,
@@ -286,6 +291,9 @@ pub static ACTIONS: &[(&str, Msg)] = &[
     ("controls", Action::Controls.msg()),
     ("actions", Action::Menu.msg()),
     ("undo", Action::Undo.msg()),
+    ("next-caption", Action::NextCaption.msg()),
+    ("end-card", Action::EndCard.msg()),
+    ("picker", Action::Picker.msg()),
     ("view", Action::NextView.msg()),
     ("pin", Action::Pin.msg()),
     ("captions", Action::Captions.msg()),

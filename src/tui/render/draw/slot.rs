@@ -1,6 +1,8 @@
 //! Draws one slot of the dashboard: its title, its pane, trend charts in any spare lines and, in a
 //! forked run, a row comparing it with the other branch.
 
+use std::cmp::Reverse;
+
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
@@ -9,7 +11,7 @@ use ratatui::widgets::Widget;
 
 use crate::insight::names;
 use crate::tui::panel::{self, Panel, difference, trend};
-use crate::tui::render::layout::{Slot, below};
+use crate::tui::render::layout::{Slot, below, right_of};
 use crate::tui::render::scene::Scene;
 use crate::tui::state::listing::Direction;
 use crate::tui::state::model::Extent;
@@ -37,6 +39,29 @@ pub(super) fn draw(buffer: &mut Buffer, slot: &Slot, scene: &Scene<'_>) {
     }
     if let Some(row) = difference::row(scene, pane, area.width) {
         text::put_line(buffer, inside(slot.outline), area.height, &row);
+    }
+}
+
+/// Names the four main panes that a layout leaves out, on the bottom border, with their keys.
+pub(super) fn draw_absent(buffer: &mut Buffer, slots: &[Slot], scene: &Scene<'_>) {
+    let outlines = slots.iter().map(|slot| slot.outline);
+    let corner = outlines.max_by_key(|outline| (outline.bottom(), Reverse(outline.x)));
+    let Some(outline) = corner.filter(|_| !scene.is_expanded() && !scene.model.is_on_call()) else {
+        return;
+    };
+    let (theme, mut line) = (scene.theme(), Line::from(" "));
+    for pane in &Pane::ALL[..Pane::Cluster.index()] {
+        if !slots.iter().any(|slot| slot.panes.contains(pane)) {
+            line.push_span(Span::styled(
+                pane.digit().to_string(),
+                theme.styles.text.accent,
+            ));
+            line.push_span(theme.dim(format!(" {} ", scene.short_name(*pane))));
+        }
+    }
+    if line.spans.len() > 1 && line.width() + 2 <= usize::from(outline.width) {
+        let border = right_of(outline, 1);
+        text::put_line(buffer, border, outline.height.saturating_sub(1), &line);
     }
 }
 

@@ -7,12 +7,13 @@ use crate::session::live::TIME_IS_REAL;
 use crate::tui::state::checklist::{Checklist, PANE};
 use crate::tui::state::console::Console;
 use crate::tui::state::dialog::{Dialog, Kind, Mode};
+use crate::tui::state::end_card::{CardState, EndCard};
 use crate::tui::state::lesson::{Lesson, Page};
 use crate::tui::state::listing::Order;
 use crate::tui::state::msg::{Scroll, Trouble};
 use crate::tui::state::pane::Pane;
 use crate::tui::state::view::selection::RowKey;
-use crate::tui::state::view::{View, ViewState};
+use crate::tui::state::view::{TimeSource, View, ViewState};
 
 impl Model {
     pub(crate) const fn view(&self) -> &ViewState {
@@ -27,6 +28,25 @@ impl Model {
     pub(crate) fn dialog(&self) -> Option<&Dialog> {
         let dialog = self.view().dialog.as_ref();
         dialog.filter(|_| self.layer == Layer::None)
+    }
+
+    pub(crate) fn end_card(&self) -> Option<&EndCard> {
+        match &self.view().end_card {
+            CardState::Open(card) => Some(card),
+            CardState::Closed | CardState::Wanted => None,
+        }
+    }
+
+    /// Whether the arrow keys and Enter go to the end card.
+    pub(crate) fn is_at_end_card(&self) -> bool {
+        self.layer == Layer::None && self.end_card().is_some_and(|card| !card.is_trying)
+    }
+
+    /// Whether the run is a plain scenario, which has an end card and can be left for the picker.
+    pub(crate) fn is_plain_run(&self) -> bool {
+        self.rehearsing == Rehearsing::Not
+            && self.lesson().is_none()
+            && self.view().time == TimeSource::Pace
     }
 
     pub(crate) const fn console(&self) -> Option<&Console> {

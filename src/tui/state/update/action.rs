@@ -2,6 +2,7 @@
 //! pinning a producer, and scrolling a sheet sideways.
 
 use super::dialog::{self, DialogMsg};
+use super::end_card::{self, CardMsg};
 use super::{Task, checklist, forward, logs};
 use crate::session::Session;
 use crate::tui::state::model::{Detail, Layer, Model, Notice, Sheet};
@@ -23,6 +24,9 @@ pub(super) fn update(model: &mut Model, action: Action, session: &Session) -> Op
             return dialog::update(model, DialogMsg::OpenControls(String::new()), session);
         }
         Action::Menu => return dialog::update(model, DialogMsg::OpenMenu, session),
+        Action::EndCard => return end_card::update(model, CardMsg::Request, session),
+        Action::Picker => return end_card::update(model, CardMsg::Leave, session),
+        Action::NextCaption => return Some(Task::SkipToCaption),
         Action::Undo => return Some(Task::UndoWhatIf),
         Action::OfferA | Action::OfferB | Action::OfferC | Action::OfferD | Action::OfferE => {
             let index = action.offer().filter(|index| *index < view.offers.len())?;

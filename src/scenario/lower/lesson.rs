@@ -1,0 +1,128 @@
+//! Validates a scenario's `[lesson]` table and converts it to the data of the end card.
+
+use super::narration::Filter;
+use super::{World, expect, metric, too_many};
+use crate::insight::expect::spec::{Across, Options};
+use crate::insight::judge::gauge::{GaugeSpec, Source};
+use crate::scenario::lesson::{Lesson, Promise, Suggestion};
+use crate::scenario::problem::Problem;
+use crate::scenario::read::Fields;
+use crate::scenario::{Overrides, library};
+use crate::secrets::is_scenario_path;
+use crate::sim::config::Config;
+use crate::text::strings::nearest;
+
+/// The end card must fit in 24 lines beside the panes.
+const SUGGESTIONS_MAX: usize = 4;
+
+/// Each form of measure, with the keys that it accepts besides `label`.
+const FORMS: [(&str, &[&str]); 2] = [
+    ("metric", &["at", "from", "to", "reduce", "across"]),
+    ("event", &["producer", "message"]),
+];
+
+pub(super) fn lower(
+    world: &mut World<'_>,
+    root: Fields<'_>,
+    overrides: &Overrides,
+    config: &Config,
+) -> Lesson {
+    let lesson = root.table("lesson").and_then(|table| {
+        Filter::new(root, overrides)
+            .apply(world, table.place, |world| lesson(world, &table, config))
+    });
+    lesson.unwrap_or_default()
+}
+
+fn lesson(world: &mut World<'_>, table: &Fields<'_>, config: &Config) -> Option<Lesson> {
+    let next = table.text("next");
+    if let Some(name) = next.filter(|name| library::path_of(name).is_none()) {
+        let problem = Problem::unknown(format!("library scenario `{name}`"));
+        let problem = problem.at(table.place_of("next"), "");
+        let names = library::names();
+        world.problem(problem.maybe(nearest(name, names.iter().map(String::as_str))));
+    }
+    if let Some(extra) = table.items("suggestion").get(SUGGESTIONS_MAX) {
+        world.problem(too_many("suggestions", SUGGESTIONS_MAX, extra.place));
+    }
+    let mut lesson = Lesson {
+        measures: vec![measure(world, &table.table("measure")?, config)?],
+        suggestions: Vec::new(),
+        next: next.map(str::to_owned),
+    };
+    for fields in table.tables("suggestion").iter().take(SUGGESTIONS_MAX) {
+        let mut index = 0;
+        if let Some(own) = fields.table("measure") {
+            index = lesson.measures.len();
+            lesson.measures.push(measure(world, &own, config)?);
+        }
+        lesson.suggestions.push(Suggestion {
+            say: one_line(world, fields, "say")?,
+            changes: changes(world, fields),
+            promise: Promise {
+                measure: index,
+                effect: fields.text("effect")?.parse().ok()?,
+            },
+        });
+    }
+    Some(lesson)
+}
+
+fn one_line(world: &mut World<'_>, fields: &Fields<'_>, key: &str) -> Option<String> {
+    let words: Vec<&str> = fields.text(key)?.split_whitespace().collect();
+    if words.is_empty() {
+        world.problem(Problem::new(format!("`{key}` is empty")).at(fields.place_of(key), ""));
+    }
+    Some(words.join(" "))
+}
+
+/// `kdrill check` applies them, which finds the other mistakes.
+fn changes(world: &mut World<'_>, fields: &Fields<'_>) -> Vec<(String, String)> {
+    if fields.has("set") && fields.items("set").is_empty() {
+        world.problem(Problem::new("`set` is empty").at(fields.place_of("set"), ""));
+    }
+    let mut changes = Vec::new();
+    for node in fields.items("set") {
+        let change = node.as_text().and_then(|text| text.split_once('='));
+        let change = change.map(|(path, value)| (path.trim(), value.trim()));
+        match change.filter(|(path, _)| is_scenario_path(path)) {
+            Some((path, value)) if path != "scenario.duration" => {
+                changes.push((path.to_owned(), value.to_owned()));
+            }
+            Some(_) => {
+                let problem = Problem::new("a suggestion cannot change the duration");
+                world.problem(problem.at(node.place, "both runs are measured over the same time"));
+            }
+            None => {
+                let problem = Problem::new("expected PATH=VALUE, as for `--set`");
+                world.problem(problem.at(node.place, "such as producer.NAME.config.acks=all"));
+            }
+        }
+    }
+    changes
+}
+
+fn measure(world: &mut World<'_>, fields: &Fields<'_>, config: &Config) -> Option<GaugeSpec> {
+    let mut options = Options::default();
+    let source = if expect::form(world, fields, &FORMS, &["label"])? == "event" {
+        Source::Event(expect::event_check(world, fields, &mut options)?.1)
+    } else {
+        let path = fields.text("metric")?.to_owned();
+        options.across = metric::select(world, fields, config, Across::All)?.across;
+        if path.contains('*') && !options.across.is_aggregate() {
+            let problem = Problem::new("a measure needs one value, but `metric` has a `*`");
+            let label = "set `across` to sum, min, max or mean";
+            world.problem(problem.at(fields.place_of("metric"), label));
+        }
+        if (fields.has("from") || fields.has("to")) && !fields.has("reduce") {
+            let problem = Problem::new("a window needs `reduce`");
+            world.problem(problem.at(fields.place, "add `reduce`, or use `at`"));
+        }
+        Source::Metric(path, expect::window(world, fields)?.0)
+    };
+    Some(GaugeSpec {
+        label: one_line(world, fields, "label")?,
+        source,
+        options,
+    })
+}

@@ -1,0 +1,191 @@
+//! Draws the dashboard's end card below the panes: how the run ended, the changes to try, and the
+//! effects of the one that was tried.
+
+use ratatui::buffer::Buffer;
+use ratatui::layout::Rect;
+use ratatui::style::Style;
+use ratatui::text::{Line, Span};
+use ratatui::widgets::Widget;
+
+use super::{difference, highlight, what_if};
+use crate::tui::render::scene::Scene;
+use crate::tui::state::end_card::{Comparison, EndCard, Step};
+use crate::tui::state::model::Model;
+use crate::tui::state::msg::Msg;
+use crate::tui::state::view::action::Action;
+use crate::tui::style::text;
+use crate::tui::style::theme::Theme;
+use crate::tui::widget::frame::{Grid, Title, inside};
+
+/// The width of the borders and their padding.
+const AROUND_CELLS: u16 = 4;
+/// The most lines of effects.
+const EFFECT_LINES: usize = 2;
+/// The lines that the card leaves for the header, one pane and the footer.
+const OTHER_LINES: u16 = 10;
+
+/// The card's height on a screen of this size; 0 if it is closed.
+pub(crate) fn height(scene: &Scene<'_>, screen: Rect) -> u16 {
+    let Some(card) = scene.model.end_card() else {
+        return 0;
+    };
+    let (theme, width) = (scene.theme(), screen.width.saturating_sub(AROUND_CELLS));
+    // The tallest evidence counts, so that the panes stay still while the selection moves.
+    let evidence = (0..card.choices.len()).map(|index| evidence(theme, card, index, width).len());
+    let lines =
+        summary(theme, card, width).len() + card.choices.len() + evidence.max().unwrap_or(0);
+    u16::try_from(lines + 2)
+        .unwrap_or(u16::MAX)
+        .min(screen.height.saturating_sub(OTHER_LINES))
+}
+
+pub(crate) fn draw(scene: &Scene<'_>, outline: Rect, buffer: &mut Buffer) {
+    let Some(card) = scene.model.end_card().filter(|_| !outline.is_empty()) else {
+        return;
+    };
+    let (theme, area) = (scene.theme(), inside(outline));
+    Grid::new(theme, &[outline], Some(outline)).render(outline, buffer);
+    (&title(scene, card, area.width)).render(outline, buffer);
+    let mut lines = summary(theme, card, area.width);
+    let room = usize::from(area.height).saturating_sub(card.choices.len());
+    if lines.len() > room {
+        lines.truncate(room);
+        if let Some(last) = lines.last_mut() {
+            last.push_span(theme.dim(theme.glyphs.ellipsis));
+        }
+    }
+    let selected = lines.len() + card.selected;
+    lines.extend(choices(theme, card, area.width));
+    lines.extend(evidence(theme, card, card.selected, area.width));
+    for (index, (row, line)) in area.rows().zip(&lines).enumerate() {
+        text::put_line_cut(buffer, row, 0, line, theme.glyphs.ellipsis);
+        if index == selected {
+            highlight(buffer, theme, row);
+        }
+    }
+}
+
+fn title<'a>(scene: &Scene<'a>, card: &EndCard, width: u16) -> Title<'a> {
+    let theme = scene.theme();
+    let (name, value) = match &card.comparison {
+        _ if card.is_trying => (card.choices[card.selected].title.as_str(), String::new()),
+        Some(comparison) if scene.session.is_over() => (comparison.label.as_str(), String::new()),
+        Some(comparison) => (
+            comparison.label.as_str(),
+            format!("whole run; panes at {:.1} s", scene.now().as_seconds()),
+        ),
+        None => (card.headline.as_str(), String::new()),
+    };
+    let name = text::visible(name);
+    let name = text::fit(
+        &name,
+        width.saturating_sub(text::width(&value) + 4),
+        theme.glyphs.ellipsis,
+    );
+    Title {
+        theme,
+        name: Span::styled(name.into_owned(), theme.styles.frame.title_focused).into(),
+        value: theme.dim(value).into(),
+    }
+}
+
+/// The lines above the choices.
+fn summary(theme: &Theme, card: &EndCard, width: u16) -> Vec<Line<'static>> {
+    if card.is_trying {
+        return vec![
+            theme
+                .dim("Replaying the whole run with this change.")
+                .into(),
+        ];
+    }
+    let Some(comparison) = &card.comparison else {
+        let text = card.text.iter();
+        return text
+            .flat_map(|it| wrapped(it, theme.styles.text.plain, width))
+            .collect();
+    };
+    let mut lines = effects(theme, comparison, width);
+    let warning = comparison.warning.iter();
+    lines.extend(warning.flat_map(|it| wrapped(it, theme.styles.tone.warn, width)));
+    lines
+}
+
+fn effects(theme: &Theme, comparison: &Comparison, width: u16) -> Vec<Line<'static>> {
+    let mut lines: Vec<Line<'static>> = Vec::new();
+    for effect in &comparison.effects {
+        let (spans, count) = (what_if::spans(theme, effect), lines.len());
+        match lines.last_mut() {
+            Some(line) if line.width() + difference::cells(&spans) <= width.into() => {
+                line.push_span(" ".repeat(difference::GAP.into()));
+                line.extend(spans);
+            }
+            _ if count == EFFECT_LINES => break,
+            _ => lines.push(Line::from(spans)),
+        }
+    }
+    if lines.is_empty() {
+        lines.push(theme.dim("no difference").into());
+    }
+    lines
+}
+
+fn choices(theme: &Theme, card: &EndCard, width: u16) -> Vec<Line<'static>> {
+    let titles: Vec<_> = card
+        .choices
+        .iter()
+        .map(|it| plain_text(&it.title))
+        .collect();
+    let column = text::widest(titles.iter().map(String::as_str)).min(width * 2 / 3);
+    let tried = card.comparison.as_ref().and_then(|it| it.choice);
+    let rows = card.choices.iter().zip(titles).enumerate();
+    rows.map(|(index, (choice, title))| {
+        let padding = " ".repeat(usize::from(column.saturating_sub(text::width(&title))) + 3);
+        let style = match choice.step {
+            Step::Try { .. } => theme.styles.text.accent,
+            Step::Open(_) | Step::Picker => theme.styles.text.dim,
+        };
+        let mut line = Line::from(theme.plain(format!(" {title}")));
+        line.push_span(Span::styled(
+            padding + &text::visible(&choice.detail),
+            style,
+        ));
+        line.extend((tried == Some(index)).then(|| theme.dim("   (shown)")));
+        line
+    })
+    .collect()
+}
+
+fn evidence(theme: &Theme, card: &EndCard, choice: usize, width: u16) -> Vec<Line<'static>> {
+    let evidence = card.choices[choice].evidence.iter();
+    evidence
+        .flat_map(|it| wrapped(it, theme.styles.text.dim, width))
+        .collect()
+}
+
+fn wrapped(paragraph: &str, style: Style, width: u16) -> Vec<Line<'static>> {
+    text::styled(text::wrap(&plain_text(paragraph), width), style)
+}
+
+/// Without control characters, and without the backticks that captions use for highlighting.
+fn plain_text(marked: &str) -> String {
+    text::visible(marked).replace('`', "")
+}
+
+/// The card's keys, for the footer.
+pub(super) fn keys(model: &Model) -> Vec<(String, &'static str)> {
+    let step = model
+        .end_card()
+        .map(|card| &card.choices[card.selected].step);
+    let is_trial = matches!(step, Some(Step::Try { .. }));
+    let bound = |action: Action, label| (model.settings.keymap.key_of(&action.msg()), label);
+    let mut keys = vec![
+        ("Enter".to_owned(), if is_trial { "try" } else { "open" }),
+        ("Up Down".to_owned(), "select"),
+        ("r".to_owned(), "replay"),
+        ("Esc".to_owned(), "look around"),
+        bound(Action::Picker, "scenarios"),
+    ];
+    keys.push((model.settings.keymap.key_of(&Msg::Quit), "quit"));
+    keys.retain(|(key, _)| !key.is_empty());
+    keys
+}

@@ -1,0 +1,76 @@
+//! The state of the dashboard's end card, which says how a run ended and offers changes to try as
+//! what-ifs.
+
+use crate::command::prompt::table::Change;
+use crate::scenario::lesson::Promise;
+use crate::sim::time::SimTime;
+
+/// Whether the card shows.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) enum CardState {
+    #[default]
+    Closed,
+    /// The user has asked for the card, and the run is seeking to its end.
+    Wanted,
+    Open(Box<EndCard>),
+}
+
+/// Describes the run before any what-if that is being compared with it.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct EndCard {
+    pub(crate) headline: String,
+    /// Paragraphs about the run.
+    pub(crate) text: Vec<String>,
+    /// At least one.
+    pub(crate) choices: Vec<Choice>,
+    pub(crate) selected: usize,
+    /// The time that the panes show once a what-if has been measured.
+    pub(crate) key_moment: Option<SimTime>,
+    /// Whether a what-if is replaying to the end.
+    pub(crate) is_trying: bool,
+    pub(crate) comparison: Option<Comparison>,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Choice {
+    pub(crate) title: String,
+    /// Shown beside the title.
+    pub(crate) detail: String,
+    /// Shown while the choice is selected: the effects that a replay has measured.
+    pub(crate) evidence: Option<String>,
+    pub(crate) step: Step,
+}
+
+/// What Enter does on a choice.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) enum Step {
+    Try {
+        changes: Vec<Change>,
+        /// The name of the what-if.
+        label: String,
+        promise: Option<Promise>,
+    },
+    /// Open the library scenario of this name.
+    Open(String),
+    Picker,
+}
+
+/// A finished what-if against the run before it.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Comparison {
+    pub(crate) label: String,
+    /// The index of the choice that it tried, if any.
+    pub(crate) choice: Option<usize>,
+    /// The lesson's measure first.
+    pub(crate) effects: Vec<Difference>,
+    /// Set if the measure did not change as the suggestion promised.
+    pub(crate) warning: Option<String>,
+}
+
+/// A value in two runs, ready to show.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Difference {
+    pub(crate) label: String,
+    pub(crate) values: [String; 2],
+    pub(crate) is_worse: bool,
+}
