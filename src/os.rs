@@ -10,6 +10,6 @@ pub mod output;
 pub(crate) mod progress;
 
 pub use console::{Paint, paint_for, print_error};
-pub(crate) use destination::open_output;
 pub use destination::protect_inputs;
+pub(crate) use destination::{check_extension, open_output};
 pub use exit::Exit;

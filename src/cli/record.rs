@@ -14,7 +14,7 @@ use crate::app::recording::{self, Asciicast, Options, Request, Script};
 use crate::app::refuse;
 use crate::app::rehearse::own_cluster::OwnClusterOptions;
 use crate::app::rehearse::own_cluster::variant_number;
-use crate::os::{Exit, protect_inputs};
+use crate::os::{Exit, check_extension, protect_inputs};
 use crate::scenario::Overrides;
 use crate::sim::time::SimSpan;
 use crate::tui::state::pace::Speed;
@@ -112,6 +112,10 @@ impl Record {
                 .chain(&self.script)
                 .chain(&self.on),
         )?;
+        let is_given = |id| matches.value_source(id) == Some(ValueSource::CommandLine);
+        let named = args.output.as_deref().filter(|_| !is_given("asciicast"));
+        // An asciicast is a sequence of JSON lines.
+        check_extension(named, &["gif", "cast", "json", "jsonl"])?;
         let script = args
             .keys
             .as_deref()
@@ -148,7 +152,7 @@ impl Record {
         let options = Options {
             is_auto: self.auto,
             attempt: self.script.map(|script| Attempt { script, own }),
-            keeps_fps: matches.value_source("fps") == Some(ValueSource::CommandLine),
+            keeps_fps: is_given("fps"),
         };
         recording::execute(&request, &options)
     }

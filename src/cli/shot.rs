@@ -9,7 +9,7 @@ use clap::{ArgMatches, Args, ValueEnum};
 use super::{LooksArgs, MonitorOptions};
 use crate::app::focus_options::FocusOptions;
 use crate::app::screenshot::{self, Background, Options, Request, StillFormat};
-use crate::os::{Exit, protect_inputs};
+use crate::os::{Exit, check_extension, protect_inputs};
 use crate::scenario::Overrides;
 use crate::sim::time::SimSpan;
 use crate::tui::state::pane::Pane;
@@ -98,6 +98,8 @@ impl Shot {
     pub(super) fn run(self, matches: &ArgMatches) -> Result<Exit, Exit> {
         let args = self.args;
         protect_inputs(args.output.as_deref(), &args.looks.config)?;
+        let named = args.output.as_deref().filter(|_| args.format.is_none());
+        check_extension(named, &["svg", "ansi", "txt"])?;
         let settings = args.looks.settings()?;
         let background = args
             .background

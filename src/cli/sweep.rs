@@ -7,7 +7,10 @@ use super::dashboard::{self, Extras};
 use super::{LooksArgs, ScreenArgs};
 use crate::app::merge::{self, MergeOptions};
 use crate::app::sweep::{self, SweepOptions};
-use crate::os::{Exit, protect_inputs};
+use crate::os::{Exit, check_extension, protect_inputs};
+
+/// The extensions that select the format of a report.
+const EXTENSIONS: &[&str] = &["csv", "json", "svg", "txt"];
 
 const SWEEP_HELP: &str = "\
 Values of --vary:
@@ -42,6 +45,8 @@ impl Sweep {
     pub(super) fn run(&self) -> Result<u8, Exit> {
         let Self { options, screen } = self;
         protect_inputs(options.output.as_deref(), &screen.looks.config)?;
+        let named = options.output.as_deref();
+        check_extension(named.filter(|_| options.format.is_none()), EXTENSIONS)?;
         if options.is_headless() || !dashboard::has_terminal() || screen.is_plain() {
             return Ok(sweep::run(options, &screen.looks.settings()?).code());
         }
@@ -66,7 +71,9 @@ pub(super) struct Merge {
 
 impl Merge {
     pub(super) fn run(&self) -> Result<Exit, Exit> {
-        protect_inputs(self.options.output.as_deref(), &self.looks.config)?;
+        let output = self.options.output.as_deref();
+        protect_inputs(output, &self.looks.config)?;
+        check_extension(output.filter(|_| self.options.format.is_none()), EXTENSIONS)?;
         Ok(merge::run(&self.options, &self.looks.settings()?))
     }
 }

@@ -1,4 +1,5 @@
-//! Opens a subcommand's output file, and refuses one that would overwrite an input.
+//! Opens a subcommand's output file, and refuses one that would overwrite an input or whose name
+//! promises another format.
 
 use std::path::{Path, PathBuf};
 
@@ -6,7 +7,26 @@ use same_file::Handle;
 
 use crate::os::output::{Destination, is_protected};
 use crate::os::{Exit, print_error};
-use crate::text::strings::escaped;
+use crate::text::strings::{escaped, listed};
+
+/// Extensions that name a format which plain text is not. Any other may be the user's own suffix.
+const FORMATS: &str = "apng avi avif bmp bz2 cast csv doc docx eps flv gif gz heic htm html ico \
+    jpeg jpg json jsonl m4v mkv mov mp4 mpeg mpg ods odt ogv parquet pdf png ppt pptx ps rtf svg \
+    svgz tar tgz tif tiff toml tsv webm webp wmv xls xlsx xml xz yaml yml zip zst";
+
+/// Prints an error and fails if the extension of `output` names a format that is not `supported`.
+pub(crate) fn check_extension(output: Option<&Path>, supported: &[&str]) -> Result<(), Exit> {
+    let extension = output.and_then(Path::extension).unwrap_or_default();
+    let mut others = FORMATS.split(' ').filter(|name| !supported.contains(name));
+    let Some(format) = others.find(|name| extension.eq_ignore_ascii_case(name)) else {
+        return Ok(());
+    };
+    print_error(&format!(
+        "error: this command cannot write a .{format} file\n\nthe supported extensions are {}",
+        listed(supported, "and")
+    ));
+    Err(Exit::Usage)
+}
 
 /// Prints an error and fails if `output` is one of `inputs` under any name. The input `-` is
 /// standard input.
