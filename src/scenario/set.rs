@@ -13,9 +13,13 @@ use super::read::table_spec;
 use super::secrets;
 use super::sources::Sources;
 use super::tree::{Entry, Node, Place, SourceId, Table, Value, node};
+use crate::kafka::config::catalog::Component;
+use crate::text::strings::{listed, nearest};
 
 /// The file name that diagnostics show for an override.
 pub(crate) const SHOWN_AS: &str = "--set";
+/// The most full paths that are suggested for a Kafka property.
+const SUGGESTIONS_MAX: usize = 4;
 
 pub(crate) struct Part {
     pub(crate) text: String,
@@ -41,9 +45,72 @@ pub(crate) fn apply(root: &mut Table, set: &str, sources: &mut Sources, findings
         return findings.problem(problem.at(place, "expected dot-separated keys"));
     };
     let node = value_node(value, path.len() + 1, source);
-    if let Err(problem) = put(&ROOT, root, &parts, node) {
-        findings.problem(problem);
+    let result = put(&ROOT, root, &parts, node);
+    // `put` leaves an unknown last key to the validation of its table.
+    let is_unknown = result.is_err() || (parts.len() == 1 && ROOT.field(&parts[0].text).is_none());
+    match (
+        is_unknown.then(|| misplaced(root, &parts)).flatten(),
+        result,
+    ) {
+        (Some(problem), result) => {
+            if result.is_ok() {
+                root.remove(&parts[0].text);
+            }
+            findings.problem(problem);
+        }
+        (None, Err(problem)) => findings.problem(problem),
+        (None, Ok(())) => {}
     }
+}
+
+/// The error for a path that ends in a Kafka property, but lacks parts of the way to it.
+fn misplaced(root: &Table, parts: &[Part]) -> Option<Problem> {
+    (0..parts.len()).find_map(|start| {
+        let (before, property) = parts.split_at(start);
+        let words: Vec<&str> = property.iter().map(|part| part.text.as_str()).collect();
+        let key = words.join(".");
+        let mut tables = tables_with(root, &key);
+        let is_in = |table: &str, part: &Part| table.split('.').any(|word| word == part.text);
+        tables.retain(|table| before.iter().all(|part| is_in(table, part)));
+        let paths = tables.iter().take(SUGGESTIONS_MAX);
+        let paths: Vec<_> = paths.map(|table| format!("`{table}.{key}`")).collect();
+        let paths: Vec<&str> = paths.iter().map(String::as_str).collect();
+        let place = Place {
+            end: parts.last()?.place.end,
+            ..parts.first()?.place
+        };
+        (!paths.is_empty()).then(|| {
+            Problem::of_path(format!("the Kafka property `{key}` needs its full path"))
+                .at(place, "incomplete path")
+                .hint(format!("did you mean {}?", listed(&paths, "or")))
+        })
+    })
+}
+
+/// The paths of the scenario's `config` tables that take this Kafka property.
+fn tables_with(root: &Table, key: &str) -> Vec<String> {
+    let mut paths = Vec::new();
+    for (kind, usual) in [
+        ("producer", Component::Producer),
+        ("topic", Component::Topic),
+        ("consumer", Component::Consumer),
+    ] {
+        let items = root.get(kind).and_then(Node::as_array).unwrap_or_default();
+        for (index, item) in items.iter().enumerate() {
+            let client = item.as_table().and_then(|table| table.get("client"));
+            let component = match client.and_then(Node::as_text) {
+                Some("librdkafka") => Component::Librdkafka,
+                _ => usual,
+            };
+            if component.find(key).is_some() {
+                let name = set_value(&name_of(item, index, Merge::By("name")));
+                paths.push(format!("{kind}.{name}.config"));
+            }
+        }
+    }
+    let cluster = Component::Broker.find(key);
+    paths.extend(cluster.map(|_| "cluster.config".to_owned()));
+    paths
 }
 
 /// The parts of a dotted key, as TOML reads them.
@@ -145,7 +212,7 @@ pub(crate) fn put(
                 .at(rest[0].place, "unexpected nested key")),
         },
         None => {
-            let near = crate::text::strings::nearest(&first.text, spec.names());
+            let near = nearest(&first.text, spec.names());
             Err(
                 Problem::unknown(format!("key `{}` in {}", first.text, spec.name))
                     .at(first.place, "unknown key")
@@ -222,17 +289,13 @@ fn put_in_item(
         Some(found) => found,
         None if items.len() == 1 && spec.field(&rest[0].text).is_some() => (0, 0),
         None => {
-            let near =
-                crate::text::strings::nearest(&rest[0].text, names.iter().map(String::as_str));
+            let near = nearest(&rest[0].text, names.iter().map(String::as_str));
             let names: Vec<&str> = names.iter().map(String::as_str).collect();
             let title = format!("unknown {} `{}`", key.text, rest[0].text);
             return Err(Problem::of_path(title)
                 .at(rest[0].place, "not defined")
                 .maybe(near)
-                .hint(format!(
-                    "available: {}",
-                    crate::text::strings::listed(&names, "and")
-                )));
+                .hint(format!("available: {}", listed(&names, "and"))));
         }
     };
     match items.get_mut(at).map(|item| &mut item.value) {
