@@ -11,6 +11,7 @@ mod help;
 mod keys;
 mod learn;
 mod man;
+mod picker;
 mod record;
 mod rehearse;
 mod run;
@@ -25,7 +26,9 @@ use std::process::ExitCode;
 
 use clap::{CommandFactory, FromArgMatches};
 
+use crate::app::refuse;
 use crate::command::units;
+use crate::scenario::select;
 use crate::sim::time::SimSpan;
 
 pub use crate::app::batch::shard::{Shard, ShardOptions};
@@ -54,7 +57,16 @@ pub fn command() -> clap::Command {
 
 /// Runs `kdrill` with the arguments of the process. Exits after `--help` or invalid usage.
 pub fn main() -> ExitCode {
-    let matches = command().get_matches();
+    let command = command();
+    let subcommands = command.get_subcommands().map(clap::Command::get_name);
+    let subcommands: Vec<_> = subcommands.chain(["help"]).collect();
+    // clap would take a misspelt subcommand for a scenario, and complain about its options.
+    if let Some(first) = std::env::args_os().nth(1)
+        && let Some(error) = select::misspelt_command(&first.to_string_lossy(), &subcommands)
+    {
+        return refuse(error.to_string()).into();
+    }
+    let matches = command.get_matches();
     let root = tree::Root::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     root.run(&matches)
 }

@@ -11,7 +11,7 @@ use include_dir::{Dir, include_dir};
 use super::{catalog, refuse};
 use crate::compact::Sort;
 use crate::os::input::{self, FileKind};
-use crate::os::{Exit, paint_for, print_error};
+use crate::os::{Exit, paint_for};
 use crate::scenario::challenge::Challenge;
 use crate::scenario::{Loaded, Source, library};
 use crate::text::strings::{append, escaped, nearest};
@@ -60,13 +60,23 @@ impl Course {
         Ok(Self { entries, progress })
     }
 
-    /// Marks the solved challenges, or warns that they cannot be read.
-    pub(crate) fn read_progress(&mut self) {
-        let solved = self.progress.solved().inspect_err(|it| print_error(it));
-        let solved = solved.unwrap_or_default();
+    /// Marks the solved challenges. The error is a warning to show.
+    pub(crate) fn read_progress(&mut self) -> Result<(), String> {
+        let solved = self.progress.solved()?;
         for entry in &mut self.entries {
             entry.is_solved = solved.contains(&entry.name);
         }
+        Ok(())
+    }
+
+    /// The number of solved challenges.
+    pub(crate) fn solved(&self) -> usize {
+        self.entries.iter().filter(|entry| entry.is_solved).count()
+    }
+
+    /// The index of the first unsolved challenge.
+    pub(crate) fn next(&self) -> Option<usize> {
+        self.entries.iter().position(|entry| !entry.is_solved)
     }
 
     /// The index of the challenge with this name or number. The error is ready to print.
@@ -97,7 +107,7 @@ impl Course {
     }
 
     /// A challenge's title. Only a user's challenge is loaded for it, because it may be invalid.
-    fn title(&self, index: usize) -> Result<String, Exit> {
+    pub(crate) fn title(&self, index: usize) -> Result<String, Exit> {
         if let Source::Text { text, .. } = &self.entries[index].source
             && let Some(title) = library::title_of(text)
         {
@@ -110,7 +120,7 @@ impl Course {
     pub(crate) fn list(&self) -> Exit {
         let names: Vec<_> = self.entries.iter().map(|it| escaped(&it.name)).collect();
         let width = names.iter().map(|it| it.chars().count()).max().unwrap_or(0);
-        let next = self.entries.iter().position(|it| !it.is_solved);
+        let next = self.next();
         let (mut text, mut exit) = (String::new(), Exit::Held);
         for (index, (entry, name)) in self.entries.iter().zip(names).enumerate() {
             let title = self.title(index).map(|title| escaped(&title));
@@ -129,8 +139,7 @@ impl Course {
                 format_args!("{number:>2}  {state:<6}  {name:<width$}  {title}\n"),
             );
         }
-        let solved = self.entries.iter().filter(|it| it.is_solved).count();
-        let all = self.entries.len();
+        let (solved, all) = (self.solved(), self.entries.len());
         append(&mut text, format_args!("\n{solved} of {all} solved.\n"));
         catalog::print(&text).merge(exit)
     }

@@ -201,7 +201,7 @@ fn each_frame(
         let take = director.shoot(at_micros);
         write(at_micros, &take, &director.shown);
         if take.is_last {
-            if let Some(why) = director.left_over() {
+            if let Some(why) = director.left_over().or_else(|| director.overrun()) {
                 print_error(&format!("note: {why}"));
             }
             return Some(());

@@ -2,6 +2,7 @@
 
 use std::io::{self, IsTerminal};
 use std::net::SocketAddr;
+use std::sync::Once;
 use std::sync::mpsc::{Receiver, sync_channel};
 
 use super::ScreenArgs;
@@ -9,24 +10,26 @@ use crate::app::screenshot::ansi;
 use crate::app::{catalog, refuse, unwritten_to};
 use crate::os::home::{self, State};
 use crate::os::output::Destination;
-use crate::os::{Exit, Paint, print_error};
+use crate::os::{Exit, print_error};
 use crate::report::serve::Exporter;
-use crate::scenario::{self, Loaded, Overrides, Source};
+use crate::scenario::Loaded;
 use crate::session::{Memory, Session};
+use crate::tui::frontend::event_loop::{self, Library};
+use crate::tui::frontend::picker::Activity;
 use crate::tui::state::lesson::Lesson;
 use crate::tui::state::pace::Speed;
-use crate::tui::{self, Checklist, Launch, Outcome, Start, frontend::plain};
+use crate::tui::{Checklist, Launch, Outcome, Start, frontend::plain};
 use crate::wire::Server;
 
 /// Optional inputs of the front end, which only some subcommands provide.
 #[derive(Default)]
-pub(super) struct Extras {
-    pub(super) exporter: Option<Exporter>,
+pub(super) struct Extras<'a> {
+    pub(super) exporter: Option<&'a Exporter>,
     pub(super) server: Option<Server>,
     pub(super) checklist: Option<Checklist>,
     pub(super) lesson: Option<Lesson>,
-    /// Values of `--set` for the scenarios that the picker opens.
-    pub(super) picker_set: Vec<String>,
+    /// Set if the user can go on to other scenarios.
+    pub(super) library: Option<Library<'a>>,
 }
 
 /// Whether standard input and output are both a terminal.
@@ -46,7 +49,17 @@ pub(super) fn serve(address: Option<SocketAddr>) -> Result<Option<Exporter>, Exi
 }
 
 /// Shows the front end until the user quits.
-pub(super) fn show(start: Start, screen: &ScreenArgs, extras: Extras) -> Result<Outcome, Exit> {
+pub(super) fn show(start: Start, screen: &ScreenArgs, extras: Extras<'_>) -> Result<Outcome, Exit> {
+    browse(start, screen, extras).map(|(outcome, _)| outcome)
+}
+
+/// [`show`], which also ends when the user chooses an activity in the picker.
+pub(super) fn browse(
+    start: Start,
+    screen: &ScreenArgs,
+    extras: Extras<'_>,
+) -> Result<(Outcome, Option<Activity>), Exit> {
+    static PANIC_LOG: Once = Once::new();
     if let Start::Run(session) = &start
         && session.scenario().path.is_some()
         && !session.scenario().is_blind()
@@ -56,14 +69,6 @@ pub(super) fn show(start: Start, screen: &ScreenArgs, extras: Extras) -> Result<
             print_error(&note.rendered);
         }
     }
-    let overrides = Overrides {
-        set: extras.picker_set,
-        ..Overrides::default()
-    };
-    let pick = |name: &str| {
-        let loaded = scenario::open(Source::Embedded(name.to_owned()), &overrides);
-        loaded.map_err(|problems| problems.render(Paint::Plain))
-    };
     let reload = start.loader();
     let is_watched = has_terminal() || extras.exporter.is_some();
     let config_file = screen.looks.config.clone().or_else(home::config_file);
@@ -73,34 +78,34 @@ pub(super) fn show(start: Start, screen: &ScreenArgs, extras: Extras) -> Result<
             if is_watched { Speed::REAL } else { Speed::Max },
             Speed::nearest,
         ),
-        load: match start {
-            Start::Picker => &pick,
-            Start::Run(_) | Start::Pair(_) => &reload,
+        load: match (&start, &extras.library) {
+            (Start::Picker, Some(library)) => library.load,
+            _ => &reload,
         },
         state: &State::open(home::state_folder().filter(|_| has_terminal())),
         config_file: config_file.as_deref(),
-        exporter: extras.exporter.as_ref(),
+        exporter: extras.exporter,
     };
     if let Some(checklist) = extras.checklist {
         checklist.attach(&mut launch.settings);
     }
     let is_lesson = extras.lesson.is_some();
     launch.settings.lesson = extras.lesson;
-    launch.state.log_panics();
-    let outcome = match start {
+    PANIC_LOG.call_once(|| launch.state.log_panics());
+    let (outcome, activity) = match start {
         Start::Run(session) if screen.is_plain() || (is_lesson && !has_terminal()) => {
             let keyboard = (has_terminal() || is_lesson).then(typed_lines);
             let out = &mut Destination::stdout().stream();
-            plain::print(*session, &launch, keyboard.as_ref(), out)
-                .map_err(|error| unwritten_to(None, &error))?
+            let printed = plain::print(*session, &launch, keyboard.as_ref(), out);
+            (printed.map_err(|error| unwritten_to(None, &error))?, None)
         }
-        start => tui::dashboard(start, launch, extras.server)
+        start => event_loop::browse(start, launch, extras.server, extras.library)
             .map_err(|error| refuse(format!("error: cannot use the terminal: {error}")))?,
     };
     if let Some(frame) = &outcome.last_frame {
         let _printed = catalog::print(&ansi::render(frame));
     }
-    Ok(outcome)
+    Ok((outcome, activity))
 }
 
 /// Reads input lines on a thread, because reading blocks. It leaves line editing to the terminal,

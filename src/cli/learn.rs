@@ -9,7 +9,8 @@ use super::ScreenArgs;
 use super::dashboard::{self, Extras};
 use crate::app::learn::Course;
 use crate::app::{catalog, refuse};
-use crate::os::Exit;
+use crate::os::{Exit, print_error};
+use crate::report::serve::Exporter;
 use crate::tui::state::lesson::Lesson;
 use crate::tui::state::pace::Speed;
 
@@ -46,22 +47,45 @@ impl Learn {
             let indices = named.map_or(0..course.entries.len(), |it| it..it + 1);
             return Ok(course.verify(indices).into());
         }
-        course.read_progress();
+        read_progress(&mut course);
         if self.list {
             return Ok(course.list().into());
         }
-        let unsolved = course.entries.iter().position(|it| !it.is_solved);
-        let Some(index) = named.or(unsolved) else {
+        let Some(index) = named.or(course.next()) else {
             let text = "You have solved the whole course. Name a challenge to repeat it.\n";
             return Ok(catalog::print(text).into());
         };
-        let (scenario, _) = course.load(index)?;
-        let speed = self.screen.speed.map(Speed::nearest);
-        let extras = Extras {
-            lesson: Some(Lesson::new(course.entries, index, course.progress, speed)),
-            ..Extras::default()
-        };
-        let outcome = dashboard::show(dashboard::start(scenario), &self.screen, extras)?;
-        Ok(outcome.exit.code().into())
+        show(course, index, &self.screen, None)
     }
+}
+
+/// Shows the built-in course at its first unsolved challenge, or else at its start.
+pub(super) fn resume(screen: &ScreenArgs, exporter: Option<&Exporter>) -> Result<ExitCode, Exit> {
+    let mut course = Course::open(None).map_err(refuse)?;
+    read_progress(&mut course);
+    let index = course.next().unwrap_or(0);
+    show(course, index, screen, exporter)
+}
+
+fn read_progress(course: &mut Course) {
+    if let Err(warning) = course.read_progress() {
+        print_error(&warning);
+    }
+}
+
+fn show(
+    course: Course,
+    index: usize,
+    screen: &ScreenArgs,
+    exporter: Option<&Exporter>,
+) -> Result<ExitCode, Exit> {
+    let (scenario, _) = course.load(index)?;
+    let speed = screen.speed.map(Speed::nearest);
+    let extras = Extras {
+        exporter,
+        lesson: Some(Lesson::new(course.entries, index, course.progress, speed)),
+        ..Extras::default()
+    };
+    let outcome = dashboard::show(dashboard::start(scenario), screen, extras)?;
+    Ok(outcome.exit.code().into())
 }

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use clap::{Args, ValueEnum};
+use clap::{Args, FromArgMatches, ValueEnum};
 
 use super::dashboard::{self, Extras, has_terminal};
 use super::{ChecklistOptions, ScreenArgs};
@@ -15,6 +15,7 @@ use crate::app::rehearse::{self, Arranged, Detail, Format, Request, Setting, own
 use crate::app::{recording, refuse};
 use crate::os::{Exit, print_error, protect_inputs};
 use crate::rehearsal::debrief::Debrief;
+use crate::report::serve::Exporter;
 use crate::scenario::{Source, select};
 use crate::session::Trials;
 use crate::tui::{Checklist, Start};
@@ -81,8 +82,18 @@ pub(super) struct Rehearse {
     serve_metrics: Option<SocketAddr>,
 }
 
+/// Plays what `kdrill rehearse` plays without arguments.
+pub(super) fn random(screen: &ScreenArgs, exporter: Option<&Exporter>) -> Result<ExitCode, Exit> {
+    let defaults = Rehearse::augment_args(clap::Command::new("rehearse")).get_matches_from([""]);
+    let rehearse = Rehearse::from_arg_matches(&defaults);
+    let mut rehearse = rehearse.map_err(|error| refuse(error.to_string()))?;
+    rehearse.args.screen = screen.clone();
+    rehearse.run(exporter)
+}
+
 impl Rehearse {
-    pub(super) fn run(&self) -> Result<ExitCode, Exit> {
+    /// `exporter` is one that listens already.
+    pub(super) fn run(&self, exporter: Option<&Exporter>) -> Result<ExitCode, Exit> {
         let args = &self.args;
         let checklist = self.runbook.open(has_terminal(), args.debrief.as_deref())?;
         let set = &self.options.overrides();
@@ -136,7 +147,7 @@ impl Rehearse {
             },
         };
         if is_interactive {
-            return self.on_screen(&request, checklist, &arguments, arranged.trials);
+            return self.on_screen(&request, checklist, &arguments, arranged.trials, exporter);
         }
         let replay = (variant > 0).then(|| replay_command(&arguments));
         rehearse::execute(&request, &self.options, replay, arranged.trials).map(Into::into)
@@ -166,6 +177,7 @@ impl Rehearse {
         checklist: Option<Checklist>,
         arguments: &str,
         trials: Option<Trials>,
+        exporter: Option<&Exporter>,
     ) -> Result<ExitCode, Exit> {
         let (screen, set) = (&self.args.screen, self.options.overrides());
         let scenario =
@@ -178,8 +190,9 @@ impl Rehearse {
         if self.args.scenario.is_none() {
             session.hide_name();
         }
+        let own = dashboard::serve(self.serve_metrics)?;
         let extras = Extras {
-            exporter: dashboard::serve(self.serve_metrics)?,
+            exporter: own.as_ref().or(exporter),
             checklist,
             ..Extras::default()
         };

@@ -6,12 +6,12 @@ use std::process::ExitCode;
 
 use clap::{Args, ValueEnum};
 
-use super::dashboard::{self, Extras, has_terminal};
-use super::{OutputArgs, RunOptions, ScreenArgs, duration};
+use super::dashboard::{self, has_terminal};
+use super::{OutputArgs, RunOptions, ScreenArgs, duration, picker};
 use crate::app::headless::{self, Request};
 use crate::app::{catalog, refuse};
 use crate::os::Exit;
-use crate::report::{Format, Report};
+use crate::report::Format;
 use crate::scenario::{Overrides, select};
 use crate::sim::time::SimSpan;
 use crate::tui::Start;
@@ -121,17 +121,18 @@ fn on_screen(args: &RunArgs, options: &RunOptions) -> Result<ExitCode, Exit> {
         None => Start::Picker,
         Some(wanted) => dashboard::start(select::open_one(wanted, &overrides).map_err(refuse)?),
     };
-    let extras = Extras {
-        exporter: dashboard::serve(args.outputs.serve_metrics)?,
-        picker_set: options.monitor.overrides(),
-        ..Extras::default()
-    };
-    let outcome = dashboard::show(start, &args.screen, extras)?;
-    Ok(match outcome.run {
-        // Plain mode without a terminal exits like a headless run.
-        Some(run) if !has_terminal() => Exit::of(&Report::of(&run.session)).into(),
-        _ => outcome.exit.code().into(),
-    })
+    let exporter = dashboard::serve(args.outputs.serve_metrics)?;
+    // Options that come with a scenario are meant for that one.
+    let set = args
+        .scenarios
+        .is_empty()
+        .then(|| options.monitor.overrides());
+    picker::show(
+        start,
+        &args.screen,
+        exporter.as_ref(),
+        set.unwrap_or_default(),
+    )
 }
 
 fn request(args: RunArgs) -> Request {

@@ -12,7 +12,7 @@ use crate::tui::state::settings::{Settings, Switch, file};
 use crate::tui::style::theme::{Charset, Colors, Environment, Marker, ThemeName};
 
 /// Dashboard options.
-#[derive(Debug, Args)]
+#[derive(Clone, Debug, Args)]
 #[expect(clippy::struct_excessive_bools, reason = "flags are given or not")]
 pub struct ScreenArgs {
     /// Simulated seconds per real second, such as 4, 1/2 or max.

@@ -94,7 +94,7 @@ impl Serve {
         let exporter = dashboard::serve(self.metrics_address)?;
         if is_shown {
             let extras = Extras {
-                exporter,
+                exporter: exporter.as_ref(),
                 server: Some(server),
                 ..Extras::default()
             };

@@ -110,7 +110,7 @@ impl Root {
             Subcommand::Show(it) => catalog::print_source(&it).into(),
             Subcommand::Diff(it) => code(it.run()),
             Subcommand::Metrics(it) => catalog::print_metrics(&it).into(),
-            Subcommand::Rehearse(it) => code(it.run()),
+            Subcommand::Rehearse(it) => code(it.run(None)),
             Subcommand::Runbook(it) => it.run().into(),
             Subcommand::Alerts(it) => alerts::run(&it).into(),
             Subcommand::Serve(it) => code(it.run()),

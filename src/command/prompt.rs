@@ -5,6 +5,7 @@
 //! only look it up. To add a word, add its row and its variant in [`table`], and handle the variant
 //! where the compiler asks for it.
 
+pub(crate) mod command_line;
 pub(crate) mod table;
 #[cfg(test)]
 mod tests;

@@ -150,6 +150,26 @@ fn by_name(wanted: &Path) -> Result<Source, NothingThere> {
     }
 }
 
+/// The error for a word that names no scenario, but is one of `commands` with a typing mistake.
+pub(crate) fn misspelt_command(word: &str, commands: &[&str]) -> Option<NothingThere> {
+    let distance = |name: &str| strsim::osa_distance(&word.to_lowercase(), name);
+    let near = commands.iter().min_by_key(|name| distance(name))?;
+    let is_near = |name: &str| distance(name) <= distance(near);
+    let is_misspelt = !commands.contains(&word)
+        && distance(near) <= 1 + word.len().min(near.len()) / 6
+        && !word.starts_with('-')
+        && !Path::new(word).exists()
+        && !library::names().iter().any(|name| is_near(name));
+    is_misspelt.then(|| {
+        let problem = "is neither a subcommand, a file nor a built-in scenario";
+        nothing(
+            Path::new(word),
+            problem,
+            &format!("did you mean `kdrill {near}`?"),
+        )
+    })
+}
+
 /// Whether a name that is no file looks like an error message, or like a word of one.
 pub(crate) fn is_message(name: &str) -> bool {
     let is_sentence = name.split_whitespace().count() > 3 || name.ends_with(':');

@@ -15,12 +15,14 @@ use super::journal::Journal;
 use super::screen::Shown;
 use super::script::Action;
 use super::{Request, auto, moment};
+use crate::command::prompt::table::Line;
 use crate::os::progress::ProgressLine;
 use crate::scenario::Loaded;
 use crate::secrets::Syntax;
 use crate::session::{Memory, Session};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::keys::keymap::Context;
+use crate::tui::panel::caption::is_narrated;
 use crate::tui::render::cue::News;
 use crate::tui::render::scene::Scene;
 use crate::tui::state::model::{Layer, Origin, Sheet};
@@ -34,6 +36,8 @@ use crate::tui::{Patience, Run};
 const READING: SimSpan = SimSpan::from_seconds(2);
 /// How long a typed command stays at the prompt before Enter is pressed.
 const BEFORE_ENTER: SimSpan = SimSpan::from_millis(600);
+/// A recording that outlasts its script by this much, and by a third, gets a note.
+const IDLE_MICROS: u64 = 10_000_000;
 
 /// One frame of the recording.
 #[derive(Debug)]
@@ -69,6 +73,14 @@ impl Track {
     }
 }
 
+/// How far a recording has come.
+#[derive(Clone, Copy)]
+struct Reached {
+    micros: u64,
+    /// The latest simulated time that was shown.
+    time: SimTime,
+}
+
 /// The source of a recording's pacing.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Style {
@@ -95,6 +107,8 @@ pub(super) struct Director {
     news: News,
     has_left: bool,
     style: Style,
+    /// The last frame with actions to perform. `None` without a key script, or with `--to`.
+    scripted: Option<Reached>,
 }
 
 impl Director {
@@ -165,6 +179,12 @@ impl Director {
             to: request.to.map_or(end, moment).min(end),
             has_left: false,
             style: Style::Scripted,
+            scripted: (request.script.actions().next())
+                .filter(|_| request.to.is_none())
+                .map(|_| Reached {
+                    micros: 0,
+                    time: SimTime::ZERO,
+                }),
         }
     }
 
@@ -199,7 +219,12 @@ impl Director {
             self.pass(elapsed);
         }
         self.run.measure(self.area);
+        let is_acting = !self.script.actions.is_empty() || !self.journal.is_empty();
         self.act(at_micros);
+        if let Some(reached) = self.scripted.as_mut().filter(|_| is_acting) {
+            reached.micros = at_micros;
+            reached.time = reached.time.max(self.run.session.now());
+        }
         let markers = self.markers();
         if !markers.is_empty() {
             self.shown.forget();
@@ -222,6 +247,19 @@ impl Director {
                 self.run.session.now()
             ),
             _ => format!("the recording ends before the last {count} actions of the script"),
+        })
+    }
+
+    /// A suggestion of `--to`, if the recording went on long after its script.
+    pub(super) fn overrun(&self) -> Option<String> {
+        let Reached { micros, time } = self.scripted?;
+        let idle = self.before_micros - micros;
+        let to = time.as_millis() / 1_000 + 1;
+        (idle >= IDLE_MICROS.max(micros / 3) && SimTime::from_seconds(to) < self.to).then(|| {
+            format!(
+                "the recording goes on for {} s after the key script ends; `--to {to}s` stops it there",
+                idle / 1_000_000
+            )
         })
     }
 
@@ -277,9 +315,10 @@ impl Director {
 
     fn tell(&mut self, msg: Msg) {
         let left = self.run.handle(msg, &|_| Ok(self.scenario.clone()));
-        self.has_left |= left
-            .iter()
-            .any(|effect| matches!(effect, Effect::Quit | Effect::ToPicker));
+        self.has_left |= left.iter().any(|effect| match effect {
+            Effect::Remember(line) => self.run.parse(line) == Line::Quit,
+            effect => matches!(effect, Effect::Quit | Effect::ToPicker),
+        });
     }
 
     fn press(&mut self, key: &KeyEvent) {
@@ -332,9 +371,10 @@ impl Director {
     fn markers(&mut self) -> Vec<String> {
         let scene = self.run.scene();
         let (cues, captions) = (self.news.take(&scene), self.news.take_captions(&scene));
+        let captions = captions.iter().filter(|_| is_narrated(scene.session));
         cues.iter()
             .map(|cue| cue.words(&scene))
-            .chain(captions.iter().map(|(_, caption)| caption.say.clone()))
+            .chain(captions.map(|(_, caption)| caption.say.clone()))
             .map(|label| text::visible(&label).into_owned())
             .collect()
     }

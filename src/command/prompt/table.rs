@@ -36,6 +36,10 @@ pub(crate) enum Line {
     Next,
     Restart,
     Clear,
+    /// Handled by the front end.
+    Quit,
+    /// `kdrill NAME`: the front end opens this scenario, if it can.
+    Open(String),
     /// Handled in `session::prompt`.
     Rehearsal(RehearsalCommand),
     /// Handled in `session::prompt`, once the shell has expanded the input.
@@ -112,7 +116,6 @@ pub(crate) enum PlainCommand {
     Slower,
     Flip,
     NextProducer,
-    Quit,
 }
 
 /// Every word, in the order of the help.
@@ -157,6 +160,9 @@ pub(crate) const WORDS: &[Word] = &[
     Word::new("runbook [run|tick [LINE]]", FrontEnd(runbook))
         .help("Show the checklist of --runbook, or run or tick one of its commands")
         .completes(Fixed(&["run", "tick"])),
+    Word::new("quit", Bare(Line::Quit))
+        .help("Exit kdrill; `q` for short")
+        .alias("q"),
 
     Word::new("ack", Bare(Line::Rehearsal(RehearsalCommand::Acknowledge)))
         .help("Acknowledge the page")
@@ -216,10 +222,6 @@ pub(crate) const WORDS: &[Word] = &[
         .only_in(&[Plain]),
     Word::new("next-producer", Bare(Line::Plain(PlainCommand::NextProducer)))
         .help("Follow the next producer")
-        .only_in(&[Plain]),
-    Word::new("quit", Bare(Line::Plain(PlainCommand::Quit)))
-        .help("Exit kdrill")
-        .alias("q")
         .only_in(&[Plain]),
 ];
 

@@ -3,24 +3,41 @@
 
 use std::collections::VecDeque;
 use std::io;
+use std::sync::atomic::Ordering;
 
 use crossterm::event::{KeyEvent, MouseEvent, MouseEventKind};
 use ratatui::buffer::Buffer;
 use tokio::time::Instant;
 
+use crate::command::prompt::table::Line;
+use crate::scenario::library;
 use crate::session::{Memory, Session};
 use crate::tui::frontend::busy;
 use crate::tui::frontend::input::{FRAME, Input, Inputs, signals};
 use crate::tui::frontend::launch::{Exit, Launch, Outcome, Start};
-use crate::tui::frontend::picker::{self, Choice, Picker};
+use crate::tui::frontend::picker::{self, Activity, Choice, Completed, Picker};
 use crate::tui::frontend::terminal::Screen;
+use crate::tui::frontend::visit::Visit;
 use crate::tui::keys::mouse::{self, Grip};
-use crate::tui::run::Run;
+use crate::tui::run::{Loader, Run};
+use crate::tui::state::lesson::Progress;
 use crate::tui::state::model::{Origin, Rehearsing};
 use crate::tui::state::msg::{Effect, Msg};
 use crate::tui::state::settings::{Settings, Switch};
 use crate::tui::state::update::front_end::FrontEndMsg;
 use crate::wire::Server;
+
+/// What the picker of the `kdrill` program has beside the list of scenarios.
+pub(crate) struct Library<'a> {
+    /// Opens a built-in scenario, without the overrides of the first run.
+    pub(crate) load: &'a Loader<'a>,
+    /// Where finished scenarios are recorded.
+    pub(crate) progress: Progress,
+    /// Reads what the user has completed by now.
+    pub(crate) completed: fn() -> Completed,
+    /// The activity that the user returns from.
+    pub(crate) previous: Option<Activity>,
+}
 
 /// Shows the dashboard until the user quits.
 pub(crate) fn dashboard(
@@ -28,8 +45,29 @@ pub(crate) fn dashboard(
     launch: Launch<'_>,
     server: Option<Server>,
 ) -> io::Result<Outcome> {
+    browse(start, launch, server, None).map(|(outcome, _)| outcome)
+}
+
+/// Whether a signal has asked the program to end since the last dashboard was opened.
+pub(crate) fn is_ending() -> bool {
+    (signals::ENDING_FLAG.get()).is_some_and(|flag| flag.load(Ordering::Relaxed))
+}
+
+/// Shows the dashboard until the user quits, or chooses an activity for the caller to start.
+pub(crate) fn browse<'a>(
+    start: Start,
+    launch: Launch<'a>,
+    server: Option<Server>,
+    library: Option<Library<'a>>,
+) -> io::Result<(Outcome, Option<Activity>)> {
     let stage = match start {
-        Start::Picker => Stage::Pick(Box::new(Picker::new(launch.settings.looks()))),
+        Start::Picker => {
+            let mut picker = open_picker(&launch, library.as_ref());
+            if let Some(activity) = library.as_ref().and_then(|library| library.previous) {
+                picker.select(activity.name());
+            }
+            Stage::Pick(picker)
+        }
         Start::Run(session) => Stage::Run(welcome(*session, Origin::CommandLine, &launch)),
         Start::Pair(both) => {
             let [a, b] = *both;
@@ -47,7 +85,10 @@ pub(crate) fn dashboard(
         let screen = Screen::enter()?;
         App {
             screen,
+            visit: Visit::default(),
             stage,
+            library,
+            activity: None,
             launch,
             server,
             clock: None,
@@ -59,6 +100,14 @@ pub(crate) fn dashboard(
         .run_loop(inputs)
         .await
     })
+}
+
+fn open_picker(launch: &Launch<'_>, library: Option<&Library<'_>>) -> Box<Picker> {
+    let mut picker = Picker::new(launch.settings.looks());
+    if let Some(library) = library {
+        picker.show_progress((library.completed)());
+    }
+    Box::new(picker)
 }
 
 /// Opens a run, with the tour on first use, except in rehearsals, lessons, live or presenter mode.
@@ -91,7 +140,11 @@ struct Drawn {
 struct App<'a> {
     screen: Screen,
     stage: Stage,
+    visit: Visit,
     launch: Launch<'a>,
+    library: Option<Library<'a>>,
+    /// What the user has chosen in the picker, which ends the loop.
+    activity: Option<Activity>,
     /// Set when real clients are connected. The server then advances the run instead of the pace.
     server: Option<Server>,
     /// When the last frame began, while simulated time passes.
@@ -105,7 +158,8 @@ struct App<'a> {
 }
 
 impl App<'_> {
-    async fn run_loop(mut self, mut inputs: Inputs) -> io::Result<Outcome> {
+    async fn run_loop(mut self, mut inputs: Inputs) -> io::Result<(Outcome, Option<Activity>)> {
+        self.begin_visit();
         // Draw a first frame before any slow work.
         self.draw()?;
         loop {
@@ -114,7 +168,8 @@ impl App<'_> {
                 None => inputs.next(self.next_frame()).await,
             };
             if let Some(exit) = self.take(input)? {
-                return Ok(self.leave(exit));
+                let activity = self.activity;
+                return Ok((self.leave(exit), activity));
             }
             self.draw_if_due()?;
         }
@@ -242,6 +297,10 @@ impl App<'_> {
                     self.clock = None;
                     self.screen.clear()?;
                 }
+                self.visit.follow_tour(run);
+                if let Some(library) = &self.library {
+                    self.visit.record_end(run, &library.progress);
+                }
                 // The next key may come before the next frame.
                 run.measure(self.screen.area());
                 self.perform(effects)
@@ -262,25 +321,39 @@ impl App<'_> {
             Choice::Suspend => self.suspend(),
             Choice::Clear => self.screen.clear().map(|()| None),
             Choice::Run(name) => {
-                let variant = match &self.stage {
-                    Stage::Pick(picker) => picker.variant().cloned(),
-                    Stage::Run(_) => None,
-                };
-                match variant.map_or_else(|| (self.launch.load)(&name), Ok) {
-                    Ok(scenario) => {
-                        let session = Session::open(scenario, Memory::Snapshots);
-                        let run = welcome(session, Origin::Picker, &self.launch);
-                        self.clock = None;
-                        self.stage = Stage::Run(run);
-                    }
-                    Err(text) => {
-                        if let Stage::Pick(picker) = &mut self.stage {
-                            picker.trouble = Some(text);
-                        }
-                    }
+                if let Stage::Pick(picker) = &self.stage {
+                    self.activity = picker.activity();
                 }
+                if self.activity.is_some() {
+                    return Ok(Some(Exit::Quit));
+                }
+                self.open_from_picker(&name);
                 Ok(None)
             }
+        }
+    }
+
+    /// Replaces the picker by a run, or shows in the picker why that is not possible.
+    fn open_from_picker(&mut self, name: &str) {
+        let Stage::Pick(picker) = &mut self.stage else {
+            return;
+        };
+        let variant = picker.variant().cloned();
+        match variant.map_or_else(|| (self.launch.load)(name), Ok) {
+            Ok(scenario) => {
+                let session = Session::open(scenario, Memory::Snapshots);
+                self.stage = Stage::Run(welcome(session, Origin::Picker, &self.launch));
+                self.begin_visit();
+            }
+            Err(text) => picker.trouble = Some(text),
+        }
+    }
+
+    fn begin_visit(&mut self) {
+        self.clock = None;
+        if let Stage::Run(run) = &mut self.stage {
+            self.visit = Visit::of(run);
+            self.visit.follow_tour(run);
         }
     }
 
@@ -299,9 +372,24 @@ impl App<'_> {
                 (Effect::Suspend, _) => {
                     self.suspend()?;
                 }
-                (Effect::ToPicker, _) => self.back_to_picker(),
+                (Effect::ToPicker, Stage::Run(run)) => {
+                    let next = run.next_scenario().map(str::to_owned);
+                    self.leave_run(next.as_deref());
+                }
                 (Effect::Clipboard(text), _) => self.screen.copy(&text)?,
-                (Effect::Remember(line), Stage::Run(run)) => self.launch.remember(run, &line),
+                (Effect::Remember(line), Stage::Run(run)) => {
+                    let parsed = run.parse(&line);
+                    if parsed == Line::Quit {
+                        return Ok(Some(Exit::Quit));
+                    }
+                    self.launch.remember(run, &line);
+                    if let Line::Open(name) = parsed
+                        && self.library.is_some()
+                        && library::find(&name).is_ok()
+                    {
+                        self.leave_run(Some(&name));
+                    }
+                }
                 (Effect::Keep(setting), Stage::Run(run)) => self.launch.save_setting(run, setting),
                 // The run has performed all others.
                 _ => {}
@@ -310,14 +398,21 @@ impl App<'_> {
         Ok(None)
     }
 
-    fn back_to_picker(&mut self) {
+    /// Leaves the run for the library scenario `next`, or else for the picker.
+    fn leave_run(&mut self, next: Option<&str>) {
         self.launch.settings = self.settings().clone();
-        let mut picker = Picker::new(self.launch.settings.looks());
+        if let Some(library) = &self.library {
+            self.launch.load = library.load;
+        }
+        let mut picker = open_picker(&self.launch, self.library.as_ref());
         if let Stage::Run(run) = &self.stage {
             self.launch.close(run);
-            picker.select(&run.session.scenario().name);
+            picker.return_from(&run.session.scenario().name);
         }
-        self.stage = Stage::Pick(Box::new(picker));
+        self.stage = Stage::Pick(picker);
+        if let Some(name) = next {
+            self.open_from_picker(name);
+        }
     }
 
     fn draw_if_due(&mut self) -> io::Result<()> {

@@ -181,8 +181,9 @@ impl Launch<'_> {
 /// Whether a line has a scenario's `PATH=VALUE` whose value the screen hides.
 fn overrides_secret(line: &str) -> bool {
     words::split(line).unwrap_or_default().iter().any(|word| {
-        let path = word.text.split_once('=').map(|(path, _)| path);
-        path.is_some_and(is_scenario_path) && redact_override(&word.text) != word.text
+        let set = word.text.trim_start_matches("--set=");
+        let path = set.split_once('=').map(|(path, _)| path);
+        path.is_some_and(is_scenario_path) && redact_override(set) != set
     })
 }
 

@@ -79,7 +79,7 @@ pub(crate) fn print(
             .unwrap_or(&silent)
             .recv_timeout(if hurries { Duration::ZERO } else { FRAME })
         {
-            Ok(line) if plain.parse(&line) == Line::Plain(PlainCommand::Quit) => break,
+            Ok(line) if plain.parse(&line) == Line::Quit => break,
             Err(RecvTimeoutError::Disconnected) => break,
             Ok(line) => plain.take(&line)?,
             Err(RecvTimeoutError::Timeout) => plain.advance(began.elapsed())?,
@@ -301,8 +301,7 @@ impl PlainFrontEnd<'_> {
     fn run_command(&mut self, command: PlainCommand) -> io::Result<()> {
         match command {
             PlainCommand::Pause if self.run.is_moving() => return self.pace(Msg::TogglePause),
-            // The input loop handles `quit`.
-            PlainCommand::Pause | PlainCommand::Quit => {}
+            PlainCommand::Pause => {}
             PlainCommand::Faster => return self.pace(Msg::Faster),
             PlainCommand::Slower => return self.pace(Msg::Slower),
             PlainCommand::Status => return self.status(),
@@ -361,15 +360,17 @@ impl PlainFrontEnd<'_> {
         if self.run.model.is_on_call() {
             self.print_changes()?;
         } else if self.run.session.now() != before {
-            // Of what was skipped, only the current caption is printed.
-            self.changes.take(&self.run.scene());
-            if let Some((at, caption)) = self.run.session.captions().next_back() {
-                let prefix = panel::caption::prefix(&self.run.session);
-                writeln!(
-                    self.out,
-                    "{at} caption: {prefix}{}",
-                    text::visible(&caption.say)
-                )?;
+            // Of what was skipped, only the current caption or the latest event is printed.
+            let scene = self.run.scene();
+            self.changes.take(&scene);
+            let line = if panel::caption::is_narrated(scene.session) {
+                let latest = scene.session.captions().next_back();
+                latest.map(|(at, caption)| format!("{at} caption: {}", caption.say))
+            } else {
+                panel::caption::latest_event(&scene)
+            };
+            if let Some(line) = line {
+                writeln!(self.out, "{}", text::visible(&line))?;
             }
         }
         self.print_response()

@@ -1,4 +1,4 @@
-//! The dashboard's caption band above the footer: the scenario's narration or the tour and, in
+//! The dashboard's caption band above the footer: the tour, the scenario's narration and, in
 //! presenter mode, a large clock.
 
 use ratatui::buffer::Buffer;
@@ -10,7 +10,8 @@ use crate::insight::events::log::Marker;
 use crate::session::Session;
 use crate::sim::fact::Fact;
 use crate::sim::time::{SimSpan, SimTime};
-use crate::tui::render::cue::{self, What};
+use crate::tui::render::cue::{self, Cue, What};
+use crate::tui::render::layout::below;
 use crate::tui::render::scene::Scene;
 use crate::tui::state::model::Model;
 use crate::tui::state::settings::Switch;
@@ -21,8 +22,8 @@ use crate::tui::{state::tour, style::text};
 const WIDTH_WIDE: u16 = 100;
 /// Columns taken by the marker before a caption and the padding around it.
 const MARGINS: u16 = 5;
-/// Precedes a caption once the user has changed the run that it was written for.
-const OUTDATED: &str = "Outdated: ";
+/// The lines of the tour, above those of the narration.
+const TOUR_ROWS: u16 = 2;
 /// A caption is shown at most this long, or for a quarter of a longer run.
 const LIFETIME: SimSpan = SimSpan::from_seconds(30);
 /// A fault this soon after a caption is what the caption announces.
@@ -30,40 +31,74 @@ const GRACE: SimSpan = SimSpan::from_seconds(2);
 /// A longer caption is truncated.
 const ROWS_MAX: usize = 3;
 
-/// The band's height. It does not depend on the current caption, so the panes do not move.
+/// The band's height without narration.
 pub fn lines(model: &Model, width: u16) -> u16 {
+    tour_rows(model) + reserved_rows(model, width)
+}
+
+/// [`lines`] with narration shown. It does not depend on the current caption, so the panes do not
+/// move.
+pub(crate) fn height(model: &Model, session: &Session, width: u16) -> u16 {
+    let text_width = width.saturating_sub(MARGINS).max(1);
+    let captions = session.narration().iter();
+    let rows = captions.map(|it| text::wrap(&text::visible(&it.say), text_width).len());
+    let rows = match rows.max() {
+        None => 0,
+        Some(longest) if is_narrated(session) => longest.min(ROWS_MAX) as u16,
+        Some(_) => u16::from(!session.insight().log().markers().is_empty()),
+    };
+    tour_rows(model) + reserved_rows(model, width).max(rows)
+}
+
+const fn tour_rows(model: &Model) -> u16 {
+    if model.tour.is_some() { TOUR_ROWS } else { 0 }
+}
+
+/// The lines for the presenter's clock or for a key script's captions.
+fn reserved_rows(model: &Model, width: u16) -> u16 {
     match model.settings.presenter {
         Switch::On => digits::LINES,
-        Switch::Off if model.tour.is_none() && model.caption.is_none() => 0,
+        Switch::Off if model.caption.is_none() => 0,
         Switch::Off if width < WIDTH_WIDE => 3,
         Switch::Off => 2,
     }
 }
 
-/// [`lines`] with narration shown: enough for the scenario's longest caption.
-pub(crate) fn height(model: &Model, session: &Session, width: u16) -> u16 {
-    let prefix = text::width(prefix(session));
-    let text_width = width.saturating_sub(MARGINS + prefix).max(1);
-    let captions = session.narration().iter();
-    let longest = captions
-        .map(|it| text::wrap(&text::visible(&it.say), text_width).len())
-        .max();
-    lines(model, width).max(longest.unwrap_or(0).min(ROWS_MAX) as u16)
+/// Whether the scenario's captions still describe the run: the user has not changed it.
+pub(crate) fn is_narrated(session: &Session) -> bool {
+    session.altered_since().is_none()
 }
 
 /// Draws the band.
 pub fn draw(scene: &Scene<'_>, area: Rect, buffer: &mut Buffer) {
+    let theme = scene.theme();
+    let height = tour_rows(scene.model).min(area.height);
+    if let Some((title, text)) = tour::caption(scene.model).filter(|_| height > 0) {
+        let text = (text, theme.styles.text.plain);
+        draw_text(scene, Rect { height, ..area }, buffer, &[title], text);
+    }
+    let area = below(area, height);
     if area.is_empty() {
         return;
     }
-    let theme = scene.theme();
-    let (lead, (text, style)) = match tour::caption(scene.model) {
-        Some((title, text)) => (vec![title], (text, theme.styles.text.strong)),
-        None if scene.model.settings.presenter == Switch::On => (clock(scene), current_text(scene)),
-        None => (vec![theme.glyphs.selected.to_owned()], current_text(scene)),
+    let lead = match scene.model.settings.presenter {
+        Switch::On => clock(scene),
+        Switch::Off => vec![theme.glyphs.selected.to_owned()],
     };
+    draw_text(scene, area, buffer, &lead, current_text(scene));
+}
+
+/// Draws a text to the right of the lines of `lead`, in an area of at least one line.
+fn draw_text(
+    scene: &Scene<'_>,
+    area: Rect,
+    buffer: &mut Buffer,
+    lead: &[String],
+    (text, style): (String, Style),
+) {
+    let theme = scene.theme();
     let lead = (0..)
-        .zip(&lead)
+        .zip(lead)
         .map(|(row, line)| text::put(buffer, area, (1, row), line, theme.styles.text.subject));
     let left = (lead.max().unwrap_or(0) + 2).min(area.width);
     let area = Rect {
@@ -121,20 +156,17 @@ fn current_text(scene: &Scene<'_>) -> (String, Style) {
     {
         return (scripted.clone(), styles.strong);
     }
+    if !is_narrated(scene.session) {
+        return (latest_event(scene).unwrap_or_default(), styles.plain);
+    }
     let cues = cue::so_far(scene);
     let narrated = cues.iter().rfind(|cue| !matches!(cue.what, What::Fact(_)));
     let latest = scene.session.captions().next_back();
     let latest = latest.filter(|(at, _)| narrated.is_none_or(|cue| cue.at < *at));
     match latest {
-        Some((at, caption)) if is_current(scene, at) && scene.session.altered_since().is_some() => {
-            (format!("{OUTDATED}{}", caption.say), styles.dim)
-        }
         Some((at, caption)) if is_current(scene, at) => (caption.say.clone(), styles.strong),
         Some((at, _)) => match cues.last().filter(|cue| at < cue.at) {
-            Some(cue) => (
-                format!("{} {}", cue_time(scene, cue.at), cue.words(scene)),
-                styles.plain,
-            ),
+            Some(cue) => (timed(scene, cue), styles.plain),
             None => (question(scene), styles.dim),
         },
         None => {
@@ -144,12 +176,19 @@ fn current_text(scene: &Scene<'_>) -> (String, Style) {
     }
 }
 
-fn cue_time(scene: &Scene<'_>, at: SimTime) -> String {
-    if scene.model.is_on_call() {
-        crate::tui::style::clock::wall(scene.session, at)
+/// The latest fault or consequence, with its time. It takes the place of a caption once the user
+/// has changed the run.
+pub(crate) fn latest_event(scene: &Scene<'_>) -> Option<String> {
+    cue::so_far(scene).last().map(|cue| timed(scene, cue))
+}
+
+fn timed(scene: &Scene<'_>, cue: &Cue<'_>) -> String {
+    let time = if scene.model.is_on_call() {
+        crate::tui::style::clock::wall(scene.session, cue.at)
     } else {
-        format!("{:.1}s", at.as_seconds())
-    }
+        format!("{:.1}s", cue.at.as_seconds())
+    };
+    format!("{time} {}", cue.words(scene))
 }
 
 /// The scenario's question, unless it would identify an incident whose name is hidden.
@@ -157,11 +196,6 @@ fn question(scene: &Scene<'_>) -> String {
     let scenario = scene.session.scenario();
     let is_named = scene.session.shown_name() == scenario.name;
     if is_named { scenario.asks() } else { "" }.to_owned()
-}
-
-/// The prefix of a caption, also in plain mode; empty unless the user has changed the run.
-pub(crate) fn prefix(session: &Session) -> &'static str {
-    session.altered_since().map_or("", |_| OUTDATED)
 }
 
 /// A caption holds until the scenario's next fault, and for a limited time.

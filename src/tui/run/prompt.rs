@@ -11,9 +11,10 @@ use super::{
 use crate::command::CommandProblem;
 use crate::command::logs::LogsCommand;
 use crate::command::prompt::table::{Line, RehearsalCommand, SessionCommand, Table};
-use crate::command::prompt::{self, Mode};
+use crate::command::prompt::{self, Mode, command_line};
 use crate::command::screen::Moment;
 use crate::logs;
+use crate::scenario::library;
 use crate::secrets::Syntax;
 use crate::session::Session;
 use crate::shell::input::is_plain_logs;
@@ -44,10 +45,16 @@ impl Run {
         modes.into_iter().flatten().collect()
     }
 
-    /// A line that fits no word's syntax may be a call of the user's function of the same name.
+    /// A line that fits no word's syntax may be a call of the user's function of the same name. So
+    /// may `kdrill`, and `quit` where a key can quit too.
     pub(crate) fn parse(&self, input: &str) -> Line {
+        let is_user_defined = self.session.is_user_defined(input);
         match prompt::parse(input, self.session.names(), &self.modes()) {
-            Line::Invalid(_) if self.session.is_user_defined(input) => Line::Shell,
+            Line::Invalid(_) if is_user_defined => Line::Shell,
+            Line::Quit if is_user_defined && self.model.view().front_end.is_none() => Line::Shell,
+            Line::Shell if !is_user_defined => {
+                command_line::parse(input, self.session.shown_name()).unwrap_or(Line::Shell)
+            }
             line => line,
         }
     }
@@ -92,6 +99,8 @@ fn run_line(run: &mut Run, line: Line, input: &str) -> Message {
         }
         Line::Check => return LessonMsg::Check.into(),
         Line::Clear => return ConsoleMsg::Clear.into(),
+        Line::Quit => Msg::Answered(Ok("quitting".to_owned())),
+        Line::Open(name) => Msg::Answered(Err(not_opened(&name))),
         Line::Restart => Msg::Restart,
         Line::Briefing => Msg::OpenBriefing,
         Line::Help(search) => Msg::HelpOn(search),
@@ -130,6 +139,21 @@ fn run_line(run: &mut Run, line: Line, input: &str) -> Message {
         }
     };
     msg.into()
+}
+
+/// The reply to `kdrill NAME`. It is seen only if the front end does not open that scenario.
+fn not_opened(name: &str) -> Trouble {
+    let hint = match library::find(name)
+        .err()
+        .and_then(|missing| missing.nearest)
+    {
+        Some(near) => format!(
+            "did you mean `kdrill {near}`? Otherwise {}",
+            command_line::IN_TERMINAL
+        ),
+        None => command_line::IN_TERMINAL.to_owned(),
+    };
+    Trouble::with_hint("cannot open that here", &hint)
 }
 
 fn open_controls(run: &mut Run, search: String) -> Result<String, Trouble> {

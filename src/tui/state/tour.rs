@@ -1,40 +1,21 @@
-//! The dashboard's first-run tour: five captions, each of which focuses the pane that it
-//! introduces.
+//! The dashboard's first-run tour: five captions about its keys, which hold for any layout.
 
 use crate::tui::keys::keymap::ACTIONS;
 use crate::tui::state::model::{Model, Notice};
 use crate::tui::state::msg::Msg;
-use crate::tui::state::pane::Pane;
 
-/// A name of [`ACTIONS`] in braces stands for its key.
-const CAPTIONS: [(Pane, &str); 5] = [
-    (
-        Pane::Fill,
-        "This is a Kafka producer in simulated time. Pane 1 follows its records from send() to the \
-         brokers, and marks the bottleneck. {pause} pauses, {slower} and {faster} change the speed.",
-    ),
-    (
-        Pane::Wait,
-        "Pane 2 shows the time that send() is blocked: the client's metric, and the actual share. \
-         {why} explains the state of any pane.",
-    ),
-    (
-        Pane::Partitions,
-        "Digits and {focus-next} focus a pane, {expand} expands it, {sort} sorts and \
-         {filter} filters its rows. {preset-producer} to {preset-rehearsal} are presets with \
-         fewer, larger panes.",
-    ),
-    (
-        Pane::Fill,
-        "{actions} offers faults, such as killing a broker. {controls} opens the producer's \
-         settings, and replays the run with each change. {command} takes commands and Kafka's tools.",
-    ),
-    (
-        Pane::Warnings,
-        "{mark-before} and {mark-after} seek through time, {fork} forks the run to compare \
-         two actions, {save} saves it. {help} lists the main keys, {settings} opens \
-         the settings.",
-    ),
+/// A name of [`ACTIONS`] in braces stands for its key. Each caption fits two lines of 80 columns.
+const CAPTIONS: [&str; 5] = [
+    "This is Kafka in simulated time. `N` skips to the next caption, {pause} pauses or resumes, \
+     and {slower} and {faster} change the speed.",
+    "A digit or {focus-next} focuses a pane, and {expand} expands it. {why} explains the state of \
+     the focused pane.",
+    "`1` shows a producer's buffer, `2` its waits, and `3` the partitions. {preset-producer} to \
+     {preset-rehearsal} choose other sets of panes.",
+    "{actions} injects faults, {controls} replays the run with other settings, and {command} takes \
+     commands and Kafka's tools.",
+    "When a lesson ends, a card offers fixes, and `Enter` tries one. {help} lists the main keys, \
+     and {settings} opens the settings.",
 ];
 
 /// Shows the first caption.
@@ -59,7 +40,7 @@ pub(super) fn end(model: &mut Model) {
 /// The tour's progress label and current caption.
 pub(crate) fn caption(model: &Model) -> Option<(String, String)> {
     let index = model.tour?;
-    let (_, text) = CAPTIONS.get(index)?;
+    let text = CAPTIONS.get(index)?;
     let keymap = &model.settings.keymap;
     let text = ACTIONS
         .iter()
@@ -73,11 +54,9 @@ pub(crate) fn caption(model: &Model) -> Option<(String, String)> {
 }
 
 fn show(model: &mut Model, index: usize) {
-    match CAPTIONS.get(index) {
-        Some((pane, _)) => {
-            model.tour = Some(index);
-            model.focus_on(*pane);
-        }
-        None => end(model),
+    if index < CAPTIONS.len() {
+        model.tour = Some(index);
+    } else {
+        end(model);
     }
 }

@@ -1,12 +1,13 @@
 //! The preview pane of the scenario picker: the selected scenario's question, description, cluster
-//! size, timeline and source text.
+//! size and timeline, or its source; or what an activity is.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
+use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
-use super::Picker;
+use super::{Activity, Picker};
 use crate::command;
 use crate::insight::events::message::count;
 use crate::scenario::Scenario;
@@ -21,80 +22,122 @@ const COMMANDS_MAX: usize = 6;
 
 /// Draws the preview into its outline.
 pub(super) fn draw(buffer: &mut Buffer, outline: Rect, picker: &Picker) {
-    let theme = &picker.theme;
-    let Some(scenario) = &picker.shown else {
+    let (theme, inside) = (&picker.theme, inside(outline));
+    let (title, value, lines) = if let Some(scenario) = &picker.shown {
+        let length = number::moment(SimTime::ZERO + scenario.config.duration);
+        let level = scenario.level.map(|level| format!("{}, ", level.word()));
+        let lines = match picker.source_line.zip(picker.source()) {
+            Some((first, source)) => source_lines(theme, source, first, inside),
+            None => scenario_lines(picker, scenario, inside),
+        };
+        (
+            scenario.title.as_str(),
+            level.unwrap_or_default() + &length,
+            lines,
+        )
+    } else if let Some(activity) = picker.activity() {
+        let lines = fitted(theme, &activity_paragraphs(picker, activity), inside);
+        (
+            activity.title(),
+            format!("kdrill {}", activity.name()),
+            lines,
+        )
+    } else {
         return;
     };
-    let styles = theme.styles;
-    let title = text::visible(&scenario.title).into_owned();
-    let length = number::moment(SimTime::ZERO + scenario.config.duration);
-    let level = scenario
-        .level
-        .map_or_else(String::new, |level| format!("{}, ", level.word()));
+    let title = text::visible(title).into_owned();
     (&Title {
         theme,
-        name: Line::from(Span::styled(title, styles.frame.title)),
-        value: Line::from(Span::styled(format!("{level}{length}"), styles.text.dim)),
+        name: Line::from(Span::styled(title, theme.styles.frame.title)),
+        value: Line::from(theme.dim(value)),
     })
         .render(outline, buffer);
-    let inside = inside(outline);
-    let mut all = Vec::new();
+    text::put_lines(buffer, inside, &lines);
+}
+
+fn activity_paragraphs(picker: &Picker, activity: Activity) -> Vec<(String, Style)> {
+    let styles = picker.theme.styles.text;
+    let next = (picker.completed.as_ref()).and_then(|completed| completed.next_challenge.as_ref());
+    let action = match (activity, next) {
+        (Activity::Course, Some((number, title))) => {
+            format!("Enter opens challenge {number}: {title}.")
+        }
+        (Activity::Course, None) => "You have solved them all. Enter repeats the first.".to_owned(),
+        (Activity::Rehearsal, _) => "Enter starts one.".to_owned(),
+    };
+    vec![
+        (activity.question().to_owned(), styles.strong),
+        (activity.description().to_owned(), styles.plain),
+        (format!("{action} Quitting returns here."), styles.accent),
+    ]
+}
+
+fn scenario_lines(picker: &Picker, scenario: &Scenario, area: Rect) -> Vec<Line<'static>> {
+    let (theme, styles) = (&picker.theme, picker.theme.styles.text);
+    let mut paragraphs = Vec::new();
     if let Some(variant) = picker.variant() {
         let set = variant.origin.overrides.set.iter();
         let set: Vec<_> = set.map(|it| shell_words::quote(it)).collect();
         let (name, set) = (&variant.name, set.join(" --set "));
         let text = format!("Produces this error as: kdrill {name} --set {set}");
-        all.extend(text::styled(
-            text::wrap(&text, inside.width),
-            styles.text.accent,
-        ));
-        all.push(Line::default());
+        paragraphs.push((text, styles.accent));
     }
-    all.extend(lines(theme, scenario, inside.width));
-    text::put_lines(buffer, inside, &all);
-}
-
-fn lines(theme: &Theme, scenario: &Scenario, width: u16) -> Vec<Line<'static>> {
-    let styles = theme.styles;
-    let mut lines = Vec::new();
-    let mut paragraph = |text: &str, style| {
-        let wrapped = text::wrap(&text::visible(text), width);
-        lines.extend(text::styled(wrapped, style));
+    paragraphs.push((scenario.asks().to_owned(), styles.strong));
+    // The description and the timeline would reveal a blind rehearsal's cause.
+    if scenario.is_blind() {
+        let briefing = scenario.plan.as_ref().map(|plan| plan.briefing.clone());
+        paragraphs.extend(briefing.map(|text| (text, styles.plain)));
+        let note = "Blind rehearsal: the debrief reveals the cause.";
+        paragraphs.push((note.to_owned(), styles.dim));
+        return fitted(theme, &paragraphs, area);
+    }
+    paragraphs.push((scenario.description.clone(), styles.plain));
+    let mut lines = fitted(theme, &paragraphs, area);
+    let summary = summary_lines(theme, scenario, area.width);
+    if lines.len() + summary.len() < area.height.into() {
         lines.push(Line::default());
-    };
-    paragraph(scenario.asks(), styles.text.strong);
-    // The answer, the timeline and the source would reveal a blind rehearsal's cause.
-    if let Some(plan) = scenario.plan.as_ref().filter(|_| scenario.is_blind()) {
-        paragraph(&plan.briefing.replace('\n', " "), styles.text.plain);
-        paragraph(
-            "Blind rehearsal: the debrief reveals the cause.",
-            styles.text.dim,
-        );
-        return lines;
-    }
-    let after_question = scenario.question[scenario.asks().len()..].trim();
-    for text in [after_question, scenario.description.as_str()] {
-        if !text.is_empty() {
-            paragraph(&text.replace('\n', " "), styles.text.plain);
-        }
-    }
-    lines.extend(summary_lines(theme, scenario, width));
-    lines.push(Line::default());
-    for line in scenario
-        .text
-        .lines()
-        .skip_while(|line| line.starts_with('#') || line.is_empty())
-    {
-        let line = text::visible(line).into_owned();
-        let is_table = line.starts_with('[');
-        let style = if is_table {
-            styles.text.accent
-        } else {
-            styles.text.dim
-        };
-        lines.push(Line::from(Span::styled(line, style)));
+        lines.extend(summary);
     }
     lines
+}
+
+/// Wraps paragraphs to an area. If they do not fit, the lines between them go first; then the text
+/// ends in an ellipsis.
+fn fitted(theme: &Theme, paragraphs: &[(String, Style)], area: Rect) -> Vec<Line<'static>> {
+    let wrap = |(text, style): &(String, Style)| {
+        let lines = text::wrap(&text::visible(&text.replace('\n', " ")), area.width);
+        text::styled(lines, *style)
+    };
+    let written = paragraphs.iter().filter(|(text, _)| !text.is_empty());
+    let wrapped: Vec<_> = written.map(wrap).collect();
+    let (spaced, height) = (wrapped.join(&Line::default()), usize::from(area.height));
+    if spaced.len() <= height {
+        return spaced;
+    }
+    let mut lines = wrapped.concat();
+    let rest = lines.split_off(height.min(lines.len()));
+    let last = lines.last_mut().and_then(|line| line.spans.last_mut());
+    if let Some((last, next)) = last.zip(rest.first()) {
+        let joined = format!("{} {next}", last.content);
+        let cut = text::fit(&joined, text::width(&last.content), theme.glyphs.ellipsis);
+        last.content = cut.into_owned().into();
+    }
+    lines
+}
+
+/// The TOML from its line `first`, with long lines folded.
+fn source_lines(theme: &Theme, source: &str, first: usize, area: Rect) -> Vec<Line<'static>> {
+    let styles = theme.styles.text;
+    let lines = source.lines().skip(first).take(area.height.into());
+    let fold = |line: &str| {
+        let style = if line.starts_with('[') {
+            styles.accent
+        } else {
+            styles.plain
+        };
+        text::styled(text::fold(&text::visible(line), area.width), style)
+    };
+    lines.flat_map(fold).collect()
 }
 
 /// The counts of brokers, partitions, producers and expectations, and the timeline's first

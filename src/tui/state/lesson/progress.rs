@@ -1,5 +1,5 @@
-//! Persists which `kdrill learn` challenges are solved, in `learn.json` in the user's state
-//! directory.
+//! Persists which `kdrill learn` challenges are solved and which library scenarios are finished, in
+//! `learn.json` in the user's state directory.
 
 use std::io::{self, ErrorKind};
 use std::path::PathBuf;
@@ -11,6 +11,9 @@ use crate::os::output::Destination;
 use crate::text::strings::escaped;
 
 const FORMAT: u64 = 1;
+/// The library is stored as a course, because released versions take a new key for damage. The
+/// names of other courses are absolute paths.
+const LIBRARY: &str = "library";
 
 /// Where the progress of one course is kept.
 #[derive(Clone, Debug, PartialEq)]
@@ -41,6 +44,11 @@ impl Progress {
             file: home::state_folder().map(|it| it.join("learn.json")),
             course,
         }
+    }
+
+    /// The progress in the scenario library.
+    pub(crate) fn of_library() -> Self {
+        Self::of(Some(LIBRARY.to_owned()))
     }
 
     /// The names of the solved challenges. The error is a warning to show.

@@ -1,0 +1,84 @@
+//! Shows the picker or a scenario that leads to it, and starts the course or a rehearsal when the
+//! user chooses one there.
+
+use std::process::ExitCode;
+
+use super::dashboard::{self, Extras, has_terminal};
+use super::{ScreenArgs, learn, rehearse};
+use crate::app::learn::Course;
+use crate::app::rehearse::attempts;
+use crate::os::{Exit, Paint};
+use crate::report::Report;
+use crate::report::serve::Exporter;
+use crate::scenario::{self, Overrides, Source};
+use crate::tui::Start;
+use crate::tui::frontend::event_loop::{Library, is_ending};
+use crate::tui::frontend::picker::{Activity, Completed, Tally};
+use crate::tui::state::lesson::Progress;
+
+/// Shows `start` until the user quits. `set` overrides values of the scenarios that are picked.
+pub(super) fn show(
+    mut start: Start,
+    screen: &ScreenArgs,
+    exporter: Option<&Exporter>,
+    set: Vec<String>,
+) -> Result<ExitCode, Exit> {
+    let overrides = Overrides {
+        set,
+        ..Overrides::default()
+    };
+    let load = |name: &str| {
+        let loaded = scenario::open(Source::Embedded(name.to_owned()), &overrides);
+        loaded.map_err(|problems| problems.render(Paint::Plain))
+    };
+    let mut previous = None;
+    loop {
+        let extras = Extras {
+            exporter,
+            library: Some(Library {
+                load: &load,
+                progress: Progress::of_library(),
+                completed,
+                previous,
+            }),
+            ..Extras::default()
+        };
+        let (outcome, activity) = dashboard::browse(start, screen, extras)?;
+        let code = match (activity, outcome.run) {
+            (Some(Activity::Course), _) => learn::resume(screen, exporter)?,
+            (Some(Activity::Rehearsal), _) => rehearse::random(screen, exporter)?,
+            // Plain mode without a terminal exits like a headless run.
+            (None, Some(run)) if !has_terminal() => Exit::of(&Report::of(&run.session)).into(),
+            (None, _) => outcome.exit.code().into(),
+        };
+        if activity.is_none() || is_ending() || !has_terminal() {
+            return Ok(code);
+        }
+        (start, previous) = (Start::Picker, activity);
+    }
+}
+
+/// What the state files record. A file that cannot be read counts as empty; the next write to it
+/// warns.
+fn completed() -> Completed {
+    let attempts = attempts::file().map(|file| attempts::read(&file));
+    let attempts = attempts.into_iter().flatten();
+    let won = attempts.filter(|attempt| attempt.verdict == "won");
+    let mut completed = Completed {
+        scenarios: Progress::of_library().solved().unwrap_or_default(),
+        ..Completed::default()
+    };
+    completed
+        .scenarios
+        .extend(won.map(|attempt| attempt.scenario));
+    if let Ok(mut course) = Course::open(None) {
+        let _unreadable = course.read_progress();
+        completed.challenges = Tally {
+            done: course.solved(),
+            all: course.entries.len(),
+        };
+        let numbered = |index| Some((index + 1, course.title(index).ok()?));
+        completed.next_challenge = course.next().and_then(numbered);
+    }
+    completed
+}
