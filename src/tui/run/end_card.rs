@@ -114,7 +114,7 @@ fn of_diagnosis(session: &Session) -> EndCard {
     let choices = fixes.map(|(fix, evidence)| Choice {
         title: format!("Try {}", fix.label()),
         detail: String::new(),
-        evidence: Some(format!("Tested {evidence}")),
+        evidence: Some(format!("Tested in a replay: {evidence}")),
         step: Step::Try {
             label: fix.settings(),
             changes: fix.changes,
