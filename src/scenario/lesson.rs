@@ -93,19 +93,20 @@ impl Suggestion {
     }
 }
 
-/// `PATH=VALUE` from the Kafka setting on, or else from the key within a named table or a load.
+/// `PATH=VALUE` without the producer, load, topic or consumer that it is about. A name may have dots.
 fn short(set: &str) -> &str {
     let path = set.split_once('=').map_or(set, |(path, _)| path);
-    if let Some(index) = path.find(".config.") {
-        return &set[index + ".config.".len()..];
-    }
-    let skipped = match path.split('.').collect::<Vec<_>>()[..] {
-        ["producer", _, "load", _, _, ..] => 4,
-        ["producer" | "topic" | "consumer", _, _, ..] => 2,
-        ["cluster", _, ..] => 1,
-        _ => 0,
+    let after = |part: &str| path.find(part).map(|index| index + part.len());
+    let in_load = after(".load.").and_then(|start| Some(start + path[start..].find('.')? + 1));
+    let start = match path.split('.').next() {
+        _ if path.contains(".config.") => after(".config."),
+        _ if in_load.is_some() => in_load,
+        _ if path.contains(".script.") => path.find(".script.").map(|index| index + 1),
+        Some("producer" | "topic" | "consumer") => path.rfind('.').map(|index| index + 1),
+        Some("cluster") => after("cluster."),
+        _ => None,
     };
-    set.splitn(skipped + 1, '.').last().unwrap_or(set)
+    &set[start.unwrap_or(0)..]
 }
 
 #[cfg(test)]
@@ -130,6 +131,7 @@ mod tests {
                 "producer.trips.load.1.throttle.above=0.01",
                 "throttle.above=0.01",
             ),
+            ("producer.client-3.2.version=4.3", "version=4.3"),
             ("topic.events.partitions=6", "partitions=6"),
             ("timeline.2.at=1.5s", "timeline.2.at=1.5s"),
         ] {
