@@ -45,21 +45,25 @@ pub(crate) fn apply(root: &mut Table, set: &str, sources: &mut Sources, findings
         return findings.problem(problem.at(place, "expected dot-separated keys"));
     };
     let node = value_node(value, path.len() + 1, source);
-    let result = put(&ROOT, root, &parts, node);
     // `put` leaves an unknown last key to the validation of its table.
-    let is_unknown = result.is_err() || (parts.len() == 1 && ROOT.field(&parts[0].text).is_none());
-    match (
-        is_unknown.then(|| misplaced(root, &parts)).flatten(),
-        result,
-    ) {
-        (Some(problem), result) => {
-            if result.is_ok() {
-                root.remove(&parts[0].text);
-            }
-            findings.problem(problem);
-        }
-        (None, Err(problem)) => findings.problem(problem),
-        (None, Ok(())) => {}
+    let is_stray = node.as_table().is_none() && ends_in_unknown_key(&parts);
+    if let Some(problem) = is_stray.then(|| misplaced(root, &parts)).flatten() {
+        return findings.problem(problem);
+    }
+    if let Err(problem) = put(&ROOT, root, &parts, node) {
+        findings.problem(misplaced(root, &parts).unwrap_or(problem));
+    }
+}
+
+/// Whether a path such as `acks` or `producer.trips.acks` names no field of its table.
+fn ends_in_unknown_key(parts: &[Part]) -> bool {
+    match parts {
+        [key] => ROOT.field(&key.text).is_none(),
+        [table, name, key] if name.text != "config" => matches!(
+            ROOT.field(&table.text).map(|field| &field.kind),
+            Some(Kind::Tables(spec, _)) if spec.field(&key.text).is_none()
+        ),
+        _ => false,
     }
 }
 

@@ -17,6 +17,7 @@ use kdrill::tui::settings::Settings;
 use kdrill::tui::theme::{Charset, Colors};
 use kdrill::tui::{self, Options, Start};
 use portable_pty::{Child, CommandBuilder, MasterPty, PtySize, native_pty_system};
+use serde_json::json;
 use tempfile::TempDir;
 
 /// The timeout of every wait; reached only when a test fails.
@@ -312,6 +313,67 @@ fn the_list_of_scenarios_is_left_by_escape() {
     pty.wait_for(ENTER_SCREEN);
     pty.wait_for("full-buffer");
     pty.press(b"\x1b");
+    pty.assert_given_back(0);
+}
+
+#[test]
+fn the_tour_holds_time_until_it_ends() {
+    let mut pty = Pty::run_at(&new_home(), "xterm", &["zombie", "--speed", "max"]);
+    assert!(pty.wait_for("Tour").contains("paused"));
+    pty.press(b"\r\r\r\r");
+    assert!(!pty.wait_for("fixes,").contains("ended"));
+    pty.press(b"\r");
+    pty.wait_for("ended");
+    pty.signal("-TERM");
+    pty.assert_given_back(143);
+}
+
+#[test]
+fn a_finished_lesson_is_kept_in_the_released_format_and_the_picker_moves_on() {
+    let home = new_home();
+    assert!(State::open(Some(home.path().join("kdrill"))).take_tour());
+    let file = home.path().join("kdrill/learn.json");
+    let entry = |course: Option<&str>, name| json!({ "course": course, "challenge": name });
+    let mut solved = vec![
+        entry(None, "time-to-fill"),
+        entry(Some("library"), "full-buffer"),
+    ];
+    std::fs::write(&file, json!({ "format": 1, "solved": solved }).to_string()).expect("written");
+
+    let mut pty = Pty::run_at(&home, "xterm", &["--speed", "max"]);
+    pty.wait_for("1/24");
+    pty.press(b"\r");
+    pty.wait_for("ended");
+    pty.signal("-TERM");
+    pty.assert_given_back(143);
+    // The second starting lesson.
+    solved.push(entry(Some("library"), "hot-key"));
+    let stored = std::fs::read_to_string(&file).expect("it is saved");
+    let stored: serde_json::Value = serde_json::from_str(&stored).expect("JSON");
+    assert_eq!(stored, json!({ "format": 1, "solved": solved }));
+}
+
+#[test]
+fn the_picker_starts_the_course_and_returns_after_it() {
+    let mut pty = Pty::run(&[]);
+    pty.wait_for("Scenarios");
+    pty.press(b"learn\r");
+    pty.wait_for("Challenge");
+    pty.press(b"q");
+    pty.wait_for("Scenarios");
+    pty.press(b"\r");
+    pty.wait_for("Challenge");
+    pty.signal("-TERM");
+    pty.assert_given_back(143);
+}
+
+#[test]
+fn the_prompt_opens_another_lesson_and_quits() {
+    let mut pty = Pty::run(&["full-buffer"]);
+    pty.wait_for_dashboard();
+    pty.press(b":kdrill zombie\r");
+    pty.wait_for("epoch");
+    pty.press(b":q\r");
     pty.assert_given_back(0);
 }
 

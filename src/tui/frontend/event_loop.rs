@@ -169,7 +169,12 @@ impl App<'_> {
             };
             if let Some(exit) = self.take(input)? {
                 let activity = self.activity;
-                return Ok((self.leave(exit), activity));
+                let outcome = self.leave(exit);
+                if activity.is_some() {
+                    // Preparing a rehearsal can take seconds.
+                    signals::restore_defaults();
+                }
+                return Ok((outcome, activity));
             }
             self.draw_if_due()?;
         }

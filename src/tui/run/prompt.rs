@@ -143,17 +143,14 @@ fn run_line(run: &mut Run, line: Line, input: &str) -> Message {
 
 /// The reply to `kdrill NAME`. It is seen only if the front end does not open that scenario.
 fn not_opened(name: &str) -> Trouble {
-    let hint = match library::find(name)
-        .err()
-        .and_then(|missing| missing.nearest)
-    {
-        Some(near) => format!(
-            "did you mean `kdrill {near}`? Otherwise {}",
-            command_line::IN_TERMINAL
+    let missing = library::find(name).err();
+    match missing.and_then(|missing| missing.nearest) {
+        Some(near) => Trouble::with_hint(
+            "the library has no such scenario",
+            &format!("did you mean `kdrill {near}`?"),
         ),
-        None => command_line::IN_TERMINAL.to_owned(),
-    };
-    Trouble::with_hint("cannot open that here", &hint)
+        None => Trouble::with_hint("cannot open that from here", command_line::IN_TERMINAL),
+    }
 }
 
 fn open_controls(run: &mut Run, search: String) -> Result<String, Trouble> {

@@ -6,8 +6,8 @@ use crate::tui::state::msg::Msg;
 
 /// A name of [`ACTIONS`] in braces stands for its key. Each caption fits two lines of 80 columns.
 const CAPTIONS: [&str; 5] = [
-    "This is Kafka in simulated time. `N` skips to the next caption, {pause} pauses or resumes, \
-     and {slower} and {faster} change the speed.",
+    "This is Kafka in simulated time. {next-caption} skips to the next caption, {pause} pauses or \
+     resumes, and {slower} and {faster} change the speed.",
     "A digit or {focus-next} focuses a pane, and {expand} expands it. {why} explains the state of \
      the focused pane.",
     "`1` shows a producer's buffer, `2` its waits, and `3` the partitions. {preset-producer} to \

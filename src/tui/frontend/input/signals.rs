@@ -1,8 +1,8 @@
 //! The signals that the dashboard handles, by platform.
 
 use std::io;
-use std::sync::atomic::AtomicBool;
-use std::sync::{Arc, OnceLock};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, LazyLock, OnceLock};
 
 use super::Input;
 
@@ -12,6 +12,14 @@ pub(crate) const HANG_UP: i32 = 1;
 /// Set by the signals that end the dashboard, for work that cannot await [`Signals`]. It exists
 /// once they have been opened, since their default actions never return after that.
 pub(crate) static ENDING_FLAG: OnceLock<Arc<AtomicBool>> = OnceLock::new();
+
+/// While set, signals have their default actions again, although their handlers stay installed.
+static HAS_DEFAULTS: LazyLock<Arc<AtomicBool>> = LazyLock::new(Arc::default);
+
+/// Lets signals end the process until the next dashboard opens.
+pub(crate) fn restore_defaults() {
+    HAS_DEFAULTS.store(true, Ordering::Relaxed);
+}
 
 #[cfg(unix)]
 #[derive(Debug)]
@@ -24,8 +32,10 @@ impl Signals {
         use tokio::signal::unix::{SignalKind, signal};
         let ending = [SIGTERM, HANG_UP, SIGINT, SIGQUIT];
         let flag = ENDING_FLAG.get_or_init(Arc::default);
-        flag.store(false, std::sync::atomic::Ordering::Relaxed);
+        flag.store(false, Ordering::Relaxed);
+        HAS_DEFAULTS.store(false, Ordering::Relaxed);
         for number in ending {
+            signal_hook::flag::register_conditional_default(number, Arc::clone(&HAS_DEFAULTS))?;
             signal_hook::flag::register(number, Arc::clone(flag))?;
         }
         let ending = ending.map(|number| (number, Input::Ended(number)));
