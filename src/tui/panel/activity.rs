@@ -1,10 +1,11 @@
 //! The dashboard's activity pane: active warnings, then the important events, newest first and
-//! untruncated.
+//! untruncated. The latest error moves up as far as it takes to be on the first page.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
 
+use super::events::Item;
 use super::{Panel, events, list, warnings};
 use crate::insight::events::kind::Severity;
 use crate::insight::warning::Standing;
@@ -17,16 +18,25 @@ use crate::tui::style::text;
 /// The events pane has the older ones.
 const EVENTS_MAX: usize = 100;
 
+/// The lines of one warning or event.
+struct Block {
+    key: RowKey,
+    lines: Vec<Line<'static>>,
+    is_error: bool,
+}
+
 #[derive(Debug)]
 pub(super) struct Activity<'a> {
     scene: &'a Scene<'a>,
+    /// The visible lines.
     lines: Vec<Line<'static>>,
+    /// The number of lines that were wrapped.
+    length: usize,
 }
 
 impl<'a> Activity<'a> {
     pub(super) fn read(scene: &'a Scene<'a>, area: Rect) -> (Self, Vec<RowKey>) {
         let (theme, config) = (scene.theme(), scene.config());
-        let (mut lines, mut keys) = (Vec::new(), Vec::new());
         let all = scene
             .session
             .insight()
@@ -37,34 +47,88 @@ impl<'a> Activity<'a> {
             all.filter(|(_, (it, _))| it.standing == Standing::Active && !scene.is_secret());
         let active = active
             .filter(|(_, (it, _))| scene.shows(Pane::Warnings, || it.text.clone()))
-            .map(|(index, it)| {
-                (
-                    RowKey::Warning(index),
-                    warnings::active_lines(theme, it, area.width),
-                )
+            .map(|(index, it)| Block {
+                key: RowKey::Warning(index),
+                lines: warnings::active_lines(theme, it, area.width),
+                is_error: false,
             });
         let is_scripted = scene.is_scripted();
         let items = events::items(scene);
+        let is_shown =
+            |item: &Item<'_>| scene.shows(Pane::Warnings, || item.row.event.text(config));
+        let block = |key, item: &Item<'_>| Block {
+            key,
+            lines: events::wrapped(scene, item, area.width),
+            is_error: item.row.event.severity() == Severity::Error,
+        };
+        let latest = events::latest_errors(&items).first().copied();
+        let mut latest = latest
+            .filter(|&index| is_shown(&items[index]))
+            .and_then(|index| {
+                let mut block = block(events::keys(&items).nth(index)?, &items[index]);
+                block.lines = events::fitted(scene, &items[index], block.lines, area);
+                Some(block)
+            });
+        let latest_key = latest.as_ref().map(|block| block.key);
         let important = events::keys(&items)
             .zip(&items)
             .filter(|(_, it)| is_scripted || it.row.event.severity() > Severity::Info)
-            .filter(|(_, it)| scene.shows(Pane::Warnings, || it.row.event.text(config)))
+            .filter(|(_, it)| is_shown(it))
             .take(EVENTS_MAX)
-            .map(|(key, it)| (key, events::wrapped(scene, it, area.width)));
+            .map(|(key, it)| block(key, it));
+        let height = usize::from(area.height);
+        let scroll = usize::from(scene.model.scroll[Pane::Warnings.index()]);
         // Wrapping is costly, and only the focused pane needs to know its length.
         let needed = if scene.model.is_focused(Pane::Warnings) {
             usize::MAX
         } else {
-            usize::from(scene.model.scroll[Pane::Warnings.index()]) + usize::from(area.height)
+            scroll + height
         };
-        for (key, wrapped) in active.chain(important) {
-            lines.extend(wrapped);
-            keys.resize(lines.len(), key);
+        let (mut lines, mut keys) = (Vec::new(), Vec::new());
+        // The first line of an error that the end of the first page would cut.
+        let mut cut_error = None;
+        for block in active.chain(important) {
+            let is_latest = Some(block.key) == latest_key;
+            let end = lines.len() + block.lines.len();
+            let moved = latest.take_if(|latest| is_latest || end + latest.lines.len() > height);
+            for block in moved.into_iter().chain((!is_latest).then_some(block)) {
+                if block.is_error
+                    && (lines.len() + 1..lines.len() + block.lines.len()).contains(&height)
+                {
+                    cut_error = Some(lines.len());
+                }
+                lines.extend(block.lines);
+                keys.resize(lines.len(), block.key);
+            }
             if lines.len() >= needed {
                 break;
             }
         }
-        (Self { scene, lines }, keys)
+        if let Some(block) = latest {
+            lines.extend(block.lines);
+            keys.resize(lines.len(), block.key);
+        }
+        let length = lines.len();
+        let first = scroll.min(length.saturating_sub(height));
+        let mut lines = warnings::page(theme, lines, &keys, first, area);
+        if let Some(start) =
+            cut_error.filter(|_| first == 0 && scene.model.view().selected.is_none())
+        {
+            lines.truncate(start);
+            lines.push(
+                theme
+                    .dim(format!("{} more errors", theme.glyphs.more_below))
+                    .into(),
+            );
+        }
+        (
+            Self {
+                scene,
+                lines,
+                length,
+            },
+            keys,
+        )
     }
 }
 
@@ -80,7 +144,7 @@ impl Panel for Activity<'_> {
     }
 
     fn extent(&self, area: Rect) -> Extent {
-        list(self.lines.len(), area.height)
+        list(self.length, area.height)
     }
 
     fn draw(&self, area: Rect, buffer: &mut Buffer) {
@@ -88,7 +152,6 @@ impl Panel for Activity<'_> {
             let style = self.scene.theme().styles.text.dim;
             text::put(buffer, area, (0, 0), "no warnings, faults or errors", style);
         }
-        let visible = self.scene.visible(Pane::Warnings, &self.lines, area.height);
-        text::put_lines(buffer, area, visible);
+        text::put_lines(buffer, area, &self.lines);
     }
 }

@@ -1,5 +1,7 @@
 //! The dashboard's events pane: the simulation's event log, newest at the bottom, with repeats
-//! folded.
+//! folded. Errors and warnings are wrapped, and the latest error stays on the page.
+
+mod errors;
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -10,9 +12,11 @@ use ratatui::widgets::Widget;
 use crate::compact::Sort;
 use crate::insight::events::kind::Severity;
 use crate::insight::events::log::Burst;
+use crate::insight::events::message;
 use crate::insight::events::row::{Event, Row};
 use crate::sim::config::Config;
 use crate::sim::fact::Fact;
+use crate::sim::time::SimTime;
 use crate::text::number;
 use crate::tui::keys::line_edit::LineEdit;
 use crate::tui::panel::{Panel, list};
@@ -23,9 +27,12 @@ use crate::tui::state::view::View;
 use crate::tui::state::view::selection::RowKey;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
+pub(super) use errors::{fitted, latest_errors, latest_exception, truncated};
 
 /// Below this width, times have one decimal.
 const WIDTH_PRECISE: u16 = 50;
+/// From this width on, a wrapped message is aligned with its first line.
+const WIDTH_ALIGNED: u16 = 100;
 
 /// The content of the events pane.
 #[derive(Debug)]
@@ -38,14 +45,50 @@ pub struct Events<'a> {
     pub seen: u64,
     /// The filter; empty shows everything.
     pub filter: String,
+    /// The visible lines, from the top.
     lines: Vec<Line<'static>>,
+    /// The number of lines, counting one for each entry that is far above the page.
+    length: usize,
 }
 
 impl<'a> Events<'a> {
-    /// The pane, and its rows from the newest.
+    /// The pane, and the row of each line from the newest.
     pub(crate) fn read_rows(scene: &'a Scene<'a>, area: Rect) -> (Self, Vec<RowKey>) {
-        let items = items(scene);
-        let visible = scene.visible(Pane::Events, &items, area.height).iter();
+        let (items, height) = (items(scene), usize::from(area.height));
+        let scroll = usize::from(scene.model.scroll[Pane::Events.index()]);
+        // Formatting is costly, so it ends one page above the visible one.
+        let pages = if scene.model.is_focused(Pane::Events) {
+            2
+        } else {
+            1
+        };
+        let (mut blocks, mut rows) = (Vec::new(), Vec::new());
+        for (key, item) in keys(&items).zip(&items) {
+            let mut count = 1;
+            if rows.len() < scroll + pages * height {
+                let is_skipped =
+                    rows.len() + height < scroll.min(items.len().saturating_sub(height));
+                let block = if is_skipped && !item.wraps() {
+                    vec![Line::default()]
+                } else {
+                    lines(scene, item, area.width)
+                };
+                count = block.len();
+                blocks.push(block);
+            }
+            rows.resize(rows.len() + count, key);
+        }
+        let is_browsing = scroll > 0
+            || (scene.model.is_focused(Pane::Events) && scene.model.view().selected.is_some());
+        let lines = if is_browsing {
+            let first = scroll.min(rows.len().saturating_sub(height));
+            let newest_first = blocks.into_iter().flat_map(|block| block.into_iter().rev());
+            let mut page: Vec<_> = newest_first.skip(first).take(height).collect();
+            page.reverse();
+            page
+        } else {
+            latest_page(scene, &items, blocks, area)
+        };
         let pane = Self {
             theme: scene.theme(),
             matching: items.len(),
@@ -54,13 +97,60 @@ impl<'a> Events<'a> {
                 .filter(Pane::Events)
                 .map(LineEdit::text)
                 .unwrap_or_default(),
-            lines: visible
-                .rev()
-                .map(|it| line(scene, it, area.width))
-                .collect(),
+            lines,
+            length: rows.len(),
         };
-        (pane, keys(&items).collect())
+        (pane, rows)
     }
+}
+
+/// The latest errors and as many of the newest entries as fit whole, oldest first. `blocks` has the
+/// lines of the newest entries.
+fn latest_page(
+    scene: &Scene<'_>,
+    items: &[Item<'_>],
+    blocks: Vec<Vec<Line<'static>>>,
+    area: Rect,
+) -> Vec<Line<'static>> {
+    let (mut page, mut spare) = (Vec::new(), usize::from(area.height));
+    for index in latest_errors(items) {
+        let mut block = lines(scene, &items[index], area.width);
+        if page.is_empty() {
+            block = fitted(scene, &items[index], block, area);
+        }
+        // Further errors leave a third of the page to the newest events.
+        if page.is_empty() || block.len() + usize::from(area.height.div_ceil(3)) <= spare {
+            spare = spare.saturating_sub(block.len());
+            page.push((index, block));
+        }
+    }
+    let errors = page.len();
+    for (index, mut block) in blocks.into_iter().enumerate() {
+        if page.iter().any(|(shown, _)| *shown == index) {
+            continue;
+        }
+        if block.len() > spare {
+            if spare == 0 || items[index].row.event.severity() == Severity::Error {
+                break;
+            }
+            block = truncated(scene.theme(), block, spare, area.width);
+        }
+        spare -= block.len();
+        page.push((index, block));
+    }
+    // A note on the gap after an older error takes a spare line, or that of a routine event.
+    if let Some(&(oldest, _)) = page[errors..].last()
+        && page[..errors].iter().any(|&(index, _)| index > oldest + 1)
+        && page.len() > errors + 2
+        && (spare > 0 || !items[oldest].wraps())
+    {
+        page.truncate(page.len() - usize::from(spare == 0));
+        let note = format!("{} events omitted", scene.theme().glyphs.ellipsis);
+        page.push((oldest, vec![scene.theme().dim(note).into()]));
+    }
+    page.stable_sort_by_key(|(index, _)| *index);
+    page.reverse();
+    page.into_iter().flat_map(|(_, block)| block).collect()
 }
 
 /// One row of the pane.
@@ -68,13 +158,33 @@ impl<'a> Events<'a> {
 pub(crate) struct Item<'a> {
     pub(crate) row: Row<'a>,
     burst: Option<&'a Burst>,
+    /// The time of the first, and the number, of the earlier errors that this one repeats.
+    earlier: Option<(SimTime, u64)>,
 }
 
-impl Item<'_> {
+impl<'a> Item<'a> {
+    const fn of(burst: &'a Burst) -> Self {
+        Self {
+            row: Row {
+                at: burst.entry.first.at,
+                count: burst.entry.count,
+                event: Event::Fact(&burst.entry.first.fact),
+            },
+            burst: Some(burst),
+            earlier: None,
+        }
+    }
+
     /// The time, kind, whole message and repeats.
     pub(crate) fn full_text(&self, config: &Config) -> String {
         let Row { at, count, event } = self.row;
-        let text = format!("{at}  {}\n\n{}", event.kind(), event.text(config));
+        let earlier = self.earlier.map_or_else(String::new, |(first, count)| {
+            format!(
+                "\n\nRepeats {} since {first}.",
+                message::count(count, "earlier error")
+            )
+        });
+        let text = format!("{at}  {}\n\n{}{earlier}", event.kind(), event.text(config));
         if count == 1 {
             return text;
         }
@@ -89,34 +199,42 @@ impl Item<'_> {
         )
     }
 
-    /// `300 producers`, or a plain count.
-    fn repeats(&self) -> Option<String> {
-        match self.burst.and_then(Burst::subjects) {
-            Some((count, noun)) => Some(format!("{} {noun}", number::count(count as u64))),
-            None => (self.row.count > 1).then(|| number::count(self.row.count)),
+    /// ` ×300 producers`, ` ×12` or ` ×12 since 8.0s`; empty for a single event.
+    fn repeats(&self, theme: &Theme) -> String {
+        let times = theme.glyphs.times;
+        match (self.burst.and_then(Burst::subjects), self.earlier) {
+            (Some((count, noun)), _) => format!(" {times}{} {noun}", number::count(count as u64)),
+            (None, Some((first, count))) => {
+                let count = number::count(count + self.row.count);
+                format!(" {times}{count} since {:.1}s", first.as_seconds())
+            }
+            _ if self.row.count > 1 => format!(" {times}{}", number::count(self.row.count)),
+            _ => String::new(),
         }
+    }
+
+    fn wraps(&self) -> bool {
+        self.row.event.severity() > Severity::Info
     }
 }
 
 /// The rows, newest first. A filter searches the unfolded log, where every name appears.
 pub(super) fn items<'a>(scene: &Scene<'a>) -> Vec<Item<'a>> {
     let log = scene.session.insight().log();
-    let single = |row| Item { row, burst: None };
+    let single = |row| Item {
+        row,
+        burst: None,
+        earlier: None,
+    };
     let mut items = Vec::new();
     if scene.filter(Pane::Events).is_some() || scene.pane_view(Pane::Events) == View::UnfoldedEvents
     {
         items.extend(log.rows_newest_first().map(single));
     } else {
         items.extend(log.occurrences(0).rev().map(single));
-        items.extend(log.bursts().rev().map(|burst| Item {
-            row: Row {
-                at: burst.entry.first.at,
-                count: burst.entry.count,
-                event: Event::Fact(&burst.entry.first.fact),
-            },
-            burst: Some(burst),
-        }));
+        items.extend(log.bursts().rev().map(Item::of));
         items.stable_sort_by_key(|it| std::cmp::Reverse(it.row.order()));
+        errors::fold(&mut items);
     }
     items.retain(|Item { row, .. }| {
         let text = || {
@@ -161,11 +279,9 @@ fn style_of(theme: &Theme, severity: Severity) -> (&'static str, Style) {
 /// The whole message after its time, in as many lines as it takes.
 pub(super) fn wrapped(scene: &Scene<'_>, item: &Item<'_>, width: u16) -> Vec<Line<'static>> {
     let (theme, Row { at, event, .. }) = (scene.theme(), item.row);
-    let repeats = item
-        .repeats()
-        .map(|it| format!(" {}{it}", theme.glyphs.times));
+    let repeats = item.repeats(theme);
     let (time, message) = (at.as_seconds(), event.text(scene.config()));
-    let text = format!("{time:.1}s {message}{}", repeats.unwrap_or_default());
+    let text = format!("{time:.1}s {message}{repeats}");
     let style = match event.severity() {
         Severity::Info => theme.styles.text.dim,
         _ => theme.styles.text.plain,
@@ -173,7 +289,8 @@ pub(super) fn wrapped(scene: &Scene<'_>, item: &Item<'_>, width: u16) -> Vec<Lin
     text::marked(style_of(theme, event.severity()), &text, style, width)
 }
 
-fn line(scene: &Scene<'_>, item: &Item<'_>, width: u16) -> Line<'static> {
+/// An entry of the events pane. Only a routine one is limited to one line.
+fn lines(scene: &Scene<'_>, item: &Item<'_>, width: u16) -> Vec<Line<'static>> {
     let (theme, entry) = (scene.theme(), item.row);
     let styles = theme.styles;
     let severity = entry.event.severity();
@@ -193,18 +310,15 @@ fn line(scene: &Scene<'_>, item: &Item<'_>, width: u16) -> Line<'static> {
     }
     // Messages start with the exception or state change; the count follows that.
     let (lead, rest) = message.split_at(message.find(": ").unwrap_or(message.len()));
-    let mut spans = vec![Span::styled(format!("{mark} "), tone)];
-    // The time gives way to an exception name that would be cut.
-    if lead.contains(' ') || time.len() + lead.len() + 3 <= usize::from(width) {
-        spans.insert(0, Span::styled(time, styles.text.dim));
-    }
+    let mut spans = vec![theme.dim(time), Span::styled(format!("{mark} "), tone)];
     if width >= if scene.is_expanded() { 100 } else { 140 } {
         spans.push(theme.dim(format!("{:<21} ", entry.event.kind())));
     }
-    let repeats = item
-        .repeats()
-        .map_or_else(String::new, |it| format!(" {}{it}", theme.glyphs.times));
+    let repeats = item.repeats(theme);
     let used: u16 = spans.iter().map(|it| text::width(&it.content)).sum();
+    if item.wraps() {
+        return hanging(spans, &format!("{lead}{repeats}{rest}"), plain, width);
+    }
     let available = width.saturating_sub(used + text::width(&repeats));
     let available = if rest.is_empty() {
         available.max(width / 2)
@@ -219,7 +333,37 @@ fn line(scene: &Scene<'_>, item: &Item<'_>, width: u16) -> Line<'static> {
         Span::styled(repeats, styles.text.strong),
         Span::styled(rest.to_owned(), plain),
     ]);
-    Line::from(spans)
+    vec![Line::from(spans)]
+}
+
+/// `message` after `prefix`, wrapped. In a narrow pane, further lines start below the prefix.
+fn hanging(
+    prefix: Vec<Span<'static>>,
+    message: &str,
+    style: Style,
+    width: u16,
+) -> Vec<Line<'static>> {
+    let mut first = Line::from(prefix);
+    let indent = if width >= WIDTH_ALIGNED {
+        first.width()
+    } else {
+        2
+    };
+    // A placeholder word takes the rest of the prefix's width while the text is wrapped.
+    let overhang = first.width().saturating_sub(indent);
+    let placeholder = "#".repeat(overhang.saturating_sub(1));
+    let parts = text::wrap(
+        &format!("{placeholder} {message}"),
+        width.saturating_sub(indent as u16),
+    );
+    let mut parts = parts.into_iter();
+    let start = parts.next().unwrap_or_default();
+    first.push_span(Span::styled(
+        start.get(overhang..).unwrap_or("").to_owned(),
+        style,
+    ));
+    let rest = parts.map(|part| Line::from(Span::styled(format!("{:indent$}{part}", ""), style)));
+    std::iter::once(first).chain(rest).collect()
 }
 
 impl Panel for Events<'_> {
@@ -232,7 +376,7 @@ impl Panel for Events<'_> {
     }
 
     fn extent(&self, area: Rect) -> Extent {
-        list(self.matching, area.height)
+        list(self.length, area.height)
     }
 
     fn draw(&self, area: Rect, buffer: &mut Buffer) {

@@ -8,7 +8,7 @@ use ratatui::widgets::Widget;
 
 use crate::insight::warning::{History, Standing, Warning};
 use crate::text::number;
-use crate::tui::panel::{Panel, list};
+use crate::tui::panel::{Panel, events, list};
 use crate::tui::render::scene::Scene;
 use crate::tui::state::model::Extent;
 use crate::tui::state::pane::Pane;
@@ -26,8 +26,10 @@ pub struct Warnings<'a> {
     /// The number of cleared warnings.
     pub past: usize,
     is_hidden: bool,
+    /// The visible lines.
     lines: Vec<Line<'static>>,
-    first: u16,
+    /// The number of lines that were wrapped.
+    length: usize,
 }
 
 impl<'a> Warnings<'a> {
@@ -69,13 +71,15 @@ impl<'a> Warnings<'a> {
             let text = "no warnings";
             lines.push(Line::from(Span::styled(text, theme.styles.text.dim)));
         }
+        let length = lines.len();
+        let first = usize::from(first).min(length.saturating_sub(area.height.into()));
         let pane = Self {
             theme,
             active: active.len(),
             past: past.len(),
             is_hidden: false,
-            lines,
-            first,
+            lines: page(theme, lines, &keys, first, area),
+            length,
         };
         (pane, keys)
     }
@@ -92,9 +96,29 @@ impl<'a> Warnings<'a> {
             past: 0,
             is_hidden: true,
             lines: text::styled(text::wrap(text, area.width), theme.styles.text.dim),
-            first: 0,
+            length: 1,
         }
     }
+}
+
+/// The lines that `area` shows from `first` on. An entry that continues below ends in an ellipsis.
+pub(super) fn page(
+    theme: &Theme,
+    mut lines: Vec<Line<'static>>,
+    keys: &[RowKey],
+    first: usize,
+    area: Rect,
+) -> Vec<Line<'static>> {
+    let end = first + usize::from(area.height);
+    if keys.get(end) != keys.get(end.saturating_sub(1)) {
+        lines.truncate(end);
+    }
+    events::truncated(
+        theme,
+        lines.split_off(first),
+        area.height.into(),
+        area.width,
+    )
 }
 
 pub(super) fn active_lines(
@@ -151,7 +175,7 @@ impl Panel for Warnings<'_> {
     }
 
     fn extent(&self, area: Rect) -> Extent {
-        list(self.lines.len(), area.height)
+        list(self.length, area.height)
     }
 
     fn draw(&self, area: Rect, buffer: &mut Buffer) {
@@ -161,7 +185,6 @@ impl Panel for Warnings<'_> {
 
 impl Widget for &Warnings<'_> {
     fn render(self, area: Rect, buffer: &mut Buffer) {
-        let first = usize::from(self.first.min(self.extent(area).scroll_max()));
-        text::put_lines(buffer, area, &self.lines[first..]);
+        text::put_lines(buffer, area, &self.lines);
     }
 }
