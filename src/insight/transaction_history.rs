@@ -7,7 +7,7 @@ mod track;
 
 use std::sync::Arc;
 
-use strum::{EnumCount, VariantArray};
+use strum::EnumCount;
 
 use super::events::log::{exception_of, producer_of};
 use super::metrics::series::Series;
@@ -16,6 +16,7 @@ use crate::compact::SortedMap;
 use crate::kafka::exception::ExceptionClass;
 use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::kafka::transaction::{TransactionResult, TransactionState};
+use crate::sim::command::{Command, ProducerFault};
 use crate::sim::config::{Call, Config};
 use crate::sim::fact::event_batch::EventBatch;
 use crate::sim::fact::{Appended, Fact, Flow, Stamped};
@@ -29,11 +30,13 @@ use track::Track;
 /// The maximum number of lanes of each of the three kinds.
 pub(crate) const LANES_MAX: usize = 512;
 const LAG_BUCKETS_MAX: usize = 512;
+/// The number of a producer's latest initializations whose epochs are kept.
+const EPOCHS_MAX: usize = 16;
 /// A last stable offset that stays in place behind the high watermark for this long is stalled.
 const STALL: SimSpan = SimSpan::from_seconds(2);
 
-/// What a lane records: states, then events, each in ascending order of importance.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, EnumCount, VariantArray)]
+/// What a lane records: states, then events.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, EnumCount)]
 pub(crate) enum Activity {
     Idle,
     Open,
@@ -45,19 +48,14 @@ pub(crate) enum Activity {
     Stalled,
     Write,
     Begin,
-    Prepare,
     Init,
     Commit,
     Error,
     Exit,
+    /// A command killed the process, which also exits at that time.
+    Crash,
     Abort,
     Fenced,
-}
-
-impl Activity {
-    pub(crate) fn is_event(self) -> bool {
-        self >= Self::Write
-    }
 }
 
 #[derive(Clone, Debug, Default)]
@@ -67,6 +65,10 @@ pub(crate) struct Lane {
     pub(crate) lag: Option<Series>,
     /// Partitions only: the last stable offset while it lags, and since when it has had that value.
     held_at: Option<(u64, SimTime)>,
+    /// Producers only: the latest initializations and their epochs.
+    epochs: Vec<(SimTime, i16)>,
+    /// Producers only: the producer that took its transactional ID since it last initialized.
+    pub(crate) fenced_by: Option<ProducerIndex>,
 }
 
 impl Lane {
@@ -84,6 +86,26 @@ impl Lane {
 
     pub(crate) fn is(&self, state: Activity) -> bool {
         self.tracks[state as usize].is_active()
+    }
+
+    /// The epoch that an initialization at this time got.
+    pub(crate) fn epoch_at(&self, at: SimTime) -> Option<i16> {
+        let found = self.epochs.iter().find(|(time, _)| *time == at);
+        found.map(|&(_, epoch)| epoch)
+    }
+
+    pub(crate) fn has_crashed_at(&self, at: SimTime) -> bool {
+        let mut crashes = self.runs(Activity::Crash).iter();
+        crashes.any(|run| run.from == at || run.to == at)
+    }
+
+    fn initialize(&mut self, at: SimTime, epoch: i16) {
+        if self.epochs.len() == EPOCHS_MAX {
+            self.epochs.remove(0);
+        }
+        self.epochs.push((at, epoch));
+        self.fenced_by = None;
+        self.end(Activity::Init, at);
     }
 
     fn record(&mut self, event: Activity, at: SimTime) {
@@ -232,12 +254,23 @@ impl TransactionHistory {
             } => {
                 lane(&mut self.partitions, partition.name())?.record(outcome(*result), at);
             }
-            Fact::ProducerIdAssigned { producer, .. } => {
+            Fact::ProducerIdAssigned {
+                producer, epoch, ..
+            } => {
                 let id = transactional_id(config, *producer)?;
                 let previous = self.owners.insert(id.to_owned(), *producer);
-                self.producer(*producer, config)?.end(Activity::Init, at);
+                self.producer(*producer, config)?.initialize(at, *epoch);
                 let fenced = previous.filter(|previous| previous != producer)?;
-                self.producer(fenced, config)?.end(Activity::Fenced, at);
+                let lane = self.producer(fenced, config)?;
+                lane.end(Activity::Fenced, at);
+                lane.fenced_by = Some(*producer);
+            }
+            Fact::CommandApplied(command) => {
+                if let Command::Producer(producer, ProducerFault::Crash | ProducerFault::Restart) =
+                    **command
+                {
+                    self.producer(producer, config)?.record(Activity::Crash, at);
+                }
             }
             Fact::ApplicationExited { producer, .. } => {
                 self.producer(*producer, config)?.end(Activity::Exit, at);
@@ -290,15 +323,15 @@ impl TransactionHistory {
             return;
         };
         match state {
-            TransactionState::Empty => lane.end(Activity::Init, at),
-            TransactionState::Ongoing => lane.begin(at),
-            TransactionState::PrepareCommit | TransactionState::PrepareAbort => {
-                lane.end(Activity::Prepare, at);
-            }
-            TransactionState::CompleteCommit => lane.end(Activity::Commit, at),
-            TransactionState::CompleteAbort => lane.end(Activity::Abort, at),
+            TransactionState::Empty
+            | TransactionState::Ongoing
+            | TransactionState::PrepareCommit
+            | TransactionState::PrepareAbort => {}
+            TransactionState::CompleteCommit => lane.record(Activity::Commit, at),
+            TransactionState::CompleteAbort => lane.record(Activity::Abort, at),
         }
         lane.set(Activity::Idle, at, true);
+        lane.set(Activity::Open, at, state == TransactionState::Ongoing);
         lane.set(Activity::Completing, at, state.prepared().is_some());
     }
 }

@@ -2,15 +2,18 @@
 //! a lane for each producer, coordinator and partition.
 //!
 //! ```text
-//! a           IB●╌╌╌╌ paused ╌╌╌╌AF╌╌╌╌╌╌✗··  fenced, epoch 0
-//! b                              IB●COMMIT··  idle, epoch 3
-//! coordinator IB━━━━━━ open ━━━━━PAIBPC·····  CompleteCommit
-//! fares-2      ●░░░░░ LSO<HW ░░░░A·●COMMIT··  LSO=HW 44
-//!             0s──────────20s───────────40s─
+//! a            init·begin━●╌╌╌ paused ╌╌╌ABORT╌FENCED╌╌╌╌╌error··  fenced by b, epoch 0
+//! b                                      init·begin━●━COMMIT·····  idle, epoch 3
+//! txn.id fares ···········━━━━━ open ━━━━ABORT······━━COMMIT·····  committed, epoch 3
+//! fares-2                 ●░░ blocked ░░░ABORT······●░COMMIT·····  not blocked
+//!              0.1s─1s───────────────────31s──33s─────34s─41s────  not to scale
 //! ```
 
+mod blocker;
 mod row;
+mod scale;
 mod strip;
+mod symbol;
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -20,33 +23,39 @@ use super::{Markers, NONE};
 use crate::compact::SortedSet;
 use crate::insight::transaction_history::{Activity, LANES_MAX};
 use crate::sim::view::TransactionView;
-use crate::tui::panel::{Panel, list};
+use crate::tui::panel::{Panel, events, list};
 use crate::tui::render::layout::below;
 use crate::tui::render::scene::Scene;
 use crate::tui::state::model::Extent;
 use crate::tui::state::pane::Pane;
 use crate::tui::style::shorten::Shortener;
 use crate::tui::style::text;
-use crate::tui::widget::chart::TimeAxis;
 use crate::tui::widget::legend;
+use crate::tui::widget::timeline::{Mark, MarkKind};
 use row::{Row, Subject};
-use strip::{Scale, Symbol};
+use scale::Scale;
+use strip::{Bins, Strip};
+use symbol::Symbol;
 
 const NAME_CELLS_MAX: u16 = 24;
 /// Cells that a legend with the usual symbols takes.
-const LEGEND_CELLS: u16 = 115;
+const LEGEND_CELLS: u16 = 100;
 /// With this many rows to spare, the offset view is shown as well.
 const OFFSETS_ROWS_MIN: u16 = 10;
 
 /// Up to this many partitions ask for a row with their LSO lag.
 const LAG_ROWS_WANTED: usize = 3;
+/// The rows for the note on what blocks consumers.
+const NOTE_ROWS: usize = 2;
 
-/// The rows that the lanes so far, the axis and the legend need.
+/// The rows that the lanes so far, the axis, the legend and the note need.
 pub(crate) fn rows(scene: &Scene<'_>) -> usize {
     let history = scene.session.insight().transaction_history();
     let lag_rows = Some(history.partitions.len())
         .filter(|&it| it <= LAG_ROWS_WANTED)
         .unwrap_or(0);
+    let mut partitions = history.partitions.values();
+    let has_stalled = partitions.any(|lane| lane.last(Activity::Stalled).is_some());
     match history.producers.len() {
         0 => 0,
         producers => {
@@ -54,6 +63,7 @@ pub(crate) fn rows(scene: &Scene<'_>) -> usize {
                 + history.coordinators.len().max(1)
                 + history.partitions.len().max(1)
                 + lag_rows
+                + NOTE_ROWS * usize::from(has_stalled)
                 + 3
         }
     }
@@ -74,7 +84,7 @@ pub(crate) struct Timeline<'a> {
 
 impl<'a> Timeline<'a> {
     pub(crate) fn read(scene: &'a Scene<'a>, area: Rect) -> Self {
-        let groups = row::groups(scene);
+        let (groups, transactions) = (row::groups(scene), super::transactions(scene));
         let lanes = groups.iter().map(Vec::len).sum::<usize>() as u16;
         let partitions = groups[2].len() as u16;
         let is_full = scene.session.insight().transaction_history().is_full();
@@ -90,7 +100,15 @@ impl<'a> Timeline<'a> {
         let mut legend_height = take(1);
         page += take(lanes.min(6) - page);
         legend_height += take((LEGEND_CELLS / area.width.max(1)).min(3));
-        let mut footer = Vec::new();
+        let mut footer = blocker::note(scene, &transactions).map_or_else(Vec::new, |note| {
+            let (theme, blocked) = (scene.theme(), Symbol::Blocked.appearance(scene.theme()));
+            let mark = (blocked.glyph, blocked.style);
+            text::marked(mark, &note, theme.styles.text.plain, area.width)
+        });
+        if area.height < page + axis_height + legend_height + footer.len() as u16 {
+            footer.clear();
+        }
+        take(footer.len() as u16);
         if take(is_full.into()) > 0 {
             let note = format!("limited to {LANES_MAX} lanes of each kind");
             footer.push(Line::styled(note, scene.theme().styles.text.dim));
@@ -102,15 +120,18 @@ impl<'a> Timeline<'a> {
         for row in row::arrange(groups, page.into()) {
             let (subject, lane) = (row.subject, row.lane);
             rows.push(row);
-            if has_lag_rows && let Subject::Partition(partition) = subject {
+            if has_lag_rows && let Subject::Partition(_) = subject {
                 rows.push(Row {
-                    subject: Subject::Lag(partition),
+                    subject: Subject::Lag,
                     name: "  LSO lag".to_owned(),
                     lane,
                 });
                 page += 1;
             }
         }
+        let error = events::latest_exception(scene, None, area.width, spare);
+        spare -= error.len() as u16;
+        footer.extend(error);
         if spare >= OFFSETS_ROWS_MIN {
             let height = spare - 2;
             let offsets = Markers::read(scene, Rect { height, ..area }).lines;
@@ -121,7 +142,7 @@ impl<'a> Timeline<'a> {
         }
         Self {
             scene,
-            transactions: super::transactions(scene),
+            transactions,
             rows,
             page,
             axis_height,
@@ -130,73 +151,124 @@ impl<'a> Timeline<'a> {
         }
     }
 
-    fn lag_line(&self, row: &Row<'_>, scale: Scale) -> Line<'static> {
+    fn lag_line(&self, row: &Row<'_>, bins: Bins, scale: &Scale) -> Line<'static> {
         let Some(lag) = &row.lane.lag else {
             return Line::default();
         };
         let theme = self.scene.theme();
-        let levels = theme.glyphs.levels;
-        let columns = lag.columns(scale.window.from, scale.window.to, scale.cells.into());
-        let bars = columns.iter().map(|bucket| {
-            let level = (bucket.max / lag.total().max * levels.len() as f64).ceil() as usize;
-            level.checked_sub(1).map_or(" ", |level| levels[level])
-        });
-        Line::styled(bars.collect::<String>(), theme.styles.tone.warn)
+        let (levels, peak) = (theme.glyphs.levels, lag.total().max);
+        let buckets = lag.columns(bins.window.from, bins.window.to, bins.count.into());
+        let mut cells = vec![0; bins.count.into()];
+        for (bucket, ends) in buckets.iter().zip(scale.columns.windows(2)) {
+            let level = (bucket.max / peak * levels.len() as f64).ceil() as usize;
+            for cell in cells
+                .iter_mut()
+                .take(ends[1].max(ends[0] + 1))
+                .skip(ends[0])
+            {
+                *cell = level.max(*cell);
+            }
+        }
+        let bar = |level: usize| level.checked_sub(1).map_or(" ", |level| levels[level]);
+        let bars: String = cells.into_iter().map(bar).collect();
+        Line::styled(bars, theme.styles.tone.warn)
     }
 
     /// As much of a row's status as fits.
     fn status(&self, row: &Row<'_>, width: u16) -> Line<'static> {
-        let mut items = row.status(self.scene, &self.transactions).into_iter();
+        let mut items = row
+            .status(self.scene, &self.transactions, width)
+            .into_iter();
         let mut line: Line<'_> = items.next().into_iter().collect();
         for item in items {
             if line.width() + 2 + item.width() > width.into() {
-                break;
+                continue;
             }
             line.extend([Span::styled(", ", item.style), item]);
         }
         line
     }
 
-    /// Explains the symbols on screen; the most important first if not all fit.
-    fn draw_legend(&self, mut symbols: SortedSet<Symbol>, area: Rect, buffer: &mut Buffer) {
-        let theme = self.scene.theme();
-        symbols.remove(&Symbol::One(Activity::Idle));
-        let keys = symbols.iter().map(|symbol| symbol.appearance(theme));
+    /// Draws the axis, a legend of the glyphs on screen, and the footer. The legend may take the
+    /// second row of the axis, and has the most important glyphs first if it still does not fit.
+    fn draw_below(
+        &self,
+        scale: &Scale,
+        symbols: &SortedSet<Symbol>,
+        area: Rect,
+        buffer: &mut Buffer,
+    ) {
+        let (scene, theme) = (self.scene, self.scene.theme());
+        let window = scene.window();
+        let is_shown = |mark: &Mark| {
+            mark.kind != MarkKind::Harm && (window.from..=window.to).contains(&mark.at)
+        };
+        let marks: Vec<_> = scene.marks.iter().copied().filter(is_shown).collect();
+        let kinds = [
+            (MarkKind::Fault, "fault or command"),
+            (MarkKind::Page, "page"),
+            (MarkKind::Step, "step"),
+        ];
+        let of_marks = kinds
+            .into_iter()
+            .filter(|(kind, _)| marks.iter().any(|mark| mark.kind == *kind))
+            .map(|(kind, name)| (kind.look(theme).0, name, kind.look(theme).1));
+        let of_lanes = symbols.iter().map(|symbol| symbol.appearance(theme));
+        let mut keys: Vec<_> = of_lanes
+            .map(|key| (key.glyph, key.name, key.style))
+            .collect();
+        let of_lanes = keys.len();
+        keys.extend(of_marks);
         let mut lines = legend::keys(theme, area.width, keys.clone());
-        if lines.len() > self.legend_height.into() {
-            lines = legend::keys(theme, area.width, keys.rev());
+        let is_crowded = lines.len() > self.legend_height.into();
+        let axis_height = if is_crowded {
+            self.axis_height.min(1)
+        } else {
+            self.axis_height
+        };
+        let end = self.axis_height + self.legend_height;
+        if lines.len() > usize::from(end - axis_height) {
+            keys[..of_lanes].reverse();
+            lines = legend::keys(theme, area.width, keys);
         }
-        for (y, line) in (0..self.legend_height).zip(&lines) {
+        let [_, plot, status] = self.columns(Rect {
+            height: axis_height.min(area.height),
+            ..area
+        });
+        if !plot.is_empty() {
+            scale.draw(theme, &marks, plot, buffer);
+        }
+        if !scale.is_linear() {
+            let at = (0, axis_height.saturating_sub(1));
+            text::put(buffer, status, at, "not to scale", theme.styles.text.dim);
+        }
+        for (y, line) in (axis_height..end).zip(&lines) {
             text::put_line(buffer, area, y, line);
         }
-        for (y, line) in (self.legend_height..area.height).zip(&self.footer) {
+        for (y, line) in (end..area.height).zip(&self.footer) {
             text::put_line_cut(buffer, area, y, line, theme.glyphs.ellipsis);
         }
     }
 
-    fn cells(&self, row: &Row<'_>, scale: Scale) -> Vec<Option<Symbol>> {
-        let has_lag_row = matches!(
-            self.rows.last().map(|row| row.subject),
-            Some(Subject::Lag(_))
-        );
-        let shown = |symbol| match symbol {
-            Symbol::One(Activity::Stalled) => Symbol::One(Activity::Unstable),
-            other => other,
-        };
-        // The pause may be the fault that a blind rehearsal asks for.
-        let hidden = self.scene.is_secret().then_some(Activity::Paused);
-        let cells = strip::layout(row.lane, scale, has_lag_row, hidden);
-        cells.into_iter().map(|cell| cell.map(shown)).collect()
+    fn strip(&self, row: &Row<'_>, bins: Bins) -> Strip {
+        if let Subject::Lag = row.subject {
+            return Strip::default();
+        }
+        let timeouts = row.timeouts(self.scene, &self.transactions);
+        Strip::read(row.lane, bins, &timeouts, self.scene.is_secret())
     }
 
     /// The columns of names, lanes and status.
     fn columns(&self, area: Rect) -> [Rect; 3] {
         let widest = text::widest(self.rows.iter().map(|row| row.name.as_str()));
-        let names = widest.clamp(9, NAME_CELLS_MAX).min(area.width / 3);
+        let names = widest
+            .min(area.width / 5)
+            .clamp(9, NAME_CELLS_MAX)
+            .min(area.width / 3);
         let status = match area.width {
             0..56 => 0,
-            56..100 => 16,
-            width => width * 3 / 10,
+            56..100 => 17,
+            width => width / 4,
         };
         let column = |x: u16, width| Rect {
             x: area.x + x,
@@ -243,30 +315,30 @@ impl Panel for Timeline<'_> {
             return;
         }
         let [names, plot, status] = self.columns(area);
-        let window = scene.window();
-        let scale = Scale {
-            window,
+        let bins = Bins {
+            window: scene.window(),
             now: scene.now(),
-            cells: plot.width,
+            count: plot.width,
         };
         let all = self.rows.iter().map(|row| row.name.as_str());
         let shortener = Shortener::of(all, names.width, ellipsis);
         let hidden = self.extent(area).scroll_max();
         let first = scene.model.scroll[Pane::Markers.index()].min(hidden);
         let mut symbols = SortedSet::new();
-        for (y, row) in (0..self.page).zip(&self.rows[first.into()..]) {
+        let visible = self.rows[first.into()..].iter().take(self.page.into());
+        let strips: Vec<_> = visible.clone().map(|row| self.strip(row, bins)).collect();
+        let scale = Scale::fitting(&strips, bins);
+        for (y, (row, strip)) in (0..).zip(visible.zip(&strips)) {
             let style = match row.subject {
                 Subject::Producer(_) => styles.strong,
                 Subject::Coordinator(_) => styles.accent,
                 Subject::Partition(_) => styles.plain,
-                Subject::Lag(_) => styles.dim,
+                Subject::Lag => styles.dim,
             };
-            let line = if let Subject::Lag(_) = row.subject {
-                self.lag_line(row, scale)
+            let line = if let Subject::Lag = row.subject {
+                self.lag_line(row, bins, &scale)
             } else {
-                let cells = self.cells(row, scale);
-                symbols.extend(cells.iter().flatten().copied());
-                strip::line(&cells, theme)
+                strip.line((&scale.columns, scale.detail), theme, &mut symbols)
             };
             text::put(
                 buffer,
@@ -284,17 +356,6 @@ impl Panel for Timeline<'_> {
             let more = format!("{}{} more", theme.glyphs.more_below, hidden - first);
             text::put(buffer, names, (0, self.page), &more, styles.dim);
         }
-        let axis = Rect {
-            height: self.axis_height,
-            ..below(plot, self.page)
-        };
-        let marks = &scene.marks;
-        TimeAxis {
-            theme,
-            window,
-            marks,
-        }
-        .draw(axis.intersection(area), buffer);
-        self.draw_legend(symbols, below(area, self.page + self.axis_height), buffer);
+        self.draw_below(&scale, &symbols, below(area, self.page), buffer);
     }
 }

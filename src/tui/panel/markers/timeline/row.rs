@@ -6,16 +6,20 @@ use std::cmp::Reverse;
 use ratatui::text::Span;
 
 use crate::compact::Sort;
+use crate::insight::events::message::count;
 use crate::insight::names;
 use crate::insight::transaction_history::{Activity, Lane};
 use crate::kafka::transaction::TransactionState;
 use crate::sim::ids::{ProducerIndex, TopicPartition};
-use crate::sim::view::{ProcessState, TransactionView};
+use crate::sim::time::SimTime;
+use crate::sim::view::{EndedBy, ProcessState, TransactionView};
 use crate::text::number;
-use crate::tui::panel::markers::owner;
 use crate::tui::render::scene::Scene;
 use crate::tui::state::pane::Pane;
 use crate::tui::style::text;
+
+/// With more transactions than this, their counts matter more than the details of the latest.
+const FEW_TRANSACTIONS: u64 = 3;
 
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Subject<'a> {
@@ -23,7 +27,7 @@ pub(super) enum Subject<'a> {
     Coordinator(&'a str),
     Partition(TopicPartition),
     /// The distance from last stable offset to high watermark, below its partition.
-    Lag(TopicPartition),
+    Lag,
 }
 
 #[derive(Debug)]
@@ -54,11 +58,12 @@ pub(super) fn groups<'a>(scene: &Scene<'a>) -> [Vec<Row<'a>>; 3] {
         row(Subject::Producer(index), &producer.name, id, lane)
     });
     let coordinators = history.coordinators.iter().filter_map(|(id, lane)| {
-        let name = match history.coordinators.len() {
-            1 => "coordinator".to_owned(),
-            _ => format!("coord {id}"),
-        };
-        row(Subject::Coordinator(id), &name, id, lane)
+        row(
+            Subject::Coordinator(id),
+            &format!("txn.id {id}"),
+            "coordinator",
+            lane,
+        )
     });
     let partitions = history.partitions.iter().filter_map(|(&partition, lane)| {
         let name = names::topic_partition(config, partition);
@@ -108,85 +113,154 @@ pub(super) fn arrange(groups: [Vec<Row<'_>>; 3], page: usize) -> Vec<Row<'_>> {
 }
 
 impl Row<'_> {
+    /// When the coordinator recently aborted this row's transaction for `transaction.timeout.ms`.
+    pub(super) fn timeouts(&self, scene: &Scene<'_>, ids: &[TransactionView]) -> Vec<SimTime> {
+        let id = match self.subject {
+            _ if scene.is_secret() => None,
+            Subject::Producer(index) => scene.config().producers[index.index()]
+                .client
+                .transactional_id(),
+            Subject::Coordinator(id) => Some(id),
+            Subject::Partition(_) | Subject::Lag => None,
+        };
+        let Some(view) = id.and_then(|id| find(ids, id)) else {
+            return Vec::new();
+        };
+        let last = scene
+            .session
+            .simulation()
+            .last_abort(&view.transactional_id);
+        let ends = view.steps.iter().map(|step| (step.at, step.ended_by));
+        let ends = ends.chain(last.map(|abort| (abort.at, abort.by)));
+        // Of the producers that share an id, only the owner has the abort in its lane.
+        let is_own = |at: SimTime| {
+            let mut aborts = self.lane.runs(Activity::Abort).iter();
+            matches!(self.subject, Subject::Coordinator(_))
+                || aborts.any(|run| run.from == at || run.to == at)
+        };
+        ends.filter(|&(at, by)| by == Some(EndedBy::Timeout) && is_own(at))
+            .map(|(at, _)| at)
+            .collect()
+    }
+
     /// The current state, then details in descending order of importance.
-    pub(super) fn status(&self, scene: &Scene<'_>, ids: &[TransactionView]) -> Vec<Span<'static>> {
-        let (styles, simulation) = (scene.theme().styles, scene.session.simulation());
-        let dim = |text: String| Span::styled(text, styles.text.dim);
+    pub(super) fn status(
+        &self,
+        scene: &Scene<'_>,
+        ids: &[TransactionView],
+        width: u16,
+    ) -> Vec<Span<'static>> {
+        let (theme, simulation) = (scene.theme(), scene.session.simulation());
+        let timeout = self.timeouts(scene, ids).into_iter().max();
         let mut status = match self.subject {
-            Subject::Producer(producer) => self.producer_status(scene, producer),
-            Subject::Coordinator(id) => match ids.iter().find(|it| &*it.transactional_id == id) {
-                Some(view) => coordinator_status(scene, view),
-                None => vec![Span::styled("unavailable", styles.tone.warn)],
+            Subject::Producer(producer) => self.producer_status(scene, producer, timeout, width),
+            Subject::Coordinator(id) => match find(ids, id) {
+                Some(view) => coordinator_status(scene, view, timeout),
+                None => vec![Span::styled("no coordinator", theme.styles.tone.warn)],
             },
-            Subject::Partition(name) | Subject::Lag(name) => {
+            Subject::Lag => {
+                let peak = self.lane.lag.as_ref().map_or(0.0, |lag| lag.total().max);
+                return vec![theme.dim(format!("peak {}", count(peak as u64, "offset")))];
+            }
+            Subject::Partition(name) => {
                 let Some(index) = simulation.find_partition(name) else {
-                    return vec![dim("deleted".to_owned())];
+                    return vec![theme.dim("deleted")];
                 };
                 let view = simulation.partition_state(index);
                 let (stable, high) = (view.last_stable_offset, view.high_watermark);
-                let lag = number::short(high.saturating_sub(stable) as f64);
-                if let Subject::Lag(_) = self.subject {
-                    let peak = self.lane.lag.as_ref().map_or(0.0, |lag| lag.total().max);
-                    return vec![dim(format!("peak {}", number::short(peak)))];
-                }
-                if stable < high {
-                    let lag = Span::styled(format!("LSO lag {lag}"), styles.tone.warn);
-                    vec![lag, dim(format!("LSO {stable}, HW {high}"))]
+                let lag = count(high.saturating_sub(stable), "offset");
+                if stable >= high {
+                    vec![theme.plain("not blocked")]
+                } else if self.lane.is(Activity::Stalled) {
+                    let state = Span::styled("blocked", theme.styles.tone.warn);
+                    vec![state, theme.dim(format!("{lag} behind"))]
                 } else {
-                    vec![Span::styled(format!("LSO=HW {high}"), styles.text.plain)]
+                    vec![theme.plain("open"), theme.dim(format!("{lag} behind"))]
                 }
             }
         };
-        for (event, name) in [
-            (Activity::Commit, "committed"),
-            (Activity::Abort, "aborted"),
-        ] {
-            let count = self.lane.count(event);
-            status.extend((count > 0).then(|| dim(format!("{} {name}", number::count(count)))));
+        let outcomes = [(Activity::Abort, "abort"), (Activity::Commit, "commit")];
+        let outcomes = outcomes.map(|(event, noun)| (self.lane.count(event), noun));
+        let seen = outcomes.into_iter().filter(|&(number, _)| number > 0);
+        let counts: Vec<_> = seen.map(|(number, noun)| count(number, noun)).collect();
+        if outcomes[0].0 + outcomes[1].0 > FEW_TRANSACTIONS {
+            status.splice(1..1, counts.into_iter().map(|count| theme.dim(count)));
+        } else if !counts.is_empty() {
+            status.push(theme.dim(counts.join(", ")));
         }
         status
     }
 
-    fn producer_status(&self, scene: &Scene<'_>, producer: ProducerIndex) -> Vec<Span<'static>> {
-        let (styles, lane, view) = (scene.theme().styles, self.lane, scene.view(producer));
+    fn producer_status(
+        &self,
+        scene: &Scene<'_>,
+        producer: ProducerIndex,
+        timeout: Option<SimTime>,
+        width: u16,
+    ) -> Vec<Span<'static>> {
+        let (theme, lane, view) = (scene.theme(), self.lane, scene.view(producer));
+        let (text, tone) = (theme.styles.text, theme.styles.tone);
+        let initialized = lane.last(Activity::Init);
+        let progress = initialized
+            .max(lane.last(Activity::Begin))
+            .max(lane.last(Activity::Commit));
+        let has_crashed = !scene.is_secret()
+            && (lane.last(Activity::Exit)).is_some_and(|at| lane.has_crashed_at(at));
+        let fenced = (lane.fenced_by)
+            .map(|other| format!("fenced by {}", names::producer(scene.config(), other)))
+            .filter(|state| text::width(state) <= width);
+        let fenced = fenced.as_deref().unwrap_or("fenced");
         let (state, style) = match view.state {
-            _ if scene.session.simulation().external_producer() == Some(producer) => {
-                ("real clients", styles.text.dim)
-            }
-            ProcessState::NotStarted => ("not started", styles.text.dim),
-            ProcessState::Exited => ("exited", styles.text.dim),
-            _ if lane.last(Activity::Fenced) > lane.last(Activity::Init) => {
-                ("fenced", styles.tone.bad)
-            }
-            ProcessState::Closed => ("closed", styles.text.dim),
-            ProcessState::Paused if !scene.is_secret() => ("paused", styles.tone.warn),
-            _ if lane.last(Activity::Init).is_none() => ("uninitialized", styles.text.dim),
-            _ if lane.is(Activity::Open) => ("open", styles.text.plain),
-            _ => ("idle", styles.text.plain),
+            _ if scene.session.simulation().is_real(producer) => ("real clients", text.dim),
+            ProcessState::NotStarted => ("not started", text.dim),
+            ProcessState::Exited if has_crashed => ("crashed", tone.bad),
+            _ if lane.last(Activity::Fenced) > initialized => (fenced, tone.bad),
+            ProcessState::Exited => ("exited", text.dim),
+            ProcessState::Closed => ("closed", text.dim),
+            ProcessState::Paused if !scene.is_secret() => ("paused", tone.warn),
+            _ if timeout > progress => ("timed out", tone.bad),
+            _ if lane.last(Activity::Error) > progress => ("failed", tone.bad),
+            _ if initialized.is_none() => ("not initialized", text.dim),
+            _ if lane.is(Activity::Open) => ("in transaction", text.plain),
+            _ => ("idle", text.plain),
         };
-        let mut status = vec![Span::styled(state, style)];
-        if let Some((_, epoch)) = view.producer_id {
-            status.push(Span::styled(format!("epoch {epoch}"), styles.text.dim));
-        }
+        let mut status = vec![Span::styled(text::visible(state).into_owned(), style)];
+        status.extend((view.producer_id).map(|(_, epoch)| theme.dim(format!("epoch {epoch}"))));
         status
     }
 }
 
-fn coordinator_status(scene: &Scene<'_>, view: &TransactionView) -> Vec<Span<'static>> {
-    let dim = |text: String| Span::styled(text, scene.theme().styles.text.dim);
-    let style = owner::style_of(scene.theme(), view.state);
-    let mut status = vec![Span::styled(view.state.name(), style)];
-    if let (TransactionState::Ongoing, Some(started)) = (view.state, view.started) {
-        let timeout = number::seconds(view.timeout_ms as f64 / 1e3);
-        status.push(dim(number::span(scene.now().since(started))));
-        status.push(dim(format!("timeout {timeout}")));
-    }
-    status.push(dim(format!("epoch {}", view.producer.1)));
+fn find<'v>(ids: &'v [TransactionView], id: &str) -> Option<&'v TransactionView> {
+    ids.iter().find(|view| &*view.transactional_id == id)
+}
+
+fn coordinator_status(
+    scene: &Scene<'_>,
+    view: &TransactionView,
+    timeout: Option<SimTime>,
+) -> Vec<Span<'static>> {
+    let (theme, tone) = (scene.theme(), scene.theme().styles.tone);
+    let limit = number::seconds(view.timeout_ms as f64 / 1e3);
+    let mut status = match (view.state, view.started) {
+        (TransactionState::Empty, _) => vec![theme.dim("no transaction")],
+        (TransactionState::Ongoing, started) => {
+            let age = scene.now().since(started.unwrap_or(view.updated));
+            let state = theme.plain(format!("open for {}", number::span(age)));
+            vec![state, theme.dim(format!("timeout {limit}"))]
+        }
+        (TransactionState::PrepareCommit, _) => vec![Span::styled("committing", tone.good)],
+        (TransactionState::CompleteCommit, _) => vec![Span::styled("committed", tone.good)],
+        (_, started) if timeout > started => {
+            let state = Span::styled("timed out", tone.bad);
+            vec![state, theme.dim(format!("timeout {limit}"))]
+        }
+        (TransactionState::PrepareAbort, _) => vec![Span::styled("aborting", tone.warn)],
+        (TransactionState::CompleteAbort, _) => vec![Span::styled("aborted", tone.warn)],
+    };
+    status.push(theme.dim(format!("epoch {}", view.producer.1)));
     if let Some(broker) = view.coordinator {
-        status.push(dim(format!(
-            "broker {}",
-            names::broker(scene.config(), broker)
-        )));
+        let broker = names::broker(scene.config(), broker);
+        status.push(theme.dim(format!("coordinator {broker}")));
     }
     status
 }

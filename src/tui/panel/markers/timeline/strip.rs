@@ -1,183 +1,276 @@
-//! Lays out one lane of the dashboard's transaction timeline in cells: states, such as open or
-//! paused, as a background, and events, such as commits, on top.
+//! One lane of the dashboard's transaction timeline: states, such as open or paused, as a
+//! background, and events, such as commits, as words on top.
 
-use std::ops::RangeInclusive;
+use std::borrow::Cow;
 
-use ratatui::style::{Modifier, Style};
 use ratatui::text::{Line, Span};
-use strum::VariantArray;
 
-use crate::compact::Sort;
+use super::symbol::Symbol;
+use crate::compact::{Sort, SortedSet};
 use crate::insight::transaction_history::{Activity, Lane, Run};
 use crate::sim::time::SimTime;
 use crate::tui::state::zoom::TimeWindow;
-use crate::tui::style::glyph::ASCII;
 use crate::tui::style::theme::Theme;
 
-/// Cells that an event may move to the right to stay visible beside earlier ones.
-const SHIFT_MAX: usize = 3;
+/// An event is frequent, and becomes a background, if more than this many of the bins that are at
+/// most this far away have one.
+const NEARBY: usize = 3;
+/// A glyph and a space on either side of a run's label.
+const LABEL_MARGINS: usize = 4;
 
-/// What a cell shows, in ascending order of importance.
+const STATES: [(Activity, Symbol); 6] = [
+    (Activity::Idle, Symbol::Idle),
+    (Activity::Open, Symbol::Open),
+    (Activity::Completing, Symbol::Completing),
+    (Activity::Paused, Symbol::Paused),
+    (Activity::Unstable, Symbol::Blocked),
+    (Activity::Stalled, Symbol::Blocked),
+];
+/// The most important first, because frequent outcomes hide routine events.
+const EVENTS: [(Activity, Symbol); 8] = [
+    (Activity::Fenced, Symbol::Fenced),
+    (Activity::Exit, Symbol::Exit),
+    (Activity::Abort, Symbol::Abort),
+    (Activity::Commit, Symbol::Commit),
+    (Activity::Error, Symbol::Error),
+    (Activity::Init, Symbol::Init),
+    (Activity::Begin, Symbol::Begin),
+    (Activity::Write, Symbol::Write),
+];
+
+/// Which events are guaranteed the width of their word, from the most to the fewest.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Symbol {
-    One(Activity),
-    /// Transactions that commit too often to be drawn separately.
-    Commits,
+pub(super) enum Detail {
+    /// All, and `init` has its epoch.
+    Epochs,
+    Words,
+    /// All but `init`, `begin` and `error`.
+    Outcomes,
+    /// Exits, timeouts and fencing. From here on, a bin shows only its most important event.
+    Failures,
+    Glyphs,
 }
 
-impl Symbol {
-    /// Glyph, name and style.
-    pub(super) fn appearance(self, theme: &Theme) -> (&'static str, &'static str, Style) {
-        let (glyphs, text, tone) = (theme.glyphs, theme.styles.text, theme.styles.tone);
-        let either = |unicode, ascii| {
-            if glyphs.bar == ASCII.bar {
-                ascii
-            } else {
-                unicode
-            }
-        };
-        let marker = |style: Style| style.add_modifier(Modifier::BOLD | Modifier::REVERSED);
-        let Self::One(activity) = self else {
-            return ("c", "frequent commits", tone.good);
-        };
-        match activity {
-            Activity::Idle => (glyphs.free, "", text.dim),
-            Activity::Open => (glyphs.bar, "open", text.accent),
-            Activity::Completing => (either("┅", "~"), "markers pending", tone.warn),
-            Activity::Paused => (glyphs.threshold, "paused", text.plain),
-            Activity::Unstable | Activity::Stalled => (either("░", "#"), "LSO<HW", tone.warn),
-            Activity::Write => (either("●", "o"), "write", text.accent),
-            Activity::Begin => ("B", "begin", text.strong),
-            Activity::Prepare => ("P", "prepare", text.strong),
-            Activity::Init => ("I", "init", text.plain),
-            Activity::Commit => ("C", "COMMIT", marker(tone.good)),
-            Activity::Error => (glyphs.failed, "error", tone.bad),
-            Activity::Exit => ("E", "EXIT", tone.bad),
-            Activity::Abort => ("A", "ABORT", marker(tone.warn)),
-            Activity::Fenced => ("F", "FENCED", marker(tone.bad)),
-        }
-    }
-}
-
-/// Maps times to cells.
+/// The time window, divided into bins of equal duration.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Scale {
+pub(super) struct Bins {
     pub(super) window: TimeWindow,
     pub(super) now: SimTime,
-    pub(super) cells: u16,
+    pub(super) count: u16,
 }
 
-impl Scale {
-    fn columns(self, run: &Run) -> Option<RangeInclusive<usize>> {
-        let column = |at| self.window.column(at, self.cells).map(usize::from);
-        Some(column(run.from.max(self.window.from))?..=column(run.to.min(self.now))?)
+impl Bins {
+    fn of(self, run: &Run) -> impl Iterator<Item = usize> {
+        let bin = |at| self.window.column(at, self.count).map(usize::from);
+        let ends = bin(run.from.max(self.window.from)).zip(bin(run.to.min(self.now)));
+        ends.into_iter().flat_map(|(first, last)| first..=last)
     }
 }
 
-/// The cells of a lane. Unless the lag has its own row, a stall hides steady traffic.
-pub(super) fn layout(
-    lane: &Lane,
-    scale: Scale,
-    has_lag_row: bool,
-    hidden: Option<Activity>,
-) -> Vec<Option<Symbol>> {
-    let mut states = vec![None; scale.cells.into()];
-    let mut events: Vec<Vec<(SimTime, Activity)>> = vec![Vec::new(); states.len()];
-    let mut commits = vec![0; states.len()];
-    for &activity in Activity::VARIANTS.iter().filter(|&&it| Some(it) != hidden) {
-        for run in lane.runs(activity) {
-            for x in scale.columns(run).into_iter().flatten() {
-                if !activity.is_event() {
-                    states[x] = Some(activity);
-                } else if events[x].last().is_none_or(|last| last.1 != activity) {
-                    events[x].push((run.from, activity));
-                }
-                if activity == Activity::Commit {
-                    commits[x] += run.count;
-                }
-            }
-        }
-    }
-    let nearby = |x: usize| x.saturating_sub(SHIFT_MAX)..(x + SHIFT_MAX + 1).min(states.len());
-    let mut cells: Vec<_> = states.iter().map(|state| state.map(Symbol::One)).collect();
-    for (x, events) in events.iter_mut().enumerate() {
-        if commits[nearby(x)].iter().sum::<u64>() > SHIFT_MAX as u64 {
-            events.retain(|event| event.1 > Activity::Commit);
-            if commits[x] > 0 && (has_lag_row || states[x] != Some(Activity::Stalled)) {
-                cells[x] = Some(Symbol::Commits);
-            }
-        }
-    }
-    // Continuous writes are a background too: they must not push other events aside.
-    let is_write = |event: &(SimTime, Activity)| event.1 == Activity::Write;
-    let writes: Vec<bool> = events.iter().map(|it| it.iter().any(is_write)).collect();
-    for x in (1..cells.len()).filter(|&x| writes[x - 1] && writes[x]) {
-        if writes[nearby(x)].iter().filter(|&&write| write).count() > SHIFT_MAX {
-            events[x].retain(|event| !is_write(event));
-            if has_lag_row || states[x] != Some(Activity::Stalled) {
-                cells[x] = Some(Symbol::One(Activity::Write));
-            }
-        }
-    }
-    place_events(events, &mut cells);
-    cells
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Event {
+    pub(super) bin: usize,
+    pub(super) at: SimTime,
+    symbol: Symbol,
+    epoch: Option<i16>,
 }
 
-/// Places each column's events in time order. If they do not fit, the least important are dropped.
-fn place_events(columns: Vec<Vec<(SimTime, Activity)>>, cells: &mut [Option<Symbol>]) {
-    let mut placed = Vec::new();
-    let mut free = 0;
-    for (x, mut events) in columns.into_iter().enumerate() {
-        free = free.max(x);
-        events.drain(..events.len().saturating_sub(x + SHIFT_MAX + 1 - free));
-        events.stable_sort();
-        for (_, event) in events {
-            placed.push((free, event));
-            free += 1;
-        }
+impl Event {
+    fn word(self, detail: Detail) -> Option<Cow<'static, str>> {
+        let word = self.symbol.word()?;
+        Some(match self.epoch {
+            Some(epoch) if detail == Detail::Epochs => format!("{word} epoch {epoch}").into(),
+            _ => word.into(),
+        })
     }
-    // Events that ran over the right edge move back.
-    let mut end = cells.len();
-    for (x, event) in placed.into_iter().rev() {
-        let Some(last) = end.checked_sub(1) else {
-            break;
+
+    /// The cells that it is guaranteed, including the one after a word.
+    pub(super) fn width(self, detail: Detail) -> usize {
+        let is_spelled = match detail {
+            Detail::Epochs | Detail::Words => true,
+            Detail::Outcomes => self.symbol >= Symbol::Commit && self.symbol != Symbol::Error,
+            Detail::Failures => self.symbol >= Symbol::Exit,
+            Detail::Glyphs => false,
         };
-        end = x.min(last);
-        cells[end] = Some(Symbol::One(event));
+        let word = self.word(detail).filter(|_| is_spelled);
+        word.map_or(1, |word| word.len() + 1)
     }
 }
 
-/// The cells as text. Outcomes and long states are spelled out where that hides nothing.
-pub(super) fn line(mut cells: &[Option<Symbol>], theme: &Theme) -> Line<'static> {
-    let is_blank =
-        |cell: &&Option<Symbol>| matches!(cell, None | Some(Symbol::One(Activity::Idle)));
-    let mut line = Line::default();
-    while let Some((&cell, rest)) = cells.split_first() {
-        let (glyph, name, style) = cell.map_or((" ", "", Style::new()), |it| it.appearance(theme));
-        let length = cells.iter().take_while(|&&next| next == cell).count();
-        let text = match cell {
-            Some(Symbol::One(event)) if event.is_event() => {
-                let fits = rest.iter().take_while(is_blank).count() >= name.len();
-                let follows_letter = line
-                    .spans
-                    .last()
-                    .is_some_and(|span| span.content.ends_with(char::is_alphabetic));
-                if fits && !follows_letter && name.starts_with(glyph) {
-                    name
-                } else {
-                    glyph
+#[derive(Debug, Default)]
+pub(super) struct Strip {
+    /// By bin.
+    background: Vec<Option<Symbol>>,
+    /// In time order.
+    events: Vec<Event>,
+}
+
+impl Strip {
+    /// `timeouts` are the times of aborts after `transaction.timeout.ms`. A secret lane shows
+    /// neither pauses nor crashes, since either may be the fault that a rehearsal asks for.
+    pub(super) fn read(lane: &Lane, bins: Bins, timeouts: &[SimTime], is_secret: bool) -> Self {
+        let count = usize::from(bins.count);
+        let mut states = vec![None; count];
+        let mut is_stalled = vec![false; count];
+        for (activity, symbol) in STATES {
+            if is_secret && activity == Activity::Paused {
+                continue;
+            }
+            for bin in lane.runs(activity).iter().flat_map(|run| bins.of(run)) {
+                states[bin] = Some(symbol);
+                is_stalled[bin] = activity == Activity::Stalled;
+            }
+        }
+        let (mut frequent, mut events) = (vec![None; count], Vec::new());
+        let nearby = |bin: usize| bin.saturating_sub(NEARBY)..(bin + NEARBY + 1).min(count);
+        for (activity, symbol) in EVENTS {
+            let runs = lane.runs(activity).iter();
+            let found: Vec<_> = runs
+                .flat_map(|run| bins.of(run).map(|bin| (bin, run.from)))
+                .collect();
+            let mut has = vec![false; count];
+            for &(bin, _) in &found {
+                has[bin] = true;
+            }
+            let can_repeat = !symbol.run_labels().is_empty();
+            let is_routine = symbol < Symbol::Abort && symbol != Symbol::Init;
+            for (bin, at) in found {
+                if can_repeat && has[nearby(bin)].iter().filter(|&&has| has).count() > NEARBY {
+                    frequent[bin] = frequent[bin].or(Some(symbol));
+                } else if !(is_routine && frequent[bin] > Some(symbol)) {
+                    let symbol = match symbol {
+                        Symbol::Exit if !is_secret && lane.has_crashed_at(at) => Symbol::Crash,
+                        other => other,
+                    };
+                    let epoch = lane.epoch_at(at).filter(|_| symbol == Symbol::Init);
+                    events.push(Event {
+                        bin,
+                        at,
+                        symbol,
+                        epoch,
+                    });
                 }
-                .to_owned()
             }
-            Some(Symbol::One(_)) if !name.is_empty() && length >= name.len() + 4 => {
-                let around = length - name.len() - 2;
-                let (left, right) = (glyph.repeat(around / 2), glyph.repeat(around.div_ceil(2)));
-                format!("{left} {name} {right}")
+        }
+        for &at in timeouts {
+            if let Some(bin) = bins.window.column(at, bins.count) {
+                events.retain(|event| (event.at, event.symbol) != (at, Symbol::Abort));
+                events.push(Event {
+                    bin: bin.into(),
+                    at,
+                    symbol: Symbol::Timeout,
+                    epoch: None,
+                });
             }
-            _ => glyph.repeat(length),
-        };
-        cells = &cells[text.chars().count()..];
-        line.push_span(Span::styled(text, style));
+        }
+        events.stable_sort_by_key(|event| (event.bin, event.at, event.symbol));
+        events.dedup_by_key(|event| (event.bin, event.symbol));
+        // A stall matters more than the traffic behind it.
+        let background = (0..count)
+            .map(|bin| frequent[bin].filter(|_| !is_stalled[bin]).or(states[bin]))
+            .collect();
+        Self { background, events }
     }
-    line
+
+    /// The events that are drawn, in time order.
+    pub(super) fn events(&self, detail: Detail) -> Vec<Event> {
+        if detail < Detail::Failures {
+            return self.events.clone();
+        }
+        let bins = self.events.chunk_by(|a, b| a.bin == b.bin);
+        bins.filter_map(|events| events.iter().copied().max_by_key(|event| event.symbol))
+            .collect()
+    }
+
+    /// The cells for the label of a pause that begins between the events of two bins.
+    pub(super) fn pause_width(&self, from: usize, to: usize) -> usize {
+        let is_paused = |bin: usize| self.background.get(bin) == Some(&Some(Symbol::Paused));
+        let was_paused = from.checked_sub(1).is_some_and(is_paused);
+        if was_paused || !(from + 1..to).any(is_paused) {
+            return 0;
+        }
+        Symbol::Paused.run_labels()[0].len() + LABEL_MARGINS
+    }
+
+    /// The lane as text, given the first column of each bin and the end of the last. The symbols
+    /// that are drawn as glyphs are added to `legend`.
+    pub(super) fn line(
+        &self,
+        (columns, detail): (&[usize], Detail),
+        theme: &Theme,
+        legend: &mut SortedSet<Symbol>,
+    ) -> Line<'static> {
+        let width = self.background.len();
+        let mut cells = vec![None; width];
+        for (&symbol, ends) in self.background.iter().zip(columns.windows(2)) {
+            for cell in cells
+                .iter_mut()
+                .take(ends[1].max(ends[0] + 1))
+                .skip(ends[0])
+            {
+                *cell = symbol.max(*cell);
+            }
+        }
+        let mut free = 0;
+        let place = |event: Event| {
+            let start = columns[event.bin].max(free);
+            free = start + event.width(detail);
+            (start, event)
+        };
+        let placed: Vec<_> = self.events(detail).into_iter().map(place).collect();
+        let (mut line, mut end) = (Line::default(), 0);
+        for (index, &(start, event)) in placed.iter().enumerate() {
+            let before = cells.get(end..start).unwrap_or_default();
+            push_background(&mut line, before, theme, legend);
+            let next = placed.get(index + 1).map_or(width + 1, |next| next.0);
+            let span = match event.word(detail) {
+                Some(word) if start + word.len() < next => {
+                    Span::styled(word, event.symbol.word_style(theme))
+                }
+                _ => {
+                    legend.insert(event.symbol);
+                    let appearance = event.symbol.appearance(theme);
+                    Span::styled(appearance.glyph, appearance.style)
+                }
+            };
+            end = start + span.width();
+            let is_word = span.width() > 1;
+            line.push_span(span);
+            if is_word && end + 1 == next && next < width {
+                line.push_span(" ");
+                end += 1;
+            }
+        }
+        let rest = cells.get(end..).unwrap_or_default();
+        push_background(&mut line, rest, theme, legend);
+        line
+    }
+}
+
+/// Appends runs of glyphs, each with a label in its middle if that fits.
+fn push_background(
+    line: &mut Line<'static>,
+    cells: &[Option<Symbol>],
+    theme: &Theme,
+    legend: &mut SortedSet<Symbol>,
+) {
+    for run in cells.chunk_by(PartialEq::eq) {
+        let Some(symbol) = run[0] else {
+            line.push_span(" ".repeat(run.len()));
+            continue;
+        };
+        legend.insert(symbol);
+        let appearance = symbol.appearance(theme);
+        let glyphs = |count| appearance.glyph.repeat(count);
+        let mut labels = symbol.run_labels().iter();
+        let text = match labels.find(|label| label.len() + LABEL_MARGINS <= run.len()) {
+            Some(label) => {
+                let around = run.len() - label.len() - 2;
+                let (left, right) = (glyphs(around / 2), glyphs(around.div_ceil(2)));
+                format!("{left} {label} {right}")
+            }
+            None => glyphs(run.len()),
+        };
+        line.push_span(Span::styled(text, appearance.style));
+    }
 }

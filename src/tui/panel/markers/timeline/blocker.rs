@@ -1,0 +1,60 @@
+//! The note below the dashboard's transaction timeline that says what blocks `read_committed`
+//! consumers, or what blocked them longest.
+
+use crate::insight::names;
+use crate::insight::transaction_history::Activity;
+use crate::sim::ids::PartitionIndex;
+use crate::sim::time::SimTime;
+use crate::sim::view::TransactionView;
+use crate::text::number;
+use crate::tui::render::scene::Scene;
+
+/// Describes the oldest stall of a last stable offset that still lasts, or else the longest one.
+pub(super) fn note(scene: &Scene<'_>, transactions: &[TransactionView]) -> Option<String> {
+    let simulation = scene.session.simulation();
+    let lanes = &scene.session.insight().transaction_history().partitions;
+    let stalls = lanes.iter().flat_map(|(&partition, lane)| {
+        // A merged run covers several stalls and the time between them.
+        let runs = lane.runs(Activity::Stalled).iter();
+        runs.filter(|run| run.count == 1)
+            .map(move |run| (partition, run))
+    });
+    let (partition, stall) = stalls.max_by_key(|(_, run)| run.to.since(run.from))?;
+    let name = names::topic_partition(scene.config(), partition);
+    let length = number::span(stall.to.min(scene.now()).since(stall.from));
+    if stall.to != SimTime::NEVER {
+        return Some(format!(
+            "{name}: an open transaction blocked read_committed for {length}, until {:.1}s",
+            stall.to.as_seconds()
+        ));
+    }
+    let index = simulation.find_partition(partition)?;
+    let offset = simulation.partition_state(index).last_stable_offset;
+    let cause = cause(scene, index, transactions).filter(|_| !scene.is_secret());
+    Some(format!(
+        "{name}: read_committed is blocked at offset {offset} for {length}{}",
+        cause.unwrap_or_default()
+    ))
+}
+
+/// The partition's oldest open transaction, as a clause.
+fn cause(
+    scene: &Scene<'_>,
+    index: PartitionIndex,
+    transactions: &[TransactionView],
+) -> Option<String> {
+    let simulation = scene.session.simulation();
+    let partition = simulation.partition_log(index);
+    let open = partition.transactions()?.open();
+    let ((id, epoch), first) = open.min_by_key(|&(_, first)| first)?;
+    let writer = partition.log.batches_from(first).next()?.producer;
+    let owner = format!("`{}`", names::producer(scene.config(), writer));
+    let is_listed =
+        |view: &TransactionView| view.producer.0 == id && view.partitions.contains(&index);
+    let is_hanging = !transactions.iter().any(is_listed) && simulation.hanging_transactions() > 0;
+    Some(if is_hanging {
+        format!(" by a hanging transaction of {owner} (epoch {epoch}) that no coordinator tracks")
+    } else {
+        format!(" by the open transaction of {owner} (epoch {epoch})")
+    })
+}

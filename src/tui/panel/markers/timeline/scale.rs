@@ -1,0 +1,163 @@
+//! The time axis of the dashboard's transaction timeline. It is linear while every event's word
+//! fits. Otherwise it widens where events crowd, and compresses the quiet time between them.
+
+use ratatui::buffer::Buffer;
+use ratatui::layout::Rect;
+
+use super::strip::{Bins, Detail, Strip};
+use crate::compact::Sort;
+use crate::sim::time::SimTime;
+use crate::text::number;
+use crate::tui::style::text;
+use crate::tui::style::theme::Theme;
+use crate::tui::widget::chart::TimeAxis;
+use crate::tui::widget::timeline::Mark;
+
+/// Fractions of a cell, in which the width of a quiet bin is measured.
+const CELL: usize = 32;
+/// Each level of detail, with the least width of a quiet bin that it may leave.
+const DETAILS: [(Detail, usize); 4] = [
+    (Detail::Epochs, 10),
+    (Detail::Words, 6),
+    (Detail::Outcomes, 4),
+    (Detail::Failures, 3),
+];
+/// The joint with lines to the left, right and bottom.
+const TICK_JOINT: usize = 0b1110;
+
+/// The cells that the events of one bin need in one lane.
+struct Need {
+    bin: usize,
+    lane: usize,
+    width: usize,
+    at: SimTime,
+}
+
+#[derive(Debug)]
+pub(super) struct Scale {
+    bins: Bins,
+    pub(super) detail: Detail,
+    /// The first column of each bin, then the end of the last.
+    pub(super) columns: Vec<usize>,
+    /// The time of the first event in each bin; empty if the axis is linear.
+    event_times: Vec<SimTime>,
+}
+
+impl Scale {
+    /// The most detailed scale at which the strips fit into as many cells as there are bins.
+    pub(super) fn fitting(strips: &[Strip], bins: Bins) -> Self {
+        let count = usize::from(bins.count);
+        let mut scale = Self {
+            bins,
+            detail: Detail::Glyphs,
+            columns: (0..=count).collect(),
+            event_times: Vec::new(),
+        };
+        for (detail, least) in DETAILS {
+            let mut needs = needs(strips, detail);
+            let layout = |quiet| layout(&needs, strips.len(), count, quiet);
+            let widths: Vec<_> = (least..=CELL).collect();
+            let fitting = widths.partition_point(|&quiet| layout(quiet).is_some());
+            if let Some(columns) = widths[..fitting].last().and_then(|&quiet| layout(quiet)) {
+                if columns != scale.columns {
+                    needs.dedup_by_key(|need| need.bin);
+                    scale.event_times = needs.iter().map(|need| need.at).collect();
+                }
+                (scale.detail, scale.columns) = (detail, columns);
+                break;
+            }
+        }
+        scale
+    }
+
+    pub(super) const fn is_linear(&self) -> bool {
+        self.event_times.is_empty()
+    }
+
+    fn column(&self, at: SimTime) -> Option<u16> {
+        let bin = self.bins.window.column(at, self.bins.count)?;
+        Some((self.columns[usize::from(bin)] as u16).min(self.bins.count - 1))
+    }
+
+    /// Draws the axis. Unless it is linear, its labels are the times of events.
+    pub(super) fn draw(&self, theme: &Theme, marks: &[Mark], area: Rect, buffer: &mut Buffer) {
+        if self.is_linear() {
+            let window = self.bins.window;
+            return TimeAxis {
+                theme,
+                window,
+                marks,
+            }
+            .draw(area, buffer);
+        }
+        let (glyphs, style) = (theme.glyphs, theme.styles.chart.axis);
+        let line = glyphs.axis_x.repeat(area.width.into());
+        text::put(buffer, area, (0, 0), &line, style);
+        let row = u16::from(area.height > 1);
+        let marks: Vec<_> = (marks.iter())
+            .filter_map(|mark| Some((self.column(mark.at)?, mark.kind)))
+            .collect();
+        let mut free = 0;
+        for &at in self.event_times.iter().chain([&self.bins.now]) {
+            let label = number::moment(SimTime::from_millis(at.as_millis() / 100 * 100));
+            let width = text::width(&label);
+            let is_clear =
+                |&x: &u16| row > 0 || marks.iter().all(|mark| !(x..x + width).contains(&mark.0));
+            if let Some(column) = self.column(at)
+                && let Some(last) = area.width.checked_sub(width)
+                && let Some(x) = (column..column + 2).map(|x| x.min(last)).find(is_clear)
+                && free <= x
+            {
+                text::put(buffer, area, (column, 0), glyphs.joints[TICK_JOINT], style);
+                free = text::put(buffer, area, (x, row), &label, style) + 1;
+            }
+        }
+        for (column, kind) in marks {
+            let (glyph, mark_style) = kind.look(theme);
+            let style = mark_style.remove_modifier(style.add_modifier - mark_style.add_modifier);
+            text::put(buffer, area, (column, 0), glyph, style);
+        }
+    }
+}
+
+/// In the order of bins, and within each in time order.
+fn needs(strips: &[Strip], detail: Detail) -> Vec<Need> {
+    let mut needs = Vec::new();
+    for (lane, strip) in strips.iter().enumerate() {
+        let events = strip.events(detail);
+        let mut bins = events.chunk_by(|a, b| a.bin == b.bin).peekable();
+        while let Some(events) = bins.next() {
+            let (bin, at) = (events[0].bin, events[0].at);
+            let mut width = events.iter().map(|event| event.width(detail)).sum();
+            if let Some(next) = bins.peek().filter(|_| detail < Detail::Failures) {
+                width += strip.pause_width(bin, next[0].bin);
+            }
+            needs.push(Need {
+                bin,
+                lane,
+                width,
+                at,
+            });
+        }
+    }
+    needs.stable_sort_by_key(|need| (need.bin, need.at));
+    needs
+}
+
+/// The columns of `count` bins, if they fit into as many cells. A bin without events is `quiet`
+/// wide. One with events starts after the words that their lanes already have.
+fn layout(mut needs: &[Need], lanes: usize, count: usize, quiet: usize) -> Option<Vec<usize>> {
+    let (mut free, mut columns, mut x) = (vec![0; lanes], Vec::with_capacity(count + 1), 0);
+    for bin in 0..count {
+        let here;
+        (here, needs) = needs.split_at(needs.iter().take_while(|need| need.bin == bin).count());
+        x = (here.iter()).fold(x, |x, need| (free[need.lane] * CELL).max(x));
+        columns.push(x / CELL);
+        for need in here {
+            free[need.lane] = x / CELL + need.width;
+        }
+        x += if here.is_empty() { quiet } else { CELL };
+    }
+    columns.push(x.div_ceil(CELL));
+    (x <= count * CELL && free.iter().all(|&end| end <= count)).then_some(columns)
+}
