@@ -43,14 +43,14 @@ fn the_flow_marks_each_kind_of_bottleneck_for_both_clients() {
             ("link cut app 2", "2 ▲link cut"),
             ("link delay app 2 300ms", "2 ▲slow link"),
             ("broker kill 2", "2 ▲down"),
-            ("broker pause 2", "1 ▲replicas"),
+            ("broker pause 2", "1 ▲slow ISR"),
             ("broker slow 2 200ms", "2 ▲slow "),
             ("disk slow 2 256KiB/s", "2 ▲slow disk"),
         ] {
             after(client, command, unicode()).shows(mark);
         }
         let healthy = after(client, "rate app 2000", unicode()).shows("2,000/s  →");
-        healthy.shows("1 leads 8").shows("3 leads 8").lacks("▲");
+        healthy.shows("→ broker 1").shows("→ broker 3").lacks("▲");
     }
 }
 
@@ -58,7 +58,7 @@ fn the_flow_marks_each_kind_of_bottleneck_for_both_clients() {
 fn the_rates_of_the_leaders_add_up_to_what_is_sent() {
     let stage = after("java", "rate app 2000", unicode());
     let rate = |broker| {
-        let line = line(&stage, &format!("/s → {broker} leads"));
+        let line = line(&stage, &format!("/s → broker {broker}"));
         let before = line.rsplit_once("/s → ").unwrap().0;
         before.rsplit(' ').next().unwrap().parse::<u32>().unwrap()
     };
@@ -72,7 +72,7 @@ fn the_partition_that_holds_the_pool_is_named_at_every_size_and_without_colour()
         for charset in [Charset::Unicode, Charset::Ascii] {
             let settings = Settings::new(Colors::None, charset);
             let stage = Stage::of(crate::support::embedded("dead-leader"), size, settings).at(76.0);
-            let stage = stage.shows("send() is blocked: events-2 holds 100% of the pool");
+            let stage = stage.shows("send() is blocked: events-2 holds 100% of the buffer");
             let (bar, bar_end) = match charset {
                 Charset::Ascii => ("========", "x !no leader"),
                 Charset::Unicode => ("▓▓▓▓▓▓▓▓", "✗ ▲no leader"),

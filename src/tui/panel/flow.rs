@@ -2,10 +2,10 @@
 //! through its partition queues and connections to the leaders, and marks the bottleneck.
 //!
 //! ```text
-//! application batches, 20 per cell      pool in flight  acked    leader
-//!   6,000/s →┬ events-2   ▓▓▓▓▓▓▓▓▓▞   16.3% ─              0/s ✗ ▲ no leader
-//!  1 thread  ├ events-0   ▏            0.05% ┬ ●····  3,010/s → 2 leads 6
-//!            ╰ +5 more    ▏             0.2% ╯
+//! application  20 batches/cell      buffer  in flight  acked   leader
+//! 6,000/s  → ┬ events-2  ▓▓▓▓▓▓▓▞     16.3% ─ ·····      0/s ✗ ▲no leader
+//! 1 thread   ├ events-0  ▏            <0.1% ┬ ●····  3,010/s → broker 2
+//!            ╰ +5 more   ▏             0.2% ╯
 //! ```
 
 mod rows;
@@ -40,13 +40,15 @@ const HEIGHT_STACKED: u16 = 22;
 /// The least height of a history below the flow, and of the flow above it.
 const HISTORY_LINES: u16 = 8;
 const FLOW_LINES: u16 = 6;
+/// Up to this many leaders get their row before the status gets a second line.
+const ROWS_BEFORE_STATUS: u16 = 3;
 /// Widths of the flow from which it has a column for the application, for rates and
 /// shares, and for in-flight slots.
 const WIDTH_FULL: u16 = 68;
 const WIDTH_RATES: u16 = 52;
 const WIDTH_SLOTS: u16 = 44;
 const APPLICATION_CELLS: u16 = 11;
-const SHARE_CELLS: u16 = 6;
+const SHARE_CELLS: u16 = 7;
 /// In-flight slots are drawn one by one up to this limit.
 const SLOTS: u16 = 5;
 const RATE_CELLS: u16 = 9;
@@ -66,6 +68,8 @@ pub(super) struct FlowPane<'a> {
     /// `None` while the producer has no client.
     pipeline: Option<Pipeline>,
     rows: Vec<Row>,
+    /// The lines below the rows: the bottleneck and the latest error.
+    status: Vec<Line<'static>>,
     history: Box<dyn Panel + 'a>,
     /// The metrics table below both, if the pane is expanded. Up and Down then scroll it.
     metrics: Option<Metrics<'a>>,
@@ -82,11 +86,19 @@ impl<'a> FlowPane<'a> {
         let pipeline = pipeline(scene);
         let metrics = scene.is_expanded().then(|| Metrics::read(scene));
         let area = metrics::above(metrics.as_ref(), area);
-        let (mut areas, mut rows) = ([Rect::ZERO, area], Vec::new());
+        let (mut areas, mut rows, mut status) = ([Rect::ZERO, area], Vec::new(), Vec::new());
         if let Some(pipeline) = &pipeline {
             let queues = pipeline.routes.iter().map(|it| it.queues.len()).sum();
-            areas = divide(area, list(queues, 0).lines.saturating_add(2));
-            rows = rows::of(scene, pipeline, areas[0].height.saturating_sub(2).into());
+            let wanted = list(queues, 0).lines.saturating_add(2);
+            // The width does not depend on the lines that are wanted.
+            let width = divide(area, wanted)[0].width;
+            let least = (pipeline.routes.len() as u16).clamp(2, ROWS_BEFORE_STATUS) + 1;
+            let most = divide(area, u16::MAX)[0].height.saturating_sub(least);
+            status = status::lines(scene, pipeline, width, most.max(1));
+            let below = status.len().max(1) as u16;
+            areas = divide(area, wanted.max(least + 1).saturating_add(below - 1));
+            let height = areas[0].height.saturating_sub(1 + below);
+            rows = rows::of(scene, pipeline, height.into());
         }
         let keys = rows
             .iter()
@@ -97,6 +109,7 @@ impl<'a> FlowPane<'a> {
             scene,
             pipeline,
             rows,
+            status,
             history: history(areas[1]),
             metrics,
             areas,
@@ -124,7 +137,7 @@ fn pipeline(scene: &Scene<'_>) -> Option<Pipeline> {
 
 /// The status line alone, for plain mode.
 pub(crate) fn bottleneck(scene: &Scene<'_>) -> Option<Line<'static>> {
-    status::line(scene, &pipeline(scene)?, u16::MAX)
+    status::lines(scene, &pipeline(scene)?, u16::MAX, 1).pop()
 }
 
 /// The areas of a flow that could use `wanted` lines, and of the history.
@@ -170,6 +183,7 @@ struct Picture<'a> {
     scene: &'a Scene<'a>,
     pipeline: &'a Pipeline,
     rows: &'a [Row],
+    status: &'a [Line<'static>],
     /// Widths of columns; 0 for those that are left out.
     application: u16,
     name: u16,
@@ -202,6 +216,7 @@ impl<'a> Picture<'a> {
             scene: pane.scene,
             pipeline,
             rows: &pane.rows,
+            status: &pane.status,
             application,
             name,
             bar,
@@ -215,10 +230,9 @@ impl<'a> Picture<'a> {
 
     fn draw(&self, area: Rect, buffer: &mut Buffer) {
         let theme = self.scene.theme();
-        let status = status::line(self.scene, self.pipeline, area.width);
         if area.height < 3 {
             let mut lines = vec![self.summary()];
-            lines.extend(status);
+            lines.extend_from_slice(self.status);
             // With only one line, show the bottleneck.
             return text::put_lines(
                 buffer,
@@ -228,7 +242,9 @@ impl<'a> Picture<'a> {
         }
         self.draw_heading(area, buffer);
         let body = Rect {
-            height: area.height - 2,
+            height: area
+                .height
+                .saturating_sub(1 + self.status.len().max(1) as u16),
             ..below(area, 1)
         };
         self.draw_application(body, buffer);
@@ -264,13 +280,20 @@ impl<'a> Picture<'a> {
                 theme.styles.text.dim,
             );
         }
-        let last = match status {
-            Some(status) => status,
-            None if self.needs_legend => self.legend(area.width),
-            None if self.scene.is_secret() => Line::default(),
-            None => theme.dim("no bottleneck").into(),
-        };
-        text::put_line_cut(buffer, area, area.height - 1, &last, theme.glyphs.ellipsis);
+        let last = below(area, 1 + body.height);
+        if !self.status.is_empty() {
+            text::put_lines(buffer, last, self.status);
+        } else if self.needs_legend {
+            text::put_line_cut(
+                buffer,
+                last,
+                0,
+                &self.legend(area.width),
+                theme.glyphs.ellipsis,
+            );
+        } else if !self.scene.is_secret() {
+            text::put(buffer, last, (0, 0), "no bottleneck", theme.styles.text.dim);
+        }
     }
 
     /// The application in one line, where it has no column.
@@ -296,7 +319,7 @@ impl<'a> Picture<'a> {
         for (x, heading) in [
             (0, "application"),
             (self.application, &queues),
-            (share + 2, "held"),
+            (share, if is_java { "buffer" } else { " queue" }),
             (share + self.share + 1, "in flight"),
             (rate + self.rate - 5, "acked"),
             (rate + self.rate + 3, "leader"),
@@ -418,13 +441,12 @@ impl<'a> Picture<'a> {
             let arrow_style = if is_outage { tone } else { styles.text.dim };
             spans.push(Span::styled(format!(" {arrow} "), arrow_style));
             if let Some(leader) = route.leader {
+                spans.extend(route.obstacle.is_none().then(|| theme.dim("broker ")));
                 let id = names::broker(config, leader);
                 spans.push(Span::styled(format!("{id} "), styles.text.strong));
             }
-            spans.push(match route.obstacle {
-                Some(it) => Span::styled(format!("{}{}", glyphs.alert, status::label(it)), tone),
-                None => theme.dim(format!("leads {}", route.queues.len())),
-            });
+            let label = |it| Span::styled(format!("{}{}", glyphs.alert, status::label(it)), tone);
+            spans.extend(route.obstacle.map(label));
         }
         text::put_line(buffer, line, 0, &Line::from(spans));
     }

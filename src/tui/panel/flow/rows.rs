@@ -86,7 +86,7 @@ pub(super) fn of(scene: &Scene<'_>, pipeline: &Pipeline, height: usize) -> Vec<R
                 .leader
                 .map_or(RowKey::Partition(first.partition), RowKey::Broker);
             let name = match named {
-                0 => format!("all {}", rest.len()),
+                0 => format!("{} queues", rest.len()),
                 _ => format!("+{} more", rest.len()),
             };
             rows.push(sum(key, name, Some(index), &rest));

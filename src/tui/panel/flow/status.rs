@@ -12,6 +12,7 @@ use crate::sim::fact::{BlockedOn, BrokerState, LinkState};
 use crate::sim::time::SimSpan;
 use crate::sim::view::ProcessState;
 use crate::text::number;
+use crate::tui::panel::events;
 use crate::tui::panel::wait::TRUTH_SPAN;
 use crate::tui::render::scene::Scene;
 use crate::tui::style::text;
@@ -72,16 +73,21 @@ fn stall(scene: &Scene<'_>, pipeline: &Pipeline) -> Option<Stall> {
         TRUTH_SPAN,
     );
     if let Some(share) = waited.filter(|&it| it >= 0.005) {
-        return stall(
-            "blocked",
-            format!("{:.0}%", share * 100.0),
-            format!("{call} blocks"),
-        );
+        let amount = match share {
+            ..0.995 => format!("{:.0}% of time", share * 100.0),
+            _ => "constantly".to_owned(),
+        };
+        return stall("blocked", amount, format!("{call} blocks"));
     }
-    let loads = &scene.session.insight().sampler().pressure().loads;
-    let errors = loads.get(view.index.index())?.error_rate;
+    let errors = error_rate(scene, pipeline);
     let amount = format!("{}/s", number::short(errors));
     stall("errors", amount, "sends fail".to_owned()).filter(|_| errors > 0.0)
+}
+
+/// Failed and refused records per second.
+fn error_rate(scene: &Scene<'_>, pipeline: &Pipeline) -> f64 {
+    let loads = &scene.session.insight().sampler().pressure().loads;
+    (loads.get(pipeline.view.index.index())).map_or(0.0, |load| load.error_rate)
 }
 
 /// The application's rate, state and threads, the most important first.
@@ -100,23 +106,35 @@ pub(super) fn application(scene: &Scene<'_>, pipeline: &Pipeline) -> Vec<Vec<Spa
     parts
 }
 
-/// The bottleneck in a sentence, if there is one. It starts with the symptom if that fits.
-pub(super) fn line(scene: &Scene<'_>, pipeline: &Pipeline, width: u16) -> Option<Line<'static>> {
+/// The bottleneck and, while sends fail, the latest error, in at most `height` lines. The error and
+/// then the symptom are left out if they do not fit.
+pub(super) fn lines(
+    scene: &Scene<'_>,
+    pipeline: &Pipeline,
+    width: u16,
+    height: u16,
+) -> Vec<Line<'static>> {
     let theme = scene.theme();
     let cause = (pipeline.bottlenecks.first()).and_then(|it| cause(scene, pipeline, it));
     let symptom = stall(scene, pipeline).map(|it| it.text);
     let restart = restart_text(scene.session.simulation(), &pipeline.view);
-    let message = match (restart, symptom, cause) {
-        (Some(restart), ..) => restart,
-        (None, Some(symptom), Some(cause))
-            if text::width(&symptom) + text::width(&cause) + 4 <= width =>
-        {
-            format!("{symptom}: {cause}")
+    let style = theme.styles.tone.warn;
+    let wrap = |message: &str| text::marked((theme.glyphs.alert, style), message, style, width);
+    let lines = match (restart, symptom, cause) {
+        (None, Some(symptom), Some(cause)) => Some(wrap(&format!("{symptom}: {cause}")))
+            .filter(|lines| lines.len() <= height.into())
+            .unwrap_or_else(|| wrap(&cause)),
+        (restart, symptom, cause) => {
+            let message = restart.or(cause).or(symptom);
+            message.as_deref().map_or_else(Vec::new, wrap)
         }
-        (None, symptom, cause) => cause.or(symptom)?,
     };
-    let message = format!("{} {}", theme.glyphs.alert, text::visible(&message));
-    Some(Line::from(Span::styled(message, theme.styles.tone.warn)))
+    let mut lines = events::truncated(theme, lines, height.into(), width);
+    if error_rate(scene, pipeline) > 0.0 {
+        let (producer, spare) = (Some(pipeline.view.index), height - lines.len() as u16);
+        lines.extend(events::latest_exception(scene, producer, width, spare));
+    }
+    lines
 }
 
 /// A short description of an obstacle; `None` if the symptom already explains it.
@@ -133,7 +151,7 @@ fn cause(scene: &Scene<'_>, pipeline: &Pipeline, bottleneck: &Bottleneck) -> Opt
     let cause = match (bottleneck.obstacle, view.queue) {
         (Obstacle::Linger, None) if view.buffer.open_bytes > view.buffer.total_bytes / 2 => {
             let share = view.buffer.open_bytes as f64 / view.buffer.total_bytes as f64;
-            format!("open batches hold {:.0}% of the pool", share * 100.0)
+            format!("open batches hold {:.0}% of the buffer", share * 100.0)
         }
         (Obstacle::Unpolled, Some(queue)) => {
             format!(
@@ -180,7 +198,7 @@ fn holder(scene: &Scene<'_>, pipeline: &Pipeline, route: &Route, cause: &str) ->
         "{} holds {:.0}% of the {} ({})",
         names::partition(scene.config(), longest.partition),
         longest.share * 100.0,
-        pipeline.view.queue.map_or("pool", |_| "queue"),
+        pipeline.view.queue.map_or("buffer", |_| "queue"),
         route.leader.map_or("no leader", |_| cause),
     ))
 }
@@ -197,15 +215,15 @@ pub(super) const fn label(obstacle: Obstacle) -> &'static str {
         Obstacle::Broker(BrokerState::Starting) => "starting",
         Obstacle::Broker(BrokerState::Fenced) => "fenced",
         Obstacle::Broker(_) => "down",
-        Obstacle::Quota => "quota",
-        Obstacle::MinIsr(_) => "min ISR",
+        Obstacle::Quota => "throttled",
+        Obstacle::MinIsr(_) => "< min ISR",
         Obstacle::Stalled(_) => "stalled",
-        Obstacle::Replicas(..) => "replicas",
+        Obstacle::Replicas(..) => "slow ISR",
         Obstacle::Disk => "slow disk",
         Obstacle::Withheld => "no reply",
-        Obstacle::Disconnected => "no conn.",
+        Obstacle::Disconnected => "no socket",
         Obstacle::Retries => "retries",
-        Obstacle::InFlightLimit => "in flight",
+        Obstacle::InFlightLimit => "at limit",
         _ => "slow",
     }
 }
