@@ -68,10 +68,16 @@ impl Session {
         overview.map(|it| &it.board)
     }
 
-    /// The index of the producer under most pressure. On call it is a row of the board.
+    /// The index of the producer under most pressure or, without any, of the one that fared worst.
+    /// On call it is a row of the board.
     pub(crate) fn producer_under_pressure(&self) -> usize {
         self.board().map_or_else(
-            || self.insight.sampler().pressure().followed,
+            || {
+                self.insight
+                    .sampler()
+                    .pressure()
+                    .worst(self.insight.ledger(), &self.simulation)
+            },
             |board| board.worst_first(Table::Fill).first().copied().unwrap_or(0),
         )
     }

@@ -1,5 +1,7 @@
 //! The dashboard's ledger pane: accounts for every sent record as acknowledged, pending, failed or
-//! abandoned, and counts lost, duplicated and reordered records.
+//! abandoned, and counts lost, duplicated and reordered records. Harm comes first.
+
+mod by_producer;
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -9,18 +11,19 @@ use ratatui::widgets::Widget;
 
 use crate::compact::Sort;
 use crate::insight::ledger::{Account, DuplicateCause};
+use crate::insight::metrics::sampler::pressure::COMPARED_MAX;
 use crate::insight::names;
 use crate::sim::ids::ProducerIndex;
 use crate::text::number;
 use crate::tui::panel::{Panel, list};
-use crate::tui::render::layout::LEDGER_LINES;
+use crate::tui::render::layout::{LEDGER_LINES, below};
 use crate::tui::render::scene::Scene;
 use crate::tui::state::listing::{Listing, SortKey};
 use crate::tui::state::model::Extent;
 use crate::tui::state::pane::Pane;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
-use crate::tui::widget::table::{Column, Table};
+use by_producer::Application;
 
 /// The content of the ledger pane.
 #[derive(Debug)]
@@ -33,8 +36,11 @@ pub struct Ledger<'a> {
     pub outside: u64,
     /// Records that the applications wanted to send, and have not.
     unsent: u64,
-    /// Accounts by producer, if the pane is expanded.
+    /// Accounts by producer, if the pane is expanded or has the height to compare them.
     pub producers: Vec<(String, Account)>,
+    /// In the order of `producers`.
+    applications: Vec<Application>,
+    is_expanded: bool,
     /// The indexes of the shown producers, in display order.
     producer_indices: Vec<usize>,
     first: u16,
@@ -87,7 +93,9 @@ impl<'a> Ledger<'a> {
             let sent = simulation.producer_totals(producer).records_sent;
             insight.ledger().account_of(producer, sent)
         };
-        let producers = if scene.is_expanded() {
+        let count = simulation.exact_producers().count();
+        let is_compared = (2..=COMPARED_MAX).contains(&count) && count < height.into();
+        let producers: Vec<_> = if scene.is_expanded() || is_compared {
             (simulation.exact_producers())
                 .map(|producer| {
                     (
@@ -99,6 +107,10 @@ impl<'a> Ledger<'a> {
         } else {
             Vec::new()
         };
+        let listed = simulation.exact_producers().take(producers.len());
+        let applications = listed
+            .map(|it| Application::read(scene, it, count <= COMPARED_MAX))
+            .collect();
         let mut producer_indices =
             scene.arranged(Pane::Ledger, &producers, &SORT_KEYS, |(name, _)| {
                 name.clone()
@@ -106,7 +118,11 @@ impl<'a> Ledger<'a> {
         scene.worst_first(
             Pane::Ledger,
             &mut producer_indices,
-            height.saturating_sub(LEDGER_LINES + 2),
+            if scene.is_expanded() {
+                height.saturating_sub(LEDGER_LINES + 2)
+            } else {
+                height
+            },
             |index| {
                 let tally = &producers[index].1.tally;
                 [
@@ -126,6 +142,8 @@ impl<'a> Ledger<'a> {
             outside: 0,
             unsent: simulation.all_records_unsent().total(),
             producers,
+            applications,
+            is_expanded: scene.is_expanded(),
             producer_indices,
             first,
             real: (simulation.external_producer()).map(|it| names::producer(scene.config(), it)),
@@ -159,7 +177,7 @@ impl<'a> Ledger<'a> {
         ]
     }
 
-    /// The counts outside that sum: records not sent, lost, duplicated or reordered.
+    /// The counts outside that sum: records lost, duplicated, reordered or not sent.
     fn harm(&self) -> [Item; 6] {
         let styles = self.theme.styles;
         let tally = &self.total.tally;
@@ -172,18 +190,18 @@ impl<'a> Ledger<'a> {
             needs_client: false,
         };
         [
-            item("refused", tally.refused, styles.tone.warn).of_client(),
-            item("unsent", self.unsent, styles.tone.warn).of_client(),
             item(
                 "acknowledged but lost",
                 tally.acknowledged_lost,
                 styles.tone.bad,
             ),
+            item("duplicated", tally.duplicated, styles.tone.bad),
+            item("reordered", tally.reordered, styles.tone.bad),
             item("failed but written", tally.failed_present, styles.tone.warn)
                 .unless_zero()
                 .of_client(),
-            item("duplicated", tally.duplicated, styles.tone.bad),
-            item("reordered", tally.reordered, styles.tone.bad),
+            item("refused", tally.refused, styles.tone.warn).of_client(),
+            item("unsent", self.unsent, styles.tone.warn).of_client(),
         ]
     }
 
@@ -210,60 +228,79 @@ impl<'a> Ledger<'a> {
         )
     }
 
-    fn spans(&self, item: &Item, lead: &str) -> [Span<'static>; 2] {
-        let name = self.theme.dim(format!("{lead}{} ", item.name));
-        [name, self.value_of(item)]
+    /// An item's name, which stands out if it counts harm that happened.
+    fn name_style(&self, item: &Item) -> Style {
+        let text = self.theme.styles.text;
+        if item.value > 0 && item.style != text.plain {
+            item.style
+        } else {
+            text.dim
+        }
+    }
+
+    /// All counts in order: the harm that happened, the sum, and the harm that did not.
+    fn groups(&self) -> [Vec<Item>; 3] {
+        let sent = Item {
+            name: "sent",
+            sign: "",
+            value: self.total.sent,
+            style: self.theme.styles.text.plain,
+            shows_zero: true,
+            needs_client: false,
+        };
+        let (harm, mut zeros): (Vec<_>, Vec<_>) =
+            self.harm().into_iter().partition(|item| item.value > 0);
+        zeros.stable_sort_by_key(|item| item.needs_client && self.real.is_some());
+        [harm, [sent].into_iter().chain(self.sum()).collect(), zeros]
     }
 
     /// All counts on as few lines as possible, for a low pane.
     fn compact_lines(&self, width: u16) -> Vec<Line<'static>> {
-        let styles = self.theme.styles;
-        let first = vec![
-            Span::styled("sent ", styles.text.dim),
-            Span::styled(number::count(self.total.sent), styles.text.strong),
-        ];
-        let mut lines = vec![Line::from(first)];
-        let mut add = |item: &Item, lead: &str| {
-            let next = self.spans(item, lead);
-            let cells = next.iter().map(Span::width).sum::<usize>();
-            match lines.last_mut() {
-                Some(line) if line.width() + cells <= usize::from(width) => line.extend(next),
-                _ => lines.push(Line::from(self.spans(item, lead.trim_start()).to_vec())),
+        let mut lines: Vec<Line<'static>> = Vec::new();
+        for group in self.groups() {
+            for (index, item) in group.iter().filter(|item| item.is_shown_flat()).enumerate() {
+                let (gap, sign) = match (index, item.sign) {
+                    (0, _) => ("   ", String::new()),
+                    (_, "") => ("  ", String::new()),
+                    (_, sign) => (" ", format!("{sign} ")),
+                };
+                let name = Span::styled(format!("{}{} ", sign, item.name), self.name_style(item));
+                let next = Line::from(vec![name, self.value_of(item)]);
+                match lines.last_mut() {
+                    Some(line) if line.width() + gap.len() + next.width() <= width.into() => {
+                        line.push_span(gap);
+                        line.extend(next);
+                    }
+                    _ => lines.push(next),
+                }
             }
-        };
-        for item in self.sum().iter().filter(|item| item.is_shown_flat()) {
-            add(item, &format!(" {} ", item.sign));
-        }
-        let mut harm = self.harm();
-        // Non-zero counts go first, so that a single line does not hide duplicates behind zeros.
-        harm.stable_sort_by_key(|item| (item.value == 0, item.needs_client && self.real.is_some()));
-        let harm = harm.iter().filter(|item| item.is_shown_flat());
-        for (index, item) in harm.enumerate() {
-            add(item, if index == 0 { "   " } else { "  " });
         }
         lines
     }
 
     /// One item a line, for a tall pane.
     fn draw_tall(&self, area: Rect, buffer: &mut Buffer) {
-        let styles = self.theme.styles;
         let inner = Rect {
             width: area.width.min(46),
             ..area
         };
-        text::put(buffer, inner, (2, 0), "sent", styles.text.plain);
-        text::put_right(
-            buffer,
-            inner,
-            0,
-            &number::count(self.total.sent),
-            styles.text.strong,
-        );
-        for (row, item) in (1..).zip(self.sum().iter().chain(&self.harm())) {
-            let row = if item.sign.is_empty() { row + 1 } else { row };
-            let value = self.value_of(item);
-            text::put(buffer, inner, (0, row), item.sign, styles.text.dim);
-            text::put(buffer, inner, (2, row), item.name, styles.text.dim);
+        let [harm, sum, zeros] = self.groups();
+        // There is one spare line, which sets off the first group.
+        let gap = if harm.is_empty() {
+            sum.len()
+        } else {
+            harm.len()
+        };
+        for (index, item) in harm.iter().chain(&sum).chain(&zeros).enumerate() {
+            let (row, value) = (index as u16 + u16::from(index >= gap), self.value_of(item));
+            text::put(
+                buffer,
+                inner,
+                (0, row),
+                item.sign,
+                self.theme.styles.text.dim,
+            );
+            text::put(buffer, inner, (2, row), item.name, self.name_style(item));
             text::put_right(buffer, inner, row, &value.content, value.style);
         }
     }
@@ -296,83 +333,57 @@ impl<'a> Ledger<'a> {
             text::put_right(buffer, inner, row, &count, styles.tone.bad);
         }
     }
-
-    fn by_producer(&self, area: Rect, buffer: &mut Buffer) {
-        const COLUMNS: [Column; 10] = [
-            Column::words("producer", 16),
-            Column::numbers("sent", 12),
-            Column::numbers("acknowledged", 12),
-            Column::numbers("pending", 10),
-            Column::numbers("failed", 10),
-            Column::numbers("but in log", 10),
-            Column::numbers("refused", 10),
-            Column::numbers("lost acked", 10),
-            Column::numbers("duplicated", 10),
-            Column::numbers("reordered", 10),
-        ];
-        let styles = self.theme.styles;
-        let count = |value, style| self.count_span(value, style);
-        let rows: Vec<Vec<Span<'_>>> = self
-            .producer_indices
-            .iter()
-            .map(|&index| &self.producers[index])
-            .skip(usize::from(self.first))
-            .take(usize::from(area.height))
-            .map(|(name, account)| {
-                let (tally, is_real) = (&account.tally, self.real == Some(name));
-                vec![
-                    Span::styled(text::visible(name).into_owned(), styles.text.plain),
-                    count(account.sent, styles.text.strong),
-                    count(tally.acknowledged(), styles.text.plain),
-                    count(account.under_way, styles.text.plain),
-                    self.client_count_span(tally.failed(), styles.tone.warn, is_real),
-                    self.client_count_span(tally.failed_present, styles.tone.warn, is_real),
-                    self.client_count_span(tally.refused, styles.tone.warn, is_real),
-                    count(tally.acknowledged_lost, styles.tone.bad),
-                    count(tally.duplicated, styles.tone.bad),
-                    count(tally.reordered, styles.tone.bad),
-                ]
-            })
-            .collect();
-        Table::new(self.theme, &COLUMNS, &rows).render(area, buffer);
-    }
 }
 
 impl Panel for Ledger<'_> {
     fn value(&self, _width: u16) -> Line<'static> {
         let styles = self.theme.styles;
         let tally = &self.total.tally;
-        match self.total.imbalance() {
-            Some(_) => Line::from(Span::styled("unbalanced", styles.tone.bad)),
-            None if tally.acknowledged_lost > 0 => {
-                Line::from(Span::styled("acknowledged records lost", styles.tone.bad))
+        if self.total.imbalance().is_some() {
+            return Span::styled("unbalanced", styles.tone.bad).into();
+        }
+        let harm = [
+            (
+                tally.acknowledged_lost,
+                "acknowledged but lost",
+                styles.tone.bad,
+            ),
+            (tally.abandoned(), "abandoned on exit", styles.tone.bad),
+            (tally.duplicated, "duplicated", styles.tone.bad),
+            (tally.reordered, "reordered", styles.tone.bad),
+            (tally.failed(), "failed", styles.tone.warn),
+            (tally.refused, "refused", styles.tone.warn),
+        ];
+        match harm.into_iter().find(|&(count, ..)| count > 0) {
+            Some((count, name, style)) => {
+                Span::styled(format!("{} {name}", number::count(count)), style).into()
             }
-            None => Line::from(Span::styled("balanced", styles.text.dim)),
+            None => self.theme.dim("balanced").into(),
         }
     }
 
     fn listing(&self) -> Listing {
-        if self.producers.is_empty() {
-            Listing::None
-        } else {
+        if self.is_expanded && !self.producers.is_empty() {
             Listing::table(&SORT_KEYS)
+        } else {
+            Listing::None
         }
     }
 
     fn height(&self, area: Rect) -> u16 {
-        if !self.producers.is_empty() {
+        if self.is_expanded && !self.producers.is_empty() {
             return self.extent(area).lines.saturating_add(LEDGER_LINES + 2);
         }
         // A narrow pane uses the one-count-per-line layout.
         if area.width < 72 {
             area.height
         } else {
-            self.compact_lines(area.width).len() as u16
+            self.table_height() + self.compact_lines(area.width).len() as u16
         }
     }
 
     fn extent(&self, area: Rect) -> Extent {
-        if self.producers.is_empty() {
+        if !self.is_expanded || self.producers.is_empty() {
             return crate::tui::panel::whole(area);
         }
         list(
@@ -388,6 +399,11 @@ impl Panel for Ledger<'_> {
 
 impl Widget for &Ledger<'_> {
     fn render(self, area: Rect, buffer: &mut Buffer) {
+        if !self.is_expanded && !self.producers.is_empty() {
+            self.draw_producers(0, area, buffer);
+            let totals = self.compact_lines(area.width);
+            return text::put_lines(buffer, below(area, self.table_height()), &totals);
+        }
         if area.height < LEDGER_LINES {
             text::put_lines(buffer, area, &self.compact_lines(area.width));
             return;
@@ -395,8 +411,7 @@ impl Widget for &Ledger<'_> {
         self.draw_tall(area, buffer);
         if !self.producers.is_empty() {
             self.causes(area, buffer);
-            let rest = crate::tui::render::layout::below(area, LEDGER_LINES + 1);
-            self.by_producer(rest, buffer);
+            self.draw_producers(self.first, below(area, LEDGER_LINES + 1), buffer);
         }
     }
 }

@@ -3,8 +3,12 @@
 //!
 //! The choice depends only on samples, so it is the same at any frame rate and after a rewind.
 
+use std::cmp::Reverse;
+
+use crate::insight::ledger::Ledger;
 use crate::insight::metrics::latency::Latency;
 use crate::insight::metrics::reading::Reading;
+use crate::sim::Simulation;
 use crate::sim::fact::BlockedOn;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
@@ -24,6 +28,23 @@ const IDLE_FILL: f64 = 0.02;
 const NEARLY_FULL: f64 = 0.9;
 /// The batch age that scores highest, in seconds.
 const AGE_MAX: f64 = 10.0;
+/// From this score on, present pressure outranks another producer's past harm.
+const PRESSING: f64 = 0.25;
+/// Up to this many producers are compared by their applications' behaviour too.
+pub(crate) const COMPARED_MAX: usize = 8;
+
+/// The worst that has happened to a producer, in ascending order.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Harm {
+    None,
+    /// It has created more clients than one restart explains.
+    ClientChurn,
+    /// More than 1% of its load is unsent.
+    Behind,
+    DuplicatedOrReordered,
+    FailedOrRefused,
+    LostOrAbandoned,
+}
 
 /// The load on one producer.
 #[derive(Clone, Copy, Debug, Default)]
@@ -77,6 +98,38 @@ impl Pressure {
             self.was_seen |= load.fill >= IDLE_FILL || blocked > 0.0;
         }
         self.follow(now);
+    }
+
+    /// The producer to show: the one under pressure, or else the first with the worst harm so far.
+    pub(crate) fn worst(&self, ledger: &Ledger, simulation: &Simulation) -> usize {
+        if (self.loads.get(self.followed)).is_none_or(|load| load.score >= Some(PRESSING)) {
+            return self.followed;
+        }
+        let harm = |producer: ProducerIndex| {
+            let tally = ledger.of(producer);
+            let sent = || simulation.producer_totals(producer).records_sent;
+            if tally.acknowledged_lost + tally.abandoned() > 0 {
+                Harm::LostOrAbandoned
+            } else if tally.failed() + tally.refused > 0 {
+                Harm::FailedOrRefused
+            } else if tally.duplicated + tally.reordered > 0 {
+                Harm::DuplicatedOrReordered
+            } else if self.loads.len() > COMPARED_MAX {
+                Harm::None
+            } else if simulation.records_unsent(producer).total() > 1 + sent() / 100 {
+                Harm::Behind
+            } else if simulation.clients_created(producer) > 2 {
+                Harm::ClientChurn
+            } else {
+                Harm::None
+            }
+        };
+        let rank = |producer: ProducerIndex| {
+            let index = producer.index();
+            (harm(producer), index == self.followed, Reverse(index))
+        };
+        let worst = simulation.exact_producers().map(rank).max();
+        worst.map_or(self.followed, |(.., Reverse(index))| index)
     }
 
     fn follow(&mut self, now: SimTime) {
