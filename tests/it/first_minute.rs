@@ -109,7 +109,7 @@ fn every_preview_has_the_whole_question_and_a_blind_one_has_no_source() {
 
 #[test]
 fn set_at_the_prompt_is_the_same_what_if() {
-    const CHANGE: &str = "producer.a.config.linger.ms=50";
+    const CHANGE: &str = "cluster.link.rtt=20ms";
     let digest = |line: &str| {
         let stage = command(Stage::narrated("zombie", MEDIUM).at(1.0), line);
         stage.run.session.digest()

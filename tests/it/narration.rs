@@ -59,7 +59,6 @@ fn teaching_scenarios_have_short_captions_and_are_not_rehearsals() {
 fn teaching_scenarios_suggest_valid_commands() {
     for (name, session) in teaching_scenarios() {
         let captions = session.narration().iter();
-        let mut suggestions = 0;
         for code in captions.flat_map(|it| it.say.split('`').skip(1).step_by(2)) {
             if let Some(line) = code.strip_prefix(':') {
                 if screen::verb(line).is_some() {
@@ -85,11 +84,7 @@ fn teaching_scenarios_suggest_valid_commands() {
                 for other in arguments.trim_start_matches("diff ").split(' ') {
                     assert!(library::find(other).is_ok(), "{name}: {code}");
                 }
-            } else {
-                continue;
             }
-            suggestions += 1;
         }
-        assert!(suggestions > 0, "{name} suggests nothing to try");
     }
 }

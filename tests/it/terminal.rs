@@ -354,6 +354,19 @@ fn a_finished_lesson_is_kept_in_the_released_format_and_the_picker_moves_on() {
 }
 
 #[test]
+fn the_end_card_of_a_named_scenario_leads_to_the_next_lesson_and_the_picker() {
+    let mut pty = Pty::run(&["zombie", "--speed", "max"]);
+    pty.wait_for("replay");
+    // The last choice is the next lesson, whose topic is `rides`.
+    pty.press(format!("{}\r", "\x1b[B".repeat(9)).as_bytes());
+    pty.wait_for("rides-");
+    pty.press(b"B");
+    pty.wait_for("Scenarios");
+    pty.press(b"\x03");
+    pty.assert_given_back(0);
+}
+
+#[test]
 fn the_picker_starts_the_course_and_returns_after_it() {
     let mut pty = Pty::run(&[]);
     pty.wait_for("Scenarios");

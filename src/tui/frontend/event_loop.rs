@@ -24,6 +24,7 @@ use crate::tui::state::lesson::Progress;
 use crate::tui::state::model::{Origin, Rehearsing};
 use crate::tui::state::msg::{Effect, Msg};
 use crate::tui::state::settings::{Settings, Switch};
+use crate::tui::state::update::end_card::CardMsg;
 use crate::tui::state::update::front_end::FrontEndMsg;
 use crate::wire::Server;
 
@@ -359,6 +360,9 @@ impl App<'_> {
         if let Stage::Run(run) = &mut self.stage {
             self.visit = Visit::of(run);
             self.visit.follow_tour(run);
+            if self.library.is_some() {
+                run.send(CardMsg::OpenAtEnd);
+            }
         }
     }
 

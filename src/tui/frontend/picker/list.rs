@@ -16,6 +16,8 @@ use crate::tui::render::layout::{self, centered};
 use crate::tui::style::text;
 use crate::tui::widget::frame::{Grid, Title, inside};
 
+/// From this width on, the preview is beside the list.
+const WIDTH_BESIDE: u16 = 120;
 /// The list's share of the width, in percent, when the preview is beside it.
 const LIST_PERCENT: u16 = 58;
 /// Cells reserved for the level and the duration at the end of a row.
@@ -114,7 +116,7 @@ fn progress(picker: &Picker) -> Option<String> {
 
 /// The areas of the list and the preview, side by side or stacked.
 fn areas(body: Rect) -> [Rect; 2] {
-    if body.width >= 100 {
+    if body.width >= WIDTH_BESIDE {
         layout::columns(body, LIST_PERCENT)
     } else {
         layout::rows(body, body.height * 55 / 100)
