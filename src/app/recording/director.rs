@@ -257,7 +257,8 @@ impl Director {
         let to = time.as_millis() / 1_000 + 1;
         (idle >= IDLE_MICROS.max(micros / 3) && SimTime::from_seconds(to) < self.to).then(|| {
             format!(
-                "the recording goes on for {} s after the key script ends; `--to {to}s` stops it there",
+                "the recording goes on for {} s after the key script ends; \
+                 `--to {to}s` stops it there",
                 idle / 1_000_000
             )
         })
