@@ -22,6 +22,7 @@ mod inspect;
 mod pending;
 mod prefix;
 mod resent;
+pub(crate) mod sites;
 mod tally;
 #[cfg(test)]
 mod tests;
@@ -50,6 +51,7 @@ use entry::{Confirmation, Entry};
 use pending::Pending;
 use prefix::Prefix;
 use resent::Resent;
+use sites::{SiteKind, Sites};
 
 const PREFETCH_PRODUCERS_MIN: usize = 128;
 
@@ -86,6 +88,7 @@ pub struct Ledger {
     identities: Vec<Identity>,
     /// The records that applications resent.
     resent: Resent,
+    sites: Sites,
     /// By producer: the sum over its entries, and its refused records.
     tallies: Vec<Tally>,
     total: Tally,
@@ -105,6 +108,7 @@ impl Ledger {
             confirmation: Vec::new(),
             identities: Vec::new(),
             resent: Resent::default(),
+            sites: Sites::default(),
             tallies: Vec::new(),
             total: Tally::default(),
             sequenced: BTreeMap::new(),
@@ -148,6 +152,9 @@ impl Ledger {
             {
                 self.identity(producer).bump(stamped.at);
             }
+        }
+        for event in &batch.events {
+            self.sites.observe(event);
         }
         for trace in &batch.traces {
             self.fold_trace(trace);
@@ -340,14 +347,24 @@ impl Ledger {
             return;
         }
         let index = self.entry_index(appended.producer, appended.partition);
-        self.resent.touch(index, range.0, range.1);
+        if self.resent.touch(index, range.0, range.1) {
+            let kind = SiteKind::Duplicate(DuplicateCause::Application);
+            for ordinal in self.resent.copies(&self.entries, index, range) {
+                (self.sites).note_appended(appended, ordinal..ordinal + 1, kind);
+            }
+        }
         let entry = &mut self.entries[index as usize];
         let sequenced = self.sequenced.get(&(appended.producer, appended.partition));
         entry.is_sequenced = sequenced == Some(&true);
         let no_identity = Identity::default();
         let identity = self.identities.get(appended.producer.index());
         let identity = identity.unwrap_or(&no_identity);
-        self.pending[index as usize].append(entry, range, appended.at, identity);
+        let pending = &mut self.pending[index as usize];
+        if let Some(irregular) = pending.append(entry, range, appended.at, identity) {
+            for (ordinals, kind) in irregular {
+                self.sites.note_appended(appended, ordinals, kind);
+            }
+        }
     }
 
     fn fold_trace(&mut self, trace: &Trace) {
@@ -363,6 +380,11 @@ impl Ledger {
                 let old = (self.entry_index(trace.producer, partition), ordinal);
                 let new = self.entry_index(trace.producer, trace.partition);
                 self.resent.note(old, (new, trace.first_ordinal));
+            }
+            TraceStep::Truncated { from_offset } => self.sites.note_truncated(trace, from_offset),
+            TraceStep::Recognised { base_offset, .. } => {
+                let offsets = base_offset..base_offset + u64::from(trace.records);
+                (self.sites).note(trace.partition, offsets, SiteKind::Deduplicated, trace.at);
             }
             _ => {}
         }

@@ -4,6 +4,7 @@
 use std::ops::Range;
 
 use super::cause::{DuplicateCause, Identity, Retries};
+use super::sites::SiteKind;
 use super::tally::Tally;
 use crate::insight::interval::{CountMap, IntervalSet};
 use crate::sim::ids::ProducerIndex;
@@ -11,6 +12,9 @@ use crate::sim::time::SimTime;
 
 /// The maximum intervals of one entry, over all its sets.
 pub const RUNS_MAX: usize = 2_048;
+
+/// The ordinals of an appended batch that are duplicates or out of order.
+pub(super) type Irregular = Vec<(Range<u64>, SiteKind)>;
 
 /// Whether an acknowledgement means that a log holds the record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -91,13 +95,36 @@ impl Entry {
         (first, records): (u64, u64),
         at: SimTime,
         identity: &Identity,
-    ) {
+    ) -> Irregular {
         let (start, end, _) = self.above_floor(first, records);
+        let (mut irregular, mut next) = (Vec::new(), start);
         for (from, to, _) in self.present.positive_within(start, end) {
             let cause = self.retries.cause(from, at, identity);
             self.again[cause.index()].add(from, to, 1);
+            irregular.push((next..from, SiteKind::Reordered));
+            irregular.push((from..to, SiteKind::Duplicate(cause)));
+            next = to;
         }
+        irregular.push((next..end, SiteKind::Reordered));
+        let reordered = self.reordered;
         self.put(start, end);
+        irregular.retain(|(ordinals, kind)| {
+            !ordinals.is_empty() && (*kind != SiteKind::Reordered || reordered < self.reordered)
+        });
+        irregular
+    }
+
+    /// The acknowledged ones of these records that are in no log; `None` if some are settled.
+    pub(super) fn lost_within(&self, ordinals: &Range<u64>) -> Option<u64> {
+        let counted = self.counted(ordinals.start, ordinals.end);
+        (!self.is_settled(ordinals.start))
+            .then_some(counted.acknowledged_lost + counted.unconfirmed)
+    }
+
+    /// Whether any of these records failed or was abandoned.
+    pub(super) fn has_failed_within(&self, ordinals: &Range<u64>) -> bool {
+        let sets = [&self.failed, &self.abandoned];
+        (sets.iter()).any(|set| set.count_within(ordinals.start, ordinals.end) > 0)
     }
 
     /// Whether a log holds a record that is not settled.

@@ -2,7 +2,7 @@
 //! range, so a healthy partition costs one update per recount, however many batches it gets.
 
 use super::cause::Identity;
-use super::entry::Entry;
+use super::entry::{Entry, Irregular};
 use crate::sim::time::SimTime;
 
 /// Ranges of ordinals, end excluded; an empty one starts where it ends.
@@ -18,14 +18,15 @@ pub(super) struct Pending {
 
 impl Pending {
     /// Records an appended batch. One that does not continue the log is applied at once, because
-    /// whether it is a duplicate or out of order depends on the log's current content.
+    /// whether it is a duplicate or out of order depends on the log's current content. Only such
+    /// a batch has a result.
     pub(super) fn append(
         &mut self,
         entry: &mut Entry,
         (first, records): (u64, u64),
         at: SimTime,
         identity: &Identity,
-    ) {
+    ) -> Option<Irregular> {
         let end = first.saturating_add(records);
         let is_empty = self.appended.0 == self.appended.1;
         if !is_empty && first == self.appended.1 {
@@ -34,9 +35,11 @@ impl Pending {
             self.appended = (first, end);
         } else {
             self.enter_appended(entry);
-            entry.append_again((first, records), at, identity);
+            let irregular = entry.append_again((first, records), at, identity);
             self.reached = entry.log_end();
+            return Some(irregular);
         }
+        None
     }
 
     pub(super) fn acknowledge(&mut self, entry: &mut Entry, first: u64, records: u64) {

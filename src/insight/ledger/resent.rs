@@ -46,15 +46,36 @@ impl Resent {
         self.dirty.push(group);
     }
 
-    /// Marks the groups of appended or truncated records for a recount.
-    pub(super) fn touch(&mut self, entry: u32, first: u64, records: u64) {
+    /// Marks the groups of appended or truncated records for a recount. Returns whether the entry
+    /// has members of any group.
+    pub(super) fn touch(&mut self, entry: u32, first: u64, records: u64) -> bool {
         if let Some(members) = self.members.get(entry as usize)
             && !members.is_empty()
         {
             let range = first..first.saturating_add(records);
             self.dirty
                 .extend(members.range(range).map(|(_, group)| *group));
+            return true;
         }
+        false
+    }
+
+    /// The ordinals of a batch that is being appended for which a log has another group member.
+    #[cold]
+    pub(super) fn copies(
+        &self,
+        entries: &[Entry],
+        entry: u32,
+        (first, records): (u64, u64),
+    ) -> Vec<u64> {
+        let members = self.members[entry as usize].range(first..first.saturating_add(records));
+        let copies = members.filter(|&(&ordinal, &group)| {
+            let mut others = self.groups[group as usize].members.iter();
+            others.any(|&(of, at)| {
+                (of, at) != (entry, ordinal) && entries[of as usize].is_present(at)
+            })
+        });
+        copies.map(|(ordinal, _)| *ordinal).collect()
     }
 
     /// Recounts the marked groups. Returns the entries whose counts changed.

@@ -79,7 +79,7 @@ impl Simulation {
         self.noted_record(index, (batch.producer, ordinal))
     }
 
-    pub(super) fn noted_record(
+    pub(crate) fn noted_record(
         &self,
         index: PartitionIndex,
         (producer, ordinal): (ProducerIndex, u64),

@@ -2,6 +2,7 @@
 //! and keys, for the dashboard, tools and reports.
 
 use std::borrow::Cow;
+use std::ops::Range;
 
 use crate::compact::{Sort, SortedSet};
 use crate::kafka::metric_name::{
@@ -167,6 +168,18 @@ impl Simulation {
                 BrokerRole::Broker
             },
         }
+    }
+
+    /// Whether a broker's process has ended, whether or not the controller has fenced it.
+    pub(crate) fn is_broker_down(&self, index: BrokerIndex) -> bool {
+        let broker = self.cluster.broker(index);
+        broker.is_stopping_or_down() && !broker.is_serving()
+    }
+
+    /// The latest ranges of offsets that a group passed over without consuming them.
+    pub(crate) fn skipped_by(&self, group: GroupIndex, partition: TopicPartition) -> &[Range<u64>] {
+        let covered = self.coverage.of(group).get(&partition);
+        covered.map_or(&[], |covered| &covered.gaps)
     }
 
     /// The transactional batches and markers of a partition that are remembered, in order.

@@ -20,7 +20,7 @@ pub(crate) struct Covered {
     /// Offsets that were passed over, or deleted with their topic, without being consumed.
     pub(crate) skipped: u64,
     /// The latest skipped ranges.
-    gaps: Vec<Range<u64>>,
+    pub(crate) gaps: Vec<Range<u64>>,
 }
 
 impl Coverage {

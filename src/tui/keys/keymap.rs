@@ -39,7 +39,11 @@ impl When {
             Self::Paused => model.life == Life::Going && model.pace.motion == Motion::Paused,
             Self::Going => model.life == Life::Going,
             Self::NotRealTime => model.life == Life::Going && model.pace.speed != Speed::REAL,
-            Self::SeveralProducers => model.producers > 1 && model.focus.is_of_one_producer(),
+            // Left and Right also pan the log view.
+            Self::SeveralProducers => {
+                (model.producers > 1 && model.focus.is_of_one_producer())
+                    || model.view().is_reading_log(model.focus)
+            }
             Self::Small => model.detail == Detail::Dashboard,
             Self::Expanded => model.detail == Detail::Expanded,
             Self::Closable => {
@@ -138,7 +142,10 @@ pub fn offered(context: Context, model: Option<&Model>) -> impl Iterator<Item = 
         // Fork and save stay bound in operator mode, so that they can explain their refusal.
         let waits =
             model.is_some_and(Model::is_on_call) && matches!(binding.msg, Msg::Fork | Msg::Save);
+        let pans = binding.when == When::SeveralProducers
+            && model.is_some_and(|model| model.view().is_reading_log(model.focus));
         binding.context == context
+            && !pans
             && !binding.footer.is_empty()
             && !model.is_some_and(|it| is_disabled_on_call(&binding.msg, it))
             && !waits

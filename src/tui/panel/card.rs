@@ -11,6 +11,14 @@ use crate::tui::state::pane::Pane;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
 
+/// The simplifications of the log view, which pane 4 offers beside either of its other contents.
+const LOG_VIEW: &str = "The partition log is the simulator's own state: no real tool shows a \
+    stopped broker's log, or which records were acknowledged. A long log keeps only its last 64 \
+    batches and no keys, unless its topic sets `history`. The latest 8 truncations and 128 ranges \
+    of duplicated or reordered records keep their offsets; failed records are located only among \
+    the last 512 offsets. To scale, a mark takes at least one cell, and a cell shows the first 4 \
+    transactions in it. All replicas share one log start offset and are compacted together.";
+
 const fn pane_name(content: &Content) -> PaneName {
     match content {
         Content::Usual(Pane::Fill) => PaneName::Fill,
@@ -35,6 +43,10 @@ pub fn lines(theme: &Theme, content: &Content, width: u16) -> Vec<Line<'static>>
     let paragraph = |text: &str| text::styled(text::wrap(text, width), styles.text.plain);
     let card = FIDELITY.cards.iter().find(|it| it.pane == pane);
     let mut lines = paragraph(card.map_or("", |it| &it.figures));
+    if matches!(pane, PaneName::Markers | PaneName::Consumers) {
+        lines.push(Line::default());
+        lines.extend(paragraph(LOG_VIEW));
+    }
     let levels = [
         (Level::Exact, styles.tone.good),
         (Level::Approximated, styles.tone.warn),

@@ -1,12 +1,6 @@
-//! The offset view of the dashboard's transaction markers pane: a lane per partition, and the state
-//! of each transactional id. The view by time is in `timeline`.
-//!
-//! A lane shows the tail of the log, newest on the right. A transaction's records are grouped, with
-//! a glyph for open, committed or aborted, and markers are letters in reverse video. Below are the
-//! offsets, with the last stable offset and the high watermark. To fit, the pane drops first the
-//! coordinator's log, then the owners, then the offsets; the rest scrolls.
+//! The dashboard's transaction markers pane: the title that its views share, and the partitions'
+//! logs that a tall pane shows below its `timeline`.
 
-mod lane;
 mod owner;
 pub(crate) mod timeline;
 
@@ -17,9 +11,8 @@ use ratatui::widgets::Widget;
 
 use crate::compact::Sort;
 use crate::kafka::transaction::TransactionState;
-use crate::sim::ids::PartitionIndex;
-use crate::sim::view::{TransactionView, TransactionalClientView};
-use crate::tui::panel::{Panel, list};
+use crate::sim::view::TransactionView;
+use crate::tui::panel::{Panel, list, partition_log};
 use crate::tui::render::scene::Scene;
 use crate::tui::state::model::Extent;
 use crate::tui::state::pane::Pane;
@@ -28,30 +21,13 @@ use crate::tui::style::theme::Theme;
 
 /// The text shown if no producer is transactional.
 const NONE: &str = "no transactional producers";
-/// The maximum number of partitions read per frame.
-const PARTITIONS_MAX: usize = 200;
-/// The maximum number of transactional ids read per frame.
-const IDS_MAX: usize = 100;
 
-/// The level of detail. Each level includes the previous ones.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Detail {
-    /// A line for each id and each lane.
-    Lines,
-    /// Offsets below the lanes.
-    Offsets,
-    /// The producers that own, or owned, an id.
-    Owners,
-    /// The coordinator's records in `__transaction_state`.
-    Log,
-}
-
-/// The content of the offset view.
+/// The logs of a run with transactions, by offset.
 #[derive(Debug)]
 pub struct Markers<'a> {
     /// The colours and glyphs to draw with.
     pub theme: &'a Theme,
-    /// The lines of ids and lanes; empty if no producer is transactional.
+    /// The lines of the log view; empty if no producer is transactional.
     pub lines: Vec<Line<'static>>,
     /// Transactions that are open or being ended.
     pub open: usize,
@@ -70,7 +46,11 @@ impl<'a> Markers<'a> {
             theme: scene.theme(),
             open,
             hanging,
-            lines: lines(scene, &transactions, area),
+            lines: if scene.config().is_transactional() {
+                partition_log::LogPane::read(scene, area).lines
+            } else {
+                Vec::new()
+            },
             first: scene.model.scroll[Pane::Markers.index()],
         }
     }
@@ -121,76 +101,6 @@ fn title(theme: &Theme, counts: Option<(usize, usize)>) -> Line<'static> {
         Span::styled(text, styles.tone.warn)
     });
     [Some(open), hanging].into_iter().flatten().collect()
-}
-
-/// The pane's lines, at the highest level of detail that fits.
-fn lines(scene: &Scene<'_>, transactions: &[TransactionView], area: Rect) -> Vec<Line<'static>> {
-    if !scene.config().is_transactional() {
-        return Vec::new();
-    }
-    let simulation = scene.session.simulation();
-    let partitions = simulation
-        .partitions()
-        .filter(|&index| simulation.has_transactions(index))
-        .filter(|&index| scene.shows(Pane::Markers, || simulation.partition_name(index)));
-    let partitions: Vec<PartitionIndex> = partitions.take(PARTITIONS_MAX).collect();
-    let ids = &transactions[..transactions.len().min(IDS_MAX)];
-    let clients = simulation.transactional_clients();
-    let levels = [Detail::Log, Detail::Owners, Detail::Offsets, Detail::Lines];
-    // With few lanes, keep the offsets even if the pane has to scroll.
-    let few = partitions.len() * 4 <= usize::from(area.height);
-    let least = if few { Detail::Offsets } else { Detail::Lines };
-    let mut lines = Vec::new();
-    for detail in levels.into_iter().filter(|&detail| detail >= least) {
-        lines = in_detail(scene, ids, &clients, &partitions, area.width, detail);
-        if lines.len() <= usize::from(area.height) {
-            break;
-        }
-    }
-    if !partitions.is_empty() {
-        let spare = usize::from(area.height).saturating_sub(lines.len());
-        lines.extend(
-            lane::legend(scene.theme(), area.width)
-                .into_iter()
-                .take(spare),
-        );
-    }
-    lines
-}
-
-fn in_detail(
-    scene: &Scene<'_>,
-    ids: &[TransactionView],
-    clients: &[TransactionalClientView],
-    partitions: &[PartitionIndex],
-    width: u16,
-    detail: Detail,
-) -> Vec<Line<'static>> {
-    let mut of_ids = Vec::new();
-    for view in ids {
-        let head = owner::head(scene, view, ids, width);
-        if !scene.shows(Pane::Markers, || head.to_string()) {
-            continue;
-        }
-        of_ids.push(head);
-        if detail >= Detail::Owners {
-            of_ids.extend(owner::owners(scene, (view, clients), width));
-        }
-        if detail >= Detail::Log {
-            of_ids.extend(owner::log(scene, view, width));
-        }
-    }
-    if ids.is_empty() {
-        let text = "no transactional.id initialized yet";
-        of_ids.push(Line::styled(text, scene.theme().styles.text.dim));
-    }
-    let of_lanes = lane::lanes(scene, partitions, width, detail);
-    // Many ids would hide the lanes.
-    if ids.len() > 3 {
-        of_lanes.into_iter().chain(of_ids).collect()
-    } else {
-        of_ids.into_iter().chain(of_lanes).collect()
-    }
 }
 
 impl Panel for Markers<'_> {

@@ -56,6 +56,8 @@ pub(crate) struct ViewState {
     pub(crate) service: Option<(u16, u16)>,
     pub(crate) charted: Vec<MetricId>,
     pub(crate) logs: LogsView,
+    /// What the user did to the log view of the selected partition, in order.
+    pub(crate) log_moves: Vec<LogMove>,
     pub(crate) shift: Shift,
     /// Set in a rehearsal that a person plays.
     pub(crate) console: Option<Console>,
@@ -99,6 +101,15 @@ pub(crate) struct ViewState {
     pub(crate) time: TimeSource,
     /// `Mode::Plain` if the front end is plain mode, which adds words to the prompt.
     pub(crate) front_end: Option<Mode>,
+}
+
+/// One step of the log view away from the offsets that it chooses by itself.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum LogMove {
+    ZoomIn,
+    ZoomOut,
+    Left,
+    Right,
 }
 
 /// The clock that advances the run.

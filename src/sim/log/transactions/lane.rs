@@ -36,6 +36,22 @@ impl Run {
 }
 
 impl Partition {
+    /// The run that has `offset`, which must be in the log.
+    pub(crate) fn run_at(&self, offset: u64) -> Run {
+        let states = self.transactions();
+        let extent = states.map_or(0..u64::MAX, |states| states.extent_at(offset));
+        let what = states.and_then(|states| match states.marker_at(offset) {
+            Some(marker) => Some(RunKind::Marker(marker.producer, marker.result)),
+            None => (states.fate(offset)).map(|(producer, fate)| RunKind::Records(producer, fate)),
+        });
+        let start = extent.start.max(self.log.start_offset());
+        Run {
+            offset: start,
+            offsets: extent.end.min(self.log.end_offset()).saturating_sub(start),
+            what: what.unwrap_or(RunKind::Plain),
+        }
+    }
+
     /// The last runs of the log, in order of offsets; `most` of them at most.
     pub fn lane(&self, most: usize) -> Vec<Run> {
         let (start, end) = (self.log.start_offset(), self.log.end_offset());

@@ -9,6 +9,7 @@
 //! transactional batches.
 
 use std::collections::VecDeque;
+use std::ops::Range;
 
 use crate::compact::SortedMap;
 use crate::kafka::error::ErrorCode;
@@ -403,6 +404,18 @@ impl ProducerStates {
     /// The kept transactional batches and markers, newest first.
     pub fn entries_from_last(&self) -> impl Iterator<Item = TransactionalEntry> + '_ {
         self.entries.iter().rev().map(Entry::view)
+    }
+
+    /// The offsets around `offset` that hold one marker, adjacent records of one transaction, or
+    /// nothing transactional.
+    pub(crate) fn extent_at(&self, offset: u64) -> Range<u64> {
+        match self.index.spans(offset..u64::MAX).next().map(Span::offsets) {
+            Some(span) if span.contains(&offset) => span,
+            next => {
+                let start = self.index.end_before(offset).unwrap_or(0);
+                start..next.map_or(u64::MAX, |span| span.start)
+            }
+        }
     }
 
     fn span_at(&self, offset: u64) -> Option<&Span> {

@@ -1,9 +1,10 @@
 //! The selected row of a dashboard pane. It is held by identity, so it stays selected while a table
 //! reorders.
 
-use super::ViewState;
+use super::{LogMove, ViewState};
 use crate::sim::ids::{BrokerIndex, ConsumerIndex, GroupIndex, PartitionIndex, TopicIndex};
 use crate::sim::time::SimTime;
+use crate::tui::state::pane::Pane;
 
 /// Identifies a row.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -42,6 +43,20 @@ impl RowKey {
 }
 
 impl ViewState {
+    /// Whether the focused pane shows the log view, which alone lists partitions in pane 4.
+    pub(crate) fn is_reading_log(&self, focus: Pane) -> bool {
+        focus == Pane::Markers && matches!(self.rows.first(), Some(RowKey::Partition(_)))
+    }
+
+    /// Zooms or pans the log view. This selects its partition, so that `Esc` undoes all moves.
+    pub(in crate::tui::state) fn move_log(&mut self, step: LogMove) {
+        if self.selected.is_none() {
+            self.selected = self.rows.first().copied();
+            self.log_moves.clear();
+        }
+        self.log_moves.push(step);
+    }
+
     /// The selected row, or else the first, if Enter opens it.
     pub(crate) fn row_to_open(&self) -> Option<RowKey> {
         let row = self.selected.or(self.rows.first().copied())?;

@@ -79,6 +79,15 @@ impl TransactionIndex {
             .take_while(move |span| span.offsets().start < offsets.end)
     }
 
+    /// The end of the last span that ends at or before `offset`.
+    pub(super) fn end_before(&self, offset: u64) -> Option<u64> {
+        let chunks = (self.chunks_before(offset) + 1).min(self.chunks.len());
+        self.chunks.range(..chunks).rev().find_map(|chunk| {
+            let spans = chunk.partition_point(|span| span.offsets().end <= offset);
+            Some(chunk[..spans].last()?.offsets().end)
+        })
+    }
+
     /// Removes everything at and after `offset`.
     pub(super) fn truncate(&mut self, offset: u64) {
         let kept = self

@@ -3,6 +3,7 @@
 
 use clap::ValueEnum;
 
+use crate::command::prompt::Mode;
 use crate::tui::state::listing::Listing;
 use crate::tui::state::model::{Detail, Layer, Model, Notice, Rehearsing, Sheet};
 use crate::tui::state::msg::{Msg, Scroll};
@@ -10,10 +11,13 @@ use crate::tui::state::pane::Pane;
 use crate::tui::state::preset::Preset;
 use crate::tui::state::settings::{Setting, cycle, word};
 use crate::tui::state::tour;
-use crate::tui::state::view::Help;
+use crate::tui::state::view::{Help, LogMove};
 use crate::tui::state::zoom::Zoom;
 
 pub(super) fn update(model: &mut Model, msg: &Msg) {
+    if let Some(step) = log_move(model, msg) {
+        return model.view_mut().move_log(step);
+    }
     let whole = model.view().axis_span.unwrap_or(model.run);
     match *msg {
         Msg::Help => model.open(Sheet::Help),
@@ -82,6 +86,19 @@ pub(super) fn update(model: &mut Model, msg: &Msg) {
     }
 }
 
+/// What a key does to the log view, while that has the focus.
+fn log_move(model: &Model, msg: &Msg) -> Option<LogMove> {
+    let view = model.view();
+    match msg {
+        _ if !view.is_reading_log(model.focus) || view.front_end == Some(Mode::Plain) => None,
+        Msg::ZoomIn => Some(LogMove::ZoomIn),
+        Msg::ZoomOut => Some(LogMove::ZoomOut),
+        Msg::ProducerPrevious => Some(LogMove::Left),
+        Msg::ProducerNext => Some(LogMove::Right),
+        _ => None,
+    }
+}
+
 /// Switches between the overview and the scenario's own panes.
 fn toggle_overview(model: &mut Model) {
     let is_overview =
@@ -136,6 +153,7 @@ fn zoom_to(model: &mut Model, zoom: Zoom) {
 fn scroll(model: &mut Model, by: Scroll) {
     let pane = model.focus;
     if model.layer == Layer::None && !model.view().rows.is_empty() {
+        model.view_mut().log_moves.clear();
         model.select(if pane == Pane::Events {
             reversed(by)
         } else {

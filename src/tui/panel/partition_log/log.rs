@@ -1,0 +1,336 @@
+//! Gathers what the log view knows of a partition, from the engine, the ledger and the consumer
+//! groups, and judges how interesting each partition is. Nothing here reads a whole log.
+
+use std::borrow::Cow;
+use std::ops::Range;
+
+use crate::compact::SortedMap;
+use crate::insight::ledger::sites::{Cut, PartitionSites, Site, SiteKind};
+use crate::insight::ledger::{Ledger, Tally};
+use crate::kafka::transaction::ProducerIdAndEpoch;
+use crate::sim::Simulation;
+use crate::sim::ids::{GroupIndex, PartitionIndex, TopicIndex};
+use crate::sim::log::partition::{Partition, Replica};
+use crate::sim::time::{SimSpan, SimTime};
+use crate::sim::view::{GroupPartitionView, GroupView, PartitionView, TransactionView};
+use crate::tui::render::scene::Scene;
+
+/// Failed records are looked for among this many of a log's last offsets.
+const FAILED_OFFSETS_MAX: u64 = 512;
+
+/// Why a partition is worth showing, in rising order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Interest {
+    Empty,
+    Records,
+    Transactions,
+    UnderReplicated,
+    /// Records were compacted away, aborted or deduplicated, or truncated without a loss.
+    Filtered,
+    /// It cannot be written or read to its end.
+    Blocked,
+    /// Records were duplicated, reordered, skipped or stored despite an error.
+    Irregular,
+    Lost,
+}
+
+/// What the partitions of one frame share.
+pub(super) struct Cluster<'a> {
+    pub(super) scene: &'a Scene<'a>,
+    pub(super) partitions: Cow<'a, [PartitionView]>,
+    groups: Cow<'a, [GroupView]>,
+    /// The coordinators' transactions, if any other one is hanging and that is no secret.
+    listed: Option<Vec<TransactionView>>,
+    /// By topic: the input records that its consume-transform-produce applications sent again.
+    pub(super) reprocessed: SortedMap<TopicIndex, u64>,
+    /// Whether the ledger has counted a record as lost, or as stored without an acknowledgement.
+    has_unlocated_harm: bool,
+}
+
+impl<'a> Cluster<'a> {
+    pub(super) fn read(scene: &'a Scene<'a>) -> Self {
+        let (simulation, insight) = (scene.session.simulation(), scene.session.insight());
+        let config = scene.config();
+        let (partitions, groups) = if scene.is_fleet() {
+            (insight.partitions().into(), insight.groups().into())
+        } else {
+            let partitions = simulation.partitions();
+            let groups = config.group_indices().map(|group| simulation.group(group));
+            let partitions = partitions.map(|index| simulation.partition_state(index));
+            (partitions.collect(), groups.collect())
+        };
+        let has_hanging = config.is_transactional()
+            && !scene.is_secret()
+            && simulation.hanging_transactions() > 0;
+        let mut reprocessed = SortedMap::new();
+        for group in config.group_indices() {
+            let totals = simulation.source_totals(group);
+            if let Some(totals) = totals.filter(|totals| totals.duplicates > 0)
+                && let Some(source) = simulation.sources_of(group).next()
+                && let Some(load) = config.producers[source.producer.index()].loads.first()
+            {
+                *reprocessed.entry(load.topic).or_default() += totals.duplicates;
+            }
+        }
+        let total = insight.ledger().total();
+        Self {
+            scene,
+            partitions,
+            groups,
+            listed: has_hanging.then(|| simulation.transactions()),
+            reprocessed,
+            has_unlocated_harm: total.acknowledged_lost + stored_unacknowledged(&total) > 0,
+        }
+    }
+
+    /// In a fleet, this reads only the sampled view and the partitions that have sites.
+    pub(super) fn interest(&self, view: &PartitionView) -> Interest {
+        let (simulation, index) = (self.scene.session.simulation(), view.index);
+        let ledger = self.scene.session.insight().ledger();
+        let (sites, is_small) = (ledger.sites_of(index), !self.scene.is_fleet());
+        let tally = if sites.is_some() || (is_small && self.has_unlocated_harm) {
+            ledger.of_partition(index)
+        } else {
+            Tally::default()
+        };
+        let is_skipped =
+            |group: &GroupView| !simulation.skipped_by(group.index, index.name()).is_empty();
+        let offsets = view.log_end_offset - view.log_start_offset;
+        let is_unstable = view.last_stable_offset < view.high_watermark;
+        if tally.acknowledged_lost > 0 {
+            Interest::Lost
+        } else if tally.duplicated + tally.reordered + stored_unacknowledged(&tally) > 0
+            || (offsets > 0 && self.reprocessed.contains_key(&view.topic))
+            || (is_small && self.groups.iter().any(is_skipped))
+        {
+            Interest::Irregular
+        } else if view.leader.is_none()
+            || view.isr.len() < view.min_isr
+            || (is_unstable && self.blocker(index).is_some_and(|open| open.is_hanging))
+        {
+            Interest::Blocked
+        } else if sites.is_some() || view.records_kept < offsets {
+            Interest::Filtered
+        } else if view.records_in == 0 {
+            Interest::Empty
+        } else if view.isr.len() < view.replicas.len() {
+            Interest::UnderReplicated
+        } else if is_small && simulation.has_transactions(index) {
+            Interest::Transactions
+        } else {
+            Interest::Records
+        }
+    }
+
+    fn blocker(&self, index: PartitionIndex) -> Option<Blocker> {
+        let partition = self.scene.session.simulation().partition_log(index);
+        let open = partition.transactions()?.open();
+        let (producer, offset) = open.min_by_key(|(_, offset)| *offset)?;
+        let lists = |view: &TransactionView| {
+            view.producer.0 == producer.0 && view.partitions.contains(&index)
+        };
+        let first = partition.log.batches_from(offset).next();
+        let first = first.filter(|batch| batch.base_offset <= offset);
+        (offset == partition.last_stable_offset()).then(|| Blocker {
+            producer,
+            age: first.map(|batch| self.scene.now().since(batch.appended)),
+            is_hanging: (self.listed.as_ref()).is_some_and(|listed| !listed.iter().any(lists)),
+        })
+    }
+}
+
+/// The records in a log that failed, or whose process ended before their delivery result.
+fn stored_unacknowledged(tally: &Tally) -> u64 {
+    tally.failed_present + tally.abandoned_present
+}
+
+/// The open transaction at the last stable offset.
+#[derive(Clone, Copy)]
+pub(super) struct Blocker {
+    pub(super) producer: ProducerIdAndEpoch,
+    /// The time since its first append here; `None` if that batch is summarized.
+    pub(super) age: Option<SimSpan>,
+    /// Whether no coordinator lists it.
+    pub(super) is_hanging: bool,
+}
+
+/// One consumer group in one partition.
+pub(super) struct Reader<'a> {
+    pub(super) group: GroupIndex,
+    pub(super) progress: GroupPartitionView,
+    pub(super) skipped: &'a [Range<u64>],
+    /// The number of records that it read before they were truncated.
+    pub(super) read_and_cut: u64,
+}
+
+/// One partition.
+pub(super) struct Log<'a> {
+    pub(super) cluster: &'a Cluster<'a>,
+    pub(super) scene: &'a Scene<'a>,
+    pub(super) partition: &'a Partition,
+    pub(super) view: PartitionView,
+    pub(super) tally: Tally,
+    /// The irregular offsets that retention has not deleted, oldest first within each kind.
+    pub(super) sites: Vec<Site>,
+    pub(super) cuts: Vec<&'a Cut>,
+    pub(super) last_abort: Option<u64>,
+    pub(super) blocker: Option<Blocker>,
+    pub(super) readers: Vec<Reader<'a>>,
+    pub(super) is_selected: bool,
+}
+
+impl<'a> Log<'a> {
+    pub(super) fn read(cluster: &'a Cluster<'a>, index: PartitionIndex) -> Self {
+        let scene = cluster.scene;
+        let (simulation, ledger) = (scene.session.simulation(), scene.session.insight().ledger());
+        let (partition, view) = (
+            simulation.partition_log(index),
+            simulation.partition_state(index),
+        );
+        let known = ledger.sites_of(index);
+        let created = created(simulation, partition);
+        let is_current = |offsets: &Range<u64>, at: SimTime| {
+            created <= at && view.log_start_offset < offsets.end
+        };
+        let sites = known.iter().flat_map(|known| &known.sites);
+        let sites = sites.filter(|site| is_current(&site.offsets, site.at));
+        let cuts = known.into_iter().flat_map(|known| &known.cuts);
+        let tally = ledger.of_partition(index);
+        let mut sites: Vec<_> = sites.cloned().collect();
+        if stored_unacknowledged(&tally) > 0 {
+            sites.extend(unacknowledged(ledger, index, partition));
+        }
+        let readers = cluster.groups.iter();
+        Self {
+            cluster,
+            scene,
+            partition,
+            tally,
+            sites,
+            cuts: cuts
+                .filter(|cut| is_current(&cut.offsets, cut.at))
+                .collect(),
+            last_abort: known.and_then(|known| known.last_abort),
+            blocker: cluster.blocker(index),
+            readers: (readers.filter_map(|group| reader(scene, group, index, known))).collect(),
+            view,
+            is_selected: false,
+        }
+    }
+
+    pub(super) fn simulation(&self) -> &'a Simulation {
+        self.scene.session.simulation()
+    }
+
+    /// The offsets that the log has, and those that a replica, truncation or reader adds to them.
+    pub(super) fn bounds(&self) -> Range<u64> {
+        let skipped = self.readers.iter().flat_map(|reader| reader.skipped);
+        let start = skipped.fold(self.view.log_start_offset, |start, gap| {
+            start.min(gap.start)
+        });
+        let replicas = self.partition.replicas.iter();
+        let ends = replicas.map(|replica| replica.end_offset);
+        let ends = ends.chain(self.cuts.iter().map(|cut| cut.offsets.end));
+        start..ends.fold(self.view.log_end_offset, u64::max)
+    }
+
+    /// The offsets at which a replica has other records than the log.
+    pub(super) fn tail(&self, replica: &Replica) -> Range<u64> {
+        self.partition.shared_end(replica)..replica.end_offset
+    }
+
+    /// The leader's replica, or without one the replica that has most of the log.
+    pub(super) fn fullest(&self) -> Option<&'a Replica> {
+        let partition = self.partition;
+        let replicas = partition.replicas.iter().rev();
+        replicas.max_by_key(|replica| {
+            (
+                partition.is_led_by(replica.broker),
+                partition.shared_end(replica),
+            )
+        })
+    }
+
+    /// The acknowledged records that were lost with these truncated offsets, if that is known.
+    pub(super) fn lost_in(&self, offsets: &Range<u64>) -> Option<u64> {
+        let mut cuts = self.cuts.iter();
+        let cut = cuts.rfind(|cut| cut.offsets.start == offsets.start)?;
+        let ledger = self.scene.session.insight().ledger();
+        ledger.lost_in(self.view.index, cut, offsets.end)
+    }
+
+    /// The end of the offsets that the log cleaner has compacted.
+    pub(super) fn cleaned_end(&self) -> u64 {
+        match self.partition.compaction {
+            Some(_) => self.partition.log.oldest_remembered(),
+            None => self.view.log_start_offset,
+        }
+    }
+}
+
+/// A time that separates the events of a partition from those of a deleted one of its name.
+fn created(simulation: &Simulation, partition: &Partition) -> SimTime {
+    if simulation.deletions_of(partition.topic) == 0 {
+        return SimTime::ZERO;
+    }
+    let first = partition.segments.list().iter().next();
+    first.map_or(simulation.now(), |segment| segment.first_at)
+}
+
+fn reader<'a>(
+    scene: &'a Scene<'a>,
+    group: &GroupView,
+    index: PartitionIndex,
+    sites: Option<&PartitionSites>,
+) -> Option<Reader<'a>> {
+    let partitions = &group.partitions;
+    let found = partitions.binary_search_by_key(&index.name(), |view| view.partition.name());
+    let consumers = &scene.config().consumers;
+    let read = sites
+        .into_iter()
+        .flat_map(|sites| sites.read_and_cut.iter());
+    let read = read.filter(|(consumer, _)| {
+        (consumers.get(consumer.index())).is_some_and(|consumer| consumer.group == group.index)
+    });
+    Some(Reader {
+        group: group.index,
+        progress: partitions[found.ok()?],
+        skipped: (scene.session.simulation()).skipped_by(group.index, index.name()),
+        read_and_cut: read.map(|(_, offsets)| length(offsets)).sum(),
+    })
+}
+
+/// The last kept batches whose producer has no successful delivery result for them.
+fn unacknowledged(ledger: &Ledger, index: PartitionIndex, partition: &Partition) -> Vec<Site> {
+    let from = partition
+        .log
+        .end_offset()
+        .saturating_sub(FAILED_OFFSETS_MAX);
+    let mut sites: Vec<Site> = Vec::new();
+    for batch in partition.log.batches_from(from) {
+        let ordinals = batch.first_ordinal..batch.first_ordinal + u64::from(batch.records);
+        if !ledger.is_unacknowledged((batch.producer, index), &ordinals) {
+            continue;
+        }
+        match sites.last_mut() {
+            Some(last) if last.offsets.end == batch.base_offset => {
+                last.offsets.end = batch.end_offset();
+            }
+            _ => sites.push(Site {
+                offsets: batch.base_offset..batch.end_offset(),
+                kind: SiteKind::Unacknowledged,
+                at: batch.appended,
+            }),
+        }
+    }
+    sites
+}
+
+/// The number of offsets in a range; 0 if it ends before it starts.
+pub(super) const fn length(offsets: &Range<u64>) -> u64 {
+    offsets.end.saturating_sub(offsets.start)
+}
+
+pub(super) const fn overlap(one: &Range<u64>, other: &Range<u64>) -> bool {
+    one.start < other.end && other.start < one.end
+}

@@ -1,0 +1,141 @@
+//! One line of cells on the log view's offset axis, and labels that point at such cells from below.
+
+use std::borrow::Cow;
+use std::cmp::Reverse;
+use std::ops::Range;
+
+use ratatui::style::Style;
+use ratatui::text::Span;
+
+use crate::compact::Sort;
+use crate::tui::style::text;
+use crate::tui::style::theme::Theme;
+
+/// The most lines of one group of labels.
+const LABEL_LINES_MAX: usize = 3;
+const BLANK: &str = " ";
+
+/// A text is in its first cell, and the others that it covers are empty. So texts are written after
+/// glyphs, and never over each other.
+#[derive(Clone)]
+pub(super) struct Strip(Vec<(Cow<'static, str>, Style)>);
+
+impl Strip {
+    pub(super) fn new(width: u16) -> Self {
+        Self(vec![(BLANK.into(), Style::new()); width.into()])
+    }
+
+    pub(super) fn width(&self) -> u16 {
+        self.0.len() as u16
+    }
+
+    pub(super) fn fill(&mut self, cells: Range<u16>, glyph: &'static str, style: Style) {
+        for cell in self
+            .0
+            .iter_mut()
+            .take(cells.end.into())
+            .skip(cells.start.into())
+        {
+            *cell = (glyph.into(), style);
+        }
+    }
+
+    /// Writes a text from cell `x` on, as much of it as fits.
+    pub(super) fn put(&mut self, x: u16, text: &str, style: Style) {
+        let text = text::fit(text, self.width().saturating_sub(x), "");
+        if !text.is_empty() {
+            self.fill(x..x + text::width(&text), "", style);
+            self.0[usize::from(x)].0 = text.into_owned().into();
+        }
+    }
+
+    /// Whether these cells exist and are blank.
+    pub(super) fn is_blank(&self, cells: Range<u16>) -> bool {
+        let cells = self.0.get(cells.start.into()..cells.end.into());
+        cells.is_some_and(|cells| cells.iter().all(|(glyph, _)| glyph == BLANK))
+    }
+
+    /// Writes the first of `texts` that fits beside `cells`, or else the last one over them.
+    pub(super) fn label(&mut self, cells: Range<u16>, texts: &[String], style: Style) {
+        for text in texts {
+            let width = text::width(text);
+            if cells.end + 1 + width <= self.width() {
+                self.fill(cells.end..cells.end + width + 2, BLANK, style);
+                return self.put(cells.end + 1, text, style);
+            }
+            if width < cells.start {
+                self.fill(
+                    cells.start.saturating_sub(width + 2)..cells.start,
+                    BLANK,
+                    style,
+                );
+                return self.put(cells.start - width - 1, text, style);
+            }
+        }
+        if let Some(text) = texts.last() {
+            let text = format!(" {text} ");
+            let x = (cells.start + 2).min(self.width().saturating_sub(text::width(&text)));
+            self.put(x, &text, style);
+        }
+    }
+
+    pub(super) fn spans(self) -> Vec<Span<'static>> {
+        let mut spans: Vec<Span<'_>> = Vec::new();
+        for (glyph, style) in self.0 {
+            match spans.last_mut() {
+                Some(last) if last.style == style => last.content.to_mut().push_str(&glyph),
+                _ => spans.push(Span::styled(glyph, style)),
+            }
+        }
+        spans
+    }
+}
+
+/// A text below the cell that it describes.
+pub(super) struct Label {
+    /// `None` for a text about offsets that are not on the axis.
+    pub(super) x: Option<u16>,
+    /// Its wordings, the longest first.
+    pub(super) texts: Vec<String>,
+    pub(super) style: Style,
+}
+
+/// Lays out labels in few lines. Each goes in the first line with room, right of its cell or left.
+pub(super) fn labels(theme: &Theme, mut labels: Vec<Label>, width: u16) -> Vec<Strip> {
+    let [stem, right, left] = [0b0101, 0b0011, 0b1001].map(|sides| theme.glyphs.joints[sides]);
+    let mut strips = vec![Strip::new(width); LABEL_LINES_MAX];
+    let mut used = 0;
+    labels.stable_sort_by_key(|label| Reverse(label.x));
+    for label in labels {
+        let forms = label.texts.iter().flat_map(|text| {
+            let cells = text::width(text);
+            match label.x {
+                Some(x) => [
+                    Some((x, format!("{right} {text}"))),
+                    (x.checked_sub(cells + 1)).map(|x| (x, format!("{text} {left}"))),
+                ],
+                None => [Some(0), width.checked_sub(cells)].map(|x| Some((x?, text.clone()))),
+            }
+        });
+        let found = forms.flatten().find_map(|(x, text)| {
+            let end = x + text::width(&text);
+            let padded = x.saturating_sub(1)..end + u16::from(end < width);
+            let line = strips
+                .iter()
+                .position(|strip| strip.is_blank(padded.clone()))?;
+            Some((line, x, text))
+        });
+        let Some((line, x, text)) = found else {
+            continue;
+        };
+        strips[line].put(x, &text, label.style);
+        used = used.max(line + 1);
+        for strip in &mut strips[..line] {
+            if let Some(x) = label.x.filter(|x| strip.is_blank(*x..x + 1)) {
+                strip.fill(x..x + 1, stem, label.style);
+            }
+        }
+    }
+    strips.truncate(used);
+    strips
+}

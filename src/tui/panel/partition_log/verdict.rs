@@ -1,0 +1,332 @@
+//! The words of the log view: what is wrong with a partition, and the labels that point at the
+//! offsets concerned.
+
+use std::ops::Range;
+
+use ratatui::style::Style;
+use ratatui::text::Span;
+
+use super::axis::Axis;
+use super::entry::{Content, Entry, Grain, records, site_style};
+use super::log::{Log, length, overlap};
+use super::strip::Label;
+use crate::insight::ledger::sites::{Site, SiteKind};
+use crate::insight::names;
+use crate::sim::fact::BrokerState;
+use crate::sim::log::partition::Replica;
+use crate::text::number::{self, count};
+use crate::tui::style::text;
+
+/// The most compacted records that are checked for a newer value in another partition.
+const STALE_CHECKED_MAX: usize = 16;
+/// The most labels for sites on one axis.
+const SITE_LABELS_MAX: usize = 4;
+
+/// What is wrong with a partition, the worst first. A sound one says what it was spared.
+pub(super) fn findings(log: &Log<'_>, is_brief: bool) -> Vec<Span<'static>> {
+    let (tally, view, styles) = (&log.tally, &log.view, log.scene.theme().styles);
+    let (bad, warn, config) = (styles.tone.bad, styles.tone.warn, log.scene.config());
+    let mut all = Vec::new();
+    let mut add = |records: u64, what: &str, style: Style| {
+        if records > 0 {
+            all.push(Span::styled(format!("{} {what}", count(records)), style));
+        }
+    };
+    add(tally.acknowledged_lost, "acknowledged but lost", bad);
+    add(tally.duplicated, "duplicated", bad);
+    add(tally.reordered, "reordered", bad);
+    add(tally.failed_present, "failed but written", warn);
+    add(tally.abandoned_present, "abandoned but written", warn);
+    let reprocessed = log.cluster.reprocessed.get(&view.topic).copied();
+    let twice = if is_brief {
+        "sent twice to the topic"
+    } else {
+        "input records were sent to this topic twice"
+    };
+    add(reprocessed.unwrap_or(0), twice, bad);
+    for reader in &log.readers {
+        let group = text::visible(names::group(config, reader.group));
+        add(
+            reader.skipped.iter().map(length).sum(),
+            &format!("skipped by {group}"),
+            bad,
+        );
+    }
+    if view.leader.is_none() {
+        all.push(Span::styled("no leader", bad));
+    } else if view.isr.len() < view.min_isr {
+        let text = if is_brief {
+            "below min ISR"
+        } else {
+            "below min.insync.replicas: acks=all is rejected"
+        };
+        all.push(Span::styled(text, bad));
+    }
+    if log.blocker.is_some_and(|open| open.is_hanging) {
+        all.push(Span::styled("hanging transaction", bad));
+    }
+    let clean = log.partition.clean_records().iter().take(STALE_CHECKED_MAX);
+    let clean = clean.map(|kept| Entry::at(log, Grain::Record, kept.offset));
+    let stale = clean.filter(|entry| entry.newer_in(log).is_some());
+    all.extend(stale.map(|entry| Span::styled(format!("{} is stale", entry.text), warn)));
+    if all.is_empty() && tally.acknowledged_present > 0 {
+        let total = log.scene.session.insight().ledger().total();
+        if total.acknowledged_lost > 0 && tally.unconfirmed == 0 {
+            all.push(Span::styled("none lost", styles.tone.good));
+        }
+        if total.reordered > 0 {
+            all.push(Span::styled("in order", styles.tone.good));
+        }
+    }
+    let lags = log
+        .readers
+        .iter()
+        .filter_map(|reader| Some((reader.progress.lag()?, reader.group)));
+    if let Some((lag @ 1.., group)) = lags.max().filter(|_| is_brief) {
+        let group = text::visible(names::group(config, group));
+        all.push(log.scene.theme().dim(format!("{group} lag {}", count(lag))));
+    }
+    all
+}
+
+/// A replica's role. A rehearsal that hides its cause shows only what the controller knows.
+pub(super) fn role(log: &Log<'_>, replica: &Replica) -> (&'static str, Style) {
+    let (view, broker, styles) = (&log.view, replica.broker, log.scene.theme().styles);
+    let (simulation, is_known) = (log.simulation(), !log.scene.is_secret());
+    let is_in_isr = view.isr.contains(&broker);
+    if is_known && simulation.is_broker_down(broker) {
+        (
+            if is_in_isr { "down, in ISR" } else { "down" },
+            styles.tone.bad,
+        )
+    } else if is_known && simulation.broker(broker).state == BrokerState::Paused {
+        ("paused", styles.tone.warn)
+    } else if view.leader == Some(broker) {
+        ("leader", styles.text.accent)
+    } else if is_known && log.partition.leads(broker) {
+        ("stale leader", styles.tone.bad)
+    } else if is_in_isr {
+        ("in sync", styles.text.plain)
+    } else if view.elr.contains(&broker) {
+        ("eligible", styles.tone.warn)
+    } else if view.adding.contains(&broker) {
+        ("being added", styles.text.plain)
+    } else {
+        ("out of sync", styles.tone.warn)
+    }
+}
+
+/// The wordings for offsets that the log has lost. `state` says where their records are now.
+pub(super) fn truncation(log: &Log<'_>, offsets: &Range<u64>, state: &str) -> (Vec<String>, Style) {
+    let (tone, all) = (log.scene.theme().styles.tone, length(offsets));
+    let (records, number) = (records(all), count(all));
+    match log.lost_in(offsets) {
+        Some(0) => {
+            let long = format!("{records} {state}; no acknowledged one lost");
+            (vec![long, format!("{number} {state}"), number], tone.warn)
+        }
+        Some(lost) => {
+            let some = if lost == all {
+                "all".to_owned()
+            } else {
+                count(lost)
+            };
+            let texts = vec![
+                format!("{records} {state}, {some} acknowledged"),
+                format!("{} acknowledged, lost", count(lost)),
+                format!("{} lost", count(lost)),
+            ];
+            (texts, tone.bad)
+        }
+        None => (vec![format!("{records} {state}"), records], tone.bad),
+    }
+}
+
+/// Labels for the irregular records on the axis.
+pub(super) fn record_labels(log: &Log<'_>, axis: &Axis) -> Vec<Label> {
+    let theme = log.scene.theme();
+    let shown = log
+        .sites
+        .iter()
+        .filter(|site| overlap(&site.offsets, &axis.offsets));
+    let mut labels = Vec::new();
+    let mut kinds = Vec::new();
+    for site in shown.clone() {
+        // To scale, one label counts all sites of a kind.
+        let is_repeated = axis.entries.is_empty() && kinds.contains(&site.kind);
+        if is_repeated || labels.len() >= SITE_LABELS_MAX {
+            continue;
+        }
+        kinds.push(site.kind);
+        let like = shown.clone().filter(|other| other.kind == site.kind);
+        let records = like.map(|other| length(&other.offsets)).sum();
+        let entries = axis.entries.iter();
+        let entries = entries.filter(|(entry, _)| overlap(&entry.offsets, &site.offsets));
+        let named =
+            entries.filter_map(|(entry, cells)| Some((cells.start, named(entry, site, axis)?)));
+        let mut found: Vec<_> = named.take(2).collect();
+        if found.is_empty() {
+            let records = if axis.entries.is_empty() {
+                records
+            } else {
+                length(&site.offsets)
+            };
+            found.push((axis.x(site.offsets.start), counted(site.kind, records)));
+        }
+        labels.extend(found.into_iter().map(|(x, texts)| Label {
+            x: Some(x),
+            texts,
+            style: site_style(theme, site.kind),
+        }));
+    }
+    for (index, (entry, cells)) in axis.entries.iter().enumerate() {
+        let earlier = axis.entries[..index].iter().map(|(earlier, _)| earlier);
+        labels.extend(remark(log, entry, earlier).map(|(texts, style)| Label {
+            x: Some(cells.start),
+            texts,
+            style,
+        }));
+    }
+    labels
+}
+
+/// The wordings for an entry of a site that name the entry that it repeats or should precede.
+fn named(entry: &Entry, site: &Site, axis: &Axis) -> Option<Vec<String>> {
+    let (producer, ordinal) = entry.identity()?;
+    let earlier = axis.entries.iter().map(|(earlier, _)| earlier);
+    let earlier = earlier.filter(|earlier| earlier.offsets.start < entry.offsets.start);
+    let mut earlier = earlier.filter_map(|earlier| {
+        let (of, ordinal) = earlier.identity()?;
+        (of == producer).then_some((earlier, ordinal))
+    });
+    match site.kind {
+        SiteKind::Duplicate(cause) => {
+            let (first, _) = earlier.find(|(_, other)| *other == ordinal)?;
+            let short = format!("duplicate of offset {}", count(first.offsets.start));
+            let long = format!("{short}, sent again {}", cause.words());
+            Some(vec![long, short, "duplicate".to_owned()])
+        }
+        SiteKind::Reordered => {
+            let (later, _) = earlier.find(|(_, other)| *other > ordinal)?;
+            let long = format!("reordered: sent before {}", later.text);
+            Some(vec![long, "reordered".to_owned()])
+        }
+        SiteKind::Unacknowledged | SiteKind::Deduplicated => None,
+    }
+}
+
+fn counted(kind: SiteKind, records: u64) -> Vec<String> {
+    let (short, more) = match kind {
+        SiteKind::Duplicate(cause) => ("duplicated", format!("sent again {}", cause.words())),
+        SiteKind::Reordered => ("reordered", "stored after later records".to_owned()),
+        SiteKind::Unacknowledged => ("stored", "the producer saw no success".to_owned()),
+        SiteKind::Deduplicated => ("deduplicated", "the broker recognized the retry".to_owned()),
+    };
+    let short = format!("{} {short}", count(records));
+    vec![format!("{short}: {more}"), short]
+}
+
+/// What the ledger does not know of an entry: that compaction left it, or that it repeats a value.
+fn remark<'a>(
+    log: &Log<'_>,
+    entry: &Entry,
+    mut earlier: impl Iterator<Item = &'a Entry>,
+) -> Option<(Vec<String>, Style)> {
+    let (styles, view) = (log.scene.theme().styles, &log.view);
+    if let Some(partition) = entry.newer_in(log) {
+        let name = log.simulation().partition_name(partition);
+        let long = format!("stale: a newer value is in {}", text::visible(&name));
+        return Some((vec![long, "stale".to_owned()], styles.tone.warn));
+    }
+    if entry.content == Content::Gap && earlier.by_ref().all(|other| other.content != Content::Gap)
+    {
+        let removed = count(view.log_end_offset - view.log_start_offset - view.records_kept);
+        let texts = vec![
+            format!("gaps: compaction removed {removed}"),
+            "compacted".to_owned(),
+        ];
+        return Some((texts, styles.text.dim));
+    }
+    let content = |entry: &Entry| {
+        let record = entry.record(log)?;
+        Some((record.key?, record.value?))
+    };
+    let own = content(entry)?;
+    let first = earlier
+        .find(|other| other.identity() != entry.identity() && content(other) == Some(own))?;
+    let offset = count(first.offsets.start);
+    let texts = vec![
+        format!("same key and value as offset {offset}"),
+        format!("same as {offset}"),
+    ];
+    Some((texts, styles.tone.warn))
+}
+
+/// A label for an offset, with an arrow if that is not on the axis.
+fn at_offset(log: &Log<'_>, axis: &Axis, offset: u64, texts: &[String], style: Style) -> Label {
+    let glyphs = log.scene.theme().glyphs;
+    let is_shown = (axis.offsets.start..=axis.offsets.end).contains(&offset);
+    let pointed = |text: &String| match offset {
+        _ if is_shown => text.clone(),
+        _ if offset < axis.offsets.start => format!("{} {text}", glyphs.because),
+        _ => format!("{text} {}", glyphs.arrow),
+    };
+    Label {
+        x: is_shown.then(|| axis.x(offset)),
+        texts: texts.iter().map(pointed).collect(),
+        style,
+    }
+}
+
+/// Labels for the high watermark, the last stable offset, the log's start and its latest epoch.
+pub(super) fn offset_labels(log: &Log<'_>, axis: &Axis) -> Vec<Label> {
+    let (view, styles) = (&log.view, log.scene.theme().styles);
+    let mut labels = Vec::new();
+    let mut add = |offset: u64, texts: &[String], style: Style| {
+        labels.push(at_offset(log, axis, offset, texts, style));
+    };
+    let (watermark, stable) = (view.high_watermark, view.last_stable_offset);
+    let mut texts = ["high watermark", "HW"]
+        .map(|name| format!("{name} {}", count(watermark)))
+        .to_vec();
+    if axis.x(watermark) + 1 < axis.x(view.log_end_offset) {
+        let above = records(view.log_end_offset - watermark);
+        texts.insert(0, format!("{}: {above} not committed", texts[0]));
+    }
+    add(watermark, &texts, styles.text.plain);
+    if stable < watermark {
+        let mut texts = ["last stable offset", "LSO"]
+            .map(|name| format!("{name} {}", count(stable)))
+            .to_vec();
+        if let Some(open) = log.blocker {
+            let (id, epoch) = open.producer;
+            let age = open
+                .age
+                .map_or_else(String::new, |age| format!(" for {}", number::span(age)));
+            let state = if open.is_hanging {
+                "hangs, unknown to its coordinator".to_owned()
+            } else {
+                format!("open{age}")
+            };
+            texts.insert(0, format!("{}: transaction {id}/{epoch} {state}", texts[0]));
+            texts.insert(1, format!("LSO {}: {state}", count(stable)));
+        }
+        add(stable, &texts, styles.tone.warn);
+    }
+    let start = view.log_start_offset;
+    if start > 0 && start >= axis.offsets.start && axis.entries.is_empty() {
+        add(
+            start,
+            &[format!("log start {}", count(start))],
+            styles.text.dim,
+        );
+    }
+    for epoch in log.partition.epochs.before(u64::MAX).rev().take(2) {
+        if epoch.epoch > 0 && axis.offsets.contains(&epoch.start_offset) {
+            let short = format!("epoch {}", epoch.epoch);
+            let long = format!("leader {short} from {}", count(epoch.start_offset));
+            add(epoch.start_offset, &[long, short], styles.text.dim);
+        }
+    }
+    labels
+}
