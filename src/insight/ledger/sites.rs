@@ -58,6 +58,8 @@ pub(crate) struct PartitionSites {
     pub(crate) cuts: Vec<Cut>,
     /// The offset of the latest ABORT marker.
     pub(crate) last_abort: Option<u64>,
+    /// The leader epoch that the latest unclean election began.
+    pub(crate) unclean_epoch: Option<u32>,
     /// By consumer: the truncated offsets that it last found to have read.
     pub(crate) read_and_cut: SortedMap<ConsumerIndex, Range<u64>>,
 }
@@ -119,6 +121,12 @@ impl Sites {
                 }
                 self.has_harm = true;
             }
+            Fact::LeaderChanged {
+                partition,
+                epoch,
+                unclean: true,
+                ..
+            } => self.of(partition).unclean_epoch = Some(epoch),
             Fact::MarkerWritten {
                 partition,
                 offset,
@@ -224,6 +232,12 @@ impl Ledger {
     ) -> bool {
         let entry = self.existing_entry(producer, partition);
         entry.is_some_and(|entry| entry.has_failed_within(ordinals))
+    }
+
+    /// The producer of a partition's records, if it has only one.
+    pub(crate) fn only_producer_of(&self, partition: PartitionIndex) -> Option<ProducerIndex> {
+        let mut producers = self.records_of(partition).map(|(producer, _)| producer);
+        producers.next().filter(|_| producers.next().is_none())
     }
 
     fn existing_entry(

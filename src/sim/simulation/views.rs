@@ -2,7 +2,6 @@
 //! and keys, for the dashboard, tools and reports.
 
 use std::borrow::Cow;
-use std::ops::Range;
 
 use crate::compact::{Sort, SortedSet};
 use crate::kafka::metric_name::{
@@ -27,6 +26,7 @@ use crate::sim::log::transactions::producer_states::Fate;
 use crate::sim::producer::Producer;
 use crate::sim::simulation::Simulation;
 use crate::sim::time::{SimSpan, SimTime};
+use crate::sim::tracking::coverage::Covered;
 use crate::sim::tracking::key_places::KeyHistory;
 use crate::sim::tracking::read_order::GroupReads;
 use crate::sim::tracking::records::{KeyId, Noted};
@@ -176,10 +176,9 @@ impl Simulation {
         broker.is_stopping_or_down() && !broker.is_serving()
     }
 
-    /// The latest ranges of offsets that a group passed over without consuming them.
-    pub(crate) fn skipped_by(&self, group: GroupIndex, partition: TopicPartition) -> &[Range<u64>] {
-        let covered = self.coverage.of(group).get(&partition);
-        covered.map_or(&[], |covered| &covered.gaps)
+    /// What a group has read of a partition; `None` before its first position there.
+    pub(crate) fn covered_by(&self, group: GroupIndex, index: PartitionIndex) -> Option<&Covered> {
+        self.coverage.of(group).get(&index.name())
     }
 
     /// The transactional batches and markers of a partition that are remembered, in order.

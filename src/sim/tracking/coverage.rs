@@ -15,6 +15,8 @@ pub struct Coverage(Vec<SortedMap<TopicPartition, Covered>>);
 /// One group's progress in one partition.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Covered {
+    /// The offset at which the group's input begins. It has read nothing before it.
+    pub(crate) first: u64,
     /// The offset after the furthest one consumed.
     pub(crate) next: u64,
     /// Offsets that were passed over, or deleted with their topic, without being consumed.
@@ -40,6 +42,7 @@ impl Coverage {
     /// group's input begins.
     pub(crate) fn begin(&mut self, group: GroupIndex, partition: TopicPartition, next: u64) {
         let first = || Covered {
+            first: next,
             next,
             ..Covered::default()
         };
@@ -53,6 +56,7 @@ impl Coverage {
             covered.skipped += read.start - covered.next;
             covered.gaps.push(covered.next..read.start);
         } else if read.start < covered.next {
+            covered.first = covered.first.min(read.start);
             for gap in std::mem::take(&mut covered.gaps) {
                 let [from, to] = [read.start, read.end].map(|it| it.clamp(gap.start, gap.end));
                 covered.skipped -= to - from;

@@ -1,7 +1,6 @@
 //! The dashboard's transaction markers pane: the title that its views share, and the partitions'
 //! logs that a tall pane shows below its `timeline`.
 
-mod owner;
 pub(crate) mod timeline;
 
 use ratatui::buffer::Buffer;

@@ -226,6 +226,13 @@ fn share<'a>(
         blocks.push(summary(other));
         spare -= 1;
     }
+    let mut topics = SortedSet::new();
+    for block in blocks
+        .iter_mut()
+        .filter(|block| topics.insert(block.log.view.topic))
+    {
+        block.open(area.width, &mut spare);
+    }
     blocks[0].grant(Need::Context, &mut spare);
     for block in &mut blocks {
         block.open(area.width, &mut spare);

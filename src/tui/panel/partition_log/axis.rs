@@ -8,7 +8,6 @@ use super::entry::{Content, Entry, Grain};
 use super::log::{Log, length};
 use crate::insight::ledger::sites::SiteKind;
 use crate::sim::log::transactions::lane::RunKind;
-use crate::sim::time::SimSpan;
 use crate::text::number;
 use crate::tui::state::view::LogMove;
 use crate::tui::style::text;
@@ -19,8 +18,6 @@ const SHORT_LOG: u64 = 24;
 const SPAN_MIN: u64 = 64;
 /// The factor between two zoom levels to scale.
 const ZOOM: u64 = 4;
-/// A transaction that is open this long draws the view to the last stable offset.
-const LONG_OPEN: SimSpan = SimSpan::from_seconds(2);
 /// The width of the longest word below a transaction's records.
 const OUTCOME_CELLS: u16 = 9;
 
@@ -73,9 +70,7 @@ impl Focus {
         let is_harm = |kind: SiteKind| kind != SiteKind::Deduplicated;
         let harm = log.sites.iter().filter(|site| is_harm(site.kind));
         let harm = hull(harm.map(|site| site.offsets.clone()));
-        let is_stuck = log
-            .blocker
-            .is_some_and(|open| open.is_hanging || open.age.is_none_or(|age| age >= LONG_OPEN));
+        let is_stuck = log.blocker.is_some_and(|open| open.is_stuck());
         match (cut, harm) {
             _ if is_stuck => Self::entries(grain, view.last_stable_offset),
             (Some(cut), None) => Self::around(&cut),

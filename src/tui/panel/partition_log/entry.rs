@@ -39,6 +39,7 @@ pub(super) enum Content {
 
 pub(super) struct Entry {
     pub(super) offsets: Range<u64>,
+    grain: Grain,
     pub(super) content: Content,
     pub(super) run: RunKind,
     /// The producer id and epoch in its batch header, if it has them and they are kept.
@@ -57,6 +58,7 @@ impl Entry {
             } else {
                 end..u64::MAX
             },
+            grain,
             content: Content::Nothing,
             run: RunKind::Plain,
             stamp: None,
@@ -74,12 +76,12 @@ impl Entry {
         if offset < log.cleaned_end() {
             entry.read_cleaned(log, offset);
         } else {
-            entry.read_batch(log, grain, offset);
+            entry.read_batch(log, offset);
         }
         if let RunKind::Records(stamp, _) | RunKind::Marker(stamp, _) = entry.run {
             entry.stamp = Some(stamp);
         }
-        (entry.text, entry.style) = entry.appearance(log, grain);
+        (entry.text, entry.style) = entry.appearance(log);
         entry
     }
 
@@ -100,17 +102,17 @@ impl Entry {
         }
     }
 
-    fn read_batch(&mut self, log: &Log<'_>, grain: Grain, offset: u64) {
+    fn read_batch(&mut self, log: &Log<'_>, offset: u64) {
         self.content = Content::Records(None);
         self.offsets.start = self.offsets.start.max(log.cleaned_end());
         let batch = log.partition.log.batches_from(offset).next();
         let Some(batch) = batch.filter(|batch| batch.base_offset <= offset) else {
-            if grain != Grain::Run {
+            if self.grain != Grain::Run {
                 self.offsets.end = self.offsets.end.min(log.partition.log.oldest_remembered());
             }
             return;
         };
-        self.offsets = match grain {
+        self.offsets = match self.grain {
             Grain::Record => offset..offset + 1,
             Grain::Batch => batch.base_offset..batch.end_offset(),
             Grain::Run => self.offsets.clone(),
@@ -125,7 +127,7 @@ impl Entry {
         }
     }
 
-    fn appearance(&self, log: &Log<'_>, grain: Grain) -> (String, Style) {
+    fn appearance(&self, log: &Log<'_>) -> (String, Style) {
         let theme = log.scene.theme();
         let (styles, count) = (theme.styles, length(&self.offsets));
         if let RunKind::Marker(_, result) = self.run {
@@ -152,11 +154,15 @@ impl Entry {
             ) => {
                 let key = text::visible_bytes(key);
                 let key = text::fit(&key, KEY_CELLS_MAX, theme.glyphs.ellipsis);
-                format!("{key}{}", if value_bytes.is_none() { "=null" } else { "" })
+                let is_tombstone = value_bytes.is_none() && log.partition.compaction.is_some();
+                format!("{key}{}", if is_tombstone { "=null" } else { "" })
             }
-            (_, Some((_, first))) if grain != Grain::Run && count == 1 => format!("#{first}"),
-            (_, Some((_, first))) if grain != Grain::Run => {
+            (_, Some((_, first))) if self.is_numbered(log) && count == 1 => format!("#{first}"),
+            (_, Some((_, first))) if self.is_numbered(log) => {
                 format!("#{first}-{}", first + count - 1)
+            }
+            _ if log.partition.compaction.is_some() => {
+                format!("{} uncompacted", number::count(count))
             }
             _ => records(count),
         };
@@ -171,6 +177,13 @@ impl Entry {
             _ => styles.text.strong,
         };
         (text, style)
+    }
+
+    /// Whether its records are named by their ordinals, for lack of a key.
+    pub(super) fn is_numbered(&self, log: &Log<'_>) -> bool {
+        self.grain != Grain::Run
+            && self.identity().is_some()
+            && self.record(log).is_none_or(|record| record.key.is_none())
     }
 
     /// The producer and ordinal of its first record.

@@ -15,6 +15,7 @@ use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::{GroupPartitionView, GroupView, PartitionView, TransactionView};
 use crate::tui::render::scene::Scene;
 
+const LONG_OPEN: SimSpan = SimSpan::from_seconds(2);
 /// Failed records are looked for among this many of a log's last offsets.
 const FAILED_OFFSETS_MAX: u64 = 512;
 
@@ -93,8 +94,7 @@ impl<'a> Cluster<'a> {
         } else {
             Tally::default()
         };
-        let is_skipped =
-            |group: &GroupView| !simulation.skipped_by(group.index, index.name()).is_empty();
+        let is_skipped = |group: &GroupView| !skipped(simulation, group.index, view).is_empty();
         let offsets = view.log_end_offset - view.log_start_offset;
         let is_unstable = view.last_stable_offset < view.high_watermark;
         if tally.acknowledged_lost > 0 {
@@ -154,11 +154,20 @@ pub(super) struct Blocker {
     pub(super) is_hanging: bool,
 }
 
+impl Blocker {
+    /// Whether it has held the last stable offset for longer than transactions usually take.
+    pub(super) fn is_stuck(&self) -> bool {
+        self.is_hanging || self.age.is_none_or(|age| age >= LONG_OPEN)
+    }
+}
+
 /// One consumer group in one partition.
-pub(super) struct Reader<'a> {
+pub(super) struct Reader {
     pub(super) group: GroupIndex,
     pub(super) progress: GroupPartitionView,
-    pub(super) skipped: &'a [Range<u64>],
+    /// The offset at which its input begins.
+    pub(super) first: u64,
+    pub(super) skipped: Vec<Range<u64>>,
     /// The number of records that it read before they were truncated.
     pub(super) read_and_cut: u64,
 }
@@ -174,8 +183,9 @@ pub(super) struct Log<'a> {
     pub(super) sites: Vec<Site>,
     pub(super) cuts: Vec<&'a Cut>,
     pub(super) last_abort: Option<u64>,
+    pub(super) unclean_epoch: Option<u32>,
     pub(super) blocker: Option<Blocker>,
-    pub(super) readers: Vec<Reader<'a>>,
+    pub(super) readers: Vec<Reader>,
     pub(super) is_selected: bool,
 }
 
@@ -211,8 +221,9 @@ impl<'a> Log<'a> {
                 .filter(|cut| is_current(&cut.offsets, cut.at))
                 .collect(),
             last_abort: known.and_then(|known| known.last_abort),
+            unclean_epoch: known.and_then(|known| known.unclean_epoch),
             blocker: cluster.blocker(index),
-            readers: (readers.filter_map(|group| reader(scene, group, index, known))).collect(),
+            readers: (readers.filter_map(|group| reader(scene, group, &view, known))).collect(),
             view,
             is_selected: false,
         }
@@ -224,7 +235,7 @@ impl<'a> Log<'a> {
 
     /// The offsets that the log has, and those that a replica, truncation or reader adds to them.
     pub(super) fn bounds(&self) -> Range<u64> {
-        let skipped = self.readers.iter().flat_map(|reader| reader.skipped);
+        let skipped = self.readers.iter().flat_map(|reader| &reader.skipped);
         let start = skipped.fold(self.view.log_start_offset, |start, gap| {
             start.min(gap.start)
         });
@@ -277,12 +288,27 @@ fn created(simulation: &Simulation, partition: &Partition) -> SimTime {
     first.map_or(simulation.now(), |segment| segment.first_at)
 }
 
-fn reader<'a>(
-    scene: &'a Scene<'a>,
+/// The offsets that a group passed over. The start of an added partition is among them, because it
+/// continues the topic's other partitions.
+fn skipped(simulation: &Simulation, group: GroupIndex, view: &PartitionView) -> Vec<Range<u64>> {
+    let Some(covered) = simulation.covered_by(group, view.index) else {
+        return Vec::new();
+    };
+    let is_added = (1..=view.number).contains(&simulation.config().partitions_of(view.topic));
+    let start = Some(0..covered.first).filter(|start| is_added && !start.is_empty());
+    start
+        .into_iter()
+        .chain(covered.gaps.iter().cloned())
+        .collect()
+}
+
+fn reader(
+    scene: &Scene<'_>,
     group: &GroupView,
-    index: PartitionIndex,
+    view: &PartitionView,
     sites: Option<&PartitionSites>,
-) -> Option<Reader<'a>> {
+) -> Option<Reader> {
+    let (simulation, index) = (scene.session.simulation(), view.index);
     let partitions = &group.partitions;
     let found = partitions.binary_search_by_key(&index.name(), |view| view.partition.name());
     let consumers = &scene.config().consumers;
@@ -295,7 +321,8 @@ fn reader<'a>(
     Some(Reader {
         group: group.index,
         progress: partitions[found.ok()?],
-        skipped: (scene.session.simulation()).skipped_by(group.index, index.name()),
+        first: (simulation.covered_by(group.index, index)).map_or(0, |covered| covered.first),
+        skipped: skipped(simulation, group.index, view),
         read_and_cut: read.map(|(_, offsets)| length(offsets)).sum(),
     })
 }

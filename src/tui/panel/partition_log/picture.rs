@@ -17,7 +17,6 @@ use crate::insight::ledger::sites::SiteKind;
 use crate::insight::names;
 use crate::kafka::settings::IsolationLevel;
 use crate::sim::log::partition::Replica;
-use crate::sim::log::transactions::lane::RunKind;
 use crate::sim::log::transactions::producer_states::Fate;
 use crate::text::number::{self, count};
 use crate::tui::state::view::LogMove;
@@ -86,7 +85,14 @@ pub(super) fn second(log: &Log<'_>, width: u16, moves: &[LogMove], height: usize
         return None;
     };
     let mut picture = Picture::new(log, focus, columns);
-    picture.draw(name);
+    if let Some(replica) = log.fullest().filter(|_| picture.is_close_up()) {
+        picture.ruler(name);
+        picture.replica(replica, true);
+        picture.outcomes();
+        picture.note();
+    } else {
+        picture.draw(name);
+    }
     Need::ALL.into_iter().rev().find_map(|need| {
         let rows = picture
             .rows
@@ -104,7 +110,7 @@ pub(super) fn second(log: &Log<'_>, width: u16, moves: &[LogMove], height: usize
 /// A partition in one line: its name, its log and what is wrong with it.
 pub(super) fn summary(log: &Log<'_>, width: u16) -> Line<'static> {
     let mut columns = Columns::of(log, width);
-    columns.plot = columns.plot.saturating_sub((columns.plot / 2).min(26));
+    columns.plot = columns.plot.saturating_sub((columns.plot / 2).min(34));
     let focus = Some(Focus::automatic(log)).filter(|focus| matches!(focus.zoom, Zoom::Entries(_)));
     let picture = Picture::new(log, focus.unwrap_or(Focus::WHOLE), columns);
     let Theme { styles, glyphs, .. } = picture.theme;
@@ -112,7 +118,11 @@ pub(super) fn summary(log: &Log<'_>, width: u16) -> Line<'static> {
     if let Some(replica) = log.fullest() {
         strip = picture.log_of(replica, true, styles.text.dim);
     }
-    for cut in log.cuts.iter().filter(|_| !picture.is_close_up()) {
+    for cut in log
+        .cuts
+        .iter()
+        .filter(|cut| !picture.is_close_up() && log.lost_in(&cut.offsets) != Some(0))
+    {
         strip.fill(
             picture.axis.cells(&cut.offsets),
             glyphs.failed,
@@ -276,7 +286,8 @@ impl<'a> Picture<'a> {
             self.replica(replica, false);
         }
         self.truncations();
-        let is_held = log.view.last_stable_offset < log.view.high_watermark
+        let is_held = log.blocker.is_some_and(|open| open.is_stuck())
+            || log.unclean_epoch.is_some()
             || self.axis.x(log.view.high_watermark) + 1 < self.axis.x(log.view.log_end_offset);
         self.push_labels(
             Need::evidence_if(is_held),
@@ -422,7 +433,7 @@ impl<'a> Picture<'a> {
         let behind = log.view.log_end_offset.saturating_sub(replica.end_offset);
         let is_visibly_behind = end + 1 < self.axis.x(log.view.log_end_offset);
         if !tail.is_empty() {
-            let (texts, style) = verdict::truncation(log, &tail, "that the leader lacks");
+            let (texts, style) = verdict::truncation(log, &tail, "not on the leader");
             strip.fill(self.axis.cells(&tail), glyphs.failed, style);
             if !(is_fullest && self.is_close_up()) {
                 strip.label(self.axis.cells(&tail), &texts, style);
@@ -447,8 +458,17 @@ impl<'a> Picture<'a> {
             Need::Evidence
         } else if self.is_close_up() {
             Need::Detail
+        } else if is_visibly_behind {
+            Need::Evidence
+        } else if log
+            .partition
+            .replicas
+            .iter()
+            .all(|other| log.view.isr.contains(&other.broker))
+        {
+            Need::Detail
         } else {
-            Need::evidence_if(is_visibly_behind)
+            Need::Context
         };
         let prefix = if self.columns.end > 0 { "broker " } else { "" };
         let broker = names::broker(log.scene.config(), replica.broker);
@@ -493,7 +513,7 @@ impl<'a> Picture<'a> {
     fn note(&mut self) {
         let (log, theme) = (self.log, self.theme);
         let kept = log.partition.log.oldest_remembered();
-        let is_tracked = log.simulation().remembers_records(log.view.topic);
+
         let note = if !self.is_close_up() {
             let keys =
                 [Fate::Committed, Fate::Aborted, Fate::Open].map(|fate| outcome(theme, fate));
@@ -504,12 +524,8 @@ impl<'a> Picture<'a> {
                 "batches before offset {} are kept only as totals",
                 count(kept)
             ))
-        } else if !is_tracked
-            && self
-                .entries()
-                .any(|entry| entry.identity().is_some() && entry.run == RunKind::Plain)
-        {
-            Some("#n is a producer's record n here; keys are not kept".to_owned())
+        } else if self.entries().any(|entry| entry.is_numbered(log)) {
+            Some("#n: a producer's record n in this partition".to_owned())
         } else {
             None
         };

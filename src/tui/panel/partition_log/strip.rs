@@ -55,13 +55,18 @@ impl Strip {
         cells.is_some_and(|cells| cells.iter().all(|(glyph, _)| glyph == BLANK))
     }
 
-    /// Writes the first of `texts` that fits beside `cells`, or else the last one over them.
+    /// Writes the first of `texts` that fits beside or within `cells`, or else the last anywhere.
     pub(super) fn label(&mut self, cells: Range<u16>, texts: &[String], style: Style) {
         for text in texts {
             let width = text::width(text);
             if cells.end + 1 + width <= self.width() {
                 self.fill(cells.end..cells.end + width + 2, BLANK, style);
                 return self.put(cells.end + 1, text, style);
+            }
+            let is_free =
+                width < cells.start && self.is_blank(cells.start - width - 1..cells.start);
+            if !is_free && cells.start + width + 6 <= cells.end {
+                return self.put(cells.start + 2, &format!(" {text} "), style);
             }
             if width < cells.start {
                 self.fill(
@@ -91,10 +96,18 @@ impl Strip {
     }
 }
 
+/// What a label points at.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Target {
+    /// An offset before the axis.
+    Before,
+    Cell(u16),
+    After,
+}
+
 /// A text below the cell that it describes.
 pub(super) struct Label {
-    /// `None` for a text about offsets that are not on the axis.
-    pub(super) x: Option<u16>,
+    pub(super) target: Target,
     /// Its wordings, the longest first.
     pub(super) texts: Vec<String>,
     pub(super) style: Style,
@@ -105,16 +118,21 @@ pub(super) fn labels(theme: &Theme, mut labels: Vec<Label>, width: u16) -> Vec<S
     let [stem, right, left] = [0b0101, 0b0011, 0b1001].map(|sides| theme.glyphs.joints[sides]);
     let mut strips = vec![Strip::new(width); LABEL_LINES_MAX];
     let mut used = 0;
-    labels.stable_sort_by_key(|label| Reverse(label.x));
+    labels.stable_sort_by_key(|label| Reverse(label.target));
     for label in labels {
         let forms = label.texts.iter().flat_map(|text| {
             let cells = text::width(text);
-            match label.x {
-                Some(x) => [
+            match label.target {
+                Target::Cell(x) => [
                     Some((x, format!("{right} {text}"))),
                     (x.checked_sub(cells + 1)).map(|x| (x, format!("{text} {left}"))),
                 ],
-                None => [Some(0), width.checked_sub(cells)].map(|x| Some((x?, text.clone()))),
+                Target::Before => [Some((0, format!("{} {text}", theme.glyphs.because))), None],
+                Target::After => [
+                    (width.checked_sub(cells + 2))
+                        .map(|x| (x, format!("{text} {}", theme.glyphs.arrow))),
+                    None,
+                ],
             }
         });
         let found = forms.flatten().find_map(|(x, text)| {
@@ -131,7 +149,9 @@ pub(super) fn labels(theme: &Theme, mut labels: Vec<Label>, width: u16) -> Vec<S
         strips[line].put(x, &text, label.style);
         used = used.max(line + 1);
         for strip in &mut strips[..line] {
-            if let Some(x) = label.x.filter(|x| strip.is_blank(*x..x + 1)) {
+            if let Target::Cell(x) = label.target
+                && strip.is_blank(x..x + 1)
+            {
                 strip.fill(x..x + 1, stem, label.style);
             }
         }

@@ -8,10 +8,11 @@ use ratatui::text::Span;
 
 use super::axis::Axis;
 use super::entry::{Content, Entry, Grain, records, site_style};
-use super::log::{Log, length, overlap};
-use super::strip::Label;
+use super::log::{Blocker, Log, length, overlap};
+use super::strip::{Label, Target};
 use crate::insight::ledger::sites::{Site, SiteKind};
 use crate::insight::names;
+use crate::kafka::settings::Acks;
 use crate::sim::fact::BrokerState;
 use crate::sim::log::partition::Replica;
 use crate::text::number::{self, count};
@@ -39,7 +40,7 @@ pub(super) fn findings(log: &Log<'_>, is_brief: bool) -> Vec<Span<'static>> {
     add(tally.abandoned_present, "abandoned but written", warn);
     let reprocessed = log.cluster.reprocessed.get(&view.topic).copied();
     let twice = if is_brief {
-        "sent twice to the topic"
+        "sent twice to this topic"
     } else {
         "input records were sent to this topic twice"
     };
@@ -78,6 +79,7 @@ pub(super) fn findings(log: &Log<'_>, is_brief: bool) -> Vec<Span<'static>> {
             all.push(Span::styled("in order", styles.tone.good));
         }
     }
+    all.extend(producer_settings(log).map(|text| log.scene.theme().plain(text)));
     let lags = log
         .readers
         .iter()
@@ -133,6 +135,7 @@ pub(super) fn truncation(log: &Log<'_>, offsets: &Range<u64>, state: &str) -> (V
             };
             let texts = vec![
                 format!("{records} {state}, {some} acknowledged"),
+                format!("{} acknowledged, {state}", count(lost)),
                 format!("{} acknowledged, lost", count(lost)),
                 format!("{} lost", count(lost)),
             ];
@@ -174,7 +177,7 @@ pub(super) fn record_labels(log: &Log<'_>, axis: &Axis) -> Vec<Label> {
             found.push((axis.x(site.offsets.start), counted(site.kind, records)));
         }
         labels.extend(found.into_iter().map(|(x, texts)| Label {
-            x: Some(x),
+            target: Target::Cell(x),
             texts,
             style: site_style(theme, site.kind),
         }));
@@ -182,7 +185,7 @@ pub(super) fn record_labels(log: &Log<'_>, axis: &Axis) -> Vec<Label> {
     for (index, (entry, cells)) in axis.entries.iter().enumerate() {
         let earlier = axis.entries[..index].iter().map(|(earlier, _)| earlier);
         labels.extend(remark(log, entry, earlier).map(|(texts, style)| Label {
-            x: Some(cells.start),
+            target: Target::Cell(cells.start),
             texts,
             style,
         }));
@@ -219,7 +222,10 @@ fn counted(kind: SiteKind, records: u64) -> Vec<String> {
     let (short, more) = match kind {
         SiteKind::Duplicate(cause) => ("duplicated", format!("sent again {}", cause.words())),
         SiteKind::Reordered => ("reordered", "stored after later records".to_owned()),
-        SiteKind::Unacknowledged => ("stored", "the producer saw no success".to_owned()),
+        SiteKind::Unacknowledged => (
+            "unacknowledged",
+            "written, but the producer saw no success".to_owned(),
+        ),
         SiteKind::Deduplicated => ("deduplicated", "the broker recognized the retry".to_owned()),
     };
     let short = format!("{} {short}", count(records));
@@ -262,62 +268,61 @@ fn remark<'a>(
     Some((texts, styles.tone.warn))
 }
 
-/// A label for an offset, with an arrow if that is not on the axis.
-fn at_offset(log: &Log<'_>, axis: &Axis, offset: u64, texts: &[String], style: Style) -> Label {
-    let glyphs = log.scene.theme().glyphs;
-    let is_shown = (axis.offsets.start..=axis.offsets.end).contains(&offset);
-    let pointed = |text: &String| match offset {
-        _ if is_shown => text.clone(),
-        _ if offset < axis.offsets.start => format!("{} {text}", glyphs.because),
-        _ => format!("{text} {}", glyphs.arrow),
-    };
-    Label {
-        x: is_shown.then(|| axis.x(offset)),
-        texts: texts.iter().map(pointed).collect(),
-        style,
-    }
-}
-
-/// Labels for the high watermark, the last stable offset, the log's start and its latest epoch.
+/// Labels for the high watermark, the last stable offset, the log's start and its latest epochs.
 pub(super) fn offset_labels(log: &Log<'_>, axis: &Axis) -> Vec<Label> {
     let (view, styles) = (&log.view, log.scene.theme().styles);
     let mut labels = Vec::new();
-    let mut add = |offset: u64, texts: &[String], style: Style| {
-        labels.push(at_offset(log, axis, offset, texts, style));
+    let mut add = |offset: u64, texts: Vec<String>, style: Style| {
+        let target = match offset {
+            _ if offset < axis.offsets.start => Target::Before,
+            _ if offset > axis.offsets.end => Target::After,
+            _ => Target::Cell(axis.x(offset)),
+        };
+        labels.push(Label {
+            target,
+            texts,
+            style,
+        });
     };
-    let (watermark, stable) = (view.high_watermark, view.last_stable_offset);
-    let mut texts = ["high watermark", "HW"]
-        .map(|name| format!("{name} {}", count(watermark)))
-        .to_vec();
-    if axis.x(watermark) + 1 < axis.x(view.log_end_offset) {
-        let above = records(view.log_end_offset - watermark);
-        texts.insert(0, format!("{}: {above} not committed", texts[0]));
-    }
-    add(watermark, &texts, styles.text.plain);
-    if stable < watermark {
-        let mut texts = ["last stable offset", "LSO"]
-            .map(|name| format!("{name} {}", count(stable)))
-            .to_vec();
-        if let Some(open) = log.blocker {
-            let (id, epoch) = open.producer;
-            let age = open
-                .age
-                .map_or_else(String::new, |age| format!(" for {}", number::span(age)));
-            let state = if open.is_hanging {
-                "hangs, unknown to its coordinator".to_owned()
-            } else {
-                format!("open{age}")
-            };
-            texts.insert(0, format!("{}: transaction {id}/{epoch} {state}", texts[0]));
-            texts.insert(1, format!("LSO {}: {state}", count(stable)));
+    let (watermark, stable) = (count(view.high_watermark), count(view.last_stable_offset));
+    let mut texts = vec![
+        format!("high watermark {watermark}"),
+        format!("HW {watermark}"),
+    ];
+    if let Some(open) = log.blocker.filter(Blocker::is_stuck) {
+        add(view.high_watermark, texts, styles.text.plain);
+        let (id, epoch) = open.producer;
+        let (state, short) = match open.age {
+            _ if open.is_hanging => ("hangs, unknown to its coordinator".to_owned(), "hanging"),
+            Some(age) => (format!("is open for {}", number::span(age)), "open"),
+            None => ("is open".to_owned(), "open"),
+        };
+        let texts = vec![
+            format!("last stable offset {stable}: transaction {id}/{epoch} {state}"),
+            format!("last stable offset {stable}: {state}"),
+            format!("LSO {stable}: {short} transaction"),
+            format!("LSO {stable}"),
+        ];
+        add(view.last_stable_offset, texts, styles.tone.warn);
+    } else if log.partition.transactions().is_some() {
+        // One label, so that the rows stay in place while transactions come and go.
+        let texts = vec![
+            format!("last stable offset {stable}, high watermark {watermark}"),
+            format!("LSO {stable}, HW {watermark}"),
+        ];
+        add(view.last_stable_offset, texts, styles.text.plain);
+    } else {
+        if axis.x(view.high_watermark) + 1 < axis.x(view.log_end_offset) {
+            let above = records(view.log_end_offset - view.high_watermark);
+            texts.insert(0, format!("{}: {above} not committed", texts[0]));
         }
-        add(stable, &texts, styles.tone.warn);
+        add(view.high_watermark, texts, styles.text.plain);
     }
     let start = view.log_start_offset;
     if start > 0 && start >= axis.offsets.start && axis.entries.is_empty() {
         add(
             start,
-            &[format!("log start {}", count(start))],
+            vec![format!("log start {}", count(start))],
             styles.text.dim,
         );
     }
@@ -325,8 +330,39 @@ pub(super) fn offset_labels(log: &Log<'_>, axis: &Axis) -> Vec<Label> {
         if epoch.epoch > 0 && axis.offsets.contains(&epoch.start_offset) {
             let short = format!("epoch {}", epoch.epoch);
             let long = format!("leader {short} from {}", count(epoch.start_offset));
-            add(epoch.start_offset, &[long, short], styles.text.dim);
+            let (texts, style) = if log.unclean_epoch == Some(epoch.epoch) {
+                let short = "unclean election".to_owned();
+                (vec![format!("{short}: {long}"), short], styles.tone.bad)
+            } else {
+                (vec![long, short], styles.text.dim)
+            };
+            add(epoch.start_offset, texts, style);
         }
     }
     labels
+}
+
+/// The settings of a partition's only producer that decide on loss and duplicates, in a run that
+/// has had either.
+fn producer_settings(log: &Log<'_>) -> Option<String> {
+    let (simulation, ledger) = (log.simulation(), log.scene.session.insight().ledger());
+    let producer = ledger.only_producer_of(log.view.index)?;
+    if log.scene.is_secret() || simulation.is_real(producer) {
+        return None;
+    }
+    let (client, total) = (simulation.client_settings(producer), ledger.total());
+    if total.acknowledged_lost > 0 {
+        let acks = match client.acks()? {
+            Acks::None => "0",
+            Acks::Leader => "1",
+            Acks::All => "all",
+        };
+        return Some(format!("acks={acks}"));
+    }
+    let state = if client.is_idempotent() {
+        "idempotent"
+    } else {
+        "not idempotent"
+    };
+    (total.duplicated + total.reordered > 0).then(|| state.to_owned())
 }

@@ -6,7 +6,7 @@ use crate::kafka::settings::IsolationLevel;
 use crate::sim::log::transactions::lane::RunKind;
 use crate::sim::log::transactions::producer_states::Fate;
 use crate::text::number::count;
-use crate::tui::panel::partition_log::entry::Content;
+use crate::tui::panel::partition_log::entry::{Content, Entry};
 use crate::tui::panel::partition_log::log::{Reader, length};
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
@@ -34,11 +34,14 @@ impl Picture<'_> {
             };
             Some((word.to_owned(), style))
         });
-        self.push(Need::Context, isolation_name(isolation), strip);
+        let is_aborted = |entry: &Entry| matches!(entry.run, RunKind::Records(_, Fate::Aborted));
+        let differs =
+            self.entries().any(is_aborted) || self.log.blocker.is_some_and(|open| open.is_stuck());
+        self.push(Need::evidence_if(differs), isolation_name(isolation), strip);
     }
 
     /// A group's position, what it has skipped and what it has yet to read.
-    pub(super) fn reader(&mut self, reader: &Reader<'_>) {
+    pub(super) fn reader(&mut self, reader: &Reader) {
         let (log, axis, Theme { styles, glyphs, .. }) = (self.log, &self.axis, self.theme);
         let (config, progress) = (log.scene.config(), reader.progress);
         let name = text::visible(names::group(config, reader.group));
@@ -48,9 +51,9 @@ impl Picture<'_> {
             return self.push(Need::Context, &name, strip);
         };
         let (x, watermark) = (axis.x(offset), axis.x(log.view.high_watermark));
-        strip.fill(0..x, glyphs.ahead, styles.text.dim);
+        strip.fill(axis.x(reader.first)..x, glyphs.ahead, styles.text.dim);
         strip.fill(x..watermark, glyphs.free, styles.text.dim);
-        for gap in reader.skipped {
+        for gap in &reader.skipped {
             strip.fill(axis.cells(gap), glyphs.failed, styles.tone.bad);
         }
         let pointer = match offset {
@@ -89,7 +92,10 @@ impl Picture<'_> {
                 .collect();
         }
         strip.fill(x..x + 1, pointer, style);
-        strip.label(x..x + 1, &texts, style);
+        match reader.skipped.last() {
+            Some(gap) => strip.label(axis.cells(gap), &texts[texts.len() - 1..], style),
+            None => strip.label(x..x + 1, &texts, style),
+        }
         let is_notable = skipped + reader.read_and_cut > 0 || x + 1 < watermark;
         self.push(Need::evidence_if(is_notable), &name, strip);
     }
