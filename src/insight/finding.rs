@@ -11,12 +11,14 @@ use crate::sim::config::environment::ClientIndex;
 use crate::sim::fact::symptom::{Seen, SymptomKind};
 use crate::sim::ids::{BrokerIndex, GroupIndex, ProducerIndex};
 use crate::sim::time::{SimSpan, SimTime};
-use crate::text::number::{bytes, count, percent};
+use crate::text::number::{bytes, count, moment, percent};
 
 /// How long a symptom counts after it was last seen.
-pub(super) const RECENT: SimSpan = SimSpan::from_seconds(10);
+pub(crate) const RECENT: SimSpan = SimSpan::from_seconds(10);
 /// The same for symptoms that a client notices only after a default timeout.
 const TIMEOUT: SimSpan = SimSpan::from_seconds(30);
+/// The text of an older symptom gives its time, since the cause may be gone.
+const CURRENT: SimSpan = SimSpan::from_seconds(2);
 /// A connection is window-bound if its TCP window is closed for this share of the time.
 const WINDOW_BOUND: f64 = 0.5;
 /// The utilization at which a thread or interface is saturated, or a disk or heap nearly full.
@@ -311,10 +313,12 @@ fn recent(
         .symptoms(kind, Some(client))
         .filter(|seen| !seen.is_resolved)
         .max_by_key(|seen| seen.last)?;
-    let times = if seen.count > 1 {
-        format!(" ({} times)", count(seen.count))
-    } else {
-        String::new()
+    let is_old = CURRENT < simulation.now().since(seen.last);
+    let times = match (seen.count, is_old.then(|| moment(seen.last))) {
+        (..=1, None) => String::new(),
+        (..=1, Some(at)) => format!(" (at {at})"),
+        (times, None) => format!(" ({} times)", count(times)),
+        (times, Some(at)) => format!(" ({} times, last at {at})", count(times)),
     };
     (simulation.now().since(seen.last) <= within).then(|| Observed {
         at: Some(seen.last),

@@ -11,6 +11,7 @@ use std::mem::discriminant;
 use super::finding;
 use crate::compact::Sort;
 use crate::kafka::metric_name::ProducerMetric;
+use crate::kafka::quota::{Quota, quota_of};
 use crate::kafka::rdkafka_metric::{RdkafkaBrokerMetric, WindowField};
 use crate::kafka::settings::Acks;
 use crate::sim::Simulation;
@@ -26,11 +27,13 @@ use crate::sim::view::{
 };
 
 /// A queue is backed up when its oldest record has waited this much longer than `linger.ms`.
-const BACKED_UP: SimSpan = SimSpan::from_millis(100);
+pub(crate) const BACKED_UP: SimSpan = SimSpan::from_millis(100);
 /// The buffer or queue fill at which even a short delay is a bottleneck.
 const CROWDED: f64 = 0.5;
 /// The share of librdkafka's queue from which unpolled delivery reports are a bottleneck.
 const UNPOLLED_MIN: f64 = 0.02;
+/// The share of its quota below which a client no longer counts as throttled.
+const QUOTA_USED: f64 = 0.9;
 /// The replication delay at which `acks=all` counts as waiting for followers.
 const REPLICATION_SLOW: SimSpan = SimSpan::from_millis(10);
 /// The time per request at which a broker's handlers count as slow.
@@ -390,17 +393,25 @@ fn sign_of_load(
     let (leader, client) = (queue.leader?, simulation.client_settings(view.index));
     let partition = simulation.partition_state(queue.partition);
     let awaits_replicas = client.acks() == Some(Acks::All) && partition.isr.len() > 1;
-    let ready = connection(view, leader).filter(|it| it.state == ConnectionState::Ready);
-    Some(match ready {
-        None => Obstacle::Disconnected,
-        _ if awaits_replicas && REPLICATION_SLOW <= replication_time(&partition, simulation) => {
-            Obstacle::Replicas(queue.partition, None)
-        }
-        _ if SimSpan::ZERO < simulation.broker(leader).disk_backlog => Obstacle::Disk,
-        _ if queue.retrying > 0 => Obstacle::Retries,
-        Some(it) if client.max_in_flight() <= it.in_flight => Obstacle::InFlightLimit,
-        Some(_) => return None,
-    })
+    let known = connection(view, leader);
+    Some(
+        match known.filter(|it| it.state == ConnectionState::Ready) {
+            // A client connects only once it has a batch to send.
+            None if known.is_none() && overdue(view.index, simulation) <= queue.oldest => {
+                return None;
+            }
+            None => Obstacle::Disconnected,
+            _ if awaits_replicas
+                && REPLICATION_SLOW <= replication_time(&partition, simulation) =>
+            {
+                Obstacle::Replicas(queue.partition, None)
+            }
+            _ if SimSpan::ZERO < simulation.broker(leader).disk_backlog => Obstacle::Disk,
+            _ if queue.retrying > 0 => Obstacle::Retries,
+            Some(it) if client.max_in_flight() <= it.in_flight => Obstacle::InFlightLimit,
+            Some(_) => return None,
+        },
+    )
 }
 
 /// The obstacle that keeps a peer from reaching a broker at all.
@@ -495,15 +506,37 @@ pub(super) fn held_request(
     })
 }
 
-fn is_throttled(view: &ProducerView, broker: BrokerIndex, simulation: &Simulation) -> bool {
+pub(super) fn is_throttled(
+    view: &ProducerView,
+    broker: BrokerIndex,
+    simulation: &Simulation,
+) -> bool {
     let is_muted = connection(view, broker).is_some_and(|connection| connection.is_throttled);
     let throttle_ms = if view.queue.is_none() {
-        simulation.producer_metric(view.index, ProducerMetric::ProduceThrottleTimeAvg)
+        // The client's metric outlasts the throttling by up to a minute and a half.
+        let metric = simulation.producer_metric(view.index, ProducerMetric::ProduceThrottleTimeAvg);
+        metric.filter(|&ms| ms > 0.0 && uses_up_quota(view.index, broker, simulation))
     } else {
         let average = RdkafkaBrokerMetric::Throttle(WindowField::Avg);
         simulation.rdkafka_figure(view.index, RdkafkaFigure::Broker(broker, average))
     };
     is_muted || throttle_ms.is_some_and(|it| it > 0.0)
+}
+
+/// Whether a broker measures a byte rate near or above the producer's quota.
+fn uses_up_quota(producer: ProducerIndex, broker: BrokerIndex, simulation: &Simulation) -> bool {
+    let sensor = simulation.quota_sensor((broker, producer));
+    let rate = sensor.and_then(|it| it.byte_rate(simulation.now().as_millis()));
+    rate.zip(quota(producer, simulation))
+        .is_some_and(|(rate, quota)| QUOTA_USED * quota.producer_byte_rate as f64 <= rate)
+}
+
+/// The quota that applies to a producer that has started.
+pub(super) fn quota(producer: ProducerIndex, simulation: &Simulation) -> Option<&Quota> {
+    let principal = simulation.principal_of(ClientIndex::Producer(producer))?;
+    let user = principal.strip_prefix("User:").unwrap_or(principal);
+    let client_id = simulation.client_settings(producer).client_id();
+    quota_of(simulation.quotas(), user, client_id)
 }
 
 /// The cause and start time of the longest wait among the application's threads.

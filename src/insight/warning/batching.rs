@@ -87,7 +87,7 @@ impl Batches {
     fn limit(&self, producer: ProducerIndex, checkup: &Checkup<'_>) -> String {
         let linger = linger_setting(checkup.client(producer));
         let mut parts = vec![(self.lingered, linger.as_str())];
-        if 0.0 < quota::longest_ms(producer, checkup) {
+        if quota::is_throttled(producer, checkup) {
             // A throttle delays the next request, in the client or at the broker.
             parts.push((
                 self.latency - self.lingered,

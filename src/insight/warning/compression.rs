@@ -5,6 +5,7 @@ use crate::insight::names;
 use crate::kafka::metric_name::ProducerMetric;
 use crate::kafka::settings::{CompressionType, StoredCompression};
 use crate::sim::ids::{ProducerIndex, TopicIndex};
+use crate::sim::view::ProcessState;
 
 /// The compression ratio at or above which compression is useless.
 const INEFFECTIVE_RATIO: f64 = 0.95;
@@ -55,7 +56,9 @@ pub(super) fn compressed_twice(topic: TopicIndex, checkup: &Checkup<'_>) -> Opti
             .filter_map(|(index, producer)| {
                 let sent = checkup.client(index).codec().compression.codec;
                 let writes = producer.loads.iter().any(|load| load.topic == topic);
-                (writes && sent != stored.codec).then_some((producer, sent))
+                let state = checkup.producers.get(index.index())?.state;
+                let is_up = matches!(state, ProcessState::Running | ProcessState::Paused);
+                (writes && is_up && sent != stored.codec).then_some((producer, sent))
             });
     let (producer, sent) = senders.next()?;
     let kind = match stored.codec {

@@ -5,7 +5,7 @@ use super::{Checkup, Verdict, records_per_second};
 use crate::insight::names;
 use crate::sim::ids::GroupIndex;
 use crate::sim::view::{GroupState, GroupView};
-use crate::text::number::plural;
+use crate::text::number::{self, plural};
 
 /// Seconds over which unread records must grow without a break.
 const GROWS_SECONDS: usize = 10;
@@ -49,10 +49,11 @@ pub(super) fn lag_grows(group: GroupIndex, checkup: &Checkup<'_>) -> Option<Verd
         format!(", mostly on {partition}, which only one member can read")
     });
     Some(Verdict::Raised(format!(
-        "group {name} has growing lag: {} produced, {} consumed, lag {}{hot}",
+        "group {name} has growing lag: {} produced, {} consumed over {GROWS_SECONDS} s, lag \
+         {}{hot}",
         rate(arrived),
         rate(arrived - grown),
-        last.unread,
+        number::count(view.lag().unwrap_or(last.unread)),
     )))
 }
 
@@ -63,7 +64,8 @@ pub(super) fn more_members_than_partitions(
 ) -> Option<Verdict> {
     let (view, _, name) = view_of(group, checkup)?;
     if view.state != GroupState::Stable {
-        return Some(Verdict::Unsure);
+        let has_spare = view.partitions.len() < view.members as usize;
+        return has_spare.then_some(Verdict::Unsure);
     }
     if view.idle == 0 {
         return None;

@@ -5,6 +5,7 @@ use std::collections::VecDeque;
 
 use crate::compact::SortedSet;
 use crate::insight::events::log::{exception_of, producer_of};
+use crate::insight::obstacle;
 use crate::kafka::exception::ExceptionClass;
 use crate::kafka::metric_name::ProducerMetric;
 use crate::kafka::rdkafka_error::RdkafkaError;
@@ -45,6 +46,8 @@ pub(super) struct ProducerEvidence {
     /// The latest refusal or failed delivery.
     last_failure: Option<Stamped>,
     pub(super) progress: Progress,
+    /// Its `producer_byte_rate`, and when that was last raised.
+    pub(super) quota: Option<(u64, Option<SimTime>)>,
 }
 
 /// A snapshot of a producer's cumulative counters and gauges.
@@ -103,6 +106,16 @@ impl Evidence {
 
     pub(super) fn of_group(&self, group: GroupIndex) -> Option<&GroupEvidence> {
         self.groups.get(group.index())
+    }
+
+    /// The records per second written to a group's partitions, and the time that this covers.
+    pub(crate) fn arrivals(&self, group: GroupIndex) -> Option<(f64, SimSpan)> {
+        let evidence = self.of_group(group)?;
+        (1..=SECONDS).rev().find_map(|seconds| {
+            let (first, last) = evidence.over(seconds)?;
+            let rate = last.written.saturating_sub(first.written) as f64 / seconds as f64;
+            Some((rate, SimSpan::from_seconds(seconds as u64)))
+        })
     }
 
     /// Samples the consumer groups, once per second.
@@ -225,6 +238,7 @@ impl Evidence {
                     producer.seconds.pop_front();
                 }
                 producer.seconds.push_back(producer.counts);
+                producer.note_quota(view.index, simulation);
             }
         }
     }
@@ -262,6 +276,18 @@ impl Evidence {
 }
 
 impl ProducerEvidence {
+    fn note_quota(&mut self, producer: ProducerIndex, simulation: &Simulation) {
+        let has_quotas = !simulation.quotas().is_empty();
+        let quota = has_quotas.then(|| obstacle::quota(producer, simulation));
+        self.quota = quota.flatten().map(|quota| {
+            let rate = quota.producer_byte_rate;
+            match self.quota {
+                Some((before, _)) if before < rate => (rate, Some(simulation.now())),
+                known => (rate, known.and_then(|(_, raised)| raised)),
+            }
+        });
+    }
+
     /// The snapshot `seconds` before the latest one, and the latest; `None` if the run is younger.
     pub(super) fn over(&self, seconds: usize) -> Option<(&Counts, &Counts)> {
         let latest = self.seconds.back()?;

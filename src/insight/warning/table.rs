@@ -147,7 +147,8 @@ warnings! {
     Throttled {
         check: Producer(quota::throttled),
         summary: "producers are throttled by quotas",
-        trigger: "The client's metrics show a throttle time above zero.",
+        trigger: "The client's metrics show a throttle time, and a broker has throttled it under \
+            its present quota in the last 11 s.",
         fix: "Raise `producer_byte_rate`, compress the records or lower the send rate.",
     }
     SplitKeys {

@@ -7,7 +7,7 @@ use crate::sim::fact::BlockedOn;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::{ProducerView, ThreadState};
-use crate::text::number::{bytes, ratio, seconds};
+use crate::text::number::{bytes, moment, ratio, seconds};
 
 /// The share of thread time in `BufferPool.allocate` at which a producer is buffer-bound.
 const BOUND_SHARE: f64 = 0.10;
@@ -40,8 +40,14 @@ pub(super) fn buffer_bound(producer: ProducerIndex, checkup: &Checkup<'_>) -> Op
         Some(_) => "buffer.memory",
         None => view.queue.unwrap_or_default().fill().1,
     };
+    let mut since_last_wait =
+        (evidence.last(SECONDS)).filter(|it| it.true_wait == latest.true_wait);
+    let state = match since_last_wait.next().filter(|it| it.at < latest.at) {
+        Some(end) => format!("was buffer-bound until {}", moment(end.at)),
+        None => "is buffer-bound".to_owned(),
+    };
     let text = format!(
-        "producer {name} is buffer-bound: its threads spent {:.0}% of the last {SECONDS} s \
+        "producer {name} {state}: its threads spent {:.0}% of the last {SECONDS} s \
          waiting for {what} ({} in total) and sent {}",
         share * 100.0,
         seconds(latest.true_wait.as_seconds() / threads),
@@ -58,7 +64,9 @@ pub(super) fn buffer_filling(producer: ProducerIndex, checkup: &Checkup<'_>) -> 
     let total = view.buffer.total_bytes;
     let is_growing = used.is_sorted_by(|earlier, later| earlier < later);
     let is_low = (latest.used_bytes as f64) < FILLING_SHARE * total as f64;
-    if !is_growing || is_low || 0 < view.buffer.waiting_threads {
+    // A full buffer fluctuates, and has no waiting thread at some instants.
+    let has_waited = (evidence.over(1)).is_some_and(|(last, _)| last.true_wait < latest.true_wait);
+    if !is_growing || is_low || has_waited || 0 < view.buffer.waiting_threads {
         return None;
     }
     let spent = latest.at.since(before.at).as_seconds();

@@ -1,5 +1,6 @@
 //! Root-cause analysis of a producer that is blocked, backed up, throttled, overloaded or stopped.
 
+use super::history::Applied;
 use super::{Cause, Context, Effect, Link};
 use crate::insight::events::message::{count, sentence};
 use crate::insight::metrics::metric::{Metric, OwnFigure};
@@ -8,10 +9,8 @@ use crate::insight::names;
 use crate::insight::obstacle::{self, longest_wait};
 use crate::insight::pipeline::restart_text;
 use crate::insight::warning::Subject;
-use crate::kafka::quota::{ANONYMOUS, quota_of};
 use crate::sim::command::Command;
 use crate::sim::config::RATE_MAX;
-use crate::sim::config::environment::ClientIndex;
 use crate::sim::fact::{BlockedOn, Fact};
 use crate::sim::ids::{ProducerIndex, TopicIndex};
 use crate::sim::time::{SimSpan, SimTime};
@@ -25,7 +24,7 @@ const AGE_LONG: SimSpan = SimSpan::from_millis(1_000);
 /// The length of a thread's wait from which it is explained.
 const WAIT_LONG: SimSpan = SimSpan::from_millis(100);
 
-impl Context<'_> {
+impl<'a> Context<'a> {
     pub(super) fn of_producer(self, producer: ProducerIndex) -> Vec<Effect> {
         let mut effects = self.delays(producer);
         let findings = self.findings(Subject::Producer(producer));
@@ -172,9 +171,14 @@ impl Context<'_> {
     }
 
     /// The fault that is over, but since which a producer has not caught up.
+    pub(super) fn backlog_origin(self, producer: ProducerIndex) -> Option<&'a Applied> {
+        let evidence = self.insight.diagnoses().evidence(producer)?;
+        evidence.backlog_origin(self.simulation.now())
+    }
+
+    /// [`Self::backlog_origin`] as a cause.
     pub(super) fn aftermath(self, producer: ProducerIndex) -> Cause {
-        let evidence = self.insight.diagnoses().evidence(producer);
-        let fault = evidence.and_then(|it| it.backlog_origin(self.simulation.now()));
+        let fault = self.backlog_origin(producer);
         fault.map_or(Cause::Unknown, |fault| {
             let text = "the client has not yet recovered from an earlier fault".to_owned();
             Cause::Via(Link::now(text), Box::new(Cause::Command(fault.clone())))
@@ -186,14 +190,7 @@ impl Context<'_> {
     }
 
     pub(super) fn throttled(self, producer: ProducerIndex) -> (Link, Cause) {
-        let client = ClientIndex::Producer(producer);
-        let user = (self.simulation.environment()).principal(self.config(), client);
-        let id = self.simulation.client_settings(producer).client_id();
-        let quota = quota_of(
-            self.simulation.quotas(),
-            user.as_deref().unwrap_or(ANONYMOUS),
-            id,
-        );
+        let quota = obstacle::quota(producer, self.simulation);
         let cause = self.caused_by(|command| {
             matches!(command, Command::SetQuota { entity, .. }
                 if quota.is_some_and(|it| it.entity == *entity))
@@ -205,8 +202,7 @@ impl Context<'_> {
     pub(super) fn load(self, producer: ProducerIndex) -> (Link, Cause) {
         let name = names::producer(self.config(), producer);
         let change = self.load_command(producer);
-        let evidence = self.insight.diagnoses().evidence(producer);
-        if let Some(fault) = evidence.and_then(|it| it.backlog_origin(self.simulation.now()))
+        if let Some(fault) = self.backlog_origin(producer)
             && !matches!(&change, Cause::Command(change) if fault.at < change.at)
         {
             let text = format!("{name} is still draining the backlog from an earlier fault");
