@@ -17,6 +17,7 @@ mod findings;
 mod groups;
 mod harm;
 mod history;
+pub(crate) mod notes;
 pub(crate) mod page;
 mod partitioning;
 mod producer;

@@ -28,15 +28,21 @@ impl Context<'_> {
         effects.extend(self.of_replication(&self.simulation.partition_views()));
         effects.extend(self.of_producers());
         effects.extend(self.of_warned_groups());
-        effects.extend(self.insight.history.steps().filter_map(|it| {
-            match it.step {
-                Step::Command(Command::Link(a, b, _)) => (self.simulation.link_state(a, b)
-                    != LinkState::Up)
-                    .then_some(Effect::LinkBroken(a, b)),
-                _ => None,
-            }
-        }));
+        let broken = self.changed_links().filter(|&ends| self.is_broken(ends));
+        effects.extend(broken.map(|(a, b)| Effect::LinkBroken(a, b)));
         effects
+    }
+
+    /// The ends that each `link` command named, oldest first.
+    pub(super) fn changed_links(self) -> impl DoubleEndedIterator<Item = (Peer, Peer)> {
+        self.insight.history.steps().filter_map(|it| match it.step {
+            Step::Command(Command::Link(a, b, _)) => Some((a, b)),
+            _ => None,
+        })
+    }
+
+    pub(super) fn is_broken(self, (a, b): (Peer, Peer)) -> bool {
+        self.simulation.link_state(a, b) != LinkState::Up
     }
 
     pub(super) fn of_broker(self, broker: BrokerIndex) -> Vec<Effect> {
@@ -370,10 +376,15 @@ impl Context<'_> {
         )
     }
 
-    /// Blames the producer with the highest target rate, for an overload that no fault explains.
+    /// For an overload that no present fault explains, blames the largest backlog of an earlier
+    /// one, or else the producer with the highest target rate.
     fn heaviest_load(self) -> Cause {
-        let producers = self.insight.producers().iter();
-        let heaviest = producers.max_by(|a, b| a.rate_asked.total_cmp(&b.rate_asked));
+        let producers = self.insight.producers().iter().rev();
+        let draining = producers
+            .clone()
+            .filter(|view| self.backlog_origin(view.index).is_some());
+        let heaviest = (draining.max_by(|a, b| a.fill().0.total_cmp(&b.fill().0)))
+            .or_else(|| producers.max_by(|a, b| a.rate_asked.total_cmp(&b.rate_asked)));
         heaviest.map_or(Cause::Unknown, |view| {
             Cause::Effect(Effect::Load(view.index))
         })

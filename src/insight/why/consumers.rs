@@ -48,9 +48,15 @@ impl<'a> Context<'a> {
         effects
     }
 
-    /// Only groups with an active warning, since there is always some lag between two commits.
+    /// Only groups with an active warning or a failing member, since there is always some lag
+    /// between two commits.
     pub(super) fn of_warned_groups(self) -> Vec<Effect> {
-        self.of_warnings(|subject| matches!(subject, Subject::Group(_)))
+        let mut effects = self.of_warnings(|subject| matches!(subject, Subject::Group(_)));
+        let failing = self.insight.groups().iter().filter(|view| {
+            self.absent_member(view).is_some() || self.poll_timeout(view.index).is_some()
+        });
+        effects.extend(failing.map(|view| Effect::GroupBehind(view.index)));
+        effects
     }
 
     /// The partition whose last stable offset has blocked a `read_committed` group longest.
@@ -109,6 +115,13 @@ impl<'a> Context<'a> {
                 names::consumer(self.config(), member.index)
             );
             Cause::Via(Link::now(text), Box::new(self.member_change(group)))
+        } else if let Some(link) = self.poll_timeout(group) {
+            let text = "processing the max.poll.records of one poll() takes longer than that";
+            let root = || Cause::Root(Link::now(text.to_owned()));
+            let slowed = self.rate_change(|peer| peer == Peer::Group(group));
+            Cause::Via(link, Box::new(slowed.or_else(root)))
+        } else if let Some(link) = self.absent_member(view) {
+            Cause::Via(link, Box::new(self.member_change(group)))
         } else if view.state != GroupState::Stable {
             let text = format!(
                 "the group is in state {}: consumption is paused",

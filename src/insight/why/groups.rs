@@ -1,5 +1,5 @@
-//! Root-cause analysis of a consumer group's repeated rebalances, and of lag or duplicates in a
-//! consume-transform-produce (`source`) load.
+//! Root-cause analysis of a consumer group's repeated rebalances and failing members, and of lag or
+//! duplicates in a consume-transform-produce (`source`) load.
 
 use super::actions::attribute_to;
 use super::{Cause, Context, Effect, Link};
@@ -11,6 +11,12 @@ use crate::sim::command::{Command, ConsumerFault, ProducerFault};
 use crate::sim::fact::Fact;
 use crate::sim::ids::GroupIndex;
 use crate::sim::simulation::source::{Interruption, InterruptionKind};
+use crate::sim::time::SimSpan;
+use crate::sim::view::{GroupState, GroupView, MemberStage, ProcessState};
+use crate::text::number::plural;
+
+/// A member counts as failing for this many `max.poll.interval.ms` after it exceeded that.
+const POLL_INTERVALS: u64 = 2;
 
 impl Context<'_> {
     pub(super) fn rebalances(self, group: GroupIndex) -> (Link, Cause) {
@@ -52,6 +58,51 @@ impl Context<'_> {
                 .any(|it| it.producer == producer),
             _ => false,
         })
+    }
+
+    /// A running member that has recently left its group for exceeding `max.poll.interval.ms`.
+    pub(super) fn poll_timeout(self, group: GroupIndex) -> Option<Link> {
+        let mut timeouts = self.insight.history.poll_timeouts.iter();
+        timeouts.find_map(|(&member, &(times, at))| {
+            let view = self.insight.consumers().get(member.index())?;
+            let limit_ms = self.config().consumers[member.index()]
+                .settings
+                .max_poll_interval_ms;
+            let is_recent = view.stage == MemberStage::Unjoined
+                || self.simulation.now().since(at)
+                    <= SimSpan::from_millis(limit_ms).times(POLL_INTERVALS);
+            (view.group == group && view.state == ProcessState::Running && is_recent).then(|| {
+                let name = names::consumer(self.config(), member);
+                let times = plural(times, "once", &count(times, "time")).to_owned();
+                let text = format!(
+                    "{name} has left the group {times} for exceeding max.poll.interval.ms \
+                     ({limit_ms} ms)"
+                );
+                Link::since(at, text)
+            })
+        })
+    }
+
+    /// A member whose process is gone, and whose partitions wait for its session to expire.
+    pub(super) fn absent_member(self, group: &GroupView) -> Option<Link> {
+        let is_unread = group.partitions.iter().any(|it| it.owner.is_none());
+        if group.state != GroupState::Stable || !is_unread {
+            return None;
+        }
+        let members = self.simulation.group_members(group.index);
+        let absent = members.iter().find(|member| {
+            let view = self.insight.consumers().get(member.consumer.index());
+            !member.assigned.is_empty()
+                && view.is_some_and(|it| {
+                    matches!(it.state, ProcessState::Exited | ProcessState::Closed)
+                })
+        })?;
+        let settings = &self.config().consumers[absent.consumer.index()].settings;
+        Some(Link::now(format!(
+            "{} has exited, but keeps its partitions for session.timeout.ms ({} ms)",
+            names::consumer(self.config(), absent.consumer),
+            settings.session_timeout_ms,
+        )))
     }
 
     /// The effect that blocks a producer that `group` feeds, and therefore the group's `poll()`.

@@ -11,8 +11,8 @@ use crate::sim::command::{BrokerFault, Command};
 use crate::sim::config::Config;
 use crate::sim::extension::Occurrence;
 use crate::sim::fact::event_batch::Emitted;
-use crate::sim::fact::{Fact, Stamped};
-use crate::sim::ids::{BrokerIndex, PartitionIndex};
+use crate::sim::fact::{BrokerState, Fact, MemberLoss, Stamped};
+use crate::sim::ids::{BrokerIndex, ConsumerIndex, GroupIndex, PartitionIndex};
 use crate::sim::time::SimTime;
 use crate::sim::view::PartitionView;
 use crate::text::strings::escaped;
@@ -25,6 +25,14 @@ pub(in crate::insight) struct History {
     steps: Arc<VecDeque<Applied>>,
     /// By partition: the broker that last lost its leadership, and when it lost that or its tail.
     former_leaders: Arc<SortedMap<PartitionIndex, (BrokerIndex, SimTime)>>,
+    /// By broker that is down or paused: since when, and when the controller fenced it.
+    pub(super) outages: SortedMap<BrokerIndex, (SimTime, Option<SimTime>)>,
+    /// The latest election of a controller: its time, its winner, and the winner of the one before.
+    pub(super) election: Option<(SimTime, BrokerIndex, Option<BrokerIndex>)>,
+    /// By group: its completed rebalances after the first.
+    pub(super) rebalances: SortedMap<GroupIndex, u64>,
+    /// By consumer: how often it exceeded `max.poll.interval.ms`, and when it last did.
+    pub(super) poll_timeouts: SortedMap<ConsumerIndex, (u64, SimTime)>,
 }
 
 #[derive(Clone, Debug)]
@@ -78,10 +86,46 @@ impl History {
                     former.is_none_or(|it| it.0 == broker).then_some(broker),
                 )
             }
-            _ => return,
+            _ => return self.observe_membership(stamped),
         };
         if let Some(broker) = former {
             Arc::make_mut(&mut self.former_leaders).insert(partition, (broker, stamped.at));
+        }
+    }
+
+    fn observe_membership(&mut self, &Stamped { at, ref fact, .. }: &Stamped) {
+        match *fact {
+            Fact::BrokerChanged { broker, state } => match (state, self.outages.get_mut(&broker)) {
+                (BrokerState::Dead | BrokerState::Paused, None) => {
+                    self.outages.insert(broker, (at, None));
+                }
+                (BrokerState::Fenced, Some((_, fenced @ None))) => *fenced = Some(at),
+                (BrokerState::Running | BrokerState::Starting, _) => {
+                    self.outages.remove(&broker);
+                }
+                _ => {}
+            },
+            Fact::ControllerChanged {
+                broker: Some(active),
+                ..
+            } => {
+                self.election = Some((at, active, self.election.map(|(_, former, _)| former)));
+            }
+            Fact::GroupStable { group, .. } => {
+                let count = self.rebalances.get(&group).map_or(0, |count| count + 1);
+                self.rebalances.insert(group, count);
+            }
+            Fact::MemberLeft {
+                consumer,
+                why: MemberLoss::PollInterval,
+            } => {
+                let count = self
+                    .poll_timeouts
+                    .get(&consumer)
+                    .map_or(0, |&(count, _)| count);
+                self.poll_timeouts.insert(consumer, (count + 1, at));
+            }
+            _ => {}
         }
     }
 
