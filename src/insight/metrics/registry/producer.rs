@@ -3,6 +3,7 @@
 
 use super::{Derivation, MetricId, MetricUnit, derived, millis, rate, served, value};
 use crate::insight::metrics::subject::Subject;
+use crate::kafka::metric_name::ProducerMetric;
 use crate::sim::config::environment::ClientIndex;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::view::{ProducerView, ThreadState, ThreadView};
@@ -117,6 +118,11 @@ table! {
             => value(|_, it| Some(it.totals.cross_rack_bytes as f64));
     }
     added {
+        "kdrill-request-rate" PerSecond
+            "Requests over the last second (Java only). request-rate reads low for its first 30 s."
+            => rate(|run, it| {
+                run.simulation.producer_metric(it.index, ProducerMetric::RequestTotal)
+            });
         "kdrill-failed-authentications" Count
             "Connections of the current client whose authentication failed, in either library."
             => value(|run, it| Some(run.simulation.logins(it.index).authentication.failed as f64));
