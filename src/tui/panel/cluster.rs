@@ -1,4 +1,5 @@
-//! The dashboard's cluster pane: the brokers, each producer's links to them, and batch latencies.
+//! The dashboard's cluster pane: the brokers, each producer's links to them, notes on
+//! their problems, and batch latencies.
 
 mod brokers;
 mod latencies;
@@ -11,6 +12,7 @@ use ratatui::widgets::Widget;
 
 use crate::insight::metrics::latency::{Percentiles, Stage};
 use crate::insight::names;
+use crate::insight::why::notes::{self, Note, Replicas};
 use crate::sim::fact::BrokerState;
 use crate::sim::ids::{BrokerIndex, ProducerIndex};
 use crate::sim::view::BrokerRole;
@@ -22,9 +24,10 @@ use crate::tui::state::listing::Listing;
 use crate::tui::state::model::Extent;
 use crate::tui::state::pane::Pane;
 use crate::tui::state::view::selection::RowKey;
+use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
 use brokers::{SORT_KEYS, broker_order, read_broker, usage};
-use links::{links_down, producer_order, read_link};
+use links::{Refusal, links_down, producer_order, read_link, refusals};
 
 pub use brokers::BrokerRow;
 pub use links::LinkCell;
@@ -59,6 +62,15 @@ pub struct Cluster<'a> {
     broker_indices: Vec<usize>,
     /// The share in use of each broker's disk and heap, where the scenario gives them a size.
     usage: Vec<(&'static str, Vec<Option<f64>>)>,
+    /// By broker index.
+    replicas: Vec<Replicas>,
+    /// By producer row.
+    refusals: Vec<Vec<(BrokerIndex, Refusal)>>,
+    /// The notes below the rows. They do not scroll.
+    notes: Vec<Note>,
+    /// Says whose batches the latency table counts.
+    latencies_scope: String,
+    is_fleet: bool,
     links_down: usize,
     first: u16,
 }
@@ -68,6 +80,9 @@ impl<'a> Cluster<'a> {
     pub(crate) fn read_rows(scene: &'a Scene<'a>, height: u16) -> (Self, Vec<RowKey>) {
         let (config, height) = (scene.config(), height.saturating_sub(1));
         let indices = config.broker_indices();
+        let replicas = Replicas::count(config.brokers.len(), &scene.partitions());
+        let notes = read_notes(scene, &replicas, height);
+        let height = height - notes.len() as u16;
         let brokers: Vec<_> = indices.clone().map(|it| read_broker(scene, it)).collect();
         let broker_indices = broker_order(scene, &brokers, height);
         let order = producer_order(scene, height.saturating_sub(broker_indices.len() as u16));
@@ -87,12 +102,20 @@ impl<'a> Cluster<'a> {
             (config.producers[index].name.clone(), links.collect())
         };
         let producers: Vec<_> = order.iter().map(read_producer).collect();
+        let read_refusals = |(&index, (_, cells)): (&usize, &(String, Vec<LinkCell>))| {
+            refusals(scene, ProducerIndex(index as u16), cells)
+        };
         let first = scene.model.scroll[Pane::Cluster.index()];
         let pane = Self {
             theme: scene.theme(),
             broker_indices,
             brokers,
             usage: usage(scene),
+            replicas,
+            refusals: order.iter().zip(&producers).map(read_refusals).collect(),
+            notes,
+            latencies_scope: latencies::scope(scene),
+            is_fleet: scene.is_fleet(),
             links_down: links_down(scene, &producers),
             producers,
             latencies: latencies::read(scene),
@@ -103,17 +126,76 @@ impl<'a> Cluster<'a> {
         (pane, keys)
     }
 
-    /// The latency table's area: beside the brokers and links if it fits, or else below them.
-    fn latencies_area(&self, area: Rect) -> Rect {
+    /// The lines of the broker table, with its heading, and of the producers.
+    const fn row_lines(&self) -> usize {
+        self.broker_indices.len() + 1 + self.producers.len()
+    }
+
+    /// The area of the latency table, if it fits beside the rows.
+    fn beside_rows(&self, area: Rect) -> Option<Rect> {
         let left = self.links_width().max(self.brokers_width(area.width));
-        let left = left.saturating_add(4);
-        let beside = right_of(area, left);
-        if beside.width >= latencies::CELLS {
-            beside
+        Some(right_of(area, left.saturating_add(3))).filter(|it| it.width >= latencies::CELLS)
+    }
+
+    /// The notes' width and lines. They are wrapped if that takes at most a third of the pane, or
+    /// lines that the rows do not need.
+    fn note_lines(&self, area: Rect) -> (u16, Vec<Line<'static>>) {
+        let height = usize::from(area.height);
+        let is_below_latencies =
+            usize::from(LATENCY_LINES) <= self.row_lines().min(height - height / 3);
+        let beside = self.beside_rows(area).filter(|_| !is_below_latencies);
+        let width = beside.map_or(area.width, |latencies| latencies.x - area.x - 2);
+        let lines = |width| -> Vec<_> {
+            let notes = self.notes.iter();
+            notes
+                .flat_map(|note| note_lines(self.theme, note, width))
+                .collect()
+        };
+        // A fleet's rows are read for one line per note.
+        let share = if self.is_fleet { 0 } else { height / 3 };
+        let wrapped = lines(width);
+        if wrapped.len() <= height.saturating_sub(self.row_lines()).max(share) {
+            (width, wrapped)
         } else {
-            below(area, self.extent(area).lines.saturating_add(1))
+            (width, lines(u16::MAX))
         }
     }
+
+    /// The areas of the rows, the notes and the latency table, and the notes' lines.
+    fn arrange(&self, area: Rect) -> ([Rect; 3], Vec<Line<'static>>) {
+        let (extent, (width, lines)) = (self.extent(area), self.note_lines(area));
+        let rows = Rect {
+            height: extent.lines.min(extent.visible),
+            ..area
+        };
+        let rest = below(area, rows.height);
+        let latencies =
+            (self.beside_rows(area)).unwrap_or_else(|| below(rest, lines.len() as u16 + 1));
+        ([rows, Rect { width, ..rest }, latencies], lines)
+    }
+}
+
+/// As many notes as fit beside the rows, or else into a third of `height`.
+fn read_notes(scene: &Scene<'_>, replicas: &[Replicas], height: u16) -> Vec<Note> {
+    if scene.is_secret() {
+        return Vec::new();
+    }
+    let (config, session) = (scene.config(), scene.session);
+    let mut notes = notes::of_cluster(replicas, session.simulation(), session.insight());
+    let height = usize::from(height);
+    let spare = height.saturating_sub(config.brokers.len() + config.producers.len());
+    notes.truncate(spare.max(height / 3));
+    notes
+}
+
+/// A note, wrapped to `width`.
+pub(super) fn note_lines(theme: &Theme, note: &Note, width: u16) -> Vec<Line<'static>> {
+    let mark = if note.is_problem {
+        (theme.glyphs.alert, theme.styles.tone.warn)
+    } else {
+        (theme.glyphs.dot, theme.styles.text.dim)
+    };
+    text::marked(mark, &note.text, theme.styles.text.plain, width)
 }
 
 fn control(scene: &Scene<'_>) -> Control {
@@ -184,16 +266,17 @@ impl Panel for Cluster<'_> {
     }
 
     fn height(&self, area: Rect) -> u16 {
-        let latencies = self.latencies_area(area).y - area.y;
-        self.extent(area)
-            .lines
-            .max(latencies.saturating_add(LATENCY_LINES - 1))
+        let ([_, notes, latencies], lines) = self.arrange(area);
+        let end = notes.y.saturating_add(lines.len() as u16);
+        end.max(latencies.y.saturating_add(LATENCY_LINES))
+            .saturating_sub(area.y)
     }
 
     fn extent(&self, area: Rect) -> Extent {
+        let (_, notes) = self.note_lines(area);
         list(
-            self.broker_indices.len() + 1 + self.producers.len(),
-            area.height,
+            self.row_lines(),
+            area.height.saturating_sub(notes.len() as u16),
         )
     }
 
@@ -205,15 +288,18 @@ impl Panel for Cluster<'_> {
 impl Widget for &Cluster<'_> {
     fn render(self, area: Rect, buffer: &mut Buffer) {
         let first = usize::from(self.first.min(self.extent(area).scroll_max()));
-        let row = self.draw_brokers(first, area, buffer);
+        let ([rows, notes, latencies], lines) = self.arrange(area);
+        let row = self.draw_brokers(first, rows, buffer);
         self.draw_links(
             first.saturating_sub(self.broker_indices.len()),
-            below(area, row),
+            below(rows, row),
             buffer,
         );
-        let rest = self.latencies_area(area);
-        if rest.height > 2 {
-            self.draw_latencies(rest, buffer);
+        for (row, line) in (0..notes.height).zip(&lines) {
+            text::put_line_cut(buffer, notes, row, line, self.theme.glyphs.ellipsis);
+        }
+        if latencies.height > 2 {
+            self.draw_latencies(latencies, buffer);
         }
     }
 }

@@ -1,16 +1,20 @@
-//! The dashboard's consumers pane: each consumer group's state and lag, and its members'
-//! assignments.
+//! The dashboard's consumers pane: each consumer group's state, lag and rates, notes on its
+//! problems, and its members' assignments.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
+use super::cluster::note_lines;
 use super::partitions::severity::{LAG_MIN, is_lag_outlier};
 use crate::compact::Sort;
+use crate::insight::events::message::count;
 use crate::insight::metrics::metric::{GroupFigure, Metric};
 use crate::insight::names;
+use crate::insight::why::notes;
 use crate::sim::ids::{ConsumerIndex, PartitionIndex};
+use crate::sim::time::SimSpan;
 use crate::sim::view::{
     ConsumerView, GroupPartitionView, GroupState, GroupView, LoopState, MemberStage, ProcessState,
 };
@@ -70,10 +74,19 @@ impl<'a> Consumers<'a> {
         });
         let mut keys: Vec<_> = order.iter().flat_map(|&it| &rows[it]).copied().collect();
         keys.retain(|&key| scene.shows(Pane::Markers, || line(scene, key).to_string()));
-        let visible = scene.visible(Pane::Markers, &keys, area.height).iter();
+        // A group's notes are further lines of its row.
+        let with_notes = |&key: &RowKey| {
+            let notes = notes_of(scene, key, area.width).into_iter().map(Some);
+            [None].into_iter().chain(notes).map(move |note| (key, note))
+        };
+        let rows: Vec<_> = keys.iter().flat_map(with_notes).collect();
+        let keys: Vec<_> = rows.iter().map(|&(key, _)| key).collect();
+        let visible = scene.visible(Pane::Markers, &rows, area.height).iter();
         let pane = Self {
             theme: scene.theme(),
-            lines: visible.map(|&key| line(scene, key)).collect(),
+            lines: visible
+                .map(|(key, note)| note.clone().unwrap_or_else(|| line(scene, *key)))
+                .collect(),
             idle: groups.iter().map(|group| group.idle).sum(),
             lag: lags.iter().sum(),
             rows: keys.len(),
@@ -118,6 +131,21 @@ fn lagging_first(group: &GroupView, members: &mut [RowKey]) {
     members.stable_sort_by_key(|member| !lagging.contains(member));
 }
 
+/// The lines of a group's notes, which a blind rehearsal hides.
+fn notes_of(scene: &Scene<'_>, key: RowKey, width: u16) -> Vec<Line<'static>> {
+    let (simulation, insight) = (scene.session.simulation(), scene.session.insight());
+    match key {
+        RowKey::Group(group) if !scene.is_secret() => {
+            let notes = notes::of_group(&insight.groups()[group.index()], simulation, insight);
+            let lines = notes
+                .iter()
+                .flat_map(|note| note_lines(scene.theme(), note, width));
+            lines.collect()
+        }
+        _ => Vec::new(),
+    }
+}
+
 fn line(scene: &Scene<'_>, key: RowKey) -> Line<'static> {
     let groups = scene.session.insight().groups();
     match key {
@@ -157,12 +185,37 @@ fn group_line(scene: &Scene<'_>, group: &GroupView) -> Line<'static> {
             spans.push(Span::styled(lag, styles.text.plain));
         }
     }
-    let rate = scene.last(Metric::Group(group.index, GroupFigure::ConsumeRate));
-    if let Some(rate) = rate {
-        let rate = format!("  {}/s", number::short(rate));
-        spans.push(Span::styled(rate, styles.text.dim));
-    }
+    let details = details(scene, group).into_iter();
+    spans.extend(details.map(|detail| scene.theme().dim(format!("  {detail}"))));
     Line::from(spans)
+}
+
+/// What follows a group's lag, the most important first.
+fn details(scene: &Scene<'_>, group: &GroupView) -> Vec<String> {
+    let (simulation, insight) = (scene.session.simulation(), scene.session.insight());
+    let mut details = Vec::new();
+    if group.lag().is_some() && group.partitions.iter().all(|it| it.committed.is_none()) {
+        details.push("nothing committed".to_owned());
+    }
+    match notes::rebalances(group.index, insight) {
+        0 => {}
+        rebalances => details.push(count(rebalances, "rebalance")),
+    }
+    if (simulation.members_of(group.index)).any(|it| simulation.instance_id(it).is_some()) {
+        details.push("static members".to_owned());
+    }
+    // One poll() can return many seconds of work, so a shorter window would mislead.
+    if let Some((arrivals, window)) = notes::arrivals(group.index, insight)
+        && let Some(reads) =
+            scene.recent(Metric::Group(group.index, GroupFigure::ConsumeRate), window)
+    {
+        let (reads, arrivals) = (number::rate(reads), number::rate(arrivals));
+        details.push(format!(
+            "{reads} read, {arrivals} written in the last {} s",
+            window.as_seconds()
+        ));
+    }
+    details
 }
 
 fn member_line(scene: &Scene<'_>, group: &GroupView, view: &ConsumerView) -> Line<'static> {
@@ -196,19 +249,26 @@ fn member_line(scene: &Scene<'_>, group: &GroupView, view: &ConsumerView) -> Lin
     ])
 }
 
-/// A member's state in a word or two, and its style.
+/// A member's state, and its style.
 fn state(scene: &Scene<'_>, view: &ConsumerView) -> (&'static str, Style) {
     let styles = scene.theme().styles;
+    let settings = &scene.config().consumers[view.index.index()].settings;
+    let poll_interval = SimSpan::from_millis(settings.max_poll_interval_ms);
     match (view.state, view.stage, view.application) {
         _ if !scene.session.simulation().focus().has_group(view.group) => {
             ("not simulated", styles.text.dim)
         }
         (ProcessState::NotStarted, ..) => ("not started", styles.text.dim),
-        (ProcessState::Paused, ..) => ("stopped", styles.tone.bad),
+        (ProcessState::Paused, ..) => ("paused", styles.tone.bad),
         (ProcessState::Exited, ..) => ("dead", styles.tone.bad),
         (ProcessState::Closed, ..) => ("closed", styles.text.dim),
         (_, MemberStage::Stable, _) if view.assigned.is_empty() => {
             ("idle: no assignment", styles.tone.warn)
+        }
+        (_, MemberStage::Stable, LoopState::Processing { until })
+            if poll_interval < until.since(view.last_poll) && !scene.is_secret() =>
+        {
+            ("will exceed max.poll.interval.ms", styles.tone.warn)
         }
         (_, MemberStage::Stable, LoopState::Processing { .. }) => ("processing", styles.text.plain),
         (_, MemberStage::Stable, LoopState::Polling) => ("polling", styles.text.dim),

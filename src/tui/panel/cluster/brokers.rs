@@ -1,5 +1,5 @@
-//! The broker table of the dashboard's cluster pane: state, leader count, pending requests, disk
-//! lag and write rate.
+//! The broker table of the dashboard's cluster pane: state, leaders, in-sync replicas, pending
+//! requests, disk lag and write rate.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -12,6 +12,7 @@ use crate::insight::finding::SATURATED;
 use crate::insight::metrics::metric::{BrokerFigure, Metric};
 use crate::insight::names;
 use crate::insight::obstacle::DISK_BOUND;
+use crate::insight::why::notes::Replicas;
 use crate::sim::fact::BrokerState;
 use crate::sim::ids::BrokerIndex;
 use crate::sim::time::SimSpan;
@@ -26,8 +27,10 @@ use crate::tui::widget::table::{Column, Table, total_cells};
 /// A broker with this many pending requests is listed before the others.
 const REQUESTS_MANY: u32 = 100;
 /// A broker's id with its rack takes at most this many cells.
-const BROKER_CELLS: usize = 12;
-/// Disk and heap usage come after this many columns.
+const BROKER_CELLS: u16 = 12;
+/// The narrowest pane with a column of in-sync replicas.
+const IN_SYNC_WIDTH_MIN: u16 = 52;
+/// In-sync replicas, and disk and heap usage, come after this many columns.
 const USAGE_COLUMN: usize = 3;
 
 pub(super) const SORT_KEYS: [SortKey<BrokerRow>; 4] = [
@@ -57,9 +60,14 @@ pub struct BrokerRow {
 }
 
 impl Cluster<'_> {
-    /// The widest that the table can be in a pane of this width.
+    /// The table's width in a pane of this width.
     pub(super) fn brokers_width(&self, width: u16) -> u16 {
-        total_cells(&broker_columns(width, BROKER_CELLS as u16, self))
+        total_cells(&broker_columns(width, self))
+    }
+
+    /// Whether the table has a column of in-sync replicas.
+    fn shows_in_sync(&self, width: u16) -> bool {
+        IN_SYNC_WIDTH_MIN <= width && self.brokers.len() > 1
     }
 
     /// Draws the brokers from row `first` on, and returns the number of lines used.
@@ -69,16 +77,14 @@ impl Cluster<'_> {
             .iter()
             .skip(first)
             .take(usize::from(area.height))
-            .map(|&index| self.broker_cells(index))
+            .map(|&index| self.broker_cells(index, area.width))
             .collect();
-        let longest = rows.iter().map(|cells| cells[0].width()).max();
-        let name_cells = longest.map_or(6, |cells| cells.clamp(6, BROKER_CELLS) as u16);
-        let columns = broker_columns(area.width, name_cells, self);
+        let columns = broker_columns(area.width, self);
         Table::new(self.theme, &columns, &rows).render(area, buffer);
         (rows.len() as u16).saturating_add(1)
     }
 
-    fn broker_cells(&self, index: usize) -> Vec<Span<'static>> {
+    fn broker_cells(&self, index: usize, width: u16) -> Vec<Span<'static>> {
         let (row, styles) = (&self.brokers[index], self.theme.styles);
         let (word, tone) = state(self.theme, row.state);
         let backlog = match row.backlog {
@@ -89,12 +95,8 @@ impl Cluster<'_> {
         let appended = row
             .appended
             .map_or(self.theme.glyphs.none.to_owned(), number::byte_rate);
-        let id = match &row.rack {
-            Some(rack) => format!("{} {}", row.id, text::visible(rack)),
-            None => row.id.clone(),
-        };
         let mut cells = vec![
-            Span::styled(id, styles.text.strong),
+            Span::styled(name(row), styles.text.strong),
             Span::styled(word, tone),
             Span::styled(row.leaders.to_string(), styles.text.plain),
             Span::styled(row.requests.to_string(), styles.text.plain),
@@ -108,28 +110,49 @@ impl Cluster<'_> {
             Some(share) => Span::styled(whole_percent(share), styles.text.plain),
             None => Span::styled(self.theme.glyphs.none, styles.text.dim),
         });
-        cells.splice(USAGE_COLUMN..USAGE_COLUMN, usage);
+        let Replicas { all, in_sync, .. } = self.replicas[index];
+        let tone = if in_sync < all {
+            styles.tone.warn
+        } else {
+            styles.text.plain
+        };
+        let in_sync =
+            (self.shows_in_sync(width)).then(|| Span::styled(format!("{in_sync}/{all}"), tone));
+        cells.splice(USAGE_COLUMN..USAGE_COLUMN, in_sync.into_iter().chain(usage));
         cells
     }
 }
 
-/// The table's columns for this width, with `name_cells` for the broker's name.
-fn broker_columns(width: u16, name_cells: u16, pane: &Cluster<'_>) -> Vec<Column> {
+/// A broker's id, and its rack if it has one.
+fn name(row: &BrokerRow) -> String {
+    match &row.rack {
+        Some(rack) => format!("{} {}", row.id, text::visible(rack)),
+        None => row.id.clone(),
+    }
+}
+
+/// The table's columns for this width.
+fn broker_columns(width: u16, pane: &Cluster<'_>) -> Vec<Column> {
+    let names = pane.brokers.iter().map(|row| text::width(&name(row)));
+    let name_cells = names.fold(6, u16::max).min(BROKER_CELLS);
     let mut columns = vec![
         Column::words("broker", name_cells),
         Column::words("state", 8),
         Column::numbers("leaders", 7),
         Column::numbers("requests", 8),
-        Column::numbers("disk lag", 9),
+        Column::numbers("disk lag", 8),
         Column::numbers("write rate", 10),
     ];
     // Abbreviate other columns to keep the disk lag visible.
     if width < total_cells(&columns[..5]) {
         columns[0] = Column::words("id", name_cells.saturating_sub(4));
-        columns[2] = Column::numbers("ldrs", 4);
+        columns[2] = Column::numbers("leads", 5);
     }
     let usage = pane.usage.iter().map(|(name, _)| Column::numbers(name, 4));
-    columns.splice(USAGE_COLUMN..USAGE_COLUMN, usage);
+    let most = pane.replicas.iter().map(|it| it.all).max().unwrap_or(0);
+    let in_sync = Column::numbers("in ISR", text::width(&format!("{most}/{most}")).max(6));
+    let in_sync = pane.shows_in_sync(width).then_some(in_sync);
+    columns.splice(USAGE_COLUMN..USAGE_COLUMN, in_sync.into_iter().chain(usage));
     columns
 }
 

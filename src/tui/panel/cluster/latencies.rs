@@ -7,9 +7,11 @@ use ratatui::text::Span;
 use ratatui::widgets::Widget;
 
 use super::Cluster;
-use crate::insight::metrics::latency::{Percentiles, Stage};
+use crate::insight::metrics::latency::{PRODUCERS_MAX, Percentiles, Stage};
+use crate::insight::names;
 use crate::text::number;
 use crate::tui::render::scene::Scene;
+use crate::tui::style::text;
 use crate::tui::widget::table::{Column, Table};
 
 /// The width of the table.
@@ -29,6 +31,15 @@ pub(super) fn read(scene: &Scene<'_>) -> Vec<(Stage, Percentiles)> {
         .collect()
 }
 
+/// A stalled batch is not in the table, and an old one never leaves it.
+pub(super) fn scope(scene: &Scene<'_>) -> String {
+    let owner = match scene.producer() {
+        Some(it) if it.index() < PRODUCERS_MAX => names::producer(scene.config(), it),
+        _ => "several producers",
+    };
+    format!("{}: acknowledged batches since 0s", text::visible(owner))
+}
+
 impl Cluster<'_> {
     /// Draws as many stages as fit into `area`.
     pub(super) fn draw_latencies(&self, area: Rect, buffer: &mut Buffer) {
@@ -40,8 +51,8 @@ impl Cluster<'_> {
             Column::numbers("max", 8),
         ];
         let styles = self.theme.styles;
-        // The total stays where not all stages fit.
-        let stages = usize::from(area.height - 2);
+        // The total and the scope stay where not all stages fit.
+        let stages = usize::from(area.height - 3);
         let rows: Vec<Vec<Span<'_>>> = self
             .latencies
             .iter()
@@ -62,6 +73,18 @@ impl Cluster<'_> {
             .collect();
         if !rows.is_empty() {
             Table::new(self.theme, &COLUMNS, &rows).render(area, buffer);
+            let scope = text::fit(
+                &self.latencies_scope,
+                area.width,
+                self.theme.glyphs.ellipsis,
+            );
+            text::put(
+                buffer,
+                area,
+                (0, rows.len() as u16 + 1),
+                &scope,
+                styles.text.dim,
+            );
         }
     }
 }

@@ -6,11 +6,17 @@ use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 
 use super::Cluster;
+use crate::insight::finding::RECENT;
 use crate::insight::metrics::sampler::pressure::Load;
+use crate::sim::command::operation::Address;
 use crate::sim::config::Peer;
+use crate::sim::config::environment::ClientIndex;
+use crate::sim::fact::symptom::{Detail, SymptomKind};
 use crate::sim::fact::{LinkState, Node};
 use crate::sim::ids::{BrokerIndex, ProducerIndex};
 use crate::sim::view::{ConnectionState, ProducerView};
+use crate::text::number;
+use crate::tui::render::layout::right_of;
 use crate::tui::render::scene::Scene;
 use crate::tui::state::pane::Pane;
 use crate::tui::style::shorten::Shortener;
@@ -18,10 +24,16 @@ use crate::tui::style::text;
 
 /// A producer's name takes at most this many cells.
 const NAME_CELLS: u16 = 12;
-/// A link to a broker with a one-digit id takes this many cells.
-const LINK_CELLS: u16 = 13;
-/// The width of a link without its glyph.
-const LINK_TEXT_CELLS: u16 = 10;
+/// The width of a link to a broker with a one-digit id: in full, and short without its glyph.
+const LINK_CELLS: u16 = 18;
+const LINK_SHORT_CELLS: u16 = 10;
+
+/// Why a client's latest attempt to connect to a broker failed.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Refusal {
+    Address,
+    Handshake,
+}
 
 /// One producer's link and connection to one broker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -38,101 +50,137 @@ pub struct LinkCell {
 
 impl Cluster<'_> {
     /// The width of a producer's line with all of its links.
-    pub(super) const fn links_width(&self) -> u16 {
-        let links = LINK_CELLS.saturating_mul(self.brokers.len() as u16);
-        links.saturating_add(NAME_CELLS)
+    pub(super) fn links_width(&self) -> u16 {
+        let links = (LINK_CELLS + self.extra_digits()).saturating_mul(self.brokers.len() as u16);
+        links.saturating_add(self.name_cells())
+    }
+
+    fn name_cells(&self) -> u16 {
+        text::widest(self.producers.iter().map(|(name, _)| name.as_str())).clamp(6, NAME_CELLS)
+    }
+
+    /// The digits of the longest broker id, after the first.
+    fn extra_digits(&self) -> u16 {
+        text::widest(self.brokers.iter().map(|it| it.id.as_str())).saturating_sub(1)
     }
 
     /// Draws one line for each producer after the first `skipped`.
     pub(super) fn draw_links(&self, skipped: usize, area: Rect, buffer: &mut Buffer) {
-        let names = || self.producers.iter().map(|(name, _)| name.as_str());
-        let name_cells = text::widest(names()).clamp(6, NAME_CELLS);
-        let shortener = Shortener::of(names(), name_cells, self.theme.glyphs.ellipsis);
-        for (row, (name, cells)) in (0..area.height).zip(self.producers.iter().skip(skipped)) {
-            let line = self.producer_line(
-                &text::visible(name),
-                cells,
-                shortener,
-                name_cells,
-                area.width,
+        let names = self.producers.iter().map(|(name, _)| name.as_str());
+        let name_cells = self.name_cells();
+        let shortener = Shortener::of(names, name_cells, self.theme.glyphs.ellipsis);
+        let is_short = area.width < self.links_width();
+        let links = right_of(area, name_cells + 1);
+        for (row, index) in (0..area.height).zip(skipped..self.producers.len()) {
+            let name = text::visible(&self.producers[index].0);
+            let name = shortener.fit(&name, name_cells);
+            text::put(buffer, area, (0, row), &name, self.theme.styles.text.plain);
+            text::put_line(
+                buffer,
+                links,
+                row,
+                &self.links_line(index, is_short, links.width),
             );
-            text::put_line(buffer, area, row, &line);
         }
     }
 
-    fn link(&self, cell: LinkCell) -> [Span<'static>; 2] {
-        let (glyphs, styles) = (self.theme.glyphs, self.theme.styles);
-        let (glyph, fault, tone) = match cell.link {
-            LinkState::Up => (glyphs.link_up, None, styles.tone.good),
-            LinkState::Cut => (glyphs.link_cut, Some("cut"), styles.tone.bad),
-            LinkState::Refusing => (glyphs.link_refusing, Some("refused"), styles.tone.bad),
-            LinkState::Degraded => (glyphs.link_degraded, Some("slow"), styles.tone.warn),
-        };
-        let (state, style) = match cell.connection {
-            None => ("idle".to_owned(), styles.text.dim),
-            Some(ConnectionState::Connecting) => ("connect".to_owned(), styles.text.dim),
-            Some(ConnectionState::CheckingApiVersions) => ("api-ver".to_owned(), styles.text.dim),
-            Some(ConnectionState::Ready) if cell.is_throttled => {
-                (format!("quota {}", cell.in_flight), styles.tone.warn)
+    /// The state of a link or else of its connection, in at most 11 cells, or 7 if `is_short`.
+    fn label(&self, cell: LinkCell, refusal: Option<Refusal>, is_short: bool) -> Span<'static> {
+        let (text, tone) = (self.theme.styles.text, self.theme.styles.tone);
+        let (long, short, style) = match (cell.link, refusal, cell.connection) {
+            (LinkState::Cut, ..) => ("link cut", "cut", tone.bad),
+            (LinkState::Refusing, ..) => ("refused", "refused", tone.bad),
+            (LinkState::Degraded, ..) => ("slow link", "slow", tone.warn),
+            (_, Some(Refusal::Address), _) => ("unreachable", "failed", tone.bad),
+            (_, Some(Refusal::Handshake), _) => ("auth failed", "no auth", tone.bad),
+            (.., None) => ("unused", "unused", text.dim),
+            (.., Some(ConnectionState::Disconnected)) => ("closed", "closed", text.dim),
+            (.., Some(ConnectionState::Connecting | ConnectionState::CheckingApiVersions)) => {
+                ("connecting", "opening", text.dim)
             }
-            Some(ConnectionState::Ready) => {
-                (format!("ready {}", cell.in_flight), styles.text.plain)
+            _ if cell.is_throttled => ("throttled", "quota", tone.warn),
+            _ if cell.in_flight == 0 => ("open", "open", text.plain),
+            _ if is_short || cell.in_flight > 9 => {
+                let sent = number::short(cell.in_flight.into());
+                return self.theme.plain(format!("{sent} sent"));
             }
-            Some(ConnectionState::Disconnected) => ("down".to_owned(), styles.text.dim),
+            _ => return self.theme.plain(format!("{} in flight", cell.in_flight)),
         };
-        let (label, style) = fault.map_or((state.as_str(), style), |word| (word, tone));
-        [
-            Span::styled(glyph, tone),
-            Span::styled(format!(" {label}"), style),
-        ]
+        Span::styled(if is_short { short } else { long }, style)
     }
 
-    /// One producer's line: its name, and its link to each broker.
-    fn producer_line(
-        &self,
-        name: &str,
-        cells: &[LinkCell],
-        shortener: Shortener,
-        name_cells: u16,
-        width: u16,
-    ) -> Line<'static> {
-        let styles = self.theme.styles;
-        let name = shortener.fit(name, name_cells).into_owned();
-        let pad = usize::from(name_cells.saturating_sub(text::width(&name)));
-        let mut spans = vec![self.theme.plain(format!("{name}{} ", " ".repeat(pad)))];
-        let available = width.saturating_sub(name_cells);
-        let id_cells = self.brokers.iter().map(|it| it.id.len()).max();
-        let extra_digits = id_cells.unwrap_or(1).saturating_sub(1) as u16;
-        let link_cells = LINK_CELLS + extra_digits;
-        // Drop the link glyphs if not all brokers fit.
-        let is_tight = usize::from(available / link_cells) < cells.len();
-        let capacity = usize::from(
-            available
-                / if is_tight {
-                    LINK_TEXT_CELLS + extra_digits
-                } else {
-                    link_cells
-                },
-        )
-        .max(1);
-        for (broker, cell) in self.brokers.iter().zip(cells).take(capacity) {
-            let link = self.link(*cell);
-            let used: usize = link.iter().map(Span::width).sum::<usize>() + broker.id.len() + 1;
-            let pad = usize::from(link_cells).saturating_sub(used);
-            let [line, label] = link;
-            if !is_tight {
-                spans.extend([line, Span::raw(" ")]);
+    /// The links of the producer in row `index`, as far as they fit into `width`.
+    fn links_line(&self, index: usize, is_short: bool, width: u16) -> Line<'static> {
+        let (glyphs, styles) = (self.theme.glyphs, self.theme.styles);
+        let (cells, refusals) = (&self.producers[index].1, &self.refusals[index]);
+        let link_cells = self.extra_digits()
+            + if is_short {
+                LINK_SHORT_CELLS
+            } else {
+                LINK_CELLS
+            };
+        let capacity = usize::from(width.saturating_add(1) / link_cells).max(1);
+        let mut line = Line::default();
+        for (position, (broker, &cell)) in self.brokers.iter().zip(cells).take(capacity).enumerate()
+        {
+            let refused = refusals.iter().find(|(of, _)| of.index() == position);
+            let (glyph, tone) = match cell.link {
+                LinkState::Up => (glyphs.link_up, styles.tone.good),
+                LinkState::Cut => (glyphs.link_cut, styles.tone.bad),
+                LinkState::Refusing => (glyphs.link_refusing, styles.tone.bad),
+                LinkState::Degraded => (glyphs.link_degraded, styles.tone.warn),
+            };
+            let pad = (position * usize::from(link_cells)).saturating_sub(line.width());
+            line.push_span(" ".repeat(pad.max(position.min(1))));
+            if !is_short {
+                line.push_span(Span::styled(format!("{glyph} "), tone));
             }
-            spans.push(Span::styled(broker.id.clone(), styles.text.strong));
-            spans.push(label);
-            spans.push(Span::raw(" ".repeat(pad)));
+            let colon = if is_short { ":" } else { ": " };
+            line.push_span(Span::styled(
+                format!("{}{colon}", broker.id),
+                styles.text.strong,
+            ));
+            line.push_span(self.label(cell, refused.map(|&(_, refusal)| refusal), is_short));
         }
         if cells.len() > capacity {
-            let rest = format!("+{}", cells.len() - capacity);
-            spans.push(Span::styled(rest, styles.text.dim));
+            line.push_span(self.theme.dim(format!(" +{}", cells.len() - capacity)));
         }
-        Line::from(spans)
+        line
     }
+}
+
+/// The brokers of `cells` to which a producer has recently failed to connect, and why. A blind
+/// rehearsal leaves that to the logs.
+pub(super) fn refusals(
+    scene: &Scene<'_>,
+    producer: ProducerIndex,
+    cells: &[LinkCell],
+) -> Vec<(BrokerIndex, Refusal)> {
+    if cells.is_empty() || scene.is_secret() {
+        return Vec::new();
+    }
+    let client = Some(ClientIndex::Producer(producer));
+    let kinds = [
+        SymptomKind::ConnectFailed,
+        SymptomKind::AuthenticationFailed,
+    ];
+    let all = kinds
+        .into_iter()
+        .flat_map(|kind| scene.session.simulation().symptoms(kind, client));
+    let recent = all.filter(|seen| !seen.is_resolved && scene.now().since(seen.last) <= RECENT);
+    let refusals = recent.filter_map(|seen| {
+        let broker = seen.symptom.broker;
+        let refusal = match seen.symptom.detail {
+            _ if cells.get(broker.index())?.connection == Some(ConnectionState::Ready) => {
+                return None;
+            }
+            Detail::ConnectFailed(Address::Bootstrap, _) => return None,
+            Detail::ConnectFailed(..) => Refusal::Address,
+            _ => Refusal::Handshake,
+        };
+        Some((broker, refusal))
+    });
+    refusals.collect()
 }
 
 pub(super) fn read_link(scene: &Scene<'_>, view: &ProducerView, broker: BrokerIndex) -> LinkCell {
