@@ -68,6 +68,8 @@ pub struct Fill<'a> {
     previous: Vec<Option<Sample>>,
     /// The top of the axis; 0 if there is nothing to draw.
     top: f64,
+    /// The lines in place of a chart that would be empty.
+    emptiness: Vec<String>,
 }
 
 /// The forecast for the buffer pool.
@@ -221,7 +223,7 @@ impl Fill<'_> {
         let top = self.top.max(self.top_beside);
         if top == 0.0 && self.written.iter().any(Option::is_some) {
             let style = self.theme.styles.text.dim;
-            text::put(buffer, area, (0, 0), "empty at every sample", style);
+            text::put_lines(buffer, area, &text::styled(self.emptiness.clone(), style));
             return;
         }
         let states = self.states.iter().zip(self.parts());

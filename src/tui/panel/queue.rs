@@ -24,7 +24,9 @@ use crate::tui::state::zoom::TimeWindow;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
 use crate::tui::widget::bar::{Part, StackedBar};
-use crate::tui::widget::chart::{Band, Chart, Extras, Sample, nice_top, peak, plot_columns};
+use crate::tui::widget::chart::{
+    Band, Chart, Extras, Sample, keep_peaks, nice_top, peak, plot_columns,
+};
 use crate::tui::widget::legend::{keys, legend};
 use crate::tui::widget::timeline::Mark;
 
@@ -56,13 +58,19 @@ pub struct Queue<'a> {
     first: u16,
 }
 
+/// The largest sample of each cell.
+fn peaks(mut samples: Vec<Option<Sample>>) -> Vec<Option<Sample>> {
+    keep_peaks(std::slice::from_mut(&mut samples));
+    samples
+}
+
 /// The top of the axis. It leaves headroom, so that only a full queue fills the chart.
 fn top(scene: &Scene<'_>, cells: u16) -> Option<f64> {
     let metric = Metric::Rdkafka(
         scene.producer()?,
         RdkafkaFigure::Client(RdkafkaMetric::MsgCnt),
     );
-    let peak = peak(&scene.samples(metric, cells));
+    let peak = peak(&peaks(scene.samples(metric, cells)));
     let peak = scene.thresholds(metric).into_iter().fold(peak, f64::max);
     let limit = scene
         .queue()?
@@ -90,9 +98,10 @@ impl<'a> Queue<'a> {
             marks: &scene.marks,
             thresholds: client(RdkafkaMetric::MsgCnt)
                 .map_or_else(Vec::new, |metric| scene.thresholds(metric)),
-            queued: samples(client(RdkafkaMetric::MsgCnt)),
-            previous: client(RdkafkaMetric::MsgCnt)
-                .map_or_else(Vec::new, |metric| scene.previous_samples(metric, cells)),
+            queued: peaks(samples(client(RdkafkaMetric::MsgCnt))),
+            previous: client(RdkafkaMetric::MsgCnt).map_or_else(Vec::new, |metric| {
+                peaks(scene.previous_samples(metric, cells))
+            }),
             in_flight: samples(metric_of(OwnFigure::InFlightMessages)),
             reported: samples(metric_of(OwnFigure::ReportedMessages)),
             top: scene

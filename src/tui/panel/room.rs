@@ -12,7 +12,7 @@ use crate::sim::view::{QueueView, ThreadState};
 use crate::text::number::{self, plural};
 use crate::tui::panel::Panel;
 use crate::tui::panel::wait::{
-    LABEL_CELLS, TRUTH_SPAN, axis_label, axis_top, ratio, restart, threads, thresholds,
+    LABEL_CELLS, TRUTH_SPAN, accepted, axis_label, axis_top, ratio, restart, threads, thresholds,
 };
 use crate::tui::render::layout::below;
 use crate::tui::render::scene::Scene;
@@ -136,12 +136,7 @@ impl<'a> Room<'a> {
             ]);
         }
         match self.rates {
-            Some([loops, target]) => Line::from(vec![
-                Span::styled(number::rate(loops), styles.text.plain),
-                Span::styled(" of ", styles.text.dim),
-                Span::styled(number::rate(target), styles.text.plain),
-                Span::styled(" accepted", styles.text.dim),
-            ]),
+            Some(rates) => accepted(self.theme, rates).into(),
             None => Line::from(Span::styled("no blocked threads", styles.text.dim)),
         }
     }

@@ -15,6 +15,7 @@ use crate::compact::Sort;
 use crate::insight::metrics::metric::{Metric, OwnFigure, ProducerFigure};
 use crate::insight::pipeline::restart_text;
 use crate::kafka::metric_name::ProducerMetric;
+use crate::sim::config::RATE_MAX;
 use crate::sim::fact::BlockedOn;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::{ProducerView, ThreadState};
@@ -131,7 +132,8 @@ impl<'a> Wait<'a> {
         const METRIC: ProducerFigure = ProducerFigure::Client(ProducerMetric::BufferpoolWaitRatio);
         const TRUTH: ProducerFigure = ProducerFigure::Own(OwnFigure::TrueWaitShare);
         let producer = scene.producer();
-        let settings = producer.and_then(|producer| scene.settings(producer));
+        let settings =
+            producer.and_then(|it| scene.session.simulation().client_settings(it).java());
         let cells = plot_columns(area, LABEL_CELLS);
         let metric = producer.and_then(|producer| {
             let simulation = scene.session.simulation();
@@ -192,6 +194,16 @@ pub(super) fn restart(scene: &Scene<'_>) -> Option<Line<'static>> {
         .filter(|&it| simulation.restart(it).is_some())?;
     let text = restart_text(simulation, &scene.view(producer))?;
     Some(Span::styled(text, scene.theme().styles.tone.warn).into())
+}
+
+/// `5,975/s of 10,000/s accepted`. A script and an unlimited load have no target rate.
+pub(super) fn accepted(theme: &Theme, [rate, target]: [f64; 2]) -> Vec<Span<'static>> {
+    let mut spans = vec![theme.plain(number::rate(rate))];
+    if 0.0 < target && target < RATE_MAX as f64 {
+        spans.extend([theme.dim(" of "), theme.plain(number::rate(target))]);
+    }
+    spans.push(theme.dim(" accepted"));
+    spans
 }
 
 pub(super) fn ratio(value: Option<f64>) -> String {
@@ -350,21 +362,17 @@ impl Wait<'_> {
     fn rates_line(&self, width: u16) -> Line<'static> {
         let styles = self.theme.styles;
         match (self.truth, self.rates) {
-            (Some(truth), Some([loops, target])) if truth > 0.0 => Line::from(vec![
-                Span::styled(
-                    if width < 48 {
-                        "waits"
-                    } else {
-                        "intermittent waits"
-                    },
-                    styles.tone.warn,
-                ),
-                Span::styled(": ", styles.text.dim),
-                Span::styled(number::rate(loops), styles.text.plain),
-                Span::styled(" of ", styles.text.dim),
-                Span::styled(number::rate(target), styles.text.plain),
-                Span::styled(" accepted", styles.text.dim),
-            ]),
+            (Some(truth), Some(rates)) if truth > 0.0 => {
+                let waits = if width < 48 {
+                    "waits"
+                } else {
+                    "intermittent waits"
+                };
+                let lead = [Span::styled(waits, styles.tone.warn), self.theme.dim(": ")];
+                lead.into_iter()
+                    .chain(accepted(self.theme, rates))
+                    .collect()
+            }
             _ => Line::from(self.theme.dim("no thread is waiting for memory")),
         }
     }

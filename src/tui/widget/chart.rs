@@ -17,7 +17,7 @@ use crate::tui::widget::raster::{self, DOTS_Y, Raster};
 use crate::tui::widget::timeline::{Mark, MarkKind};
 
 pub(crate) use curve::{Curve, Stroke};
-pub(crate) use stack::Band;
+pub(crate) use stack::{Band, keep_peaks};
 pub(crate) use time_axis::TimeAxis;
 
 /// From this height on, tick labels have their own row.

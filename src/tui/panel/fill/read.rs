@@ -6,16 +6,18 @@ use ratatui::layout::Rect;
 use super::{Fill, LABEL_CELLS, Outlook};
 use crate::insight::metrics::metric::{Metric, OwnFigure, ProducerFigure};
 use crate::insight::metrics::series::Series;
+use crate::insight::obstacle::BACKED_UP;
 use crate::kafka::metric_name::ProducerMetric;
 use crate::sim::fact::Fact;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimSpan;
 use crate::sim::time::SimTime;
 use crate::sim::view::{BufferView, ProcessState, ProducerView};
+use crate::text::number::{bytes_f64, moment};
 use crate::tui::panel::metrics::Metrics;
 use crate::tui::render::scene::Scene;
 use crate::tui::state::pane::Pane;
-use crate::tui::widget::chart::{Sample, bytes_top, plot_columns};
+use crate::tui::widget::chart::{Sample, bytes_top, keep_peaks, plot_columns};
 
 /// Time over which the pool's growth is measured.
 const OUTLOOK_SPAN: SimSpan = SimSpan::from_seconds(2);
@@ -48,11 +50,17 @@ impl<'a> Fill<'a> {
         let states = states(scene, cells);
         let [in_flight, .., retrying] = &states;
         let total = buffer.total_bytes as f64;
+        let axis_top = top(scene, &states, total);
         Self {
             theme: scene.theme(),
             buffer,
             absence: absence(view.as_ref()),
-            top: top(scene, &states, total),
+            top: axis_top,
+            emptiness: if axis_top > 0.0 {
+                Vec::new()
+            } else {
+                emptiness(scene)
+            },
             threads: view.map_or(0, |view| view.threads.len()),
             outlook: producer.map_or(Outlook::Steady, |producer| {
                 outlook(scene, producer, &buffer)
@@ -100,7 +108,33 @@ pub(in crate::tui::panel) fn absence(view: Option<&ProducerView>) -> Option<&'st
 }
 
 fn states(scene: &Scene<'_>, cells: u16) -> [Vec<Option<Sample>>; 4] {
-    STATES.map(|state| scene.of_producer(ProducerFigure::Own(state), cells))
+    let mut states = STATES.map(|state| scene.of_producer(ProducerFigure::Own(state), cells));
+    keep_peaks(&mut states);
+    states
+}
+
+/// The lines in place of an empty chart, whose window may begin after the buffer was last in use.
+fn emptiness(scene: &Scene<'_>) -> Vec<String> {
+    let insight = scene.session.insight();
+    let written = (scene.producer()).and_then(|it| insight.own_series(it, OwnFigure::WrittenBytes));
+    let earlier = written
+        .filter(|it| it.total().max > 0.0)
+        .and_then(|series| {
+            let peak = series.total().max;
+            let (at, _) = series.timed().find(|(_, bucket)| bucket.max >= peak)?;
+            let (last, _) = series
+                .timed()
+                .filter(|(_, bucket)| bucket.max > 0.0)
+                .last()?;
+            Some(vec![
+                format!(
+                    "empty at every sample since {}",
+                    moment(last + series.bucket_span())
+                ),
+                format!("peak: {} written at {}", bytes_f64(peak), moment(at)),
+            ])
+        });
+    earlier.unwrap_or_else(|| vec!["empty at every sample".to_owned()])
 }
 
 /// The bytes in use in the run before a what-if.
@@ -108,7 +142,8 @@ fn previous(scene: &Scene<'_>, cells: u16) -> Vec<Option<Sample>> {
     let Some(producer) = scene.producer() else {
         return Vec::new();
     };
-    let states = STATES.map(|it| scene.previous_samples(Metric::own(producer, it), cells));
+    let mut states = STATES.map(|it| scene.previous_samples(Metric::own(producer, it), cells));
+    keep_peaks(&mut states);
     let used = |x: usize| states.iter().filter_map(|it| it[x]).reduce(Sample::plus);
     (0..states[0].len()).map(used).collect()
 }
@@ -142,7 +177,8 @@ fn top(scene: &Scene<'_>, states: &[Vec<Option<Sample>>; 4], total: f64) -> f64 
 /// Forecasts when a producer's pool will be full.
 fn outlook(scene: &Scene<'_>, producer: ProducerIndex, buffer: &BufferView) -> Outlook {
     let insight = scene.session.insight();
-    let Some(settings) = scene.settings(producer) else {
+    let client = scene.session.simulation().client_settings(producer);
+    let Some(settings) = client.java() else {
         return Outlook::Steady;
     };
     if buffer.total_bytes == 0 {
@@ -154,6 +190,11 @@ fn outlook(scene: &Scene<'_>, producer: ProducerIndex, buffer: &BufferView) -> O
     let no_batch_fits = buffer.available_bytes < u64::from(settings.batch_size);
     if no_batch_fits || buffer.waiting_threads > 0 || waited.is_some_and(|share| share > 0.0) {
         return full_since(scene, producer);
+    }
+    // A buffer of young batches only fluctuates.
+    let age_min = (client.linger() + BACKED_UP).min(OUTLOOK_SPAN);
+    if buffer.oldest_batch_age.is_none_or(|age| age < age_min) {
+        return Outlook::Steady;
     }
     let available = insight.client_series(producer, ProducerMetric::BufferAvailableBytes);
     let written = insight.own_series(producer, OwnFigure::WrittenBytes);

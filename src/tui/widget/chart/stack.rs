@@ -53,6 +53,30 @@ impl Band {
     }
 }
 
+/// Replaces the samples of each cell by one value per band, so that the stack is at least as high
+/// as the largest sample of any band. Means would flatten a spike that is shorter than a cell.
+pub(crate) fn keep_peaks(bands: &mut [Vec<Option<Sample>>]) {
+    let columns = bands.iter().map(Vec::len).min().unwrap_or(0);
+    for start in (0..columns).step_by(DOTS_X) {
+        let cell = start..columns.min(start + DOTS_X);
+        let (mut sum, mut highest) = (0.0, (0.0, 0));
+        for (index, band) in bands.iter_mut().enumerate() {
+            let samples = band[cell.clone()].iter().flatten();
+            let max = samples.clone().map(|it| it.max).fold(0.0, f64::max);
+            let mean = samples.map(|it| it.mean).reduce(f64::midpoint);
+            band[cell.clone()].fill(mean.map(Sample::of));
+            sum += mean.unwrap_or(0.0);
+            if highest.0 < max {
+                highest = (max, index);
+            }
+        }
+        let (max, index) = highest;
+        for sample in bands[index][cell].iter_mut().flatten() {
+            *sample = sample.plus(Sample::of((max - sum).max(0.0)));
+        }
+    }
+}
+
 /// A band in one column, with its lower and upper edge in eighths of a row.
 type Extent<'a> = (&'a Band, usize, usize);
 
