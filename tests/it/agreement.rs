@@ -1,5 +1,9 @@
 //! Tests that the dashboard's flow view, its warnings and the why explanation (`w`) name the same
-//! producer bottleneck at any one time.
+//! producer bottleneck at any one time, and that a warning's numbers are those of the panes.
+
+mod healthy;
+mod lessons;
+mod numbers;
 
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use kdrill::insight::warning::Subject;
@@ -129,6 +133,7 @@ pub fn disagreements(run: &mut Run) -> Vec<String> {
     ] {
         found.extend(unexplained(run, pane));
     }
+    found.extend(numbers::mismatches(run));
     let context = format!("{} at {}", run.session.scenario().name, run.session.now());
     found.iter().map(|it| format!("{context}: {it}")).collect()
 }
