@@ -231,7 +231,7 @@ impl<'a> Picture<'a> {
     fn draw(&self, area: Rect, buffer: &mut Buffer) {
         let theme = self.scene.theme();
         if area.height < 3 {
-            let mut lines = vec![self.summary()];
+            let mut lines = vec![self.summary(area.width)];
             lines.extend_from_slice(self.status);
             // With only one line, show the bottleneck.
             return text::put_lines(
@@ -297,15 +297,20 @@ impl<'a> Picture<'a> {
     }
 
     /// The application in one line, where it has no column.
-    fn summary(&self) -> Line<'static> {
-        let parts = status::application(self.scene, self.pipeline);
-        Line::from(parts.join(&Span::raw(" ")))
+    fn summary(&self, width: u16) -> Line<'static> {
+        let mut parts = status::application(self.scene, self.pipeline);
+        loop {
+            let line = Line::from(parts.join(&Span::raw(" ")));
+            if line.width() <= width.into() || parts.pop().is_none() {
+                return line;
+            }
+        }
     }
 
     fn draw_heading(&self, area: Rect, buffer: &mut Buffer) {
         let style = self.scene.theme().styles.text.heading;
         if self.application == 0 {
-            return text::put_line(buffer, area, 0, &self.summary());
+            return text::put_line(buffer, area, 0, &self.summary(area.width));
         }
         let is_java = self.pipeline.view.queue.is_none();
         let queues = match (self.unit, is_java) {

@@ -58,9 +58,7 @@ const COUNTS: [Count; 11] = [
     ("acked but lost", Kind::Harm, |of, _| {
         of.tally.acknowledged_lost
     }),
-    ("abandoned on exit", Kind::ClientHarm, |of, _| {
-        of.tally.abandoned()
-    }),
+    ("abandoned", Kind::ClientHarm, |of, _| of.tally.abandoned()),
     ("duplicated", Kind::Harm, |of, _| of.tally.duplicated),
     ("reordered", Kind::Harm, |of, _| of.tally.reordered),
     ("failed", Kind::ClientHarm, |of, _| of.tally.failed()),
@@ -83,6 +81,7 @@ enum Rank {
     Traffic,
     /// Harm that no producer had.
     Zeros,
+    Last,
 }
 
 impl Ledger<'_> {
@@ -128,7 +127,12 @@ impl Ledger<'_> {
                 Some(millis) => theme.plain(number::seconds(millis / 1e3)),
                 None => theme.dim(theme.glyphs.none),
             };
-            columns.push((Rank::Traffic, "p99 latency", cells(&latency)));
+            let rank = if self.is_expanded {
+                Rank::Last
+            } else {
+                Rank::Traffic
+            };
+            columns.push((rank, "p99 latency", cells(&latency)));
         }
         columns.stable_sort_by_key(|&(rank, ..)| rank);
 

@@ -2,11 +2,11 @@
 //! a lane for each producer, coordinator and partition.
 //!
 //! ```text
-//! a            init·begin━●╌╌╌ paused ╌╌╌ABORT╌FENCED╌╌╌╌╌error··  fenced by b, epoch 0
-//! b                                      init·begin━●━COMMIT·····  idle, epoch 3
-//! txn.id fares ···········━━━━━ open ━━━━ABORT······━━COMMIT·····  committed, epoch 3
-//! fares-2                 ●░░ blocked ░░░ABORT······●░COMMIT·····  not blocked
-//!              0.1s─1s───────────────────31s──33s─────34s─41s────  not to scale
+//! a            init begin ●╌╌ paused ╌╌╌ABORT FENCED╌╌╌╌╌╌╌error··  fenced by b, epoch 0
+//! b                                     init···begin ●COMMIT······  idle, epoch 3
+//! txn.id fares ·····━━━━━━━━ open ━━━━━━ABORT··━━━━━━━COMMIT······  committed, epoch 3
+//! fares-2           ●░░░░░ blocked ░░░░░ABORT··●░░░░░░COMMIT······  not blocked
+//!              0.1s─1s──────────────────31.1s──33s────34s──41s────  not to scale
 //! ```
 
 mod blocker;
@@ -158,17 +158,11 @@ impl<'a> Timeline<'a> {
         let theme = self.scene.theme();
         let (levels, peak) = (theme.glyphs.levels, lag.total().max);
         let buckets = lag.columns(bins.window.from, bins.window.to, bins.count.into());
-        let mut cells = vec![0; bins.count.into()];
-        for (bucket, ends) in buckets.iter().zip(scale.columns.windows(2)) {
-            let level = (bucket.max / peak * levels.len() as f64).ceil() as usize;
-            for cell in cells
-                .iter_mut()
-                .take(ends[1].max(ends[0] + 1))
-                .skip(ends[0])
-            {
-                *cell = level.max(*cell);
-            }
-        }
+        let level = |offsets: f64| (offsets / peak * levels.len() as f64).ceil() as usize;
+        let cells = strip::spread(&scale.columns, |bin| {
+            let bucket = buckets.get(bin).filter(|bucket| !bucket.is_empty());
+            bucket.map_or((0, 0), |bucket| (level(bucket.max), level(bucket.last)))
+        });
         let bar = |level: usize| level.checked_sub(1).map_or(" ", |level| levels[level]);
         let bars: String = cells.into_iter().map(bar).collect();
         Line::styled(bars, theme.styles.tone.warn)

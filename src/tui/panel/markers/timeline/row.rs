@@ -204,6 +204,7 @@ impl Row<'_> {
         let progress = initialized
             .max(lane.last(Activity::Begin))
             .max(lane.last(Activity::Commit));
+        let has_failed = lane.last(Activity::Error) > progress;
         let has_crashed = !scene.is_secret()
             && (lane.last(Activity::Exit)).is_some_and(|at| lane.has_crashed_at(at));
         let fenced = (lane.fenced_by)
@@ -219,7 +220,8 @@ impl Row<'_> {
             ProcessState::Closed => ("closed", text.dim),
             ProcessState::Paused if !scene.is_secret() => ("paused", tone.warn),
             _ if timeout > progress => ("timed out", tone.bad),
-            _ if lane.last(Activity::Error) > progress => ("failed", tone.bad),
+            _ if initialized.is_none() && has_failed => ("failed, no epoch", tone.bad),
+            _ if has_failed => ("failed", tone.bad),
             _ if initialized.is_none() => ("not initialized", text.dim),
             _ if lane.is(Activity::Open) => ("in transaction", text.plain),
             _ => ("idle", text.plain),
@@ -245,7 +247,7 @@ fn coordinator_status(
         (TransactionState::Empty, _) => vec![theme.dim("no transaction")],
         (TransactionState::Ongoing, started) => {
             let age = scene.now().since(started.unwrap_or(view.updated));
-            let state = theme.plain(format!("open for {}", number::span(age)));
+            let state = theme.plain(format!("open {}", number::span(age)));
             vec![state, theme.dim(format!("timeout {limit}"))]
         }
         (TransactionState::PrepareCommit, _) => vec![Span::styled("committing", tone.good)],

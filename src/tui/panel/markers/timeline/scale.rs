@@ -97,7 +97,7 @@ impl Scale {
         let marks: Vec<_> = (marks.iter())
             .filter_map(|mark| Some((self.column(mark.at)?, mark.kind)))
             .collect();
-        let mut free = 0;
+        let (mut free, mut previous) = (0, String::new());
         for &at in self.event_times.iter().chain([&self.bins.now]) {
             let label = number::moment(SimTime::from_millis(at.as_millis() / 100 * 100));
             let width = text::width(&label);
@@ -107,9 +107,11 @@ impl Scale {
                 && let Some(last) = area.width.checked_sub(width)
                 && let Some(x) = (column..column + 2).map(|x| x.min(last)).find(is_clear)
                 && free <= x
+                && label != previous
             {
                 text::put(buffer, area, (column, 0), glyphs.joints[TICK_JOINT], style);
                 free = text::put(buffer, area, (x, row), &label, style) + 1;
+                previous = label;
             }
         }
         for (column, kind) in marks {

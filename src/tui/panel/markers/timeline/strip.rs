@@ -99,8 +99,10 @@ impl Event {
 
 #[derive(Debug, Default)]
 pub(super) struct Strip {
-    /// By bin.
+    /// The most important state within each bin.
     background: Vec<Option<Symbol>>,
+    /// The state at the end of each bin, which fills the rest of a bin that is several cells wide.
+    lasting: Vec<Option<Symbol>>,
     /// In time order.
     events: Vec<Event>,
 }
@@ -110,15 +112,19 @@ impl Strip {
     /// neither pauses nor crashes, since either may be the fault that a rehearsal asks for.
     pub(super) fn read(lane: &Lane, bins: Bins, timeouts: &[SimTime], is_secret: bool) -> Self {
         let count = usize::from(bins.count);
-        let mut states = vec![None; count];
+        let (mut states, mut lasting) = (vec![None; count], vec![None; count]);
         let mut is_stalled = vec![false; count];
         for (activity, symbol) in STATES {
             if is_secret && activity == Activity::Paused {
                 continue;
             }
-            for bin in lane.runs(activity).iter().flat_map(|run| bins.of(run)) {
-                states[bin] = Some(symbol);
-                is_stalled[bin] = activity == Activity::Stalled;
+            for run in lane.runs(activity) {
+                let end = bins.window.column(run.to, bins.count).map(usize::from);
+                for bin in bins.of(run) {
+                    states[bin] = Some(symbol);
+                    lasting[bin] = Some(symbol).filter(|_| end != Some(bin)).or(lasting[bin]);
+                    is_stalled[bin] = activity == Activity::Stalled;
+                }
             }
         }
         let (mut frequent, mut events) = (vec![None; count], Vec::new());
@@ -166,10 +172,14 @@ impl Strip {
         events.stable_sort_by_key(|event| (event.bin, event.at, event.symbol));
         events.dedup_by_key(|event| (event.bin, event.symbol));
         // A stall matters more than the traffic behind it.
-        let background = (0..count)
-            .map(|bin| frequent[bin].filter(|_| !is_stalled[bin]).or(states[bin]))
-            .collect();
-        Self { background, events }
+        for bin in (0..count).filter(|&bin| frequent[bin].is_some() && !is_stalled[bin]) {
+            (states[bin], lasting[bin]) = (frequent[bin], frequent[bin]);
+        }
+        Self {
+            background: states,
+            lasting,
+            events,
+        }
     }
 
     /// The events that are drawn, in time order.
@@ -178,8 +188,14 @@ impl Strip {
             return self.events.clone();
         }
         let bins = self.events.chunk_by(|a, b| a.bin == b.bin);
-        bins.filter_map(|events| events.iter().copied().max_by_key(|event| event.symbol))
-            .collect()
+        let worst = bins.filter_map(|events| events.iter().max_by_key(|event| event.symbol));
+        let mut events: Vec<_> = worst.copied().collect();
+        // The errors that follow from fencing would take the place of its word.
+        events.dedup_by(|next, event| {
+            (event.symbol, next.symbol) == (Symbol::Fenced, Symbol::Error)
+                && next.bin <= event.bin + event.width(Detail::Words)
+        });
+        events
     }
 
     /// The cells for the label of a pause that begins between the events of two bins.
@@ -201,16 +217,7 @@ impl Strip {
         legend: &mut SortedSet<Symbol>,
     ) -> Line<'static> {
         let width = self.background.len();
-        let mut cells = vec![None; width];
-        for (&symbol, ends) in self.background.iter().zip(columns.windows(2)) {
-            for cell in cells
-                .iter_mut()
-                .take(ends[1].max(ends[0] + 1))
-                .skip(ends[0])
-            {
-                *cell = symbol.max(*cell);
-            }
-        }
+        let cells = spread(columns, |bin| (self.background[bin], self.lasting[bin]));
         let mut free = 0;
         let place = |event: Event| {
             let start = columns[event.bin].max(free);
@@ -223,8 +230,16 @@ impl Strip {
             let before = cells.get(end..start).unwrap_or_default();
             push_background(&mut line, before, theme, legend);
             let next = placed.get(index + 1).map_or(width + 1, |next| next.0);
+            // Only a failure or a word with its own room may hide frequent events.
+            let hides_nothing = |length| {
+                let mut covered = cells.iter().skip(start).take(length);
+                covered.all(|&cell| cell <= Some(Symbol::Write))
+            };
+            let may_hide = event.symbol >= Symbol::Exit || event.width(detail) > 1;
             let span = match event.word(detail) {
-                Some(word) if start + word.len() < next => {
+                Some(word)
+                    if start + word.len() < next && (may_hide || hides_nothing(word.len())) =>
+                {
                     Span::styled(word, event.symbol.word_style(theme))
                 }
                 _ => {
@@ -245,6 +260,26 @@ impl Strip {
         push_background(&mut line, rest, theme, legend);
         line
     }
+}
+
+/// The value of each cell, given the first column of each bin and the end of the last. `of` has a
+/// bin's values for its first cell and for any others. Bins that share a cell show their maximum.
+pub(super) fn spread<T: Copy + Default + Ord>(
+    columns: &[usize],
+    of: impl Fn(usize) -> (T, T),
+) -> Vec<T> {
+    let mut cells = vec![T::default(); columns.len() - 1];
+    for (bin, ends) in columns.windows(2).enumerate() {
+        let (mut value, rest) = of(bin);
+        for cell in cells
+            .iter_mut()
+            .take(ends[1].max(ends[0] + 1))
+            .skip(ends[0])
+        {
+            *cell = std::mem::replace(&mut value, rest).max(*cell);
+        }
+    }
+    cells
 }
 
 /// Appends runs of glyphs, each with a label in its middle if that fits.
