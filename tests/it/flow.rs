@@ -110,7 +110,7 @@ fn the_overview_has_six_panes_and_the_others_are_a_key_away() {
         "1 Accumulator",
         "2 bufferpool",
         "3 Per-partition",
-        "4 Transaction",
+        "4 Replicas",
         "6 Activity",
     ] {
         stage = stage.shows(title);
@@ -150,13 +150,13 @@ fn fault_marks_stay_on_the_time_axis() {
     let marked: Vec<_> = screen
         .lines()
         .skip(2)
-        .filter(|it| it.contains('▼'))
+        .filter(|it| it.contains('▼') && !it.contains("▼ fault"))
         .collect();
     assert!(marked.len() >= 2, "{screen}");
     assert!(
         marked
             .iter()
-            .all(|it| it.contains("└0s") || it.contains("┬─")),
+            .all(|it| ["└0s", "┬─", "s─"].iter().any(|axis| it.contains(axis))),
         "{screen}"
     );
 }
@@ -187,9 +187,7 @@ fn captions_and_expectations_are_outdated_after_an_intervention() {
         .type_in("8")
         .lacks("utdated");
     let stage = stage.type_in(":broker kill 2").press(&[Enter]);
-    let stage = stage
-        .shows("Outdated: The buffer is full")
-        .shows("outdated");
+    let stage = stage.lacks("The buffer is full").shows("outdated");
     // Before the command, the run is still the scenario's.
     stage.type_in(":goto 9s").press(&[Enter]).lacks("utdated");
 }

@@ -73,10 +73,7 @@ fn stall(scene: &Scene<'_>, pipeline: &Pipeline) -> Option<Stall> {
         TRUTH_SPAN,
     );
     if let Some(share) = waited.filter(|&it| it >= 0.005) {
-        let amount = match share {
-            ..0.995 => format!("{:.0}% of time", share * 100.0),
-            _ => "constantly".to_owned(),
-        };
+        let amount = format!("{:.0}% time", share * 100.0);
         return stall("blocked", amount, format!("{call} blocks"));
     }
     let errors = error_rate(scene, pipeline);

@@ -62,11 +62,11 @@ const COUNTS: [Count; 11] = [
     ("duplicated", Kind::Harm, |of, _| of.tally.duplicated),
     ("reordered", Kind::Harm, |of, _| of.tally.reordered),
     ("failed", Kind::ClientHarm, |of, _| of.tally.failed()),
+    ("refused", Kind::ClientHarm, |of, _| of.tally.refused),
+    ("unsent", Kind::ClientHarm, |_, of| of.unsent),
     ("failed but written", Kind::ClientHarm, |of, _| {
         of.tally.failed_present
     }),
-    ("refused", Kind::ClientHarm, |of, _| of.tally.refused),
-    ("unsent", Kind::ClientHarm, |_, of| of.unsent),
     ("sent", Kind::Traffic, |of, _| of.sent),
     ("acknowledged", Kind::Traffic, |of, _| {
         of.tally.acknowledged()

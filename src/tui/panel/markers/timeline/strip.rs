@@ -8,7 +8,7 @@ use ratatui::text::{Line, Span};
 use super::symbol::Symbol;
 use crate::compact::{Sort, SortedSet};
 use crate::insight::transaction_history::{Activity, Lane, Run};
-use crate::sim::time::SimTime;
+use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::state::zoom::TimeWindow;
 use crate::tui::style::theme::Theme;
 
@@ -17,6 +17,8 @@ use crate::tui::style::theme::Theme;
 const NEARBY: usize = 3;
 /// A glyph and a space on either side of a run's label.
 const LABEL_MARGINS: usize = 4;
+/// Markers that are written faster than this are not shown as pending.
+const BRIEF: SimSpan = SimSpan::from_millis(100);
 
 const STATES: [(Activity, Symbol); 6] = [
     (Activity::Idle, Symbol::Idle),
@@ -118,7 +120,9 @@ impl Strip {
             if is_secret && activity == Activity::Paused {
                 continue;
             }
-            for run in lane.runs(activity) {
+            let is_brief =
+                |run: &&Run| symbol == Symbol::Completing && run.to.since(run.from) < BRIEF;
+            for run in lane.runs(activity).iter().filter(|run| !is_brief(run)) {
                 let end = bins.window.column(run.to, bins.count).map(usize::from);
                 for bin in bins.of(run) {
                     states[bin] = Some(symbol);
