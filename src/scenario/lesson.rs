@@ -93,7 +93,8 @@ impl Suggestion {
     }
 }
 
-/// `PATH=VALUE` without the producer, load, topic or consumer that it is about. A name may have dots.
+/// `PATH=VALUE` without the producer, load, topic or consumer that it is about. A name may have
+/// dots.
 fn short(set: &str) -> &str {
     let path = set.split_once('=').map_or(set, |(path, _)| path);
     let after = |part: &str| path.find(part).map(|index| index + part.len());

@@ -107,7 +107,8 @@ impl Model {
         Vec::from_iter(task)
     }
 
-    /// Gives an input to the lesson, the console, the dialog or the end card, or else to the dashboard.
+    /// Gives an input to the lesson, the console, the dialog or the end card, or else to the
+    /// dashboard.
     fn receive(&mut self, msg: Msg, session: &Session) -> Vec<Task> {
         if dashboard::is_key(&msg) {
             self.notice = None;

@@ -180,7 +180,8 @@ fn follow(model: &mut Model, session: &Session) {
         || !matches!(model.layer, Layer::None | Layer::Prompt)
         || model.view().dialog.is_some()
         || model.view().selected.is_some();
-    if is_new && !is_user_busy && !model.view().hides_captions {
+    let are_shown = !model.view().hides_captions && session.altered_since().is_none();
+    if is_new && !is_user_busy && are_shown {
         let mut names = session
             .captions()
             .filter_map(|(_, caption)| caption.focus.as_deref());
