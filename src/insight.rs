@@ -572,6 +572,7 @@ impl Insight {
             groups: &self.views.groups,
             ledger: &self.ledger,
             evidence: &self.evidence,
+            traffic: self.sampler.traffic(),
         };
         self.warnings.check(&checkup);
     }

@@ -242,6 +242,21 @@ impl Ledger {
         sum
     }
 
+    /// Each producer's records in a partition's log, as far as they have a delivery result.
+    pub(crate) fn stored_by_producer(
+        &self,
+        partition: PartitionIndex,
+    ) -> impl Iterator<Item = (ProducerIndex, u64)> {
+        self.records_of(partition).map(|(producer, records)| {
+            let tally = match records {
+                Records::InOrder(prefix) => prefix.tally(self.confirmation_of(producer)),
+                Records::Entered(index) => *self.entries[index as usize].tally(),
+            };
+            let stored = tally.acknowledged_present + tally.failed_present;
+            (producer, stored + tally.abandoned_present)
+        })
+    }
+
     fn records_of(
         &self,
         partition: PartitionIndex,

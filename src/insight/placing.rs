@@ -1,8 +1,12 @@
 //! Predicts how each load (a stream of produced records) is partitioned: by key, by an explicit
 //! partition, or freely by the Java or librdkafka partitioner. Skew analysis builds on this.
 
-use crate::kafka::rdkafka_partitioner::{Choice, RdkafkaPartitioner};
-use crate::kafka::settings::PartitionerSettings;
+pub(crate) mod family;
+
+use crate::kafka::custom_partitioner::CustomPartitioner;
+use crate::kafka::rdkafka_partitioner::{Choice, KeyHash, RdkafkaPartitioner};
+use crate::kafka::settings::{PartitionerClass, PartitionerSettings};
+use crate::sim::Simulation;
 use crate::sim::config::{ClientConfig, Config, KeyConfig, LoadConfig, ProducerConfig};
 use crate::sim::ids::{ProducerIndex, TopicIndex};
 
@@ -52,6 +56,52 @@ impl<'a> Placing<'a> {
         }
     }
 
+    /// The partitions that records with this key go to; `None` if that is any of them.
+    pub(crate) fn destinations(self, key: &[u8], partitions: u32) -> Option<Vec<u32>> {
+        if let Self::Java(settings) = self
+            && let PartitionerClass::Custom(class) = &settings.class
+        {
+            let destination = class.destination(Some(key));
+            let draws = 0..destination.choices(partitions);
+            return Some(
+                draws
+                    .map(|it| destination.partition(partitions, it))
+                    .collect(),
+            );
+        }
+        self.place(Some(key), partitions).map(|number| vec![number])
+    }
+
+    /// The name of the hash or strategy that places a record with this key: `murmur2`.
+    pub(crate) fn method(self, key: Option<&[u8]>) -> &'static str {
+        let settings = match self {
+            Self::Java(settings) => settings,
+            Self::Named(_) => return "explicit partition",
+            Self::Librdkafka(partitioner) => {
+                return match partitioner.hash(key) {
+                    Some(KeyHash::Murmur2) => "murmur2",
+                    Some(KeyHash::Crc32) => "CRC32",
+                    Some(KeyHash::Fnv1a) => "FNV-1a",
+                    None => "random",
+                };
+            }
+        };
+        match &settings.class {
+            PartitionerClass::Custom(class) => match **class {
+                CustomPartitioner::HotKeySpread { .. } => "HotKeySpread",
+                CustomPartitioner::VipRouting { .. } => "VipRouting",
+                CustomPartitioner::Crc32 if key.is_none_or(<[u8]>::is_empty) => "random",
+                CustomPartitioner::Crc32 => "CRC32",
+            },
+            class if class.hashes_keys() && key.is_some() && !settings.ignore_keys => "murmur2",
+            PartitionerClass::RoundRobin | PartitionerClass::KeylessRoundRobin => "round robin",
+            PartitionerClass::StickyByBatch | PartitionerClass::UniformSticky => "sticky by batch",
+            PartitionerClass::BuiltIn if settings.preferred_rack.is_some() => "rack-aware sticky",
+            PartitionerClass::BuiltIn if settings.adaptive => "adaptive sticky",
+            PartitionerClass::BuiltIn => "sticky by bytes",
+        }
+    }
+
     /// Describes where records with this key go: `maps it to partition 4`.
     pub fn words(self, key: &[u8], partitions: u32) -> String {
         match (self, self.place(Some(key), partitions)) {
@@ -83,7 +133,20 @@ pub struct Placer<'a> {
     pub load: &'a LoadConfig,
 }
 
-impl Placer<'_> {
+impl<'a> Placer<'a> {
+    /// The same load with the partitioner that its client has now.
+    pub(crate) fn current(mut self, simulation: &'a Simulation) -> Self {
+        if !matches!(self.placing, Placing::Named(_)) {
+            self.placing = Placing::of_client(simulation.client_settings(self.producer));
+        }
+        self
+    }
+
+    /// The first of its keys; `None` if its records have none.
+    pub(crate) fn first_key(&self) -> Option<&'a [u8]> {
+        self.load.keys.keys.first().map(Vec::as_slice)
+    }
+
     /// Whether keys determine the partition, in a topic with this many partitions.
     pub fn is_keyed(&self, partitions: u32) -> bool {
         self.placing.is_decided_by(&self.load.keys, partitions)

@@ -4,17 +4,21 @@
 //! keys than partitions, a hot key, then hash collisions. If keys do not decide the partition, the
 //! causes are those that partitioners react to: racks, and slow brokers or links.
 
+pub(crate) mod load;
+pub(super) mod sticky;
+
 use std::collections::BTreeSet;
 
 use crate::compact::SortedSet;
 use crate::sim::Simulation;
-use crate::sim::config::Config;
+use crate::sim::config::{Config, Peer};
 use crate::sim::fact::{LinkState, Node};
 use crate::sim::ids::{BrokerIndex, TopicIndex};
 use crate::sim::time::SimSpan;
 use crate::sim::view::{BrokerView, PartitionView};
 
 use super::metrics::reading::Spread;
+use super::metrics::sampler::traffic::Volume;
 use super::names;
 use super::obstacle::{DISK_SKEWS, of_follower};
 use super::placing::{Placer, Placing, placers};
@@ -28,6 +32,8 @@ const SPREAD_RECORDS: u64 = 100;
 const SPREAD_BYTES: u64 = 1024 * 1024;
 /// The share of a partition's records that makes one key the cause.
 const CAUSE_SHARE: f64 = 0.5;
+/// The share of a partition's excess over the mean that makes an unusually frequent key the cause.
+const CAUSE_EXCESS_SHARE: f64 = 0.6;
 /// How many of the hottest keys are examined.
 const HOTTEST_MAX: usize = 64;
 /// A broker is slow if its time per request exceeds the fastest broker's by this much.
@@ -99,13 +105,6 @@ impl Skew {
     /// [`Cause::words`], as far as the cause is known.
     pub(crate) fn text(&self, simulation: &Simulation) -> String {
         (self.cause).text_for(self.spread.fullest.name().topic, simulation)
-    }
-
-    /// [`Cause::brief`], as far as the cause is known.
-    pub(crate) fn brief(&self, simulation: &Simulation) -> String {
-        let known = self.known_cause(simulation);
-        let unknown = || "real client's choice".to_owned();
-        known.map_or_else(unknown, |it| it.brief(simulation.config()))
     }
 
     /// [`Cause::name`], as far as the cause is known.
@@ -184,7 +183,7 @@ impl Cause {
     }
 }
 
-/// Analyses the skew of a topic, given the views of its partitions.
+/// Analyses the skew of all records of a topic so far, given the views of its partitions.
 pub fn find(simulation: &Simulation, topic: TopicIndex, partitions: &[PartitionView]) -> Finding {
     // The keys of a background flow are not counted, so its skew has no known cause.
     let is_exact = simulation.focus().has_topic(topic);
@@ -250,8 +249,18 @@ fn cause_among_keys(
         return Cause::FewKeys(keys);
     }
     let in_partition = simulation.hottest_keys_of(topic, fullest.number, HOTTEST_MAX);
+    let total: u64 = partitions
+        .iter()
+        .map(|partition| partition.records_in)
+        .sum();
+    let excess = fullest.records_in as f64 - total as f64 / partitions.len() as f64;
+    let is_cause = |records: f64| {
+        let is_frequent = FLAG_FACTOR * keyed as f64 / keys.max(1) as f64 <= records;
+        CAUSE_SHARE * fullest.records_in as f64 <= records
+            || (is_frequent && 0.0 < excess && CAUSE_EXCESS_SHARE * excess <= records)
+    };
     match in_partition.first() {
-        Some(hot) if CAUSE_SHARE * fullest.records_in as f64 <= hot.records as f64 => {
+        Some(hot) if is_cause(hot.records as f64) => {
             // Other producers may send the key elsewhere: its share is that of all its records.
             let everywhere = simulation.hottest_keys(topic, HOTTEST_MAX);
             let same = everywhere.iter().find(|count| count.key == hot.key);
@@ -328,6 +337,25 @@ fn is_link_slow(simulation: &Simulation, loads: &[Placer<'_>], broker: BrokerInd
     })
 }
 
+/// Why the leader of a partition is slow to take its records, if a broker or a link is at fault.
+/// `slow` is the result of [`slow_brokers`].
+pub(crate) fn slow_leader(
+    simulation: &Simulation,
+    partition: &PartitionView,
+    slow: &BTreeSet<BrokerIndex>,
+) -> Option<Cause> {
+    let leader = partition.leader?;
+    if slow.contains(&leader) {
+        return Some(Cause::SlowBroker(leader));
+    }
+    let is_degraded = |load: Placer<'_>| {
+        let state = simulation.link_state(Peer::Producer(load.producer), Peer::Broker(leader));
+        state == LinkState::Degraded
+    };
+    let mut loads = placers(simulation.config(), partition.topic);
+    loads.any(is_degraded).then_some(Cause::SlowLink(leader))
+}
+
 /// The slow brokers: those with a write backlog, many pending requests or slow request handlers.
 pub fn slow_brokers(simulation: &Simulation) -> BTreeSet<BrokerIndex> {
     let brokers = simulation.config().broker_indices();
@@ -363,14 +391,24 @@ pub fn shown(key: &[u8]) -> String {
     }
 }
 
-fn is_enough(config: &Config, topic: TopicIndex, partitions: &[PartitionView]) -> bool {
-    let count = partitions.len() as u64;
-    let sum = |value: fn(&PartitionView) -> u64| partitions.iter().map(value).sum::<u64>();
-    if is_keyed(config, topic, partitions.len() as u32) {
-        SPREAD_RECORDS * count <= sum(|partition| partition.records_in)
+/// The least that a topic with `count` partitions must have received before its skew is judged.
+fn volume_min(config: &Config, topic: TopicIndex, count: u64) -> Volume {
+    let mut volume = Volume::default();
+    if is_keyed(config, topic, count as u32) {
+        volume.records = SPREAD_RECORDS * count;
     } else {
-        SPREAD_BYTES * count <= sum(|partition| partition.bytes_in)
+        volume.bytes = SPREAD_BYTES * count;
     }
+    volume
+}
+
+fn is_enough(config: &Config, topic: TopicIndex, partitions: &[PartitionView]) -> bool {
+    let sum = |value: fn(&PartitionView) -> u64| partitions.iter().map(value).sum::<u64>();
+    let appended = Volume {
+        records: sum(|partition| partition.records_in),
+        bytes: sum(|partition| partition.bytes_in),
+    };
+    appended.reaches(volume_min(config, topic, partitions.len() as u64))
 }
 
 #[cfg(test)]

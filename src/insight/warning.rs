@@ -24,7 +24,6 @@ pub(super) mod rebalances;
 pub(super) mod replication;
 mod skew;
 mod source;
-pub(super) mod sticky;
 mod table;
 mod transactions;
 mod waiting;
@@ -40,6 +39,7 @@ use crate::sim::view::{GroupView, PartitionView, ProducerView};
 
 use super::ledger::Ledger;
 use super::metrics::reading::of_topic;
+use super::metrics::sampler::traffic::Traffic;
 use super::names;
 
 pub use compat::{DIAGNOSES, Diagnosis};
@@ -153,6 +153,7 @@ pub struct Checkup<'a> {
     pub(super) groups: &'a [GroupView],
     pub(super) ledger: &'a Ledger,
     pub(super) evidence: &'a Evidence,
+    pub(super) traffic: &'a Traffic,
 }
 
 impl<'a> Checkup<'a> {

@@ -15,6 +15,7 @@ mod external;
 pub mod files;
 mod group_views;
 pub(crate) mod health;
+mod key_views;
 mod links;
 pub(crate) mod monitoring;
 mod operations;

@@ -2,12 +2,13 @@
 
 use std::sync::Arc;
 
-use super::{Checkup, Verdict, sticky};
+use super::{Checkup, Verdict};
 use crate::compact::SortedSet;
-use crate::insight::metrics::reading::of_topic;
+use crate::insight::metrics::reading::{Spread, of_topic};
 use crate::insight::names;
-use crate::insight::placing::{Placer, Placing, placers};
-use crate::insight::skew::{self, Finding};
+use crate::insight::placing::{Placer, placers};
+use crate::insight::skew::load::{Reason, SUSTAINED_FACTOR, TopicLoad};
+use crate::insight::skew::{self, sticky};
 use crate::sim::ids::TopicIndex;
 
 /// The maximum number of a load's keys that are compared with another load's.
@@ -15,21 +16,28 @@ const COMPARED_KEYS_MAX: usize = 4_096;
 
 /// One partition gets far more than its share.
 pub(super) fn skewed_partitions(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
-    let config = checkup.config();
+    let (simulation, config) = (checkup.simulation, checkup.config());
     let partitions = of_topic(checkup.partitions, topic);
-    match skew::find(checkup.simulation, topic, partitions) {
-        Finding::TooFew if partitions.iter().all(|partition| partition.records_in == 0) => None,
-        Finding::TooFew => Some(Verdict::Unsure),
-        Finding::Even => None,
-        Finding::Skewed(_) if sticky::sticky_skew(topic, checkup).is_some() => None,
-        Finding::Skewed(skew) => Some(Verdict::Raised(format!(
-            "{} is a hot partition: it receives {:.1} times the mean of topic {} because {}",
-            names::partition(config, skew.spread.fullest),
-            skew.spread.max_over_mean,
-            names::topic(config, topic),
-            skew.text(checkup.simulation),
-        ))),
-    }
+    // An even topic is spared the search for its window.
+    Spread::of(partitions).filter(|spread| SUSTAINED_FACTOR < spread.max_over_mean)?;
+    let load = TopicLoad::of(simulation, checkup.traffic, partitions, checkup.groups)?;
+    let hot = load.hot.first().filter(|hot| hot.sticky.is_none())?;
+    let view = partitions.iter().find(|view| view.index == hot.partition)?;
+    Some(Verdict::Raised(format!(
+        "{} is a hot partition: it received {:.1} times the mean of topic {} {} because {}",
+        names::partition(config, hot.partition),
+        hot.factor,
+        names::topic(config, topic),
+        load.window_text(),
+        Reason::of(simulation, partitions, view).text,
+    )))
+}
+
+/// A sticky partitioner overloads one partition.
+pub(super) fn sticky_skew(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
+    let partitions = of_topic(checkup.partitions, topic);
+    let (_, text) = sticky::find(checkup.simulation, partitions, checkup.groups)?;
+    Some(Verdict::Raised(text))
 }
 
 /// Two producers put the same key on different partitions.
@@ -63,10 +71,8 @@ pub(super) fn mixed_hashing(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<
 /// A topic's keyed loads, one for each distinct combination of partitioner and keys.
 fn distinct<'a>(checkup: &Checkup<'a>, topic: TopicIndex) -> Vec<Placer<'a>> {
     let mut distinct: Vec<Placer<'_>> = Vec::new();
-    for mut placer in placers(checkup.config(), topic).filter(|it| !it.load.keys.keys.is_empty()) {
-        if !matches!(placer.placing, Placing::Named(_)) {
-            placer.placing = Placing::of_client(checkup.client(placer.producer));
-        }
+    for placer in placers(checkup.config(), topic).filter(|it| !it.load.keys.keys.is_empty()) {
+        let placer = placer.current(checkup.simulation);
         let is_known = distinct.iter().any(|known| {
             known.placing == placer.placing && Arc::ptr_eq(&known.load.keys, &placer.load.keys)
         });

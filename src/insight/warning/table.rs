@@ -8,7 +8,7 @@ use super::kind::Check::{
 use super::kind::Definition;
 use super::{
     aborts, batching, cluster, compression, consumer, keys, producer, progress, quota, rdkafka,
-    rebalances, replication, skew, source, sticky, transactions, waiting,
+    rebalances, replication, skew, source, transactions, waiting,
 };
 use crate::insight::finding;
 
@@ -423,7 +423,7 @@ warnings! {
         fix: "Lower `linger.ms` to 0, or send asynchronously.",
     }
     StickySkew {
-        check: Topic(sticky::sticky_skew),
+        check: Topic(skew::sticky_skew),
         summary: "topics are skewed by a sticky partitioner",
         trigger: "One partition has over twice its share of the records without a key, because \
             Java's `batch.size` or librdkafka's `sticky.partitioning.linger.ms` keeps them there: \

@@ -1,74 +1,52 @@
 //! Root-cause analysis of hot partitions, and of keys that are split over several partitions.
 
 use super::{Cause, Context, Effect, Link};
-use crate::compact::Sort;
-use crate::insight::metrics::metric::{Metric, PartitionFigure};
 use crate::insight::metrics::reading::of_topic;
 use crate::insight::placing::placers;
-use crate::insight::skew::{self, FLAG_FACTOR};
-use crate::insight::warning::{Subject, WarningKind, sticky};
-use crate::insight::{names, obstacle};
+use crate::insight::skew::load::{Reason, TopicLoad};
+use crate::insight::skew::{self, sticky};
+use crate::insight::warning::{Subject, WarningKind};
+use crate::insight::{Insight, names, obstacle};
+use crate::sim::Simulation;
 use crate::sim::command::Command;
 use crate::sim::config::Peer;
 use crate::sim::ids::{PartitionIndex, TopicIndex};
-use crate::sim::view::PartitionView;
+
+impl Insight {
+    /// The load of a topic at the last sample; `None` with too few records to judge.
+    pub(crate) fn topic_load(
+        &self,
+        simulation: &Simulation,
+        topic: TopicIndex,
+    ) -> Option<TopicLoad> {
+        let partitions = of_topic(self.partitions(), topic);
+        TopicLoad::of(
+            simulation,
+            self.sampler().traffic(),
+            partitions,
+            self.groups(),
+        )
+    }
+}
 
 impl Context<'_> {
-    /// The partitions that the dashboard flags, for their record count or their present rate.
+    /// The hot partitions of a topic, hottest first.
     pub(super) fn hot_partitions(self, topic: TopicIndex) -> Vec<PartitionIndex> {
-        let partitions = of_topic(self.insight.partitions(), topic);
-        let sticky = sticky::find(self.simulation, partitions, self.insight.groups());
-        let mut hot = Vec::from_iter(sticky.map(|(partition, _)| partition));
-        for (_, factors) in self.over_mean(partitions) {
-            let mut ranked: Vec<_> = partitions.iter().zip(factors).collect();
-            ranked.stable_sort_by(|one, other| other.1.total_cmp(&one.1));
-            for (partition, factor) in ranked {
-                if FLAG_FACTOR < factor && !hot.contains(&partition.index) {
-                    hot.push(partition.index);
-                }
-            }
-        }
-        hot
-    }
-
-    /// For each measure of load, every partition's value divided by the mean.
-    fn over_mean(self, partitions: &[PartitionView]) -> [(&'static str, Vec<f64>); 3] {
-        let rate = |view: &PartitionView, metric| {
-            let series = self
-                .insight
-                .series(Metric::Partition(view.name(), metric))?;
-            Some(series.buckets().next_back()?.last)
-        };
-        let recent =
-            |view: &PartitionView| self.insight.sampler().traffic().recent().rates(view.index);
-        let factors = |value: &dyn Fn(&PartitionView) -> Option<f64>| {
-            let values: Vec<_> = partitions
-                .iter()
-                .map(|it| value(it).unwrap_or(0.0))
-                .collect();
-            let mean = values.iter().sum::<f64>() / values.len() as f64;
-            values.iter().map(|value| value / mean).collect()
-        };
-        let records =
-            |it: &_| rate(it, PartitionFigure::RecordsInRate).or_else(|| Some(recent(it)?.records));
-        let bytes =
-            |it: &_| rate(it, PartitionFigure::BytesInRate).or_else(|| Some(recent(it)?.bytes));
-        [
-            ("record count", factors(&|it| Some(it.records_in as f64))),
-            ("record rate", factors(&records)),
-            ("byte rate", factors(&bytes)),
-        ]
+        let load = self.insight.topic_load(self.simulation, topic);
+        let hot = load.into_iter().flat_map(|load| load.hot);
+        hot.map(|hot| hot.partition).collect()
     }
 
     pub(super) fn skewed(self, partition: PartitionIndex) -> (Link, Cause) {
-        let partitions = of_topic(self.insight.partitions(), partition.name().topic);
-        let index = partitions.iter().position(|it| it.index == partition);
-        let all = self
-            .over_mean(partitions)
-            .map(|(measure, factors)| (measure, index.map_or(0.0, |index| factors[index])));
-        let (measure, factor) = *all.iter().find(|it| FLAG_FACTOR < it.1).unwrap_or(&all[0]);
         let name = names::partition(self.config(), partition);
-        let text = format!("{name} has {factor:.2} times the mean {measure}");
+        let load = (self.insight).topic_load(self.simulation, partition.name().topic);
+        let text = load.and_then(|load| {
+            let (factor, window) = (load.hot(partition)?.factor, load.window_text());
+            Some(format!(
+                "{name} received {factor:.2} times the mean {window}"
+            ))
+        });
+        let text = text.unwrap_or_else(|| format!("{name} was a hot partition"));
         (Link::now(text), Cause::Effect(Effect::Favored(partition)))
     }
 
@@ -80,7 +58,7 @@ impl Context<'_> {
         if let Some((_, text)) = sticky.filter(|it| it.0 == partition) {
             return (Link::now(text), Cause::Unknown);
         }
-        let reason = skew::cause(
+        let reason = Reason::of(
             simulation,
             partitions,
             &simulation.partition_state(partition),
@@ -91,7 +69,7 @@ impl Context<'_> {
                 peer == Peer::Producer(it.producer) && (1..partitions.len()).contains(&keys)
             })
         };
-        let cause = match reason {
+        let cause = match reason.cause {
             skew::Cause::SlowBroker(_) | skew::Cause::SlowLink(_) | skew::Cause::SlowOthers => {
                 let mut views =
                     placers(self.config(), topic).map(|it| simulation.producer(it.producer));
@@ -108,7 +86,7 @@ impl Context<'_> {
             skew::Cause::Hashing => self.mixed_hashing(topic),
             _ => self.rate_change(is_concentrated),
         };
-        (Link::now(reason.text_for(topic, simulation)), cause)
+        (Link::now(reason.text), cause)
     }
 
     fn mixed_hashing(self, topic: TopicIndex) -> Cause {

@@ -135,6 +135,15 @@ impl Producer {
         }
     }
 
+    /// A topic's partition count in the client's metadata; 0 if it has none.
+    pub(crate) fn known_partitions(&self, topic: TopicIndex) -> usize {
+        match &self.client {
+            Some(Library::Java(client)) => client.metadata.topic(topic).queues.len(),
+            Some(Library::Rdkafka(client)) => client.known_partitions(topic),
+            None => 0,
+        }
+    }
+
     /// The partition of every record with this key; `None` if the key alone does not decide.
     pub fn partition_of_key(&self, key: &[u8], partitions: u32) -> Option<u32> {
         match &self.settings {

@@ -142,6 +142,18 @@ impl KeyPlaces {
             .map_or(0, |topic| topic.split)
     }
 
+    /// The number of keys that a topic has records of.
+    pub(crate) fn key_count(&self, topic: TopicIndex) -> usize {
+        let topic = self.topics.get(topic.index());
+        topic.map_or(0, |topic| topic.keys.len())
+    }
+
+    /// The keys that a topic has records of.
+    pub(crate) fn keys(&self, topic: TopicIndex) -> impl Iterator<Item = KeyId> {
+        let topic = self.topics.get(topic.index()).into_iter();
+        topic.flat_map(|topic| topic.keys.keys().copied())
+    }
+
     /// The traced keys, sorted.
     pub fn traced(&self) -> &[Vec<u8>] {
         &self.traced

@@ -6,9 +6,13 @@ use ratatui::layout::Rect;
 use super::cluster::Cluster;
 use super::events::Events;
 use super::ledger::Ledger;
-use super::partitions::Partitions;
+use super::partitions::{HotKey, Partitions};
 use super::warnings::Warnings;
+use crate::sim::view::KeyCount;
 use crate::tui::render::scene::Scene;
+use crate::tui::style::text;
+
+const HOT_KEYS_MAX: usize = 8;
 
 impl<'a> Cluster<'a> {
     /// Reads the pane's current content.
@@ -38,7 +42,21 @@ impl<'a> Ledger<'a> {
 impl<'a> Partitions<'a> {
     /// Reads the pane's current content.
     pub fn read(scene: &'a Scene<'a>, area: Rect) -> Self {
-        Self::read_rows(scene, area).0
+        let (mut pane, _) = Self::read_rows(scene, area);
+        let written = pane.rows.iter().find(|row| row.records_total > 0);
+        let least_even = pane.spread.map(|spread| spread.fullest.name().topic);
+        if let Some(topic) = least_even.or(written.map(|row| row.topic)) {
+            let simulation = scene.session.simulation();
+            let (_, total) = simulation.keys_sent(topic);
+            let hot_key = |key: KeyCount| HotKey {
+                key: text::visible_bytes(&key.key),
+                share: key.records as f64 / total.max(1) as f64,
+                partition: key.partition,
+            };
+            let keys = simulation.hottest_keys(topic, HOT_KEYS_MAX).into_iter();
+            pane.hottest = keys.map(hot_key).collect();
+        }
+        pane
     }
 }
 

@@ -1,5 +1,5 @@
-//! The summary table shared by the dashboard's topics and producers views. Only visible rows are
-//! formatted.
+//! The summary table of the dashboard's producers view, and the value cells that other tables
+//! share. Only visible rows are formatted.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;

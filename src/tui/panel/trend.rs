@@ -67,7 +67,8 @@ pub fn draw(scene: &Scene<'_>, pane: Pane, area: Rect, buffer: &mut Buffer) -> u
     trends.retain(|trend| trend.series(scene).is_some());
     trends.truncate(TRENDS_MAX);
     let areas = chart_areas(area, trends.len() as u16);
-    draw_all(scene, &trends, pane == Pane::Cluster, &areas, buffer);
+    let compare = matches!(pane, Pane::Cluster | Pane::Partitions);
+    draw_all(scene, &trends, compare, &areas, buffer);
     areas.len() as u16
 }
 
@@ -232,6 +233,15 @@ impl Trend {
     }
 
     fn now(&self, scene: &Scene<'_>) -> String {
+        if let Some(Metric::Topic(topic, TopicFigure::RecordsInRate)) = self.metric.released()
+            && scene.is_fleet()
+            && !scene.model.view().charted.contains(&self.metric)
+        {
+            // The table above counts whole seconds.
+            return unit::label(self.metric.definition().unit)(super::partitions::topic_rate(
+                scene, topic,
+            ));
+        }
         let bucket = self.series(scene).and_then(|it| it.buckets().next_back());
         match bucket.filter(|bucket| bucket.last.is_finite()) {
             Some(bucket) => unit::label(self.metric.definition().unit)(bucket.last),

@@ -1,6 +1,8 @@
 //! Legends for the terminal UI's bars and charts: each glyph with its name and, optionally, its
 //! value.
 
+use std::fmt::Display;
+
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
@@ -58,7 +60,7 @@ pub fn legend(
 pub(crate) fn keys(
     theme: &Theme,
     width: u16,
-    keys: impl IntoIterator<Item = (&'static str, &'static str, Style)>,
+    keys: impl IntoIterator<Item = (&'static str, impl Display, Style)>,
 ) -> Vec<Line<'static>> {
     let gap = if width >= 64 { "  " } else { " " };
     let mut lines: Vec<Line<'_>> = Vec::new();

@@ -7,6 +7,7 @@ use super::pressure::RATE_INTERVAL;
 use crate::insight::metrics::reading::Reading;
 use crate::sim::ids::PartitionIndex;
 use crate::sim::time::{SimSpan, SimTime};
+use crate::sim::view::PartitionView;
 
 /// Beyond this many columns, or cells in all of them (4 MiB), the resolution halves.
 const COLUMNS_MAX: usize = 256;
@@ -43,6 +44,19 @@ pub(crate) struct Rates {
     pub(crate) bytes: f64,
     /// Whether the partition had no leader at the end of the interval.
     pub(crate) is_offline: bool,
+}
+
+/// Records and bytes appended.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Volume {
+    pub(crate) records: u64,
+    pub(crate) bytes: u64,
+}
+
+impl Volume {
+    pub(crate) const fn reaches(self, least: Self) -> bool {
+        least.records <= self.records && least.bytes <= self.bytes
+    }
 }
 
 /// The time between two columns.
@@ -82,6 +96,34 @@ impl Traffic {
     /// The last complete second.
     pub(crate) const fn recent(&self) -> Interval<'_> {
         Interval(&self.recent[0], &self.recent[1])
+    }
+
+    /// The shortest interval that lasts `span` and has `volume` in these partitions, or else the
+    /// longest one. It ends with the last complete second, or earlier if they have been idle since.
+    pub(crate) fn latest(
+        &self,
+        partitions: &[PartitionView],
+        span: SimSpan,
+        volume: Volume,
+    ) -> Option<Interval<'_>> {
+        let (history, mut end) = (&self.history, &self.recent[1]);
+        if self.recent().totals(partitions).records == 0 {
+            let has_later = |column: &Column| Interval(column, end).totals(partitions).records > 0;
+            let idle = history.get(history.partition_point(has_later));
+            end = idle.filter(|column| column.at < end.at).unwrap_or(end);
+        }
+        let early = &history[..history.partition_point(|column| column.at + span <= end.at)];
+        let is_enough = |column: &Column| Interval(column, end).totals(partitions).reaches(volume);
+        let start = match early.last() {
+            Some(last) if is_enough(last) => last,
+            _ => history.get(early.partition_point(is_enough).saturating_sub(1))?,
+        };
+        Some(Interval(start, end))
+    }
+
+    /// The interval from the first sample to the end of another.
+    pub(crate) fn until_end_of<'a>(&'a self, other: Interval<'a>) -> Interval<'a> {
+        Interval(self.history.first().unwrap_or(other.0), other.1)
     }
 
     /// The recorded interval closest to `from..to`; `None` for the future.
@@ -126,6 +168,23 @@ impl Column {
 }
 
 impl Interval<'_> {
+    /// Its start and end.
+    pub(crate) const fn times(self) -> (SimTime, SimTime) {
+        (self.0.at, self.1.at)
+    }
+
+    /// What was appended to these partitions together.
+    pub(crate) fn totals(self, partitions: &[PartitionView]) -> Volume {
+        let mut sum = Volume::default();
+        for view in partitions {
+            let [before, after] =
+                [self.0, self.1].map(|it| it.cell(view.index).unwrap_or_default());
+            sum.records += after.records().saturating_sub(before.records());
+            sum.bytes += after.bytes.saturating_sub(before.bytes);
+        }
+        sum
+    }
+
     /// `None` if the partition did not exist yet.
     pub(crate) fn rates(self, partition: PartitionIndex) -> Option<Rates> {
         let after = self.1.cell(partition)?;

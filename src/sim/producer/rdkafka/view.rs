@@ -1,6 +1,6 @@
 //! Read-only views of librdkafka's queue, partitions and transaction, for screens and reports.
 
-use crate::sim::ids::PartitionIndex;
+use crate::sim::ids::{PartitionIndex, TopicIndex};
 use crate::sim::producer::rdkafka::Rdkafka;
 use crate::sim::producer::rdkafka::batch::Batch;
 use crate::sim::producer::rdkafka::toppar::Toppar;
@@ -9,6 +9,12 @@ use crate::sim::view::queues::PartitionQueue;
 use crate::sim::view::{QueueView, TransactionalClientView};
 
 impl Rdkafka {
+    /// A topic's partition count in the client's metadata; 0 if it has none.
+    pub(crate) fn known_partitions(&self, topic: TopicIndex) -> usize {
+        let topic = self.topics.get(topic.index());
+        topic.map_or(0, |topic| topic.toppars.len())
+    }
+
     /// The number of undelivered messages whose enqueue time satisfies `counts`.
     pub fn records_waiting(&self, counts: impl Fn(SimTime) -> bool) -> u64 {
         let unassigned = self

@@ -1,154 +1,204 @@
-//! The bars and sparklines in the dashboard's per-partition load pane: each partition's share of
-//! its topic's records, and its rate over time.
+//! The bar table of the load pane: a few columns, then a stacked bar with the mean marked, then a
+//! note. The partitions and the topics views both draw one.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
+use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
-use super::{Partitions, Row, topics};
-use crate::insight::skew::FLAG_FACTOR;
-use crate::text::number;
+use super::notes::Note;
 use crate::tui::render::layout::{below, right_of};
 use crate::tui::style::text;
-use crate::tui::widget::bar::Gauge;
-use crate::tui::widget::sparkline::Sparkline;
+use crate::tui::style::theme::{Charset, Theme};
+use crate::tui::widget::table::{Column, Table, total_cells};
 
-const HEADING: &str = "share";
-/// The width of a share's percentage, if it is shown.
-const VALUE_CELLS: u16 = 7;
+/// The number of segments that have a pattern of their own.
+pub(super) const SEGMENTS_MAX: usize = 4;
+/// Narrower bars are left out.
+const BAR_CELLS_MIN: u16 = 4;
+/// Notes need this many cells for themselves and the bars.
+const NOTES_WIDTH_MIN: u16 = 34;
+/// A full bar is at least this many times the mean, so that an even load looks like one.
+const HEADROOM: f64 = 1.3;
 
-/// A row's share of its topic.
-#[derive(Clone, Copy, Debug, PartialEq)]
-struct Share {
-    /// From 0 to 1.
-    of_topic: f64,
-    /// The ratio to the mean share.
-    of_mean: f64,
+/// The pattern of a part of a bar.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Fill {
+    /// A bar in a table that has no segments.
+    Whole,
+    /// The segment with this index in the legend.
+    Segment(usize),
+    /// What no segment covers.
+    Rest,
 }
 
-/// Each row's share of its topic's current rate, or of its total if not all rates are sampled. All
-/// are `None` if the sum is zero.
-fn shares(rows: &[Row]) -> Vec<Option<Share>> {
-    let rates: Option<Vec<f64>> = rows.iter().map(|row| row.records).collect();
-    let totals = || rows.iter().map(|row| row.records_total as f64).collect();
-    let values: Vec<f64> = rates.unwrap_or_else(totals);
-    let sum: f64 = values.iter().sum();
-    let share = |value: &f64| {
-        (sum > 0.0).then(|| Share {
-            of_topic: value / sum,
-            of_mean: value / sum * rows.len() as f64,
-        })
-    };
-    values.iter().map(share).collect()
-}
-
-impl Partitions<'_> {
-    /// Draws a share bar for each of the rows with these indexes.
-    pub(super) fn draw_bars(
-        &self,
-        row_indices: &[usize],
-        has_totals: bool,
-        area: Rect,
-        buffer: &mut Buffer,
-    ) {
-        if area.width < 4 {
-            return;
-        }
-        let value_cells = if area.width >= 14 { VALUE_CELLS } else { 0 };
-        let styles = self.theme.styles;
-        let all: Vec<_> = topics(&self.rows).flat_map(shares).collect();
-        let shown: Vec<_> = row_indices.iter().map(|&index| all[index]).collect();
-        if shown.iter().all(Option::is_none) {
-            if !has_totals {
-                self.draw_totals(row_indices, area, buffer);
-            }
-            return;
-        }
-        // A full bar is at least the share that is flagged, so an even load fills half of it.
-        let full = |it: &Share| {
-            it.of_topic
-                .max((FLAG_FACTOR * it.of_topic / it.of_mean).min(1.0))
+impl Fill {
+    pub(super) fn glyph(self, theme: &Theme) -> &'static str {
+        let (whole, segments, rest) = match theme.charset {
+            Charset::Unicode => ("▆", ["█", "▒", "▞", "▓"], "░"),
+            Charset::Ascii => ("#", ["#", "=", "%", "+"], "-"),
         };
-        let largest = shown
-            .iter()
-            .flatten()
-            .filter(|it| it.of_topic > 0.0)
-            .map(full)
-            .fold(0.0, f64::max);
-        if HEADING.len() <= usize::from(area.width) {
-            text::put(buffer, area, (0, 0), HEADING, styles.text.heading);
+        match self {
+            Self::Whole => whole,
+            Self::Segment(index) => segments[index % SEGMENTS_MAX],
+            Self::Rest => rest,
         }
-        for (line, share) in below(area, 1).rows().zip(shown) {
-            let Some(share) = share else { continue };
-            let style: Style = if share.of_mean > FLAG_FACTOR {
-                styles.tone.warn
-            } else {
-                styles.buffer.ready
-            };
-            if value_cells > 0 {
-                let percent = format!("{:>6}", number::percent(share.of_topic));
-                text::put(buffer, line, (0, 0), &percent, styles.text.plain);
+    }
+
+    pub(super) fn style(self, theme: &Theme) -> Style {
+        let (buffer, tone) = (theme.styles.buffer, theme.styles.tone);
+        match self {
+            Self::Whole | Self::Rest => buffer.ready,
+            Self::Segment(index) => {
+                [buffer.in_flight, tone.warn, tone.good, buffer.open][index % SEGMENTS_MAX]
             }
-            (&Gauge {
-                theme: self.theme,
-                share: share.of_topic / largest,
-                style,
-            })
-                .render(right_of(line, value_cells), buffer);
+        }
+    }
+}
+
+pub(super) const fn mean_glyph(theme: &Theme) -> &'static str {
+    match theme.charset {
+        Charset::Unicode => "╎",
+        Charset::Ascii => "|",
+    }
+}
+
+#[derive(Debug)]
+pub(super) struct BarRow {
+    pub(super) cells: Vec<Span<'static>>,
+    pub(super) value: f64,
+    /// The segments from the left, each with its share of the bar.
+    pub(super) segments: Vec<(Fill, f64)>,
+    /// The mean of the row's topic, if that has several partitions.
+    pub(super) mean: Option<f64>,
+    pub(super) is_hot: bool,
+    pub(super) note: Option<Note>,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct BarTable {
+    pub(super) columns: Vec<Column>,
+    pub(super) rows: Vec<BarRow>,
+    /// What the bars measure, unless it is the last column.
+    pub(super) heading: &'static str,
+    /// The label of the mean, if all rows have the same.
+    pub(super) mean_label: Option<String>,
+    /// The largest value of all rows, visible or not.
+    pub(super) largest: f64,
+}
+
+impl BarTable {
+    /// The cells that are left for bars and notes in a pane of this width.
+    fn space(&self, width: u16) -> u16 {
+        width.saturating_sub(total_cells(&self.columns) + 1)
+    }
+
+    /// The cells that a note has beside a full bar. Bars without a mean need less detail.
+    pub(super) fn note_cells(&self, width: u16) -> u16 {
+        match self.space(width) {
+            ..NOTES_WIDTH_MIN => 0,
+            space if self.rows.iter().all(|row| row.mean.is_none()) => space / 3 * 2,
+            space => space / 2,
         }
     }
 
-    /// In place of the shares of an idle topic: the records so far.
-    fn draw_totals(&self, row_indices: &[usize], area: Rect, buffer: &mut Buffer) {
-        let (area, styles) = (
-            Rect {
-                width: area.width.min(VALUE_CELLS),
-                ..area
-            },
-            self.theme.styles.text,
-        );
-        text::put_right(buffer, area, 0, "total", styles.heading);
-        for (y, &index) in (1..area.height).zip(row_indices) {
-            let total = number::short(self.rows[index].records_total as f64);
-            text::put_right(buffer, area, y, &total, styles.dim);
-        }
+    pub(super) fn has_bars(&self, width: u16) -> bool {
+        BAR_CELLS_MIN <= self.space(width)
     }
 
-    /// Each row's records per second over the window, all on one scale.
-    pub(super) fn draw_histories<'r>(
-        &self,
-        rows: impl Iterator<Item = &'r Row>,
-        area: Rect,
-        buffer: &mut Buffer,
-    ) {
-        let styles = self.theme.styles;
-        if area.width < 8 {
+    pub(super) fn draw(&self, theme: &Theme, area: Rect, buffer: &mut Buffer) {
+        let cells: Vec<_> = self.rows.iter().map(|row| row.cells.clone()).collect();
+        Table::new(theme, &self.columns, &cells).render(area, buffer);
+        if !self.has_bars(area.width) {
             return;
         }
-        let all = self
-            .rows
-            .iter()
-            .flat_map(|row| row.history.iter().flatten());
-        let largest = all.copied().fold(1.0_f64, f64::max);
-        text::put(
+        let note_cells = self.note_cells(area.width);
+        let area = right_of(area, area.width - self.space(area.width));
+        let notes = self.rows.iter().filter_map(|row| row.note.as_ref());
+        let reserved = text::widest(notes.map(|note| note.fitting(note_cells))).min(note_cells);
+        let bar_cells = area.width - reserved - u16::from(reserved > 0);
+        let means = self.rows.iter().filter_map(|row| row.mean);
+        let top = means.fold(self.largest, |top, mean| top.max(HEADROOM * mean));
+        // The cast turns the NaN of an empty table into 0.
+        let cell_of =
+            |value: f64| ((value / top * f64::from(bar_cells)).round() as u16).min(bar_cells);
+        let mean_cell = |row: &BarRow| {
+            let mean = row.mean.filter(|mean| *mean > 0.0)?;
+            Some(cell_of(mean).min(bar_cells - 1))
+        };
+        let end = text::put(
             buffer,
             area,
             (0, 0),
-            if area.width < 20 {
-                "over time"
-            } else {
-                "records/s, over time"
-            },
-            styles.text.heading,
+            self.heading,
+            theme.styles.text.heading,
         );
-        for (line, row) in below(area, 1).rows().zip(rows) {
-            let sparkline = Sparkline {
-                theme: self.theme,
-                values: &row.history,
-                top: largest,
-            };
-            sparkline.render(line, buffer);
+        if let Some((label, x)) =
+            (self.mean_label.as_ref()).zip(self.rows.first().and_then(mean_cell))
+        {
+            let x = x.max(end + 2 * u16::from(end > 0));
+            text::put(buffer, area, (x, 0), label, theme.styles.text.heading);
+        }
+        let segments = self.rows.iter().flat_map(|row| &row.segments);
+        let rest = segments.last().map_or(Fill::Whole, |_| Fill::Rest);
+        for (line, row) in below(area, 1).rows().zip(&self.rows) {
+            let length = cell_of(row.value).max(u16::from(row.value > 0.0));
+            text::put_line(buffer, line, 0, &row.bar(theme, length, rest));
+            let mean = mean_cell(row);
+            if let Some(x) = mean {
+                text::put(
+                    buffer,
+                    line,
+                    (x, 0),
+                    mean_glyph(theme),
+                    theme.styles.text.strong,
+                );
+            }
+            if let Some(note) = row.note.as_ref().filter(|_| note_cells > 0) {
+                // A long note begins as far left as its bar allows.
+                let free = length.max(mean.map_or(0, |x| x + 1)) + 1;
+                let shown = note.fitting(area.width.saturating_sub(free));
+                let x = (area.width.saturating_sub(text::width(shown))).clamp(free, bar_cells + 1);
+                let shown = Line::from(Span::styled(shown, note.style(theme)));
+                text::put_line_cut(buffer, right_of(line, x), 0, &shown, theme.glyphs.ellipsis);
+            }
         }
     }
+}
+
+impl BarRow {
+    fn bar(&self, theme: &Theme, length: u16, rest: Fill) -> Line<'static> {
+        let (mut line, mut sum, mut start) = (Line::default(), 0.0, 0);
+        for &(fill, share) in self.segments.iter().chain([&(rest, 1.0)]) {
+            sum += share;
+            let end = (f64::min(sum, 1.0) * f64::from(length)).round() as usize;
+            let style = match fill {
+                Fill::Whole if self.is_hot => theme.styles.tone.warn,
+                _ => fill.style(theme),
+            };
+            line.push_span(Span::styled(fill.glyph(theme).repeat(end - start), style));
+            start = end;
+        }
+        line
+    }
+}
+
+/// A bar of one piece for a table cell; `share` is from 0 to 1.
+pub(super) fn gauge(theme: &Theme, share: f64, cells: u16) -> Span<'static> {
+    let length = (share * f64::from(cells)).ceil() as usize;
+    let bar = Fill::Whole.glyph(theme).repeat(length.min(cells.into()));
+    Span::styled(bar, theme.styles.buffer.open)
+}
+
+/// One small vertical bar for each value, where `top` is the highest.
+pub(super) fn levels(theme: &Theme, values: impl Iterator<Item = f64>, top: f64) -> String {
+    let glyphs = theme.glyphs.levels;
+    let glyph = |value: f64| {
+        let level = (value / top * glyphs.len() as f64).ceil() as usize;
+        glyphs[..level.min(glyphs.len())]
+            .last()
+            .map_or(" ", |it| *it)
+    };
+    values.map(glyph).collect()
 }

@@ -1,94 +1,186 @@
-//! The topics view of the dashboard's load pane: one row per topic, summing its partitions' rates,
-//! queues and lag.
+//! The topics view of the dashboard's load pane: one bar per topic, with its partitions' queues,
+//! lag and skew, and the worst of their notes.
 
+use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
-use ratatui::text::Span;
+use ratatui::text::{Line, Span};
 
-use super::severity::{self, Lags};
+use super::bars::{self, BarRow, BarTable};
+use super::columns::{Field, PROFILE_CELLS, Request};
+use super::notes::{self, Note, Notes, Tone};
+use super::severity::{self, LAG_MIN, Lags};
+use super::{compares_bytes, read, sorted_field, table};
 use crate::insight::events::message::count;
-use crate::insight::metrics::reading::Spread;
-use crate::insight::metrics::sampler::traffic::{Interval, Rates};
+use crate::insight::metrics::sampler::traffic::Rates;
 use crate::insight::names;
-use crate::insight::skew::FLAG_FACTOR;
+use crate::insight::skew::load::TopicLoad;
 use crate::sim::view::PartitionView;
 use crate::text::number;
-use crate::tui::panel::rollup::{Rollup, cell, no_value};
+use crate::tui::panel::rollup::{cell, no_value};
+use crate::tui::panel::{Panel, list};
 use crate::tui::render::scene::Scene;
 use crate::tui::state::listing::{Listing, SortKey};
+use crate::tui::state::model::Extent;
 use crate::tui::state::pane::Pane;
 use crate::tui::state::view::selection::RowKey;
 use crate::tui::style::text;
+use crate::tui::style::theme::Theme;
 use crate::tui::widget::table::Column;
 
 const PANE: Pane = Pane::Partitions;
-const COLUMNS: &[Column] = &[
-    Column::words("topic", 9),
-    Column::numbers("in sync", 8),
-    Column::numbers("records/s", 9),
-    Column::numbers("queued", 8),
-    Column::numbers("offline", 7),
-    Column::numbers("lag", 6),
-    Column::numbers("skew", 6),
-    Column::numbers("bytes/s", 9),
+/// The column of each sort key.
+const SORTED: [Field; 6] = [
+    Field::Rate,
+    Field::Queued,
+    Field::InSync,
+    Field::Lag,
+    Field::Skew,
+    Field::Bytes,
 ];
 
+#[derive(Debug)]
+pub(in crate::tui::panel) struct Topics<'a> {
+    theme: &'a Theme,
+    table: BarTable,
+    /// The number of topics, and of those that pass the filter.
+    all: usize,
+    listed: usize,
+    listing: Listing,
+}
+
 struct Row<'a> {
+    scene: &'a Scene<'a>,
     views: &'a [PartitionView],
     lags: &'a Lags,
-    recent: Interval<'a>,
 }
 
 pub(in crate::tui::panel) fn read<'a>(
     scene: &'a Scene<'a>,
     area: Rect,
-) -> (Rollup<'a>, Vec<RowKey>) {
+) -> (Topics<'a>, Vec<RowKey>) {
     let (views, lags) = (scene.partitions(), &Lags::read(scene));
-    let recent = scene.session.insight().sampler().traffic().recent();
     let sort_keys: [SortKey<Row<'_>>; 6] = [
         ("records/s", |row| row.rate(|it| it.records)),
         ("queued", Row::queued),
         ("out of sync", |row| row.out_of_sync() as f64),
         ("lag", |row| row.lag().unwrap_or(0.0)),
-        ("skew", |row| row.skew().unwrap_or(0.0)),
+        ("skew", |row| {
+            row.load().map_or(0.0, |it| it.spread.max_over_mean)
+        }),
         ("bytes/s", |row| row.rate(|it| it.bytes)),
     ];
     let topics = views.chunk_by(|a, b| a.topic == b.topic);
-    let rows: Vec<_> = topics
-        .map(|views| Row {
-            views,
-            lags,
-            recent,
-        })
-        .collect();
-    let mut order = scene.arranged(PANE, &rows, &sort_keys, |row| row.name(scene));
+    let rows: Vec<_> = topics.map(|views| Row { scene, views, lags }).collect();
+    let mut order = scene.arranged(PANE, &rows, &sort_keys, Row::name);
     let height = area.height.saturating_sub(1);
     scene.worst_first(PANE, &mut order, height, |it| {
         severity::of_topic(rows[it].views, lags).max()
     });
     let visible = scene.visible(PANE, &order, height).iter();
-    let table = Rollup {
+    let visible: Vec<_> = visible.map(|&it| (&rows[it], rows[it].load())).collect();
+    let pane = Topics {
         theme: scene.theme(),
-        columns: COLUMNS,
-        visible: visible.map(|&it| rows[it].cells(scene)).collect(),
-        rows: order.len(),
+        table: build(scene, &visible, area.width),
+        all: rows.len(),
+        listed: order.len(),
         listing: Listing::table(&sort_keys),
-        value: count(rows.len() as u64, "topic"),
     };
     let key = |&it: &usize| RowKey::Topic(rows[it].views[0].topic);
-    (table, order.iter().map(key).collect())
+    (pane, order.iter().map(key).collect())
+}
+
+type Visible<'a> = (&'a Row<'a>, Option<TopicLoad>);
+
+fn build<'a>(scene: &'a Scene<'a>, visible: &[Visible<'_>], width: u16) -> BarTable {
+    let topics: Vec<_> = visible.iter().map(|(row, _)| row.views[0].topic).collect();
+    let (fields, columns) = columns(
+        scene,
+        visible,
+        compares_bytes(scene, topics.iter().copied()),
+        width,
+    );
+    let has_bytes_bar = fields.contains(&Field::BytesBar);
+    let bytes = visible
+        .iter()
+        .filter(|_| has_bytes_bar)
+        .map(|(row, _)| row.rate(|it| it.bytes));
+    let (bytes_max, notes) = (bytes.fold(1.0, f64::max), Notes::new(scene));
+    let bar_row = |((row, load), difference): (&Visible<'_>, Option<String>)| {
+        let cells = fields.iter().zip(&columns);
+        BarRow {
+            cells: cells
+                .map(|it| row.cell(it, load.as_ref(), bytes_max))
+                .collect(),
+            value: row.rate(|it| it.records),
+            segments: Vec::new(),
+            mean: None,
+            is_hot: false,
+            note: row.note(&notes, load.as_ref(), difference),
+        }
+    };
+    let differences = notes::differences(scene, &topics);
+    let rows: Vec<_> = visible.iter().zip(differences).map(bar_row).collect();
+    BarTable {
+        columns,
+        largest: rows.iter().map(|row| row.value).fold(0.0, f64::max),
+        rows,
+        ..BarTable::default()
+    }
+}
+
+fn columns(
+    scene: &Scene<'_>,
+    visible: &[Visible<'_>],
+    has_bytes: bool,
+    width: u16,
+) -> (Vec<Field>, Vec<Column>) {
+    let rows = || visible.iter().map(|(row, _)| row);
+    let views = || rows().flat_map(|row| row.views);
+    let loads = || visible.iter().filter_map(|(_, load)| load.as_ref());
+    let is_hot = loads().any(|load| !load.hot.is_empty());
+    let names = rows().map(|row| text::width(&row.name()));
+    let request = Request {
+        name: (Field::Topic, names.max().unwrap_or(0)),
+        needed: &[
+            (sorted_field(scene, &SORTED), true),
+            (Field::InSync, rows().any(|row| row.out_of_sync() > 0)),
+            (Field::Queued, views().any(notes::has_backlog)),
+            (Field::Offline, views().any(|view| view.leader.is_none())),
+            (
+                Field::Lag,
+                rows().any(|row| row.lag() >= Some(LAG_MIN as f64)),
+            ),
+            (Field::Skew, is_hot),
+            (Field::Profile, is_hot),
+            (Field::Bytes, has_bytes),
+            (Field::BytesBar, has_bytes),
+            (Field::RecordSize, has_bytes),
+        ],
+        optional: &[
+            (Field::Lag, rows().any(|row| row.lag().is_some())),
+            (Field::InSync, true),
+            (Field::Skew, loads().next().is_some()),
+            (Field::Queued, !scene.session.is_live()),
+            (Field::Bytes, true),
+            (Field::Offline, true),
+            (Field::RecordSize, true),
+            (Field::Profile, true),
+        ],
+    };
+    request.choose(scene, width)
 }
 
 impl Row<'_> {
-    fn name(&self, scene: &Scene<'_>) -> String {
-        text::visible(names::topic(scene.config(), self.views[0].topic)).into_owned()
+    fn name(&self) -> String {
+        text::visible(names::topic(self.scene.config(), self.views[0].topic)).into_owned()
     }
 
     fn rate(&self, of: fn(Rates) -> f64) -> f64 {
-        self.views
+        let rates = self
+            .views
             .iter()
-            .filter_map(|it| self.recent.rates(it.index))
-            .map(of)
-            .sum()
+            .filter_map(|it| read::rates(self.scene, it));
+        rates.map(of).sum()
     }
 
     fn queued(&self) -> f64 {
@@ -107,35 +199,135 @@ impl Row<'_> {
         lags.reduce(|a, b| a + b).map(|it| it as f64)
     }
 
-    fn skew(&self) -> Option<f64> {
-        Spread::of(self.views).map(|it| it.max_over_mean)
+    fn load(&self) -> Option<TopicLoad> {
+        read::load(self.scene, self.views[0].topic)
     }
 
-    fn cells(&self, scene: &Scene<'_>) -> Vec<Span<'static>> {
-        let (theme, all) = (scene.theme(), self.views.len());
-        let offline = self.views.iter().filter(|it| it.leader.is_none()).count();
-        let in_sync = all - self.out_of_sync();
-        let tone = if in_sync < all {
-            theme.styles.tone.warn
-        } else {
-            theme.styles.text.dim
+    /// The note of the worst partition, or else how the topic's producer differs from the others.
+    fn note(
+        &self,
+        notes: &Notes<'_>,
+        load: Option<&TopicLoad>,
+        difference: Option<String>,
+    ) -> Option<Note> {
+        let hot = load.map_or(&[][..], |load| &load.hot);
+        let worst = self.views.iter().rev().max_by_key(|view| {
+            let is_hottest = hot.first().is_some_and(|it| it.partition == view.index);
+            let is_short = view.isr.len() < view.min_isr;
+            (
+                view.leader.is_none(),
+                is_short,
+                is_hottest,
+                view.queued_bytes,
+            )
+        })?;
+        let name = format!("partition {}", worst.number);
+        let is_writable = worst.leader.is_some() && worst.min_isr <= worst.isr.len();
+        // The factor has a column of its own.
+        if let Some(hot) = hot
+            .first()
+            .filter(|_| is_writable && !self.scene.is_secret())
+        {
+            let cause = Some(notes.cause(hot, worst));
+            return Some(Note::new(self.scene.theme(), Tone::Warning, &name, cause));
+        }
+        let note = notes
+            .of(worst, self.views, hot)
+            .filter(|note| note.tone > Tone::Remark);
+        let named = note.map(|note| note.named(&name));
+        named.or_else(|| {
+            Some(Note::new(
+                self.scene.theme(),
+                Tone::Remark,
+                &difference?,
+                None,
+            ))
+        })
+    }
+
+    /// The records of each partition so far; of the fullest among neighbours if there are many.
+    fn profile(&self) -> String {
+        let chunks = self
+            .views
+            .chunks(self.views.len().div_ceil(PROFILE_CELLS.into()));
+        let peak = |views: &[PartitionView]| {
+            views.iter().map(|it| it.records_in).max().unwrap_or(0) as f64
         };
-        vec![
-            Span::styled(self.name(scene), theme.styles.text.plain),
-            Span::styled(format!("{in_sync}/{all}"), tone),
-            cell(theme, self.rate(|it| it.records), number::short, false),
-            if scene.session.is_live() {
-                no_value(theme)
-            } else {
-                cell(theme, self.queued(), number::bytes_f64, false)
+        let (theme, top) = (self.scene.theme(), peak(self.views).max(1.0));
+        bars::levels(theme, chunks.map(peak), top).replace(' ', theme.glyphs.free)
+    }
+
+    fn cell(
+        &self,
+        (field, column): (&Field, &Column),
+        load: Option<&TopicLoad>,
+        bytes_max: f64,
+    ) -> Span<'static> {
+        let (theme, all) = (self.scene.theme(), self.views.len());
+        let value = |value: Option<f64>, show, is_flagged| {
+            value.map_or_else(|| no_value(theme), |it| cell(theme, it, show, is_flagged))
+        };
+        match field {
+            Field::Topic => theme.plain(self.name()),
+            Field::InSync => match self.out_of_sync() {
+                0 => theme.dim(format!("{all}/{all}")),
+                out => Span::styled(format!("{}/{all}", all - out), theme.styles.tone.warn),
             },
-            cell(theme, offline as f64, number::short, offline > 0),
-            self.lag()
-                .map_or(no_value(theme), |it| cell(theme, it, number::short, false)),
-            self.skew().map_or(no_value(theme), |it| {
-                cell(theme, it, number::ratio, it > FLAG_FACTOR)
-            }),
-            cell(theme, self.rate(|it| it.bytes), number::bytes_f64, false),
-        ]
+            Field::Offline => {
+                let offline = self.views.iter().filter(|it| it.leader.is_none()).count();
+                cell(theme, offline as f64, number::short, offline > 0)
+            }
+            Field::Queued if !self.scene.session.is_live() => {
+                cell(theme, self.queued(), number::bytes_f64, false)
+            }
+            Field::Lag => value(self.lag(), number::short, false),
+            Field::Skew => {
+                let is_hot = load.is_some_and(|load| !load.hot.is_empty());
+                value(
+                    load.map(|it| it.spread.max_over_mean),
+                    number::ratio,
+                    is_hot,
+                )
+            }
+            Field::Profile => Span::styled(self.profile(), theme.styles.buffer.ready),
+            Field::RecordSize => value(table::record_size(self.views), number::bytes_f64, false),
+            Field::Bytes => cell(theme, self.rate(|it| it.bytes), number::bytes_f64, false),
+            Field::BytesBar => {
+                bars::gauge(theme, self.rate(|it| it.bytes) / bytes_max, column.cells)
+            }
+            Field::Rate => cell(theme, self.rate(|it| it.records), number::short, false),
+            _ => no_value(theme),
+        }
+    }
+}
+
+impl Panel for Topics<'_> {
+    fn value(&self, _width: u16) -> Line<'static> {
+        self.theme.dim(count(self.all as u64, "topic")).into()
+    }
+
+    fn extent(&self, area: Rect) -> Extent {
+        list(self.listed, area.height.saturating_sub(1))
+    }
+
+    fn listing(&self) -> Listing {
+        self.listing.clone()
+    }
+
+    fn height(&self, area: Rect) -> u16 {
+        self.extent(area).lines.max(1).saturating_add(1)
+    }
+
+    fn draw(&self, area: Rect, buffer: &mut Buffer) {
+        self.table.draw(self.theme, area, buffer);
+        if self.listed == 0 {
+            text::put(
+                buffer,
+                area,
+                (0, 1),
+                "no matching rows",
+                self.theme.styles.text.dim,
+            );
+        }
     }
 }

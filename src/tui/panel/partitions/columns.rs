@@ -1,79 +1,104 @@
-//! Chooses the columns of the dashboard's per-partition load table, and their widths, for a given
-//! pane width.
+//! Chooses the columns of the load pane's tables. Columns that explain a problem come first; the
+//! others appear only while they leave most of the width to the bars.
 
-use crate::tui::widget::table::{Column, total_cells};
+use crate::compact::Sort;
+use crate::tui::render::scene::Scene;
+use crate::tui::state::pane::Pane;
+use crate::tui::state::view::View;
+use crate::tui::widget::table::Column;
 
-/// The index of the queued bytes among a row's cells.
-pub(super) const QUEUED: usize = 5;
-/// The width of the queued bytes, with and without a blank before the unit.
-const QUEUED_CELLS: u16 = 10;
-const QUEUED_CELLS_MIN: u16 = 8;
-/// The minimum width of a partition's name.
-pub(super) const NAME_CELLS_MIN: u16 = 9;
-/// From this width on, each row has a history.
-const HISTORY_WIDTH_MIN: u16 = 72;
-/// From this width on, it has totals and offsets instead; and from this one, both.
-const OFFSETS_WIDTH_MIN: u16 = 110;
-const BOTH_WIDTH_MIN: u16 = 150;
+const NAME_CELLS_MIN: u16 = 9;
+pub(super) const HISTORY_CELLS: u16 = 20;
+pub(super) const PROFILE_CELLS: u16 = 12;
+/// Up to this width, the columns that explain a problem may displace the bars.
+const NARROW: u16 = 40;
+/// From this width on, a pane has as many columns as an expanded one.
+const WIDE: u16 = 150;
 
-pub(super) const fn has_totals(width: u16) -> bool {
-    width >= OFFSETS_WIDTH_MIN
+/// A column, in display order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Field {
+    Partition,
+    Topic,
+    Leader,
+    Isr,
+    InSync,
+    Offline,
+    EndOffset,
+    HighWatermark,
+    Queued,
+    Lag,
+    Skew,
+    Profile,
+    History,
+    RecordSize,
+    Bytes,
+    BytesBar,
+    Rate,
+    Records,
 }
 
-/// The columns that fit into `width`, each with the index of its cell.
-pub(super) fn columns(width: u16, name: u16, has_readers: bool) -> Vec<(usize, Column)> {
-    const BYTES: usize = 4;
-    const ISR: usize = 2;
-    let mut columns = vec![
-        (0, Column::words("partition", name)),
-        (1, Column::numbers("ldr", 4)),
-        (ISR, Column::numbers("ISR", 3)),
-        (3, Column::numbers("records/s", 9)),
-        (BYTES, Column::numbers("bytes/s", 10)),
-        (QUEUED, Column::numbers("queued", QUEUED_CELLS)),
-    ];
-    if has_readers {
-        columns.push((6, Column::numbers("lag", 7)));
-    }
-    if has_totals(width) {
-        columns.extend([
-            (7, Column::numbers("records", 13)),
-            (8, Column::numbers("end offset", 13)),
-            (9, Column::numbers("high watermark", 14)),
-            (10, Column::numbers("batches", 8)),
-        ]);
-    }
-    let dispensable: &[usize] = match width {
-        _ if has_readers => &[BYTES, ISR, QUEUED],
-        ..37 => &[BYTES, ISR],
-        _ => &[BYTES],
-    };
-    let total = |columns: &[(usize, Column)]| {
-        let all: Vec<Column> = columns.iter().map(|(_, column)| *column).collect();
-        total_cells(&all)
-    };
-    for dispensable in dispensable {
-        if total(&columns) > width {
-            columns.retain(|(index, _)| index != dispensable);
+impl Field {
+    fn column(self, name_cells: u16, width: u16) -> Column {
+        match self {
+            Self::Partition => Column::words("partition", name_cells),
+            Self::Topic => Column::words("topic", name_cells),
+            Self::Leader => Column::numbers("leader", 6),
+            Self::Isr => Column::numbers("ISR", 3),
+            Self::InSync => Column::numbers("in sync", 7),
+            Self::Offline => Column::numbers("offline", 7),
+            Self::EndOffset => Column::numbers("end offset", 11),
+            Self::HighWatermark => Column::numbers("high watermark", 14),
+            Self::Queued => Column::numbers("queued", 9),
+            Self::Lag => Column::numbers("lag", 6),
+            Self::Skew => Column::numbers("max/mean", 8),
+            Self::Profile => Column::words("by partition", PROFILE_CELLS),
+            Self::History => Column::words("records/s over time", HISTORY_CELLS),
+            Self::RecordSize => Column::numbers("per record", 10),
+            Self::Bytes => Column::numbers("bytes/s", 8),
+            Self::BytesBar => Column::words("", width / 7),
+            Self::Rate => Column::numbers("records/s", 9),
+            Self::Records => Column::numbers("records", 7),
         }
     }
-    let over = total(&columns).saturating_sub(width);
-    if let Some((_, queued)) = columns.iter_mut().find(|(index, _)| *index == QUEUED) {
-        queued.cells = queued.cells.saturating_sub(over).max(QUEUED_CELLS_MIN);
-    }
-    // Shrink the name column rather than cut a number.
-    let over = total(&columns).saturating_sub(width);
-    if let Some((_, name)) = columns.first_mut() {
-        name.cells = name.cells.saturating_sub(over).max(NAME_CELLS_MIN);
-    }
-    columns
 }
 
-/// Cells for the history of each row: what is left beside the columns and the bars.
-pub(super) fn history_cells(width: u16) -> u16 {
-    match width {
-        HISTORY_WIDTH_MIN..OFFSETS_WIDTH_MIN => (width - HISTORY_WIDTH_MIN) / 2 + 10,
-        BOTH_WIDTH_MIN.. => width - BOTH_WIDTH_MIN + 14,
-        _ => 0,
+/// The fields that a table asks for, each list in falling importance.
+pub(super) struct Request<'a> {
+    /// The field that names a row, and the width of the longest name.
+    pub(super) name: (Field, u16),
+    /// Fields with whether they explain something now.
+    pub(super) needed: &'a [(Field, bool)],
+    /// Fields with whether they have any values.
+    pub(super) optional: &'a [(Field, bool)],
+}
+
+impl Request<'_> {
+    /// The columns that fit into `width`, in display order.
+    pub(super) fn choose(&self, scene: &Scene<'_>, width: u16) -> (Vec<Field>, Vec<Column>) {
+        let name_cells = self.name.1.min(width / 3).max(NAME_CELLS_MIN);
+        let cells = |field: Field| field.column(name_cells, width).cells + 1;
+        let mut fields = vec![self.name.0, Field::Rate];
+        let mut used = cells(self.name.0) + cells(Field::Rate) - 1;
+        let is_alone = scene.is_expanded() && scene.pane_view(Pane::Partitions) != View::Keys;
+        let is_wide = is_alone || WIDE <= width;
+        let budgets = [
+            (self.needed, (width / 3 * 2).max(width.min(NARROW))),
+            (self.optional, if is_wide { width / 2 } else { width / 3 }),
+        ];
+        for (wanted, budget) in budgets {
+            for &(field, is_wanted) in wanted {
+                if is_wanted && !fields.contains(&field) && used + cells(field) <= budget {
+                    used += cells(field);
+                    fields.push(field);
+                }
+            }
+        }
+        fields.stable_sort();
+        let columns = fields
+            .iter()
+            .map(|it| it.column(name_cells, width))
+            .collect();
+        (fields, columns)
     }
 }

@@ -1,76 +1,219 @@
-//! Reads the per-partition load pane's data from the session: each partition's rates and queue, the
-//! cause of any skew, and the hottest keys.
+//! Reads the load pane's partitions view from the session: the rows, their order, and the lines
+//! below them.
 
 use ratatui::layout::Rect;
+use ratatui::text::{Line, Span};
 
+use super::key_map::{self, KeyMap};
+use super::notes::Tone;
+use super::segments::Segments;
 use super::severity::{self, Lags};
-use super::{HotKey, Partitions, QUEUE_BATCHES_MIN, Row, SORT_KEYS, history_cells};
+use super::table::{self, Visible};
+use super::{BarTable, Partitions, Row, SORT_KEYS};
+use crate::compact::Sort;
 use crate::insight::metrics::metric::{Metric, PartitionFigure};
-use crate::insight::metrics::reading::{Spread, of_topic};
+use crate::insight::metrics::reading::of_topic;
+use crate::insight::metrics::sampler::traffic::Rates;
 use crate::insight::names;
-use crate::insight::skew::{self, Cause, Finding};
+use crate::insight::skew::load::TopicLoad;
 use crate::sim::ids::TopicIndex;
 use crate::sim::view::PartitionView;
+use crate::tui::panel::list;
 use crate::tui::render::scene::Scene;
 use crate::tui::state::pane::Pane;
 use crate::tui::state::view::selection::RowKey;
 use crate::tui::style::text;
 
-/// The maximum number of hot keys shown.
-const KEYS_MAX: usize = 8;
+const PANE: Pane = Pane::Partitions;
+/// The rows that the legend and the cause leave visible, if there are as many.
+const ROWS_MIN: u16 = 3;
+/// The maximum number of lines that they take.
+const FOOTER_LINES_MAX: u16 = 3;
+
+/// The place of the bars in the pane.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Role {
+    Main,
+    /// Below the key map, which takes the filter and the scrolling.
+    Secondary,
+}
 
 impl<'a> Partitions<'a> {
     pub(crate) fn read_rows(scene: &'a Scene<'a>, area: Rect) -> (Self, Vec<RowKey>) {
+        Self::read_as(scene, area, Role::Main)
+    }
+
+    pub(super) fn read_as(scene: &'a Scene<'a>, area: Rect, role: Role) -> (Self, Vec<RowKey>) {
         let all = scene.partitions();
         let views = scene.topic().map_or(&*all, |topic| of_topic(&all, topic));
-        let lags = Lags::read(scene);
-        let mut rows: Vec<Row> = views
-            .iter()
-            .map(|view| read_row(scene, view, lags.of(view)))
-            .collect();
-        if !scene.is_fleet() || scene.filter(Pane::Partitions).is_some() {
-            for (row, view) in rows.iter_mut().zip(views) {
-                label(scene, row, view);
-            }
-        }
-        let row_indices =
-            scene.arranged(Pane::Partitions, &rows, &SORT_KEYS, |row| row.name.clone());
-        let spread = least_even(views);
-        let topic = spread.map(|spread| spread.fullest.name().topic);
-        let cause = topic
-            .and_then(|topic| skew_cause(scene, of_topic(views, topic)))
-            .or_else(|| queue_cause(scene, views))
-            .filter(|_| !scene.is_secret());
-        let hottest = topic.map_or(Vec::new(), |topic| hottest(scene, topic));
-
-        let first = scene.model.scroll[Pane::Partitions.index()];
-        let mut pane = Self {
-            theme: scene.theme(),
-            rows,
-            unread: 0,
-            cause,
-            spread,
-            hottest,
-            row_indices,
-            first,
-            has_unknown_queues: scene.session.is_live(),
+        let (lags, loads) = (Lags::read(scene), loads(scene, views));
+        let mut pane = Self::without_table(scene, views, &lags, &loads);
+        let mut order = match role {
+            Role::Main => scene.arranged(PANE, &pane.rows, &SORT_KEYS, |row| row.name.clone()),
+            Role::Secondary => (0..views.len()).collect(),
         };
-        let (height, severities) = (pane.visible(area.height), severity::of_all(views, &lags));
-        scene.worst_first(Pane::Partitions, &mut pane.row_indices, height, |it| {
-            severities[it]
-        });
-        for &index in scene.visible(Pane::Partitions, &pane.row_indices, height) {
-            let (row, view) = (&mut pane.rows[index], &views[index]);
-            label(scene, row, view);
-            row.history = history(scene, view, history_cells(area.width));
+        pane.listed = order.len();
+        let severities = severity::of_all(views, &lags);
+        let severity = |index: usize| {
+            let is_hot = loads
+                .iter()
+                .any(|load| load.hot(views[index].index).is_some());
+            severities[index].with_flag(is_hot)
+        };
+        // The footer depends on the visible rows, and takes some of their lines.
+        let mut height = area.height.saturating_sub(1);
+        let mut built = Vec::new();
+        loop {
+            let first = match role {
+                Role::Main => {
+                    scene.worst_first(PANE, &mut order, height, severity);
+                    scene
+                        .model
+                        .scroll_of(PANE, list(order.len(), height))
+                        .into()
+                }
+                Role::Secondary if order.len() > height.into() => {
+                    order.stable_sort_by_cached_key(|&it| std::cmp::Reverse(severity(it)));
+                    0
+                }
+                Role::Secondary => 0,
+            };
+            let indices = &order[first..order.len().min(first + usize::from(height))];
+            if built.is_empty() || !built.starts_with(indices) {
+                let loads = &loads;
+                pane.fill(
+                    scene,
+                    &Visible {
+                        views,
+                        indices,
+                        loads,
+                    },
+                    area,
+                );
+                built = indices.to_vec();
+            }
+            pane.table.rows.truncate(indices.len());
+            let left = pane.visible(area.height);
+            if usize::from(left) >= indices.len() {
+                break;
+            }
+            height = left;
         }
-        let keys = pane
-            .row_indices
-            .iter()
-            .map(|&it| RowKey::Partition(views[it].index))
-            .collect();
-        (pane, keys)
+        if role == Role::Main {
+            pane.add_key_map(scene, area);
+        }
+        let keys = order.iter().map(|&it| RowKey::Partition(views[it].index));
+        (pane, keys.collect())
     }
+
+    fn without_table(
+        scene: &'a Scene<'a>,
+        views: &[PartitionView],
+        lags: &Lags,
+        loads: &[TopicLoad],
+    ) -> Self {
+        let least_even = loads.iter().max_by(|one, other| {
+            one.spread
+                .max_over_mean
+                .total_cmp(&other.spread.max_over_mean)
+        });
+        Self {
+            theme: scene.theme(),
+            rows: read_rows(scene, views, lags),
+            unread: 0,
+            cause: None,
+            spread: least_even.map(|load| load.spread),
+            hottest: Vec::new(),
+            scope: least_even
+                .map(|load| scope(scene, views, load))
+                .unwrap_or_default(),
+            is_hot: least_even.is_some_and(|load| !load.hot.is_empty()),
+            listed: 0,
+            table: BarTable::default(),
+            footer: Vec::new(),
+        }
+    }
+
+    /// Builds the table and the footer for the visible rows.
+    fn fill(&mut self, scene: &'a Scene<'a>, visible: &Visible<'_>, area: Rect) {
+        for &index in visible.indices {
+            label(scene, &mut self.rows[index], &visible.views[index]);
+        }
+        let mut segments = Segments::new(scene);
+        self.table = table::build(scene, &mut self.rows, visible, &mut segments, area.width);
+        let rows = visible.indices.iter().zip(&self.table.rows);
+        let notes = rows.filter_map(|(&index, row)| Some((index, row.note.as_ref()?)));
+        let flagged = notes.filter(|(_, note)| note.tone > Tone::Remark);
+        let fullest = |index: usize| {
+            self.spread
+                .is_some_and(|it| it.fullest == visible.views[index].index)
+        };
+        let worst = flagged
+            .rev()
+            .max_by_key(|(index, note)| (note.tone, fullest(*index)));
+        let note_cells = self.table.note_cells(area.width);
+        let mut footer = Vec::new();
+        if let Some((index, note)) = worst {
+            let named = note.clone().named(&self.rows[index].name);
+            if note_cells < text::width(&note.text) {
+                footer.push(Line::from(Span::styled(
+                    named.text.clone(),
+                    note.style(self.theme),
+                )));
+            }
+            self.cause = Some(named.text);
+        }
+        if self.table.has_bars(area.width) {
+            footer.extend(segments.legend(area.width));
+        }
+        let rows = ROWS_MIN.min(u16::try_from(self.listed).unwrap_or(u16::MAX));
+        footer.truncate(
+            area.height
+                .saturating_sub(1 + rows)
+                .min(FOOTER_LINES_MAX)
+                .into(),
+        );
+        // The lines that an earlier footer took are not given back.
+        footer.resize(footer.len().max(self.footer.len()), Line::default());
+        self.footer = footer;
+    }
+
+    /// Adds a short key map below the bars, if keys are split and there are lines to spare.
+    fn add_key_map(&mut self, scene: &'a Scene<'a>, area: Rect) {
+        let spare = usize::from(self.visible(area.height)).saturating_sub(self.listed);
+        if spare == 0 || !key_map::may_split(scene) {
+            return;
+        }
+        let lines = KeyMap::read(scene, None).short(area.width, spare);
+        if !lines.is_empty() && lines.len() < spare {
+            self.footer.push(Line::default());
+        }
+        self.footer.extend(lines);
+    }
+}
+
+/// What a load was measured over: its window, and its topic if `views` are of several.
+fn scope(scene: &Scene<'_>, views: &[PartitionView], load: &TopicLoad) -> String {
+    let (topic, window) = (load.spread.fullest.name().topic, load.window_text());
+    if of_topic(views, topic).len() == views.len() {
+        return window;
+    }
+    format!(
+        "in {}, {window}",
+        text::visible(names::topic(scene.config(), topic))
+    )
+}
+
+/// The load of each topic that has enough records to judge.
+fn loads(scene: &Scene<'_>, views: &[PartitionView]) -> Vec<TopicLoad> {
+    let topics = views.chunk_by(|one, next| one.topic == next.topic);
+    let topics = topics.filter(|partitions| partitions.len() > 1);
+    topics.filter_map(|it| load(scene, it[0].topic)).collect()
+}
+
+pub(super) fn load(scene: &Scene<'_>, topic: TopicIndex) -> Option<TopicLoad> {
+    let session = scene.session;
+    session.insight().topic_load(session.simulation(), topic)
 }
 
 fn label(scene: &Scene<'_>, row: &mut Row, view: &PartitionView) {
@@ -78,103 +221,50 @@ fn label(scene: &Scene<'_>, row: &mut Row, view: &PartitionView) {
     row.leader = view.leader.map(|it| names::broker(scene.config(), it));
 }
 
-fn history(scene: &Scene<'_>, view: &PartitionView, cells: u16) -> Vec<Option<f64>> {
-    if !scene.is_fleet() {
-        return scene.means(
-            Metric::Partition(view.name(), PartitionFigure::RecordsInRate),
-            cells,
-        );
+/// A partition's records and bytes in the last second. Every view and chart of the pane that shows
+/// a current rate reads it here.
+pub(super) fn rates(scene: &Scene<'_>, view: &PartitionView) -> Option<Rates> {
+    let recent = scene.session.insight().sampler().traffic().recent();
+    let whole_second = recent.rates(view.index);
+    if scene.is_fleet() {
+        return whole_second;
     }
-    let (traffic, window) = (scene.session.insight().sampler().traffic(), scene.window());
-    let interval = |x| traffic.between(window.start_of(x, cells), window.start_of(x + 1, cells));
-    (0..cells)
-        .map(|x| Some(interval(x)?.rates(view.index)?.records))
-        .collect()
-}
-
-fn read_row(scene: &Scene<'_>, view: &PartitionView, lag: Option<u64>) -> Row {
-    let rate = |metric| scene.last(Metric::Partition(view.index.name(), metric));
-    let (records, bytes) = if scene.is_fleet() {
-        let recent = scene.session.insight().sampler().traffic().recent();
-        recent
-            .rates(view.index)
-            .map(|it| (it.records, it.bytes))
-            .unzip()
-    } else {
-        (
-            rate(PartitionFigure::RecordsInRate),
-            rate(PartitionFigure::BytesInRate),
-        )
-    };
-    Row {
-        name: String::new(),
-        topic: view.topic,
-        broker: view.leader,
-        leader: None,
-        isr: view.isr.len(),
-        replicas: view.replicas.len(),
+    let sampled = |kind| scene.last(Metric::Partition(view.name(), kind));
+    let records = sampled(PartitionFigure::RecordsInRate)?;
+    // A partition that was added during the run has no series of bytes.
+    let size = view.bytes_in as f64 / view.records_in.max(1) as f64;
+    Some(Rates {
         records,
-        bytes,
-        queued_batches: view.queued_batches,
-        queued_bytes: view.queued_bytes,
-        records_total: view.records_in,
-        end_offset: view.log_end_offset,
-        high_watermark: view.high_watermark,
-        lag,
-        history: Vec::new(),
-    }
-}
-
-/// The spread of the least even topic, by what came in since the start.
-fn least_even(views: &[PartitionView]) -> Option<Spread> {
-    let topics = views.chunk_by(|one, next| one.topic == next.topic);
-    topics
-        .filter_map(Spread::of)
-        .max_by(|one, other| one.max_over_mean.total_cmp(&other.max_over_mean))
-}
-
-/// Why the fullest partition of a topic has so many records, where it has too many.
-fn skew_cause(scene: &Scene<'_>, topic: &[PartitionView]) -> Option<String> {
-    let first = topic.first()?;
-    let Finding::Skewed(skew) = skew::find(scene.session.simulation(), first.topic, topic) else {
-        return None;
-    };
-    let name = names::partition(scene.config(), skew.spread.fullest);
-    let cause = skew.brief(scene.session.simulation());
-    Some(format!("{name}: {cause}"))
-}
-
-/// Why the longest queue is so long, where it is too long and a broker is the reason.
-fn queue_cause(scene: &Scene<'_>, rows: &[PartitionView]) -> Option<String> {
-    let longest = rows.iter().max_by_key(|row| row.queued_bytes)?;
-    let topic = rows.iter().filter(|row| row.topic == longest.topic);
-    let (count, sum) = topic.fold((0_u64, 0_u64), |(count, sum), row| {
-        (count + 1, sum + row.queued_bytes)
-    });
-    let mean = sum as f64 / count.max(1) as f64;
-    let is_long = QUEUE_BATCHES_MIN <= longest.queued_batches
-        && longest.queued_bytes as f64 > skew::FLAG_FACTOR * mean;
-    let leader = longest.leader.filter(|_| is_long)?;
-    let is_slow = skew::slow_brokers(scene.session.simulation()).contains(&leader);
-    let text = Cause::SlowBroker(leader).words(scene.config());
-    is_slow.then(|| {
-        format!(
-            "{} blocked: {text}",
-            names::partition(scene.config(), longest.index)
-        )
+        bytes: sampled(PartitionFigure::BytesInRate).unwrap_or(records * size),
+        is_offline: view.leader.is_none(),
     })
 }
 
-fn hottest(scene: &Scene<'_>, topic: TopicIndex) -> Vec<HotKey> {
-    let simulation = scene.session.simulation();
-    let (_, total) = simulation.keys_sent(topic);
-    simulation
-        .hottest_keys(topic, KEYS_MAX)
-        .into_iter()
-        .map(|key| HotKey {
-            key: text::visible_bytes(&key.key),
-            share: key.records as f64 / total.max(1) as f64,
-            partition: key.partition,
-        })
-        .collect()
+fn read_rows(scene: &Scene<'_>, views: &[PartitionView], lags: &Lags) -> Vec<Row> {
+    let has_names = !scene.is_fleet() || scene.filter(PANE).is_some();
+    let row = |view: &PartitionView| {
+        let rates = rates(scene, view);
+        let mut row = Row {
+            name: String::new(),
+            topic: view.topic,
+            broker: view.leader,
+            leader: None,
+            isr: view.isr.len(),
+            replicas: view.replicas.len(),
+            records: rates.map(|it| it.records),
+            bytes: rates.map(|it| it.bytes),
+            queued_batches: view.queued_batches,
+            queued_bytes: view.queued_bytes,
+            records_total: view.records_in,
+            end_offset: view.log_end_offset,
+            high_watermark: view.high_watermark,
+            lag: lags.of(view),
+            history: Vec::new(),
+        };
+        if has_names {
+            label(scene, &mut row, view);
+        }
+        row
+    };
+    views.iter().map(row).collect()
 }

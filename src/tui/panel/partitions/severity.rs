@@ -1,7 +1,7 @@
 //! Ranks partitions by severity (availability, queue, replication, skew, lag), so that the
 //! dashboard lists the worst first. The steps are coarse, so rows rarely swap.
 
-use super::QUEUE_BATCHES_MIN;
+use super::notes::QUEUE_BATCHES_MIN;
 use crate::insight::skew::FLAG_FACTOR;
 use crate::sim::view::PartitionView;
 use crate::tui::render::scene::Scene;
@@ -32,6 +32,14 @@ pub(super) struct Severity {
     skew: u32,
     lag: u32,
     has_records: bool,
+}
+
+impl Severity {
+    /// The severity of a partition that may be hot although its record count is not yet.
+    pub(super) fn with_flag(mut self, is_hot: bool) -> Self {
+        self.skew = self.skew.max(u32::from(is_hot));
+        self
+    }
 }
 
 /// The severity of each partition of one topic.

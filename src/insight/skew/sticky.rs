@@ -1,15 +1,13 @@
-//! The warning for partition skew from a sticky partitioner, when keyless records are small or
-//! rare.
+//! Detects partition skew from a sticky partitioner, when keyless records are small or rare.
 
-use super::{Checkup, Verdict};
-use crate::insight::metrics::reading::{Spread, of_topic};
+use super::FLAG_FACTOR;
+use crate::insight::metrics::reading::Spread;
 use crate::insight::names;
 use crate::insight::placing::placers;
-use crate::insight::skew::FLAG_FACTOR;
 use crate::kafka::settings::PartitionerClass;
 use crate::sim::Simulation;
 use crate::sim::config::ClientConfig;
-use crate::sim::ids::{PartitionIndex, TopicIndex};
+use crate::sim::ids::PartitionIndex;
 use crate::sim::view::{GroupPartitionView, GroupView, PartitionView};
 use crate::text::number::count;
 
@@ -19,12 +17,6 @@ const SKEWED_SHARE: f64 = 0.9;
 const LONG_RUN: (f64, f64) = (100.0, 15.0);
 /// The consecutive records on one partition, and unread there, that affect a consumer group.
 const BACKLOG_RECORDS: u64 = 20;
-
-pub(super) fn sticky_skew(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
-    let partitions = of_topic(checkup.partitions, topic);
-    let (_, text) = find(checkup.simulation, partitions, checkup.groups)?;
-    Some(Verdict::Raised(text))
-}
 
 /// The partition of a topic that a sticky partitioner overloads, and the warning's text.
 pub(in crate::insight) fn find(

@@ -1,0 +1,112 @@
+//! Recognizes what serialized keys stand for: the serializer that wrote them, and the salted keys
+//! or sub-keys that belong to one entity.
+//!
+//! Simplification: both are inferred from the bytes, by the formats that scenarios use by default.
+
+use std::borrow::Cow;
+
+use crate::kafka::serializer::KeySerializer;
+
+/// The maximum number of keys in one family.
+const MEMBERS_MAX: usize = 1_024;
+
+/// How an entity's records are keyed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Form {
+    /// By one key.
+    Plain,
+    /// By `KEY#0`, `KEY#1` and so on.
+    Salted,
+    /// By `KEY/user-1`, `KEY/user-2` and so on.
+    SubKeys,
+}
+
+/// The adjacent keys of a load that belong to one entity.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Family<'a> {
+    /// The serialized key without its suffix.
+    pub(crate) stem: &'a [u8],
+    pub(crate) form: Form,
+    /// Never empty.
+    pub(crate) members: &'a [Vec<u8>],
+}
+
+/// The families of a load's keys, in order.
+pub(crate) fn families(mut keys: &[Vec<u8>]) -> impl Iterator<Item = Family<'_>> {
+    std::iter::from_fn(move || {
+        let first = keys.first()?;
+        let family = divided(first, keys).unwrap_or(Family {
+            stem: first,
+            form: Form::Plain,
+            members: &keys[..1],
+        });
+        keys = &keys[family.members.len()..];
+        Some(family)
+    })
+}
+
+/// The family of several keys at the start of `keys`, if there is one.
+fn divided<'a>(first: &'a [u8], keys: &'a [Vec<u8>]) -> Option<Family<'a>> {
+    let (form, separator) = match first {
+        [stem @ .., b'#', b'0'] => (Form::Salted, stem.len()),
+        [.., b'1'] => (Form::SubKeys, first.iter().rposition(|it| *it == b'/')?),
+        _ => return None,
+    };
+    let related = keys.iter().take(MEMBERS_MAX);
+    let related = related.take_while(|key| key.starts_with(&first[..=separator]));
+    let members = &keys[..related.count()];
+    (members.len() > 1).then(|| Family {
+        stem: &first[..separator],
+        form,
+        members,
+    })
+}
+
+/// A key's serializer, and the text that it serialized.
+pub(crate) fn deserialized(key: &[u8]) -> (KeySerializer, Cow<'_, [u8]>) {
+    let is_text = std::str::from_utf8(key).is_ok_and(|text| !text.contains(char::is_control));
+    let digits = |number: i64| Cow::Owned(number.to_string().into_bytes());
+    match (key, key.try_into(), key.try_into()) {
+        ([b'"', text @ .., b'"'], ..) => (KeySerializer::Json, text.into()),
+        _ if is_text => (KeySerializer::String, key.into()),
+        (_, Ok(bytes), _) => (
+            KeySerializer::Int32,
+            digits(i32::from_be_bytes(bytes).into()),
+        ),
+        (_, _, Ok(bytes)) => (KeySerializer::Int64, digits(i64::from_be_bytes(bytes))),
+        _ => (KeySerializer::String, key.into()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_serializer_of_scenarios_is_recognized() {
+        use KeySerializer::{Int32, Int64, Json, String};
+        for serializer in [String, Int32, Int64, Json] {
+            for text in ["1042", "-7", "12345678"] {
+                let mut key = Vec::new();
+                serializer.serialize(text.as_bytes(), &mut key).unwrap();
+                assert_eq!(deserialized(&key), (serializer, text.as_bytes().into()));
+            }
+        }
+    }
+
+    #[test]
+    fn numbered_keys_are_no_salt() {
+        let keys = [
+            "a#0", "a#1", "b/1", "b/2", "b/3", "order#1", "order#2", "c#0",
+        ];
+        let keys = keys.map(|key| key.as_bytes().to_vec());
+        let found: Vec<_> = families(&keys)
+            .map(|it| (it.form, it.members.len()))
+            .collect();
+        let plain = (Form::Plain, 1);
+        assert_eq!(
+            found,
+            [(Form::Salted, 2), (Form::SubKeys, 3), plain, plain, plain]
+        );
+    }
+}

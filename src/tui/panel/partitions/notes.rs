@@ -1,0 +1,269 @@
+//! The notes beside the load pane's bars: what is wrong with a partition, and how topics that are
+//! compared differ in their producers.
+
+use std::cell::OnceCell;
+use std::collections::BTreeSet;
+
+use ratatui::style::Style;
+
+use crate::compact::Sort;
+use crate::insight::metrics::reading::of_topic;
+use crate::insight::names;
+use crate::insight::placing::{Placer, placers};
+use crate::insight::skew::load::{Hot, Reason, unaware_producer};
+use crate::insight::skew::{self, FLAG_FACTOR};
+use crate::kafka::config::shown;
+use crate::sim::ids::{BrokerIndex, TopicIndex};
+use crate::sim::view::PartitionView;
+use crate::text::number;
+use crate::tui::render::scene::Scene;
+use crate::tui::style::text;
+use crate::tui::style::theme::Theme;
+
+/// A queue of fewer batches is no backlog.
+pub(super) const QUEUE_BATCHES_MIN: u32 = 8;
+/// Nor is one of fewer bytes flagged: many producers may each have one lingering batch.
+const QUEUE_BYTES_MIN: u64 = 64 << 10;
+/// Only this many of a topic's hot partitions get a cause, which takes a pass over all keys.
+const CAUSES_MAX: usize = 3;
+/// The traits of a load that come before its settings.
+const FIXED_TRAITS: usize = 3;
+/// More topics than this are no comparison.
+pub(super) const COMPARED_TOPICS_MAX: usize = 8;
+
+/// Greater is worse.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Tone {
+    Remark,
+    Warning,
+    Failure,
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct Note {
+    pub(super) tone: Tone,
+    /// Escaped for a terminal.
+    pub(super) text: String,
+    /// The length in bytes of the part of `text` that is shown where all of it does not fit.
+    short: usize,
+}
+
+impl Note {
+    /// A note of the form `▲ headline: detail`.
+    pub(super) fn new(theme: &Theme, tone: Tone, headline: &str, detail: Option<String>) -> Self {
+        let headline = text::visible(headline);
+        let mut text = match tone {
+            Tone::Remark => headline.into_owned(),
+            Tone::Warning => format!("{} {headline}", theme.glyphs.alert),
+            Tone::Failure => format!("{} {headline}", theme.glyphs.failed),
+        };
+        let short = text.len();
+        if let Some(detail) = detail {
+            text.extend([": ", &text::visible(&detail)]);
+        }
+        Self { tone, text, short }
+    }
+
+    /// The same note about the partition of this name.
+    pub(super) fn named(mut self, name: &str) -> Self {
+        let start = match self.tone {
+            Tone::Remark => 0,
+            Tone::Warning | Tone::Failure => self.text.find(' ').map_or(0, |index| index + 1),
+        };
+        let name = format!("{}: ", text::visible(name));
+        self.text.insert_str(start, &name);
+        self.short += name.len();
+        self
+    }
+
+    /// The whole text if it fits into `cells`, and otherwise the headline.
+    pub(super) fn fitting(&self, cells: u16) -> &str {
+        if text::width(&self.text) <= cells {
+            &self.text
+        } else {
+            &self.text[..self.short]
+        }
+    }
+
+    pub(super) const fn style(&self, theme: &Theme) -> Style {
+        match self.tone {
+            Tone::Remark => theme.styles.text.dim,
+            Tone::Warning => theme.styles.tone.warn,
+            Tone::Failure => theme.styles.tone.bad,
+        }
+    }
+}
+
+/// Whether a partition's queue is long, and far longer than the mean of its topic's `partitions`.
+pub(super) fn is_backed_up(view: &PartitionView, partitions: &[PartitionView]) -> bool {
+    let mean = || {
+        let total: u64 = partitions.iter().map(|it| it.queued_bytes).sum();
+        total as f64 / partitions.len() as f64
+    };
+    has_backlog(view) && FLAG_FACTOR * mean() < view.queued_bytes as f64
+}
+
+pub(super) const fn has_backlog(view: &PartitionView) -> bool {
+    QUEUE_BATCHES_MIN <= view.queued_batches && QUEUE_BYTES_MIN <= view.queued_bytes
+}
+
+/// Writes the notes of one frame.
+pub(super) struct Notes<'a> {
+    scene: &'a Scene<'a>,
+    slow_brokers: OnceCell<BTreeSet<BrokerIndex>>,
+}
+
+impl<'a> Notes<'a> {
+    pub(super) const fn new(scene: &'a Scene<'a>) -> Self {
+        Self {
+            scene,
+            slow_brokers: OnceCell::new(),
+        }
+    }
+
+    /// The most serious fact about `view`, which is one of a topic's `partitions`. `hot` are the
+    /// hot ones among them.
+    pub(super) fn of(
+        &self,
+        view: &PartitionView,
+        partitions: &[PartitionView],
+        hot: &[Hot],
+    ) -> Option<Note> {
+        let (scene, theme) = (self.scene, self.scene.theme());
+        if view.leader.is_none() {
+            return Some(Note::new(theme, Tone::Failure, "offline: no leader", None));
+        }
+        if view.isr.len() < view.min_isr {
+            let detail = format!("{} in sync, {} needed", view.isr.len(), view.min_isr);
+            return Some(Note::new(
+                theme,
+                Tone::Failure,
+                "under min ISR",
+                Some(detail),
+            ));
+        }
+        if let lost @ 1.. = lost_records(scene, view) {
+            let headline = format!("{} acked but lost", number::count(lost));
+            return Some(Note::new(theme, Tone::Failure, &headline, None));
+        }
+        if let Some(rank) = hot.iter().position(|it| it.partition == view.index) {
+            let headline = format!("{:.1}{} mean", hot[rank].factor, theme.glyphs.times);
+            let is_explained = rank < CAUSES_MAX && !scene.is_secret();
+            let cause = is_explained.then(|| self.cause(&hot[rank], view));
+            return Some(Note::new(theme, Tone::Warning, &headline, cause));
+        }
+        self.backlog(view, partitions).or_else(|| self.unused(view))
+    }
+
+    /// Why a partition is hot, in a few words.
+    pub(super) fn cause(&self, hot: &Hot, view: &PartitionView) -> String {
+        let session = self.scene.session;
+        match hot.sticky {
+            Some(_) => "sticky partitioner".to_owned(),
+            None => {
+                let sampled = of_topic(session.insight().partitions(), view.topic);
+                let view = sampled
+                    .iter()
+                    .find(|it| it.index == view.index)
+                    .unwrap_or(view);
+                Reason::of(session.simulation(), sampled, view).brief
+            }
+        }
+    }
+
+    fn backlog(&self, view: &PartitionView, partitions: &[PartitionView]) -> Option<Note> {
+        let (scene, simulation) = (self.scene, self.scene.session.simulation());
+        if view.queued_batches < QUEUE_BATCHES_MIN {
+            return None;
+        }
+        let slow = (self.slow_brokers).get_or_init(|| skew::slow_brokers(simulation));
+        let cause = skew::slow_leader(simulation, view, slow).filter(|_| !scene.is_secret());
+        let cause = cause.map(|cause| cause.words(scene.config()));
+        let (tone, headline) = if is_backed_up(view, partitions) {
+            (Tone::Warning, "backlog")
+        } else {
+            cause.as_ref()?;
+            (Tone::Remark, "queued")
+        };
+        Some(Note::new(scene.theme(), tone, headline, cause))
+    }
+
+    /// The note for an added partition that a producer has not discovered.
+    fn unused(&self, view: &PartitionView) -> Option<Note> {
+        let scene = Some(self.scene).filter(|scene| !scene.is_secret())?;
+        let (producer, _) = unaware_producer(scene.session.simulation(), view.topic, view.number)?;
+        let name = names::producer(scene.config(), producer);
+        let headline = format!("not yet in the metadata of {name}");
+        Some(Note::new(scene.theme(), Tone::Remark, &headline, None))
+    }
+}
+
+/// The acknowledged records that a partition has lost.
+pub(super) fn lost_records(scene: &Scene<'_>, view: &PartitionView) -> u64 {
+    let ledger = scene.session.insight().ledger();
+    if scene.is_secret() || ledger.total().acknowledged_lost == 0 {
+        return 0;
+    }
+    ledger.of_partition(view.index).acknowledged_lost
+}
+
+/// For each of a few topics, how its first producer differs from those of the others.
+pub(super) fn differences(scene: &Scene<'_>, topics: &[TopicIndex]) -> Vec<Option<String>> {
+    let is_comparison = (2..=COMPARED_TOPICS_MAX).contains(&topics.len()) && !scene.is_secret();
+    if !is_comparison || scene.session.is_live() {
+        return vec![None; topics.len()];
+    }
+    let of_topic = |&topic| Some(traits(scene, placers(scene.config(), topic).next()?));
+    let all: Vec<Option<Vec<String>>> = topics.iter().map(of_topic).collect();
+    let sharers = |item: &String| all.iter().flatten().filter(|it| it.contains(item)).count();
+    let differing = |traits: &Option<Vec<String>>| {
+        let mut own: Vec<_> = traits.iter().flatten().collect();
+        // The rarest settings come first, in case the note is cut.
+        own.get_mut(FIXED_TRAITS..)?
+            .stable_sort_by_key(|item| sharers(item));
+        own.retain(|item| sharers(item) < all.iter().flatten().count());
+        let own: Vec<_> = own.into_iter().map(String::as_str).collect();
+        (!own.is_empty()).then(|| own.join(", "))
+    };
+    all.iter().map(differing).collect()
+}
+
+/// A load's keys, partitioner, client and settings.
+fn traits(scene: &Scene<'_>, load: Placer<'_>) -> Vec<String> {
+    /// Settings that the partitioner's name covers, or that only identify a client.
+    const OMITTED: [&str; 6] = [
+        "partitioner",
+        "hot.",
+        "vip.",
+        "client.",
+        "boot",
+        "transactional",
+    ];
+    let simulation = scene.session.simulation();
+    let (load, client) = (
+        load.current(simulation),
+        simulation.client_settings(load.producer),
+    );
+    // Replayed records keep their keys, for which any key can stand.
+    let key = load.load.replay.map_or(load.first_key(), |_| Some(b"key"));
+    let keys = match key {
+        _ if load.load.replay.is_some() => "replayed",
+        None => "null key",
+        Some([]) => "empty key",
+        Some(key) if load.placing.destinations(key, 1).is_none() => "keys ignored",
+        Some(_) => "keyed",
+    };
+    let library = client.java().map_or("librdkafka", |_| "Java");
+    let words: [_; FIXED_TRAITS] = [keys, load.placing.method(key), library];
+    let given = simulation.client_properties(load.producer).iter();
+    let given = given.filter(|(key, _)| !OMITTED.iter().any(|it| key.starts_with(it)));
+    let settings = given.map(|(key, value)| match key.as_str() {
+        "compression.type" | "compression.codec" => value.clone(),
+        _ => format!("{key}={}", shown(key, value)),
+    });
+    words
+        .into_iter()
+        .map(str::to_owned)
+        .chain(settings)
+        .collect()
+}

@@ -1,0 +1,347 @@
+//! Builds the bar table of the load pane's partitions view from its visible rows.
+
+use ratatui::text::Span;
+
+use super::bars::{self, BarRow, BarTable};
+use super::columns::{Field, HISTORY_CELLS, Request};
+use super::notes::{self, COMPARED_TOPICS_MAX, Note, Notes, QUEUE_BATCHES_MIN, Tone};
+use super::segments::{Division, Segments};
+use super::severity::{LAG_MIN, is_lag_outlier};
+use super::{Row, compares_bytes, sorted_field};
+use crate::insight::metrics::metric::{Metric, PartitionFigure};
+use crate::insight::metrics::reading::of_topic;
+use crate::insight::skew::load::{Hot, TopicLoad};
+use crate::sim::view::PartitionView;
+use crate::text::number;
+use crate::tui::panel::rollup::{cell, no_value};
+use crate::tui::render::scene::Scene;
+use crate::tui::style::shorten::Shortener;
+use crate::tui::style::text;
+use crate::tui::widget::table::Column;
+
+/// The column of each of the view's sort keys.
+const SORTED: [Field; 6] = [
+    Field::Rate,
+    Field::Bytes,
+    Field::Queued,
+    Field::Lag,
+    Field::Isr,
+    Field::Leader,
+];
+
+/// The rows to show.
+pub(super) struct Visible<'a> {
+    /// The partitions of all rows.
+    pub(super) views: &'a [PartitionView],
+    pub(super) indices: &'a [usize],
+    pub(super) loads: &'a [TopicLoad],
+}
+
+/// A topic that has visible rows.
+struct Topic<'a> {
+    partitions: &'a [PartitionView],
+    hot: &'a [Hot],
+    /// The sum of its bars.
+    total: f64,
+    mean_lag: u64,
+    division: Division,
+    /// A remark for the first of its rows that has no note.
+    remark: Option<String>,
+}
+
+/// What cells share.
+struct Format {
+    shortener: Shortener,
+    /// The largest byte rate, and the peak of the histories.
+    bytes_max: f64,
+    history_max: f64,
+    /// The column that the bars show, which has the flag of a hot partition.
+    flagged: Field,
+}
+
+/// Builds the table, and reads the history of the visible rows if it is shown.
+pub(super) fn build<'a>(
+    scene: &'a Scene<'a>,
+    rows: &mut [Row],
+    visible: &Visible<'_>,
+    segments: &mut Segments<'a>,
+    width: u16,
+) -> BarTable {
+    let is_busy = |row: &Row| row.records > Some(0.0) || row.queued_batches > 0;
+    let shows_totals =
+        (scene.is_scripted() && !scene.session.is_live()) || !rows.iter().any(is_busy);
+    let value = move |row: &Row| match row.records {
+        _ if shows_totals => row.records_total as f64,
+        rate => rate.unwrap_or(0.0),
+    };
+    let mut topics = topics(scene, rows, visible, segments, &value);
+    let (fields, columns) = columns(scene, rows, visible, (&topics, shows_totals), width);
+    if fields.contains(&Field::History) {
+        for &index in visible.indices {
+            rows[index].history = history(scene, &visible.views[index]);
+        }
+    }
+    let flagged = fields.last().copied().unwrap_or(Field::Rate);
+    let format = Format::of(scene, rows, visible.indices, (columns[0].cells, flagged));
+    let (theme, notes) = (scene.theme(), Notes::new(scene));
+    let bar_row = |&index: &usize| {
+        let (row, view) = (&rows[index], &visible.views[index]);
+        let topic = topics
+            .iter_mut()
+            .find(|it| it.partitions[0].topic == row.topic)?;
+        let note = notes.of(view, topic.partitions, topic.hot);
+        let note =
+            note.or_else(|| Some(Note::new(theme, Tone::Remark, &topic.remark.take()?, None)));
+        let cells = fields.iter().zip(&columns);
+        Some(BarRow {
+            cells: cells
+                .map(|it| format.cell(scene, it, (row, view), topic))
+                .collect(),
+            value: value(row),
+            segments: segments.of(&topic.division, view, value(row) / topic.total),
+            mean: topic.mean(),
+            is_hot: topic.is_hot(view),
+            note,
+        })
+    };
+    let bar_rows = visible.indices.iter().filter_map(bar_row).collect();
+    let glyph = bars::mean_glyph(theme);
+    BarTable {
+        columns,
+        rows: bar_rows,
+        heading: match flagged {
+            Field::Records => "so far",
+            _ if shows_totals => "records so far",
+            _ => "",
+        },
+        mean_label: match &topics[..] {
+            [topic] if shows_totals => topic.mean().map(|_| format!("{glyph} mean")),
+            [topic] => topic
+                .mean()
+                .map(|it| format!("{glyph} mean {}", number::rate(it))),
+            _ => Some(format!("{glyph} mean of its topic")),
+        },
+        largest: rows.iter().map(value).fold(0.0, f64::max),
+    }
+}
+
+fn topics<'a, 'v>(
+    scene: &'a Scene<'a>,
+    rows: &[Row],
+    visible: &Visible<'v>,
+    segments: &mut Segments<'a>,
+    value: &dyn Fn(&Row) -> f64,
+) -> Vec<Topic<'v>> {
+    let mut shown = Vec::new();
+    for &index in visible.indices {
+        if !shown.contains(&rows[index].topic) {
+            shown.push(rows[index].topic);
+        }
+    }
+    let differences = notes::differences(scene, &shown);
+    let topic = |(&topic, difference): (_, Option<String>)| {
+        let partitions = of_topic(visible.views, topic);
+        let rows = &rows[rows.partition_point(|it| it.topic < topic)..][..partitions.len()];
+        let load = (visible.loads.iter()).find(|it| it.spread.fullest.name().topic == topic);
+        let skew = load.filter(|_| (2..=COMPARED_TOPICS_MAX).contains(&shown.len()));
+        let skew = skew.map(|it| format!("max/mean {}", number::ratio(it.spread.max_over_mean)));
+        let remarks: Vec<_> = skew.into_iter().chain(difference).collect();
+        Topic {
+            partitions,
+            hot: load.map_or(&[], |load| &load.hot),
+            total: rows.iter().map(value).sum(),
+            mean_lag: rows.iter().filter_map(|it| it.lag).sum::<u64>() / rows.len() as u64,
+            division: match shown.len() {
+                ..=COMPARED_TOPICS_MAX => segments.divide(partitions),
+                _ => Division::None,
+            },
+            remark: (!remarks.is_empty()).then(|| remarks.join("; ")),
+        }
+    };
+    shown.iter().zip(differences).map(topic).collect()
+}
+
+impl Topic<'_> {
+    fn mean(&self) -> Option<f64> {
+        (self.partitions.len() > 1).then(|| self.total / self.partitions.len() as f64)
+    }
+
+    fn is_hot(&self, view: &PartitionView) -> bool {
+        self.hot.iter().any(|it| it.partition == view.index)
+    }
+}
+
+fn columns(
+    scene: &Scene<'_>,
+    rows: &[Row],
+    visible: &Visible<'_>,
+    (topics, shows_totals): (&[Topic<'_>], bool),
+    width: u16,
+) -> (Vec<Field>, Vec<Column>) {
+    let shown = || visible.indices.iter().map(|&index| &rows[index]);
+    let views = || visible.indices.iter().map(|&index| &visible.views[index]);
+    let has_queue = views().any(|it| QUEUE_BATCHES_MIN <= it.queued_batches);
+    let is_offline = shown().any(|row| row.broker.is_none());
+    let is_behind = |row: &Row| {
+        let mut topic = topics
+            .iter()
+            .filter(|it| it.partitions[0].topic == row.topic);
+        let lag = row.lag.unwrap_or(0);
+        LAG_MIN <= lag || topic.any(|it| is_lag_outlier(lag, it.mean_lag))
+    };
+    let has_bytes = compares_bytes(scene, topics.iter().map(|it| it.partitions[0].topic));
+    let request = Request {
+        name: (
+            Field::Partition,
+            text::widest(rows.iter().map(|row| row.name.as_str())),
+        ),
+        needed: &[
+            (sorted_field(scene, &SORTED), true),
+            (Field::Records, shows_totals),
+            (
+                Field::Queued,
+                has_queue && (is_offline || views().any(notes::has_backlog)),
+            ),
+            (Field::Leader, is_offline || views().any(notes::has_backlog)),
+            (Field::Lag, shown().any(is_behind)),
+            (Field::Isr, shown().any(|row| row.isr < row.replicas)),
+            (Field::Bytes, has_bytes),
+            (Field::BytesBar, has_bytes),
+            (Field::RecordSize, has_bytes),
+            (
+                Field::EndOffset,
+                views().any(|it| notes::lost_records(scene, it) > 0),
+            ),
+        ],
+        optional: &[
+            (Field::Lag, shown().any(|row| row.lag.is_some())),
+            (Field::Leader, true),
+            (Field::Isr, shown().any(|row| row.replicas > 1)),
+            (Field::Queued, !scene.session.is_live()),
+            (Field::Bytes, true),
+            (Field::EndOffset, true),
+            (Field::HighWatermark, true),
+            (Field::History, true),
+        ],
+    };
+    request.choose(scene, width)
+}
+
+fn history(scene: &Scene<'_>, view: &PartitionView) -> Vec<Option<f64>> {
+    const CELLS: u16 = HISTORY_CELLS;
+    if !scene.is_fleet() {
+        return scene.means(
+            Metric::Partition(view.name(), PartitionFigure::RecordsInRate),
+            CELLS,
+        );
+    }
+    let (traffic, window) = (scene.session.insight().sampler().traffic(), scene.window());
+    let interval = |x| traffic.between(window.start_of(x, CELLS), window.start_of(x + 1, CELLS));
+    (0..CELLS)
+        .map(|x| Some(interval(x)?.rates(view.index)?.records))
+        .collect()
+}
+
+/// `events` and `3` of `events-3`.
+fn topic_and_number(name: &str) -> (&str, &str) {
+    name.rsplit_once('-').unwrap_or((name, ""))
+}
+
+impl Format {
+    fn of(
+        scene: &Scene<'_>,
+        rows: &[Row],
+        indices: &[usize],
+        (name_cells, flagged): (u16, Field),
+    ) -> Self {
+        let shown = || indices.iter().map(|&index| &rows[index]);
+        let names = || shown().map(|row| topic_and_number(&row.name));
+        let numbers = text::widest(names().map(|(_, number)| number));
+        let (topics, cells) = (
+            names().map(|(topic, _)| topic),
+            name_cells.saturating_sub(numbers + 1),
+        );
+        let histories = shown().flat_map(|row| row.history.iter().flatten());
+        Self {
+            shortener: Shortener::of(topics, cells, scene.theme().glyphs.ellipsis),
+            bytes_max: shown().filter_map(|row| row.bytes).fold(1.0, f64::max),
+            flagged,
+            history_max: histories.copied().fold(1.0, f64::max),
+        }
+    }
+
+    /// `events-3`; in few cells, the topic is cut and the number stays.
+    fn name(&self, name: &str, cells: u16) -> String {
+        let (topic, number) = topic_and_number(name);
+        let topic = self
+            .shortener
+            .fit(topic, cells.saturating_sub(text::width(number) + 1));
+        format!("{topic}-{number}")
+    }
+
+    fn cell(
+        &self,
+        scene: &Scene<'_>,
+        (field, column): (&Field, &Column),
+        (row, view): (&Row, &PartitionView),
+        topic: &Topic<'_>,
+    ) -> Span<'static> {
+        let (theme, styles) = (scene.theme(), scene.theme().styles);
+        let value = |value: Option<f64>, show, is_flagged| {
+            value.map_or_else(|| no_value(theme), |it| cell(theme, it, show, is_flagged))
+        };
+        let is_hot = *field == self.flagged && topic.is_hot(view);
+        match field {
+            Field::Partition => theme.plain(self.name(&row.name, column.cells)),
+            Field::Leader => (row.leader.as_ref()).map_or_else(
+                || Span::styled("none", styles.tone.bad),
+                |id| theme.plain(id),
+            ),
+            Field::Isr if row.isr < row.replicas => {
+                Span::styled(format!("{}/{}", row.isr, row.replicas), styles.tone.warn)
+            }
+            Field::Isr => theme.dim(format!("{}/{}", row.isr, row.replicas)),
+            Field::EndOffset => theme.dim(number::count(row.end_offset)),
+            Field::HighWatermark => theme.dim(number::count(row.high_watermark)),
+            Field::Queued => {
+                let known = Some(row.queued_bytes as f64).filter(|_| !scene.session.is_live());
+                value(
+                    known,
+                    number::bytes_f64,
+                    notes::is_backed_up(view, topic.partitions),
+                )
+            }
+            Field::Lag => value(row.lag.map(|lag| lag as f64), number::short, false),
+            Field::History => {
+                let values = row.history.iter().map(|it| it.unwrap_or(0.0));
+                Span::styled(
+                    bars::levels(theme, values, self.history_max),
+                    styles.buffer.ready,
+                )
+            }
+            Field::RecordSize => value(
+                record_size(std::slice::from_ref(view)),
+                number::bytes_f64,
+                false,
+            ),
+            Field::Bytes => value(row.bytes, number::bytes_f64, false),
+            Field::BytesBar => bars::gauge(
+                theme,
+                row.bytes.unwrap_or(0.0) / self.bytes_max,
+                column.cells,
+            ),
+            Field::Rate => value(row.records, number::short, is_hot),
+            Field::Records => value(Some(row.records_total as f64), number::short, is_hot),
+            Field::Topic | Field::InSync | Field::Offline | Field::Skew | Field::Profile => {
+                no_value(theme)
+            }
+        }
+    }
+}
+
+/// The mean bytes that a record takes in these partitions.
+pub(super) fn record_size(partitions: &[PartitionView]) -> Option<f64> {
+    let sum = |value: fn(&PartitionView) -> u64| partitions.iter().map(value).sum::<u64>() as f64;
+    let records = sum(|it| it.records_in);
+    (records > 0.0).then(|| sum(|it| it.bytes_in) / records)
+}
