@@ -61,6 +61,7 @@ pub use reference::reference;
 pub use schema::schema;
 pub(crate) use set::set_value;
 pub use sources::{FILE_BYTES_MAX, Source};
+pub(crate) use tree::quoted;
 
 use fields::ROOT;
 use problem::Findings;

@@ -1,5 +1,7 @@
 //! The `what-if` command: replays a run and its commands with other settings or without a fault.
 
+pub(crate) mod keys;
+
 use std::sync::Arc;
 
 use super::replay::faults::Fault;
@@ -7,14 +9,37 @@ use super::{Memory, Session};
 use crate::command::prompt::table::Change;
 use crate::command::{self, CommandProblem, Names};
 use crate::kafka::config::shown;
+use crate::kafka::settings::CompressionType;
 use crate::rehearsal::log::Scheduled;
-use crate::scenario::{self, Loaded, Overrides, Problems};
+use crate::scenario::{self, Loaded, Overrides, Problems, quoted};
 use crate::secrets::is_scenario_path;
-use crate::sim::command::deploy::Deploy;
-use crate::sim::config::{Config, Peer};
-use crate::sim::ids::ProducerIndex;
+use crate::sim::command::deploy::{Deploy, generates_values};
+use crate::sim::config::{Call, Config, LoadConfig, Peer};
+use crate::sim::ids::{ProducerIndex, TopicIndex};
 use crate::sim::time::SimTime;
 use crate::text::strings::listed;
+
+/// The topic settings that `what-if` takes by name, each with its path within the topic's table.
+pub(crate) const TOPIC_KEYS: [(&str, &str); 3] = [
+    ("partitions", "partitions"),
+    ("replication-factor", "replication-factor"),
+    ("min.insync.replicas", "config.min.insync.replicas"),
+];
+pub(crate) const PARTITIONER_CLASS: &str = "partitioner.class";
+/// The values of `partitioner.class` that the controls offer. The empty one is the default.
+pub(crate) const PARTITIONER_CLASSES: [&str; 3] = [
+    "",
+    "com.example.Crc32",
+    "org.apache.kafka.clients.producer.RoundRobinPartitioner",
+];
+
+/// A partitioner class without its package, as the controls show it and `what-if` accepts it.
+pub(crate) fn class_name(class: &str) -> &str {
+    match class.rsplit('.').next() {
+        None | Some("") => "default",
+        Some(name) => name,
+    }
+}
 
 impl Session {
     /// A new run at time zero with these changes, which will replay this run's commands. Keys that
@@ -28,7 +53,9 @@ impl Session {
     ) -> Result<Self, CommandProblem> {
         let mut sets = self.scenario.origin.overrides.set.clone();
         let changes = self.choose_variants(changes, &mut sets)?.into_iter();
-        let (paths, keys): (Vec<_>, Vec<_>) = changes.partition(|it| is_scenario_path(&it.0));
+        let changes: Vec<_> = changes.map(|it| self.expanded(producer, it)).collect();
+        let (paths, keys): (Vec<_>, Vec<_>) =
+            changes.iter().partition(|it| is_scenario_path(&it.0));
         let reopened = self.reopen_unchanged()?;
         if !keys.is_empty() {
             let producer = producer.ok_or_else(|| problem("the scenario has no producer"))?;
@@ -44,10 +71,7 @@ impl Session {
             if let Some(wider) = self.scenario.focused_on(&[Peer::Producer(producer)]) {
                 sets.extend(wider.origin.overrides.set.last().cloned());
             }
-            let deploy = self.deploy_at_start(producer, &keys)?;
-            for (path, value) in overrides(&self.scenario.config, producer, &deploy)? {
-                sets.push(format!("producer.{table}.{path}={value}"));
-            }
+            self.change_producer((producer, table), keys, &mut sets)?;
         }
         sets.extend(paths.iter().map(|(path, value)| format!("{path}={value}")));
         let mut loaded = self.open_with(sets).map_err(|it| first_problem(&it))?;
@@ -64,6 +88,113 @@ impl Session {
         loaded.config.check_buffer_limit(typed).map_err(problem)?;
 
         Ok(self.restarted(loaded, label, &[]))
+    }
+
+    /// The first topic that a producer sends to, if the scenario creates it.
+    pub(crate) fn first_topic(&self, producer: ProducerIndex) -> Option<TopicIndex> {
+        let config = self.simulation.config();
+        let producer = config.producers.get(producer.index())?;
+        let scripted = producer.script.iter().filter_map(|step| match &step.call {
+            Call::Produce(record) => Some(record.topic),
+            _ => None,
+        });
+        let topic = producer
+            .loads
+            .iter()
+            .map(|it| it.topic)
+            .chain(scripted)
+            .next()?;
+        config.topics[topic.index()]
+            .existing
+            .as_ref()
+            .map(|_| topic)
+    }
+
+    /// A change in which a name or value that the controls abbreviate is written in full.
+    fn expanded(&self, producer: Option<ProducerIndex>, (key, value): &Change) -> Change {
+        let path = TOPIC_KEYS.iter().find(|(name, _)| name == key);
+        if let Some(((_, path), topic)) = path.zip(producer.and_then(|it| self.first_topic(it))) {
+            let topic = self.names.topic_name(topic);
+            return (format!("topic.{topic}.{path}"), value.clone());
+        }
+        let mut classes = PARTITIONER_CLASSES
+            .into_iter()
+            .filter(|_| key == PARTITIONER_CLASS);
+        let class = classes.find(|class| class_name(class) == value);
+        (key.clone(), class.unwrap_or(value).to_owned())
+    }
+
+    /// Adds the overrides for changes to a producer, which is an instance of `table`.
+    fn change_producer(
+        &self,
+        (producer, table): (ProducerIndex, &str),
+        mut changes: Vec<&Change>,
+        sets: &mut Vec<String>,
+    ) -> Result<(), CommandProblem> {
+        if let Some((_, form)) = changes.iter().find(|(key, _)| key == keys::KEY) {
+            self.change_keys((producer, table), form, sets)?;
+            changes.retain(|(key, _)| key != keys::KEY);
+        }
+        let mut deploy = self.deploy_at_start(producer, &changes)?;
+        let removal = (PARTITIONER_CLASS.to_owned(), None);
+        if deploy.settings.contains(&removal) {
+            deploy.settings.retain(|setting| *setting != removal);
+            self.remove_partitioner((producer, table), sets)?;
+        }
+        for (path, value) in overrides(&self.scenario.config, producer, &deploy)? {
+            sets.push(format!("producer.{table}.{path}={value}"));
+        }
+        Ok(())
+    }
+
+    /// Restores the default partitioner. No value of `partitioner.class` selects it.
+    fn remove_partitioner(
+        &self,
+        (producer, table): (ProducerIndex, &str),
+        sets: &mut Vec<String>,
+    ) -> Result<(), CommandProblem> {
+        let path = format!("producer.{table}.config");
+        sets.retain(|set| !set.starts_with(&format!("{path}.{PARTITIONER_CLASS}=")));
+        let loaded = self
+            .open_with(sets.clone())
+            .map_err(|it| first_problem(&it))?;
+        let given = &loaded.config.producers[producer.index()].given;
+        let others = given.iter().filter(|(key, _)| key != PARTITIONER_CLASS);
+        if others.clone().count() == given.len() {
+            return Ok(());
+        }
+        if others
+            .clone()
+            .any(|(key, value)| shown(key, value) != value)
+        {
+            return Err(problem(
+                "the scenario sets `partitioner.class` beside a possible secret",
+            ));
+        }
+        let entry = |(key, value): &Change| format!("{} = {}", quoted(key), quoted(value));
+        let entries: Vec<_> = others.map(entry).collect();
+        sets.push(format!("{path}={{ {} }}", entries.join(", ")));
+        Ok(())
+    }
+
+    /// A message for a what-if that gives a codec to a producer whose values do not compress.
+    pub(crate) fn compression_caveat(&self, before: &Self) -> Option<String> {
+        let mut producers = self
+            .scenario
+            .config
+            .producers
+            .iter()
+            .zip(&before.scenario.config.producers);
+        producers.find_map(|(producer, earlier)| {
+            let [codec, old] = [producer, earlier].map(|it| it.client.codec().compression.codec);
+            (codec != old && codec != CompressionType::None && is_incompressible(&producer.loads))
+                .then(|| {
+                    format!(
+                        "{} cannot help: these values are incompressible",
+                        codec.name()
+                    )
+                })
+        })
     }
 
     /// The same run from the start, without a fault.
@@ -214,6 +345,14 @@ impl Session {
         }
         Ok(deploy)
     }
+}
+
+/// Whether there are loads, and all of them generate random bytes.
+pub(crate) fn is_incompressible(loads: &[LoadConfig]) -> bool {
+    let is_random = |load: &LoadConfig| {
+        generates_values(load) && load.compresses_to_ppm.is_none_or(|ppm| ppm >= 1_000_000)
+    };
+    !loads.is_empty() && loads.iter().all(is_random)
 }
 
 /// The paths within a producer's table, and the TOML values, that have the effect of a deploy.

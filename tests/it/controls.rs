@@ -223,7 +223,7 @@ fn a_new_rate_needs_no_restart() {
 
 #[test]
 fn every_main_setting_of_both_clients_can_be_stepped() {
-    for (client, rows) in [("java", 16), ("librdkafka", 18)] {
+    for (client, rows) in [("java", 19), ("librdkafka", 20)] {
         // With a count, an alias, two loads and a range of sizes.
         let alias = if client == "java" {
             "linger.ms"

@@ -1,1 +1,450 @@
 //! The bars and the key map of pane 3, and the controls that change keys and partitions.
+
+use crossterm::event::KeyCode::{Down, Enter, Left, Right, Tab, Up};
+use kdrill::insight::why::{Question, why};
+use kdrill::kafka::hash::murmur2_partition;
+use kdrill::scenario::library;
+use kdrill::session::Session;
+use kdrill::tui::Patience;
+use kdrill::tui::panel::partitions::Partitions;
+use kdrill::tui::scene::Scene;
+use kdrill::tui::settings::Settings;
+use kdrill::tui::theme::{Charset, Colors};
+use ratatui::buffer::Buffer;
+use ratatui::layout::Rect;
+use ratatui::widgets::Widget;
+use regex::Regex;
+
+use crate::sandbox::Sandbox;
+use crate::stage::{MEDIUM, Stage};
+use crate::support::{embedded, seconds, written};
+
+fn stage(name: &str, at: f64) -> Stage {
+    let mut stage = Stage::new(name, MEDIUM).at(at);
+    stage.run.patience = Patience::Whole;
+    stage
+}
+
+/// Three brokers, a topic `events` of six partitions, and these tables.
+fn of_text(tables: &str, at: f64) -> Stage {
+    let text = format!(
+        r#"scenario = {{ format = 1, title = "t", duration = "60s" }}
+        cluster.brokers = 3
+        topic = [{{ name = "events", partitions = 6 }}]
+        {tables}"#
+    );
+    let settings = Settings::new(Colors::True, Charset::Unicode);
+    let mut stage = Stage::of(written(&text), MEDIUM, settings).at(at);
+    stage.run.patience = Patience::Whole;
+    stage
+}
+
+fn command(stage: Stage, line: &str) -> Stage {
+    stage.type_in(&format!(":{line}")).press(&[Enter])
+}
+
+/// The title's value and the lines of the partitions view, with room for all rows.
+fn bars(stage: &Stage) -> (String, String) {
+    let (scene, area) = (
+        Scene::new(&stage.run.model, &stage.run.session),
+        Rect::new(0, 0, 140, 400),
+    );
+    let (pane, mut buffer) = (Partitions::read(&scene, area), Buffer::empty(area));
+    pane.render(area, &mut buffer);
+    (
+        pane.title_value().to_string(),
+        kdrill::tui::text::of_buffer(&buffer),
+    )
+}
+
+/// The key map, expanded. It is the last view of the pane.
+fn key_map(stage: Stage) -> String {
+    stage.type_in("3evvv").shows("Key map").text()
+}
+
+/// The words of the line that begins with this one.
+fn words<'a>(text: &'a str, first: &str) -> Vec<&'a str> {
+    let mut lines = text
+        .lines()
+        .map(|line| line.trim_matches('│').split_whitespace().collect());
+    let line = lines.find(|words: &Vec<_>| words.first() == Some(&first));
+    line.unwrap_or_else(|| panic!("no {first} in\n{text}"))
+}
+
+/// Each partition's name with its records so far.
+fn counts(session: &Session) -> Vec<(String, u64)> {
+    let simulation = session.simulation();
+    let count = |index| {
+        (
+            simulation.partition_name(index),
+            simulation.records_in(index).1,
+        )
+    };
+    simulation.partitions().map(count).collect()
+}
+
+fn topic_of(partition: &str) -> &str {
+    partition.rsplit_once('-').unwrap().0
+}
+
+/// A partition's records between two counts, divided by the mean of its topic.
+fn factor_between(before: &[(String, u64)], after: &[(String, u64)], partition: &str) -> f64 {
+    let added = |(name, records): &(String, u64)| {
+        (records - before.iter().find(|it| it.0 == *name).map_or(0, |it| it.1)) as f64
+    };
+    let peers = || {
+        after
+            .iter()
+            .filter(|it| topic_of(&it.0) == topic_of(partition))
+    };
+    let mean = peers().map(added).sum::<f64>() / peers().count() as f64;
+    added(peers().find(|it| it.0 == partition).unwrap()) / mean
+}
+
+/// Checks the flags, the title, the warnings and `w` against each other at whole seconds, and the
+/// warnings' factors against the engine's counters. Returns the number of flags seen.
+fn check_agreement(name: &str) -> usize {
+    let warned = Regex::new(
+        r"^(\S+) is a hot partition: it received (\S+) times the mean of topic \S+ (?:since|in the last (\d+) s|from (\d+) s to (\d+) s)",
+    );
+    let flag = Regex::new(r"(?m)^(\S+-\d+) .*▲ (\S+)× mean").unwrap();
+    let (warned, mut stage) = (warned.unwrap(), Stage::new(name, MEDIUM));
+    let (mut history, mut seen) = (vec![counts(&stage.run.session)], 0);
+    for second in 1..=(stage.run.session.end().as_seconds() as usize).min(40) {
+        let _reached = stage
+            .run
+            .session
+            .advance_to(seconds(second as f64), u64::MAX);
+        history.push(counts(&stage.run.session));
+        if second % 5 != 0 {
+            continue;
+        }
+        let ((title, pane), session) = (bars(&stage), &stage.run.session);
+        let context = format!("{name} at {second} s: {title}\n{}", pane.trim_end());
+        let flags: Vec<_> = flag
+            .captures_iter(&pane)
+            .map(|it| it.extract::<2>().1)
+            .collect();
+        let active = || session.insight().warnings().active();
+        let chains = why(
+            Question::Partitions,
+            session.simulation(),
+            session.insight(),
+        );
+        for [partition, factor] in &flags {
+            let topic = format!("topic {} ", topic_of(partition));
+            let mut skews = active().filter(|it| it.name.contains("skew"));
+            assert!(skews.any(|it| it.text.contains(&topic)), "{context}");
+            let largest: f64 = title.split(' ').nth(1).unwrap().parse().unwrap();
+            assert!(factor.parse::<f64>().unwrap() < largest + 0.06, "{context}");
+            let link = format!("{partition} received");
+            let is_explained = chains.iter().flatten().any(|it| it.text.starts_with(&link));
+            assert!(
+                is_explained || chains.len() == kdrill::insight::why::CHAINS_MAX,
+                "{context}"
+            );
+        }
+        for found in active().filter_map(|it| warned.captures(&it.text)) {
+            let (partition, factor) = (&found[1], &found[2]);
+            let is_failing = words(&pane, partition).contains(&"✗");
+            assert!(
+                flags.contains(&[partition, factor]) || is_failing,
+                "{context}"
+            );
+            let number = |group| {
+                found
+                    .get(group)
+                    .map(|it| it.as_str().parse::<usize>().unwrap())
+            };
+            let from = number(3)
+                .map(|span| second - span)
+                .or(number(4))
+                .unwrap_or(0);
+            let expected = factor_between(
+                &history[from],
+                &history[number(5).unwrap_or(second)],
+                partition,
+            );
+            // The text rounds the factor to 0.1, and the window to whole seconds.
+            let error = (factor.parse::<f64>().unwrap() - expected).abs();
+            assert!(error < 0.05 + 0.1 * expected, "{expected}: {context}");
+        }
+        seen += flags.len();
+    }
+    seen
+}
+
+#[test]
+fn flags_title_warnings_and_why_agree_in_the_library() {
+    let names = library::list().into_iter().map(|entry| entry.name);
+    let lessons = names.filter(|name| embedded(name).plan.is_none());
+    assert!(lessons.map(|name| check_agreement(&name)).sum::<usize>() > 0);
+}
+
+#[test]
+fn skew_is_that_of_the_latest_records() {
+    // Two of six equal keys are on each of users-2 and users-5: twice the mean, and no more.
+    let stage = stage("grow-compacted", 50.1);
+    let (title, pane) = bars(&stage);
+    assert!(title.starts_with("max/mean 2.00 in the last"), "{title}");
+    assert!(!pane.contains("× mean"), "{pane}");
+    let mut active = stage.run.session.insight().warnings().active();
+    assert!(active.all(|warning| warning.name != "skewed-partitions"));
+}
+
+#[test]
+fn a_few_records_are_no_skew() {
+    let (title, pane) = bars(&stage("crash-between-sends", 5.5));
+    assert!(title.is_empty() && !pane.contains('▲'), "{title}\n{pane}");
+}
+
+#[test]
+fn a_partition_that_catches_up_is_not_hot() {
+    let tables = r#"timeline = [{ at = "10s", do = "broker stop 1 --for 20s" }]
+        [[producer]]
+        name = "app"
+        load = [{ topic = "events", rate = 300, key = { cycle = 600 } }]"#;
+    let stage = of_text(tables, 45.0);
+    let mut all = stage.run.session.insight().warnings().all().iter();
+    assert!(all.all(|warning| warning.name != "skewed-partitions"));
+}
+
+#[test]
+fn a_segment_is_as_long_as_its_key_is_frequent() {
+    let tables = r#"[[producer]]
+        name = "app"
+        load = [{ topic = "events", rate = 3000, key = { zipf = 1.5, count = 500 } }]"#;
+    let stage = of_text(tables, 3.0);
+    let (_, pane) = bars(&stage);
+    let weight = |n: u32| libm::pow(n.into(), -1.5);
+    let partition = |n: u32| murmur2_partition(format!("key-{n}").as_bytes(), 6);
+    let together: f64 = (1..=500)
+        .filter(|&n| partition(n) == partition(1))
+        .map(weight)
+        .sum();
+    let row = words(&pane, &format!("events-{}", partition(1)));
+    let bar = row
+        .iter()
+        .find(|word| word.starts_with('█'))
+        .expect("a bar");
+    // The mark of the mean covers one cell of the segment.
+    let share = (bar.matches('█').count() + 1) as f64 / bar.chars().count() as f64;
+    assert!((share - weight(1) / together).abs() < 0.06, "{pane}");
+    assert!(pane.contains("estimated by key:  █ key-1"), "{pane}");
+}
+
+#[test]
+fn the_key_map_has_the_partitions_of_both_hashes() {
+    let (map, (_, pane)) = (
+        key_map(stage("two-clients", 2.0)),
+        bars(&stage("two-clients", 2.0)),
+    );
+    // The partitions that real clients chose, as in the scenario's description.
+    for (user, (java, librdkafka)) in (1..).zip([2, 2, 5, 1, 4, 5].iter().zip([2, 4, 0, 3, 3, 3])) {
+        for text in [&map, &pane] {
+            let row = words(text, &format!("user-{user}"));
+            assert_eq!(row[1..3], [java.to_string(), librdkafka.to_string()]);
+            assert_eq!(row.contains(&"split:"), *java != librdkafka);
+        }
+    }
+    assert!(
+        map.contains("5 of 6 keys") && !map.contains("computed"),
+        "{map}"
+    );
+}
+
+#[test]
+fn the_key_map_names_the_cause() {
+    for (name, at, texts) in [
+        (
+            "two-clients-fixed",
+            2.0,
+            ["each key is on one partition", "same"],
+        ),
+        ("serializer-drift", 1.0, ["limits (int32)", "computed"]),
+        (
+            "switch-one-service",
+            7.0,
+            ["mobile before (CRC32)", "partitioner changed"],
+        ),
+        (
+            "grow-compacted",
+            35.0,
+            ["grew from 3 to 6", "stale value on 2"],
+        ),
+        (
+            "grow-compacted",
+            25.0,
+            ["each key is on one partition", "not yet in the metadata"],
+        ),
+        (
+            "co-partitioned-join",
+            2.0,
+            ["not co-partitioned", "5 of 6 keys"],
+        ),
+        (
+            "co-partitioned-join-fixed",
+            2.0,
+            ["are co-partitioned", "same"],
+        ),
+        ("salted-compacted", 2.0, ["tenant-1 is salted", "8 salts"]),
+    ] {
+        let map = key_map(stage(name, at));
+        assert!(texts.iter().all(|text| map.contains(text)), "{name}\n{map}");
+    }
+}
+
+#[test]
+fn the_bars_fit_any_area() {
+    for name in ["two-clients", "compression"] {
+        let stage = stage(name, 1.0);
+        let scene = Scene::new(&stage.run.model, &stage.run.session);
+        for area in (0..130)
+            .step_by(3)
+            .flat_map(|x| (0..14).map(move |y| Rect::new(0, 0, x, y)))
+        {
+            Partitions::read(&scene, area).render(area, &mut Buffer::empty(area));
+        }
+    }
+}
+
+fn keys(stage: &Stage) -> Vec<String> {
+    let keys = &stage.run.session.scenario().config.producers[0].loads[0]
+        .keys
+        .keys;
+    keys.iter()
+        .map(|key| String::from_utf8_lossy(key).into_owned())
+        .collect()
+}
+
+#[test]
+fn the_key_control_steps_through_all_forms_and_back() {
+    let zipf = r#"{ zipf = 1.1, count = 100, format = "k{n}" }"#;
+    for (key, count) in [
+        (zipf, 100),
+        (r#"["k1", "k2"]"#, 2),
+        (r#"{ cycle = 6, format = "k{n}" }"#, 6),
+    ] {
+        let load = format!(r#"{{ topic = "events", rate = 50, key = {key} }}"#);
+        let stage = of_text(
+            &format!(r#"producer = [{{ name = "app", load = [{load}] }}]"#),
+            1.0,
+        );
+        let (digest, plain) = (stage.run.session.digest(), keys(&stage));
+        let mut stage = stage.type_in("t").press(&[Up; 4]);
+        // Up to three keys get 7 more each; then each gets 50 sub-keys.
+        let salted = count + 7 * count.min(3);
+        for (first, count) in [
+            ("k1#0", salted),
+            ("k1/user-1", 50 * count),
+            ("random-1", 10_000),
+        ] {
+            stage = stage.press(&[Right]);
+            assert_eq!(
+                (keys(&stage)[0].as_str(), keys(&stage).len()),
+                (first, count)
+            );
+        }
+        stage = stage.press(&[Right]);
+        assert!(keys(&stage).is_empty());
+        stage = stage.press(&[Left; 4]);
+        assert_eq!(stage.run.session.digest(), digest);
+        // A what-if of a what-if.
+        for form in ["none", "salted", "sub-keys", "plain"] {
+            stage = command(
+                stage.press(&[crate::stage::ESC]),
+                &format!("what-if key={form}"),
+            );
+        }
+        assert_eq!(keys(&stage), plain);
+    }
+}
+
+#[test]
+fn either_client_can_take_the_hash_of_the_other() {
+    for change in [
+        "web partitioner.class=Crc32",
+        "mobile partitioner=murmur2_random",
+    ] {
+        let stage = command(stage("two-clients", 2.0), &format!("what-if {change}"));
+        assert_eq!(
+            stage.run.session.simulation().split_keys_in_all(),
+            0,
+            "{change}"
+        );
+    }
+}
+
+#[test]
+fn a_what_if_restores_the_default_partitioner() {
+    let tables = r#"[[producer]]
+        name = "app"
+        config = { "partitioner.class" = "com.example.Crc32", "linger.ms" = 7 }
+        load = [{ topic = "events", rate = 50, key = ["a", "b"] }]"#;
+    let changed = of_text(tables, 1.0)
+        .type_in("t")
+        .press(&[Up; 6])
+        .press(&[Left]);
+    let without = of_text(
+        &tables.replace(r#""partitioner.class" = "com.example.Crc32","#, ""),
+        1.0,
+    );
+    assert_eq!(changed.run.session.digest(), without.run.session.digest());
+}
+
+#[test]
+fn apply_now_adds_partitions_but_removes_none() {
+    let open = || {
+        stage("two-clients", 2.0)
+            .type_in("t")
+            .press(&[Tab, Up, Up, Up])
+    };
+    let grown = open()
+        .press(&[Right])
+        .shows("--alter")
+        .press(&[Enter])
+        .at(3.0);
+    assert_eq!(grown.run.session.simulation().partition_count(), 12);
+    let refused = open().press(&[Left, Enter]).shows("✗");
+    assert!(refused.run.session.journal().is_empty());
+    open()
+        .press(&[Right, Down, Down, Down, Right])
+        .shows("separately");
+}
+
+#[test]
+fn what_if_takes_the_names_of_the_topic_controls() {
+    let line = "what-if partitions=8 replication-factor=3 min.insync.replicas=2";
+    let stage = command(stage("two-clients", 1.0), line);
+    let topic = stage.run.session.scenario().config.topics[0]
+        .existing
+        .as_ref()
+        .unwrap();
+    let replicas = &topic.replicas;
+    assert_eq!(
+        (
+            replicas.len(),
+            replicas[0].len(),
+            topic.settings.min_insync_replicas
+        ),
+        (8, 3, 2)
+    );
+}
+
+#[test]
+fn a_codec_for_random_values_is_called_useless() {
+    let stage = stage("two-clients", 1.0).type_in("t").press(&[Down; 6]);
+    let stage = stage.press(&[Right]).shows("(compresses-to 1)");
+    stage
+        .press(&[Up; 4])
+        .press(&[Left])
+        .lacks("(compresses-to 1)");
+}
+
+#[test]
+fn fewer_requests_do_not_excuse_losing_the_order_of_keys() {
+    let input = "1\nwhat-if partitioner.ignore.keys=true linger.ms=10\ncheck\n";
+    let printed = Sandbox::empty().pipe(input, "learn 16", 0);
+    assert!(!printed.out.contains("Solved"), "{}", printed.out);
+    printed.has("each key stays on one partition");
+}

@@ -34,6 +34,9 @@ pub(super) fn complete(run: &mut Run, line: &str) -> Completion {
                 &completion.words,
                 line.starts_with("set producer "),
             );
+            if line.starts_with("what-if ") {
+                notes.extend(what_if_keys(session, producer, begun));
+            }
         }
         let new = notes
             .iter()
@@ -92,6 +95,20 @@ fn keys(
     all.filter_map(note).collect()
 }
 
+/// `NAME=` of the controls that only `what-if` takes, with their values and meanings.
+fn what_if_keys(session: &Session, producer: ProducerIndex, begun: &str) -> Vec<(String, String)> {
+    let all = controls::list(session, producer, &LineEdit::default()).into_iter();
+    let fitting = all.filter(|it| !it.is_deployable() && it.name.starts_with(begun));
+    let note = |it: controls::Control| {
+        let value = it.value(session, producer);
+        (
+            format!("{}=", it.name),
+            format!("{value:<10} {}", it.meaning),
+        )
+    };
+    fitting.map(note).collect()
+}
+
 /// `KEY=VALUE` for the current value and the sensible ones.
 fn values(
     session: &Session,
@@ -102,7 +119,7 @@ fn values(
     let mut search = LineEdit::default();
     search.set(key);
     let found = controls::list(session, producer, &search);
-    let Some(control) = found.into_iter().find(|it| it.key == key) else {
+    let Some(control) = found.into_iter().find(|it| it.key == key || it.name == key) else {
         return Vec::new();
     };
     let current = control.value(session, producer);

@@ -54,6 +54,11 @@ fn replay(run: &mut Run, controls: &Controls) -> Result<(), Trouble> {
 
 fn check_deploy(run: &Run, controls: &Controls) -> Result<(), String> {
     deploy_obstacle(&run.model, controls, &run.session).map_or(Ok(()), Err)?;
+    if let [edit] = &controls.edits[..]
+        && let (Some(topic), Ok(count)) = (edit.control.grown_topic(), edit.value.parse())
+    {
+        return run.session.simulation().check_growth(topic, count);
+    }
     let (names, changes) = (run.session.names(), controls.changes());
     let name = names.producer_name(controls.producer);
     let deploy = command::parse_deploy(name, changes.iter(), names);

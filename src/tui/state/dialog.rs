@@ -155,6 +155,11 @@ impl Controls {
             (Mode::Apply, [(key, rate)]) if key == "rate" => {
                 return command::join(&["rate", name, rate]);
             }
+            (Mode::Apply, [(path, count)]) if grown(path).is_some() => {
+                let topic = grown(path).unwrap_or_default();
+                let arguments = command::join(&["--topic", topic, "--partitions", count]);
+                return format!("kafka-topics.sh {} --alter {arguments}", menu::BOOTSTRAP);
+            }
             (Mode::Apply, _) => "deploy",
             (Mode::WhatIf, _) => "what-if",
         };
@@ -168,4 +173,9 @@ impl Controls {
             .collect();
         command::join(&words)
     }
+}
+
+/// `events` of `topic.events.partitions`.
+fn grown(path: &str) -> Option<&str> {
+    path.strip_prefix("topic.")?.strip_suffix(".partitions")
 }

@@ -19,9 +19,10 @@ use crate::tui::widget::frame::{Grid, Title, inside};
 /// The width beside other panes; a narrower terminal is filled.
 const WIDTH: u16 = 75;
 const WIDTH_FILLED_MAX: u16 = 99;
-const NAME_CELLS: u16 = 21;
+const NAME_CELLS: u16 = 23;
 const NAME_CELLS_MAX: u16 = 40;
 const VALUE_CELLS: u16 = 10;
+const VALUE_CELLS_MAX: u16 = 21;
 /// The minimum share of the body's height that stays uncovered, in percent.
 const UNCOVERED_PERCENT: u16 = 38;
 
@@ -146,16 +147,18 @@ impl Content {
         // Cap the name column to leave room for descriptions, but keep names distinguishable.
         let widest = text::widest(all.iter().map(|it| it.name.as_str()));
         let variants = all.iter().flat_map(|it| &it.variants).map(String::as_str);
-        let value_cells = text::widest(variants).clamp(VALUE_CELLS, 2 * VALUE_CELLS);
+        let values: Vec<_> = (all.iter())
+            .map(|it| it.scale.shown(&controls.value(it, session)))
+            .collect();
+        let variants = variants.chain(values.iter().map(String::as_str));
+        let value_cells = text::widest(variants).clamp(VALUE_CELLS, VALUE_CELLS_MAX);
         let is_plain = dialog.search.is_empty() && scene.settings(controls.producer).is_some();
-        let least = if is_plain { NAME_CELLS } else { NAME_CELLS + 7 };
+        let least = if is_plain { NAME_CELLS } else { NAME_CELLS + 5 };
         let name_cells = widest.min(width.saturating_sub(50).clamp(least, NAME_CELLS_MAX));
         let row = |(index, control): (usize, &Control)| {
-            let value = control.scale.shown(&controls.value(control, session));
-            let value = if value.is_empty() {
-                theme.glyphs.none
-            } else {
-                &value
+            let value = match values[index].as_str() {
+                "" => theme.glyphs.none,
+                value => value,
             };
             let (left, right) = if index == dialog.selected {
                 ("<", ">")
@@ -245,7 +248,7 @@ fn notes(
         );
         (scale.canonical(&now) != it.value).then_some(text)
     });
-    let help = match overridden {
+    let help = match overridden.or_else(|| caveat(scene, controls)) {
         Some(text) => Span::styled(text::visible(&text).into_owned(), theme.styles.tone.warn),
         None if controls.mode == Mode::Apply && !controls.edits.is_empty() => Span::styled(
             "Not applied yet: the panes show the run without these changes.",
@@ -272,6 +275,17 @@ fn notes(
         }
     };
     vec![help.into(), command.into()]
+}
+
+/// A warning about an edit that cannot help.
+fn caveat(scene: &Scene<'_>, controls: &Controls) -> Option<String> {
+    let loads = &scene
+        .config()
+        .producers
+        .get(controls.producer.index())?
+        .loads;
+    let mut edits = controls.edits.iter();
+    edits.find_map(|edit| edit.control.caveat(&edit.value, loads))
 }
 
 fn padded(scene: &Scene<'_>, label: &str, cells: u16) -> String {

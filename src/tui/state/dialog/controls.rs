@@ -8,8 +8,10 @@ use crate::compact::{Sort, SortedSet};
 use crate::kafka::config::{DefaultValue, shown};
 use crate::scenario::challenge::Challenge;
 use crate::session::Session;
+use crate::session::what_if::keys::KEY;
+use crate::session::what_if::{PARTITIONER_CLASS, TOPIC_KEYS, is_incompressible};
 use crate::sim::command::deploy::generates_values;
-use crate::sim::config::{Call, LoadConfig, RATE_MAX, Rate, ValueConfig};
+use crate::sim::config::{LoadConfig, RATE_MAX, Rate, ValueConfig};
 use crate::sim::ids::{ProducerIndex, TopicIndex};
 use crate::sim::view::ProcessState;
 use crate::tui::keys::line_edit::LineEdit;
@@ -43,6 +45,11 @@ const LIBRDKAFKA: [Main; 12] = [
     ("request.timeout.ms", "broker's wait for its replicas"),
     ("socket.timeout.ms", "longest wait for a response"),
 ];
+const JAVA_PARTITIONER: [Main; 2] = [
+    (PARTITIONER_CLASS, "maps a key to a partition"),
+    ("partitioner.ignore.keys", "spread keyed records too"),
+];
+const LIBRDKAFKA_PARTITIONER: [Main; 1] = [("partitioner", "maps a key to a partition")];
 const TRANSACTION_TIMEOUT: Main = ("transaction.timeout.ms", "longest that one may stay open");
 const IN_FLIGHT: &str = "max.in.flight.requests.per.connection";
 
@@ -65,6 +72,7 @@ enum Source {
     RecordSize,
     CompressesTo,
     Client,
+    Key,
     Partitions(TopicIndex),
     ReplicationFactor(TopicIndex),
     MinIsr(TopicIndex),
@@ -83,9 +91,10 @@ pub(crate) fn list(session: &Session, producer: ProducerIndex, search: &LineEdit
         let scale = Scale::of(name, component.find(name)?);
         Some(Control::new((name, meaning), scale, Source::Client))
     };
-    let main: &[Main] = match client {
-        ClientVersion::Java(_) => &JAVA,
-        ClientVersion::Rdkafka(_) => &LIBRDKAFKA,
+    let (main, partitioner): (&[Main], &[Main]) = match client {
+        ClientVersion::Java(version) if version.at_least(3, 3) => (&JAVA, &JAVA_PARTITIONER),
+        ClientVersion::Java(_) => (&JAVA, &JAVA_PARTITIONER[..1]),
+        ClientVersion::Rdkafka(_) => (&LIBRDKAFKA, &LIBRDKAFKA_PARTITIONER),
     };
     let mut all = of_application(&session.simulation().config().producers[producer.index()].loads);
     all.extend(main.iter().copied().filter_map(of_client));
@@ -95,6 +104,11 @@ pub(crate) fn list(session: &Session, producer: ProducerIndex, search: &LineEdit
             .transactional_id()
             .and_then(|_| of_client(TRANSACTION_TIMEOUT)),
     );
+    all.extend(partitioner.iter().copied().filter_map(of_client));
+    if let forms @ [_, ..] = session.key_forms(producer) {
+        let key = (KEY, "salt, divide or drop the key");
+        all.push(Control::new(key, Scale::Choices(forms), Source::Key));
+    }
     all.extend(of_topic(session, producer).into_iter().flatten());
     if let Some(challenge) = session.challenge() {
         all = of_challenge(challenge, all, session.names().producer_name(producer));
@@ -138,6 +152,7 @@ fn of_challenge(challenge: &Challenge, usual: Vec<Control>, producer: &str) -> V
         }
         Source::Client => true,
         Source::Rate => allows_load("rate"),
+        Source::Key => allows_load(KEY),
         Source::RecordSize | Source::CompressesTo => allows_load("value"),
         _ => challenge.allows_path(&it.key),
     };
@@ -164,33 +179,33 @@ fn of_application(loads: &[LoadConfig]) -> Vec<Control> {
 /// The settings of the first topic that a producer sends to, if the scenario creates it.
 fn of_topic(session: &Session, producer: ProducerIndex) -> Option<[Control; 3]> {
     let config = session.simulation().config();
-    let producer_config = &config.producers[producer.index()];
-    let scripted = producer_config
-        .script
-        .iter()
-        .filter_map(|step| match &step.call {
-            Call::Produce(record) => Some(record.topic),
-            _ => None,
-        });
-    let index = producer_config
-        .loads
-        .iter()
-        .map(|it| it.topic)
-        .chain(scripted)
-        .next()?;
-    let topic = Some(&config.topics[index.index()]).filter(|it| it.existing.is_some())?;
-    let control = |table: &str, main: Main, scale, source| Control {
-        key: format!("topic.{}.{table}{}", topic.name, main.0),
-        ..Control::new(main, scale, source)
+    let index = session.first_topic(producer)?;
+    let topic = &config.topics[index.index()].name;
+    let control = |(name, path): (&str, &str), meaning, scale, source| Control {
+        key: format!("topic.{topic}.{path}"),
+        ..Control::new((name, meaning), scale, source)
     };
-    let partitions = ("partitions", "partitions of the topic");
-    let replicas = ("replication-factor", "copies of each partition");
-    let min_isr = ("min.insync.replicas", "copies that acks=all needs");
-    let brokers = Scale::Each(config.brokers.len() as u64);
+    let [partitions, replicas, min_isr] = TOPIC_KEYS;
+    let (count, brokers) = (Scale::PARTITIONS, Scale::Each(config.brokers.len() as u64));
     Some([
-        control("", partitions, Scale::PARTITIONS, Source::Partitions(index)),
-        control("", replicas, brokers, Source::ReplicationFactor(index)),
-        control("config.", min_isr, brokers, Source::MinIsr(index)),
+        control(
+            partitions,
+            "partitions of the topic",
+            count,
+            Source::Partitions(index),
+        ),
+        control(
+            replicas,
+            "copies of each partition",
+            brokers,
+            Source::ReplicationFactor(index),
+        ),
+        control(
+            min_isr,
+            "copies that acks=all needs",
+            brokers,
+            Source::MinIsr(index),
+        ),
     ])
 }
 
@@ -222,6 +237,22 @@ impl Control {
         )
     }
 
+    /// The topic whose partition count this is.
+    pub(crate) const fn grown_topic(&self) -> Option<TopicIndex> {
+        match self.source {
+            Source::Partitions(topic) => Some(topic),
+            _ => None,
+        }
+    }
+
+    /// A warning if the setting cannot help at this value.
+    pub(crate) fn caveat(&self, value: &str, loads: &[LoadConfig]) -> Option<String> {
+        let is_codec = self.source == Source::Client && self.scale == Scale::CODECS;
+        (is_codec && value != "none" && is_incompressible(loads)).then(|| {
+            format!("{value} cannot help: these values are incompressible (compresses-to 1).")
+        })
+    }
+
     /// The value now, as it would be typed; empty if there is none.
     pub(crate) fn value(&self, session: &Session, producer: ProducerIndex) -> String {
         let (simulation, config) = (session.simulation(), session.simulation().config());
@@ -242,6 +273,7 @@ impl Control {
                     .and_then(|it| it.controls.get(index)?.chosen(sets));
                 return chosen.map(|it| it.name.clone()).unwrap_or_default();
             }
+            Source::Key => return session.key_form(producer).to_owned(),
             Source::Rate => return rate(session, producer, loads),
             Source::CompressesTo => {
                 return show_millionths(loads[0].compresses_to_ppm.map_or(1_000_000, u64::from));
@@ -271,6 +303,12 @@ impl Control {
             }
             (Source::CompressesTo, _) => {
                 "At 1, values are random bytes and no codec helps.".to_owned()
+            }
+            (Source::Key, _) => {
+                "A salted key loses its order; sub-keys keep it for each user.".to_owned()
+            }
+            (Source::Partitions(_), _) => {
+                "Partitions added to a running topic move keys, but not their records.".to_owned()
             }
             (Source::Challenge(_), _) => format!("One of: {}.", self.variants.join(", ")),
             _ if self.is_deployable() => {

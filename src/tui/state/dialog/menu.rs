@@ -9,7 +9,7 @@ use crate::sim::ids::{BrokerIndex, GroupIndex, PartitionIndex, ProducerIndex, To
 use crate::sim::view::ProcessState;
 use crate::tui::keys::line_edit::LineEdit;
 
-const BOOTSTRAP: &str = "--bootstrap-server localhost:9092";
+pub(super) const BOOTSTRAP: &str = "--bootstrap-server localhost:9092";
 
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Menu {

@@ -3,6 +3,7 @@
 
 use crate::compact::Sort;
 use crate::kafka::config::{ConfigKey, Valid, ValueKind};
+use crate::session::what_if::{PARTITIONER_CLASS, PARTITIONER_CLASSES, class_name};
 use crate::text::number;
 
 const MILLIS: &[u64] = &[
@@ -32,6 +33,8 @@ pub(crate) enum Scale {
     },
     /// Every number from 1 to this.
     Each(u64),
+    /// The partitioner classes of the Java client.
+    Classes,
 }
 
 impl Scale {
@@ -45,6 +48,7 @@ impl Scale {
         max: 4 << 20,
     };
     pub(super) const RATIO: Self = Self::Choices(&["0.1", "0.2", "0.3", "0.5", "0.8", "1"]);
+    pub(super) const CODECS: Self = Self::Choices(&["none", "lz4", "snappy", "zstd", "gzip"]);
     pub(super) const PARTITIONS: Self =
         Self::Choices(&["1", "2", "3", "6", "12", "24", "48", "96"]);
 
@@ -67,10 +71,9 @@ impl Scale {
             ValueKind::Short | ValueKind::Int | ValueKind::Long | ValueKind::Double
         );
         match (name.rsplit('.').next().unwrap_or(name), key.valid) {
+            _ if name == PARTITIONER_CLASS => Self::Classes,
             ("acks", _) => Self::Choices(&["0", "1", "all"]),
-            ("type" | "codec", _) if name.starts_with("compression") => {
-                Self::Choices(&["none", "lz4", "snappy", "zstd", "gzip"])
-            }
+            ("type" | "codec", _) if name.starts_with("compression") => Self::CODECS,
             _ if key.kind == ValueKind::Boolean => Self::Choices(&["false", "true"]),
             (_, Valid::OneOf(choices) | Valid::OneOfIgnoringCase(choices)) => {
                 Self::Choices(choices)
@@ -96,6 +99,7 @@ impl Scale {
         };
         let mut values = match self {
             Self::Choices(choices) => choices.iter().map(|&it| it.to_owned()).collect(),
+            Self::Classes => PARTITIONER_CLASSES.map(str::to_owned).into(),
             Self::Size { min, max, .. } => within(min, max, &mut (0..31).map(|it| 1 << it)),
             Self::Count { min, max } => {
                 let round = (0..8).flat_map(|power| [1, 2, 5].map(|it| it * 10_u64.pow(power)));
@@ -138,6 +142,7 @@ impl Scale {
             (Self::Size { unit, .. }, Ok(count)) => {
                 number::bytes(count.saturating_mul(unit)).replace(".0 ", " ")
             }
+            (Self::Classes, _) => class_name(value).to_owned(),
             (_, Ok(count)) => number::count(count),
             _ => self.canonical(value).to_owned(),
         }

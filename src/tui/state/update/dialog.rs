@@ -318,6 +318,11 @@ fn in_controls(
 
 /// Gives a setting its next or previous value, and returns whether there is one.
 fn step(controls: &mut Controls, row: &Control, by: isize, session: &Session) -> bool {
+    // An edit keeps the values that it began with, although its replay may change the row's.
+    let row = &controls
+        .edited(&row.key)
+        .map_or(row, |it| &it.control)
+        .clone();
     let value = controls.value(row, session);
     let original = controls
         .edited(&row.key)
@@ -344,8 +349,15 @@ pub(crate) fn deploy_obstacle(
     controls: &Controls,
     session: &Session,
 ) -> Option<String> {
-    let fixed = controls.edits.iter().find(|it| !it.control.is_deployable());
-    let fixed = fixed.map(|it| format!("only a what-if can change {}", it.control.name));
+    let mut others = controls
+        .edits
+        .iter()
+        .filter(|it| !it.control.is_deployable());
+    let fixed = others.find_map(|it| match it.control.grown_topic() {
+        Some(_) if controls.edits.len() == 1 => None,
+        Some(_) => Some("add partitions separately from other changes".to_owned()),
+        None => Some(format!("only a what-if can change {}", it.control.name)),
+    });
     fixed.or_else(|| session.is_over().then(|| run_over_text(model)))
 }
 
