@@ -2,7 +2,7 @@
 //! lesson.
 
 use crate::rehearsal::narration::Caption;
-use crate::scenario::lesson::Lesson;
+use crate::scenario::lesson::{Lesson, Suggestion};
 use crate::scenario::view::View;
 use crate::sim::time::SimTime;
 
@@ -32,6 +32,13 @@ impl Session {
     /// The scenario's `[lesson]`.
     pub(crate) fn lesson(&self) -> &Lesson {
         &self.scenario.lesson
+    }
+
+    /// The lesson's suggestions that this run does not have applied.
+    pub(crate) fn untried_suggestions(&self) -> impl Iterator<Item = &Suggestion> {
+        let applied = &self.scenario.origin.overrides.set;
+        let suggestions = self.lesson().suggestions.iter();
+        suggestions.filter(|it| !it.overrides().iter().all(|set| applied.contains(set)))
     }
 
     /// The time of the key caption, once it has fired.

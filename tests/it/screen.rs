@@ -103,7 +103,7 @@ fn a_typed_fault_is_confirmed_and_then_seen() {
         .press(&[ENTER]);
     assert!(stage.text().contains("✓ "), "{}", stage.text());
     let text = stage.at(5.2).shows("1 ▲link cut").type_in("5").text();
-    assert!(text.contains("━╳ 1 cut"), "{text}");
+    assert!(text.contains("━╳ 1: link cut"), "{text}");
 }
 
 #[test]

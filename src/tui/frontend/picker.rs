@@ -5,7 +5,7 @@ mod activity;
 mod list;
 mod preview;
 
-use crossterm::event::{KeyCode, KeyEvent};
+use crossterm::event::KeyEvent;
 
 use crate::compact::Sort;
 use crate::explain;
@@ -170,8 +170,7 @@ impl Picker {
 
     /// Maps a key to a message. `q` does not quit, so that `quota` and `queue` can be searched for.
     pub fn meaning(key: &KeyEvent) -> Option<Msg> {
-        let source = (key.code == KeyCode::Tab).then_some(Msg::Expand);
-        source.or_else(|| keymap::lookup(Context::Picker, None, key))
+        keymap::lookup(Context::Picker, None, key)
     }
 
     /// The scenarios that match what was typed, in display order.

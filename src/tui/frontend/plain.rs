@@ -17,10 +17,12 @@ use tokio::time::Instant;
 
 use crate::command::prompt::table::{Line, PlainCommand, RUNBOOK_USAGE, RunbookCommand};
 use crate::compact::SortedSet;
+use crate::scenario::secrets::redact_override;
 use crate::secrets::Syntax;
 use crate::session::Session;
 use crate::shell::input::Commands;
 use crate::sim::time::SimSpan;
+use crate::text::strings::escaped;
 use crate::tui::frontend::input::FRAME;
 use crate::tui::frontend::launch::{Exit, Launch, Outcome};
 use crate::tui::run::{Patience, Run, next_step};
@@ -177,10 +179,33 @@ impl PlainFrontEnd<'_> {
                 self.renew_watch()?;
             }
             if self.run.session.is_over() && self.run.model.lesson().is_none() {
+                self.print_suggestions()?;
                 self.status()?;
             }
         }
         Ok(())
+    }
+
+    /// Prints the lesson's measure, and each suggestion of its end card as a command.
+    fn print_suggestions(&mut self) -> io::Result<()> {
+        let session = &self.run.session;
+        let Some(gauge) = session.insight().gauges.first() else {
+            return Ok(());
+        };
+        let mut lines = vec![format!("{}: {}", gauge.label(), gauge.shown())];
+        for suggestion in session.untried_suggestions() {
+            let overrides = suggestion.overrides();
+            let changes = shell_words::join(overrides.iter().map(|it| redact_override(it)));
+            lines.push(format!("{}: what-if {changes}", suggestion.say));
+        }
+        lines.extend(
+            session
+                .lesson()
+                .next
+                .iter()
+                .map(|it| format!("Next lesson: kdrill {it}")),
+        );
+        (lines.iter()).try_for_each(|line| writeln!(self.out, "{}", escaped(line)))
     }
 
     fn print_changes(&mut self) -> io::Result<()> {

@@ -127,7 +127,13 @@ pub(super) fn active_lines(
     width: u16,
 ) -> Vec<Line<'static>> {
     let styles = theme.styles;
-    let text = format!("{} ({})", warning.text, raised(history));
+    // The text is that of the last check that had enough data, which the panes have moved on from.
+    let text = if history.latest().first == warning.last {
+        format!("{} ({})", warning.text, raised(history))
+    } else {
+        let at = number::moment(warning.last);
+        format!("{} (as of {at}; {})", warning.text, raised(history))
+    };
     let mark = (theme.glyphs.alert, styles.tone.warn);
     text::marked(mark, &text, styles.text.plain, width)
 }

@@ -84,19 +84,16 @@ fn of_lesson(session: &Session) -> Option<EndCard> {
     let is_as_written = session.altered_since().is_none() && applied.is_empty();
     let closing = session.captions().next_back();
     let closing = closing.filter(|(at, _)| is_as_written && *at == session.end());
-    let suggestions = session.lesson().suggestions.iter();
-    let choices = suggestions
-        .filter(|suggestion| !suggestion.overrides().iter().all(|it| applied.contains(it)))
-        .map(|suggestion| Choice {
-            title: suggestion.say.clone(),
-            detail: suggestion.settings(),
-            evidence: None,
-            step: Step::Try {
-                changes: suggestion.changes.clone(),
-                label: suggestion.settings(),
-                promise: Some(suggestion.promise),
-            },
-        });
+    let choices = session.untried_suggestions().map(|suggestion| Choice {
+        title: suggestion.say.clone(),
+        detail: suggestion.settings(),
+        evidence: None,
+        step: Step::Try {
+            changes: suggestion.changes.clone(),
+            label: suggestion.settings(),
+            promise: Some(suggestion.promise),
+        },
+    });
     Some(card(
         format!("{}: {}", gauge.label(), gauge.shown()),
         Vec::from_iter(closing.map(|(_, caption)| caption.say.clone())),

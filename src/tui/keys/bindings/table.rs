@@ -244,6 +244,7 @@ pub static KEYMAP: &[Binding] = rows! {
     Picker Always [key(KeyCode::PageUp)] "PgUp" Msg::Scroll(Scroll::PageUp), "page up", "";
     Picker Always [key(KeyCode::PageDown)] "PgDn" Msg::Scroll(Scroll::PageDown),
         "page down", "";
+    Picker Always [key(KeyCode::Tab)] "Tab" Msg::Expand, "show or hide the scenario's TOML", "";
     Picker Always [key(KeyCode::Esc)] "Esc" Msg::Close,
         "clear the search, or quit if it is empty", "clear or quit";
     Prompt Always [key(KeyCode::Left), ctrl('b')] "Left" Msg::Edit(Edit::Left),

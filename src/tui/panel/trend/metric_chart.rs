@@ -6,6 +6,10 @@ use ratatui::layout::Rect;
 use super::{Trend, WIDTH_MIN, chart_areas, draw_all};
 use crate::compact::Sort;
 use crate::insight::metrics::MetricId;
+use crate::insight::metrics::metric::{Metric, ProducerFigure};
+use crate::kafka::metric_name::MetricKind;
+use crate::sim::time::SimSpan;
+use crate::text::number;
 use crate::tui::render::scene::Scene;
 use crate::tui::style::text;
 
@@ -16,6 +20,17 @@ pub(crate) fn draw(scene: &Scene<'_>, metrics: &[MetricId], area: Rect, buffer: 
     if area.width < WIDTH_MIN || area.height < 2 {
         text::put(buffer, area, (0, 0), "too small for a chart", dim);
         return;
+    }
+    if area.height > 2
+        && let Some(note) = metrics.iter().find_map(|&it| ramp_note(scene, it))
+    {
+        area.height -= 1;
+        let whole = Rect {
+            height: area.height + 1,
+            ..area
+        };
+        let note = text::fit(&note, area.width, scene.theme().glyphs.ellipsis);
+        text::put(buffer, whole, (0, area.height), &note, dim);
     }
     let trend = |&metric: &MetricId| Trend {
         name: metric.path(scene.config()),
@@ -39,4 +54,19 @@ pub(crate) fn draw(scene: &Scene<'_>, metrics: &[MetricId], area: Rect, buffer: 
         }
     }
     draw_all(scene, &trends, true, &chart_areas(area, wanted), buffer);
+}
+
+/// Explains a Java client's rate, if the chart includes the time in which its windows fill.
+fn ramp_note(scene: &Scene<'_>, metric: MetricId) -> Option<String> {
+    let Metric::Producer(producer, ProducerFigure::Client(client)) = metric.released()? else {
+        return None;
+    };
+    let windows = scene.settings(producer)?.metrics;
+    let empty = u64::from(windows.num_samples.saturating_sub(1));
+    let ramp = SimSpan::from_millis(windows.sample_window_ms).times(empty);
+    let end = scene.config().producers[producer.index()].start + ramp;
+    (client.kind() == MetricKind::Rate && scene.window().from < end).then(|| {
+        let end = number::moment(end);
+        format!("Java's rates read too low until {end}, while their windows fill")
+    })
 }
