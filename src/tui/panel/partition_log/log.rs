@@ -84,12 +84,12 @@ impl<'a> Cluster<'a> {
         }
     }
 
-    /// In a fleet, this reads only the sampled view and the partitions that have sites.
+    /// In a fleet, this reads only the sampled view and the sites, and so does not see every harm.
     pub(super) fn interest(&self, view: &PartitionView) -> Interest {
         let (simulation, index) = (self.scene.session.simulation(), view.index);
         let ledger = self.scene.session.insight().ledger();
         let (sites, is_small) = (ledger.sites_of(index), !self.scene.is_fleet());
-        let tally = if sites.is_some() || (is_small && self.has_unlocated_harm) {
+        let tally = if is_small && (sites.is_some() || self.has_unlocated_harm) {
             ledger.of_partition(index)
         } else {
             Tally::default()
@@ -97,9 +97,14 @@ impl<'a> Cluster<'a> {
         let is_skipped = |group: &GroupView| !skipped(simulation, group.index, view).is_empty();
         let offsets = view.log_end_offset - view.log_start_offset;
         let is_unstable = view.last_stable_offset < view.high_watermark;
-        if tally.acknowledged_lost > 0 {
+        let unsummed = sites.filter(|_| !is_small);
+        let is_harm = |site: &Site| site.kind != SiteKind::Deduplicated;
+        if tally.acknowledged_lost > 0
+            || (self.has_unlocated_harm && unsummed.is_some_and(|known| !known.cuts.is_empty()))
+        {
             Interest::Lost
-        } else if tally.duplicated + tally.reordered + stored_unacknowledged(&tally) > 0
+        } else if unsummed.is_some_and(|known| known.sites.iter().any(is_harm))
+            || tally.duplicated + tally.reordered + stored_unacknowledged(&tally) > 0
             || (offsets > 0 && self.reprocessed.contains_key(&view.topic))
             || (is_small && self.groups.iter().any(is_skipped))
         {

@@ -110,7 +110,7 @@ pub(super) fn second(log: &Log<'_>, width: u16, moves: &[LogMove], height: usize
 /// A partition in one line: its name, its log and what is wrong with it.
 pub(super) fn summary(log: &Log<'_>, width: u16) -> Line<'static> {
     let mut columns = Columns::of(log, width);
-    columns.plot = columns.plot.saturating_sub((columns.plot / 2).min(34));
+    columns.plot = columns.plot.saturating_sub((columns.plot * 3 / 5).min(34));
     let focus = Some(Focus::automatic(log)).filter(|focus| matches!(focus.zoom, Zoom::Entries(_)));
     let picture = Picture::new(log, focus.unwrap_or(Focus::WHOLE), columns);
     let Theme { styles, glyphs, .. } = picture.theme;

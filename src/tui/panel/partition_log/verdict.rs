@@ -10,11 +10,14 @@ use super::axis::Axis;
 use super::entry::{Content, Entry, Grain, records, site_style};
 use super::log::{Blocker, Log, length, overlap};
 use super::strip::{Label, Target};
+use crate::insight::ledger::Tally;
 use crate::insight::ledger::sites::{Site, SiteKind};
 use crate::insight::names;
 use crate::kafka::settings::Acks;
 use crate::sim::fact::BrokerState;
 use crate::sim::log::partition::Replica;
+use crate::sim::log::transactions::lane::RunKind;
+use crate::sim::log::transactions::producer_states::Fate;
 use crate::text::number::{self, count};
 use crate::tui::style::text;
 
@@ -23,7 +26,8 @@ const STALE_CHECKED_MAX: usize = 16;
 /// The most labels for sites on one axis.
 const SITE_LABELS_MAX: usize = 4;
 
-/// What is wrong with a partition, the worst first. A sound one says what it was spared.
+/// What is wrong with a partition, the worst first. A sound one names the harm that only others
+/// have had.
 pub(super) fn findings(log: &Log<'_>, is_brief: bool) -> Vec<Span<'static>> {
     let (tally, view, styles) = (&log.tally, &log.view, log.scene.theme().styles);
     let (bad, warn, config) = (styles.tone.bad, styles.tone.warn, log.scene.config());
@@ -33,14 +37,19 @@ pub(super) fn findings(log: &Log<'_>, is_brief: bool) -> Vec<Span<'static>> {
             all.push(Span::styled(format!("{} {what}", count(records)), style));
         }
     };
-    add(tally.acknowledged_lost, "acknowledged but lost", bad);
+    let lost = if is_brief {
+        "lost"
+    } else {
+        "acknowledged but lost"
+    };
+    add(tally.acknowledged_lost, lost, bad);
     add(tally.duplicated, "duplicated", bad);
     add(tally.reordered, "reordered", bad);
     add(tally.failed_present, "failed but written", warn);
     add(tally.abandoned_present, "abandoned but written", warn);
     let reprocessed = log.cluster.reprocessed.get(&view.topic).copied();
     let twice = if is_brief {
-        "sent twice to this topic"
+        "duplicates in topic"
     } else {
         "input records were sent to this topic twice"
     };
@@ -86,7 +95,11 @@ pub(super) fn findings(log: &Log<'_>, is_brief: bool) -> Vec<Span<'static>> {
         .filter_map(|reader| Some((reader.progress.lag()?, reader.group)));
     if let Some((lag @ 1.., group)) = lags.max().filter(|_| is_brief) {
         let group = text::visible(names::group(config, group));
-        all.push(log.scene.theme().dim(format!("{group} lag {}", count(lag))));
+        let text = match log.readers.len() {
+            1 => format!("lag {}", count(lag)),
+            _ => format!("lag {} ({group})", count(lag)),
+        };
+        all.push(log.scene.theme().dim(text));
     }
     all
 }
@@ -174,7 +187,10 @@ pub(super) fn record_labels(log: &Log<'_>, axis: &Axis) -> Vec<Label> {
             } else {
                 length(&site.offsets)
             };
-            found.push((axis.x(site.offsets.start), counted(site.kind, records)));
+            found.push((
+                axis.x(site.offsets.start),
+                counted(&log.tally, site.kind, records),
+            ));
         }
         labels.extend(found.into_iter().map(|(x, texts)| Label {
             target: Target::Cell(x),
@@ -218,14 +234,18 @@ fn named(entry: &Entry, site: &Site, axis: &Axis) -> Option<Vec<String>> {
     }
 }
 
-fn counted(kind: SiteKind, records: u64) -> Vec<String> {
+fn counted(tally: &Tally, kind: SiteKind, records: u64) -> Vec<String> {
     let (short, more) = match kind {
         SiteKind::Duplicate(cause) => ("duplicated", format!("sent again {}", cause.words())),
         SiteKind::Reordered => ("reordered", "stored after later records".to_owned()),
-        SiteKind::Unacknowledged => (
-            "unacknowledged",
-            "written, but the producer saw no success".to_owned(),
-        ),
+        SiteKind::Unacknowledged => {
+            let short = match (tally.failed_present, tally.abandoned_present) {
+                (_, 0) => "failed but written",
+                (0, _) => "abandoned but written",
+                _ => "unacknowledged",
+            };
+            (short, "the producer saw no success".to_owned())
+        }
         SiteKind::Deduplicated => ("deduplicated", "the broker recognized the retry".to_owned()),
     };
     let short = format!("{} {short}", count(records));
@@ -255,7 +275,8 @@ fn remark<'a>(
     }
     let content = |entry: &Entry| {
         let record = entry.record(log)?;
-        Some((record.key?, record.value?))
+        let is_aborted = matches!(entry.run, RunKind::Records(_, Fate::Aborted));
+        Some((record.key?, record.value?)).filter(|_| !is_aborted)
     };
     let own = content(entry)?;
     let first = earlier

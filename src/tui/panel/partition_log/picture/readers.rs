@@ -91,6 +91,9 @@ impl Picture<'_> {
                 .chain([texts[1].clone()])
                 .collect();
         }
+        if reader.read_and_cut > 0 && skipped == 0 {
+            texts.push(format!("had read {}", count(reader.read_and_cut)));
+        }
         strip.fill(x..x + 1, pointer, style);
         match reader.skipped.last() {
             Some(gap) => strip.label(axis.cells(gap), &texts[texts.len() - 1..], style),
