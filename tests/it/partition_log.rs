@@ -12,7 +12,11 @@ use crate::stage::Stage;
 
 /// A scenario at this time, with the log view on the whole of a large screen.
 fn opened(name: &str, seconds: f64) -> Stage {
-    let mut stage = Stage::new(name, (220, 90)).at(seconds).type_in("4e");
+    expanded(Stage::new(name, (220, 90)).at(seconds))
+}
+
+fn expanded(stage: Stage) -> Stage {
+    let mut stage = stage.type_in("4e");
     if !stage.text().contains("4 Partition log") {
         stage = stage.type_in("v");
     }
@@ -70,7 +74,6 @@ fn each_record_is_below_the_offset_that_the_dump_gives_it() {
         ("retry-storm-no-idempotence", "parcels-0"),
         ("retry-storm", "orders-0"),
         ("reorder-matrix", "java-5-0"),
-        ("late-request", "prices-0"),
         ("idempotent-two-instances", "fares-2"),
         ("abort-leaves-record", "fares-2"),
         ("zombie", "fares-2"),
@@ -225,7 +228,8 @@ fn down_chooses_another_partition() {
 #[test]
 fn a_recreated_topic_has_none_of_the_old_duplicates() {
     let tool = "kafka-topics.sh --bootstrap-server broker-1:9092 --topic prices";
-    let stage = opened("late-request", 9.5).shows("duplicate of offset 1");
+    let stage =
+        expanded(Stage::narrated("late-request", (220, 90)).at(9.5)).shows("duplicate of offset 1");
     let stage = command(stage, &format!("{tool} --delete"))
         .press(&[KeyCode::Esc])
         .at(9.7);

@@ -68,7 +68,7 @@ pub(crate) struct PartitionSites {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Sites {
     partitions: SortedMap<PartitionIndex, Arc<PartitionSites>>,
-    has_harm: bool,
+    pub(super) has_harm: bool,
 }
 
 impl Sites {
@@ -102,7 +102,6 @@ impl Sites {
                 });
                 let end = from_offset + records;
                 log.cut(from_offset..end, end, at);
-                self.has_harm = true;
             }
             Fact::TailCut {
                 partition,
@@ -119,7 +118,6 @@ impl Sites {
                     Some(cut) => cut.offsets.end = cut.offsets.end.max(end),
                     None => log.cut(from_offset..end, from_offset, at),
                 }
-                self.has_harm = true;
             }
             Fact::LeaderChanged {
                 partition,
@@ -205,7 +203,7 @@ impl PartitionSites {
 }
 
 impl Ledger {
-    /// Whether any log has been truncated, or has had a duplicate or a reordered record.
+    /// Whether any log has ever lacked an acknowledged record, or had a duplicate or reordered one.
     pub(crate) const fn has_harmed_log(&self) -> bool {
         self.sites.has_harm
     }

@@ -255,6 +255,20 @@ impl<'a> Log<'a> {
         self.partition.shared_end(replica)..replica.end_offset
     }
 
+    /// Whether a replica has, or may have had, records that the log lacks.
+    pub(super) fn has_diverged(&self) -> bool {
+        let sites = self
+            .scene
+            .session
+            .insight()
+            .ledger()
+            .sites_of(self.view.index);
+        let mut replicas = self.partition.replicas.iter();
+        sites.is_some_and(|known| !known.cuts.is_empty())
+            || replicas.any(|replica| !self.tail(replica).is_empty())
+            || self.simulation().deletions_of(self.view.topic) > 0
+    }
+
     /// The leader's replica, or without one the replica that has most of the log.
     pub(super) fn fullest(&self) -> Option<&'a Replica> {
         let partition = self.partition;

@@ -88,6 +88,7 @@ pub(super) fn second(log: &Log<'_>, width: u16, moves: &[LogMove], height: usize
     if let Some(replica) = log.fullest().filter(|_| picture.is_close_up()) {
         picture.ruler(name);
         picture.replica(replica, true);
+        picture.producers();
         picture.outcomes();
         picture.note();
     } else {

@@ -32,15 +32,18 @@ pub(super) fn findings(log: &Log<'_>, is_brief: bool) -> Vec<Span<'static>> {
     let (tally, view, styles) = (&log.tally, &log.view, log.scene.theme().styles);
     let (bad, warn, config) = (styles.tone.bad, styles.tone.warn, log.scene.config());
     let mut all = Vec::new();
+    if log.blocker.is_some_and(|open| open.is_hanging) {
+        all.push(Span::styled("hanging transaction", bad));
+    }
     let mut add = |records: u64, what: &str, style: Style| {
         if records > 0 {
             all.push(Span::styled(format!("{} {what}", count(records)), style));
         }
     };
-    let lost = if is_brief {
-        "lost"
-    } else {
-        "acknowledged but lost"
+    let lost = match (is_brief, log.has_diverged()) {
+        (true, _) => "lost",
+        (false, true) => "acknowledged but lost",
+        (false, false) => "acknowledged but lost, never written",
     };
     add(tally.acknowledged_lost, lost, bad);
     add(tally.duplicated, "duplicated", bad);
@@ -71,9 +74,6 @@ pub(super) fn findings(log: &Log<'_>, is_brief: bool) -> Vec<Span<'static>> {
             "below min.insync.replicas: acks=all is rejected"
         };
         all.push(Span::styled(text, bad));
-    }
-    if log.blocker.is_some_and(|open| open.is_hanging) {
-        all.push(Span::styled("hanging transaction", bad));
     }
     let clean = log.partition.clean_records().iter().take(STALE_CHECKED_MAX);
     let clean = clean.map(|kept| Entry::at(log, Grain::Record, kept.offset));
@@ -138,7 +138,15 @@ pub(super) fn truncation(log: &Log<'_>, offsets: &Range<u64>, state: &str) -> (V
     match log.lost_in(offsets) {
         Some(0) => {
             let long = format!("{records} {state}; no acknowledged one lost");
-            (vec![long, format!("{number} {state}"), number], tone.warn)
+            (
+                vec![
+                    long,
+                    format!("{number} {state}, no acknowledged loss"),
+                    format!("{number} {state}"),
+                    number,
+                ],
+                tone.warn,
+            )
         }
         Some(lost) => {
             let some = if lost == all {
