@@ -34,6 +34,9 @@ pub(crate) fn line(scene: &Scene<'_>, width: u16) -> Option<Line<'static>> {
                 vec![Span::styled(goals(scene), theme.styles.text.strong)],
             );
         }
+        if let Some(caveat) = scene.session.compression_caveat(before) {
+            effects.insert(0, vec![Span::styled(caveat, theme.styles.tone.warn)]);
+        }
         let mut harms = Measure::ALL
             .iter()
             .take_while(|it| **it <= Measure::Reordered);

@@ -13,6 +13,7 @@ use crate::compact::Sort;
 use crate::insight::events::row::{Event, Row};
 use crate::insight::expect::expectation::Bound;
 use crate::insight::metrics::metric::{Metric, PartitionFigure, ProducerFigure, TopicFigure};
+use crate::insight::metrics::sampler::pressure::COMPARED_MAX;
 use crate::insight::metrics::series::{Bucket, Series};
 use crate::insight::names;
 use crate::kafka::settings::JavaProducerSettings;
@@ -199,6 +200,16 @@ impl<'a> Scene<'a> {
             // `Plan` measures these.
             log_lines: 0,
             load_lines: 0,
+            compared: match self
+                .session
+                .simulation()
+                .exact_producers()
+                .take(COMPARED_MAX + 1)
+                .count()
+            {
+                count @ 2..=COMPARED_MAX => count as u16,
+                _ => 0,
+            },
             warnings: u16::try_from(insight.warnings().all().len()).unwrap_or(u16::MAX),
             are_buffers_idle: !is_watched
                 && !self.session.is_live()

@@ -165,7 +165,8 @@ fn compare(run: &Run, choices: &[Choice]) -> Option<Comparison> {
         label: after.what_if_label(Some(before))?,
         choice: tried.map(|(index, _)| index),
         effects: differences([before, after], promise.map_or(0, |it| it.measure)),
-        warning: promise.and_then(|promise| broken(promise, [before, after])),
+        warning: (promise.and_then(|promise| broken(promise, [before, after])))
+            .or_else(|| after.compression_caveat(before)),
     })
 }
 

@@ -14,6 +14,8 @@ const WIDTH_WIDE: u16 = 160;
 /// From this size on, each of the four main panes has its own slot.
 const WIDTH_FULL: u16 = 100;
 const BODY_HEIGHT_FULL: u16 = 27;
+/// The lines for notes below the brokers or the consumers.
+const NOTE_LINES: u16 = 3;
 /// Percent of the width for the wider of two panes.
 pub(super) const LEFT: u16 = 63;
 
@@ -31,6 +33,8 @@ pub(crate) struct Usage {
     pub(crate) log_lines: u16,
     /// The lines that pane 3 can fill; 0 for those of a table of all partitions.
     pub(crate) load_lines: u16,
+    /// The producers that the ledger can compare, one per line; 0 if it shows only totals.
+    pub(crate) compared: u16,
 }
 
 /// The most serious thing that the activity pane has had to show.
@@ -51,6 +55,7 @@ impl Default for Usage {
             warnings: u16::MAX,
             log_lines: 0,
             load_lines: 0,
+            compared: 0,
         }
     }
 }
@@ -94,7 +99,17 @@ pub(crate) fn own_slots(body: Rect, rows: &[Vec<Pane>], wants: Wants, usage: Usa
         _ => alone(row[0]),
     };
     let bands: Vec<_> = rows.iter().map(band).collect();
-    Demand { wants, usage }.stack(body, &bands)
+    // The scenario has chosen these panes, so none of them counts as idle.
+    let usage = Usage {
+        are_buffers_idle: false,
+        ..usage
+    };
+    let demand = Demand {
+        wants,
+        usage,
+        is_chosen: true,
+    };
+    demand.stack(body, &bands)
 }
 
 /// The share of a row for its left pane. The ledger and the wait ratio need the least width.
@@ -108,7 +123,11 @@ fn left_percent(left: Pane, right: Pane) -> u16 {
 
 /// Slots for all panes, in the order of their digits.
 pub(crate) fn slots(body: Rect, wants: Wants, usage: Usage) -> Vec<Slot> {
-    let mut demand = Demand { wants, usage };
+    let mut demand = Demand {
+        wants,
+        usage,
+        is_chosen: false,
+    };
     let mut slots = if body.width >= WIDTH_WIDE && body.height >= BODY_HEIGHT_FULL {
         let [main, right] = columns(body, 69);
         let mut bands = demand.named();
@@ -136,6 +155,8 @@ pub(crate) fn slots(body: Rect, wants: Wants, usage: Usage) -> Vec<Slot> {
 struct Demand {
     wants: Wants,
     usage: Usage,
+    /// Whether the panes are a scenario's own choice, which leaves more lines for each.
+    is_chosen: bool,
 }
 
 /// A pane's request for lines.
@@ -152,7 +173,14 @@ impl Demand {
     fn claim(self, pane: Pane, width: u16) -> Claim {
         let (wants, is_idle) = (self.wants, self.usage.are_buffers_idle);
         let queues = wants.partitions.saturating_add(2);
+        let machines = wants.machines.saturating_add(1);
         let (weight, lines, stretch) = match pane {
+            Markers if self.is_chosen && self.usage.log_lines > 0 => (20, self.usage.log_lines, 3),
+            Markers if self.is_chosen && wants.lanes > 0 => (20, wants.lanes, 3),
+            Partitions if self.is_chosen => (20, self.usage.load_lines, 2),
+            Cluster if self.is_chosen => (14, machines.saturating_add(NOTE_LINES), 2),
+            Ledger if self.is_chosen && self.usage.compared > 0 => (14, self.usage.compared + 2, 0),
+            Ledger if self.is_chosen && width < 72 => (7, 6, 0),
             Fill if is_idle && wants.lanes > 0 => (3, queues.min(5), 0),
             Fill if is_idle => (7, queues.clamp(5, 14), 1),
             Fill => (11, 11, 3),
@@ -163,8 +191,8 @@ impl Demand {
             Partitions => (9, queues, 2),
             Markers if self.usage.log_lines > 0 => (10, self.usage.log_lines, 0),
             Markers if wants.lanes > 0 => (10, wants.lanes, 0),
-            Markers if wants.consumers > 0 => (6, wants.consumers, 1),
-            Cluster => (7, wants.machines.saturating_add(1), 1),
+            Markers if wants.consumers > 0 => (8, wants.consumers.saturating_add(NOTE_LINES), 1),
+            Cluster => (7, machines, 1),
             Warnings if self.usage.activity == Activity::None => (5, 2, 0),
             Warnings => (5, 6, 2),
             Events => (7, 8, 2),
@@ -184,11 +212,12 @@ impl Demand {
 
     /// Stacks bands, each as high as its panes ask for, as far as there are lines.
     fn stack(self, area: Rect, bands: &[Band]) -> Vec<Slot> {
-        let claim_of = |(slots, _): &Band| {
+        let claim_of = |(slots, percent): &Band| {
             let panes = slots
                 .iter()
                 .map(|it| shown(it, self.usage.focus, self.usage.shared));
-            let claims = panes.map(|pane| self.claim(pane, area.width));
+            let claims = (panes.zip(columns(area, *percent)))
+                .map(|(pane, outline)| self.claim(pane, outline.width));
             claims.fold(
                 Claim {
                     weight: 1,
