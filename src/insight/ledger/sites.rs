@@ -115,7 +115,9 @@ impl Sites {
                     .iter_mut()
                     .rfind(|cut| cut.offsets.contains(&from_offset))
                 {
-                    Some(cut) => cut.offsets.end = cut.offsets.end.max(end),
+                    // A stale leader kept appending after the election.
+                    Some(cut) if cut.offsets.end < end => (cut.offsets.end, cut.at) = (end, at),
+                    Some(_) => {}
                     None => log.cut(from_offset..end, from_offset, at),
                 }
             }

@@ -85,9 +85,7 @@ impl Focus {
                 grain,
                 log.last_abort.filter(|_| !is_short).unwrap_or(u64::MAX),
             ),
-            _ if is_short && view.log_start_offset < view.log_end_offset => {
-                Self::entries(Grain::Record, u64::MAX)
-            }
+            _ if is_short && is_tracked => Self::entries(Grain::Record, u64::MAX),
             _ => Self::WHOLE,
         }
     }

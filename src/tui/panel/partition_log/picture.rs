@@ -330,7 +330,12 @@ impl<'a> Picture<'a> {
         if self.columns.end > 0 {
             strip.put(strip.width() - 7, "log end", dim);
         }
-        for offset in self.axis.ticks() {
+        // A narrow axis may have no round offset, and then shows its first.
+        let mut ticks = self.axis.ticks();
+        if ticks.len() < 2 {
+            ticks.insert(0, self.axis.offsets.start);
+        }
+        for offset in ticks {
             let (x, mut label) = (self.axis.x(offset), count(offset));
             if !self.is_close_up() {
                 label.insert_str(0, self.theme.glyphs.joints[0b0100]);

@@ -59,13 +59,15 @@ impl Strip {
     pub(super) fn label(&mut self, cells: Range<u16>, texts: &[String], style: Style) {
         for text in texts {
             let width = text::width(text);
-            if cells.end + 1 + width <= self.width() {
+            let fits_within = cells.start + width + 6 <= cells.end;
+            let after = cells.end..cells.end + 1 + width;
+            if after.end <= self.width() && (!fits_within || self.is_blank(after)) {
                 self.fill(cells.end..cells.end + width + 2, BLANK, style);
                 return self.put(cells.end + 1, text, style);
             }
             let is_free =
                 width < cells.start && self.is_blank(cells.start - width - 1..cells.start);
-            if !is_free && cells.start + width + 6 <= cells.end {
+            if !is_free && fits_within {
                 return self.put(cells.start + 2, &format!(" {text} "), style);
             }
             if width < cells.start {
