@@ -24,6 +24,7 @@ use ratatui::layout::Rect;
 use ratatui::text::Line;
 
 use super::{Panel, Selectable};
+use crate::command::prompt::Mode;
 use crate::compact::{Sort, SortedSet};
 use crate::sim::ids::PartitionIndex;
 use crate::tui::render::scene::Scene;
@@ -295,7 +296,7 @@ impl Panel for LogPane<'_> {
         if self.shown < all as usize {
             parts.push(format!("{} of {all} partitions", self.shown));
         }
-        if model.is_focused(Pane::Markers) {
+        if model.is_focused(Pane::Markers) && model.view().front_end != Some(Mode::Plain) {
             let key = |msg: Msg| model.settings.keymap.key_of(&msg);
             parts.push(format!("{} {} zoom", key(Msg::ZoomIn), key(Msg::ZoomOut)));
             let (left, right) = (key(Msg::ProducerPrevious), key(Msg::ProducerNext));

@@ -96,7 +96,13 @@ impl Picture<'_> {
         }
         strip.fill(x..x + 1, pointer, style);
         match reader.skipped.last() {
-            Some(gap) => strip.label(axis.cells(gap), &texts[texts.len() - 1..], style),
+            Some(gap) => {
+                // Beside the gap, the label would cover the position.
+                let (cells, short) = (axis.cells(gap), format!("skipped {}", count(skipped)));
+                let fits = |text: &String| cells.start + text::width(text) + 6 <= cells.end;
+                let text = texts.into_iter().rfind(fits).unwrap_or(short);
+                strip.label(cells, &[text], style);
+            }
             None => strip.label(x..x + 1, &texts, style),
         }
         let is_notable = skipped + reader.read_and_cut > 0 || x + 1 < watermark;
