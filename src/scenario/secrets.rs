@@ -60,6 +60,14 @@ fn misplaced_key(mut path: &str) -> &str {
     path
 }
 
+/// The harmless Kafka key of several words that a path ends in, such as `linger.ms` in
+/// `producer.trips.linger.ms`.
+fn harmless_key(path: &str) -> Option<&str> {
+    let mut ends = std::iter::successors(Some(path), |end| Some(end.split_once('.')?.1));
+    ends.find(|end| end.contains('.') && !is_secret(end))
+        .filter(|_| !suggests_secret(path))
+}
+
 /// The replacement for the value at a dotted path, if it needs one.
 fn replacement(path: &str, value: &str) -> Option<String> {
     let field = path.rsplit('.').next().unwrap_or_default();
@@ -225,7 +233,7 @@ pub(crate) fn redact_override(set: &str) -> String {
         Some((_, key)) if !FIELDS.contains(key) || key == "key" => format!("config.{key}"),
         _ if field == "config" && !value.contains('{') => return format!("{path}={MASK}"),
         _ if field == "set" => "unknown".to_owned(),
-        _ => field.to_owned(),
+        _ => harmless_key(&plain).map_or_else(|| field.to_owned(), |key| format!("config.{key}")),
     };
     let safe = match redact_values(&format!("{key}={value}")) {
         Some(text) => text.get(key.len() + 1..).unwrap_or(MASK).to_owned(),
