@@ -8,6 +8,9 @@ use super::config::Config;
 use super::extension::Occurrence;
 use super::fact::event_batch::{Emitted, EventBatch};
 use super::fact::{Flow, Stamped};
+use super::ids::PartitionIndex;
+use super::log::partition::Partition;
+use super::log::transactions::lane::Run;
 use super::time::SimTime;
 use super::trace::Trace;
 use super::{Cuts, Simulation};
@@ -38,7 +41,23 @@ impl Output {
     }
 }
 
+impl Partition {
+    /// The last runs of the log, in order of offsets; `most` of them at most.
+    pub fn lane(&self, most: usize) -> Vec<Run> {
+        let before = |end: u64| (self.log.start_offset() < end).then(|| self.run_at(end - 1));
+        let runs = std::iter::successors(before(self.log.end_offset()), |run| before(run.offset));
+        let mut runs: Vec<_> = runs.take(most).collect();
+        runs.reverse();
+        runs
+    }
+}
+
 impl Simulation {
+    /// The last runs of a partition's log, in order of offsets; `most` of them at most.
+    pub fn lane(&self, index: PartitionIndex, most: usize) -> Vec<Run> {
+        self.partition_log(index).lane(most)
+    }
+
     /// The configured simulation at time zero.
     pub fn new(config: Arc<Config>) -> Self {
         Self::from_setup(&config.into())

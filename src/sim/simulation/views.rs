@@ -21,7 +21,6 @@ use crate::sim::ids::{
     TopicPartition,
 };
 use crate::sim::log::batches::LogBatch;
-use crate::sim::log::transactions::lane::Run;
 use crate::sim::log::transactions::producer_states::Fate;
 use crate::sim::producer::Producer;
 use crate::sim::simulation::Simulation;
@@ -185,11 +184,6 @@ impl Simulation {
     pub fn transactional_entries(&self, index: PartitionIndex) -> Vec<TransactionalEntry> {
         let states = self.cluster.partition(index).transactions();
         states.map_or_else(Vec::new, |states| states.entries().collect())
-    }
-
-    /// The last runs of a partition's log, in order of offsets; `most` of them at most.
-    pub fn lane(&self, index: PartitionIndex, most: usize) -> Vec<Run> {
-        self.cluster.partition(index).lane(most)
     }
 
     /// Each transactional client's own view of its state.
