@@ -521,6 +521,11 @@ impl Insight {
         self.judge.judgements()
     }
 
+    /// Describes the first limit of the engine that changed the run's course.
+    pub(crate) fn limit_reached(&self) -> Option<String> {
+        self.judge.limit_reached()
+    }
+
     /// Whether the expectation with this index has `from`, although only its last sample counts.
     pub(crate) fn ignores_from(&self, index: usize) -> bool {
         self.judge.ignores_from(index)

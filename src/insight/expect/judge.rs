@@ -198,6 +198,11 @@ impl Judge {
         self.diffs.get(&index).map(String::as_str)
     }
 
+    /// Describes the first limit of the engine that changed the run's course.
+    pub(crate) fn limit_reached(&self) -> Option<String> {
+        self.limit.map(limit_text)
+    }
+
     /// Counts events, which are in time order.
     pub(crate) fn observe(&mut self, events: &[Emitted], config: &Config) {
         for stamped in events.iter().filter_map(Emitted::fact) {
@@ -335,9 +340,7 @@ impl Judge {
             let is_about_limit = event::is_about(spec, FactKind::LimitReached.name());
             let limit =
                 limit.filter(|(at, _)| !is_about_limit && Some(*at) <= judgement.decided_at);
-            let reason = limit.map(|(at, limit)| {
-                format!("kdrill reached its limit on {} at {at}", limit_name(limit))
-            });
+            let reason = limit.map(limit_text);
             // Gaps in tracking matter only if nothing was observed.
             let gap = || match state {
                 State::Metric(state) if !state.has_seen_any() => {
@@ -369,4 +372,8 @@ impl Judge {
             .zip(&mut self.states)
             .zip(&mut self.judgements)
     }
+}
+
+fn limit_text((at, limit): (SimTime, Limit)) -> String {
+    format!("kdrill reached its limit on {} at {at}", limit_name(limit))
 }

@@ -193,6 +193,8 @@ impl PlainFrontEnd<'_> {
             return Ok(());
         };
         let mut lines = vec![format!("{}: {}", gauge.label(), gauge.shown())];
+        let limit = session.insight().limit_reached();
+        lines.extend(limit.map(|limit| format!("This value is uncertain: {limit}.")));
         for suggestion in session.untried_suggestions() {
             let overrides = suggestion.overrides();
             let changes = shell_words::join(overrides.iter().map(|it| redact_override(it)));

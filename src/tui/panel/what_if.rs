@@ -37,6 +37,13 @@ pub(crate) fn line(scene: &Scene<'_>, width: u16) -> Option<Line<'static>> {
         if let Some(caveat) = scene.session.compression_caveat(before) {
             effects.insert(0, vec![Span::styled(caveat, theme.styles.tone.warn)]);
         }
+        if [scene.session, before]
+            .iter()
+            .any(|run| run.insight().limit_reached().is_some())
+        {
+            let caveat = "uncertain: simulation limit reached";
+            effects.insert(0, vec![Span::styled(caveat, theme.styles.tone.warn)]);
+        }
         let mut harms = Measure::ALL
             .iter()
             .take_while(|it| **it <= Measure::Reordered);

@@ -58,6 +58,7 @@ pub(super) fn meaning(run: &Run, key: &KeyEvent) -> Option<Msg> {
 pub(super) fn open(run: &mut Run) {
     let baseline = run.baseline();
     let mut card = of_lesson(baseline).unwrap_or_else(|| of_diagnosis(baseline));
+    card.text.extend(uncertainty(baseline));
     let next = baseline.lesson().next.as_deref();
     card.choices.push(leaving(next));
     let comparison = compare(run, &card.choices);
@@ -165,9 +166,16 @@ fn compare(run: &Run, choices: &[Choice]) -> Option<Comparison> {
         label: after.what_if_label(Some(before))?,
         choice: tried.map(|(index, _)| index),
         effects: differences([before, after], promise.map_or(0, |it| it.measure)),
-        warning: (promise.and_then(|promise| broken(promise, [before, after])))
+        warning: (uncertainty(after).or_else(|| uncertainty(before)))
+            .or_else(|| broken(promise?, [before, after]))
             .or_else(|| after.compression_caveat(before)),
     })
+}
+
+/// A warning if a limit of the engine changed the run's course.
+fn uncertainty(session: &Session) -> Option<String> {
+    let limit = session.insight().limit_reached()?;
+    Some(format!("Values are uncertain: {limit}."))
 }
 
 /// A warning if the runs do not show the promised effect.

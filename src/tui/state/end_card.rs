@@ -63,7 +63,8 @@ pub(crate) struct Comparison {
     pub(crate) choice: Option<usize>,
     /// The lesson's measure first.
     pub(crate) effects: Vec<Difference>,
-    /// Set if the measure did not change as the suggestion promised, or the change cannot help.
+    /// Set if a run reached a limit of the engine, the measure did not change as the suggestion
+    /// promised, or the change cannot help.
     pub(crate) warning: Option<String>,
 }
 

@@ -250,9 +250,10 @@ impl MetricState {
 
     /// The first series, reduced over the samples so far.
     pub(super) fn value(&self) -> Option<f64> {
-        self.tracks[0].reduced(self.reduce())
+        self.tracks.first()?.reduced(self.reduce())
     }
 
+    /// The unit of a [`Self::value`].
     pub(super) fn unit(&self) -> MetricUnit {
         self.tracks[0].unit
     }
