@@ -248,6 +248,9 @@ fn of_pane(scene: &Scene<'_>, pane: Pane) -> ComparedValue {
             }),
         },
         Pane::Partitions => ComparedValue::count("appended", appended(scene)),
+        Pane::Markers if insight.groups().is_empty() && !scene.config().is_transactional() => {
+            ComparedValue::count("lost", insight.ledger().total().acknowledged_lost)
+        }
         Pane::Markers if insight.groups().is_empty() => {
             let views = simulation.partition_views();
             ComparedValue::count(

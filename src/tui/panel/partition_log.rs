@@ -86,27 +86,44 @@ pub(super) struct LogPane<'a> {
 /// One partition's share of the pane: a summary line, or some of the rows of its picture.
 struct Block<'a> {
     log: Log<'a>,
-    /// Each row, and whether it is shown. Empty for a summary.
+    /// Each row of its picture, and whether it is shown. Empty until the picture is wanted.
     rows: Vec<(Row, bool)>,
+    /// Whether the picture replaces the summary.
+    is_open: bool,
 }
 
 impl Block<'_> {
     /// Replaces the summary with the picture's essential rows, if `spare` has the lines for them.
     fn open(&mut self, width: u16, spare: &mut usize) {
-        if !self.rows.is_empty() || *spare < 2 {
+        if self.is_open || *spare < 2 {
             return;
         }
-        let rows = picture::rows(&self.log, width, &[]);
-        let essential = rows.iter().filter(|row| row.need <= Need::Evidence);
-        if essential.map(|row| row.lines.len()).sum::<usize>() <= *spare + 1 {
-            self.rows = rows.into_iter().map(|row| (row, false)).collect();
-            *spare += 1;
-            self.grant(Need::Evidence, spare);
+        if self.rows.is_empty() {
+            self.read_rows(width, &[]);
         }
+        let rows = self.rows.iter().map(|(row, _)| row);
+        let essential = rows.filter(|row| row.need <= Need::Evidence);
+        if essential.map(|row| row.lines.len()).sum::<usize>() <= *spare + 1 {
+            self.show_picture(spare);
+        }
+    }
+
+    fn read_rows(&mut self, width: u16, moves: &[LogMove]) {
+        let rows = picture::rows(&self.log, width, moves).into_iter();
+        self.rows = rows.map(|row| (row, false)).collect();
+    }
+
+    fn show_picture(&mut self, spare: &mut usize) {
+        self.is_open = true;
+        *spare += 1;
+        self.grant(Need::Evidence, spare);
     }
 
     /// Shows the rows up to `need` that fit, the most needed first.
     fn grant(&mut self, need: Need, spare: &mut usize) {
+        if !self.is_open {
+            return;
+        }
         for level in Need::ALL.into_iter().filter(|level| *level <= need) {
             for (row, is_shown) in &mut self.rows {
                 if row.need == level && !*is_shown && row.lines.len() <= *spare {
@@ -168,10 +185,11 @@ fn ranked(scene: &Scene<'_>, cluster: &Cluster<'_>) -> Vec<Ranked> {
         })
         .collect();
     let topic = scene.topic();
-    ranked.stable_sort_by_key(|ranked| {
+    ranked.stable_sort_by_cached_key(|ranked| {
         let is_chosen = Some(ranked.index.name().topic) == topic;
         let is_harmed = ranked.interest >= Interest::Blocked;
-        Reverse((is_harmed, is_chosen, ranked.interest))
+        // One byte compares faster than a tuple, and a fleet has thousands of partitions.
+        Reverse((u8::from(is_harmed) << 5) | (u8::from(is_chosen) << 4) | ranked.interest as u8)
     });
     if scene.config().topics.len() <= TOPICS_COMPARED_MAX {
         let mut topics = SortedSet::new();
@@ -202,14 +220,13 @@ fn share<'a>(
     let summary = |ranked: &Ranked| Block {
         log: Log::read(cluster, ranked.index),
         rows: Vec::new(),
+        is_open: false,
     };
     let mut block = summary(first);
     block.log.is_selected = moves.is_some();
     if spare > 0 {
-        let rows = picture::rows(&block.log, area.width, moves.unwrap_or_default());
-        block.rows = rows.into_iter().map(|row| (row, false)).collect();
-        spare += 1;
-        block.grant(Need::Evidence, &mut spare);
+        block.read_rows(area.width, moves.unwrap_or_default());
+        block.show_picture(&mut spare);
     }
     let start = main.saturating_sub(ABOVE_SELECTED);
     let others = ranked[start..]
@@ -267,7 +284,7 @@ fn share<'a>(
 /// The lines of all blocks, with blank lines around pictures as far as there is room.
 fn join(blocks: Vec<Block<'_>>, area: Rect) -> Vec<Line<'static>> {
     let of_block = |block: Block<'_>| {
-        if block.rows.is_empty() {
+        if !block.is_open {
             return vec![picture::summary(&block.log, area.width)];
         }
         let shown = block.rows.into_iter().filter(|(_, is_shown)| *is_shown);

@@ -63,9 +63,9 @@ pub(super) fn fold(items: &mut Vec<Item<'_>>) {
 /// The indexes of the last exception, the last error of any kind, and the exception before the
 /// last. None is listed twice.
 pub(in crate::tui::panel) fn latest_errors(items: &[Item<'_>]) -> Vec<usize> {
-    let errors = (0..items.len())
-        .rev()
-        .filter(|&index| items[index].row.event.severity() == Severity::Error);
+    let is_error = |&index: &usize| items[index].row.event.severity() == Severity::Error;
+    let errors: Vec<_> = (0..items.len()).rev().filter(is_error).collect();
+    let errors = errors.iter().copied();
     let last_at = |&index: &usize| {
         let Item { row, burst, .. } = items[index];
         burst.map_or(row.at, |burst| burst.entry.last_at)

@@ -15,14 +15,17 @@ mod scale;
 mod strip;
 mod symbol;
 
+use std::cell::OnceCell;
+
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 
-use super::{Markers, NONE};
+use super::NONE;
 use crate::compact::SortedSet;
 use crate::insight::transaction_history::{Activity, LANES_MAX};
 use crate::sim::view::TransactionView;
+use crate::tui::panel::partition_log::LogPane;
 use crate::tui::panel::{Panel, events, list};
 use crate::tui::render::layout::below;
 use crate::tui::render::scene::Scene;
@@ -40,7 +43,7 @@ use symbol::Symbol;
 const NAME_CELLS_MAX: u16 = 24;
 /// Cells that a legend with the usual symbols takes.
 const LEGEND_CELLS: u16 = 100;
-/// With this many rows to spare, the offset view is shown as well.
+/// With this many rows to spare, the log view is shown as well.
 const OFFSETS_ROWS_MIN: u16 = 10;
 
 /// Up to this many partitions ask for a row with their LSO lag.
@@ -80,6 +83,9 @@ pub(crate) struct Timeline<'a> {
     legend_height: u16,
     /// Lines below the legend.
     footer: Vec<Line<'static>>,
+    /// The size of what is left below them.
+    spare: Rect,
+    details: OnceCell<Vec<Line<'static>>>,
 }
 
 impl<'a> Timeline<'a> {
@@ -129,17 +135,6 @@ impl<'a> Timeline<'a> {
                 page += 1;
             }
         }
-        let error = events::latest_exception(scene, None, area.width, spare);
-        spare -= error.len() as u16;
-        footer.extend(error);
-        if spare >= OFFSETS_ROWS_MIN {
-            let height = spare - 2;
-            let offsets = Markers::read(scene, Rect { height, ..area }).lines;
-            if offsets.len() <= height.into() {
-                let heading = Line::styled("By offset", scene.theme().styles.text.heading);
-                footer.extend([Line::default(), heading].into_iter().chain(offsets));
-            }
-        }
         Self {
             scene,
             transactions,
@@ -148,7 +143,24 @@ impl<'a> Timeline<'a> {
             axis_height,
             legend_height,
             footer,
+            spare: Rect::new(0, 0, area.width, spare),
+            details: OnceCell::new(),
         }
+    }
+
+    /// The latest exception and the log view, as far as they fit. Only drawing needs them.
+    fn details(&self) -> &[Line<'static>] {
+        self.details.get_or_init(|| {
+            let (scene, Rect { width, height, .. }) = (self.scene, self.spare);
+            let mut lines = events::latest_exception(scene, None, width, height);
+            let spare = height - lines.len() as u16;
+            if spare >= OFFSETS_ROWS_MIN {
+                let heading = Line::styled("By offset", scene.theme().styles.text.heading);
+                lines.extend([Line::default(), heading]);
+                lines.extend(LogPane::read(scene, Rect::new(0, 0, width, spare - 2)).lines);
+            }
+            lines
+        })
     }
 
     fn lag_line(&self, row: &Row<'_>, bins: Bins, scale: &Scale) -> Line<'static> {
@@ -239,7 +251,7 @@ impl<'a> Timeline<'a> {
         for (y, line) in (axis_height..end).zip(&lines) {
             text::put_line(buffer, area, y, line);
         }
-        for (y, line) in (end..area.height).zip(&self.footer) {
+        for (y, line) in (end..area.height).zip(self.footer.iter().chain(self.details())) {
             text::put_line_cut(buffer, area, y, line, theme.glyphs.ellipsis);
         }
     }
@@ -292,7 +304,8 @@ impl Panel for Timeline<'_> {
         if self.rows.is_empty() {
             return 1;
         }
-        self.page + self.axis_height + self.legend_height + self.footer.len() as u16
+        let below = self.footer.len() + self.details().len();
+        self.page + self.axis_height + self.legend_height + below as u16
     }
 
     fn draw(&self, area: Rect, buffer: &mut Buffer) {

@@ -519,7 +519,6 @@ impl<'a> Picture<'a> {
     fn note(&mut self) {
         let (log, theme) = (self.log, self.theme);
         let kept = log.partition.log.oldest_remembered();
-
         let note = if !self.is_close_up() {
             let keys =
                 [Fate::Committed, Fate::Aborted, Fate::Open].map(|fate| outcome(theme, fate));
@@ -531,7 +530,13 @@ impl<'a> Picture<'a> {
                 count(kept)
             ))
         } else if self.entries().any(|entry| entry.is_numbered(log)) {
-            Some("#n: a producer's record n in this partition".to_owned())
+            // Real clients share one numbering, by arrival.
+            let whose = if log.partition.log.has_real_records() {
+                "a producer's, or the real clients',"
+            } else {
+                "a producer's"
+            };
+            Some(format!("#n: {whose} record n in this partition"))
         } else {
             None
         };

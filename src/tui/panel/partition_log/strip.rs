@@ -43,8 +43,8 @@ impl Strip {
     /// Writes a text from cell `x` on, as much of it as fits.
     pub(super) fn put(&mut self, x: u16, text: &str, style: Style) {
         let text = text::fit(text, self.width().saturating_sub(x), "");
-        if !text.is_empty() {
-            self.fill(x..x + text::width(&text), "", style);
+        if let width @ 1.. = text::width(&text) {
+            self.fill(x..x + width, "", style);
             self.0[usize::from(x)].0 = text.into_owned().into();
         }
     }

@@ -10,7 +10,7 @@ use super::axis::Axis;
 use super::entry::{Content, Entry, Grain, records, site_style};
 use super::log::{Blocker, Log, length, overlap};
 use super::strip::{Label, Target};
-use crate::insight::ledger::Tally;
+use crate::insight::ledger::DuplicateCause;
 use crate::insight::ledger::sites::{Site, SiteKind};
 use crate::insight::names;
 use crate::kafka::settings::Acks;
@@ -84,7 +84,8 @@ pub(super) fn findings(log: &Log<'_>, is_brief: bool) -> Vec<Span<'static>> {
         if total.acknowledged_lost > 0 && tally.unconfirmed == 0 {
             all.push(Span::styled("none lost", styles.tone.good));
         }
-        if total.reordered > 0 {
+        // Brokers cannot know the order in which real clients sent their records.
+        if total.reordered > 0 && !log.partition.log.has_real_records() {
             all.push(Span::styled("in order", styles.tone.good));
         }
     }
@@ -186,8 +187,8 @@ pub(super) fn record_labels(log: &Log<'_>, axis: &Axis) -> Vec<Label> {
         let records = like.map(|other| length(&other.offsets)).sum();
         let entries = axis.entries.iter();
         let entries = entries.filter(|(entry, _)| overlap(&entry.offsets, &site.offsets));
-        let named =
-            entries.filter_map(|(entry, cells)| Some((cells.start, named(entry, site, axis)?)));
+        let named = entries
+            .filter_map(|(entry, cells)| Some((cells.start, named(log, entry, site, axis)?)));
         let mut found: Vec<_> = named.take(2).collect();
         if found.is_empty() {
             let records = if axis.entries.is_empty() {
@@ -195,10 +196,7 @@ pub(super) fn record_labels(log: &Log<'_>, axis: &Axis) -> Vec<Label> {
             } else {
                 length(&site.offsets)
             };
-            found.push((
-                axis.x(site.offsets.start),
-                counted(&log.tally, site.kind, records),
-            ));
+            found.push((axis.x(site.offsets.start), counted(log, site.kind, records)));
         }
         labels.extend(found.into_iter().map(|(x, texts)| Label {
             target: Target::Cell(x),
@@ -218,7 +216,7 @@ pub(super) fn record_labels(log: &Log<'_>, axis: &Axis) -> Vec<Label> {
 }
 
 /// The wordings for an entry of a site that name the entry that it repeats or should precede.
-fn named(entry: &Entry, site: &Site, axis: &Axis) -> Option<Vec<String>> {
+fn named(log: &Log<'_>, entry: &Entry, site: &Site, axis: &Axis) -> Option<Vec<String>> {
     let (producer, ordinal) = entry.identity()?;
     let earlier = axis.entries.iter().map(|(earlier, _)| earlier);
     let earlier = earlier.filter(|earlier| earlier.offsets.start < entry.offsets.start);
@@ -230,7 +228,7 @@ fn named(entry: &Entry, site: &Site, axis: &Axis) -> Option<Vec<String>> {
         SiteKind::Duplicate(cause) => {
             let (first, _) = earlier.find(|(_, other)| *other == ordinal)?;
             let short = format!("duplicate of offset {}", count(first.offsets.start));
-            let long = format!("{short}, sent again {}", cause.words());
+            let long = format!("{short}, {}", sent_again(log, cause));
             Some(vec![long, short, "duplicate".to_owned()])
         }
         SiteKind::Reordered => {
@@ -242,12 +240,21 @@ fn named(entry: &Entry, site: &Site, axis: &Axis) -> Option<Vec<String>> {
     }
 }
 
-fn counted(tally: &Tally, kind: SiteKind, records: u64) -> Vec<String> {
+/// Why a duplicate was sent, unless a rehearsal asks for that.
+fn sent_again(log: &Log<'_>, cause: DuplicateCause) -> String {
+    if log.scene.is_secret() {
+        "sent again".to_owned()
+    } else {
+        format!("sent again {}", cause.words())
+    }
+}
+
+fn counted(log: &Log<'_>, kind: SiteKind, records: u64) -> Vec<String> {
     let (short, more) = match kind {
-        SiteKind::Duplicate(cause) => ("duplicated", format!("sent again {}", cause.words())),
+        SiteKind::Duplicate(cause) => ("duplicated", sent_again(log, cause)),
         SiteKind::Reordered => ("reordered", "stored after later records".to_owned()),
         SiteKind::Unacknowledged => {
-            let short = match (tally.failed_present, tally.abandoned_present) {
+            let short = match (log.tally.failed_present, log.tally.abandoned_present) {
                 (_, 0) => "failed but written",
                 (0, _) => "abandoned but written",
                 _ => "unacknowledged",
@@ -372,7 +379,7 @@ pub(super) fn offset_labels(log: &Log<'_>, axis: &Axis) -> Vec<Label> {
 }
 
 /// The settings of a partition's only producer that decide on loss and duplicates, in a run that
-/// has had either.
+/// has had either. `None` after a deploy has changed them, since the harm may precede it.
 fn producer_settings(log: &Log<'_>) -> Option<String> {
     let (simulation, ledger) = (log.simulation(), log.scene.session.insight().ledger());
     let producer = ledger.only_producer_of(log.view.index)?;
@@ -380,6 +387,10 @@ fn producer_settings(log: &Log<'_>) -> Option<String> {
         return None;
     }
     let (client, total) = (simulation.client_settings(producer), ledger.total());
+    let first = &log.scene.config().producers.get(producer.index())?.client;
+    if (first.acks(), first.is_idempotent()) != (client.acks(), client.is_idempotent()) {
+        return None;
+    }
     if total.acknowledged_lost > 0 {
         let acks = match client.acks()? {
             Acks::None => "0",

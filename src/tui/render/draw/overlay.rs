@@ -137,7 +137,7 @@ fn sheet_lines(scene: &Scene<'_>, sheet: &Sheet, width_max: u16) -> (String, Vec
             help::lines(scene.model, width),
         ),
         Sheet::Card => (
-            format!("Fidelity: {}", content.name()),
+            format!("Fidelity: {}", scene.pane_name(scene.model.focus)),
             card::lines(theme, &content, width),
         ),
         Sheet::Why(chains) => (

@@ -5,7 +5,7 @@ use crate::insight::names;
 use crate::insight::transaction_history::Activity;
 use crate::sim::ids::PartitionIndex;
 use crate::sim::time::SimTime;
-use crate::sim::view::TransactionView;
+use crate::sim::view::{ProducerView, TransactionView};
 use crate::text::number;
 use crate::tui::render::scene::Scene;
 
@@ -37,7 +37,7 @@ pub(super) fn note(scene: &Scene<'_>, transactions: &[TransactionView]) -> Optio
     ))
 }
 
-/// The partition's oldest open transaction, as a clause.
+/// The open transaction at the partition's last stable offset, as a clause.
 fn cause(
     scene: &Scene<'_>,
     index: PartitionIndex,
@@ -47,8 +47,20 @@ fn cause(
     let partition = simulation.partition_log(index);
     let open = partition.transactions()?.open();
     let ((id, epoch), first) = open.min_by_key(|&(_, first)| first)?;
-    let writer = partition.log.batches_from(first).next()?.producer;
-    let owner = format!("`{}`", names::producer(scene.config(), writer));
+    if first != partition.last_stable_offset() {
+        return None;
+    }
+    // Once its first batch is summarized, the log's oldest batch may be another producer's.
+    let batch = partition.log.batches_from(first).next();
+    let writer = batch
+        .filter(|batch| batch.base_offset <= first)
+        .map(|batch| batch.producer);
+    let has_id = |view: &&ProducerView| view.producer_id == Some((id, epoch));
+    let mut producers = scene.session.insight().producers().iter();
+    let owner = match writer.or_else(|| Some(producers.find(has_id)?.index)) {
+        Some(writer) => format!("`{}`", names::producer(scene.config(), writer)),
+        None => format!("producer id {id}"),
+    };
     let is_listed =
         |view: &TransactionView| view.producer.0 == id && view.partitions.contains(&index);
     let is_hanging = !transactions.iter().any(is_listed) && simulation.hanging_transactions() > 0;

@@ -207,7 +207,7 @@ impl Row<'_> {
         let has_failed = lane.last(Activity::Error) > progress;
         let has_crashed = !scene.is_secret()
             && (lane.last(Activity::Exit)).is_some_and(|at| lane.has_crashed_at(at));
-        let fenced = (lane.fenced_by)
+        let fenced = (lane.fenced_by.filter(|_| !scene.is_secret()))
             .map(|other| format!("fenced by {}", names::producer(scene.config(), other)))
             .filter(|state| text::width(state) <= width);
         let fenced = fenced.as_deref().unwrap_or("fenced");

@@ -2,6 +2,7 @@
 //! background, and events, such as commits, as words on top.
 
 use std::borrow::Cow;
+use std::ops::Range;
 
 use ratatui::text::{Line, Span};
 
@@ -62,10 +63,14 @@ pub(super) struct Bins {
 }
 
 impl Bins {
-    fn of(self, run: &Run) -> impl Iterator<Item = usize> {
+    fn of(self, run: &Run) -> Range<usize> {
         let bin = |at| self.window.column(at, self.count).map(usize::from);
-        let ends = bin(run.from.max(self.window.from)).zip(bin(run.to.min(self.now)));
-        ends.into_iter().flat_map(|(first, last)| first..=last)
+        let (from, to) = (run.from.max(self.window.from), run.to.min(self.now));
+        let first = (from <= to).then(|| bin(from)).flatten();
+        let last = if from < to { bin(to) } else { first };
+        first
+            .zip(last)
+            .map_or(0..0, |(first, last)| first..last + 1)
     }
 }
 
@@ -123,29 +128,35 @@ impl Strip {
             let is_brief =
                 |run: &&Run| symbol == Symbol::Completing && run.to.since(run.from) < BRIEF;
             for run in lane.runs(activity).iter().filter(|run| !is_brief(run)) {
-                let end = bins.window.column(run.to, bins.count).map(usize::from);
-                for bin in bins.of(run) {
-                    states[bin] = Some(symbol);
-                    lasting[bin] = Some(symbol).filter(|_| end != Some(bin)).or(lasting[bin]);
-                    is_stalled[bin] = activity == Activity::Stalled;
-                }
+                let covered = bins.of(run);
+                let end = covered.end.saturating_sub((run.to <= bins.now).into());
+                lasting[covered.start..end].fill(Some(symbol));
+                states[covered.clone()].fill(Some(symbol));
+                is_stalled[covered].fill(activity == Activity::Stalled);
             }
         }
         let (mut frequent, mut events) = (vec![None; count], Vec::new());
-        let nearby = |bin: usize| bin.saturating_sub(NEARBY)..(bin + NEARBY + 1).min(count);
         for (activity, symbol) in EVENTS {
-            let runs = lane.runs(activity).iter();
-            let found: Vec<_> = runs
-                .flat_map(|run| bins.of(run).map(|bin| (bin, run.from)))
-                .collect();
-            let mut has = vec![false; count];
+            let mut found = Vec::new();
+            for run in lane.runs(activity) {
+                found.extend(bins.of(run).map(|bin| (bin, run.from)));
+            }
+            if found.is_empty() {
+                continue;
+            }
+            // The number of bins with such an event before each bin.
+            let mut before = vec![0; count + 1];
             for &(bin, _) in &found {
-                has[bin] = true;
+                before[bin + 1] = 1;
+            }
+            for bin in 0..count {
+                before[bin + 1] += before[bin];
             }
             let can_repeat = !symbol.run_labels().is_empty();
             let is_routine = symbol < Symbol::Abort && symbol != Symbol::Init;
             for (bin, at) in found {
-                if can_repeat && has[nearby(bin)].iter().filter(|&&has| has).count() > NEARBY {
+                let nearby = bin.saturating_sub(NEARBY)..(bin + NEARBY + 1).min(count);
+                if can_repeat && before[nearby.end] - before[nearby.start] > NEARBY {
                     frequent[bin] = frequent[bin].or(Some(symbol));
                 } else if !(is_routine && frequent[bin] > Some(symbol)) {
                     let symbol = match symbol {
