@@ -17,7 +17,7 @@ use crate::sim::command::operation::Step;
 use crate::sim::config::{Call, Peer, ProducerConfig};
 use crate::sim::extension::Setup;
 use crate::sim::fact::ErrorClass;
-use crate::sim::ids::{GroupIndex, ProducerIndex, TopicIndex};
+use crate::sim::ids::{ProducerIndex, TopicIndex};
 use crate::sim::time::SimSpan;
 use crate::text::strings::listed;
 use remedies as to;
@@ -32,7 +32,7 @@ pub(crate) struct Fix {
     pub(crate) changes: Vec<(String, String)>,
     /// The last key of each path and its value, without repetitions.
     settings: Vec<(String, String)>,
-    /// The producers, topics and groups that change, if the scenario has others of their kind.
+    /// The producers and topics that change, if the scenario has others of their kind.
     subjects: Vec<String>,
     /// A cost that no measure of a run shows.
     pub(crate) caveat: Option<&'static str>,
@@ -83,7 +83,6 @@ struct Draft<'a> {
     /// The name of each `[[producer]]` table, and its first instance.
     services: Vec<(&'a str, &'a ProducerConfig)>,
     topics: Vec<TopicIndex>,
-    groups: Vec<GroupIndex>,
     /// From the start of the problem, or of its fault, to its last occurrence.
     duration: SimSpan,
     has_timed_out: bool,
@@ -226,7 +225,6 @@ pub(crate) fn for_warnings(warnings: &[&Warning], setup: &Setup) -> Vec<Fix> {
         Some(Kind::StickySkew) => &[&[to::keys]],
         Some(Kind::CompressedInVain) => &[&[to::no_compression]],
         Some(Kind::CompressedTwice) => &[&[to::keep_codec]],
-        Some(Kind::LagGrows) => &[&[to::more_members]],
         Some(Kind::SocketBufferBound) => &[&[to::socket_buffers]],
         Some(Kind::IdleConnectionsDropped) => &[&[to::close_idle]],
         Some(Kind::SlowCallbacks) => &[&[to::fast_callbacks]],
@@ -251,10 +249,8 @@ pub(crate) fn for_warnings(warnings: &[&Warning], setup: &Setup) -> Vec<Fix> {
         draft.topics.clear();
     }
     for subject in subjects.iter().take(SUBJECTS_MAX) {
-        match *subject {
-            Subject::Topic(topic) => draft.topics.push(topic),
-            Subject::Group(group) => draft.groups.push(group),
-            _ => {}
+        if let Subject::Topic(topic) = *subject {
+            draft.topics.push(topic);
         }
     }
     draft.complete(fixes)
@@ -299,7 +295,6 @@ impl<'a> Draft<'a> {
             setup,
             services,
             topics: written.iter().copied().take(SUBJECTS_MAX).collect(),
-            groups: Vec::new(),
             duration,
             has_timed_out: true,
             is_client_fault: false,
@@ -349,7 +344,6 @@ impl<'a> Draft<'a> {
                 self.setup.focus.services().len(),
             ),
             "topic" => (format!("topic.{name}"), config.first_topics().len()),
-            "consumer" => (format!("consumer.{name}"), config.groups.len()),
             _ => (kind.to_owned(), 1),
         };
         let key = (path.strip_prefix("config."))

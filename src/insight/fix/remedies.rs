@@ -357,20 +357,6 @@ pub(super) fn socket_buffers(draft: &mut Draft<'_>) {
     draft.brokers("socket.receive.buffer.bytes", -1);
 }
 
-/// Doubles each group's members.
-pub(super) fn more_members(draft: &mut Draft<'_>) {
-    let setup = draft.setup;
-    for group in draft.groups.clone() {
-        let members = setup
-            .config
-            .first_consumers()
-            .iter()
-            .filter(|it| it.group == group);
-        let name = &setup.config.groups[group.index()].name;
-        draft.set(("consumer", name), "members", members.count() * 2);
-    }
-}
-
 // === Records and keys ===
 
 /// Raises size limits to fit the largest value: the next whole MiB, or 4 MiB for a script.
