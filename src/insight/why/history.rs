@@ -25,13 +25,13 @@ pub(in crate::insight) struct History {
     steps: Arc<VecDeque<Applied>>,
     /// By partition: the broker that last lost its leadership, and when it lost that or its tail.
     former_leaders: Arc<SortedMap<PartitionIndex, (BrokerIndex, SimTime)>>,
-    /// By broker that is down or paused: since when, and when the controller fenced it.
+    /// By broker that has crashed: when it did, and when the controller fenced it.
     pub(super) outages: SortedMap<BrokerIndex, (SimTime, Option<SimTime>)>,
     /// The latest election of a controller: its time, its winner, and the winner of the one before.
     pub(super) election: Option<(SimTime, BrokerIndex, Option<BrokerIndex>)>,
     /// By group: its completed rebalances after the first.
     pub(super) rebalances: SortedMap<GroupIndex, u64>,
-    /// By consumer: how often it exceeded `max.poll.interval.ms`, and when it last did.
+    /// By consumer: how often its process exceeded `max.poll.interval.ms`, and when it last did.
     pub(super) poll_timeouts: SortedMap<ConsumerIndex, (u64, SimTime)>,
 }
 
@@ -96,7 +96,7 @@ impl History {
     fn observe_membership(&mut self, &Stamped { at, ref fact, .. }: &Stamped) {
         match *fact {
             Fact::BrokerChanged { broker, state } => match (state, self.outages.get_mut(&broker)) {
-                (BrokerState::Dead | BrokerState::Paused, None) => {
+                (BrokerState::Dead, None) => {
                     self.outages.insert(broker, (at, None));
                 }
                 (BrokerState::Fenced, Some((_, fenced @ None))) => *fenced = Some(at),
@@ -114,6 +114,10 @@ impl History {
             Fact::GroupStable { group, .. } => {
                 let count = self.rebalances.get(&group).map_or(0, |count| count + 1);
                 self.rebalances.insert(group, count);
+            }
+            // A new process may have another limit.
+            Fact::ConsumerStarted { consumer } => {
+                self.poll_timeouts.remove(&consumer);
             }
             Fact::MemberLeft {
                 consumer,

@@ -175,16 +175,14 @@ impl Context<'_> {
         let is_producer = |peer| matches!(peer, Peer::Producer(_));
         let mut links = Vec::new();
         for (a, b) in self.changed_links().rev() {
-            if links.len() < NOTES_MAX
-                && !is_producer(a)
-                && !is_producer(b)
-                && !links.contains(&(a, b))
-            {
+            let is_listed = links.contains(&(a, b)) || links.contains(&(b, a));
+            if !is_listed && !is_producer(a) && !is_producer(b) && self.is_broken((a, b)) {
                 links.push((a, b));
             }
         }
-        let broken = links.into_iter().filter(|&ends| self.is_broken(ends));
-        broken
+        links
+            .into_iter()
+            .take(NOTES_MAX)
             .map(|(a, b)| Note::problem(self.link_broken(a, b).0.text))
             .collect()
     }
