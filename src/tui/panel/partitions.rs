@@ -20,6 +20,7 @@ use ratatui::widgets::Widget;
 use crate::insight::metrics::reading::{Spread, of_topic};
 use crate::insight::placing::placers;
 use crate::sim::ids::{BrokerIndex, TopicIndex};
+use crate::sim::view::PartitionView;
 use crate::text::number;
 use crate::tui::panel::{Panel, list};
 use crate::tui::render::scene::Scene;
@@ -222,6 +223,11 @@ fn compares_bytes(scene: &Scene<'_>, topics: impl ExactSizeIterator<Item = Topic
         && codecs
             .next()
             .is_some_and(|first| codecs.any(|other| other != first))
+}
+
+/// Whether the record counts of any of these partitions include transaction markers.
+fn has_markers<'a>(scene: &Scene<'_>, mut views: impl Iterator<Item = &'a PartitionView>) -> bool {
+    views.any(|view| scene.session.simulation().has_transactions(view.index))
 }
 
 /// A topic's records per second, as the sum of the rates that the pane shows for its partitions.

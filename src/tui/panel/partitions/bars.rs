@@ -82,6 +82,8 @@ pub(super) struct BarTable {
     pub(super) rows: Vec<BarRow>,
     /// What the bars measure, unless it is the last column.
     pub(super) heading: &'static str,
+    /// Whether the counts include transaction markers, which the heading then says.
+    pub(super) has_markers: bool,
     /// The label of the mean, if all rows have the same.
     pub(super) mean_label: Option<String>,
     /// The largest value of all rows, visible or not.
@@ -127,11 +129,13 @@ impl BarTable {
             let mean = row.mean.filter(|mean| *mean > 0.0)?;
             Some(cell_of(mean).min(bar_cells - 1))
         };
+        let markers = if self.has_markers { "with markers" } else { "" };
+        let heading = format!("{} {markers}", self.heading);
         let end = text::put(
             buffer,
             area,
             (0, 0),
-            self.heading,
+            heading.trim(),
             theme.styles.text.heading,
         );
         if let Some((label, x)) =

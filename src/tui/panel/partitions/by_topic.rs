@@ -9,7 +9,7 @@ use super::bars::{self, BarRow, BarTable};
 use super::columns::{Field, PROFILE_CELLS, Request};
 use super::notes::{self, Note, Notes, Tone};
 use super::severity::{self, LAG_MIN, Lags};
-use super::{compares_bytes, read, sorted_field, table};
+use super::{compares_bytes, has_markers, read, sorted_field, table};
 use crate::insight::events::message::count;
 use crate::insight::metrics::sampler::traffic::Rates;
 use crate::insight::names;
@@ -124,6 +124,7 @@ fn build<'a>(scene: &'a Scene<'a>, visible: &[Visible<'_>], width: u16) -> BarTa
         columns,
         largest: rows.iter().map(|row| row.value).fold(0.0, f64::max),
         rows,
+        has_markers: has_markers(scene, visible.iter().flat_map(|(row, _)| row.views)),
         ..BarTable::default()
     }
 }

@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 
 use ratatui::style::Style;
 
+use super::segments::service;
 use crate::compact::Sort;
 use crate::insight::metrics::reading::of_topic;
 use crate::insight::names;
@@ -207,13 +208,19 @@ pub(super) fn lost_records(scene: &Scene<'_>, view: &PartitionView) -> u64 {
     ledger.of_partition(view.index).acknowledged_lost
 }
 
-/// For each of a few topics, how its first producer differs from those of the others.
+/// For each of a few topics that one service writes to, how that differs from the others.
 pub(super) fn differences(scene: &Scene<'_>, topics: &[TopicIndex]) -> Vec<Option<String>> {
     let is_comparison = (2..=COMPARED_TOPICS_MAX).contains(&topics.len()) && !scene.is_secret();
     if !is_comparison || scene.session.is_live() {
         return vec![None; topics.len()];
     }
-    let of_topic = |&topic| Some(traits(scene, placers(scene.config(), topic).next()?));
+    let of_topic = |&topic| {
+        let mut loads = placers(scene.config(), topic);
+        let first = loads.next()?;
+        let name = service(scene, first.producer);
+        let is_only = loads.all(|load| service(scene, load.producer) == name);
+        is_only.then(|| traits(scene, first))
+    };
     let all: Vec<Option<Vec<String>>> = topics.iter().map(of_topic).collect();
     let sharers = |item: &String| all.iter().flatten().filter(|it| it.contains(item)).count();
     let differing = |traits: &Option<Vec<String>>| {

@@ -10,7 +10,7 @@ use super::segments::Segments;
 use super::severity::{self, Lags};
 use super::table::{self, Visible};
 use super::{BarTable, Partitions, Row, SORT_KEYS};
-use crate::compact::Sort;
+use crate::compact::{Sort, SortedSet};
 use crate::insight::metrics::metric::{Metric, PartitionFigure};
 use crate::insight::metrics::reading::of_topic;
 use crate::insight::metrics::sampler::traffic::Rates;
@@ -54,12 +54,10 @@ impl<'a> Partitions<'a> {
         };
         pane.listed = order.len();
         let severities = severity::of_all(views, &lags);
-        let severity = |index: usize| {
-            let is_hot = loads
-                .iter()
-                .any(|load| load.hot(views[index].index).is_some());
-            severities[index].with_flag(is_hot)
-        };
+        let hot = loads.iter().flat_map(|load| &load.hot);
+        let hot: SortedSet<_> = hot.map(|hot| hot.partition).collect();
+        let severity =
+            |index: usize| severities[index].with_flag(hot.contains(&views[index].index));
         // The footer depends on the visible rows, and takes some of their lines.
         let mut height = area.height.saturating_sub(1);
         let mut built = Vec::new();

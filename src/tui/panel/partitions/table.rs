@@ -7,7 +7,7 @@ use super::columns::{Field, HISTORY_CELLS, Request};
 use super::notes::{self, COMPARED_TOPICS_MAX, Note, Notes, QUEUE_BATCHES_MIN, Tone};
 use super::segments::{Division, Segments};
 use super::severity::{LAG_MIN, is_lag_outlier};
-use super::{Row, compares_bytes, sorted_field};
+use super::{Row, compares_bytes, has_markers, sorted_field};
 use crate::insight::metrics::metric::{Metric, PartitionFigure};
 use crate::insight::metrics::reading::of_topic;
 use crate::insight::skew::load::{Hot, TopicLoad};
@@ -114,6 +114,7 @@ pub(super) fn build<'a>(
             _ if shows_totals => "records so far",
             _ => "",
         },
+        has_markers: has_markers(scene, visible.indices.iter().map(|&it| &visible.views[it])),
         mean_label: match &topics[..] {
             [topic] if shows_totals => topic.mean().map(|_| format!("{glyph} mean")),
             [topic] => topic

@@ -95,7 +95,7 @@ pub(super) struct Row<'a> {
 #[derive(Debug)]
 pub(super) struct Placements<'a> {
     pub(super) topics: Vec<TopicIndex>,
-    /// The group that reads the first two topics.
+    /// The group that reads both topics, if there are two and each has a route.
     pub(super) join: Option<GroupIndex>,
     pub(super) routes: Vec<Route<'a>>,
     pub(super) rows: Vec<Row<'a>>,
@@ -143,8 +143,11 @@ impl<'a> Placements<'a> {
         };
         // Partitioners and serializers could be the cause that a rehearsal hides.
         let routed = topics.iter().filter(|_| !scene.is_secret());
+        let routes: Vec<_> = routed.flat_map(|&topic| routes(scene, topic)).collect();
+        let is_routed = |topic: &TopicIndex| routes.iter().any(|route| route.topic == *topic);
+        let join = join.filter(|(_, pair)| pair.iter().all(is_routed));
         let mut all = Self {
-            routes: routed.flat_map(|&topic| routes(scene, topic)).collect(),
+            routes,
             join: join.map(|(group, _)| group),
             topics,
             rows: Vec::new(),
@@ -179,7 +182,7 @@ impl<'a> Placements<'a> {
                         .members
                         .iter()
                         .map(|key| (Some(index), key.as_slice()));
-                    self.add(family.stem, family.form, members);
+                    self.add(deserialized(family.stem).1, family.form, members);
                 }
             }
         }
@@ -188,7 +191,12 @@ impl<'a> Placements<'a> {
             if self.routes.iter().all(|route| route.topic != topic) {
                 let keys = simulation.tracked_keys(topic).take(SEARCHED_MAX);
                 for key in keys.filter(|key| passes(key)).take(ROWS_MAX + 1) {
-                    self.add(key, Form::Plain, [(None, key)].into_iter());
+                    let name = if scene.is_secret() {
+                        key.into()
+                    } else {
+                        deserialized(key).1
+                    };
+                    self.add(name, Form::Plain, [(None, key)].into_iter());
                 }
             }
         }
@@ -196,14 +204,19 @@ impl<'a> Placements<'a> {
 
     fn add(
         &mut self,
-        stem: &'a [u8],
+        name: Cow<'a, [u8]>,
         form: Form,
         keys: impl Iterator<Item = (Option<usize>, &'a [u8])>,
     ) {
-        let (_, name) = deserialized(stem);
         let known = self.rows.iter().position(|row| row.name == name);
         match known {
-            Some(index) => self.rows[index].keys.extend(keys),
+            Some(index) => {
+                let row = &mut self.rows[index];
+                row.keys.extend(keys);
+                if row.form == Form::Plain {
+                    row.form = form;
+                }
+            }
             None if self.rows.len() == ROWS_MAX => self.is_sample = true,
             None => self.rows.push(Row {
                 name,
@@ -342,7 +355,7 @@ fn heaviest(keys: &KeyConfig) -> Option<Family<'_>> {
         .filter(|_| sampled <= index)
 }
 
-/// The routes of the producers that have sent records, those of the past first.
+/// The routes of the producers that have a topic's metadata, those of the past first.
 fn routes<'a>(scene: &'a Scene<'a>, topic: TopicIndex) -> Vec<Route<'a>> {
     let (simulation, original) = (scene.session.simulation(), &scene.session.scenario().config);
     let mut all: Vec<Route<'a>> = Vec::new();
@@ -364,7 +377,9 @@ fn routes<'a>(scene: &'a Scene<'a>, topic: TopicIndex) -> Vec<Route<'a>> {
             placing,
             keys: vec![&load.load.keys],
         };
+        // A deleted topic has kept no record of the past.
         let first = original.producers.get(load.producer.index());
+        let first = first.filter(|_| simulation.deletions_of(topic) == 0);
         let first = first.zip(Some(original.partitions_of(topic)).filter(|count| *count > 0));
         all.extend(first.map(|(it, count)| route(Era::Before, Placing::of(it, load.load), count)));
         all.push(route(
