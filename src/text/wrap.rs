@@ -35,6 +35,11 @@ pub(crate) fn lines(text: &str, columns: usize) -> Vec<String> {
     let mut lines = Vec::new();
     for paragraph in text.split('\n') {
         let words = paragraph.split_whitespace().collect::<Vec<_>>().join(" ");
+        // No character is wider than its bytes.
+        if words.len() <= columns {
+            lines.push(words);
+            continue;
+        }
         lines.extend(
             textwrap::wrap(&words, options(columns))
                 .into_iter()

@@ -86,15 +86,21 @@ impl KeyTallies {
 impl KeyTally {
     /// The indices of up to `most` keys that were sent most often, hottest first.
     pub fn hottest(&self, most: usize) -> Vec<usize> {
-        let mut order: Vec<usize> = (0..self.records.len())
-            .filter(|&key| self.records[key] > 0)
-            .collect();
         let hottest_first = |&key: &usize| (std::cmp::Reverse(self.records[key]), key);
-        if order.len() > most {
-            order.select_nth_unstable_by_key(most, hottest_first);
-            order.truncate(most);
+        // Once `most` keys have `floor` records or more, a later key must have more than that.
+        let (mut order, mut floor) = (Vec::new(), 0);
+        for (key, &records) in self.records.iter().enumerate() {
+            if records > floor {
+                order.push(key);
+                if order.len() > most.saturating_mul(2) {
+                    let (_, first_cut, _) = order.select_nth_unstable_by_key(most, hottest_first);
+                    floor = self.records[*first_cut];
+                    order.truncate(most);
+                }
+            }
         }
         order.sort_unstable_by_key(hottest_first);
+        order.truncate(most);
         order
     }
 }
@@ -116,6 +122,7 @@ mod tests {
             keys: Arc::new(keys),
             records: vec![3, 9, 0, 9],
         };
+        assert_eq!(tally.hottest(1), [1]);
         assert_eq!(tally.hottest(2), [1, 3]);
         assert_eq!(tally.hottest(9), [1, 3, 0]);
     }

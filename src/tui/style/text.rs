@@ -144,12 +144,29 @@ pub fn put(buffer: &mut Buffer, area: Rect, at: (u16, u16), text: &str, style: S
         return dx;
     }
     let width = cut::shown(text, area.width - dx);
-    let (end, _) = buffer.set_stringn(x, area.y + dy, text, width.into(), style);
+    let end = write(buffer, (x, area.y + dy), text, width, style);
     if width < area.width - dx {
         // Report the line as full, so that nothing is drawn where a number was dropped.
         return area.width;
     }
     end.saturating_sub(area.x)
+}
+
+/// [`Buffer::set_stringn`], which returns the column after the text. Most text needs no splitting
+/// into graphemes, which would take a third of a frame's time.
+fn write(buffer: &mut Buffer, (x, y): (u16, u16), text: &str, cells: u16, style: Style) -> u16 {
+    // Besides ASCII: arrows, box drawing, blocks and most geometric shapes.
+    let is_one_cell = |c| matches!(c, ' '..='~' | '·' | '…' | '←'..='↓' | '─'..='◼');
+    if !text.chars().all(is_one_cell) {
+        return buffer.set_stringn(x, y, text, cells.into(), style).0;
+    }
+    let columns = x..x.saturating_add(cells).min(buffer.area.right());
+    let mut end = x;
+    for (column, c) in columns.zip(text.chars()) {
+        buffer[(column, y)].set_char(c).set_style(style);
+        end += 1;
+    }
+    end
 }
 
 /// Draws `text` so that it ends at the right edge of `area`, when all of it fits.
@@ -167,7 +184,11 @@ pub fn put_line(buffer: &mut Buffer, area: Rect, dy: u16, line: &Line<'_>) {
         if line.width() > width.into() {
             width = cut::shown(&line.to_string(), width);
         }
-        buffer.set_line(area.x, area.y + dy, line, width);
+        let (mut x, end) = (area.x, area.x.saturating_add(width));
+        for span in line {
+            let style = line.style.patch(span.style);
+            x = write(buffer, (x, area.y + dy), &span.content, end - x, style);
+        }
     }
 }
 
@@ -217,6 +238,18 @@ pub fn of_buffer(buffer: &Buffer) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_fast_path_writes_what_ratatui_writes() {
+        let area = Rect::new(0, 0, 3, 1);
+        for c in ' '..='\u{2800}' {
+            let (text, style) = (format!("{c}{c}ab"), Style::new().bold());
+            let (mut ours, mut theirs) = (Buffer::empty(area), Buffer::empty(area));
+            let end = write(&mut ours, (0, 0), &text, 9, style);
+            assert_eq!(end, theirs.set_stringn(0, 0, &text, 9, style).0, "{c:?}");
+            assert_eq!(ours, theirs, "{c:?}");
+        }
+    }
 
     #[test]
     fn terminal_escapes_are_shown_and_never_sent() {

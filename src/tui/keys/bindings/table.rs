@@ -103,7 +103,7 @@ pub static KEYMAP: &[Binding] = rows! {
     Dashboard Always   [key(KeyCode::Enter)] "Enter" Action::Open.msg(),
         "open the selected row, or else expand the pane", "open";
     Dashboard Always   [char('v')] "v" Action::NextView.msg(),
-        "next view of the pane: metrics, topics, heat map, logs, producers", "view";
+        "next view of the pane, such as the key map, heat map or log", "view";
     Dashboard Always   [char('p')] "p" Action::Pin.msg(),
         "pin the producer, or follow the one under most pressure", "unpin";
     Dashboard Small    [char('e')] "e" Msg::Expand,
@@ -129,9 +129,9 @@ pub static KEYMAP: &[Binding] = rows! {
         "scenarios";
     Dashboard FromPicker [key(KeyCode::Esc)] "Esc" Msg::Close, "return to the scenario picker", "";
     Dashboard SeveralProducers [key(KeyCode::Right)] "Right" Msg::ProducerNext,
-        "pin the next producer", "producer" as "Left Right";
+        "pin the next producer, or pan the log", "producer" as "Left Right";
     Dashboard SeveralProducers [key(KeyCode::Left)] "Left" Msg::ProducerPrevious,
-        "pin the previous producer", "";
+        "pin the previous producer, or pan the log", "";
     Dashboard Always   [key(KeyCode::Tab)] "Tab" Msg::FocusNext, "focus the next pane", "focus";
     Dashboard Always   [key(KeyCode::BackTab)] "Shift+Tab" Msg::FocusPrevious,
         "focus the previous pane", "";
@@ -152,8 +152,8 @@ pub static KEYMAP: &[Binding] = rows! {
         "page up", "";
     Dashboard Scrollable [key(KeyCode::PageDown)] "PgDn" Msg::Scroll(Scroll::PageDown),
         "page down", "";
-    Dashboard Always   [char('+')] "+" Msg::ZoomIn, "zoom in on the time axis", "zoom" as "+ -";
-    Dashboard Always   [char('-')] "-" Msg::ZoomOut, "zoom out on the time axis", "";
+    Dashboard Always   [char('+')] "+" Msg::ZoomIn, "zoom in on time, or on the focused log", "zoom" as "+ -";
+    Dashboard Always   [char('-')] "-" Msg::ZoomOut, "zoom out", "";
     Dashboard Always   [char('/')] "/" Msg::OpenFilter, "filter the rows of the focused pane, or the events",
         "filter";
     Dashboard Always   [char('i')] "i" Msg::OpenCard,

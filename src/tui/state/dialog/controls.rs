@@ -104,12 +104,13 @@ pub(crate) fn list(session: &Session, producer: ProducerIndex, search: &LineEdit
             .transactional_id()
             .and_then(|_| of_client(TRANSACTION_TIMEOUT)),
     );
+    all.extend(of_topic(session, producer).into_iter().flatten());
+    // These come last, because key scripts count the rows above them.
     all.extend(partitioner.iter().copied().filter_map(of_client));
     if let forms @ [_, ..] = session.key_forms(producer) {
         let key = (KEY, "salt, divide or drop the key");
         all.push(Control::new(key, Scale::Choices(forms), Source::Key));
     }
-    all.extend(of_topic(session, producer).into_iter().flatten());
     if let Some(challenge) = session.challenge() {
         all = of_challenge(challenge, all, session.names().producer_name(producer));
     }
@@ -125,6 +126,17 @@ pub(crate) fn list(session: &Session, producer: ProducerIndex, search: &LineEdit
         all.stable_sort_by_key(|it| !search.is_found_in(&it.name));
     }
     all
+}
+
+/// The row that Up reaches from the first. Key scripts expect the topic's rows there, so the rows
+/// about keys that follow them do not count.
+pub(crate) fn wrap_target(rows: &[Control]) -> usize {
+    let is_about_keys = |row: &Control| {
+        let mut names = JAVA_PARTITIONER.iter().chain(&LIBRDKAFKA_PARTITIONER);
+        row.source == Source::Key || names.any(|(name, _)| *name == row.name)
+    };
+    let last = rows.iter().rposition(|row| !is_about_keys(row));
+    last.unwrap_or(rows.len().saturating_sub(1))
 }
 
 /// The controls of a challenge, and then those of `usual` that it lets the learner change.

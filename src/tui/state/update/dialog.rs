@@ -144,8 +144,12 @@ pub(super) fn update(model: &mut Model, message: DialogMsg, session: &Session) -
 fn search_or_select(dialog: &mut Dialog, message: DialogMsg, session: &Session) {
     match message {
         DialogMsg::Select(by) => {
+            let wraps = by == Scroll::Up && dialog.selected == 0 && dialog.search.is_empty();
             let rows = match &dialog.kind {
-                Kind::Controls(it) => controls::list(session, it.producer, &dialog.search).len(),
+                Kind::Controls(it) => match controls::list(session, it.producer, &dialog.search) {
+                    rows if wraps => controls::wrap_target(&rows) + 1,
+                    rows => rows.len(),
+                },
                 Kind::Menu(menu) => menu.matching(&dialog.search).count(),
             };
             dialog.select(by, rows);
