@@ -87,7 +87,7 @@ measures! {
     Hanging "transactions_hanging" "hanging transactions" Count LESS 1.0;
     Timeouts "transactions_timed_out" "transaction timeouts" Count LESS 1.0;
     /// Transactions aborted by their owner or its successor.
-    Aborts "transactions_aborted" "aborted transactions" Count LESS 1.0;
+    Aborts "transactions_aborted" "aborts by producers" Count LESS 1.0;
     /// When a buffer or queue was first full.
     BufferFull "buffer_full_seconds" "buffer full" Time MORE 0.1;
     /// Records that a load's rate called for, and that `send()` has not accepted or dropped.

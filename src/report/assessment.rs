@@ -4,10 +4,12 @@
 use super::answer::Answer;
 use super::replays::unbound;
 use super::{Details, Report};
+use crate::compact::Sort;
 use crate::insight::fix::Fix;
 use crate::session::Session;
-use crate::session::replay::Budget;
 use crate::session::replay::fixes::Verdict;
+use crate::session::replay::{Budget, Symptom};
+use crate::text::strings::listed;
 
 /// All texts are escaped.
 pub(crate) struct Assessment {
@@ -38,18 +40,43 @@ impl Assessment {
                 }
             }
         }
+        let warnings = session.insight().warnings();
+        let main = match details.findings.problems.first().map(|it| it.symptom) {
+            Some(Symptom::Warning(kind)) => {
+                warnings.all().iter().find(|it| it.kind() == Some(kind))
+            }
+            _ => None,
+        };
+        // A warning's text has the numbers of its last check.
+        let why = main.map_or_else(
+            || "Why".to_owned(),
+            |it| format!("At {:.0} s", it.last.as_seconds()),
+        );
         let chain = match &answer.links[..] {
             [] => None,
-            [only] => Some(format!("Why: {only}.")),
-            [first, root] => Some(format!("Why: {first} ← {root}.")),
-            [first, .., root] => Some(format!("Why: {first} ← … ← {root}.")),
+            [only] => Some(format!("{why}: {only}.")),
+            [first, root] => Some(format!("{why}: {first} ← {root}.")),
+            [first, .., root] => Some(format!("{why}: {first} ← … ← {root}.")),
         };
+        let others = warnings
+            .active()
+            .filter(|it| main.is_none_or(|main| main.name != it.name));
+        let mut active: Vec<&str> = others.map(|it| it.name).collect();
+        active.stable_sort();
+        active.dedup();
         let cause: Vec<_> = chain
             .into_iter()
             .chain(answer.replays.first().cloned())
             .collect();
         Self {
-            result: answer.result,
+            result: match active[..] {
+                [] => answer.result,
+                _ => format!(
+                    "{} Still active at the end: {}.",
+                    answer.result,
+                    listed(&active, "and")
+                ),
+            },
             cause: unbound(&cause.join(" ")),
             fixes,
             advice: unbound(&answer.fix),

@@ -31,25 +31,14 @@ fn line(stage: &Stage) -> Option<String> {
     Some(line.trim().to_owned())
 }
 
-/// Each library scenario whose captions propose a `--set`, with the first such override.
+/// Each lesson with the overrides of its first suggestion, quoted for the prompt.
 fn suggestions() -> Vec<(String, String)> {
-    let files = |path| {
-        std::fs::read_dir(path)
-            .expect("a folder")
-            .map(|it| it.expect("an entry").path())
-    };
-    let folders = files(concat!(env!("CARGO_MANIFEST_DIR"), "/scenarios").into());
-    let mut found = Vec::new();
-    for path in folders.filter(|it| it.is_dir()).flat_map(files) {
-        let text = std::fs::read_to_string(&path).unwrap_or_default();
-        let mut captions = text.lines().filter(|it| it.starts_with("say = "));
-        if let Some(set) = captions.find_map(|it| it.split("`--set ").nth(1)?.split('`').next()) {
-            let name = path.file_stem().and_then(|it| it.to_str()).expect("a name");
-            found.push((name.to_owned(), set.to_owned()));
-        }
-    }
-    found.sort();
-    found
+    let lessons = crate::end_card::lessons().into_iter();
+    let first = lessons.map(|(name, lesson)| {
+        let sets = lesson["suggestion"][0]["set"].as_array().unwrap().iter();
+        (name, shell_words::join(sets.map(|it| it.as_str().unwrap())))
+    });
+    first.collect()
 }
 
 /// Tries a what-if at the end, and halfway with the rest of the run played afterwards.
@@ -83,7 +72,7 @@ fn a_sample_of_the_suggestions_shows_changed_results() {
 }
 
 #[test]
-#[ignore = "plays over 60 scenarios four times each"]
+#[ignore = "plays every lesson four times each"]
 fn every_suggestion_shows_changed_results() {
     let all = suggestions();
     assert!(all.len() > 60, "{all:?}");
@@ -94,15 +83,29 @@ fn every_suggestion_shows_changed_results() {
 
 #[test]
 fn the_line_leads_with_the_subject_of_the_lesson() {
-    let all = suggestions();
-    for (name, first) in [
-        ("two-clients", "split keys"),
-        ("txn-timeout", "transaction timeouts 1 → 0"),
-        ("slow-consumer", "peak lag"),
-        ("hot-key", "max/mean"),
-        ("acks-1-loss", "lost"),
+    for (name, set, first) in [
+        (
+            "two-clients",
+            "producer.mobile.config.partitioner=murmur2_random",
+            "users split across partitions 5 → 0",
+        ),
+        (
+            "txn-timeout",
+            "producer.fare-service.config.transaction.timeout.ms=120000",
+            "transactions aborted 1 → 0",
+        ),
+        ("slow-consumer", "consumer.first.rate=2500", "peak lag"),
+        (
+            "hot-key",
+            "topic.events.partitions=24",
+            "busiest partition's load over the mean",
+        ),
+        (
+            "acks-1-loss",
+            "producer.trips.config.acks=all",
+            "acknowledged records lost",
+        ),
     ] {
-        let (_, set) = all.iter().find(|(it, _)| it == name).unwrap();
         let mut changed = what_if(stage(name, None), set);
         for width in [120, 80] {
             changed.area.width = width;
@@ -118,7 +121,7 @@ fn a_control_before_the_end_reports_the_skew() {
     let changed = stage("hot-key", Some(20.0)).type_in("t");
     changed
         .press(&[Up, Up, Up, Right])
-        .shows("max/mean 2.4")
+        .shows("over the mean 2.4")
         .shows("→ 4.5");
 }
 

@@ -384,7 +384,7 @@ fn a_what_if_is_saved_from_a_text_that_has_its_own_overrides() {
 fn a_what_if_becomes_a_fork_or_the_run() {
     let what_if = || stage("full-buffer", 1.0).command("what-if linger.ms=50");
     what_if().type_in("F").shows("branch B").shows("B-A");
-    let kept = what_if().command("drop a").shows("Outdated");
+    let kept = what_if().command("drop a").lacks("Watch the difference");
     // The header still names the changed value, and the line of differences is gone.
     assert_eq!(kept.text().matches("what if linger.ms=50").count(), 1);
     let set = "producer.trips.config.linger.ms=50";
@@ -403,7 +403,7 @@ fn a_new_user_kills_a_broker_and_finds_the_setting_that_prevents_the_failures() 
         .press(&[Enter])
         .command("goto 70s");
     let stage = stage
-        .shows("events-2 holds 100% of the pool (no leader)")
+        .shows("events-2 holds 100% of the buffer (no leader)")
         .press(&[End]);
     let stage = stage
         .type_in("t")

@@ -45,7 +45,7 @@ fn own(text: &str) -> Stage {
 }
 
 /// The name and `[lesson]` of each lesson, read without kdrill's loader.
-fn lessons() -> Vec<(String, toml::Value)> {
+pub fn lessons() -> Vec<(String, toml::Value)> {
     let entries = library::list().into_iter();
     let entries = entries.filter(|entry| entry.category != "incidents");
     entries

@@ -129,7 +129,7 @@ fn the_overview_has_six_panes_and_the_others_are_a_key_away() {
 
 #[test]
 fn idle_panes_leave_no_blank_third() {
-    let screen = Stage::narrated("zombie", SIZE).at(42.0).text();
+    let screen = Stage::narrated("zombie", SIZE).at(42.0).type_in("0").text();
     let is_blank = |line: &&str| line.chars().all(|c| " │".contains(c));
     assert!(screen.lines().filter(is_blank).count() <= 2, "{screen}");
 }

@@ -85,7 +85,7 @@ fn a_key_that_is_bound_anew_works_and_is_the_one_that_is_shown() {
         .type_in("p")
         .shows("paused")
         .type_in("T")
-        .shows("< and Ctrl+F change the speed");
+        .shows("p pauses or resumes, and < and Ctrl+F");
 }
 
 #[test]

@@ -203,7 +203,7 @@ fn mistakes_are_refused_before_any_run() {
         assert!(!sandbox.path("r.jsonl").exists(), "{options}");
     }
     sandbox
-        .run("sweep outage.toml -o outage.toml", 2)
+        .run("sweep outage.toml --format csv -o outage.toml", 2)
         .has("also an input");
     sandbox
         .run("sweep outage.toml --results a -o a", 2)

@@ -139,17 +139,20 @@ fn choices(theme: &Theme, card: &EndCard, width: u16) -> Vec<Line<'static>> {
     let tried = card.comparison.as_ref().and_then(|it| it.choice);
     let rows = card.choices.iter().zip(titles).enumerate();
     rows.map(|(index, (choice, title))| {
-        let padding = " ".repeat(usize::from(column.saturating_sub(text::width(&title))) + 3);
         let style = match choice.step {
             Step::Try { .. } => theme.styles.text.accent,
             Step::Open(_) | Step::Picker => theme.styles.text.dim,
         };
+        let shown = if tried == Some(index) { " (shown)" } else { "" };
         let mut line = Line::from(theme.plain(format!(" {title}")));
+        line.push_span(Span::styled(shown, theme.styles.text.strong));
+        let padding = " ".repeat(
+            usize::from(column.saturating_sub(text::width(&title) + text::width(shown))) + 3,
+        );
         line.push_span(Span::styled(
             padding + &text::visible(&choice.detail),
             style,
         ));
-        line.extend((tried == Some(index)).then(|| theme.dim("   (shown)")));
         line
     })
     .collect()

@@ -89,8 +89,10 @@ fn lesson_measure(
     let [before, after] = runs.map(|run| run.insight().gauges.get(index));
     let gauges = [before?, after?];
     let values = gauges.map(Gauge::value);
-    if let Some(same) = changes.iter().position(|it| it.values() == Some(values)) {
-        changes.remove(same);
+    let is_same = |change: &Change| change.values() == Some(values);
+    // If several have these values, there is no telling which is the same measure.
+    if changes.iter().filter(|it| is_same(it)).count() == 1 {
+        changes.retain(|it| !is_same(it));
     }
     Some(Difference {
         label: gauges[0].label().to_owned(),

@@ -239,5 +239,8 @@ fn merge_names_missing_repeated_mismatched_and_incomplete_shards() {
     let text = sandbox.read(&three);
     sandbox.write("torn", &text[..text.len() - 5]);
     refused(&[&one, &two, "torn"], "incomplete shard 3/3");
-    refused(&[&one, &two, &three, "-o", &one], "also an input");
+    refused(
+        &[&one, &two, &three, "--format", "csv", "-o", &one],
+        "also an input",
+    );
 }

@@ -95,7 +95,7 @@ pub(crate) fn own_slots(body: Rect, rows: &[Vec<Pane>], wants: Wants, usage: Usa
         rows.remove(last);
     }
     let band = |row: &Vec<Pane>| match row[..] {
-        [left, right] => pair(left, right.alone(), left_percent(left, right)),
+        [left, right] => pair(left, right.alone(), left_percent(left, right, body.width)),
         _ => alone(row[0]),
     };
     let bands: Vec<_> = rows.iter().map(band).collect();
@@ -113,9 +113,10 @@ pub(crate) fn own_slots(body: Rect, rows: &[Vec<Pane>], wants: Wants, usage: Usa
 }
 
 /// The share of a row for its left pane. The ledger and the wait ratio need the least width.
-fn left_percent(left: Pane, right: Pane) -> u16 {
+fn left_percent(left: Pane, right: Pane, width: u16) -> u16 {
     match (left, right) {
         (Fill, _) | (_, Ledger) => LEFT,
+        (Wait, Partitions) if width < WIDTH_FULL => 48,
         (Wait, Partitions) | (Ledger, _) => 100 - LEFT,
         _ => 52,
     }
