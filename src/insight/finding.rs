@@ -6,9 +6,10 @@
 use super::events::symptom::client_name;
 use super::names;
 use crate::sim::Simulation;
+use crate::sim::command::operation::Credential;
 use crate::sim::config::DURATION_MAX;
 use crate::sim::config::environment::ClientIndex;
-use crate::sim::fact::symptom::{Seen, SymptomKind};
+use crate::sim::fact::symptom::{Detail, Seen, SymptomKind};
 use crate::sim::ids::{BrokerIndex, GroupIndex, ProducerIndex};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::text::number::{bytes, count, moment, percent};
@@ -82,7 +83,7 @@ pub(super) fn authentication_failing(
         SymptomKind::AuthenticationFailed,
         ClientIndex::Producer(producer),
     );
-    let failing = recent(simulation, kind, client, RECENT);
+    let failing = recent(simulation, kind, client, RECENT).map(with_expired_certificate);
     let is_stuck = simulation.has_lost_producer_id_request(producer)
         && protocol_mismatch(producer, simulation).is_none();
     if failing.is_some() || !is_stuck {
@@ -98,6 +99,20 @@ pub(super) fn authentication_failing(
         ),
         seen: seen.max_by_key(|it| it.last).cloned(),
     })
+}
+
+/// Adds the reason for a failed TLS handshake, which the client's exception does not give.
+fn with_expired_certificate(mut observed: Observed) -> Observed {
+    if let Some(seen) = &observed.seen
+        && let Detail::AuthenticationFailed { credential, .. } = &seen.symptom.detail
+    {
+        observed.text.push_str(match credential {
+            Credential::BrokerCertificate(_) => "; the broker's certificate expired",
+            Credential::ClientCertificate(_) => "; the client's certificate expired",
+            Credential::Sasl(_) => "",
+        });
+    }
+    observed
 }
 
 pub(super) fn protocol_mismatch(

@@ -190,7 +190,7 @@ fn unexplained(run: &mut Run, pane: Pane) -> Option<String> {
     let why: String = chains.iter().map(joined).collect();
     let hot = flagged.filter(|_| pane == Pane::Partitions && chains.len() < CHAINS_MAX);
     let mut rows = hot.map(|line| line.split_whitespace().collect::<Vec<_>>());
-    let is_flagged = |row: &[&str]| row.get(3).is_some_and(|rate| rate.starts_with('▲'));
+    let is_flagged = |row: &[&str]| row[0] != "▲" && row.iter().any(|word| word.ends_with('×'));
     let row = rows.find(|row| is_flagged(row) && !why.contains(row[0]))?;
     Some(format!("`w` ignores {row:?}: {why}"))
 }

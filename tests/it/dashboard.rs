@@ -162,7 +162,8 @@ fn a_topic_opens_into_all_its_partitions_with_the_worst_first() {
     let stage = after(CUT, 1.0).at(2.0).type_in("3").shows("3 topics");
     let mut stage = stage.press(&[PageDown, ENTER, Down]).shows("▸trips-47");
     // Partition 143 of the run has no series. Four producers send it 20 records/s each.
-    assert_eq!(row(&stage, "▸trips-47")[3], "▲80");
+    let cells = row(&stage, "▸trips-47");
+    assert!(cells.iter().any(|cell| cell == "▲80"), "{cells:?}");
     let mut seen = BTreeSet::new();
     for _ in 0..48 {
         seen.insert(row(&stage, "▸trips-").remove(0));
@@ -278,6 +279,36 @@ fn a_scenario_opens_on_its_chart_unless_a_preset_is_chosen() {
 fn the_lagging_consumer_is_shown_when_not_all_members_fit() {
     // acme hashes to partition 12, which the range assignor gives to the thirteenth member.
     Sandbox::of("import")
-        .run("shot multi-tenant-one-hash --at key --size 120x36", 0)
+        .run(
+            "shot multi-tenant-one-hash --at key --size 120x36 --preset overview",
+            0,
+        )
         .has("13 events 12 lag");
+}
+
+#[test]
+fn panes_state_their_facts_whole() {
+    for (shot, text) in [
+        ("socket-buffers --at 1s", "client-only ack-rate"),
+        ("compression-cost --at key --size 80x24", "lz4 ack-rate"),
+        ("serializer-drift --at key --size 80x24", "4 keys │"),
+        ("expired-certificate --at key", "certificate expired"),
+        (
+            "grow-latest --at key --preset overview",
+            "skipped in added partitions",
+        ),
+        // The buffer fills at the same time as in `max-block-2s`, and the links stay cut.
+        ("max-block-2s-pause --at key", "full since 26.0s"),
+        ("max-block-2s-pause --at key", "constant waits"),
+    ] {
+        let command = format!("shot {shot}");
+        let printed = Sandbox::empty().run(&command, 0).has(text);
+        assert!(!printed.out.contains("not shown"), "{}", printed.out);
+    }
+}
+
+#[test]
+fn producers_with_numbered_names_are_no_service() {
+    let stage = enter(Stage::new("linger-grid", MEDIUM).at(0.5), ":producers");
+    assert!(row(&stage, "linger-20 ").contains(&"1/1".to_owned()));
 }

@@ -331,7 +331,7 @@ fn the_key_control_steps_through_all_forms_and_back() {
             1.0,
         );
         let (digest, plain) = (stage.run.session.digest(), keys(&stage));
-        let mut stage = stage.type_in("t").press(&[Up; 4]);
+        let mut stage = stage.type_in("t").press(&[Up, Down, Down, Down]);
         // Up to three keys get 7 more each; then each gets 50 sub-keys.
         let salted = count + 7 * count.min(3);
         for (first, count) in [
@@ -383,7 +383,7 @@ fn a_what_if_restores_the_default_partitioner() {
         load = [{ topic = "events", rate = 50, key = ["a", "b"] }]"#;
     let changed = of_text(tables, 1.0)
         .type_in("t")
-        .press(&[Up; 6])
+        .press(&[Up, Down])
         .press(&[Left]);
     let without = of_text(
         &tables.replace(r#""partitioner.class" = "com.example.Crc32","#, ""),
@@ -447,4 +447,53 @@ fn fewer_requests_do_not_excuse_losing_the_order_of_keys() {
     let printed = Sandbox::empty().pipe(input, "learn 16", 0);
     assert!(!printed.out.contains("Solved"), "{}", printed.out);
     printed.has("each key stays on one partition");
+}
+
+#[test]
+fn an_added_partition_is_hot_as_soon_as_it_has_most_records() {
+    let is_added = |key: &String| murmur2_partition(key.as_bytes(), 8) >= 6;
+    let key = (0..).map(|n| format!("k{n}")).find(is_added).unwrap();
+    let tables = format!(
+        r#"[[producer]]
+        name = "app"
+        config.metadata.max.age.ms = 1000
+        load = [{{ topic = "events", rate = 400, key = ["{key}"] }}]
+        [[timeline]]
+        at = "40s"
+        do = "kafka-topics.sh --bootstrap-server b:9092 --alter --topic events --partitions 8""#
+    );
+    // All of the last 5 s, but less than a sixth of the run.
+    let stage = of_text(&tables, 47.0);
+    let name = format!("events-{}", murmur2_partition(key.as_bytes(), 8));
+    let (_, pane) = bars(&stage);
+    assert!(
+        words(&pane, &name).join(" ").contains("8.0× mean over"),
+        "{pane}"
+    );
+    let mut active = stage.run.session.insight().warnings().active();
+    assert!(active.any(|it| it.text.starts_with(&format!("{name} is a hot"))));
+}
+
+#[test]
+fn a_producer_that_has_stopped_has_no_segment() {
+    let tables = r#"producer = [
+        { name = "old", load = [{ topic = "events", rate = 900, records = 1800, key = { cycle = 99 } }] },
+        { name = "new", load = [{ topic = "events", rate = 99, key = { cycle = 99 } }] }]"#;
+    let (_, pane) = bars(&of_text(tables, 5.0));
+    let row = words(&pane, "events-0").concat();
+    assert!(
+        pane.contains("█ old") && row.contains('▒') && !row.contains('█'),
+        "{pane}"
+    );
+}
+
+#[test]
+fn the_pane_says_how_records_are_placed() {
+    for (name, at, text) in [
+        ("salted-compacted", 12.0, "several salts of tenant-1"),
+        ("grow-keyless", 1.0, "records have no key"),
+    ] {
+        let (_, pane) = bars(&stage(name, at));
+        assert!(pane.contains(text), "{pane}");
+    }
 }

@@ -1,7 +1,7 @@
 //! Recognizes what serialized keys stand for: the serializer that wrote them, and the salted keys
 //! or sub-keys that belong to one entity.
 //!
-//! Simplification: both are inferred from the bytes, by the formats that scenarios use by default.
+//! Simplification: both are inferred from the bytes, by the formats that what-ifs use.
 
 use std::borrow::Cow;
 
@@ -49,8 +49,8 @@ pub(crate) fn families(mut keys: &[Vec<u8>]) -> impl Iterator<Item = Family<'_>>
 fn divided<'a>(first: &'a [u8], keys: &'a [Vec<u8>]) -> Option<Family<'a>> {
     let (form, separator) = match first {
         [stem @ .., b'#', b'0'] => (Form::Salted, stem.len()),
-        [.., b'1'] => (Form::SubKeys, first.iter().rposition(|it| *it == b'/')?),
-        _ => return None,
+        // `orders/1` and `orders/2` are more likely two entities.
+        _ => (Form::SubKeys, first.strip_suffix(b"/user-1")?.len()),
     };
     let related = keys.iter().take(MEMBERS_MAX);
     let related = related.take_while(|key| key.starts_with(&first[..=separator]));
@@ -95,9 +95,10 @@ mod tests {
     }
 
     #[test]
-    fn numbered_keys_are_no_salt() {
+    fn numbered_keys_are_no_family() {
         let keys = [
-            "a#0", "a#1", "b/1", "b/2", "b/3", "order#1", "order#2", "c#0",
+            "a#0", "a#1", "b/user-1", "b/user-2", "b/user-3", "order#1", "order#2", "c#0", "d/1",
+            "d/2",
         ];
         let keys = keys.map(|key| key.as_bytes().to_vec());
         let found: Vec<_> = families(&keys)
@@ -106,7 +107,15 @@ mod tests {
         let plain = (Form::Plain, 1);
         assert_eq!(
             found,
-            [(Form::Salted, 2), (Form::SubKeys, 3), plain, plain, plain]
+            [
+                (Form::Salted, 2),
+                (Form::SubKeys, 3),
+                plain,
+                plain,
+                plain,
+                plain,
+                plain
+            ]
         );
     }
 }

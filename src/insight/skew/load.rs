@@ -6,25 +6,29 @@
 //! run, as in the `kdrill-max-over-mean` metric. It ends on a whole second, when the warnings are
 //! checked.
 
-use super::{Cause, FLAG_FACTOR, cause, sticky, volume_min};
+use super::{Cause, FLAG_FACTOR, HOTTEST_MAX, cause, shown, sticky, volume_min};
 use crate::compact::Sort;
 use crate::insight::metrics::reading::Spread;
 use crate::insight::metrics::sampler::traffic::{Interval, Traffic};
 use crate::insight::names;
+use crate::insight::placing::family::{Form, families};
 use crate::insight::placing::{Placer, placers};
 use crate::sim::Simulation;
+use crate::sim::config::Config;
 use crate::sim::ids::{PartitionIndex, ProducerIndex, TopicIndex};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::{GroupView, PartitionView};
 
 const WINDOW_MIN: SimSpan = SimSpan::from_seconds(5);
 /// A hot partition also has this many times the mean of the whole run. One that only catches up
-/// after an outage does not.
+/// after an outage does not. A topic that has grown is exempt, because its keys have moved.
 pub(in crate::insight) const SUSTAINED_FACTOR: f64 = 1.5;
 /// A factor that would be shown as 2.0 does not count as more than [`FLAG_FACTOR`].
 const ROUNDING: f64 = 0.05;
 /// The relative difference up to which two factors agree.
 const NOISE: f64 = 0.06;
+/// Only this many of a load's first keys are examined for salts.
+const SALTED_MAX: usize = 8;
 
 /// How a topic's latest records are spread over its partitions.
 #[derive(Clone, Debug)]
@@ -43,8 +47,19 @@ pub(crate) struct Hot {
     pub(crate) partition: PartitionIndex,
     /// Its records in the window, divided by the topic's mean.
     pub(crate) factor: f64,
+    window: (SimTime, SimTime),
     /// The text of the `sticky-skew` warning, if a sticky partitioner is the cause.
     pub(crate) sticky: Option<String>,
+}
+
+impl Hot {
+    /// The window of the factor, in the fewest words: `over 5 s`.
+    pub(crate) fn window_brief(&self) -> String {
+        match (self.window.0.as_seconds(), self.window.1.as_seconds()) {
+            (from, _) if from < 1.0 => "so far".to_owned(),
+            (from, to) => format!("over {:.0} s", to - from),
+        }
+    }
 }
 
 impl TopicLoad {
@@ -74,15 +89,16 @@ impl TopicLoad {
         } else {
             (window, &latest)
         };
-        let mut hot = Vec::new();
+        let (mut hot, is_grown) = (Vec::new(), has_grown(simulation.config(), partitions));
         for ((view, &factor), &sustained) in partitions.iter().zip(factors).zip(&sustained) {
             let sticky = sticky.as_ref().filter(|(it, _)| *it == view.index);
-            let is_hot = is_high(factor) && SUSTAINED_FACTOR < sustained;
+            let is_hot = is_high(factor) && (is_grown || SUSTAINED_FACTOR < sustained);
             // The keys of a background flow are not counted, so its skew has no known cause.
             if sticky.is_some() || (is_hot && simulation.focus().has_topic(topic)) {
                 hot.push(Hot {
                     partition: view.index,
                     factor,
+                    window: window.times(),
                     sticky: sticky.map(|(_, text)| text.clone()),
                 });
             }
@@ -116,6 +132,14 @@ impl TopicLoad {
             (false, false) => format!("from {from:.0} s to {to:.0} s"),
         }
     }
+}
+
+/// Whether the topic that has these partitions began with fewer.
+pub(in crate::insight) fn has_grown(config: &Config, partitions: &[PartitionView]) -> bool {
+    let had_fewer = |view: &PartitionView| {
+        (1..partitions.len() as u32).contains(&config.partitions_of(view.topic))
+    };
+    partitions.first().is_some_and(had_fewer)
 }
 
 fn is_high(factor: f64) -> bool {
@@ -170,10 +194,34 @@ impl Reason {
                 let brief = format!("{name} knows {known} of {count} partitions");
                 (format!("producer {brief}"), brief)
             }
+            (Cause::Hashing, None) => match salted_key(simulation, hot) {
+                Some(key) => (
+                    format!("several salts of key {key} hash to it"),
+                    format!("several salts of {key}"),
+                ),
+                None => (cause.words(config), cause.brief(config)),
+            },
             _ => (cause.words(config), cause.brief(config)),
         };
         Self { cause, text, brief }
     }
+}
+
+/// The salted key to which the two most frequent keys of a partition belong, if there is one.
+fn salted_key(simulation: &Simulation, view: &PartitionView) -> Option<String> {
+    let loads = placers(simulation.config(), view.topic);
+    let first = loads.flat_map(|load| families(&load.load.keys.keys).take(SALTED_MAX));
+    let mut salted = first
+        .filter(|family| family.form == Form::Salted)
+        .peekable();
+    salted.peek()?;
+    let hottest = simulation.hottest_keys_of(view.topic, view.number, HOTTEST_MAX);
+    let hottest = hottest.get(..2)?;
+    let family = salted.find(|family| {
+        let is_member = |key: &[u8]| family.members.iter().any(|member| member[..] == *key);
+        hottest.iter().all(|count| is_member(&count.key))
+    })?;
+    Some(shown(family.stem))
 }
 
 /// A producer of a topic whose metadata lacks this partition, and the count that it knows.

@@ -169,8 +169,8 @@ pub(super) fn linger_bound(producer: ProducerIndex, checkup: &Checkup<'_>) -> Op
     match Batches::of(producer, checkup) {
         Ok(it) if it.is_awaited && BOUND_SHARE * it.latency < it.lingered => {
             Some(Verdict::Raised(format!(
-                "producer {name} waits for batches that linger, {}: lower linger.ms",
-                it.limit(producer, checkup),
+                "producer {name} waits for batches that linger ({}): lower linger.ms",
+                linger_setting(checkup.client(producer)),
             )))
         }
         Ok(_) => None,

@@ -4,7 +4,7 @@ use super::group_evidence::GroupEvidence;
 use super::{Checkup, Verdict, records_per_second};
 use crate::insight::names;
 use crate::sim::ids::GroupIndex;
-use crate::sim::view::{GroupState, GroupView};
+use crate::sim::view::{GroupState, GroupView, LoopState, ProcessState};
 use crate::text::number::{self, plural};
 
 /// Seconds over which unread records must grow without a break.
@@ -48,11 +48,19 @@ pub(super) fn lag_grows(group: GroupIndex, checkup: &Checkup<'_>) -> Option<Verd
         let partition = names::partition(checkup.config(), it.partition);
         format!(", mostly on {partition}, which only one member can read")
     });
+    let is_processing = |member| {
+        let view = checkup.simulation.consumer(member);
+        view.state == ProcessState::Running
+            && matches!(view.application, LoopState::Processing { .. })
+    };
+    let consumed = if arrived == grown && checkup.simulation.members_of(group).any(is_processing) {
+        format!("none polled for {GROWS_SECONDS} s while the last poll is processed")
+    } else {
+        format!("{} consumed over {GROWS_SECONDS} s", rate(arrived - grown))
+    };
     Some(Verdict::Raised(format!(
-        "group {name} has growing lag: {} produced, {} consumed over {GROWS_SECONDS} s, lag \
-         {}{hot}",
+        "group {name} has growing lag: {} produced, {consumed}, lag {}{hot}",
         rate(arrived),
-        rate(arrived - grown),
         number::count(view.lag().unwrap_or(last.unread)),
     )))
 }

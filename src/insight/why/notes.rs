@@ -5,12 +5,13 @@ use super::Context;
 use crate::insight::events::message::count;
 use crate::insight::warning::{Subject, WarningKind as Kind};
 use crate::insight::{Insight, names};
+use crate::kafka::settings::OffsetReset;
 use crate::sim::Simulation;
 use crate::sim::config::Peer;
 use crate::sim::fact::BrokerState;
 use crate::sim::ids::{BrokerIndex, GroupIndex};
 use crate::sim::time::SimSpan;
-use crate::sim::view::{GroupView, PartitionView};
+use crate::sim::view::{GroupPartitionView, GroupView, PartitionView};
 use crate::text::number::{moment, span};
 
 /// The maximum number of notes from each source.
@@ -122,7 +123,8 @@ pub(crate) fn of_group(group: &GroupView, simulation: &Simulation, insight: &Ins
         let (records, keys) = (count(reads.records, "record"), count(reads.keys, "key"));
         format!("{records} of {keys} read out of order")
     });
-    let texts = [timeout, absent, reordered].into_iter().flatten();
+    let texts = [timeout, absent, context.skipped(group), reordered];
+    let texts = texts.into_iter().flatten();
     texts.map(Note::problem).collect()
 }
 
@@ -149,6 +151,40 @@ impl Context<'_> {
             Some(kind.observe(warning.subject, self.simulation)?.text)
         });
         notes.take(NOTES_MAX).map(Note::problem).collect()
+    }
+
+    /// The offsets that a group has passed over without reading them, and why.
+    fn skipped(self, group: &GroupView) -> Option<String> {
+        let (config, simulation) = (self.config(), self.simulation);
+        let (mut offsets, mut is_added, mut is_deleted) = (0, false, false);
+        for &GroupPartitionView { partition, .. } in &group.partitions {
+            let Some(covered) = simulation.covered_by(group.index, partition) else {
+                continue;
+            };
+            let name = partition.name();
+            if 0 < covered.first && (1..=name.number).contains(&config.partitions_of(name.topic)) {
+                (offsets, is_added) = (offsets + covered.first, true);
+            }
+            offsets += covered.skipped;
+            let log_start = || simulation.partition_state(partition).log_start_offset;
+            is_deleted =
+                is_deleted || (covered.gaps.last()).is_some_and(|gap| gap.start < log_start());
+        }
+        if offsets == 0 {
+            return None;
+        }
+        let member = config.consumers.iter().find(|it| it.group == group.index)?;
+        let reset = match member.settings.offset_reset {
+            OffsetReset::Earliest => " (auto.offset.reset=earliest)",
+            OffsetReset::Latest => " (auto.offset.reset=latest)",
+            OffsetReset::None => "",
+        };
+        let skipped = format!("{} skipped", count(offsets, "offset"));
+        Some(match (is_deleted, is_added) {
+            (true, _) => format!("{skipped} after unread records were deleted{reset}"),
+            (false, true) => format!("{skipped} in added partitions{reset}"),
+            (false, false) => skipped,
+        })
     }
 
     /// Racks of several brokers, none of which is available.
@@ -194,8 +230,7 @@ impl Context<'_> {
         let [former, active] = [former, active].map(|it| names::broker(self.config(), it));
         (is_new && former != active).then(|| {
             Note::history(format!(
-                "the active controller moved from broker {former} to broker {active} at {}, \
-                 which restarted every broker's session",
+                "controller moved from broker {former} to {active} at {}; all sessions restarted",
                 moment(at)
             ))
         })
@@ -216,7 +251,7 @@ impl Context<'_> {
                 let &(down, fenced) = self.insight.history.outages.get(&broker)?;
                 let delay = fenced?.since(down);
                 Some(Note::history(format!(
-                    "broker {} stopped responding at {}; the controller took {} to fence it",
+                    "broker {} stopped responding at {} and was fenced {} later",
                     name(),
                     moment(down),
                     span(delay),

@@ -73,7 +73,7 @@ impl<'a> Consumers<'a> {
             )
         });
         let mut keys: Vec<_> = order.iter().flat_map(|&it| &rows[it]).copied().collect();
-        keys.retain(|&key| scene.shows(Pane::Markers, || line(scene, key).to_string()));
+        keys.retain(|&key| scene.shows(Pane::Markers, || line(scene, key, u16::MAX).to_string()));
         // A group's notes are further lines of its row.
         let with_notes = |&key: &RowKey| {
             let notes = notes_of(scene, key, area.width).into_iter().map(Some);
@@ -85,7 +85,10 @@ impl<'a> Consumers<'a> {
         let pane = Self {
             theme: scene.theme(),
             lines: visible
-                .map(|(key, note)| note.clone().unwrap_or_else(|| line(scene, *key)))
+                .map(|(key, note)| {
+                    note.clone()
+                        .unwrap_or_else(|| line(scene, *key, area.width))
+                })
                 .collect(),
             idle: groups.iter().map(|group| group.idle).sum(),
             lag: lags.iter().sum(),
@@ -146,10 +149,10 @@ fn notes_of(scene: &Scene<'_>, key: RowKey, width: u16) -> Vec<Line<'static>> {
     }
 }
 
-fn line(scene: &Scene<'_>, key: RowKey) -> Line<'static> {
+fn line(scene: &Scene<'_>, key: RowKey, width: u16) -> Line<'static> {
     let groups = scene.session.insight().groups();
     match key {
-        RowKey::Group(group) => group_line(scene, &groups[group.index()]),
+        RowKey::Group(group) => group_line(scene, &groups[group.index()], width),
         RowKey::Consumer(group, member) => member_line(
             scene,
             &groups[group.index()],
@@ -159,7 +162,7 @@ fn line(scene: &Scene<'_>, key: RowKey) -> Line<'static> {
     }
 }
 
-fn group_line(scene: &Scene<'_>, group: &GroupView) -> Line<'static> {
+fn group_line(scene: &Scene<'_>, group: &GroupView, width: u16) -> Line<'static> {
     let styles = scene.theme().styles;
     let (word, style) = match group.state {
         GroupState::Stable => ("stable", styles.tone.good),
@@ -185,9 +188,15 @@ fn group_line(scene: &Scene<'_>, group: &GroupView) -> Line<'static> {
             spans.push(Span::styled(lag, styles.text.plain));
         }
     }
-    let details = details(scene, group).into_iter();
-    spans.extend(details.map(|detail| scene.theme().dim(format!("  {detail}"))));
-    Line::from(spans)
+    let mut line = Line::from(spans);
+    for detail in details(scene, group) {
+        let detail = scene.theme().dim(format!("  {detail}"));
+        if usize::from(width) < line.width() + detail.width() {
+            break;
+        }
+        line.push_span(detail);
+    }
+    line
 }
 
 /// What follows a group's lag, the most important first.
@@ -210,10 +219,8 @@ fn details(scene: &Scene<'_>, group: &GroupView) -> Vec<String> {
             scene.recent(Metric::Group(group.index, GroupFigure::ConsumeRate), window)
     {
         let (reads, arrivals) = (number::rate(reads), number::rate(arrivals));
-        details.push(format!(
-            "{reads} read, {arrivals} written in the last {} s",
-            window.as_seconds()
-        ));
+        details.push(format!("{} s mean: {reads} read", window.as_seconds()));
+        details.push(format!("{arrivals} written"));
     }
     details
 }

@@ -57,10 +57,16 @@ pub(crate) fn ranges(scene: &Scene<'_>) -> Vec<(u16, u16)> {
             .map(|it| (it, it + 1))
             .collect();
     }
-    let services: Vec<_> = producers
-        .iter()
-        .map(|it| names::service(&it.name))
-        .collect();
+    // Names alone would make `linger-0` and `linger-5` instances of one service.
+    let focus = scene.session.simulation().focus();
+    let services = (0..)
+        .map(ProducerIndex)
+        .zip(producers)
+        .map(|(index, producer)| {
+            let table = focus.service_of(index).map(|service| service.name.as_str());
+            table.unwrap_or_else(|| names::service(&producer.name))
+        });
+    let services: Vec<_> = services.collect();
     let mut end = 0;
     let range = |instances: &[&str]| {
         let from = end;

@@ -35,6 +35,8 @@ const GAP: u16 = 3;
 const TRENDS_MAX: usize = 12;
 /// Cells of the current value after a name.
 const VALUE_CELLS: u16 = 11;
+/// Cells of a value such as `12.5 KiB`, with the space before it.
+const VALUE_CELLS_USUAL: u16 = 9;
 
 const OF_TOPIC: [(&str, TopicFigure); 2] = [
     ("records/s", TopicFigure::RecordsInRate),
@@ -54,6 +56,8 @@ const OF_PRODUCER: [(&str, OwnFigure); 4] = [
 /// One metric over time.
 struct Trend {
     name: String,
+    /// Replaces a `name` that does not fit.
+    short_name: Option<String>,
     metric: MetricId,
 }
 
@@ -65,8 +69,17 @@ pub fn draw(scene: &Scene<'_>, pane: Pane, area: Rect, buffer: &mut Buffer) -> u
     }
     let mut trends = trends(scene, pane);
     trends.retain(|trend| trend.series(scene).is_some());
-    trends.truncate(TRENDS_MAX);
-    let areas = chart_areas(area, trends.len() as u16);
+    let mut wanted = trends.len().min(TRENDS_MAX);
+    if pane == Pane::Partitions {
+        // A metric is shown for all topics or for none.
+        let kind = |index: usize| trends.get(index).map(|it| it.metric.definition().name);
+        let is_whole = |&count: &usize| {
+            kind(count) != kind(count - 1) && areas_for_all(area, count as u16).len() == count
+        };
+        wanted = (1..=wanted).rfind(is_whole).unwrap_or(0);
+    }
+    trends.truncate(wanted);
+    let areas = areas_for_all(area, wanted as u16);
     let compare = matches!(pane, Pane::Cluster | Pane::Partitions);
     draw_all(scene, &trends, compare, &areas, buffer);
     areas.len() as u16
@@ -90,18 +103,31 @@ fn draw_all(
             .fold(0.0, f64::max)
     };
     let peaks: Vec<f64> = trends.iter().zip(areas).map(peak).collect();
-    let names: Vec<_> = trends
-        .iter()
-        .take(areas.len())
-        .map(|it| text::visible(&it.name))
-        .collect();
+    let Some(&first) = areas.first() else {
+        return;
+    };
+    let shown = &trends[..areas.len().min(trends.len())];
+    let values: Vec<_> = shown.iter().map(|trend| trend.now(scene)).collect();
+    // The width of a value changes, so the choice of names does not depend on it.
+    let beside_value = match first.height {
+        1 => first.width / 2,
+        _ => first.width - VALUE_CELLS_USUAL,
+    };
+    let is_cut = shown.iter().any(|it| beside_value < text::width(&it.name));
+    let names = shown.iter().map(|trend| {
+        let short = trend.short_name.as_ref().filter(|_| is_cut);
+        text::visible(short.unwrap_or(&trend.name))
+    });
+    let names: Vec<_> = names.collect();
     let widest = text::widest(names.iter().map(AsRef::as_ref));
-    let cells = areas
-        .first()
-        .map_or(0, |chart_area| match chart_area.height {
-            1 => widest.min(chart_area.width / 2),
-            _ => chart_area.width - VALUE_CELLS,
-        });
+    let is_value_below = beside_value < widest && HEIGHT_MIN < first.height;
+    let cells = match first.height {
+        1 => widest.min(beside_value),
+        _ if is_value_below => first.width,
+        _ => first
+            .width
+            .saturating_sub(1 + text::widest(values.iter().map(String::as_str))),
+    };
     let theme = scene.theme();
     let shortener = Shortener::of(
         names.iter().map(AsRef::as_ref),
@@ -119,16 +145,26 @@ fn draw_all(
         if chart_area.height == 1 {
             trend.draw_line(scene, (top, cells), chart_area, buffer);
         } else {
+            let (x, y) = if is_value_below { (0, 1) } else { (end + 1, 0) };
             text::put(
                 buffer,
                 chart_area,
-                (end + 1, 0),
-                &trend.now(scene),
+                (x, y),
+                &values[index],
                 theme.styles.text.strong,
             );
-            trend.draw_chart(scene, top, below(chart_area, 1), buffer);
+            trend.draw_chart(scene, top, below(chart_area, y + 1), buffer);
         }
     }
+}
+
+/// Like [`chart_areas`], but with one line for each trend if only that shows them all.
+fn areas_for_all(area: Rect, wanted: u16) -> Vec<Rect> {
+    let charts = chart_areas(area, wanted);
+    if charts.len() < wanted.into() && wanted <= area.height {
+        return area.rows().take(wanted.into()).collect();
+    }
+    charts
 }
 
 /// Areas for up to `wanted` trends, stacked in preference to side by side, to keep time axes wide.
@@ -162,14 +198,15 @@ fn trends(scene: &Scene<'_>, pane: Pane) -> Vec<Trend> {
         let name = format!("{of} {what}");
         trends.push(Trend {
             name,
+            short_name: None,
             metric: metric.into(),
         });
     };
     match (pane, scene.producer()) {
         (Pane::Partitions, _) => {
-            for topic in config.topic_indices() {
-                let name = names::topic(config, topic);
-                for (what, kind) in OF_TOPIC {
+            for (what, kind) in OF_TOPIC {
+                for topic in config.topic_indices() {
+                    let name = names::topic(config, topic);
                     add(name, what, Metric::Topic(topic, kind));
                 }
             }

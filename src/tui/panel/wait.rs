@@ -123,6 +123,8 @@ const SHARE_WARNED: f64 = 0.1;
 pub(super) const TRUTH_SPAN: SimSpan = SimSpan::from_seconds(1);
 /// A wait at least this long is shown individually.
 const LONG_WAIT: SimSpan = SimSpan::from_seconds(1);
+/// From this share of thread time on, waits are not called intermittent.
+const CONSTANT_SHARE: f64 = 0.9;
 /// The width of the vertical axis' labels, which have two decimals.
 pub(super) const LABEL_CELLS: u16 = 4;
 
@@ -365,6 +367,8 @@ impl Wait<'_> {
             (Some(truth), Some(rates)) if truth > 0.0 => {
                 let waits = if width < 48 {
                     "waits"
+                } else if CONSTANT_SHARE <= truth {
+                    "constant waits"
                 } else {
                     "intermittent waits"
                 };

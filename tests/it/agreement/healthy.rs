@@ -46,10 +46,12 @@ fn flags(run: &mut Run) -> Vec<String> {
         let mut buffer = Buffer::empty(area);
         let _cursor = run.draw(&mut buffer);
         for (y, line) in (0..).zip(text::of_buffer(&buffer).lines()) {
+            // On a consumer's lane in the log view, the triangle is its position.
+            let is_lane = pane == Pane::Markers && line.starts_with('│') && line.contains("───");
             let is_flag = |x| {
                 let cell = &buffer[(x, y)];
                 let is_word = cell.symbol().contains(char::is_lowercase);
-                cell.symbol() == "▲"
+                (cell.symbol() == "▲" && !is_lane)
                     || (is_word && [tone.warn.fg, tone.bad.fg].contains(&Some(cell.fg)))
             };
             // There, the triangle is the last stable offset, and the colour an open transaction.
@@ -127,7 +129,8 @@ fn an_even_load_without_faults_raises_no_flag() {
     assert!(problems.is_empty(), "{problems:#?}");
 }
 
-/// Whether every client has delivered its load promptly and evenly, judged by the engine's state.
+/// Whether every client has delivered its load promptly and evenly, and the followers have copied
+/// it, judged by the engine's state.
 fn is_healthy(session: &Session) -> bool {
     let (simulation, insight) = (session.simulation(), session.insight());
     let is_prompt = insight.producers().iter().all(|view| {
@@ -154,7 +157,10 @@ fn is_healthy(session: &Session) -> bool {
         };
         group.state == GroupState::Stable && group.idle == 0 && group.partitions.iter().all(read)
     });
-    is_prompt && is_even && is_read
+    let is_replicated = partitions
+        .iter()
+        .all(|it| it.high_watermark * 100 >= it.log_end_offset * 98);
+    is_prompt && is_even && is_read && is_replicated
 }
 
 #[test]

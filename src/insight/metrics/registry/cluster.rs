@@ -206,13 +206,13 @@ table! {
     /// A topic metric.
     released TopicFigure {
         RecordsIn "kdrill-records-in" Records
-            "Total records appended."
+            "Total records appended, including transaction markers."
             => value(|run, &topic| Some(sum(run, topic, |it| it.records_in)));
         BytesIn "kdrill-bytes-in" Bytes
             "Total bytes appended."
             => value(|run, &topic| Some(sum(run, topic, |it| it.bytes_in)));
         RecordsInRate "kdrill-records-in-rate" RecordsPerSecond
-            "Records appended over the last second."
+            "Records appended over the last second, including transaction markers."
             => rate(|run, &topic| Some(sum(run, topic, |it| it.records_in)));
         BytesInRate "kdrill-bytes-in-rate" BytesPerSecond
             "Bytes appended over the last second."
@@ -254,13 +254,13 @@ table! {
     /// A partition metric.
     released PartitionFigure {
         RecordsIn "kdrill-records-in" Records
-            "Total records appended."
+            "Total records appended, including transaction markers."
             => value(|_, it| Some(it.records_in as f64));
         BytesIn "kdrill-bytes-in" Bytes
             "Total bytes appended."
             => value(|_, it| Some(it.bytes_in as f64));
         RecordsInRate "kdrill-records-in-rate" RecordsPerSecond
-            "Records appended over the last second."
+            "Records appended over the last second, including transaction markers."
             => rate(|_, it| Some(it.records_in as f64));
         BytesInRate "kdrill-bytes-in-rate" BytesPerSecond
             "Bytes appended over the last second."

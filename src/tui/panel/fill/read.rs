@@ -189,7 +189,7 @@ fn outlook(scene: &Scene<'_>, producer: ProducerIndex, buffer: &BufferView) -> O
     let waited = scene.recent(Metric::own(producer, OwnFigure::TrueWaitShare), FULL_GRACE);
     let no_batch_fits = buffer.available_bytes < u64::from(settings.batch_size);
     if no_batch_fits || buffer.waiting_threads > 0 || waited.is_some_and(|share| share > 0.0) {
-        return full_since(scene, producer);
+        return full_since(scene, producer, settings.batch_size.into());
     }
     // A buffer of young batches only fluctuates.
     let age_min = (client.linger() + BACKED_UP).min(OUTLOOK_SPAN);
@@ -232,10 +232,23 @@ fn outlook(scene: &Scene<'_>, producer: ProducerIndex, buffer: &BufferView) -> O
     }
 }
 
-/// The start of the pool's latest period of exhaustion, from the event log.
-fn full_since(scene: &Scene<'_>, producer: ProducerIndex) -> Outlook {
+/// The start of the pool's latest period of exhaustion, from the event log. Periods count as one
+/// if no batch of `batch_bytes` fitted between them.
+fn full_since(scene: &Scene<'_>, producer: ProducerIndex, batch_bytes: f64) -> Outlook {
     let exhausted = Fact::PoolExhausted { producer };
-    let mut entries = scene.session.insight().log().entries().rev();
-    let latest = entries.find(|entry| entry.first.fact == exhausted);
-    Outlook::FullSince(latest.map_or(SimTime::ZERO, |entry| entry.first.at))
+    let insight = scene.session.insight();
+    let available = insight.client_series(producer, ProducerMetric::BufferAvailableBytes);
+    let has_stayed_full = |&since: &SimTime| {
+        available.is_some_and(|series| {
+            let buckets = series.columns(since + series.bucket_span().times(2), scene.now(), 1);
+            buckets
+                .iter()
+                .all(|bucket| !bucket.is_empty() && bucket.max < batch_bytes)
+        })
+    };
+    let entries = insight.log().entries().rev();
+    let entries = entries.filter(|entry| entry.first.fact == exhausted);
+    let mut starts = entries.map(|entry| entry.first.at);
+    let latest = starts.next().unwrap_or(SimTime::ZERO);
+    Outlook::FullSince(starts.take_while(has_stayed_full).last().unwrap_or(latest))
 }

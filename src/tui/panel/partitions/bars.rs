@@ -57,7 +57,7 @@ impl Fill {
     }
 }
 
-pub(super) const fn mean_glyph(theme: &Theme) -> &'static str {
+const fn mean_glyph(theme: &Theme) -> &'static str {
     match theme.charset {
         Charset::Unicode => "╎",
         Charset::Ascii => "|",
@@ -141,8 +141,14 @@ impl BarTable {
         if let Some((label, x)) =
             (self.mean_label.as_ref()).zip(self.rows.first().and_then(mean_cell))
         {
+            let (glyph, cells) = (mean_glyph(theme), text::width(label) + 1);
+            let (x, label) = if x + cells < area.width {
+                (x, format!("{glyph} {label}"))
+            } else {
+                (x.saturating_sub(cells), format!("{label} {glyph}"))
+            };
             let x = x.max(end + 2 * u16::from(end > 0));
-            text::put(buffer, area, (x, 0), label, theme.styles.text.heading);
+            text::put(buffer, area, (x, 0), &label, theme.styles.text.heading);
         }
         let segments = self.rows.iter().flat_map(|row| &row.segments);
         let rest = segments.last().map_or(Fill::Whole, |_| Fill::Rest);

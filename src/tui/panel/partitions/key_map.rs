@@ -35,6 +35,8 @@ const KEY_CELLS_MAX: u16 = 24;
 const CELL_CELLS_MAX: u16 = 24;
 /// The cells that the headings leave to the notes, if they can.
 const NOTE_CELLS_MIN: u16 = 24;
+/// With fewer cells left for the notes, the gaps between columns shrink.
+const HEADLINE_CELLS: usize = 10;
 const GAP: u16 = 3;
 
 #[derive(Debug)]
@@ -196,7 +198,14 @@ impl<'a> KeyMap<'a> {
             .iter()
             .fold(NOTE_CELLS_MIN, |sum, it| sum.saturating_add(*it));
         let headings = if total <= width { long } else { short };
-        let widths = widths(&headings);
+        let mut widths = widths(&headings);
+        if usize::from(width)
+            < widths.iter().map(|&it| usize::from(it)).sum::<usize>() + HEADLINE_CELLS
+        {
+            for cells in &mut widths {
+                *cells -= 1;
+            }
+        }
         let line = |texts: &[String], style| -> Line<'static> {
             let padded = |(text, cells): (&String, &u16)| {
                 let padding = " ".repeat((cells - text::width(text)).into());

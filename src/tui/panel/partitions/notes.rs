@@ -8,12 +8,14 @@ use ratatui::style::Style;
 
 use super::segments::service;
 use crate::compact::Sort;
+use crate::insight::events::message::count;
 use crate::insight::metrics::reading::of_topic;
 use crate::insight::names;
-use crate::insight::placing::{Placer, placers};
+use crate::insight::placing::{Placer, Placing, placers};
 use crate::insight::skew::load::{Hot, Reason, unaware_producer};
 use crate::insight::skew::{self, FLAG_FACTOR};
 use crate::kafka::config::shown;
+use crate::kafka::settings::PartitionerClass;
 use crate::sim::ids::{BrokerIndex, TopicIndex};
 use crate::sim::view::PartitionView;
 use crate::text::number;
@@ -28,7 +30,7 @@ const QUEUE_BYTES_MIN: u64 = 64 << 10;
 /// Only this many of a topic's hot partitions get a cause, which takes a pass over all keys.
 const CAUSES_MAX: usize = 3;
 /// The traits of a load that come before its settings.
-const FIXED_TRAITS: usize = 3;
+const FIXED_TRAITS: usize = 4;
 /// More topics than this are no comparison.
 pub(super) const COMPARED_TOPICS_MAX: usize = 8;
 
@@ -75,6 +77,10 @@ impl Note {
         self.text.insert_str(start, &name);
         self.short += name.len();
         self
+    }
+
+    pub(super) const fn has_detail(&self) -> bool {
+        self.short < self.text.len()
     }
 
     /// The whole text if it fits into `cells`, and otherwise the headline.
@@ -148,7 +154,9 @@ impl<'a> Notes<'a> {
             return Some(Note::new(theme, Tone::Failure, &headline, None));
         }
         if let Some(rank) = hot.iter().position(|it| it.partition == view.index) {
-            let headline = format!("{:.1}{} mean", hot[rank].factor, theme.glyphs.times);
+            // The bar shows the last second, whose multiple can differ.
+            let (factor, window) = (hot[rank].factor, hot[rank].window_brief());
+            let headline = format!("{factor:.1}{} mean {window}", theme.glyphs.times);
             let is_explained = rank < CAUSES_MAX && !scene.is_secret();
             let cause = is_explained.then(|| self.cause(&hot[rank], view));
             return Some(Note::new(theme, Tone::Warning, &headline, cause));
@@ -180,10 +188,18 @@ impl<'a> Notes<'a> {
         let slow = (self.slow_brokers).get_or_init(|| skew::slow_brokers(simulation));
         let cause = skew::slow_leader(simulation, view, slow).filter(|_| !scene.is_secret());
         let cause = cause.map(|cause| cause.words(scene.config()));
-        let (tone, headline) = if is_backed_up(view, partitions) {
+        let is_avoided = || {
+            let mut loads = placers(scene.config(), view.topic);
+            cause.is_some() && loads.all(|load| adapts(load.current(simulation), partitions))
+        };
+        let flows = |other: &PartitionView| other.queued_batches < QUEUE_BATCHES_MIN;
+        let (tone, headline) = if is_backed_up(view, partitions) && !is_avoided() {
             (Tone::Warning, "backlog")
+        } else if cause.is_none() {
+            return None;
+        } else if partitions.iter().any(|it| flows(it) && it.records_in > 0) {
+            (Tone::Remark, "overtaken by other partitions")
         } else {
-            cause.as_ref()?;
             (Tone::Remark, "queued")
         };
         Some(Note::new(scene.theme(), tone, headline, cause))
@@ -197,6 +213,14 @@ impl<'a> Notes<'a> {
         let headline = format!("not yet in the metadata of {name}");
         Some(Note::new(scene.theme(), Tone::Remark, &headline, None))
     }
+}
+
+/// Whether a load's partitioner steers records away from long queues, which bounds them.
+fn adapts(load: Placer<'_>, partitions: &[PartitionView]) -> bool {
+    let is_adaptive = matches!(load.placing, Placing::Java(settings)
+        if settings.adaptive && settings.class == PartitionerClass::BuiltIn);
+    let partition = (load.placing).place(load.first_key(), partitions.len() as u32);
+    is_adaptive && partition.is_none() && load.load.replay.is_none()
 }
 
 /// The acknowledged records that a partition has lost.
@@ -235,7 +259,7 @@ pub(super) fn differences(scene: &Scene<'_>, topics: &[TopicIndex]) -> Vec<Optio
     all.iter().map(differing).collect()
 }
 
-/// A load's keys, partitioner, client and settings.
+/// A load's partition count, keys, partitioner, client and settings.
 fn traits(scene: &Scene<'_>, load: Placer<'_>) -> Vec<String> {
     /// Settings that the partitioner's name covers, or that only identify a client.
     const OMITTED: [&str; 6] = [
@@ -261,7 +285,11 @@ fn traits(scene: &Scene<'_>, load: Placer<'_>) -> Vec<String> {
         Some(_) => "keyed",
     };
     let library = client.java().map_or("librdkafka", |_| "Java");
-    let words: [_; FIXED_TRAITS] = [keys, load.placing.method(key), library];
+    let partitions = count(
+        simulation.partitions_of(load.load.topic).into(),
+        "partition",
+    );
+    let words: [&str; FIXED_TRAITS] = [&partitions, keys, load.placing.method(key), library];
     let given = simulation.client_properties(load.producer).iter();
     let given = given.filter(|(key, _)| !OMITTED.iter().any(|it| key.starts_with(it)));
     let settings = given.map(|(key, value)| match key.as_str() {

@@ -20,6 +20,7 @@ use crate::sim::ids::TopicIndex;
 use crate::sim::view::PartitionView;
 use crate::tui::panel::list;
 use crate::tui::render::scene::Scene;
+use crate::tui::state::listing::Order;
 use crate::tui::state::pane::Pane;
 use crate::tui::state::view::selection::RowKey;
 use crate::tui::style::text;
@@ -76,6 +77,10 @@ impl<'a> Partitions<'a> {
                 }
                 Role::Secondary => 0,
             };
+            if role == Role::Secondary || scene.model.orders[PANE.index()] == Order::default() {
+                let worst = order.len().min(height.into());
+                group_by_topic(&mut order[..worst], views);
+            }
             let indices = &order[first..order.len().min(first + usize::from(height))];
             if built.is_empty() || !built.starts_with(indices) {
                 let loads = &loads;
@@ -141,7 +146,7 @@ impl<'a> Partitions<'a> {
         self.table = table::build(scene, &mut self.rows, visible, &mut segments, area.width);
         let rows = visible.indices.iter().zip(&self.table.rows);
         let notes = rows.filter_map(|(&index, row)| Some((index, row.note.as_ref()?)));
-        let flagged = notes.filter(|(_, note)| note.tone > Tone::Remark);
+        let flagged = notes.filter(|(_, note)| note.tone > Tone::Remark || note.has_detail());
         let fullest = |index: usize| {
             self.spread
                 .is_some_and(|it| it.fullest == visible.views[index].index)
@@ -188,6 +193,14 @@ impl<'a> Partitions<'a> {
         }
         self.footer.extend(lines);
     }
+}
+
+/// Brings the rows of each topic together, at the place of its first.
+fn group_by_topic(order: &mut [usize], views: &[PartitionView]) {
+    let mut topics: Vec<_> = order.iter().map(|&index| views[index].topic).collect();
+    topics.dedup();
+    order
+        .stable_sort_by_cached_key(|&index| topics.iter().position(|&it| it == views[index].topic));
 }
 
 /// What a load was measured over: its window, and its topic if `views` are of several.

@@ -2,12 +2,14 @@
 //! otherwise by hot key.
 //!
 //! The engine counts neither per second. A producer's segment is its share of all records that the
-//! partition has stored. A key's is estimated from its share of all records sent.
+//! partition has stored, scaled by its current rate. A key's is estimated from its share of all
+//! records sent.
 
 use ratatui::text::Line;
 
 use super::bars::{Fill, SEGMENTS_MAX};
 use crate::compact::Sort;
+use crate::insight::metrics::metric::{Metric, OwnFigure};
 use crate::insight::names;
 use crate::insight::placing::{Placer, Placing, placers};
 use crate::insight::skew::FLAG_FACTOR;
@@ -57,8 +59,10 @@ pub(super) struct Segments<'a> {
     kinds: Kinds,
     /// Whether some records belong to no segment.
     has_rest: bool,
-    /// What the legend says about uneven keys of which none is hot.
+    /// What the legend says about keys if no bar is divided.
     remark: Option<String>,
+    /// Whether the bars are records so far, and not rates.
+    pub(super) shows_totals: bool,
 }
 
 /// The name of a producer, or of all instances of its table.
@@ -83,6 +87,7 @@ impl<'a> Segments<'a> {
             kinds: Kinds::default(),
             has_rest: false,
             remark: None,
+            shows_totals: false,
         }
     }
 
@@ -102,6 +107,16 @@ impl<'a> Segments<'a> {
             }
             self.kinds.has_producers = true;
             return Division::ByProducer;
+        }
+        let is_keyless =
+            |load: &Placer<'_>| load.first_key().is_none() && load.load.replay.is_none();
+        let is_alone = scene.config().topics.len() == 1 && partitions.len() > 1;
+        if is_alone && !scene.is_secret() && !scene.is_scripted() && loads.iter().all(is_keyless) {
+            let method = first
+                .current(scene.session.simulation())
+                .placing
+                .method(None);
+            self.remark = Some(format!("records have no key; partitioning: {method}"));
         }
         let is_uneven = |load: &Placer<'_>| {
             let keys = &load.load.keys;
@@ -200,21 +215,38 @@ impl<'a> Segments<'a> {
                 here.map(|key| (key.fill, key.share / share)).collect()
             }
             Division::ByProducer => {
-                let (mut sums, mut total) = ([0; SEGMENTS_MAX], 0);
+                let (mut sums, mut total) = ([0.0; SEGMENTS_MAX], 0.0);
                 let ledger = self.scene.session.insight().ledger();
                 for (producer, records) in ledger.stored_by_producer(view.index) {
                     let name = service(self.scene, producer);
+                    let records = records as f64 * self.weight(producer);
                     if let Some(index) = self.labels.iter().position(|(it, _)| it == name) {
                         sums[index] += records;
                     }
                     total += records;
                 }
-                let segment =
-                    |(index, sum)| (Fill::Segment(index), sum as f64 / total.max(1) as f64);
+                let total = f64::max(total, f64::MIN_POSITIVE);
+                let segment = |(index, sum): (usize, f64)| (Fill::Segment(index), sum / total);
                 sums.into_iter().enumerate().map(segment).collect()
             }
             Division::ByKey(_) | Division::None => Vec::new(),
         }
+    }
+
+    /// What each of a producer's stored records adds to a bar; 0 in a rate if it has stopped.
+    fn weight(&self, producer: ProducerIndex) -> f64 {
+        if self.shows_totals {
+            return 1.0;
+        }
+        let (insight, index) = (self.scene.session.insight(), producer.index());
+        let acked = self.scene.last(Metric::own(producer, OwnFigure::AckRate));
+        let sent = || Some(insight.sampler().pressure().loads.get(index)?.send_rate);
+        let rate = acked.filter(|rate| rate.is_finite()).or_else(sent);
+        let total = insight
+            .producers()
+            .get(index)
+            .map(|it| it.totals.records_acked);
+        rate.unwrap_or(0.0) / total.unwrap_or(0).max(1) as f64
     }
 
     /// The legend in lines of `width` cells; empty if no bar is divided.
@@ -223,7 +255,8 @@ impl<'a> Segments<'a> {
         let ((lead, subject), rest) = match (self.kinds.has_keys, self.kinds.has_producers) {
             (false, false) => return self.remark.iter().map(|it| theme.dim(it).into()).collect(),
             (true, false) => (("estimated", "by key:"), "other keys"),
-            (false, true) => (("by producer,", "of all records so far:"), "others"),
+            (false, true) if self.shows_totals => (("by", "producer:"), "others"),
+            (false, true) => (("estimated", "by producer:"), "others"),
             (true, true) => (("estimated", "by key or producer:"), "others"),
         };
         let item = |fill: Fill, label: &str| {

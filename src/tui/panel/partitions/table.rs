@@ -74,6 +74,7 @@ pub(super) fn build<'a>(
         _ if shows_totals => row.records_total as f64,
         rate => rate.unwrap_or(0.0),
     };
+    segments.shows_totals = shows_totals;
     let mut topics = topics(scene, rows, visible, segments, &value);
     let (fields, columns) = columns(scene, rows, visible, (&topics, shows_totals), width);
     if fields.contains(&Field::History) {
@@ -105,7 +106,6 @@ pub(super) fn build<'a>(
         })
     };
     let bar_rows = visible.indices.iter().filter_map(bar_row).collect();
-    let glyph = bars::mean_glyph(theme);
     BarTable {
         columns,
         rows: bar_rows,
@@ -116,11 +116,9 @@ pub(super) fn build<'a>(
         },
         has_markers: has_markers(scene, visible.indices.iter().map(|&it| &visible.views[it])),
         mean_label: match &topics[..] {
-            [topic] if shows_totals => topic.mean().map(|_| format!("{glyph} mean")),
-            [topic] => topic
-                .mean()
-                .map(|it| format!("{glyph} mean {}", number::rate(it))),
-            _ => Some(format!("{glyph} mean of its topic")),
+            [topic] if shows_totals => topic.mean().map(|_| "mean".to_owned()),
+            [topic] => topic.mean().map(|it| format!("mean {}", number::rate(it))),
+            _ => Some("mean of its topic".to_owned()),
         },
         largest: rows.iter().map(value).fold(0.0, f64::max),
     }

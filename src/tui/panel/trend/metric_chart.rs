@@ -3,7 +3,7 @@
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
-use super::{Trend, WIDTH_MIN, chart_areas, draw_all};
+use super::{Trend, WIDTH_MIN, areas_for_all, draw_all};
 use crate::compact::Sort;
 use crate::insight::metrics::MetricId;
 use crate::insight::metrics::metric::{Metric, ProducerFigure};
@@ -32,13 +32,17 @@ pub(crate) fn draw(scene: &Scene<'_>, metrics: &[MetricId], area: Rect, buffer: 
         let note = text::fit(&note, area.width, scene.theme().glyphs.ellipsis);
         text::put(buffer, whole, (0, area.height), &note, dim);
     }
-    let trend = |&metric: &MetricId| Trend {
-        name: metric.path(scene.config()),
-        metric,
+    let trend = |&metric: &MetricId| {
+        let name = metric.path(scene.config());
+        Trend {
+            short_name: short_name(&name, metric.definition().name),
+            name,
+            metric,
+        }
     };
     let mut trends: Vec<_> = metrics.iter().map(trend).collect();
     let wanted = u16::try_from(trends.len()).unwrap_or(u16::MAX);
-    if chart_areas(area, wanted).len() < trends.len() {
+    if areas_for_all(area, wanted).len() < trends.len() {
         let peak = |trend: &Trend| {
             trend
                 .series(scene)
@@ -47,13 +51,25 @@ pub(crate) fn draw(scene: &Scene<'_>, metrics: &[MetricId], area: Rect, buffer: 
         trends.stable_sort_by(|a, b| peak(b).total_cmp(&peak(a)));
         let whole = area;
         area.height -= 1;
-        let hidden = trends.len().saturating_sub(chart_areas(area, wanted).len());
+        let hidden = trends
+            .len()
+            .saturating_sub(areas_for_all(area, wanted).len());
         if hidden > 0 {
             let note = format!("{hidden} more not shown; highest peaks first");
             text::put(buffer, whole, (0, area.height), &note, dim);
         }
     }
-    draw_all(scene, &trends, true, &chart_areas(area, wanted), buffer);
+    draw_all(scene, &trends, true, &areas_for_all(area, wanted), buffer);
+}
+
+/// `app ack-rate` for the path `producer.app.kdrill-ack-rate`, which ends with `name`.
+fn short_name(path: &str, name: &str) -> Option<String> {
+    let subject = path.strip_suffix(name)?.strip_suffix('.')?;
+    let mut kinds = ["producer.", "topic.", "group."].into_iter();
+    let subject = kinds
+        .find_map(|kind| subject.strip_prefix(kind))
+        .unwrap_or(subject);
+    Some(format!("{subject} {}", name.trim_start_matches("kdrill-")))
 }
 
 /// Explains a Java client's rate, if the chart includes the time in which its windows fill.
