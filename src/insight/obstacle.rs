@@ -447,7 +447,7 @@ pub(super) fn slow_broker(broker: BrokerIndex, simulation: &Simulation) -> Optio
 }
 
 /// Whether a command has changed the disk's configured rate.
-fn is_disk_slowed(broker: BrokerIndex, simulation: &Simulation) -> bool {
+pub(crate) fn is_disk_slowed(broker: BrokerIndex, simulation: &Simulation) -> bool {
     simulation.disk_rate(broker) != simulation.config().brokers[broker.index()].append_rate
 }
 

@@ -42,7 +42,7 @@ const WORDINGS: [[&str; 3]; 16] = [
     ["too few in-sync", "is under min ISR", "is under min ISR"],
     ["for replicas", "for followers", "acks=all waits for"],
     [
-        "slow disk on",
+        "(slow disk|disk at its write limit) on",
         "disks? of .* the bottleneck",
         "disk write backlog",
     ],

@@ -38,15 +38,11 @@ fn assert_in_order(text: &str, parts: &str) {
 fn the_timeline_shows_a_takeover_in_every_lane() {
     for size in ["80x24", "200x55"] {
         let screen = shot(&format!("zombie --at 42s --pane markers --size {size}"));
-        assert_in_order(row(&screen, "a"), "I B ● paused A F ✗ fenced");
-        assert_in_order(row(&screen, "b"), "I B ● C idle");
-        assert_in_order(
-            row(&screen, "coordinator"),
-            "B open P A I P C CompleteCommit",
-        );
-        // The log starts at 40 and gets two records and two markers.
-        assert_in_order(row(&screen, "fares-2"), "● LSO<HW A ● C LSO=HW 44");
-        for key in ["F FENCED", "A ABORT", "C COMMIT", "P prepare", "● write"] {
+        assert_in_order(row(&screen, "a"), "● paused ABORT FENCED error fenced by b");
+        assert_in_order(row(&screen, "b"), "init ● COMMIT idle");
+        assert_in_order(row(&screen, "txn.id fares"), "open ABORT COMMIT committed");
+        assert_in_order(row(&screen, "fares-2"), "● ░ ABORT ● COMMIT not blocked");
+        for key in ["━ open", "╌ paused", "░ blocks read_committed", "● write"] {
             assert!(screen.contains(key), "{key}\n{screen}");
         }
     }
@@ -57,8 +53,10 @@ fn an_open_transaction_holds_the_last_stable_offset_in_ascii() {
     let screen = shot("zombie --at 20s --pane markers --ascii --colors none");
     assert_in_order(
         row(&screen, "fares-2"),
-        "o ## LSO<HW ## lag 1, LSO 40, HW 41",
+        "* ## blocks read_committed ## blocked, 1 offset behind",
     );
+    // The log starts at 40.
+    assert!(screen.contains("is blocked at offset 40"), "{screen}");
     assert!(row(&screen, "b").contains("not started"), "{screen}");
 }
 
@@ -102,13 +100,14 @@ fn a_producer_without_a_client_has_no_axis() {
 fn frequent_commits_are_folded_and_counted() {
     // 200 transactions of one record and one marker each.
     let screen = shot("marker-cost --at 10s --pane markers");
-    assert_in_order(row(&screen, "each-0"), "cccccccc LSO=HW 400, 200 committed");
+    assert_in_order(row(&screen, "each-0"), "✓✓✓✓ commits ✓✓✓✓ 200 commits");
 }
 
 #[test]
 fn the_first_page_has_the_worst_lane_of_each_kind() {
     let screen = shot("shard-ids --at 15s --pane markers --size 80x24");
-    assert_in_order(&screen, "shard-3 exited shard-0 fares-3 A fares-0 LSO more");
+    assert_in_order(&screen, "shard-3 crashed shard-0 fares-3 ABORT more");
+    assert_in_order(row(&screen, "fares-0"), "ABORT 1 abort");
 }
 
 #[test]
@@ -134,5 +133,29 @@ fn lingering_batches_of_many_producers_are_not_flagged() {
 #[test]
 fn the_sum_of_a_narrow_ledger_wraps() {
     let screen = shot("stalled-fleet --at 80s --size 200x55");
-    assert!(screen.contains("│ + failed 0   unsent "), "{screen}");
+    let (_, ledger) = screen.split_once("9 Ledger").expect("the ledger");
+    assert_in_order(ledger, "sent = acknowledged \n + failed");
+    assert!(
+        ledger.contains("│ + ") && ledger.contains("+ pending"),
+        "{screen}"
+    );
+}
+
+#[test]
+fn the_timeline_agrees_with_itself() {
+    for (arguments, parts) in [
+        ("hanging-lost-state --at 17.5s", "1 hanging payer hanging"),
+        (
+            "three-blocks --at 13s",
+            "lost open txn.id lost partition yet",
+        ),
+        ("zombie-tv1 --at 2s", "version 1 open"),
+        ("shared-id --at 3s", "replica-1 exited on error replica-2"),
+    ] {
+        assert_in_order(&shot(&format!("{arguments} --pane markers")), parts);
+    }
+    assert!(!shot("zombie --at 2s --pane markers").contains("version 1"));
+    let screen = shot("marker-cost --at key --size 80x24");
+    let lane = screen.lines().find(|line| line.contains("txn.id fares-e"));
+    assert!(lane.is_some_and(|lane| !lane.contains("━··")), "{screen}");
 }

@@ -141,7 +141,45 @@ fn a_thin_layer_stays_thin_and_idle_partitions_have_no_share() {
     let bottom = line(&stage, " 0┤");
     let area = bottom.split_once(" 0┤").unwrap().1;
     assert!(area.contains("▂▂▂▂") && !area.contains('█'), "{bottom}");
-    assert!(!line(&stage, "events-0     1").contains('━'));
+    let load = line(&stage, "▲ backlog");
+    let (_, rate) = load.rsplit_once(" 0 ").expect("no records per second");
+    assert!(rate.trim_start().starts_with("▲ backlog"), "{load}");
+}
+
+#[test]
+fn a_disk_at_its_configured_rate_is_not_called_slow() {
+    let stage = Stage::new("slow-intake", SIZE).at(8.0).lacks("slow disk");
+    let stage = stage.shows("▲disk busy").shows("disk at its write limit");
+    stage.shows("the application slows to 50% while bufferpool-wait-ratio > 0.1");
+}
+
+#[test]
+fn a_growing_backlog_is_never_said_to_have_no_bottleneck() {
+    Stage::new("bulk-backfill", SIZE)
+        .at(2.0)
+        .type_in("1e")
+        .lacks("no bottleneck");
+}
+
+#[test]
+fn every_pane_counts_an_error_and_the_unpolled_reports_alike() {
+    let stage = Stage::new("acl-removed", SIZE).at(13.0);
+    let failed = stage.run.session.insight().ledger().total().failed;
+    stage.type_in("1e").shows(&format!("×{failed}"));
+    let stage = Stage::new("queue-full", SIZE).at(1.0).type_in("1e");
+    let screen = stage.text();
+    let reports = regex::Regex::new(r"([\d,]+) (to poll|reports awaiting|delivery reports)");
+    let reports = reports.unwrap();
+    let counts: Vec<_> = reports.captures_iter(&screen).collect();
+    assert!(counts.iter().all(|it| it[1] == counts[0][1]), "{screen}");
+}
+
+#[test]
+fn the_end_of_a_planned_stop_or_failed_start_is_no_further_failure() {
+    let stage = after("java", "broker stop 2", unicode()).type_in("7e");
+    stage.shows("is in controlled shutdown").lacks("is fenced");
+    let stage = Stage::new("bootstrap-dns", SIZE).at(16.0).type_in("7e");
+    stage.shows("abandoned at exit").lacks("empty buffer");
 }
 
 #[test]

@@ -3,6 +3,8 @@
 use crossterm::event::KeyCode;
 use kdrill::tui::number::count;
 use kdrill::tui::pane::Pane;
+use kdrill::tui::settings::Settings;
+use kdrill::tui::theme::{Charset, Colors};
 use kdrill::tui::{draw, panel, text};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -261,4 +263,73 @@ fn every_size_and_zoom_level_can_be_drawn() {
             }
         }
     }
+}
+
+#[test]
+fn a_label_leaves_the_end_of_a_bar_in_place() {
+    let pane = drawn(&opened("acks-1-loss", 2.2), 76, 12);
+    let end = |name: &str| {
+        let line = pane.lines().find(|line| line.contains(name)).unwrap();
+        let bar = line.chars().enumerate().filter(|it| "━┅".contains(it.1));
+        bar.last().unwrap().0
+    };
+    // The followers lack about 100 of 2,200 records, on an axis of 45 cells.
+    assert!(pane.contains("behind"), "{pane}");
+    assert!(end("broker 1") - end("broker 2") <= 3, "{pane}");
+}
+
+#[test]
+fn the_view_names_what_led_to_the_harm() {
+    for (name, seconds, fact) in [
+        ("acks-0", 25.5, "never written, acks=0 (careless)"),
+        ("acks-all-min-isr-1", 51.5, "the ISR was broker 1 alone"),
+        ("last-replica", 65.0, "broker 1 lost its tail"),
+        ("last-replica", 65.0, "broker 3 was elected as an eligible"),
+        ("resend-after-restart", 16.6, "sent this key again"),
+    ] {
+        opened(name, seconds).shows(fact);
+    }
+    let pane = drawn(&opened("settlement-before", 21.1), 116, 8);
+    assert!(pane.contains("same key and value"), "{pane}");
+    let pane = drawn(&opened("pipeline-crash", 22.0), 216, 80);
+    assert_eq!(pane.matches("to this topic twice").count(), 1, "{pane}");
+}
+
+/// One partition on brokers 1 and 2, with these topic keys, further tables and timeline.
+fn written(topic: &str, rest: &str, seconds: f64) -> Stage {
+    let text = format!(
+        r#"scenario = {{ format = 1, title = "t", duration = "120s" }}
+        cluster.brokers = 3
+        topic = [{{ name = "t", replicas = [[1, 2]], {topic} }}]
+        producer = [{{ name = "p", load = [{{ topic = "t", rate = 2, key = {{ cycle = 5 }} }}] }}]
+        {rest}"#
+    );
+    let settings = Settings::new(Colors::None, Charset::Unicode);
+    expanded(Stage::of(crate::support::written(&text), (120, 36), settings).at(seconds))
+}
+
+#[test]
+fn a_leader_that_was_just_elected_uncleanly_is_not_behind_in_its_own_isr() {
+    let timeline = r#"timeline = [
+        { at = "5s", do = "broker stop 2" },
+        { at = "20s", do = "broker kill 1" },
+        { at = "31s", do = "broker start 2" },
+    ]"#;
+    let stage = written(
+        "config.unclean.leader.election.enable = true",
+        timeline,
+        34.0,
+    );
+    let stage = stage.shows("lacks the last").shows("former high watermark");
+    let stage = stage.lacks("still in the ISR").at(35.0).type_in("7");
+    stage.shows("removed from the partition");
+}
+
+#[test]
+fn a_label_for_several_places_says_so() {
+    let timeline = r#"timeline = [
+        { at = "5s", do = "responses swallow 1 --count 1" },
+        { at = "60s", do = "responses swallow 1 --count 1" },
+    ]"#;
+    written("partitions = 1", timeline, 100.0).shows("deduplicated from here on");
 }

@@ -295,7 +295,7 @@ fn a_cut_is_not_written_on_the_screen_of_a_blind_rehearsal() {
     let session = Session::new(Arc::new(scenario));
     let mut run = Run::new(session, settings, Speed::REAL, Origin::CommandLine);
     run.go_to(SimTime::from_seconds(25));
-    assert!(screen(&run).contains("2 leads") && !screen(&run).contains("cut"));
+    assert!(screen(&run).contains("→ broker 2") && !screen(&run).contains("cut"));
     run.model.focus = kdrill::tui::pane::Pane::Cluster;
     assert!(screen(&run).contains("2: 5 in flight"), "{}", screen(&run));
     assert!(!screen(&run).contains("cut"));

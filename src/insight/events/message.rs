@@ -280,7 +280,8 @@ pub fn sentence(fact: &Fact, config: &Config) -> String {
             from_offset,
             records,
         } => format!(
-            "log truncated to offset {from_offset} on {}; {} removed",
+            "log truncated to offset {from_offset} on {}; {} removed from the partition, as its \
+             leader lacks them; a replica that has them truncates when it next fetches",
             partition_name(partition),
             count(*records, "record")
         ),

@@ -240,6 +240,16 @@ impl Ledger {
         producers.next().filter(|_| producers.next().is_none())
     }
 
+    /// The producer of a partition's lost records, if only one has any.
+    pub(crate) fn only_loser_in(&self, partition: PartitionIndex) -> Option<ProducerIndex> {
+        let producers = self.records_of(partition).map(|(producer, _)| producer);
+        let mut losers = producers.filter(|&producer| {
+            let entry = self.existing_entry(producer, partition);
+            entry.is_some_and(|entry| entry.tally().acknowledged_lost > 0)
+        });
+        losers.next().filter(|_| losers.next().is_none())
+    }
+
     fn existing_entry(
         &self,
         producer: ProducerIndex,

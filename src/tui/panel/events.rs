@@ -9,14 +9,14 @@ use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
-use crate::compact::Sort;
+use crate::compact::{Sort, SortedMap};
 use crate::insight::events::kind::Severity;
 use crate::insight::events::log::Burst;
 use crate::insight::events::message;
 use crate::insight::events::row::{Event, Row};
 use crate::sim::config::Config;
-use crate::sim::fact::Fact;
-use crate::sim::time::SimTime;
+use crate::sim::fact::{BrokerState, Fact};
+use crate::sim::time::{SimSpan, SimTime};
 use crate::text::number;
 use crate::tui::keys::line_edit::LineEdit;
 use crate::tui::panel::{Panel, list};
@@ -33,6 +33,8 @@ pub(super) use errors::{fitted, latest_errors, latest_exception, truncated};
 const WIDTH_PRECISE: u16 = 50;
 /// From this width on, a wrapped message is aligned with its first line.
 const WIDTH_ALIGNED: u16 = 100;
+/// Repeats of an exception that go on for this long are shown with their end.
+const LASTING: SimSpan = SimSpan::from_seconds(1);
 
 /// The content of the events pane.
 #[derive(Debug)]
@@ -199,7 +201,7 @@ impl<'a> Item<'a> {
         )
     }
 
-    /// ` ×300 producers`, ` ×12` or ` ×12 since 8.0s`; empty for a single event.
+    /// ` ×300 producers`, ` ×12`, ` ×12 since 8.0s` or ` ×12 until 9.0s`; empty for a single event.
     fn repeats(&self, theme: &Theme) -> String {
         let times = theme.glyphs.times;
         match (self.burst.and_then(Burst::subjects), self.earlier) {
@@ -207,6 +209,10 @@ impl<'a> Item<'a> {
             (None, Some((first, count))) => {
                 let count = number::count(count + self.row.count);
                 format!(" {times}{count} since {:.1}s", first.as_seconds())
+            }
+            _ if self.exception().is_some() && self.last_at().since(self.row.at) >= LASTING => {
+                let (count, last) = (number::count(self.row.count), self.last_at().as_seconds());
+                format!(" {times}{count} until {last:.1}s")
             }
             _ if self.row.count > 1 => format!(" {times}{}", number::count(self.row.count)),
             _ => String::new(),
@@ -232,7 +238,9 @@ pub(super) fn items<'a>(scene: &Scene<'a>) -> Vec<Item<'a>> {
         items.extend(log.rows_newest_first().map(single));
     } else {
         items.extend(log.occurrences(0).rev().map(single));
-        items.extend(log.bursts().rev().map(Item::of));
+        let first = items.len();
+        items.extend(without_sequels(log.bursts()).map(Item::of));
+        items[first..].reverse();
         items.stable_sort_by_key(|it| std::cmp::Reverse(it.row.order()));
         errors::fold(&mut items);
     }
@@ -247,6 +255,26 @@ pub(super) fn items<'a>(scene: &Scene<'a>) -> Vec<Item<'a>> {
         !scene.hides_row(row) && scene.shows(Pane::Events, text)
     });
     items
+}
+
+/// Leaves out, from bursts in time order, what would read as another failure: the fencing that ends
+/// a controlled shutdown, and the exit of a restarted process that could not create its client.
+fn without_sequels<'a>(bursts: impl Iterator<Item = &'a Burst>) -> impl Iterator<Item = &'a Burst> {
+    let (mut states, mut last_exit) = (SortedMap::new(), None);
+    bursts.filter(move |burst| match burst.entry.first.fact {
+        Fact::BrokerChanged { broker, state } => {
+            (states.insert(broker, state), state)
+                != (Some(BrokerState::ShuttingDown), BrokerState::Fenced)
+        }
+        Fact::ApplicationExited {
+            producer,
+            records_lost,
+        } => {
+            let exit = (producer, burst.entry.first.at);
+            last_exit.replace(exit) != Some(exit) || records_lost > 0
+        }
+        _ => true,
+    })
 }
 
 pub(super) fn keys(items: &[Item<'_>]) -> impl Iterator<Item = RowKey> {

@@ -291,7 +291,7 @@ impl<'a> Picture<'a> {
                 &self.legend(area.width),
                 theme.glyphs.ellipsis,
             );
-        } else if !self.scene.is_secret() {
+        } else if !self.scene.is_secret() && !self.rows.iter().any(|row| row.is_backed_up) {
             text::put(buffer, last, (0, 0), "no bottleneck", theme.styles.text.dim);
         }
     }
@@ -414,6 +414,13 @@ impl<'a> Picture<'a> {
         let (theme, config) = (self.scene.theme(), self.scene.config());
         let (glyphs, styles) = (theme.glyphs, theme.styles);
         let Some(number) = self.rows[index].route else {
+            let leaders = if index == 0 {
+                "all leaders"
+            } else {
+                "the others"
+            };
+            let at = (2 + self.slots + self.rate + 3, 0);
+            text::put(buffer, line, at, leaders, styles.text.dim);
             return;
         };
         let is_same = |row: &Row| row.route == Some(number);
@@ -450,8 +457,8 @@ impl<'a> Picture<'a> {
                 let id = names::broker(config, leader);
                 spans.push(Span::styled(format!("{id} "), styles.text.strong));
             }
-            let label = |it| Span::styled(format!("{}{}", glyphs.alert, status::label(it)), tone);
-            spans.extend(route.obstacle.map(label));
+            let label = |it| Span::styled(format!("{}{it}", glyphs.alert), tone);
+            spans.extend(status::route_label(self.scene, route).map(label));
         }
         text::put_line(buffer, line, 0, &Line::from(spans));
     }

@@ -6,7 +6,8 @@ pub(crate) mod timeline;
 use ratatui::text::{Line, Span};
 
 use crate::compact::Sort;
-use crate::kafka::transaction::TransactionState;
+use crate::kafka::transaction::{TransactionState, TransactionVersion};
+use crate::sim::config::{ClientConfig, Config};
 use crate::sim::view::TransactionView;
 use crate::tui::render::scene::Scene;
 use crate::tui::style::theme::Theme;
@@ -27,7 +28,7 @@ fn transactions(scene: &Scene<'_>) -> Vec<TransactionView> {
 
 /// How many transactions are open, and how many are hanging unless that is a secret.
 fn counts(scene: &Scene<'_>, transactions: &[TransactionView]) -> (usize, usize) {
-    if transactions.is_empty() {
+    if !scene.config().is_transactional() {
         return (0, 0);
     }
     let open = transactions
@@ -35,6 +36,18 @@ fn counts(scene: &Scene<'_>, transactions: &[TransactionView]) -> (usize, usize)
         .filter(|view| view.state.prepared().is_some() || view.state == TransactionState::Ongoing);
     let hanging = (!scene.is_secret()).then(|| scene.session.simulation().hanging_transactions());
     (open.count(), hanging.unwrap_or(0))
+}
+
+/// Whether every transactional producer uses version 1, which bumps no epoch at a commit.
+fn uses_version_1(config: &Config) -> bool {
+    let clients = config.producers.iter().map(|producer| &producer.client);
+    let mut clients = clients.filter(|client| client.transactional_id().is_some());
+    clients.all(|client| match client {
+        ClientConfig::Java(java) => {
+            config.transactions.version.of_client(java.version) == TransactionVersion::One
+        }
+        ClientConfig::Rdkafka(_) => true,
+    })
 }
 
 fn title(theme: &Theme, counts: Option<(usize, usize)>) -> Line<'static> {

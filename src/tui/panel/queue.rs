@@ -199,7 +199,7 @@ impl<'a> Queue<'a> {
                 self.theme.dim(" old"),
             ]);
         }
-        if queue.reports > 0 {
+        if queue.reported > 0 {
             let word = if width >= WIDTH_WIDE {
                 " reports awaiting poll()"
             } else {
@@ -207,7 +207,7 @@ impl<'a> Queue<'a> {
             };
             line.extend([
                 self.theme.dim(dot.as_str()),
-                self.theme.plain(number::count(queue.reports)),
+                self.theme.plain(number::count(queue.reported)),
                 self.theme.dim(word),
             ]);
         }

@@ -11,12 +11,17 @@ use crate::insight::events::log::{Burst, exception_of, producer_of};
 use crate::insight::events::row::Event;
 use crate::sim::fact::{Exception, Fact};
 use crate::sim::ids::ProducerIndex;
+use crate::sim::time::SimTime;
 use crate::tui::render::scene::Scene;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
 
 impl<'a> Item<'a> {
-    fn exception(&self) -> Option<&'a Exception> {
+    pub(super) fn last_at(&self) -> SimTime {
+        self.burst.map_or(self.row.at, |burst| burst.entry.last_at)
+    }
+
+    pub(super) fn exception(&self) -> Option<&'a Exception> {
         match self.row.event {
             Event::Fact(fact) => exception_of(fact),
             Event::Occurrence(_) => None,
@@ -66,10 +71,7 @@ pub(in crate::tui::panel) fn latest_errors(items: &[Item<'_>]) -> Vec<usize> {
     let is_error = |&index: &usize| items[index].row.event.severity() == Severity::Error;
     let errors: Vec<_> = (0..items.len()).rev().filter(is_error).collect();
     let errors = errors.iter().copied();
-    let last_at = |&index: &usize| {
-        let Item { row, burst, .. } = items[index];
-        burst.map_or(row.at, |burst| burst.entry.last_at)
-    };
+    let last_at = |&index: &usize| items[index].last_at();
     let exceptions = (errors.clone()).filter(|&index| items[index].exception().is_some());
     let last = exceptions.clone().max_by_key(last_at);
     let previous = exceptions
@@ -97,10 +99,11 @@ pub(in crate::tui::panel) fn latest_exception(
         return Vec::new();
     }
     let bursts = scene.session.insight().log().bursts().filter(is_wanted);
-    let Some(burst) = bursts.max_by_key(|burst| burst.entry.last_at) else {
+    let mut items: Vec<_> = bursts.rev().map(Item::of).collect();
+    fold(&mut items);
+    let Some(&item) = items.iter().rev().max_by_key(|item| item.last_at()) else {
         return Vec::new();
     };
-    let item = Item::of(burst);
     let forms = [
         Some(wrapped(scene, &item, width)),
         brief(scene, &item, width),

@@ -94,7 +94,11 @@ pub(super) fn of(scene: &Scene<'_>, pipeline: &Pipeline, height: usize) -> Vec<R
     }
     if !hidden.is_empty() && height > 0 {
         let key = RowKey::producer(pipeline.view.index.index());
-        rows.push(sum(key, format!("+{} more", hidden.len()), None, &hidden));
+        let name = match rows.len() {
+            0 => format!("{} queues", hidden.len()),
+            _ => format!("+{} more", hidden.len()),
+        };
+        rows.push(sum(key, name, None, &hidden));
     }
     rows
 }

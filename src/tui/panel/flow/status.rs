@@ -6,9 +6,13 @@ use ratatui::text::{Line, Span};
 use crate::insight::events::message::count;
 use crate::insight::metrics::metric::{Metric, OwnFigure};
 use crate::insight::names;
-use crate::insight::obstacle::{Awaited, Bottleneck, Obstacle, Route, longest_wait};
+use crate::insight::obstacle::{
+    Awaited, Bottleneck, Obstacle, Route, is_disk_slowed, longest_wait,
+};
 use crate::insight::pipeline::{Pipeline, restart_text};
+use crate::sim::config::{OnFailed, OnRefused};
 use crate::sim::fact::{BlockedOn, BrokerState, LinkState};
+use crate::sim::ids::BrokerIndex;
 use crate::sim::time::SimSpan;
 use crate::sim::view::ProcessState;
 use crate::text::number;
@@ -131,7 +135,45 @@ pub(super) fn lines(
         let (producer, spare) = (Some(pipeline.view.index), height - lines.len() as u16);
         lines.extend(events::latest_exception(scene, producer, width, spare));
     }
+    if let Some(reaction) = reaction(scene, pipeline).filter(|_| !lines.is_empty()) {
+        let styles = theme.styles.text;
+        let more = text::marked(
+            (theme.glyphs.dot, styles.dim),
+            &reaction,
+            styles.plain,
+            width,
+        );
+        if lines.len() + more.len() <= height.into() {
+            lines.extend(more);
+        }
+    }
     lines
+}
+
+/// How an application with one load throttles itself, and handles the errors that it has had.
+fn reaction(scene: &Scene<'_>, pipeline: &Pipeline) -> Option<String> {
+    let totals = pipeline.view.totals;
+    let [load] = &scene.config().producers[pipeline.view.index.index()].loads[..] else {
+        return None;
+    };
+    let throttle = load.throttle.map(|it| {
+        let (share, metric) = (f64::from(it.factor_ppm) / 1e4, it.metric.name());
+        format!("slows to {share}% while {metric} > {}", it.above)
+    });
+    let refused = (totals.records_refused > 0).then(|| match load.on_refused {
+        OnRefused::Drop | OnRefused::Block => "drops refused records".to_owned(),
+        OnRefused::Retry => "retries refused records at once".to_owned(),
+        OnRefused::Spill => "spills refused records to a local queue".to_owned(),
+        OnRefused::Pause(span) => format!("retries refused records after {}", number::span(span)),
+    });
+    let failed = (totals.records_failed > 0).then(|| match load.on_failed {
+        OnFailed::Count => "drops failed records".to_owned(),
+        OnFailed::Resend => "resends failed records".to_owned(),
+        OnFailed::Spill => "spills failed records to a local queue".to_owned(),
+    });
+    let parts: Vec<_> = [throttle, refused, failed].into_iter().flatten().collect();
+    (!parts.is_empty() && load.transaction.is_none() && !scene.is_secret())
+        .then(|| format!("the application {}", parts.join(" and ")))
 }
 
 /// A short description of an obstacle; `None` if the symptom already explains it.
@@ -170,7 +212,10 @@ fn cause(scene: &Scene<'_>, pipeline: &Pipeline, bottleneck: &Bottleneck) -> Opt
         (Obstacle::MinIsr(_), _) => format!("too few in-sync replicas on {at}"),
         (Obstacle::Stalled(_), _) => format!("a request on {at} still waits for the old min ISR"),
         (Obstacle::Replicas(..), _) => format!("{at} {waits} for replicas"),
-        (Obstacle::Disk, _) => format!("slow disk on {at}"),
+        (Obstacle::Disk, _) if brokers.iter().all(|&it| has_slowed_disk(scene, it)) => {
+            format!("slow disk on {at}")
+        }
+        (Obstacle::Disk, _) => format!("disk at its write limit on {at}"),
         (Obstacle::Disconnected, _) => format!("not connected to {at}"),
         (Obstacle::Retries, _) => format!("retrying requests to {at}"),
         (Obstacle::InFlightLimit, _) => format!("in-flight limit reached for {at}"),
@@ -200,8 +245,19 @@ fn holder(scene: &Scene<'_>, pipeline: &Pipeline, route: &Route, cause: &str) ->
     ))
 }
 
-/// An obstacle's label, of at most nine cells.
-pub(super) const fn label(obstacle: Obstacle) -> &'static str {
+fn has_slowed_disk(scene: &Scene<'_>, broker: BrokerIndex) -> bool {
+    is_disk_slowed(broker, scene.session.simulation())
+}
+
+/// The label of a route's obstacle, of at most nine cells.
+pub(super) fn route_label(scene: &Scene<'_>, route: &Route) -> Option<&'static str> {
+    Some(match (route.obstacle?, route.leader) {
+        (Obstacle::Disk, Some(leader)) if has_slowed_disk(scene, leader) => "slow disk",
+        (obstacle, _) => label(obstacle),
+    })
+}
+
+const fn label(obstacle: Obstacle) -> &'static str {
     match obstacle {
         Obstacle::NoLeader(_) => "no leader",
         Obstacle::Link(LinkState::Cut, _) => "link cut",
@@ -216,7 +272,7 @@ pub(super) const fn label(obstacle: Obstacle) -> &'static str {
         Obstacle::MinIsr(_) => "< min ISR",
         Obstacle::Stalled(_) => "stalled",
         Obstacle::Replicas(..) => "slow ISR",
-        Obstacle::Disk => "slow disk",
+        Obstacle::Disk => "disk busy",
         Obstacle::Withheld => "no reply",
         Obstacle::Disconnected => "no socket",
         Obstacle::Retries => "retries",

@@ -268,7 +268,7 @@ impl<'a> Timeline<'a> {
     fn columns(&self, area: Rect) -> [Rect; 3] {
         let widest = text::widest(self.rows.iter().map(|row| row.name.as_str()));
         let names = widest
-            .min(area.width / 5)
+            .min(area.width / 4)
             .clamp(9, NAME_CELLS_MAX)
             .min(area.width / 3);
         let status = match area.width {
@@ -290,10 +290,16 @@ impl<'a> Timeline<'a> {
 }
 
 impl Panel for Timeline<'_> {
-    fn value(&self, _width: u16) -> Line<'static> {
+    fn value(&self, width: u16) -> Line<'static> {
         let is_transactional = self.scene.config().is_transactional();
         let counts = is_transactional.then(|| super::counts(self.scene, &self.transactions));
-        super::title(self.scene.theme(), counts)
+        let mut title = super::title(self.scene.theme(), counts);
+        let version = self.scene.theme().dim("transaction version 1   ");
+        let fits = title.width() + version.width() <= width.into();
+        if is_transactional && fits && super::uses_version_1(self.scene.config()) {
+            title.spans.insert(0, version);
+        }
+        title
     }
 
     fn extent(&self, _area: Rect) -> Extent {

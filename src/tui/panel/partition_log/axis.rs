@@ -5,21 +5,24 @@ use std::collections::VecDeque;
 use std::ops::Range;
 
 use super::entry::{Content, Entry, Grain};
-use super::log::{Log, length};
+use super::log::{Log, SHORT_LOG, length};
 use crate::insight::ledger::sites::SiteKind;
+use crate::insight::names;
 use crate::sim::log::transactions::lane::RunKind;
 use crate::text::number;
 use crate::tui::state::view::LogMove;
 use crate::tui::style::text;
 
-/// A log of at most this many offsets is shown record by record.
-const SHORT_LOG: u64 = 24;
 /// The fewest offsets on an axis to scale, unless the log is shorter.
 const SPAN_MIN: u64 = 64;
 /// The factor between two zoom levels to scale.
 const ZOOM: u64 = 4;
 /// The width of the longest word below a transaction's records.
 const OUTCOME_CELLS: u16 = 9;
+/// With the gap, room for `blocked` below any other record.
+const BLOCKED_CELLS: u16 = 6;
+/// The most cells that an entry gets for the name of its producer.
+const WRITER_CELLS_MAX: u16 = 12;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Zoom {
@@ -170,11 +173,11 @@ impl Axis {
         let bounds = log.bounds();
         let first = Entry::at(log, grain, offset);
         let mut offsets = first.offsets.clone();
-        let width = width_of(&first).min(cells);
+        let width = width_of(log, &first).min(cells);
         let (mut entries, mut spare) = (VecDeque::from([(first, width)]), cells - width);
         let mut fitting = |offset: u64| {
             let entry = Entry::at(log, grain, offset);
-            let width = width_of(&entry);
+            let width = width_of(log, &entry);
             spare = spare.checked_sub(width)?;
             Some((entry, width))
         };
@@ -242,7 +245,7 @@ impl Axis {
     pub(super) fn ticks(&self) -> Vec<u64> {
         if !self.entries.is_empty() {
             let entries = self.entries.iter().map(|(entry, _)| entry);
-            let entries = entries.filter(|entry| entry.content != Content::Gap);
+            let entries = entries.filter(|entry| matches!(entry.content, Content::Records(_)));
             return entries.map(|entry| entry.offsets.start).collect();
         }
         let label = text::width(&number::count(self.offsets.end)) + 6;
@@ -258,15 +261,22 @@ impl Axis {
 }
 
 /// The cells of an entry: those of the widest text in its column, and a gap.
-fn width_of(entry: &Entry) -> u16 {
+fn width_of(log: &Log<'_>, entry: &Entry) -> u16 {
     let offset = text::width(&number::count(entry.offsets.start));
     let least = match (entry.content, entry.run) {
         (Content::Gap, _) => return 4,
         (_, RunKind::Records(..)) => offset.max(OUTCOME_CELLS),
+        _ if log.blocker.is_some() => offset.max(BLOCKED_CELLS),
         _ => offset,
     };
     let stamp = entry
         .stamp
         .map_or(0, |(id, epoch)| text::width(&format!("{id}/{epoch}")));
-    text::width(&entry.text).max(least).max(stamp) + 2
+    let ledger = log.scene.session.insight().ledger();
+    let is_shared = ledger.only_producer_of(log.view.index).is_none();
+    let writer = entry.identity().filter(|_| is_shared);
+    let writer = writer.map_or(0, |it| {
+        text::width(names::producer(log.scene.config(), it.0))
+    });
+    (text::width(&entry.text).max(least).max(stamp) + 2).max(writer.min(WRITER_CELLS_MAX) + 1)
 }

@@ -4,17 +4,19 @@
 use std::borrow::Cow;
 use std::ops::Range;
 
-use crate::compact::SortedMap;
+use crate::compact::{SortedMap, SortedSet};
 use crate::insight::ledger::sites::{Cut, PartitionSites, Site, SiteKind};
 use crate::insight::ledger::{Ledger, Tally};
 use crate::kafka::transaction::ProducerIdAndEpoch;
 use crate::sim::Simulation;
-use crate::sim::ids::{GroupIndex, PartitionIndex, TopicIndex};
+use crate::sim::ids::{GroupIndex, PartitionIndex};
 use crate::sim::log::partition::{Partition, Replica};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::{GroupPartitionView, GroupView, PartitionView, TransactionView};
 use crate::tui::render::scene::Scene;
 
+/// A log of at most this many offsets is shown record by record.
+pub(super) const SHORT_LOG: u64 = 24;
 const LONG_OPEN: SimSpan = SimSpan::from_seconds(2);
 /// Failed records are looked for among this many of a log's last offsets.
 const FAILED_OFFSETS_MAX: u64 = 512;
@@ -42,8 +44,9 @@ pub(super) struct Cluster<'a> {
     groups: Cow<'a, [GroupView]>,
     /// The coordinators' transactions, if any other one is hanging and that is no secret.
     listed: Option<Vec<TransactionView>>,
-    /// By topic: the input records that its consume-transform-produce applications sent again.
-    pub(super) reprocessed: SortedMap<TopicIndex, u64>,
+    /// The input records that consume-transform-produce applications sent to a topic again, at
+    /// the first of its partitions that has records.
+    pub(super) reprocessed: SortedMap<PartitionIndex, u64>,
     /// Whether the ledger has counted a record as lost, or as stored without an acknowledgement.
     has_unlocated_harm: bool,
 }
@@ -52,7 +55,7 @@ impl<'a> Cluster<'a> {
     pub(super) fn read(scene: &'a Scene<'a>) -> Self {
         let (simulation, insight) = (scene.session.simulation(), scene.session.insight());
         let config = scene.config();
-        let (partitions, groups) = if scene.is_fleet() {
+        let (partitions, groups): (Cow<'_, [PartitionView]>, _) = if scene.is_fleet() {
             (insight.partitions().into(), insight.groups().into())
         } else {
             let partitions = simulation.partitions();
@@ -69,8 +72,10 @@ impl<'a> Cluster<'a> {
             if let Some(totals) = totals.filter(|totals| totals.duplicates > 0)
                 && let Some(source) = simulation.sources_of(group).next()
                 && let Some(load) = config.producers[source.producer.index()].loads.first()
+                && let Some(view) =
+                    (partitions.iter()).find(|it| it.topic == load.topic && it.records_in > 0)
             {
-                *reprocessed.entry(load.topic).or_default() += totals.duplicates;
+                *reprocessed.entry(view.index).or_default() += totals.duplicates;
             }
         }
         let total = insight.ledger().total();
@@ -105,7 +110,8 @@ impl<'a> Cluster<'a> {
             Interest::Lost
         } else if unsummed.is_some_and(|known| known.sites.iter().any(is_harm))
             || tally.duplicated + tally.reordered + stored_unacknowledged(&tally) > 0
-            || (offsets > 0 && self.reprocessed.contains_key(&view.topic))
+            || self.reprocessed.contains_key(&index)
+            || (is_small && offsets <= SHORT_LOG && repeats_a_value(simulation, index))
             || (is_small && self.groups.iter().any(is_skipped))
         {
             Interest::Irregular
@@ -142,6 +148,17 @@ impl<'a> Cluster<'a> {
             is_hanging: (self.listed.as_ref()).is_some_and(|listed| !listed.iter().any(lists)),
         })
     }
+}
+
+/// Whether a log without transactions has two records with the same key and value.
+fn repeats_a_value(simulation: &Simulation, index: PartitionIndex) -> bool {
+    let records = simulation.log_records(index);
+    let mut contents = records.filter_map(|(_, producer, ordinal)| {
+        let record = simulation.noted_record(index, (producer, ordinal))?;
+        record.key.zip(record.value)
+    });
+    let mut seen = SortedSet::new();
+    !simulation.has_transactions(index) && contents.any(|content| !seen.insert(content))
 }
 
 /// The records in a log that failed, or whose process ended before their delivery result.

@@ -1,6 +1,7 @@
 //! Draws the rows of one partition in the log view: its replicas, truncations, transactions and
 //! consumer groups on a shared offset axis. Each row says how much it is needed.
 
+mod election;
 mod readers;
 mod transactions;
 
@@ -8,7 +9,7 @@ use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
 use super::axis::{Axis, Focus, Zoom};
-use super::entry::{Entry, Grain, site_style};
+use super::entry::{Entry, Grain, records, site_style};
 use super::log::{Log, overlap};
 use super::strip::{self, Label, Strip};
 use super::verdict;
@@ -62,6 +63,7 @@ pub(super) fn rows(log: &Log<'_>, width: u16, moves: &[LogMove]) -> Vec<Row> {
     let mut picture = Picture::new(log, Focus::moved(log, columns.plot, moves), columns);
     picture.heading(width);
     picture.draw("offset");
+    picture.election(width);
     picture.rows
 }
 
@@ -444,6 +446,9 @@ impl<'a> Picture<'a> {
             if !(is_fullest && self.is_close_up()) {
                 strip.label(self.axis.cells(&tail), &texts, style);
             }
+        } else if behind > 0 && log.view.leader == Some(replica.broker) {
+            let texts = [format!("lacks the last {}", records(behind))];
+            strip.label(end..end, &texts, styles.tone.bad);
         } else if behind > 0 && !is_fullest && (is_visibly_behind || !is_in_isr) {
             let short = format!("{} behind", count(behind));
             let state = if is_in_isr {
@@ -519,7 +524,12 @@ impl<'a> Picture<'a> {
     fn note(&mut self) {
         let (log, theme) = (self.log, self.theme);
         let kept = log.partition.log.oldest_remembered();
-        let note = if !self.is_close_up() {
+        let cleaned = log.view.log_start_offset..log.cleaned_end();
+        let mut positions = log.readers.iter().filter_map(|it| it.progress.position);
+        let reads_cleaned = positions.any(|position| cleaned.contains(&position));
+        let note = if reads_cleaned {
+            Some("simplified: consumers also read removed offsets".to_owned())
+        } else if !self.is_close_up() {
             let keys =
                 [Fate::Committed, Fate::Aborted, Fate::Open].map(|fate| outcome(theme, fate));
             let keys = keys.map(|(word, glyph)| format!("{glyph} {word}"));
@@ -542,8 +552,14 @@ impl<'a> Picture<'a> {
         };
         if let Some(note) = note {
             let mut strip = Strip::new(self.columns.plot + self.columns.end + 1);
+            let note = text::fit(&note, strip.width(), theme.glyphs.ellipsis);
             strip.put(0, &note, theme.styles.text.dim);
-            self.push(Need::Detail, "", strip);
+            let need = if reads_cleaned {
+                Need::Evidence
+            } else {
+                Need::Detail
+            };
+            self.push(need, "", strip);
         }
     }
 }

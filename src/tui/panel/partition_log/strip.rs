@@ -13,6 +13,8 @@ use crate::tui::style::theme::Theme;
 
 /// The most lines of one group of labels.
 const LABEL_LINES_MAX: usize = 3;
+/// The glyphs that stay on either side of a label inside a run.
+const RUN_END_CELLS: u16 = 2;
 const BLANK: &str = " ";
 
 /// A text is in its first cell, and the others that it covers are empty. So texts are written after
@@ -55,34 +57,33 @@ impl Strip {
         cells.is_some_and(|cells| cells.iter().all(|(glyph, _)| glyph == BLANK))
     }
 
-    /// Writes the first of `texts` that fits beside or within `cells`, or else the last anywhere.
+    /// Writes the first of `texts` that fits, as near to `cells` as it can: in blank cells, or
+    /// inside a run of one glyph, whose ends stay visible.
     pub(super) fn label(&mut self, cells: Range<u16>, texts: &[String], style: Style) {
-        for text in texts {
-            let width = text::width(text);
-            let fits_within = cells.start + width + 6 <= cells.end;
-            let after = cells.end..cells.end + 1 + width;
-            if after.end <= self.width() && (!fits_within || self.is_blank(after)) {
-                self.fill(cells.end..cells.end + width + 2, BLANK, style);
-                return self.put(cells.end + 1, text, style);
-            }
-            let is_free =
-                width < cells.start && self.is_blank(cells.start - width - 1..cells.start);
-            if !is_free && fits_within {
-                return self.put(cells.start + 2, &format!(" {text} "), style);
-            }
-            if width < cells.start {
-                self.fill(
-                    cells.start.saturating_sub(width + 2)..cells.start,
-                    BLANK,
-                    style,
-                );
-                return self.put(cells.start - width - 1, text, style);
-            }
-        }
-        if let Some(text) = texts.last() {
-            let text = format!(" {text} ");
-            let x = (cells.start + 2).min(self.width().saturating_sub(text::width(&text)));
-            self.put(x, &text, style);
+        let found = texts.iter().find_map(|text| {
+            let (width, mut end) = (text::width(text), 0);
+            let places = self.0.chunk_by(PartialEq::eq).filter_map(|run| {
+                let (start, glyph) = (end, &run[0].0);
+                end += run.len() as u16;
+                let (is_glyph, is_before) = (glyph != BLANK, start < cells.start);
+                let margin = if is_glyph { RUN_END_CELLS + 1 } else { 1 };
+                let margins = margin + margin * u16::from(is_glyph || end < self.width());
+                if glyph.is_empty() || end - start < width + margins {
+                    return None;
+                }
+                let distance = cells.start.saturating_sub(end) + start.saturating_sub(cells.end);
+                let x = if is_before && end <= cells.start {
+                    end - margin - width
+                } else {
+                    start + margin
+                };
+                Some(((distance, is_glyph, is_before), x))
+            });
+            Some((places.min()?.1, width, text))
+        });
+        if let Some((x, width, text)) = found {
+            self.fill(x.saturating_sub(1)..x + width + 1, BLANK, style);
+            self.put(x, text, style);
         }
     }
 

@@ -50,7 +50,7 @@ pub(super) fn findings(log: &Log<'_>, is_brief: bool) -> Vec<Span<'static>> {
     add(tally.reordered, "reordered", bad);
     add(tally.failed_present, "failed but written", warn);
     add(tally.abandoned_present, "abandoned but written", warn);
-    let reprocessed = log.cluster.reprocessed.get(&view.topic).copied();
+    let reprocessed = log.cluster.reprocessed.get(&view.index).copied();
     let twice = if is_brief {
         "duplicates in topic"
     } else {
@@ -184,19 +184,19 @@ pub(super) fn record_labels(log: &Log<'_>, axis: &Axis) -> Vec<Label> {
         }
         kinds.push(site.kind);
         let like = shown.clone().filter(|other| other.kind == site.kind);
-        let records = like.map(|other| length(&other.offsets)).sum();
         let entries = axis.entries.iter();
         let entries = entries.filter(|(entry, _)| overlap(&entry.offsets, &site.offsets));
         let named = entries
             .filter_map(|(entry, cells)| Some((cells.start, named(log, entry, site, axis)?)));
         let mut found: Vec<_> = named.take(2).collect();
         if found.is_empty() {
-            let records = if axis.entries.is_empty() {
-                records
-            } else {
-                length(&site.offsets)
-            };
-            found.push((axis.x(site.offsets.start), counted(log, site.kind, records)));
+            let mut total = (length(&site.offsets), 1);
+            if axis.entries.is_empty() {
+                total = like.fold((0, 0), |(records, places), other| {
+                    (records + length(&other.offsets), places + 1)
+                });
+            }
+            found.push((axis.x(site.offsets.start), counted(log, site.kind, total)));
         }
         labels.extend(found.into_iter().map(|(x, texts)| Label {
             target: Target::Cell(x),
@@ -249,7 +249,8 @@ fn sent_again(log: &Log<'_>, cause: DuplicateCause) -> String {
     }
 }
 
-fn counted(log: &Log<'_>, kind: SiteKind, records: u64) -> Vec<String> {
+/// The wordings for the records of one or more sites, at the first of them.
+fn counted(log: &Log<'_>, kind: SiteKind, (records, places): (u64, usize)) -> Vec<String> {
     let (short, more) = match kind {
         SiteKind::Duplicate(cause) => ("duplicated", sent_again(log, cause)),
         SiteKind::Reordered => ("reordered", "stored after later records".to_owned()),
@@ -263,7 +264,8 @@ fn counted(log: &Log<'_>, kind: SiteKind, records: u64) -> Vec<String> {
         }
         SiteKind::Deduplicated => ("deduplicated", "the broker recognized the retry".to_owned()),
     };
-    let short = format!("{} {short}", count(records));
+    let extent = if places > 1 { " from here on" } else { "" };
+    let short = format!("{} {short}{extent}", count(records));
     vec![format!("{short}: {more}"), short]
 }
 
@@ -271,7 +273,7 @@ fn counted(log: &Log<'_>, kind: SiteKind, records: u64) -> Vec<String> {
 fn remark<'a>(
     log: &Log<'_>,
     entry: &Entry,
-    mut earlier: impl Iterator<Item = &'a Entry>,
+    mut earlier: impl Iterator<Item = &'a Entry> + Clone,
 ) -> Option<(Vec<String>, Style)> {
     let (styles, view) = (log.scene.theme().styles, &log.view);
     if let Some(partition) = entry.newer_in(log) {
@@ -288,6 +290,11 @@ fn remark<'a>(
         ];
         return Some((texts, styles.text.dim));
     }
+    if repeats_key_after_restart(log, entry, earlier.clone()) == Some(true) {
+        let long = "the application sent this key again, with a new producer id";
+        let texts = [long, "sent again, new producer id"].map(str::to_owned);
+        return Some((texts.into(), styles.tone.warn));
+    }
     let content = |entry: &Entry| {
         let record = entry.record(log)?;
         let is_aborted = matches!(entry.run, RunKind::Records(_, Fate::Aborted));
@@ -302,6 +309,25 @@ fn remark<'a>(
         format!("same as {offset}"),
     ];
     Some((texts, styles.tone.warn))
+}
+
+/// Whether a producer's first record under a new producer id has the key of an earlier one.
+fn repeats_key_after_restart<'a>(
+    log: &Log<'_>,
+    entry: &Entry,
+    earlier: impl Iterator<Item = &'a Entry>,
+) -> Option<bool> {
+    // A scripted record has a value, which allows the stronger remark.
+    let record = entry.record(log).filter(|record| record.value.is_none())?;
+    let (key, (producer, _), (id, _)) = (record.key?, entry.identity()?, entry.stamp?);
+    let mut is_repeated = false;
+    for other in earlier.filter(|other| other.identity().is_some_and(|it| it.0 == producer)) {
+        if other.stamp?.0 == id {
+            return None;
+        }
+        is_repeated |= other.record(log).is_some_and(|it| it.key == Some(key));
+    }
+    Some(is_repeated)
 }
 
 /// Labels for the high watermark, the last stable offset, the log's start and its latest epochs.
@@ -325,7 +351,11 @@ pub(super) fn offset_labels(log: &Log<'_>, axis: &Axis) -> Vec<Label> {
         format!("high watermark {watermark}"),
         format!("HW {watermark}"),
     ];
-    if let Some(open) = log.blocker.filter(Blocker::is_stuck) {
+    let leader = view.leader.and_then(|it| log.partition.replica(it));
+    if leader.is_some_and(|leader| leader.end_offset < view.high_watermark) {
+        let texts = texts.iter().map(|text| format!("former {text}"));
+        add(view.high_watermark, texts.collect(), styles.text.plain);
+    } else if let Some(open) = log.blocker.filter(Blocker::is_stuck) {
         add(view.high_watermark, texts, styles.text.plain);
         let (id, epoch) = open.producer;
         let (state, short) = match open.age {
@@ -335,7 +365,7 @@ pub(super) fn offset_labels(log: &Log<'_>, axis: &Axis) -> Vec<Label> {
         };
         let texts = vec![
             format!("last stable offset {stable}: transaction {id}/{epoch} {state}"),
-            format!("last stable offset {stable}: {state}"),
+            format!("last stable offset {stable}: {short} transaction"),
             format!("LSO {stable}: {short} transaction"),
             format!("LSO {stable}"),
         ];
@@ -378,11 +408,14 @@ pub(super) fn offset_labels(log: &Log<'_>, axis: &Axis) -> Vec<Label> {
     labels
 }
 
-/// The settings of a partition's only producer that decide on loss and duplicates, in a run that
-/// has had either. `None` after a deploy has changed them, since the harm may precede it.
+/// The settings that decide on loss and duplicates, in a run that has had either: those of the
+/// partition's only producer, or of the only one that lost records. `None` after a deploy has
+/// changed them, since the harm may precede it.
 fn producer_settings(log: &Log<'_>) -> Option<String> {
     let (simulation, ledger) = (log.simulation(), log.scene.session.insight().ledger());
-    let producer = ledger.only_producer_of(log.view.index)?;
+    let only = ledger.only_producer_of(log.view.index);
+    let has_loss = log.tally.acknowledged_lost > 0;
+    let producer = only.or_else(|| has_loss.then(|| ledger.only_loser_in(log.view.index))?)?;
     if log.scene.is_secret() || simulation.is_real(producer) {
         return None;
     }
@@ -397,7 +430,9 @@ fn producer_settings(log: &Log<'_>) -> Option<String> {
             Acks::Leader => "1",
             Acks::All => "all",
         };
-        return Some(format!("acks={acks}"));
+        let name = text::visible(names::producer(log.scene.config(), producer));
+        let whose = only.map_or_else(|| format!(" ({name})"), |_| String::new());
+        return Some(format!("acks={acks}{whose}"));
     }
     let state = if client.is_idempotent() {
         "idempotent"

@@ -216,6 +216,9 @@ impl Row<'_> {
             ProcessState::NotStarted => ("not started", text.dim),
             ProcessState::Exited if has_crashed => ("crashed", tone.bad),
             _ if lane.last(Activity::Fenced) > initialized => (fenced, tone.bad),
+            ProcessState::Exited if lane.last(Activity::Error) >= lane.last(Activity::Exit) => {
+                ("exited on error", tone.bad)
+            }
             ProcessState::Exited => ("exited", text.dim),
             ProcessState::Closed => ("closed", text.dim),
             ProcessState::Paused if !scene.is_secret() => ("paused", tone.warn),
@@ -243,7 +246,17 @@ fn coordinator_status(
 ) -> Vec<Span<'static>> {
     let (theme, tone) = (scene.theme(), scene.theme().styles.tone);
     let limit = number::seconds(view.timeout_ms as f64 / 1e3);
+    let has_begun = |(producer, lane): (&ProducerIndex, &Lane)| {
+        let config = scene.config().producers.get(producer.index());
+        let id = config.and_then(|config| config.client.transactional_id());
+        id == Some(&*view.transactional_id) && lane.is(Activity::Open)
+    };
+    let producers = &scene.session.insight().transaction_history().producers;
     let mut status = match (view.state, view.started) {
+        // A coordinator learns of a transaction only with its first partition.
+        (TransactionState::Empty, _) if producers.iter().any(has_begun) => {
+            vec![theme.dim("no partition yet")]
+        }
         (TransactionState::Empty, _) => vec![theme.dim("no transaction")],
         (TransactionState::Ongoing, started) => {
             let age = scene.now().since(started.unwrap_or(view.updated));

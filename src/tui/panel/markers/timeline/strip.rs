@@ -18,7 +18,7 @@ use crate::tui::style::theme::Theme;
 const NEARBY: usize = 3;
 /// A glyph and a space on either side of a run's label.
 const LABEL_MARGINS: usize = 4;
-/// Markers that are written faster than this are not shown as pending.
+/// Markers that are written faster than this are shown as part of the open transaction.
 const BRIEF: SimSpan = SimSpan::from_millis(100);
 
 const STATES: [(Activity, Symbol); 6] = [
@@ -125,9 +125,9 @@ impl Strip {
             if is_secret && activity == Activity::Paused {
                 continue;
             }
-            let is_brief =
-                |run: &&Run| symbol == Symbol::Completing && run.to.since(run.from) < BRIEF;
-            for run in lane.runs(activity).iter().filter(|run| !is_brief(run)) {
+            for run in lane.runs(activity) {
+                let is_brief = symbol == Symbol::Completing && run.to.since(run.from) < BRIEF;
+                let symbol = if is_brief { Symbol::Open } else { symbol };
                 let covered = bins.of(run);
                 let end = covered.end.saturating_sub((run.to <= bins.now).into());
                 lasting[covered.start..end].fill(Some(symbol));
