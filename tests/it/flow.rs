@@ -163,23 +163,36 @@ fn a_growing_backlog_is_never_said_to_have_no_bottleneck() {
 
 #[test]
 fn every_pane_counts_an_error_and_the_unpolled_reports_alike() {
-    let stage = Stage::new("acl-removed", SIZE).at(13.0);
-    let failed = stage.run.session.insight().ledger().total().failed;
-    stage.type_in("1e").shows(&format!("×{failed}"));
+    let stage = Stage::narrated("acl-removed", SIZE).at(13.0);
+    let failed = stage.run.session.insight().ledger().total().failed();
+    let (screen, repeats) = (stage.text(), format!("×{failed}"));
+    assert_eq!(screen.matches(&repeats).count(), 2, "{screen}");
     let stage = Stage::new("queue-full", SIZE).at(1.0).type_in("1e");
     let screen = stage.text();
     let reports = regex::Regex::new(r"([\d,]+) (to poll|reports awaiting|delivery reports)");
     let reports = reports.unwrap();
     let counts: Vec<_> = reports.captures_iter(&screen).collect();
-    assert!(counts.iter().all(|it| it[1] == counts[0][1]), "{screen}");
+    assert!(
+        !counts.is_empty() && counts.iter().all(|it| it[1] == counts[0][1]),
+        "{screen}"
+    );
 }
 
 #[test]
 fn the_end_of_a_planned_stop_or_failed_start_is_no_further_failure() {
     let stage = after("java", "broker stop 2", unicode()).type_in("7e");
     stage.shows("is in controlled shutdown").lacks("is fenced");
-    let stage = Stage::new("bootstrap-dns", SIZE).at(16.0).type_in("7e");
+    let stage = Stage::narrated("bootstrap-dns", SIZE)
+        .at(16.0)
+        .type_in("7e");
     stage.shows("abandoned at exit").lacks("empty buffer");
+    let stage = Stage::new("acks-all-min-isr-2", (120, 200)).at(51.0);
+    let screen = stage.type_in("7e").text();
+    assert_eq!(
+        screen.matches("broker 1 is starting").count(),
+        1,
+        "{screen}"
+    );
 }
 
 #[test]

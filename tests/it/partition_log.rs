@@ -281,9 +281,10 @@ fn a_label_leaves_the_end_of_a_bar_in_place() {
 #[test]
 fn the_view_names_what_led_to_the_harm() {
     for (name, seconds, fact) in [
-        ("acks-0", 25.5, "never written, acks=0 (careless)"),
+        ("acks-0", 25.5, "never written, acks=0, producer careless"),
         ("acks-all-min-isr-1", 51.5, "the ISR was broker 1 alone"),
-        ("last-replica", 65.0, "broker 1 lost its tail"),
+        ("last-replica", 46.0, "broker 1 lost its tail"),
+        ("last-replica", 46.0, "broker 3 is an eligible leader"),
         ("last-replica", 65.0, "broker 3 was elected as an eligible"),
         ("resend-after-restart", 16.6, "sent this key again"),
     ] {
@@ -291,7 +292,8 @@ fn the_view_names_what_led_to_the_harm() {
     }
     let pane = drawn(&opened("settlement-before", 21.1), 116, 8);
     assert!(pane.contains("same key and value"), "{pane}");
-    let pane = drawn(&opened("pipeline-crash", 22.0), 216, 80);
+    let stage = expanded(Stage::narrated("pipeline-crash", (220, 90)).at(22.0));
+    let pane = drawn(&stage, 216, 80);
     assert_eq!(pane.matches("to this topic twice").count(), 1, "{pane}");
 }
 

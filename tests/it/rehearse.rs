@@ -297,7 +297,7 @@ fn a_cut_is_not_written_on_the_screen_of_a_blind_rehearsal() {
     run.go_to(SimTime::from_seconds(25));
     assert!(screen(&run).contains("→ broker 2") && !screen(&run).contains("cut"));
     run.model.focus = kdrill::tui::pane::Pane::Cluster;
-    assert!(screen(&run).contains("2: 5 in flight"), "{}", screen(&run));
+    assert!(screen(&run).contains("2:5 sent"), "{}", screen(&run));
     assert!(!screen(&run).contains("cut"));
     assert!(!screen(&run).contains("links down"));
     run.session.give_up();

@@ -257,14 +257,16 @@ pub(super) fn items<'a>(scene: &Scene<'a>) -> Vec<Item<'a>> {
     items
 }
 
-/// Leaves out, from bursts in time order, what would read as another failure: the fencing that ends
-/// a controlled shutdown, and the exit of a restarted process that could not create its client.
+/// Leaves out, from bursts in time order, what would read as another failure: a broker's unchanged
+/// state, the fencing that ends a controlled shutdown, and the exit of a restarted process that
+/// could not create its client.
 fn without_sequels<'a>(bursts: impl Iterator<Item = &'a Burst>) -> impl Iterator<Item = &'a Burst> {
     let (mut states, mut last_exit) = (SortedMap::new(), None);
     bursts.filter(move |burst| match burst.entry.first.fact {
         Fact::BrokerChanged { broker, state } => {
-            (states.insert(broker, state), state)
-                != (Some(BrokerState::ShuttingDown), BrokerState::Fenced)
+            let previous = states.insert(broker, state);
+            previous != Some(state)
+                && (previous, state) != (Some(BrokerState::ShuttingDown), BrokerState::Fenced)
         }
         Fact::ApplicationExited {
             producer,

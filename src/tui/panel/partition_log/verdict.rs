@@ -89,7 +89,8 @@ pub(super) fn findings(log: &Log<'_>, is_brief: bool) -> Vec<Span<'static>> {
             all.push(Span::styled("in order", styles.tone.good));
         }
     }
-    all.extend(producer_settings(log).map(|text| log.scene.theme().plain(text)));
+    let settings = producer_settings(log).into_iter().flatten();
+    all.extend(settings.map(|text| log.scene.theme().plain(text)));
     let lags = log
         .readers
         .iter()
@@ -411,7 +412,7 @@ pub(super) fn offset_labels(log: &Log<'_>, axis: &Axis) -> Vec<Label> {
 /// The settings that decide on loss and duplicates, in a run that has had either: those of the
 /// partition's only producer, or of the only one that lost records. `None` after a deploy has
 /// changed them, since the harm may precede it.
-fn producer_settings(log: &Log<'_>) -> Option<String> {
+fn producer_settings(log: &Log<'_>) -> Option<Vec<String>> {
     let (simulation, ledger) = (log.simulation(), log.scene.session.insight().ledger());
     let only = ledger.only_producer_of(log.view.index);
     let has_loss = log.tally.acknowledged_lost > 0;
@@ -431,13 +432,14 @@ fn producer_settings(log: &Log<'_>) -> Option<String> {
             Acks::All => "all",
         };
         let name = text::visible(names::producer(log.scene.config(), producer));
-        let whose = only.map_or_else(|| format!(" ({name})"), |_| String::new());
-        return Some(format!("acks={acks}{whose}"));
+        let mut texts = vec![format!("acks={acks}")];
+        texts.extend(only.is_none().then(|| format!("producer {name}")));
+        return Some(texts);
     }
     let state = if client.is_idempotent() {
         "idempotent"
     } else {
         "not idempotent"
     };
-    (total.duplicated + total.reordered > 0).then(|| state.to_owned())
+    (total.duplicated + total.reordered > 0).then(|| vec![state.to_owned()])
 }

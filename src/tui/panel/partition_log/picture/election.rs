@@ -12,21 +12,30 @@ use crate::tui::style::text;
 
 impl Picture<'_> {
     pub(super) fn election(&mut self, width: u16) {
-        let note = clauses(self.log).unwrap_or_default().join("; ");
+        let (log, view) = (self.log, &self.log.view);
+        let mut clauses = clauses(log).unwrap_or_default();
+        if view.leader.is_none() && !log.scene.is_secret() {
+            let eligible = view
+                .elr
+                .iter()
+                .map(|&it| names::broker(log.scene.config(), it));
+            clauses.extend(eligible.map(|id| format!("broker {id} is an eligible leader replica")));
+        }
+        let note = clauses.join("; ");
         if note.is_empty() {
             return;
         }
         let lines = text::wrap(&note, width).into_iter();
         let lines = lines.map(|line| Line::from(self.theme.plain(line)));
         self.rows.push(Row {
-            need: Need::evidence_if(self.log.tally.acknowledged_lost > 0),
+            need: Need::evidence_if(log.tally.acknowledged_lost > 0 || view.leader.is_none()),
             lines: lines.collect(),
         });
     }
 }
 
-/// In time order, for the latest unclean election or else the latest of any kind. `None` unless the
-/// event log still has it, and it followed an ISR of one replica.
+/// In time order, for the latest unclean election or else the latest leader change. `None` unless
+/// the event log still has it, and it followed an ISR of one replica.
 fn clauses(log: &Log<'_>) -> Option<Vec<String>> {
     let (scene, view) = (log.scene, &log.view);
     if scene.is_secret() || scene.is_fleet() || view.leader_epoch == 0 || view.replicas.len() < 2 {
@@ -39,7 +48,7 @@ fn clauses(log: &Log<'_>) -> Option<Vec<String>> {
     let (elected_at, leader, is_unclean) = events.find_map(|event| match event.fact {
         Fact::LeaderChanged {
             partition,
-            leader: Some(leader),
+            leader,
             epoch,
             unclean,
         } if (partition, epoch) == wanted => Some((event.at, leader, unclean)),
@@ -64,7 +73,7 @@ fn clauses(log: &Log<'_>) -> Option<Vec<String>> {
                     let (alone, at) = (name(alone), moment(at));
                     clauses.push(format!("the ISR was broker {alone} alone from {at}"));
                     clauses.reverse();
-                    if was_empty && !is_unclean {
+                    if let Some(leader) = leader.filter(|_| was_empty && !is_unclean) {
                         let leader = name(leader);
                         clauses.push(format!(
                             "broker {leader} was elected as an eligible replica"
