@@ -335,3 +335,21 @@ fn a_label_for_several_places_says_so() {
     ]"#;
     written("partitions = 1", timeline, 100.0).shows("deduplicated from here on");
 }
+
+#[test]
+fn the_last_stable_offset_is_held_by_a_transaction_at_every_width() {
+    let stage = opened("zombie", 20.0);
+    for width in 60..140 {
+        let pane = drawn(&stage, width, 20);
+        assert!(!pane.contains("40: is open"), "{pane}");
+    }
+}
+
+#[test]
+fn a_close_up_has_no_tick_beyond_the_last_record() {
+    let stage = opened("unclean", 41.4);
+    let end = stage.run.session.simulation().partition_views()[0].log_end_offset;
+    let ruler = row(&stage, "events-0", "latest batches");
+    assert!(ruler.contains(&count(end - 1)), "{ruler}");
+    assert!(!ruler.contains(&count(end)), "{ruler}");
+}

@@ -304,7 +304,8 @@ fn a_cut_is_not_written_on_the_screen_of_a_blind_rehearsal() {
     let load: Load = Box::new(|_| Err(String::new()));
     run.apply(Msg::Frame(Duration::from_millis(50)), &load);
     run.apply(Msg::Close, &load);
-    assert!(screen(&run).contains("4 links down"), "{}", screen(&run));
+    let revealed = screen(&run);
+    assert_eq!(revealed.matches("2:cut").count(), 4, "{revealed}");
 }
 
 #[test]
