@@ -162,8 +162,9 @@ fn a_topic_opens_into_all_its_partitions_with_the_worst_first() {
     let stage = after(CUT, 1.0).at(2.0).type_in("3").shows("3 topics");
     let mut stage = stage.press(&[PageDown, ENTER, Down]).shows("▸trips-47");
     // Partition 143 of the run has no series. Four producers send it 20 records/s each.
+    // Two seconds of them are too few to flag it as hot.
     let cells = row(&stage, "▸trips-47");
-    assert!(cells.iter().any(|cell| cell == "▲80"), "{cells:?}");
+    assert!(cells.iter().any(|cell| cell == "80"), "{cells:?}");
     let mut seen = BTreeSet::new();
     for _ in 0..48 {
         seen.insert(row(&stage, "▸trips-").remove(0));
@@ -289,7 +290,7 @@ fn the_lagging_consumer_is_shown_when_not_all_members_fit() {
 #[test]
 fn panes_state_their_facts_whole() {
     for (shot, text) in [
-        ("socket-buffers --at 1s", "client-only ack-rate"),
+        ("socket-buffers --at key", "client-only ack-rate"),
         ("compression-cost --at key --size 80x24", "lz4 ack-rate"),
         ("serializer-drift --at key --size 80x24", "4 keys │"),
         ("expired-certificate --at key", "certificate expired"),
@@ -309,6 +310,10 @@ fn panes_state_their_facts_whole() {
 
 #[test]
 fn producers_with_numbered_names_are_no_service() {
-    let stage = enter(Stage::new("linger-grid", MEDIUM).at(0.5), ":producers");
+    let text = include_str!("../../scenarios/delivery/linger-grid.toml").to_owned();
+    let stage = enter(
+        open(text, MEDIUM, Settings::default()).at(0.5),
+        ":producers",
+    );
     assert!(row(&stage, "linger-20 ").contains(&"1/1".to_owned()));
 }

@@ -159,7 +159,7 @@ fn is_healthy(session: &Session) -> bool {
     });
     let is_replicated = partitions
         .iter()
-        .all(|it| it.high_watermark * 100 >= it.log_end_offset * 98);
+        .all(|it| it.high_watermark * 100 >= it.log_end_offset * 99);
     is_prompt && is_even && is_read && is_replicated
 }
 
