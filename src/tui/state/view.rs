@@ -45,6 +45,7 @@ pub(crate) enum View {
 
 /// Dashboard state of one run. `Model` cannot gain fields, so its settings carry this.
 #[derive(Clone, Debug, Default, PartialEq)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub(crate) struct ViewState {
     /// The view that the user chose, by `Pane::index`.
     pub(crate) chosen: [Option<View>; PANES],
