@@ -34,6 +34,54 @@ pub(super) struct Activity<'a> {
     length: usize,
 }
 
+/// The lines of the list, each with the key of its row.
+struct Arranged {
+    lines: Vec<Line<'static>>,
+    keys: Vec<RowKey>,
+    /// The first line of an error that the end of the first page would cut.
+    cut_error: Option<usize>,
+}
+
+impl Arranged {
+    /// Takes blocks until there are `needed` lines, and keeps `latest` within the first `height`.
+    fn new(
+        blocks: impl Iterator<Item = Block>,
+        mut latest: Option<Block>,
+        height: usize,
+        needed: usize,
+    ) -> Self {
+        let latest_key = latest.as_ref().map(|block| block.key);
+        let (mut lines, mut keys) = (Vec::new(), Vec::new());
+        let mut cut_error = None;
+        for block in blocks {
+            let is_latest = Some(block.key) == latest_key;
+            let end = lines.len() + block.lines.len();
+            let moved = latest.take_if(|latest| is_latest || end + latest.lines.len() > height);
+            for block in moved.into_iter().chain((!is_latest).then_some(block)) {
+                if block.is_error
+                    && (lines.len() + 1..lines.len() + block.lines.len()).contains(&height)
+                {
+                    cut_error = Some(lines.len());
+                }
+                lines.extend(block.lines);
+                keys.resize(lines.len(), block.key);
+            }
+            if lines.len() >= needed {
+                break;
+            }
+        }
+        if let Some(block) = latest {
+            lines.extend(block.lines);
+            keys.resize(lines.len(), block.key);
+        }
+        Self {
+            lines,
+            keys,
+            cut_error,
+        }
+    }
+}
+
 impl<'a> Activity<'a> {
     pub(super) fn read(scene: &'a Scene<'a>, area: Rect) -> (Self, Vec<RowKey>) {
         let (theme, config) = (scene.theme(), scene.config());
@@ -62,14 +110,13 @@ impl<'a> Activity<'a> {
             is_error: item.row.event.severity() == Severity::Error,
         };
         let latest = events::latest_errors(&items).first().copied();
-        let mut latest = latest
+        let latest = latest
             .filter(|&index| is_shown(&items[index]))
             .and_then(|index| {
                 let mut block = block(events::keys(&items).nth(index)?, &items[index]);
                 block.lines = events::fitted(scene, &items[index], block.lines, area);
                 Some(block)
             });
-        let latest_key = latest.as_ref().map(|block| block.key);
         let important = events::keys(&items)
             .zip(&items)
             .filter(|(_, it)| is_scripted || it.row.event.severity() > Severity::Info)
@@ -84,30 +131,11 @@ impl<'a> Activity<'a> {
         } else {
             scroll + height
         };
-        let (mut lines, mut keys) = (Vec::new(), Vec::new());
-        // The first line of an error that the end of the first page would cut.
-        let mut cut_error = None;
-        for block in active.chain(important) {
-            let is_latest = Some(block.key) == latest_key;
-            let end = lines.len() + block.lines.len();
-            let moved = latest.take_if(|latest| is_latest || end + latest.lines.len() > height);
-            for block in moved.into_iter().chain((!is_latest).then_some(block)) {
-                if block.is_error
-                    && (lines.len() + 1..lines.len() + block.lines.len()).contains(&height)
-                {
-                    cut_error = Some(lines.len());
-                }
-                lines.extend(block.lines);
-                keys.resize(lines.len(), block.key);
-            }
-            if lines.len() >= needed {
-                break;
-            }
-        }
-        if let Some(block) = latest {
-            lines.extend(block.lines);
-            keys.resize(lines.len(), block.key);
-        }
+        let Arranged {
+            lines,
+            keys,
+            cut_error,
+        } = Arranged::new(active.chain(important), latest, height, needed);
         let length = lines.len();
         let first = scroll.min(length.saturating_sub(height));
         let mut lines = warnings::page(theme, lines, &keys, first, area);

@@ -91,19 +91,20 @@ pub(super) fn findings(log: &Log<'_>, is_brief: bool) -> Vec<Span<'static>> {
     }
     let settings = producer_settings(log).into_iter().flatten();
     all.extend(settings.map(|text| log.scene.theme().plain(text)));
-    let lags = log
-        .readers
-        .iter()
-        .filter_map(|reader| Some((reader.progress.lag()?, reader.group)));
-    if let Some((lag @ 1.., group)) = lags.max().filter(|_| is_brief) {
-        let group = text::visible(names::group(config, group));
-        let text = match log.readers.len() {
-            1 => format!("lag {}", count(lag)),
-            _ => format!("lag {} ({group})", count(lag)),
-        };
-        all.push(log.scene.theme().dim(text));
-    }
+    all.extend(is_brief.then(|| largest_lag(log)).flatten());
     all
+}
+
+/// The lag of the group that is furthest behind, if any is.
+fn largest_lag(log: &Log<'_>) -> Option<Span<'static>> {
+    let readers = log.readers.iter();
+    let lags = readers.filter_map(|reader| Some((reader.progress.lag()?, reader.group)));
+    let (lag, group) = lags.max().filter(|&(lag, _)| lag > 0)?;
+    let group = text::visible(names::group(log.scene.config(), group));
+    Some(log.scene.theme().dim(match log.readers.len() {
+        1 => format!("lag {}", count(lag)),
+        _ => format!("lag {} ({group})", count(lag)),
+    }))
 }
 
 /// A replica's role. A rehearsal that hides its cause shows only what the controller knows.

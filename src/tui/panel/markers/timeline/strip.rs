@@ -114,6 +114,21 @@ pub(super) struct Strip {
     events: Vec<Event>,
 }
 
+/// Shows the aborts at these times as timeouts.
+fn add_timeouts(events: &mut Vec<Event>, timeouts: &[SimTime], bins: Bins) {
+    for &at in timeouts {
+        if let Some(bin) = bins.window.column(at, bins.count) {
+            events.retain(|event| (event.at, event.symbol) != (at, Symbol::Abort));
+            events.push(Event {
+                bin: bin.into(),
+                at,
+                symbol: Symbol::Timeout,
+                epoch: None,
+            });
+        }
+    }
+}
+
 impl Strip {
     /// `timeouts` are the times of aborts after `transaction.timeout.ms`. A secret lane shows
     /// neither pauses nor crashes, since either may be the fault that a rehearsal asks for.
@@ -173,17 +188,7 @@ impl Strip {
                 }
             }
         }
-        for &at in timeouts {
-            if let Some(bin) = bins.window.column(at, bins.count) {
-                events.retain(|event| (event.at, event.symbol) != (at, Symbol::Abort));
-                events.push(Event {
-                    bin: bin.into(),
-                    at,
-                    symbol: Symbol::Timeout,
-                    epoch: None,
-                });
-            }
-        }
+        add_timeouts(&mut events, timeouts, bins);
         events.stable_sort_by_key(|event| (event.bin, event.at, event.symbol));
         events.dedup_by_key(|event| (event.bin, event.symbol));
         // A stall matters more than the traffic behind it.
