@@ -173,6 +173,12 @@ fn result(report: &Report, details: &Details) -> String {
             Symptom::Unsent | Symptom::Stuck | Symptom::Expectations => {}
         }
     }
+    if details.offsets_skipped > 0 {
+        harms.push(format!(
+            "{} skipped by consumers",
+            count(details.offsets_skipped, "offset")
+        ));
+    }
     let is_troubled = !details.findings.problems.is_empty();
     let mut records = vec![format!(
         "{} acknowledged",

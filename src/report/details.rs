@@ -24,6 +24,8 @@ pub(crate) struct Details {
     pub(super) diagnosis: Vec<Diagnosis>,
     /// Acknowledged records whose transaction was aborted.
     pub(super) records_aborted: u64,
+    /// Offsets that consumer groups passed over without reading them.
+    pub(super) offsets_skipped: u64,
     /// By the name of each simulated producer.
     unsent: Vec<(String, Unsent)>,
     /// Each expectation's observed text, and the stable wording that JSON uses for it.
@@ -32,6 +34,18 @@ pub(crate) struct Details {
     pub(super) warnings: Vec<WarningDetails>,
     pub(super) focus: Option<FocusSummary>,
     pub(super) real_clients: Option<RealClients>,
+}
+
+fn offsets_skipped(session: &Session) -> u64 {
+    let (simulation, mut offsets) = (session.simulation(), 0);
+    for group in session.insight().groups() {
+        for view in &group.partitions {
+            let covered = simulation.covered_by(group.index, view.partition);
+            offsets += covered.map_or(0, |covered| covered.skipped)
+                + simulation.skipped_at_start(group.index, view.partition);
+        }
+    }
+    offsets
 }
 
 impl Details {
@@ -65,6 +79,7 @@ impl Details {
                 .map(|it| Diagnosis::new(it, &findings, config))
                 .collect(),
             records_aborted: insight.aborted().total(),
+            offsets_skipped: offsets_skipped(session),
             warnings: WarningDetails::of(session, &findings),
             focus: FocusSummary::of(session.simulation()),
             real_clients: RealClients::of(session),

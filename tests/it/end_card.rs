@@ -50,7 +50,7 @@ pub fn lessons() -> Vec<(String, toml::Value)> {
     let entries = entries.filter(|entry| entry.category != "incidents");
     entries
         .map(|entry| {
-            let mut file: toml::Table = library::find(&entry.name).unwrap().parse().unwrap();
+            let mut file: toml::Table = library::find(&entry.name).expect("a library scenario").parse().expect("a library scenario");
             let lesson = file.remove("lesson");
             let lesson = lesson.unwrap_or_else(|| panic!("{} has no [lesson]", entry.name));
             (entry.name, lesson)
@@ -67,13 +67,13 @@ fn number(digits: &str, unit: &str) -> f64 {
         "ms" => 0.001,
         _ => 1.0,
     };
-    scale * digits.replace(',', "").parse::<f64>().unwrap()
+    scale * digits.replace(',', "").parse::<f64>().expect("a number")
 }
 
 /// The two values that the card shows for a measure.
 fn shown(screen: &str, label: &str) -> Option<[f64; 2]> {
     let value = r"(\d[\d,.]*)( [KMG]iB| B| ms| s\b|)(?:/s)?";
-    let pattern = Regex::new(&format!("│ {} {value} → {value}", regex::escape(label))).unwrap();
+    let pattern = Regex::new(&format!("│ {} {value} → {value}", regex::escape(label))).expect("a valid pattern");
     let found = pattern.captures(screen)?;
     Some([number(&found[1], &found[2]), number(&found[3], &found[4])])
 }
@@ -83,11 +83,11 @@ fn broken_promises(name: &str, table: &toml::Value) -> Vec<String> {
     let mut stage = lesson(name, SMALL).type_in("E");
     let mut problems = Vec::new();
     let label_of = |table: &toml::Value| Some(table.get("measure")?["label"].as_str()?.to_owned());
-    let label = label_of(table).unwrap();
+    let label = label_of(table).expect("a labelled measure");
     if !stage.text().contains(&format!("{label}: ")) || stage.text().contains("no value") {
         problems.push(format!("{name} has no headline:\n{}", stage.text()));
     }
-    for suggestion in table["suggestion"].as_array().unwrap() {
+    for suggestion in table["suggestion"].as_array().expect("suggestions") {
         // Each trial selects the next suggestion.
         stage = stage.press(&[ENTER]);
         let screen = stage.text();
@@ -95,7 +95,7 @@ fn broken_promises(name: &str, table: &toml::Value) -> Vec<String> {
         // The card applies the margins to exact values; here the rounded ones must agree.
         let holds =
             values.is_some_and(
-                |[before, after]| match suggestion["effect"].as_str().unwrap() {
+                |[before, after]| match suggestion["effect"].as_str().expect("an effect") {
                     "removes" => before > 0.0 && after <= 0.0,
                     "lowers" => after < before,
                     "raises" => after > before,
@@ -342,4 +342,15 @@ fn a_scenario_chooses_its_panes_and_the_main_panes_stay_one_key_away() {
         let problems = rejection(&format!("extends = 'acks-1-loss'\nview.panes = {panes}"));
         assert!(problems.contains(message), "{problems}");
     }
+}
+
+#[test]
+fn the_card_does_not_call_a_run_harmless_whose_consumers_skipped_records() {
+    let extended = "extends = 'grow-latest'\nnarration = []\nexpect = []";
+    let stage = own(extended).type_in("E");
+    stage.shows("skipped by consumers").lacks("none harmed");
+    let set = "set = ['consumer.alerts.config.auto.offset.reset=earliest']";
+    own(&format!("{extended}\n{set}"))
+        .type_in("E")
+        .lacks("skipped by consumers");
 }

@@ -86,12 +86,12 @@ fn assert_latest_error_is_whole(name: &str, stage: &Stage) {
 fn assert_timeline_is_in_words(name: &str, stage: &Stage) {
     let words = "init epoch begin error open paused markers pending blocks read committed blocked \
                  writes commits errors aborts COMMIT ABORT EXIT CRASH TIMEOUT FENCED";
-    let letters = Regex::new("[A-Za-z]+").unwrap();
+    let letters = Regex::new("[A-Za-z]+").expect("a valid pattern");
     for (width, status) in [(76, 17), (116, 29)] {
         let screen = pane(stage, Pane::Markers, (width, 60));
         let (lanes, below) = screen.split_once('┬').expect("an axis");
-        let lanes = lanes.rsplit_once('\n').unwrap().0;
-        let names = screen.lines().nth(lanes.lines().count()).unwrap();
+        let lanes = lanes.rsplit_once('\n').expect("a match").0;
+        let names = screen.lines().nth(lanes.lines().count()).expect("a match");
         let names = names.chars().take_while(|&c| c == ' ').count();
         for line in lanes.lines().filter(|line| !line.contains("LSO lag")) {
             let cells = line.chars().take(usize::from(width) - status);

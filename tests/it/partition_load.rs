@@ -84,7 +84,7 @@ fn counts(session: &Session) -> Vec<(String, u64)> {
 }
 
 fn topic_of(partition: &str) -> &str {
-    partition.rsplit_once('-').unwrap().0
+    partition.rsplit_once('-').expect("well-formed").0
 }
 
 /// A partition's records between two counts, divided by the mean of its topic.
@@ -98,7 +98,7 @@ fn factor_between(before: &[(String, u64)], after: &[(String, u64)], partition: 
             .filter(|it| topic_of(&it.0) == topic_of(partition))
     };
     let mean = peers().map(added).sum::<f64>() / peers().count() as f64;
-    added(peers().find(|it| it.0 == partition).unwrap()) / mean
+    added(peers().find(|it| it.0 == partition).expect("well-formed")) / mean
 }
 
 /// Checks the flags, the title, the warnings and `w` against each other at whole seconds, and the
@@ -107,8 +107,8 @@ fn check_agreement(name: &str) -> usize {
     let warned = Regex::new(
         r"^(\S+) is a hot partition: it received (\S+) times the mean of topic \S+ (?:since|in the last (\d+) s|from (\d+) s to (\d+) s)",
     );
-    let flag = Regex::new(r"(?m)^(\S+-\d+) .*▲ (\S+)× mean").unwrap();
-    let (warned, mut stage) = (warned.unwrap(), Stage::new(name, MEDIUM));
+    let flag = Regex::new(r"(?m)^(\S+-\d+) .*▲ (\S+)× mean").expect("well-formed");
+    let (warned, mut stage) = (warned.expect("well-formed"), Stage::new(name, MEDIUM));
     let (mut history, mut seen) = (vec![counts(&stage.run.session)], 0);
     for second in 1..=(stage.run.session.end().as_seconds() as usize).min(40) {
         let _reached = stage
@@ -135,8 +135,8 @@ fn check_agreement(name: &str) -> usize {
             let topic = format!("topic {} ", topic_of(partition));
             let mut skews = active().filter(|it| it.name.contains("skew"));
             assert!(skews.any(|it| it.text.contains(&topic)), "{context}");
-            let largest: f64 = title.split(' ').nth(1).unwrap().parse().unwrap();
-            assert!(factor.parse::<f64>().unwrap() < largest + 0.06, "{context}");
+            let largest: f64 = title.split(' ').nth(1).expect("well-formed").parse().expect("well-formed");
+            assert!(factor.parse::<f64>().expect("well-formed") < largest + 0.06, "{context}");
             let link = format!("{partition} received");
             let is_explained = chains.iter().flatten().any(|it| it.text.starts_with(&link));
             assert!(
@@ -154,7 +154,7 @@ fn check_agreement(name: &str) -> usize {
             let number = |group| {
                 found
                     .get(group)
-                    .map(|it| it.as_str().parse::<usize>().unwrap())
+                    .map(|it| it.as_str().parse::<usize>().expect("well-formed"))
             };
             let from = number(3)
                 .map(|span| second - span)
@@ -166,7 +166,7 @@ fn check_agreement(name: &str) -> usize {
                 partition,
             );
             // The text rounds the factor to 0.1, and the window to whole seconds.
-            let error = (factor.parse::<f64>().unwrap() - expected).abs();
+            let error = (factor.parse::<f64>().expect("well-formed") - expected).abs();
             assert!(error < 0.05 + 0.1 * expected, "{expected}: {context}");
         }
         seen += flags.len();

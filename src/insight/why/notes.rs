@@ -161,11 +161,9 @@ impl Context<'_> {
             let Some(covered) = simulation.covered_by(group.index, partition) else {
                 continue;
             };
-            let name = partition.name();
-            if 0 < covered.first && (1..=name.number).contains(&config.partitions_of(name.topic)) {
-                (offsets, is_added) = (offsets + covered.first, true);
-            }
-            offsets += covered.skipped;
+            let at_start = simulation.skipped_at_start(group.index, partition);
+            is_added |= at_start > 0;
+            offsets += at_start + covered.skipped;
             let log_start = || simulation.partition_state(partition).log_start_offset;
             is_deleted =
                 is_deleted || (covered.gaps.last()).is_some_and(|gap| gap.start < log_start());

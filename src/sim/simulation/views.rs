@@ -175,6 +175,15 @@ impl Simulation {
         broker.is_stopping_or_down() && !broker.is_serving()
     }
 
+    /// The offsets that a group passed over at the start of an added partition, which continues the
+    /// topic's other partitions. Elsewhere, a group may start where it likes.
+    pub(crate) fn skipped_at_start(&self, group: GroupIndex, partition: PartitionIndex) -> u64 {
+        let name = partition.name();
+        let is_added = (1..=name.number).contains(&self.config().partitions_of(name.topic));
+        let covered = self.covered_by(group, partition).filter(|_| is_added);
+        covered.map_or(0, |covered| covered.first)
+    }
+
     /// What a group has read of a partition; `None` before its first position there.
     pub(crate) fn covered_by(&self, group: GroupIndex, index: PartitionIndex) -> Option<&Covered> {
         self.coverage.of(group).get(&index.name())

@@ -143,11 +143,8 @@ impl<'a> Activity<'a> {
             cut_error.filter(|_| first == 0 && scene.model.view().selected.is_none())
         {
             lines.truncate(start);
-            lines.push(
-                theme
-                    .dim(format!("{} more errors", theme.glyphs.more_below))
-                    .into(),
-            );
+            let more = format!("{} more errors", theme.glyphs.more_below);
+            lines.push(theme.dim(more).into());
         }
         (
             Self {

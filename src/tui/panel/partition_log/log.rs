@@ -330,8 +330,7 @@ fn skipped(simulation: &Simulation, group: GroupIndex, view: &PartitionView) -> 
     let Some(covered) = simulation.covered_by(group, view.index) else {
         return Vec::new();
     };
-    let is_added = (1..=view.number).contains(&simulation.config().partitions_of(view.topic));
-    let start = Some(0..covered.first).filter(|start| is_added && !start.is_empty());
+    let start = Some(0..simulation.skipped_at_start(group, view.index)).filter(|it| !it.is_empty());
     start
         .into_iter()
         .chain(covered.gaps.iter().cloned())

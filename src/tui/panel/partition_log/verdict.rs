@@ -332,6 +332,22 @@ fn repeats_key_after_restart<'a>(
     Some(is_repeated)
 }
 
+/// The label of a last stable offset that a transaction holds back, from longest to shortest.
+fn blocked_texts(open: &Blocker, stable: &str) -> Vec<String> {
+    let (id, epoch) = open.producer;
+    let (state, short) = match open.age {
+        _ if open.is_hanging => ("hangs, unknown to its coordinator".to_owned(), "hanging"),
+        Some(age) => (format!("is open for {}", number::span(age)), "open"),
+        None => ("is open".to_owned(), "open"),
+    };
+    vec![
+        format!("last stable offset {stable}: transaction {id}/{epoch} {state}"),
+        format!("last stable offset {stable}: {short} transaction"),
+        format!("LSO {stable}: {short} transaction"),
+        format!("LSO {stable}"),
+    ]
+}
+
 /// Labels for the high watermark, the last stable offset, the log's start and its latest epochs.
 pub(super) fn offset_labels(log: &Log<'_>, axis: &Axis) -> Vec<Label> {
     let (view, styles) = (&log.view, log.scene.theme().styles);
@@ -359,18 +375,7 @@ pub(super) fn offset_labels(log: &Log<'_>, axis: &Axis) -> Vec<Label> {
         add(view.high_watermark, texts.collect(), styles.text.plain);
     } else if let Some(open) = log.blocker.filter(Blocker::is_stuck) {
         add(view.high_watermark, texts, styles.text.plain);
-        let (id, epoch) = open.producer;
-        let (state, short) = match open.age {
-            _ if open.is_hanging => ("hangs, unknown to its coordinator".to_owned(), "hanging"),
-            Some(age) => (format!("is open for {}", number::span(age)), "open"),
-            None => ("is open".to_owned(), "open"),
-        };
-        let texts = vec![
-            format!("last stable offset {stable}: transaction {id}/{epoch} {state}"),
-            format!("last stable offset {stable}: {short} transaction"),
-            format!("LSO {stable}: {short} transaction"),
-            format!("LSO {stable}"),
-        ];
+        let texts = blocked_texts(&open, &stable);
         add(view.last_stable_offset, texts, styles.tone.warn);
     } else if log.partition.transactions().is_some() {
         // One label, so that the rows stay in place while transactions come and go.

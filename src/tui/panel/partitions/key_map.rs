@@ -146,7 +146,7 @@ impl<'a> KeyMap<'a> {
         }
         let most = lines.saturating_sub(all.len() + 1).min(SHORT_ROWS);
         if most < rows.len() {
-            rows.stable_sort_by_key(|row| !is_flagged(&row));
+            rows.stable_sort_by_key(|row| !is_flagged(row));
             rows.truncate(most);
         }
         all.extend(self.table(&rows, width));

@@ -167,17 +167,15 @@ impl<'a> Notes<'a> {
     /// Why a partition is hot, in a few words.
     pub(super) fn cause(&self, hot: &Hot, view: &PartitionView) -> String {
         let session = self.scene.session;
-        match hot.sticky {
-            Some(_) => "sticky partitioner".to_owned(),
-            None => {
-                let sampled = of_topic(session.insight().partitions(), view.topic);
-                let view = sampled
-                    .iter()
-                    .find(|it| it.index == view.index)
-                    .unwrap_or(view);
-                Reason::of(session.simulation(), sampled, view).brief
-            }
+        if hot.sticky.is_some() {
+            return "sticky partitioner".to_owned();
         }
+        let sampled = of_topic(session.insight().partitions(), view.topic);
+        let view = sampled
+            .iter()
+            .find(|it| it.index == view.index)
+            .unwrap_or(view);
+        Reason::of(session.simulation(), sampled, view).brief
     }
 
     fn backlog(&self, view: &PartitionView, partitions: &[PartitionView]) -> Option<Note> {
