@@ -35,8 +35,14 @@ fn line(stage: &Stage) -> Option<String> {
 fn suggestions() -> Vec<(String, String)> {
     let lessons = crate::end_card::lessons().into_iter();
     let first = lessons.map(|(name, lesson)| {
-        let sets = lesson["suggestion"][0]["set"].as_array().expect("a list").iter();
-        (name, shell_words::join(sets.map(|it| it.as_str().expect("text"))))
+        let sets = lesson["suggestion"][0]["set"]
+            .as_array()
+            .expect("a list")
+            .iter();
+        (
+            name,
+            shell_words::join(sets.map(|it| it.as_str().expect("text"))),
+        )
     });
     first.collect()
 }

@@ -50,7 +50,10 @@ pub fn lessons() -> Vec<(String, toml::Value)> {
     let entries = entries.filter(|entry| entry.category != "incidents");
     entries
         .map(|entry| {
-            let mut file: toml::Table = library::find(&entry.name).expect("a library scenario").parse().expect("a library scenario");
+            let mut file: toml::Table = library::find(&entry.name)
+                .expect("a library scenario")
+                .parse()
+                .expect("a library scenario");
             let lesson = file.remove("lesson");
             let lesson = lesson.unwrap_or_else(|| panic!("{} has no [lesson]", entry.name));
             (entry.name, lesson)
@@ -73,7 +76,8 @@ fn number(digits: &str, unit: &str) -> f64 {
 /// The two values that the card shows for a measure.
 fn shown(screen: &str, label: &str) -> Option<[f64; 2]> {
     let value = r"(\d[\d,.]*)( [KMG]iB| B| ms| s\b|)(?:/s)?";
-    let pattern = Regex::new(&format!("│ {} {value} → {value}", regex::escape(label))).expect("a valid pattern");
+    let pattern = Regex::new(&format!("│ {} {value} → {value}", regex::escape(label)))
+        .expect("a valid pattern");
     let found = pattern.captures(screen)?;
     Some([number(&found[1], &found[2]), number(&found[3], &found[4])])
 }
@@ -93,15 +97,14 @@ fn broken_promises(name: &str, table: &toml::Value) -> Vec<String> {
         let screen = stage.text();
         let values = shown(&screen, &label_of(suggestion).unwrap_or(label.clone()));
         // The card applies the margins to exact values; here the rounded ones must agree.
-        let holds =
-            values.is_some_and(
-                |[before, after]| match suggestion["effect"].as_str().expect("an effect") {
-                    "removes" => before > 0.0 && after <= 0.0,
-                    "lowers" => after < before,
-                    "raises" => after > before,
-                    _ => (after - before).abs() <= 0.05 * before,
-                },
-            );
+        let holds = values.is_some_and(|[before, after]| {
+            match suggestion["effect"].as_str().expect("an effect") {
+                "removes" => before > 0.0 && after <= 0.0,
+                "lowers" => after < before,
+                "raises" => after > before,
+                _ => (after - before).abs() <= 0.05 * before,
+            }
+        });
         if !holds || screen.contains(BROKEN) || screen.contains("expects its measure") {
             problems.push(format!("{name}, {}:\n{screen}", suggestion["say"]));
         }

@@ -135,8 +135,16 @@ fn check_agreement(name: &str) -> usize {
             let topic = format!("topic {} ", topic_of(partition));
             let mut skews = active().filter(|it| it.name.contains("skew"));
             assert!(skews.any(|it| it.text.contains(&topic)), "{context}");
-            let largest: f64 = title.split(' ').nth(1).expect("well-formed").parse().expect("well-formed");
-            assert!(factor.parse::<f64>().expect("well-formed") < largest + 0.06, "{context}");
+            let largest: f64 = title
+                .split(' ')
+                .nth(1)
+                .expect("well-formed")
+                .parse()
+                .expect("well-formed");
+            assert!(
+                factor.parse::<f64>().expect("well-formed") < largest + 0.06,
+                "{context}"
+            );
             let link = format!("{partition} received");
             let is_explained = chains.iter().flatten().any(|it| it.text.starts_with(&link));
             assert!(
@@ -452,7 +460,7 @@ fn fewer_requests_do_not_excuse_losing_the_order_of_keys() {
 #[test]
 fn an_added_partition_is_hot_as_soon_as_it_has_most_records() {
     let is_added = |key: &String| murmur2_partition(key.as_bytes(), 8) >= 6;
-    let key = (0..).map(|n| format!("k{n}")).find(is_added).unwrap();
+    let key = (0..1000).map(|n| format!("k{n}")).find(is_added).unwrap();
     let tables = format!(
         r#"[[producer]]
         name = "app"

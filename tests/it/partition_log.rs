@@ -62,7 +62,8 @@ fn dumped(stage: Stage, partition: &str) -> (Stage, Vec<(String, String)>) {
     let line = format!("kafka-dump-log.sh --files {partition} --print-data-log");
     let stage = command(stage, &line);
     let output = draw::overlay_text(&stage.run.scene(), Rect::new(0, 0, 600, 200));
-    let record = Regex::new(r"(?s)\| offset: (\d+) .*?(?:key|endTxnMarker): (\S+)").expect("well-formed");
+    let record =
+        Regex::new(r"(?s)\| offset: (\d+) .*?(?:key|endTxnMarker): (\S+)").expect("well-formed");
     let records = record.captures_iter(output.as_deref().expect("the tool's output"));
     let records = records.map(|found| (found[1].to_owned(), found[2].to_owned()));
     let records = records.collect();

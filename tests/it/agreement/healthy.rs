@@ -71,7 +71,7 @@ fn flags(run: &mut Run) -> Vec<String> {
 }
 
 /// A run without faults, whose keys are spread evenly and whose consumers keep up.
-fn generated(client: &str, rate: u32, is_transactional: bool, has_consumers: bool) -> String {
+fn generated(client: &str, rate: u32, [is_transactional, has_consumers]: [bool; 2]) -> String {
     let if_transactional = |text| if is_transactional { text } else { "" };
     let id = if_transactional("config.transactional.id = 'app'");
     let transaction = if_transactional("transaction = { every = '500ms' }");
@@ -115,7 +115,7 @@ fn an_even_load_without_faults_raises_no_flag() {
         for (is_transactional, has_consumers) in
             [(false, false), (false, true), (true, false), (true, true)]
         {
-            let text = generated(client, rate, is_transactional, has_consumers);
+            let text = generated(client, rate, [is_transactional, has_consumers]);
             let mut run = on_screen(open_text(&text, Memory::ForwardsOnly));
             // A group takes two rebalance delays of 3 s to form.
             for at in [8.0, 11.3, 14.7, 21.1] {
