@@ -34,19 +34,42 @@ pub(crate) fn labelled(text: &mut String, mut label: &str, columns: Range<usize>
 pub(crate) fn lines(text: &str, columns: usize) -> Vec<String> {
     let mut lines = Vec::new();
     for paragraph in text.split('\n') {
-        let words = paragraph.split_whitespace().collect::<Vec<_>>().join(" ");
-        // No character is wider than its bytes.
-        if words.len() <= columns {
-            lines.push(words);
-            continue;
-        }
-        lines.extend(
-            textwrap::wrap(&words, options(columns))
-                .into_iter()
-                .map(String::from),
-        );
+        let words: Vec<_> = paragraph.split_whitespace().collect();
+        lines.extend(first_fit(&words, columns).unwrap_or_else(|| {
+            let text = words.join(" ");
+            let broken = textwrap::wrap(&text, options(columns));
+            broken.into_iter().map(String::from).collect()
+        }));
     }
     lines
+}
+
+/// The lines that `textwrap` gives, several times faster, which the dashboard needs in every frame.
+/// `None` if a word must be broken.
+fn first_fit(words: &[&str], columns: usize) -> Option<Vec<String>> {
+    let (mut lines, mut line, mut used) = (Vec::new(), String::new(), 0);
+    for word in words {
+        let is_plain = word.bytes().all(|byte| byte.is_ascii_graphic());
+        let width = if is_plain {
+            word.len()
+        } else {
+            textwrap::core::display_width(word)
+        };
+        if width > columns {
+            return None;
+        }
+        if !line.is_empty() && used + 1 + width > columns {
+            lines.push(std::mem::take(&mut line));
+            used = 0;
+        } else if !line.is_empty() {
+            line.push(' ');
+            used += 1;
+        }
+        line.push_str(word);
+        used += width;
+    }
+    lines.push(line);
+    Some(lines)
 }
 
 /// An indented shell command, continued with backslashes between its options.
@@ -85,6 +108,14 @@ mod tests {
     fn printed_words_stay_whole() {
         assert_eq!(wrapped("one two three", 7), "one two\nthree");
         assert_eq!(wrapped("wait-ratio a", 6), "wait-ratio\na");
+    }
+
+    #[test]
+    fn the_fast_path_wraps_as_textwrap_does() {
+        let text = "a bb ×3 → 日本語 max.block.ms e f";
+        for columns in 0..40 {
+            assert_eq!(lines(text, columns), textwrap::wrap(text, options(columns)));
+        }
     }
 
     #[test]

@@ -29,7 +29,7 @@ use tokio::time::Instant;
 
 use crate::command::prompt::table::RehearsalCommand;
 use crate::command::screen::Branch;
-use crate::insight::why::with_diagnoses;
+use crate::insight::why::{Link, with_diagnoses};
 use crate::os::Paint;
 use crate::os::progress::{ProgressLine, supervise};
 use crate::rehearsal::{Mode, Review, Verdict};
@@ -39,6 +39,7 @@ use crate::sim::Progress;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::frontend::input::signals;
 use crate::tui::keys::keymap::{self, Context};
+use crate::tui::panel::partitions::key_map;
 use crate::tui::render::cue;
 use crate::tui::render::draw;
 use crate::tui::render::scene::{Scene, ask_for_series};
@@ -46,6 +47,7 @@ use crate::tui::state::dialog::Dialog;
 use crate::tui::state::model::{Layer, Model, Notice, Origin, RunFacts};
 use crate::tui::state::msg::{Advanced, Effect, Life, Msg, Sought, Trouble};
 use crate::tui::state::pace::{Motion, Speed};
+use crate::tui::state::pane::Pane;
 use crate::tui::state::seek::{self, Target, Wait};
 use crate::tui::state::settings::{Settings, Switch};
 use crate::tui::state::update::end_card::CardMsg;
@@ -319,7 +321,11 @@ fn perform(run: &mut Run, load: &Loader<'_>, effect: Effect) -> Option<Effect> {
                 return None;
             }
             let (simulation, insight) = (run.session.simulation(), run.session.insight());
-            let chains = with_diagnoses(question, simulation, insight);
+            let mut chains = with_diagnoses(question, simulation, insight);
+            if run.model.focus == Pane::Partitions && chains.is_empty() {
+                let finding = key_map::finding(&run.scene());
+                chains.extend(finding.map(|text| vec![Link { at: None, text }]));
+            }
             what_if::offer(run, &chains, question.producer());
             Msg::Explained(chains)
         }

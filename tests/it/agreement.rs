@@ -174,7 +174,7 @@ fn of_producer(run: &mut Run, producer: ProducerIndex) -> Option<String> {
 }
 
 fn unexplained(run: &mut Run, pane: Pane) -> Option<String> {
-    // In the markers pane, the triangle is the last stable offset.
+    // In the log view, the triangle is a group's position.
     let flags: &[&str] = match pane {
         Pane::Markers => &[" hanging", " rebalancing"],
         _ => &["▲", " dead ", " fenced ", " paused ", " cut", " refused"],

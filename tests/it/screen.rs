@@ -329,7 +329,8 @@ fn the_last_of_thousands_of_partitions_is_reachable() {
         let stage = Stage::of(many(2_500), size, Settings::default()).at(0.0);
         let stage = stage.type_in("3e").press(&vec![
             KeyCode::PageDown;
-            2_500 / usize::from(size.1 - 6) + 1
+            // Header, borders, heading, the note on keys and the footer take 7 lines.
+            2_500 / usize::from(size.1 - 7) + 1
         ]);
         let stage = stage.shows("▸t-2499").lacks("t-1234");
         stage.type_in("/1234").shows("t-1234");

@@ -395,7 +395,7 @@ fn a_run_from_the_list_goes_back_to_it() {
     let mut pty = Pty::run(&[]);
     pty.wait_for("Scenarios");
     pty.press(b"dead-leader\r");
-    pty.wait_for("Ledger");
+    pty.wait_for("Accumulator");
     pty.press(b"\x1b");
     pty.wait_for("return to the scenario picker?");
     pty.press(b"\r");
@@ -413,7 +413,7 @@ fn a_run_from_the_list_is_served_with_the_given_naming_and_labels() {
     let mut pty = Pty::run(&line.split(' ').collect::<Vec<_>>());
     pty.wait_for("Scenarios");
     pty.press(b"dead-leader\r");
-    pty.wait_for("Ledger");
+    pty.wait_for("Accumulator");
     let series = crate::serve::eventually(|| {
         let page = crate::serve::get(address, "/metrics");
         let strimzi = "kafka_server_replicamanager_leadercount{";

@@ -312,7 +312,8 @@ pub fn sentence(fact: &Fact, config: &Config) -> String {
             from,
             to,
         } => format!(
-            "keys remapped: {} now sees {to} partitions of {} (was {from})",
+            "{}{} now sees {to} partitions of {} (was {from})",
+            remapping(config, *producer),
             producer_name(producer),
             topic_name(topic)
         ),
@@ -412,6 +413,18 @@ pub fn sentence(fact: &Fact, config: &Config) -> String {
         Fact::LimitReached { limit } => format!("simulation limit reached: {}", limit_name(*limit)),
         Fact::Ended => "run ended".to_owned(),
     }
+}
+
+/// The effect of a new partition count on a producer's keys; empty if it sends none.
+fn remapping(config: &Config, producer: ProducerIndex) -> &'static str {
+    let is_keyless = config
+        .producers
+        .get(producer.index())
+        .is_some_and(|producer| {
+            let mut loads = producer.loads.iter();
+            producer.script.is_empty() && loads.all(|load| load.keys.keys.is_empty())
+        });
+    if is_keyless { "" } else { "keys remapped: " }
 }
 
 /// A count with its noun: `1 record`, `30,720 records`.

@@ -92,7 +92,15 @@ impl TopicLoad {
         let (mut hot, is_grown) = (Vec::new(), has_grown(simulation.config(), partitions));
         for ((view, &factor), &sustained) in partitions.iter().zip(factors).zip(&sustained) {
             let sticky = sticky.as_ref().filter(|(it, _)| *it == view.index);
-            let is_hot = is_high(factor) && (is_grown || SUSTAINED_FACTOR < sustained);
+            // Without a known cause, a recent excess may be a backlog that drains first.
+            let is_explained = || {
+                let cause = cause(simulation, partitions, view);
+                !matches!(cause, Cause::Hashing | Cause::Chance)
+            };
+            let is_hot = is_high(factor)
+                && (is_grown
+                    || is_high(sustained)
+                    || (SUSTAINED_FACTOR < sustained && is_explained()));
             // The keys of a background flow are not counted, so its skew has no known cause.
             if sticky.is_some() || (is_hot && simulation.focus().has_topic(topic)) {
                 hot.push(Hot {

@@ -75,11 +75,15 @@ impl<'a> Consumers<'a> {
         let mut keys: Vec<_> = order.iter().flat_map(|&it| &rows[it]).copied().collect();
         keys.retain(|&key| scene.shows(Pane::Markers, || line(scene, key, u16::MAX).to_string()));
         // A group's notes are further lines of its row.
-        let with_notes = |&key: &RowKey| {
-            let notes = notes_of(scene, key, area.width).into_iter().map(Some);
+        // They are costly in a fleet, so groups below the page get theirs when it reaches them.
+        let reach =
+            usize::from(scene.model.scroll[Pane::Markers.index()].saturating_add(area.height));
+        let with_notes = |(index, &key): (usize, &RowKey)| {
+            let notes = (index < reach).then(|| notes_of(scene, key, area.width));
+            let notes = notes.into_iter().flatten().map(Some);
             [None].into_iter().chain(notes).map(move |note| (key, note))
         };
-        let rows: Vec<_> = keys.iter().flat_map(with_notes).collect();
+        let rows: Vec<_> = keys.iter().enumerate().flat_map(with_notes).collect();
         let keys: Vec<_> = rows.iter().map(|&(key, _)| key).collect();
         let visible = scene.visible(Pane::Markers, &rows, area.height).iter();
         let pane = Self {

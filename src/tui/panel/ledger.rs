@@ -256,7 +256,12 @@ impl<'a> Ledger<'a> {
 
     /// All counts on as few lines as possible, for a low pane.
     fn compact_lines(&self, width: u16) -> Vec<Line<'static>> {
-        let mut lines: Vec<Line<'static>> = Vec::new();
+        self.compact_rows(width).0
+    }
+
+    /// [`Self::compact_lines`], and whether each begins with a further term of the sum.
+    fn compact_rows(&self, width: u16) -> (Vec<Line<'static>>, Vec<bool>) {
+        let (mut lines, mut is_continued) = (Vec::<Line<'static>>::new(), Vec::new());
         for group in self.groups() {
             for (index, item) in group.iter().filter(|item| item.is_shown_flat()).enumerate() {
                 let (gap, sign) = match (index, item.sign) {
@@ -271,11 +276,26 @@ impl<'a> Ledger<'a> {
                         line.push_span(gap);
                         line.extend(next);
                     }
-                    _ => lines.push(next),
+                    _ => {
+                        lines.push(next);
+                        is_continued.push(item.sign == "+");
+                    }
                 }
             }
         }
-        lines
+        (lines, is_continued)
+    }
+
+    /// Marks a sum that the pane cuts, which would otherwise read as a false equation.
+    fn draw_compact(&self, area: Rect, buffer: &mut Buffer) {
+        let (lines, is_continued) = self.compact_rows(area.width);
+        text::put_lines(buffer, area, &lines);
+        let last = usize::from(area.height).saturating_sub(1);
+        if is_continued.get(last + 1) == Some(&true) {
+            let mut line = lines[last].clone();
+            line.push_span(self.theme.dim(format!(" + {}", self.theme.glyphs.ellipsis)));
+            text::put_line_cut(buffer, area, last as u16, &line, self.theme.glyphs.ellipsis);
+        }
     }
 
     /// One item a line, for a tall pane.
@@ -401,12 +421,10 @@ impl Widget for &Ledger<'_> {
     fn render(self, area: Rect, buffer: &mut Buffer) {
         if !self.is_expanded && !self.producers.is_empty() {
             self.draw_producers(0, area, buffer);
-            let totals = self.compact_lines(area.width);
-            return text::put_lines(buffer, below(area, self.table_height()), &totals);
+            return self.draw_compact(below(area, self.table_height()), buffer);
         }
         if area.height < LEDGER_LINES {
-            text::put_lines(buffer, area, &self.compact_lines(area.width));
-            return;
+            return self.draw_compact(area, buffer);
         }
         self.draw_tall(area, buffer);
         if !self.producers.is_empty() {

@@ -5,7 +5,7 @@ mod bars;
 pub(super) mod by_topic;
 mod columns;
 pub(super) mod heat_map;
-pub(super) mod key_map;
+pub(crate) mod key_map;
 mod notes;
 mod read;
 mod segments;

@@ -95,7 +95,8 @@ pub fn wrap(text: &str, cells: u16) -> Vec<String> {
     let mut spaced = String::with_capacity(text.len());
     for mut word in text.split_inclusive(char::is_whitespace) {
         // A word wider than the line breaks before a number, not inside it.
-        while let head = cut::beginning(word, cells)
+        while word.len() > cells.into()
+            && let head = cut::beginning(word, cells)
             && (1..word.trim_end().len()).contains(&head.len())
         {
             spaced.extend([head, " "]);

@@ -121,7 +121,8 @@ fn expected(warning: &Warning, session: &Session) -> Option<Vec<String>> {
         }
         ("metric-lies", Subject::Producer(it)) => {
             let ratio = simulation.producer_metric(it, ProducerMetric::BufferpoolWaitRatio)?;
-            Some(vec![format!("{ratio:.2}")])
+            // The sum of no waits is a negative zero.
+            Some(vec![format!("{:.2}", ratio.abs())])
         }
         ("disk-bound", Subject::Broker(it)) => Some(vec![format!(
             "{:.1}",

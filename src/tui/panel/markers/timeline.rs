@@ -294,7 +294,16 @@ impl Panel for Timeline<'_> {
         let is_transactional = self.scene.config().is_transactional();
         let counts = is_transactional.then(|| super::counts(self.scene, &self.transactions));
         let mut title = super::title(self.scene.theme(), counts);
-        let version = self.scene.theme().dim("transaction version 1   ");
+        let mut brokers = self.scene.config().brokers.iter();
+        let version = self.scene.theme().dim(
+            if self.scene.is_secret()
+                || brokers.all(|it| it.settings.transactions.partition_verification)
+            {
+                "transaction version 1   "
+            } else {
+                "transaction version 1, writes not verified   "
+            },
+        );
         let fits = title.width() + version.width() <= width.into();
         if is_transactional && fits && super::uses_version_1(self.scene.config()) {
             title.spans.insert(0, version);

@@ -22,6 +22,7 @@ use crate::tui::render::layout::below;
 use crate::tui::render::scene::Scene;
 use crate::tui::state::model::Extent;
 use crate::tui::state::pane::Pane;
+use crate::tui::state::view::View;
 use crate::tui::style::text;
 use placement::{Cell, Placements, Row, keyed_loads};
 
@@ -226,6 +227,17 @@ impl<'a> KeyMap<'a> {
             lines.push(line);
         }
         lines
+    }
+}
+
+/// The finding that the key map flags, if pane 3 can show one.
+pub(crate) fn finding(scene: &Scene<'_>) -> Option<String> {
+    if scene.pane_view(Pane::Partitions) != View::Keys && !may_split(scene) {
+        return None;
+    }
+    match wording::summary(scene, &KeyMap::read(scene, None).placements) {
+        (Tone::Remark, _) => None,
+        (_, summary) => Some(summary),
     }
 }
 
