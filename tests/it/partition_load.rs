@@ -101,6 +101,17 @@ fn factor_between(before: &[(String, u64)], after: &[(String, u64)], partition: 
     added(peers().find(|it| it.0 == partition).expect("well-formed")) / mean
 }
 
+/// The seconds at which the window that a warning names at `now` begins and ends.
+fn window(found: &regex::Captures<'_>, now: usize) -> [usize; 2] {
+    let number = |group| {
+        found
+            .get(group)
+            .map(|it| it.as_str().parse::<usize>().expect("digits"))
+    };
+    let from = number(3).map(|span| now - span).or(number(4));
+    [from.unwrap_or(0), number(5).unwrap_or(now)]
+}
+
 /// Checks the flags, the title, the warnings and `w` against each other at whole seconds, and the
 /// warnings' factors against the engine's counters. Returns the number of flags seen.
 fn check_agreement(name: &str) -> usize {
@@ -159,20 +170,8 @@ fn check_agreement(name: &str) -> usize {
                 flags.contains(&[partition, factor]) || is_failing,
                 "{context}"
             );
-            let number = |group| {
-                found
-                    .get(group)
-                    .map(|it| it.as_str().parse::<usize>().expect("well-formed"))
-            };
-            let from = number(3)
-                .map(|span| second - span)
-                .or(number(4))
-                .unwrap_or(0);
-            let expected = factor_between(
-                &history[from],
-                &history[number(5).unwrap_or(second)],
-                partition,
-            );
+            let [from, to] = window(&found, second);
+            let expected = factor_between(&history[from], &history[to], partition);
             // The text rounds the factor to 0.1, and the window to whole seconds.
             let error = (factor.parse::<f64>().expect("well-formed") - expected).abs();
             assert!(error < 0.05 + 0.1 * expected, "{expected}: {context}");

@@ -473,9 +473,10 @@ impl PlainFrontEnd<'_> {
         let of = producer.map_or_else(String::new, |one| {
             format!(" of {}", scene.producer_words(one))
         });
+        let colon = if value.width() == 0 { "" } else { ": " };
         writeln!(
             self.out,
-            "{} {}{of}: {value}",
+            "{} {}{of}{colon}{value}",
             scene.session.clock().time(scene.now()),
             scene.pane_name(pane)
         )
