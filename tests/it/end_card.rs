@@ -357,3 +357,16 @@ fn the_card_does_not_call_a_run_harmless_whose_consumers_skipped_records() {
         .type_in("E")
         .lacks("skipped by consumers");
 }
+
+#[test]
+fn a_measure_is_not_reported_before_its_window_has_ended() {
+    // The lesson measures from 75 s to 128 s.
+    let at = |time| {
+        let stage = lesson("dead-leader", MEDIUM).at(time);
+        stage
+            .type_in(":what-if topic.events.replication-factor=2")
+            .press(&[ENTER])
+    };
+    at(76.0).shows("what if").lacks("75 s to 128 s");
+    at(130.0).shows("75 s to 128 s");
+}

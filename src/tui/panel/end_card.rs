@@ -9,7 +9,7 @@ use ratatui::widgets::Widget;
 
 use super::{difference, highlight, what_if};
 use crate::tui::render::scene::Scene;
-use crate::tui::state::end_card::{Comparison, EndCard, Step};
+use crate::tui::state::end_card::{Choice, Comparison, EndCard, Step};
 use crate::tui::state::model::Model;
 use crate::tui::state::msg::Msg;
 use crate::tui::state::view::action::Action;
@@ -130,32 +130,25 @@ fn effects(theme: &Theme, comparison: &Comparison, width: u16) -> Vec<Line<'stat
 }
 
 fn choices(theme: &Theme, card: &EndCard, width: u16) -> Vec<Line<'static>> {
-    let titles: Vec<_> = card
-        .choices
-        .iter()
-        .map(|it| plain_text(&it.title))
-        .collect();
-    let column = text::widest(titles.iter().map(String::as_str)).min(width * 2 / 3);
     let tried = card.comparison.as_ref().and_then(|it| it.choice);
-    let rows = card.choices.iter().zip(titles).enumerate();
-    rows.map(|(index, (choice, title))| {
+    let title = |(index, choice): (usize, &Choice)| {
+        let shown = if tried == Some(index) { " (shown)" } else { "" };
+        plain_text(&choice.title) + shown
+    };
+    let titles: Vec<_> = card.choices.iter().enumerate().map(title).collect();
+    let column = text::widest(titles.iter().map(String::as_str)).min(width * 3 / 4);
+    let line = |(choice, title): (&Choice, &String)| {
         let style = match choice.step {
             Step::Try { .. } => theme.styles.text.accent,
             Step::Open(_) | Step::Picker => theme.styles.text.dim,
         };
-        let shown = if tried == Some(index) { " (shown)" } else { "" };
-        let mut line = Line::from(theme.plain(format!(" {title}")));
-        line.push_span(Span::styled(shown, theme.styles.text.strong));
-        let padding = " ".repeat(
-            usize::from(column.saturating_sub(text::width(&title) + text::width(shown))) + 3,
-        );
-        line.push_span(Span::styled(
-            padding + &text::visible(&choice.detail),
-            style,
-        ));
-        line
-    })
-    .collect()
+        let padding = " ".repeat(usize::from(column.saturating_sub(text::width(title))) + 3);
+        Line::from(vec![
+            theme.plain(format!(" {title}")),
+            Span::styled(padding + &text::visible(&choice.detail), style),
+        ])
+    };
+    card.choices.iter().zip(&titles).map(line).collect()
 }
 
 fn evidence(theme: &Theme, card: &EndCard, choice: usize, width: u16) -> Vec<Line<'static>> {

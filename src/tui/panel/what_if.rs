@@ -88,6 +88,9 @@ fn lesson_measure(
 ) -> Option<Difference> {
     let [before, after] = runs.map(|run| run.insight().gauges.get(index));
     let gauges = [before?, after?];
+    if gauges[1].is_incomplete(runs[1].now(), runs[1].end()) {
+        return None;
+    }
     let values = gauges.map(Gauge::value);
     let is_same = |change: &Change| change.values() == Some(values);
     // If several have these values, there is no telling which is the same measure.

@@ -89,6 +89,15 @@ impl Gauge {
         &self.spec.label
     }
 
+    /// Whether the measure covers only part of a run that ends at `end`, and `now` is before the
+    /// end of that part. Its label, which names the whole part, is not true of its value then.
+    pub(crate) fn is_incomplete(&self, now: SimTime, end: SimTime) -> bool {
+        match self.spec.source {
+            Source::Metric(_, Window::Reduced { to, .. }) => now < to && to < end,
+            _ => false,
+        }
+    }
+
     /// `None` until the metric has had a value in its window.
     pub(crate) fn value(&self) -> Option<f64> {
         match self.spec.source {

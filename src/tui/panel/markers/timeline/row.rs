@@ -216,7 +216,11 @@ impl Row<'_> {
             ProcessState::NotStarted => ("not started", text.dim),
             ProcessState::Exited if has_crashed => ("crashed", tone.bad),
             _ if lane.last(Activity::Fenced) > initialized => (fenced, tone.bad),
-            ProcessState::Exited if lane.last(Activity::Error) >= lane.last(Activity::Exit) => {
+            ProcessState::Exited
+                if lane
+                    .last(Activity::Error)
+                    .is_some_and(|at| Some(at) >= lane.last(Activity::Exit)) =>
+            {
                 ("exited on error", tone.bad)
             }
             ProcessState::Exited => ("exited", text.dim),
