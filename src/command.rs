@@ -7,6 +7,7 @@
 
 mod compat;
 mod complete;
+mod deferred;
 mod deploy;
 mod faults;
 mod grammar;
@@ -20,6 +21,7 @@ pub(crate) mod prompt;
 mod reference;
 pub(crate) mod render;
 mod reply;
+mod roles;
 pub mod screen;
 mod setting;
 #[cfg(test)]
@@ -34,6 +36,7 @@ pub use tools::output as tool;
 
 pub use compat::parse;
 pub use complete::{COMPLETIONS_MAX, Completion, complete};
+pub(crate) use deferred::parse_served_action;
 pub(crate) use deploy::{hosts, parse_deploy, producer_keys};
 pub use names::Names;
 pub(crate) use parse::{Bootstrap, Parsed, parse_action, parse_invocation, parse_line};

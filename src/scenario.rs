@@ -182,21 +182,39 @@ impl Scenario {
 
 /// Loads a scenario, or reports everything that is wrong with it.
 pub fn open(source: Source, overrides: &Overrides) -> Result<Loaded, Problems> {
-    open_with(Sources::default(), source, overrides)
+    open_for(Clients::Simulated, source, overrides)
+}
+
+/// The clients that a scenario is loaded for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Clients {
+    Simulated,
+    /// Real clients take part, so the timeline may name the topics, groups and transactional ids
+    /// that they create.
+    Real,
+}
+
+pub(crate) fn open_for(
+    clients: Clients,
+    source: Source,
+    overrides: &Overrides,
+) -> Result<Loaded, Problems> {
+    open_with(Sources::default(), source, (overrides, clients))
 }
 
 /// Like [`open`], for a text that will become a file in `folder`.
 pub(crate) fn open_in(folder: &Path, source: Source) -> Result<Loaded, Problems> {
-    open_with(Sources::in_folder(folder), source, &Overrides::default())
+    let options = (&Overrides::default(), Clients::Simulated);
+    open_with(Sources::in_folder(folder), source, options)
 }
 
 fn open_with(
     mut sources: Sources,
     source: Source,
-    overrides: &Overrides,
+    options: (&Overrides, Clients),
 ) -> Result<Loaded, Problems> {
     let mut findings = Findings::default();
-    let scenario = read(source, overrides, &mut sources, &mut findings);
+    let scenario = read(source, options, &mut sources, &mut findings);
     let sources = Arc::new(sources);
     let note_producers = std::mem::take(&mut findings.note_producers);
     let notes = findings.finish(&sources)?;
@@ -229,7 +247,7 @@ fn open_with(
 
 fn read(
     source: Source,
-    overrides: &Overrides,
+    (overrides, clients): (&Overrides, Clients),
     sources: &mut Sources,
     findings: &mut Findings,
 ) -> Option<(Scenario, lower::Lowered)> {
@@ -277,7 +295,7 @@ fn read(
     // Before lowering opens configuration files, whose comments may hold secrets.
     let question = lower::challenge::own(root, main).and_then(|it| it.text("question"));
     let question = question.map_or_else(|| self::question(sources), str::to_owned);
-    let lowered = lower::lower(root, overrides, (sources, main), findings)?;
+    let lowered = lower::lower(root, (overrides, clients), (sources, main), findings)?;
     let scenario = root.table("scenario")?;
     let scenario = Scenario {
         name: name(sources, main),

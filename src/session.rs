@@ -350,8 +350,10 @@ impl Session {
         if let Some(output) = self.session_command(line) {
             return Ok(output?.into());
         }
-        let (parsed, bootstrap) = command::parse_invocation(line, &self.names)?;
-        let (operation, output) = match parsed {
+        self.follow_real_names();
+        let invocation = command::parse_invocation(line, &self.names, &self.simulation)?;
+        let bootstrap = invocation.bootstrap;
+        let (operation, output) = match invocation.parsed {
             command::Parsed::Operation(operation, output) => (operation, output),
             command::Parsed::Query(query) => {
                 self.record_read(line, query.meaning(self.simulation.config()));
@@ -359,8 +361,8 @@ impl Session {
                     .map_err(Problem::rejected);
             }
         };
-        // The operation has no secrets, so its rendering is safe to store.
-        let line = if secrets::spans(line).is_empty() {
+        // The operation has no secrets or roles, so its rendering is safe to store and to replay.
+        let line = if secrets::spans(line).is_empty() && !invocation.has_roles {
             line.to_owned()
         } else {
             command::render_action(&operation, &self.names)

@@ -21,7 +21,7 @@ use crate::os::{Exit, open_output, print_error};
 use crate::report::serve::Exporter;
 use crate::report::{Details, Format, Outcome, Report, render_detailed};
 use crate::scenario::served::ADDED_PRODUCER;
-use crate::scenario::{Overrides, select};
+use crate::scenario::{Clients, Overrides, select};
 use crate::session::replay::Budget;
 use crate::session::{Memory, Session};
 use crate::wire::{Listen, Server};
@@ -90,15 +90,14 @@ impl ServerOptions {
         let listen = self.listen()?;
         let mut with_added = overrides.clone();
         (with_added.set).insert(0, format!("producer.{ADDED_PRODUCER}={{}}"));
+        let open = |overrides| select::open_one_for(Clients::Real, scenario, overrides);
         let loaded = match &self.producer {
-            None => select::open_one(scenario, &with_added).map_err(refuse)?,
-            Some(_) => select::open_one(scenario, overrides).map_err(|problem| {
-                match select::open_one(scenario, &with_added) {
-                    Ok(it) if it.config.producers.len() == 1 => {
-                        refuse("error: the scenario has no producer to replace; omit --as")
-                    }
-                    _ => refuse(problem),
+            None => open(&with_added).map_err(refuse)?,
+            Some(_) => open(overrides).map_err(|problem| match open(&with_added) {
+                Ok(it) if it.config.producers.len() == 1 => {
+                    refuse("error: the scenario has no producer to replace; omit --as")
                 }
+                _ => refuse(problem),
             })?,
         };
         let served = loaded.served(

@@ -12,6 +12,7 @@ use crate::kafka::error::ErrorCode;
 use super::faults::RACK;
 use super::grammar::Line;
 use super::names::Names;
+use super::roles::{COORDINATOR, FOLLOWERS, LEADER, TXN_COORDINATOR};
 use super::setting::{self, ClientVersion};
 use super::tools::dump_log::LOG_DIR;
 use super::words;
@@ -136,7 +137,7 @@ fn values(
     names: &Names,
 ) -> Vec<(String, String)> {
     let plain = |text: String| (text, String::new());
-    let brokers = || labelled(names.brokers(), "broker");
+    let brokers = || labelled(names.brokers(), "broker").chain(roles(begun, names));
     let producers = || labelled(names.producers(), "producer");
     let groups = || labelled(names.groups(), "consumer group");
     let members = || labelled(names.members().take(COMPLETIONS_MAX), "consumer");
@@ -205,6 +206,23 @@ fn racks(names: &Names) -> impl Iterator<Item = (String, String)> {
     names
         .racks()
         .map(|name| (format!("{RACK}{name}"), "rack".to_owned()))
+}
+
+/// The roles that start with `begun`. None are offered before a letter is typed.
+fn roles(begun: &str, names: &Names) -> Vec<(String, String)> {
+    let mut offers = Vec::new();
+    for role in [LEADER, FOLLOWERS] {
+        if begun.starts_with(role) || role.starts_with(begun) {
+            offers.extend(partitions(role, begun, names));
+        }
+    }
+    let groups = names.groups().map(|name| format!("{COORDINATOR}{name}"));
+    offers.extend(labelled(groups, "group coordinator"));
+    let ids = names.transactional_ids().iter();
+    let ids = ids.flat_map(|id| [COORDINATOR, TXN_COORDINATOR].map(|role| format!("{role}{id}")));
+    offers.extend(labelled(ids, "transaction coordinator"));
+    offers.retain(|_| !begun.is_empty());
+    offers
 }
 
 fn client(name: &str, names: &Names) -> Option<ClientVersion> {

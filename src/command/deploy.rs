@@ -14,6 +14,7 @@ use crate::text::strings::nearest;
 use super::names::Names;
 use super::parse::{Parsed, Places, Resolver};
 use super::problem::{Kind, Problem};
+use super::roles::Roles;
 use super::setting::{self, ClientVersion};
 use super::units;
 
@@ -268,7 +269,12 @@ pub(crate) fn parse_deploy<'a>(
         .map(|(key, value)| format!("{key}={value}"))
         .collect();
     let place = Places { words: &[], end: 0 };
-    let (deploy, _) = Resolver { names, place }.deploy_with_line(name, &changes)?;
+    let resolver = Resolver {
+        names,
+        place,
+        roles: Roles::default(),
+    };
+    let (deploy, _) = resolver.deploy_with_line(name, &changes)?;
     Ok(deploy)
 }
 

@@ -1,5 +1,5 @@
 //! Resolves fault-injection commands (`broker`, `link`, `disk`, `dns` and others) into simulation
-//! steps, expanding `rack:NAME` targets and applying `--for`.
+//! steps, expanding racks and roles and applying `--for`.
 
 use crate::kafka::acl;
 use crate::sim::command::operation::{
@@ -17,6 +17,7 @@ use super::grammar::access::{
 use super::grammar::{BrokerVerb, DiskVerb, Ends, Lasting, LinkVerb};
 use super::parse::{Parsed, Resolver};
 use super::problem::Problem;
+use super::roles::is_role;
 
 /// Marks a rack where a broker or a link endpoint is expected.
 pub(super) const RACK: &str = "rack:";
@@ -54,7 +55,10 @@ impl Resolver<'_> {
                 Some("") => drop(words.next()),
                 Some(_) => {}
                 None if word == "*" => kept.push(word.into()),
-                None => kept.push(shell_words::quote(word)),
+                None => kept.push(match self.roles.with_ids(word, self.names) {
+                    Some(ids) => ids.into(),
+                    None => shell_words::quote(word),
+                }),
             }
         }
         let line = kept.join(" ");
@@ -240,7 +244,10 @@ impl Resolver<'_> {
             "bootstrap" => vec![Address::Bootstrap],
             target => {
                 let hint = "expected `bootstrap`, a broker id, rack:NAME or `*`";
-                let brokers = self.brokers(target).map_err(|problem| problem.hint(hint))?;
+                let brokers = match self.brokers(target) {
+                    Err(problem) if !is_role(target) => return Err(problem.hint(hint)),
+                    brokers => brokers?,
+                };
                 brokers.into_iter().map(Address::Advertised).collect()
             }
         };
@@ -255,6 +262,10 @@ impl Resolver<'_> {
             ScrapeVerb::Fail(it) => (it.target, Step::FailScrapes, it.lasting),
             ScrapeVerb::Heal(args) => (args, Step::HealScrapes, PERMANENT),
         };
+        if let Some(brokers) = self.several_brokers(&args.process) {
+            let steps = brokers?.into_iter().map(|it| step(Peer::Broker(it)));
+            return self.operation(steps.collect(), lasting);
+        }
         let Some(host @ (Peer::Broker(_) | Peer::Producer(_))) = self.names.peer(&args.process)
         else {
             let brokers = self.names.brokers().map(|id| id.to_string());
@@ -285,7 +296,8 @@ impl Resolver<'_> {
             CertificateVerb::Expire(it) => (it.target, Validity::Expired, it.lasting),
             CertificateVerb::Renew(args) => (args, Validity::Valid, PERMANENT),
         };
-        if owner == "*" || owner.starts_with(RACK) || owner.parse::<u32>().is_ok() {
+        let are_ids = owner.split(',').all(|id| id.parse::<u32>().is_ok());
+        if owner == "*" || owner.starts_with(RACK) || is_role(&owner) || are_ids {
             let step = |it| Step::Credential(Credential::BrokerCertificate(it), validity);
             return self.on_brokers(&owner, lasting, step);
         }
@@ -293,8 +305,11 @@ impl Resolver<'_> {
         self.operation(vec![Step::Credential(credential, validity)], lasting)
     }
 
-    /// A broker id, `rack:NAME` or `*`.
+    /// Broker ids, a role, `rack:NAME` or `*`.
     fn brokers(&self, target: &str) -> Result<Vec<BrokerIndex>, Problem> {
+        if let Some(brokers) = self.several_brokers(target) {
+            return brokers;
+        }
         let hosts = match target.strip_prefix(RACK) {
             Some(_) => self.endpoints(target)?,
             None if target == "*" => self.names.hosts().collect(),
@@ -315,6 +330,9 @@ impl Resolver<'_> {
     }
 
     fn endpoints(&self, name: &str) -> Result<Vec<Peer>, Problem> {
+        if let Some(brokers) = self.several_brokers(name) {
+            return Ok(brokers?.into_iter().map(Peer::Broker).collect());
+        }
         if !name.starts_with(RACK) {
             return Ok(vec![self.peer(name)?]);
         }
@@ -326,8 +344,8 @@ impl Resolver<'_> {
         hosts.map(<[Peer]>::to_vec).ok_or_else(unknown)
     }
 
-    /// The pairs of endpoints that a link command names. Opposite a rack, `*` means every host
-    /// outside it, so that the rack stays connected within itself.
+    /// The pairs of endpoints that a link command names. Opposite several hosts, such as a rack,
+    /// `*` means every other host, so that they stay connected with each other.
     fn links(&self, ends: &Ends) -> Result<Vec<(Peer, Peer)>, Problem> {
         let (a, b) = (self.endpoints(&ends.a)?, self.endpoints(&ends.b)?);
         let outside = |own: &[Peer], other: &[Peer]| match own {

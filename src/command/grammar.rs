@@ -239,7 +239,7 @@ pub(super) enum LinkVerb {
 /// The brokers that a fault is for.
 #[derive(Debug, clap::Args)]
 pub(super) struct Target {
-    /// Broker id, `rack:NAME` or `*`
+    /// Broker id, a role such as `leader:TOPIC-N`, `rack:NAME` or `*`
     #[arg(value_name = "BROKER")]
     pub(super) brokers: String,
 }

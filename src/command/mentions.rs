@@ -42,16 +42,21 @@ pub(crate) struct Mention {
 }
 
 /// Argument ids, as `VERB:ID` if only one verb's is meant; the kind of name in each capture
-/// group; and the pattern that is searched for in the value. `NAME` is a topic's name.
+/// group; and the pattern that is searched for in the value. `NAME` is a topic's name, and `ROLE`
+/// is [`ROLE`].
 #[rustfmt::skip]
 const SYNTAX: &[(&str, &[NameKind], &str)] = &[
     (
         "a b address application broker brokers client consumer from group group_id process \
          producer to",
-        &[Rack, Broker, Client],
-        "^(?:rack:(.+)|([0-9]+)$|([^/]+))",
+        &[Topic, Partition, Client, TransactionalId, Rack, Broker, Client],
+        "^(?:ROLE|rack:(.+)|([0-9]+)$|([^/]+))",
     ),
-    ("owner", &[Rack, Broker, Principal], "^(?:rack:(.+)|([0-9]+)$|(?:User:)?(.+))"),
+    (
+        "owner",
+        &[Topic, Partition, Client, TransactionalId, Rack, Broker, Principal],
+        "^(?:ROLE|rack:(.+)|([0-9]+)$|(?:User:)?(.+))",
+    ),
     ("broker_list replica_assignment", &[ListedBroker], "([0-9]+)"),
     ("principal allow_principal deny_principal user users", &[Principal], "(?:User:)?(.+)"),
     ("kafka-configs.sh:client clients", &[ClientId], "(.+)"),
@@ -74,6 +79,8 @@ const SYNTAX: &[(&str, &[NameKind], &str)] = &[
         r#""topic[\\": ]+(NAME)|"partition[\\": ]+([0-9]+)|[\[,] *([0-9]+)"#,
     ),
 ];
+/// A broker's role. It captures a topic, a partition, a client and a transactional id.
+const ROLE: &str = "(?:leader|followers):(NAME)-([0-9]+)$|coordinator:(.+)|txn-coordinator:(.+)";
 /// The most words of a command that is quoted in prose.
 const QUOTED_WORDS_MAX: usize = 24;
 
@@ -128,8 +135,10 @@ fn locate(value: &str, word: &Word, line: &str) -> Option<Range<usize>> {
 fn in_value((verb, id): (&str, &str), text: &str, span: Range<usize>) -> Vec<Mention> {
     static PATTERNS: LazyLock<Vec<Regex>> = LazyLock::new(|| {
         let name = r"[A-Za-z0-9_-]+(?:\.[A-Za-z0-9_-]+)*";
-        let patterns = SYNTAX.iter().map(|(.., it)| it.replace("NAME", name));
-        patterns.map(|it| compiled(&it)).collect()
+        let patterns = SYNTAX.iter().map(|(.., it)| it.replace("ROLE", ROLE));
+        patterns
+            .map(|it| compiled(&it.replace("NAME", name)))
+            .collect()
     });
     let row = |id: &str| SYNTAX.iter().position(|(ids, ..)| is_in(id, ids));
     let Some(row) = row(&format!("{verb}:{id}")).or_else(|| row(id)) else {

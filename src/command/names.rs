@@ -93,6 +93,49 @@ impl Names {
         }
     }
 
+    /// The names of a run as it is now.
+    pub(super) fn current(simulation: &Simulation) -> Self {
+        let config = simulation.config();
+        let mut names = Self::of(config);
+        names.follow_clients(simulation);
+        for topic in config.topic_indices() {
+            names.set_partitions(topic, simulation.partitions_of(topic));
+        }
+        names
+    }
+
+    /// Takes a topic to exist, with as many partitions as it can ever have.
+    pub(super) fn assume_topic(&mut self, name: &str) {
+        let partitions = PARTITIONS_MAX;
+        match self.topic(name) {
+            Some(topic) => self.set_partitions(topic, partitions),
+            None => {
+                let name = name.to_owned();
+                self.topics.push(TopicNames { name, partitions });
+            }
+        }
+    }
+
+    pub(super) fn assume_group(&mut self, name: &str) {
+        if self.group(name).is_none() {
+            let (name, members) = (name.to_owned(), Vec::new());
+            self.groups.push(GroupNames { name, members });
+        }
+    }
+
+    pub(crate) fn add_transactional_ids<'a>(&mut self, ids: impl IntoIterator<Item = &'a str>) {
+        for id in ids {
+            let known = &mut self.transactional_ids;
+            if let Err(index) = known.binary_search_by(|other| other.as_str().cmp(id)) {
+                known.insert(index, id.to_owned());
+            }
+        }
+    }
+
+    pub(super) fn has_transactional_id(&self, id: &str) -> bool {
+        self.transactional_ids.iter().any(|known| known == id)
+    }
+
     pub(crate) fn racks(&self) -> impl Iterator<Item = &str> {
         self.racks.keys().map(String::as_str)
     }
@@ -325,8 +368,9 @@ impl Names {
         Some((producer.client, &producer.given))
     }
 
-    /// Takes the producers' current properties from a run.
+    /// Takes the producers' current properties, and real clients' transactional ids, from a run.
     pub(crate) fn follow_clients(&mut self, simulation: &Simulation) {
+        self.add_transactional_ids(simulation.real_transactional_ids());
         for (index, producer) in (0..).map(ProducerIndex).zip(&mut self.producers) {
             simulation
                 .client_properties(index)

@@ -7,9 +7,9 @@ use std::sync::LazyLock;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{CommandFactory, FromArgMatches};
 
-use crate::sim::command::operation::Operation;
-
 use crate::kafka::error::ErrorCode;
+use crate::sim::Simulation;
+use crate::sim::command::operation::Operation;
 use crate::sim::command::{Command, ConsumerFault, CoordinatorKill, ProducerFault};
 use crate::sim::config::{PRODUCERS_MAX, Peer};
 use crate::sim::ids::{BrokerIndex, GroupIndex, ProducerIndex, TopicPartition};
@@ -22,6 +22,7 @@ use super::grammar::{
 use super::names::Names;
 use super::problem::{CommandProblem, Kind, Problem, Resembles};
 use super::reference::usage;
+use super::roles::{Roles, is_role};
 use super::setting;
 use super::tools::flags::{self, Prepared};
 use super::tools::query::Query;
@@ -59,6 +60,24 @@ pub(crate) enum Bootstrap {
     Other,
 }
 
+pub(crate) struct Invocation {
+    pub(crate) parsed: Parsed,
+    pub(crate) bootstrap: Bootstrap,
+    /// Whether the line names a broker by its role, and so may mean another one later.
+    pub(crate) has_roles: bool,
+}
+
+/// What the names of a line refer to.
+#[derive(Clone, Copy)]
+pub(super) enum Binding<'a> {
+    /// The cluster as it is now.
+    Now(&'a Simulation),
+    /// What the scenario declares. Roles are not known yet.
+    Declared,
+    /// Some names may come to exist only during the run.
+    Assumed,
+}
+
 impl From<Command> for Parsed {
     fn from(command: Command) -> Self {
         Self::Operation(command.into(), None)
@@ -76,20 +95,36 @@ pub(crate) fn parse_action(line: &str, names: &Names) -> Result<Operation, Comma
     }
 }
 
-/// Parses one line typed at the prompt.
+/// Parses one line without a cluster. An operation that names a role is deferred.
 pub(crate) fn parse_line(line: &str, names: &Names) -> Result<Parsed, Problem> {
-    Ok(parse_invocation(line, names)?.0)
+    Ok(resolve(line, names, Binding::Declared)?.parsed)
 }
 
-/// Like `parse_line`, but also returns what the command bootstraps from.
-pub(crate) fn parse_invocation(line: &str, names: &Names) -> Result<(Parsed, Bootstrap), Problem> {
-    resolve(line, names).map_err(|mut problem| {
+/// Parses one line typed at the prompt, with the roles that brokers have now.
+pub(crate) fn parse_invocation(
+    line: &str,
+    names: &Names,
+    cluster: &Simulation,
+) -> Result<Invocation, Problem> {
+    resolve(line, names, Binding::Now(cluster))
+}
+
+pub(super) fn resolve(
+    line: &str,
+    names: &Names,
+    binding: Binding<'_>,
+) -> Result<Invocation, Problem> {
+    resolve_unmasked(line, names, binding).map_err(|mut problem| {
         problem.detail.message = Secrets::default().mask_error(&problem.detail.message, line);
         problem
     })
 }
 
-fn resolve(line: &str, names: &Names) -> Result<(Parsed, Bootstrap), Problem> {
+fn resolve_unmasked(
+    line: &str,
+    names: &Names,
+    binding: Binding<'_>,
+) -> Result<Invocation, Problem> {
     let has_file = line.contains("-json-file") || line.contains(" --stdin ");
     let limit = if has_file {
         INLINED_BYTES_MAX
@@ -105,7 +140,13 @@ fn resolve(line: &str, names: &Names) -> Result<(Parsed, Bootstrap), Problem> {
     let has_controller = words.iter().any(is_controller);
     let words = match flags::prepare(words, &GRAMMAR)? {
         Prepared::Words(words) => words,
-        Prepared::Help(help) => return Ok((help.into(), Bootstrap::Other)),
+        Prepared::Help(help) => {
+            return Ok(Invocation {
+                parsed: help.into(),
+                bootstrap: Bootstrap::Other,
+                has_roles: false,
+            });
+        }
     };
     let place = Places {
         words: &words,
@@ -122,7 +163,26 @@ fn resolve(line: &str, names: &Names) -> Result<(Parsed, Bootstrap), Problem> {
         Verb::Tool(_) if !has_controller => Bootstrap::Broker,
         _ => Bootstrap::Other,
     };
-    Ok((Resolver { names, place }.verb(parsed.verb)?, bootstrap))
+    let roles = Roles::of(match binding {
+        Binding::Now(cluster) => Some(cluster),
+        Binding::Declared | Binding::Assumed => None,
+    });
+    let resolver = Resolver {
+        names,
+        place,
+        roles,
+    };
+    let parsed = resolver.verb(parsed.verb)?;
+    let has_roles = resolver.roles.are_used();
+    let parsed = match (binding, has_roles) {
+        (Binding::Now(_), _) | (Binding::Declared, false) => parsed,
+        _ => resolver.defer(parsed)?,
+    };
+    Ok(Invocation {
+        parsed,
+        bootstrap,
+        has_roles,
+    })
 }
 
 /// The words of a line and the arguments that they are, if its syntax is valid.
@@ -283,6 +343,7 @@ fn usage_of(place: &Places<'_>) -> String {
 pub(super) struct Resolver<'a> {
     pub(super) names: &'a Names,
     pub(super) place: Places<'a>,
+    pub(super) roles: Roles<'a>,
 }
 
 impl Resolver<'_> {
@@ -361,10 +422,7 @@ impl Resolver<'_> {
         transactional_id: String,
         lose_tail_records: u64,
     ) -> Result<Command, Problem> {
-        let known = self.names.transactional_ids();
-        if !known.contains(&transactional_id) {
-            return Err(self.unknown("transactional id", &transactional_id, known));
-        }
+        self.check_transactional_id(&transactional_id)?;
         Ok(Command::KillCoordinator(CoordinatorKill {
             transactional_id,
             lose_tail_records,
@@ -428,10 +486,25 @@ impl Resolver<'_> {
             .ok_or_else(|| self.unknown("consumer group", name, self.names.groups()))
     }
 
+    pub(super) fn check_transactional_id(&self, id: &str) -> Result<(), Problem> {
+        if self.names.has_transactional_id(id) {
+            return Ok(());
+        }
+        Err(self.unknown("transactional id", id, self.names.transactional_ids()))
+    }
+
+    /// An id, or a role that one broker has.
     pub(super) fn broker(&self, id: &str) -> Result<BrokerIndex, Problem> {
-        self.names
-            .broker(id)
-            .ok_or_else(|| self.unknown("broker", id, self.names.brokers()))
+        match self.several_brokers(id).transpose()?.as_deref() {
+            Some(&[broker]) => Ok(broker),
+            Some(several) => {
+                let count = several.len();
+                let message = format!("`{id}` is {count} brokers, but this command takes one");
+                Err(Problem::new(message, self.place.of(id)))
+            }
+            None => (self.names.broker(id))
+                .ok_or_else(|| self.unknown("broker", id, self.names.brokers())),
+        }
     }
 
     fn producer(&self, name: &str) -> Result<ProducerIndex, Problem> {
@@ -456,6 +529,9 @@ impl Resolver<'_> {
     }
 
     pub(super) fn peer(&self, name: &str) -> Result<Peer, Problem> {
+        if is_role(name) {
+            return self.broker(name).map(Peer::Broker);
+        }
         self.names.peer(name).ok_or_else(|| {
             let producers = self.names.producers().map(str::to_owned);
             let brokers = self.names.brokers().map(|id| id.to_string());

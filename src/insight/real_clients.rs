@@ -27,6 +27,16 @@ pub(crate) enum Gauge {
     EstimatedQueueTime,
 }
 
+/// What starts the timeline and the expectations. A request to start them always does.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum TimelineStart {
+    #[default]
+    FirstRecord,
+    /// The Produce request that takes the records sent beyond this number, before it is handled.
+    AfterRecords(u64),
+    OnRequest,
+}
+
 #[derive(Clone, Debug)]
 pub(crate) struct RealClients {
     /// The value of `bootstrap.servers`.
@@ -34,6 +44,9 @@ pub(crate) struct RealClients {
     /// By error code. Each attempt counts.
     pub(crate) batches_rejected: SortedMap<i16, u64>,
     pub(crate) usage: Usage,
+    pub(crate) timeline_start: TimelineStart,
+    /// The records in all Produce requests so far, without retries.
+    pub(crate) records_sent: u64,
     /// The first refusal of a command in the timeline, as the event log describes it.
     pub(crate) refusal: Option<String>,
     /// Set when the run is finished.
@@ -127,6 +140,8 @@ impl RealClients {
             bootstrap,
             batches_rejected: SortedMap::new(),
             usage: Usage::default(),
+            timeline_start: TimelineStart::default(),
+            records_sent: 0,
             refusal: None,
             contents: None,
             is_command_down: false,

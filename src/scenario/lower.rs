@@ -56,13 +56,13 @@ use crate::sim::extension::groups::GroupSetup;
 use crate::sim::ids::{BrokerIndex, TopicIndex};
 use crate::sim::time::{SimSpan, SimTime};
 
-use super::Overrides;
 use super::challenge::Challenge;
 use super::problem::{Findings, Problem};
 use super::read::Fields;
 use super::sources::Sources;
 use super::tree::{Place, SourceId};
 use super::view::View;
+use super::{Clients, Overrides};
 use dialect::Dialect;
 
 /// The maximum total number of record keys and sampled value sizes over all producers.
@@ -92,6 +92,7 @@ struct World<'w> {
     sources: &'w mut Sources,
     /// The file that the scenario was loaded from: the folder for `--set`'s paths.
     main: SourceId,
+    clients: Clients,
     kafka: KafkaVersion,
     /// The default version of Java clients.
     java: KafkaVersion,
@@ -121,13 +122,13 @@ struct World<'w> {
 
 pub(crate) fn lower(
     root: Fields<'_>,
-    overrides: &Overrides,
+    (overrides, clients): (&Overrides, Clients),
     (sources, main): (&mut Sources, SourceId),
     findings: &mut Findings,
 ) -> Option<Lowered> {
     let scenario = root.table("scenario")?;
     check_counts(root, findings)?;
-    let mut world = World::new(&scenario, (sources, main), findings);
+    let mut world = World::new(&scenario, (sources, main), findings, clients);
     let sample = world.times(&scenario);
     version::brokers(&mut world, &scenario);
     version::check_features(&mut world, root);
@@ -239,8 +240,10 @@ impl<'w> World<'w> {
         scenario: &Fields<'_>,
         (sources, main): (&'w mut Sources, SourceId),
         findings: &'w mut Findings,
+        clients: Clients,
     ) -> Self {
         Self {
+            clients,
             findings,
             sources,
             main,

@@ -12,7 +12,7 @@ use std::sync::atomic::AtomicBool;
 use crate::compact::Sort;
 use crate::explain;
 use crate::os::progress::loading;
-use crate::scenario::{Loaded, Overrides, Problems, Source, library, open};
+use crate::scenario::{Clients, Loaded, Overrides, Problems, Source, library, open, open_for};
 use crate::sim::time::SimSpan;
 use crate::text::strings::escaped;
 
@@ -45,10 +45,18 @@ pub fn select(wanted: &[PathBuf]) -> Vec<Result<Source, NothingThere>> {
 
 /// Loads the single scenario that `wanted` names. The error is ready to print.
 pub fn open_one(wanted: &Path, overrides: &Overrides) -> Result<Loaded, String> {
+    open_one_for(Clients::Simulated, wanted, overrides)
+}
+
+pub(crate) fn open_one_for(
+    clients: Clients,
+    wanted: &Path,
+    overrides: &Overrides,
+) -> Result<Loaded, String> {
     let source = one(wanted)?;
     let paint = crate::os::paint_for(&std::io::stderr());
     let (name, overrides) = (shown(&source), overrides.clone());
-    let load = move || open(source, &overrides).map_err(|problems| problems.render(paint));
+    let load = move || open_for(clients, source, &overrides).map_err(|it| it.render(paint));
     loading(&name, &AtomicBool::new(false), load).unwrap_or_else(|| Err("interrupted".to_owned()))
 }
 

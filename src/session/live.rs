@@ -6,7 +6,7 @@ use std::path::PathBuf;
 
 use super::Session;
 use crate::command::render_action;
-use crate::insight::real_clients::{Gauge, RealClients};
+use crate::insight::real_clients::{Gauge, RealClients, TimelineStart};
 use crate::os::interrupt::Interrupted;
 use crate::scenario::served::Served;
 use crate::sim::command::Command;
@@ -64,7 +64,13 @@ impl Session {
         self.end() <= self.now()
     }
 
+    /// Lets commands name the transactional ids of real clients.
+    pub(super) fn follow_real_names(&mut self) {
+        (self.names).add_transactional_ids(self.simulation.real_transactional_ids());
+    }
+
     pub(super) fn sample_real_clients(&mut self) {
+        self.follow_real_names();
         let Some(real) = &mut self.real_clients else {
             return;
         };
@@ -78,7 +84,7 @@ impl Session {
         }
     }
 
-    /// Converts a timeline time, which counts from the first real record, to run time.
+    /// Converts a timeline time, which counts from its start, to run time.
     fn after_start(&self, at: SimTime) -> SimTime {
         let start = self.simulation.timeline_start().unwrap_or_default();
         start + at.since(SimTime::ZERO)
@@ -134,7 +140,7 @@ impl Session {
         }
     }
 
-    /// [`Session::advance_to`]. The scenario's duration counts from the first real record.
+    /// [`Session::advance_to`]. The scenario's duration counts from the timeline's start.
     pub(crate) fn advance_live(&mut self, target: SimTime, events_max: u64) -> Advance {
         if let Some(served) = self.scenario.served.as_ref().filter(|_| !self.is_finished) {
             let start = self.simulation.timeline_start().unwrap_or(target);
@@ -147,6 +153,30 @@ impl Session {
             self.simulation.set_end(open_end.unwrap_or(end));
         }
         self.advance_to(target, events_max)
+    }
+
+    /// Chooses what starts the timeline. Call this after the server is bound.
+    pub(crate) fn set_timeline_start(&mut self, start: TimelineStart) {
+        if let Some(real) = &mut self.real_clients {
+            real.timeline_start = start;
+        }
+    }
+
+    /// Counts the new records of a Produce request that is about to be handled, and starts the
+    /// timeline if it is due.
+    pub(crate) fn note_produce(&mut self, new_records: u64) {
+        let Some(real) = &mut self.real_clients else {
+            return;
+        };
+        real.records_sent += new_records;
+        let is_due = match real.timeline_start {
+            TimelineStart::FirstRecord => true,
+            TimelineStart::AfterRecords(count) => real.records_sent > count,
+            TimelineStart::OnRequest => false,
+        };
+        if is_due {
+            self.start_timeline();
+        }
     }
 
     /// Starts the timeline and the expectations now, unless they have started.

@@ -44,7 +44,7 @@ pub(super) fn produce(context: &mut Context<'_>, request: ProduceRequest) -> Pla
     let (mut fingerprints, has_id) = (Vec::new(), request.transactional_id.is_some());
     let now = unix_time().as_millis() as i64;
     let mut validator = Validator::new(now);
-    let mut errors = Vec::new();
+    let (mut errors, mut new_records) = (Vec::new(), 0);
     for topic in request.topic_data {
         let mut partitions = Vec::new();
         for data in topic.partition_data {
@@ -65,7 +65,7 @@ pub(super) fn produce(context: &mut Context<'_>, request: ProduceRequest) -> Pla
                     batch.set_append_time(now);
                 }
                 let (first, append_time) = (parts.len(), batch.append_time);
-                for (part, fingerprint) in store(context, partition, batch) {
+                for (part, fingerprint) in store(context, partition, batch, &mut new_records) {
                     parts.push(part);
                     errors.push(invalid.as_ref().map(|it| it.error));
                     fingerprints.push(fingerprint);
@@ -88,7 +88,7 @@ pub(super) fn produce(context: &mut Context<'_>, request: ProduceRequest) -> Pla
         _ => TransactionVersion::One,
     };
     let id = request.transactional_id.filter(|_| is_transactional);
-    context.session.start_timeline();
+    context.session.note_produce(new_records);
     context.note_records();
     let external = ExternalRequest::Produce {
         acks: i8::try_from(request.acks).unwrap_or(i8::MAX),
@@ -148,10 +148,12 @@ fn note_rejected(context: &mut Context<'_>, topic: &str, code: i16) {
 }
 
 /// Stores a batch, and returns its engine parts: one, or several that share its size if split.
+/// Adds its records that are no retries to `total_new`.
 fn store(
     context: &mut Context<'_>,
     partition: PartitionIndex,
     mut batch: Batch,
+    total_new: &mut u64,
 ) -> Vec<(Part, Fingerprint)> {
     // Copy, so that dropping this batch frees its memory regardless of the frame's other batches.
     batch.bytes = Bytes::copy_from_slice(&batch.bytes);
@@ -163,6 +165,7 @@ fn store(
     super::telemetry::estimate_queue_time(context, batch.first_timestamp);
     (context.session).note_batch(partition, batch.producer_id >= 0);
     let new_records = pieces.iter().map(|it| it.new_records).sum();
+    *total_new += new_records;
     (context.session.live()).count_sent(&context.client_id, new_records);
     let part = |stored: Stored| {
         let share = batch.bytes.len() as u64 * u64::from(stored.records);

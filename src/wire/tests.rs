@@ -6,6 +6,7 @@ mod coordinators;
 mod faults;
 mod malformed;
 mod reports;
+mod timeline;
 mod validation;
 mod verdicts;
 

@@ -67,6 +67,7 @@ mod rehearse;
 mod rehearse_verify;
 mod released_paths;
 mod replica_tools;
+mod roles;
 mod runbook;
 mod safety;
 mod sandbox;

@@ -3,6 +3,7 @@
 
 use std::process::ExitStatus;
 
+use crate::insight::real_clients::TimelineStart;
 use crate::report::Expected;
 use crate::report::served::COMMAND_SUCCEEDS;
 use crate::scenario::served::Served;
@@ -10,7 +11,6 @@ use crate::session::Session;
 use crate::session::live::faults::Miss;
 use crate::text::strings::listed;
 
-const NO_RECORD: &str = "no record was produced, so the timeline never started";
 /// The maximum number of partitions that a message names.
 const NAMED_MAX: usize = 4;
 
@@ -22,13 +22,33 @@ fn inconclusive(name: &str, observed: String) -> Expected {
     }
 }
 
+fn start_of(session: &Session) -> TimelineStart {
+    (session.real_clients()).map_or_else(TimelineStart::default, |real| real.timeline_start)
+}
+
+/// Why the timeline has not started.
+fn never_started(session: &Session) -> String {
+    let sent = session.real_clients().map_or(0, |real| real.records_sent);
+    match start_of(session) {
+        TimelineStart::OnRequest => "the start of the timeline was never requested".to_owned(),
+        TimelineStart::AfterRecords(count) if sent > 0 => format!(
+            "the timeline starts after {count} records, but no more than {sent} were produced"
+        ),
+        _ => "no record was produced, so the timeline never started".to_owned(),
+    }
+}
+
 /// A test that ends before its fault has proved nothing. Call this when the application ends.
 pub(super) fn unplayed_timeline(session: &Session) -> Option<Expected> {
     let next = session.simulation().next_timeline_command()?;
+    let origin = match start_of(session) {
+        TimelineStart::FirstRecord => "the first record",
+        _ => "the timeline started",
+    };
     let observed = match session.simulation().timeline_start() {
-        None => NO_RECORD.to_owned(),
+        None => never_started(session),
         Some(start) => format!(
-            "the run ended {:.1} s after the first record, before the timeline's step at {next}",
+            "the run ended {:.1} s after {origin}, before the timeline's step at {next}",
             session.now().since(start).as_seconds()
         ),
     };
@@ -50,7 +70,7 @@ pub(super) fn add(
 ) {
     let has_started = session.simulation().timeline_start().is_some();
     for expected in all.iter_mut().filter(|_| !has_started) {
-        (expected.held, expected.observed) = (None, NO_RECORD.to_owned());
+        (expected.held, expected.observed) = (None, never_started(session));
     }
     all.extend(status.map(|status| Expected {
         name: COMMAND_SUCCEEDS.to_owned(),
@@ -60,7 +80,11 @@ pub(super) fn add(
     if let Some(unplayed) = unplayed {
         all.push(unplayed);
     } else if !has_started {
-        all.push(inconclusive("a record is produced", NO_RECORD.to_owned()));
+        let name = match start_of(session) {
+            TimelineStart::FirstRecord => "a record is produced",
+            _ => "the timeline is started",
+        };
+        all.push(inconclusive(name, never_started(session)));
     } else if let Some(miss) = session.missed_faults() {
         let (name, reason) = match miss {
             Miss::All => ("a fault", "no fault in that time concerned it".to_owned()),

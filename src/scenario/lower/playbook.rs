@@ -84,6 +84,10 @@ fn parse_into(
         "logs" => Meaning::read(Verb::Logs).on(command::logs::parse(line, names)?.source),
         _ => match command::parse_line(line, names)? {
             Parsed::Query(query) => query.meaning(config),
+            Parsed::Operation(operation, _) if operation.deferred().is_some() => {
+                let problem = CommandProblem::on_line("a playbook cannot name a role", line);
+                return Err(problem.hint("write the broker's id"));
+            }
             Parsed::Operation(operation, _) => {
                 script.meanings.extend(operation.meanings(config));
                 script.operations.push(operation);

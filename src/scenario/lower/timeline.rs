@@ -3,6 +3,7 @@
 use crate::command::prompt::{self, Word};
 use crate::command::{self, CommandProblem, Names};
 use crate::compact::Sort;
+use crate::scenario::Clients;
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
 use crate::scenario::sources::Sources;
@@ -44,9 +45,11 @@ pub(super) fn timeline(
             world.problem(problem.hint("type it at the prompt"));
             continue;
         }
-        let parse = || {
-            command::parse_action(line, names).or_else(|_| command::parse_action(line, &changed))
+        let parse_with = match world.clients {
+            Clients::Real => command::parse_served_action,
+            Clients::Simulated => command::parse_action,
         };
+        let parse = || parse_with(line, names).or_else(|_| parse_with(line, &changed));
         let action = newcomer.map_or_else(parse, Ok);
         if let (Ok(action), Some(at)) = (&action, at) {
             changed.follow_action(action);

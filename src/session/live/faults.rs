@@ -26,13 +26,16 @@ pub(crate) enum Miss {
 }
 
 impl Session {
-    /// The timeline's commands that change something, each with its time in the run.
+    /// The timeline's commands that change something, each with its time in the run. A deferred
+    /// one that has run is there twice: as it is written, and resolved.
     fn faults(&self) -> impl Iterator<Item = (SimTime, &Operation)> {
         let timeline = self.scenario.setup.timeline.iter();
-        let changes = timeline.filter(|(_, operation)| {
+        let timeline = timeline.map(|(at, operation)| (self.after_start(*at), operation));
+        let resolved = self.simulation.resolved_operations();
+        let all = timeline.chain(resolved.map(|(at, operation)| (*at, operation)));
+        all.filter(|(_, operation)| {
             (operation.meanings(self.simulation.config()).iter()).any(Meaning::is_change)
-        });
-        changes.map(|(at, operation)| (self.after_start(*at), operation))
+        })
     }
 
     /// Remembers the first refused fault, unless it is listed as not applicable.
@@ -113,7 +116,7 @@ impl Reach<'_> {
     fn of_step(&self, step: &Step) -> bool {
         match *step {
             _ if is_repair(step) => false,
-            Step::FailScrapes(_) | Step::HealScrapes(_) => false,
+            Step::FailScrapes(_) | Step::HealScrapes(_) | Step::Deferred(_) => false,
             Step::Command(Command::Producer(producer, _)) => self.simulation.is_real(producer),
             Step::Command(Command::Link(a, b, _)) | Step::IdleTimeout(a, b, _) => match (a, b) {
                 (Peer::Broker(broker), client @ Peer::Producer(_))

@@ -282,6 +282,10 @@ impl Cluster {
         Some(leader)
     }
 
+    pub(crate) fn transactional_ids(&self) -> impl Iterator<Item = &str> {
+        self.transactions.by_name.keys().map(|id| &**id)
+    }
+
     /// Every transactional id that coordinators know, in the order of their names.
     pub fn transaction_views(&self) -> Vec<TransactionView> {
         let places = self.transactions.by_name.values();

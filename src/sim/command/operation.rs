@@ -10,6 +10,7 @@ use std::mem::{Discriminant, discriminant};
 use crate::kafka::acl::{Acl, AclFilter};
 use crate::kafka::api::Api;
 use crate::kafka::quota::QuotaEntity;
+use crate::sim::Simulation;
 use crate::sim::command::deploy::{self, Deploy};
 use crate::sim::command::tool::{GroupReset, Report, ToolProducer};
 use crate::sim::command::{BrokerFault, Command, LinkFault, TransactionsInquiry};
@@ -73,7 +74,26 @@ pub(crate) enum Step {
     ResetGroups(GroupReset),
     /// Sets a quota that is not simulated to the bits of an `f64`, or deletes it.
     StoreQuota(QuotaEntity, &'static str, Option<u64>),
+    /// The only step of a line whose names are resolved when it is due.
+    Deferred(Deferred),
 }
+
+#[derive(Clone, Debug)]
+pub(crate) struct Deferred {
+    /// Parses the operation's line against the cluster as it is then. It must be a pure function.
+    pub(crate) resolve: fn(&str, &Simulation) -> Result<Operation, String>,
+    /// The clients at the ends of its links.
+    pub(crate) clients: Vec<Peer>,
+}
+
+/// The operation's line decides what it does.
+impl PartialEq for Deferred {
+    fn eq(&self, other: &Self) -> bool {
+        self.clients == other.clients
+    }
+}
+
+impl Eq for Deferred {}
 
 /// What a command does. A playbook matches commands that have the same verb.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -148,6 +168,7 @@ pub(crate) enum Verb {
     DelayRequest,
     SwallowResponses,
     Inject,
+    Deferred,
 }
 
 /// Holds the next matching request in the network.
@@ -213,6 +234,13 @@ impl Operation {
     pub(crate) fn command(&self) -> Option<&Command> {
         match (self.steps.as_slice(), self.duration) {
             ([Step::Command(command)], None) => Some(command),
+            _ => None,
+        }
+    }
+
+    pub(crate) fn deferred(&self) -> Option<&Deferred> {
+        match self.steps.first()? {
+            Step::Deferred(deferred) => Some(deferred),
             _ => None,
         }
     }
@@ -289,6 +317,7 @@ impl Step {
             Self::Restart(it) => Meaning::delayed(Verb::RestartBroker, BROKER_START).on(host(it)),
             Self::ResizeDisk(it, _) => Meaning::delayed(Verb::ResizeDisk, ROLLOUT).on(host(it)),
             Self::ResizeHeap(it, _) => Meaning::delayed(Verb::ResizeHeap, ROLLOUT).on(host(it)),
+            Self::Deferred(_) => Meaning::fault(Verb::Deferred),
             Self::DelayRequest(_) => Meaning::fault(Verb::DelayRequest),
             Self::IdleTimeout(from, ..) => Meaning::fault(Verb::IdleTimeout).on([*from]),
             Self::Address(address, _, fault) => {

@@ -261,11 +261,12 @@ impl Setup {
 
 impl Step {
     /// Both ends of a network fault. Its meaning has at most one.
-    fn endpoints(&self) -> Vec<Peer> {
+    pub(crate) fn endpoints(&self) -> Vec<Peer> {
         match *self {
             Self::Command(Command::Link(a, b, _)) | Self::IdleTimeout(a, b, _) => vec![a, b],
             Self::DelayRequest(delay) => vec![delay.from, delay.to],
             Self::Address(_, clients, _) => vec![clients],
+            Self::Deferred(ref deferred) => deferred.clients.clone(),
             _ => Vec::new(),
         }
     }

@@ -1,8 +1,8 @@
 //! The engine's support for real Kafka clients (`kdrill serve`), which replace one simulated
 //! producer: their connections, requests and topics.
 //!
-//! Such a run follows the wall clock. Its timeline starts with the first real record, and the
-//! caller decides when it ends.
+//! Such a run follows the wall clock. The caller decides when its timeline starts, and when it
+//! ends.
 
 mod groups;
 mod process;
@@ -38,6 +38,8 @@ pub(super) struct External {
     pub(super) end: SimTime,
     timeline: Vec<(SimTime, Operation)>,
     timeline_start: Option<SimTime>,
+    /// What the deferred operations so far stood for, each with its time in the run.
+    resolved: Vec<(SimTime, Operation)>,
     connections: u32,
     /// The `JoinGroup` requests that may still be on their way, with their slots.
     joining: Vec<(RequestId, ConsumerIndex)>,
@@ -61,6 +63,7 @@ impl Simulation {
             end: self.end(),
             timeline: timeline.to_vec(),
             timeline_start: None,
+            resolved: Vec::new(),
             connections: 0,
             joining: Vec::new(),
             events: Vec::new(),
@@ -135,7 +138,7 @@ impl Simulation {
     }
 
     /// The times of the timeline's commands, and of the reverts within the scenario's duration,
-    /// counted from the first real record. There are none if all clients are simulated.
+    /// counted from its start. There are none if all clients are simulated.
     pub(crate) fn timeline_times(&self) -> impl Iterator<Item = SimTime> {
         let end = SimTime::ZERO + self.config.duration;
         let timeline = self.external.iter().flat_map(|it| &it.timeline);
@@ -152,7 +155,23 @@ impl Simulation {
         times.filter(|at| elapsed.is_none_or(|it| it < *at)).min()
     }
 
-    /// When the first real record came.
+    pub(super) fn note_resolved(&mut self, at: SimTime, operation: &Operation) {
+        if let Some(external) = &mut self.external {
+            external.resolved.push((at, operation.clone()));
+        }
+    }
+
+    /// What the timeline's deferred operations so far stood for, each with its time in the run.
+    pub(crate) fn resolved_operations(&self) -> impl Iterator<Item = &(SimTime, Operation)> {
+        self.external.iter().flat_map(|it| &it.resolved)
+    }
+
+    /// The transactional ids that coordinators know, in a run with real clients.
+    pub(crate) fn real_transactional_ids(&self) -> impl Iterator<Item = &str> {
+        (self.external.iter()).flat_map(|_| self.cluster.transactional_ids())
+    }
+
+    /// When the timeline of a run with real clients started.
     pub(crate) fn timeline_start(&self) -> Option<SimTime> {
         self.external.as_ref()?.timeline_start
     }

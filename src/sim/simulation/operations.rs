@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use std::sync::Arc;
 
 use crate::kafka::acl::Authorizer;
-use crate::sim::command::operation::{Operation, Step};
+use crate::sim::command::operation::{Deferred, Operation, Step};
 use crate::sim::command::{BrokerFault, Command};
 use crate::sim::extension::Occurrence;
 use crate::sim::runtime::event::Event;
@@ -19,7 +19,30 @@ pub(crate) const NO_AUTHORIZER: &str = "No Authorizer is configured on the broke
 type Outcome = Result<(), Cow<'static, str>>;
 
 impl Simulation {
+    /// Resolves the names of a deferred operation, and applies the result.
+    fn apply_deferred(&mut self, at: SimTime, operation: Operation, deferred: &Deferred) {
+        let resolved = (deferred.resolve)(&operation.line, self).and_then(|resolved| {
+            if self.config.lacks_slot_for(&resolved) {
+                return Err("it would add a client or a topic that the scenario lacks".to_owned());
+            }
+            Ok(resolved)
+        });
+        match resolved {
+            Ok(resolved) => {
+                self.note_resolved(at, &resolved);
+                self.apply_operation(at, resolved);
+            }
+            Err(reason) => {
+                let refusal = Occurrence::OperationRefused(operation.line.clone(), reason);
+                self.outbox.operation(at, refusal, operation);
+            }
+        }
+    }
+
     pub(super) fn apply_operation(&mut self, at: SimTime, operation: Operation) {
+        if let Some(deferred) = operation.deferred().cloned() {
+            return self.apply_deferred(at, operation, &deferred);
+        }
         let Operation {
             line,
             steps,
@@ -116,6 +139,7 @@ impl Simulation {
             Step::StoreQuota(ref entity, key, bits) => {
                 self.store_quota((entity.clone(), key), bits);
             }
+            Step::Deferred(_) => return Err("its names are not resolved".into()),
             Step::AddAcls(ref acls) => self.authorizer_mut()?.acls.extend(acls.iter().cloned()),
             Step::RemoveAcls(ref filter) => self
                 .authorizer_mut()?

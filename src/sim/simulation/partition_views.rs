@@ -1,7 +1,9 @@
 //! Builds read-only views of partitions, which combine the log, the controller's metadata and
 //! producers' queues.
 
-use crate::sim::ids::{GroupIndex, PartitionIndex, ProducerIndex, TopicIndex, TopicPartition};
+use crate::sim::ids::{
+    BrokerIndex, GroupIndex, PartitionIndex, ProducerIndex, TopicIndex, TopicPartition,
+};
 use crate::sim::simulation::Simulation;
 use crate::sim::time::SimTime;
 use crate::sim::view::PartitionView;
@@ -111,6 +113,14 @@ impl Simulation {
     /// Whether requests still wait for a `min.insync.replicas` that has been lowered since.
     pub(crate) fn is_stalled(&self, partition: PartitionIndex) -> bool {
         self.cluster.partition(partition).is_stalled()
+    }
+
+    pub(crate) fn group_coordinator(&self, group: GroupIndex) -> Option<BrokerIndex> {
+        self.cluster.coordinator_of(&self.config, group)
+    }
+
+    pub(crate) fn transaction_coordinator(&self, transactional_id: &str) -> Option<BrokerIndex> {
+        self.cluster.transaction_leader(transactional_id)
     }
 
     /// Fails if the group has no coordinator, which a tool needs to describe or change it.

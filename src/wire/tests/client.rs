@@ -20,7 +20,7 @@ use kafka_protocol::records::{
 
 use crate::insight::ledger::Tally;
 use crate::report::{Details, Format, Outcome, Report, render_detailed};
-use crate::scenario::{self, Overrides, Source};
+use crate::scenario::{self, Clients, Overrides, Source};
 use crate::session::replay::Budget;
 use crate::session::{Memory, Session};
 use crate::sim::time::SimSpan;
@@ -63,11 +63,14 @@ impl Cluster {
     }
 
     pub(super) fn with(more: &str, stored_max: u64) -> Self {
-        let source = Source::Text {
-            name: "test".to_owned(),
-            text: format!("{SCENARIO}{more}"),
-        };
-        let loaded = scenario::open(source, &Overrides::default()).unwrap();
+        Self::of(format!("{SCENARIO}{more}"), stored_max)
+    }
+
+    /// Serves a scenario whose producer is `app`.
+    pub(super) fn of(text: String, stored_max: u64) -> Self {
+        let name = "test".to_owned();
+        let source = Source::Text { name, text };
+        let loaded = scenario::open_for(Clients::Real, source, &Overrides::default()).unwrap();
         let mut session = Session::open(loaded.served("app", true).unwrap(), Memory::ForwardsOnly);
         let listen = Listen {
             address: Ipv4Addr::LOCALHOST.into(),
