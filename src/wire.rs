@@ -11,7 +11,9 @@
     reason = "all handlers own their request"
 )]
 
+mod acls;
 mod admin;
+mod alter_configs;
 mod apis;
 mod batch;
 mod configs;
@@ -19,9 +21,11 @@ mod contents;
 mod context;
 mod decode;
 mod fetch;
+mod group_admin;
 mod groups;
 mod metadata;
 mod offsets;
+mod partition_admin;
 mod produce;
 mod records;
 mod sockets;
@@ -30,6 +34,7 @@ mod telemetry;
 #[cfg(test)]
 mod tests;
 mod transactions;
+mod unsupported;
 mod validation;
 
 use std::collections::{BTreeMap, VecDeque};

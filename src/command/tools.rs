@@ -4,7 +4,7 @@
 //! To add a tool, write its module and register it in [`Tool`]. A read-only tool resolves to a
 //! [`query::Query`]. A tool that changes state resolves to steps, with `Resolver::change`.
 
-mod acls;
+pub(crate) mod acls;
 mod api_versions;
 pub(crate) mod common;
 mod console_consumer;

@@ -115,7 +115,7 @@ impl ResourceType {
     }
 
     /// The operations that ACLs on this type can name, besides `All`.
-    const fn operations(self) -> &'static [AclOperation] {
+    pub(crate) const fn operations(self) -> &'static [AclOperation] {
         use AclOperation::{
             Alter, AlterConfigs, ClusterAction, Create, Delete, Describe, DescribeConfigs,
             IdempotentWrite, Read, Write,

@@ -9,7 +9,7 @@ use crate::command::render_action;
 use crate::insight::real_clients::{Gauge, RealClients, TimelineStart};
 use crate::os::interrupt::Interrupted;
 use crate::scenario::served::Served;
-use crate::sim::command::Command;
+use crate::sim::command::operation::Operation;
 use crate::sim::ids::PartitionIndex;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::{Advance, Simulation};
@@ -198,7 +198,7 @@ impl Session {
     }
 
     /// Applies the command of a real admin client now.
-    pub(crate) fn apply_live(&mut self, command: Command) {
+    pub(crate) fn apply_live(&mut self, command: impl Into<Operation>) {
         self.simulation.submit(self.now(), command.into());
         let _reached = self.advance_to(self.now(), u64::MAX);
         self.simulation.deliver_metadata();

@@ -5,7 +5,8 @@ pub(crate) use super::protocol::consumer::{
     Commit, ConsumerRequest, ConsumerResponse, Fetch, FetchPart, Identity, Join, Leaving, MemberId,
 };
 pub(crate) use super::protocol::external::{
-    Details, Exchange, ExternalEvent, ExternalRequest, KnownErrors, Protocols,
+    CONSUMER_PROTOCOL, Details, Exchange, ExternalEvent, ExternalRequest, KnownErrors,
+    MemberDescription, Protocols,
 };
 pub(crate) use super::protocol::metadata::Image;
 pub(crate) use super::protocol::request::{Part, Request, RequestId};

@@ -21,6 +21,7 @@ use crate::sim::command::{Command, IfNeedless, Layout, NewTopic};
 use crate::sim::ids::BrokerIndex;
 
 /// An error, with the controller's message if it has one.
+#[derive(Clone)]
 pub(super) struct Refusal(Code, Option<String>);
 
 impl From<Code> for Refusal {

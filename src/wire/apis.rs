@@ -14,7 +14,10 @@ use kafka_protocol::protocol::{Decodable, Encodable, StrBytes};
 
 use super::context::{Context, Plan};
 use super::decode::{Lengths, decode};
-use super::{admin, configs, fetch, groups, metadata, offsets, produce, telemetry, transactions};
+use super::{
+    acls, admin, alter_configs, configs, fetch, group_admin, groups, metadata, offsets,
+    partition_admin, produce, telemetry, transactions, unsupported,
+};
 use crate::kafka::error::ErrorCode;
 use crate::kafka::transaction::TransactionVersion;
 use crate::sim::external::{ExternalRequest, Request};
@@ -56,19 +59,31 @@ apis! {
     Heartbeat 0..=4 => groups::heartbeat,
     LeaveGroup 0..=5 => groups::leave,
     SyncGroup 0..=5 => groups::sync,
+    DescribeGroups 0..=6 => group_admin::describe,
+    ListGroups 0..=5 => group_admin::list,
+    SaslHandshake 0..=1 => unsupported::sasl_handshake,
     ApiVersions 0..=4 => api_versions,
     CreateTopics 2..=7 => admin::create_topics,
     DeleteTopics 1..=5 => admin::delete_topics,
+    DeleteRecords 0..=2 => partition_admin::delete_records,
     InitProducerId 0..=5 => transactions::init_producer_id,
     OffsetForLeaderEpoch 2..=4 => fetch::end_of_epoch,
     AddPartitionsToTxn 0..=3 => transactions::add_partitions,
     AddOffsetsToTxn 0..=4 => transactions::add_offsets,
     EndTxn 0..=5 => transactions::end,
     TxnOffsetCommit 0..=5 => transactions::commit_offsets,
+    DescribeAcls 1..=3 => acls::describe,
+    CreateAcls 1..=3 => acls::create,
+    DeleteAcls 1..=3 => acls::delete,
     DescribeConfigs 1..=4 => configs::describe,
+    AlterConfigs 0..=2 => alter_configs::replace,
     CreatePartitions 0..=3 => admin::create_partitions,
-    IncrementalAlterConfigs 0..=1 => configs::alter,
+    DeleteGroups 0..=2 => group_admin::delete,
+    ElectLeaders 0..=2 => partition_admin::elect_leaders,
+    IncrementalAlterConfigs 0..=1 => alter_configs::incremental,
+    OffsetDelete 0..=0 => group_admin::delete_offsets,
     DescribeCluster 0..=0 => metadata::describe_cluster,
+    ConsumerGroupHeartbeat 0..=1 => unsupported::consumer_group_heartbeat,
     GetTelemetrySubscriptions 0..=0 => telemetry::subscriptions,
     PushTelemetry 0..=0 => telemetry::push,
 }
@@ -107,7 +122,6 @@ fn read_header(frame: &mut Bytes) -> Result<(&'static Api, RequestHeader, Length
     };
     let Some(api) = APIS.iter().find(|it| it.key as i16 == key) else {
         return Err(match ApiKey::try_from(key) {
-            Ok(ApiKey::SaslHandshake) => "it uses SASL; set security.protocol=PLAINTEXT".to_owned(),
             Ok(known) => format!("{known:?} is not supported"),
             Err(()) => format!("a request has the unknown API key {key}"),
         });

@@ -1,5 +1,4 @@
-//! Handles the `DescribeConfigs` (topics and brokers) and `IncrementalAlterConfigs` (topics only)
-//! requests of real clients.
+//! Handles the `DescribeConfigs` requests of real clients, for topics and brokers.
 
 use kafka_protocol::ResponseError;
 use kafka_protocol::messages::create_topics_response::CreatableTopicConfigs;
@@ -7,19 +6,16 @@ use kafka_protocol::messages::describe_configs_request::DescribeConfigsResource;
 use kafka_protocol::messages::describe_configs_response::{
     DescribeConfigsResourceResult, DescribeConfigsResult, DescribeConfigsSynonym,
 };
-use kafka_protocol::messages::incremental_alter_configs_request::AlterConfigsResource;
-use kafka_protocol::messages::incremental_alter_configs_response::AlterConfigsResourceResponse;
-use kafka_protocol::messages::{
-    DescribeConfigsRequest, DescribeConfigsResponse, IncrementalAlterConfigsRequest,
-    IncrementalAlterConfigsResponse,
-};
+use kafka_protocol::messages::{DescribeConfigsRequest, DescribeConfigsResponse};
 use kafka_protocol::protocol::StrBytes;
 
-use super::admin::{Refusal, check_controller, refusal, status};
+use super::admin::{Refusal, refusal, status};
 use super::context::{Context, Plan, text};
 use crate::command::tools::configs::output::{Synonym, synonyms};
+use crate::kafka::config::broker::dynamic::{self, Level};
+use crate::kafka::config::catalog::Component;
 use crate::kafka::config::{self, ConfigKey, DefaultValue, MASK, secrets};
-use crate::sim::command::Command;
+use crate::sim::ids::{BrokerIndex, TopicIndex};
 
 /// Resource types.
 const TOPIC: i8 = 2;
@@ -36,9 +32,43 @@ const SOURCES: [&str; 5] = [
 const TYPES: [&str; 9] = [
     "boolean", "string", "int", "short", "long", "double", "list", "class", "password",
 ];
-/// The operations of `IncrementalAlterConfigs` that do not edit a list.
-const SET: i8 = 0;
-const DELETE: i8 = 1;
+
+/// The owner of a configuration.
+#[derive(Clone, Copy)]
+pub(super) enum Resource {
+    Topic(TopicIndex),
+    /// The broker that got the request; `None` is the default of the cluster.
+    Broker(Option<BrokerIndex>),
+}
+
+impl Resource {
+    pub(super) fn find(context: &mut Context<'_>, kind: i8, name: &str) -> Result<Self, Refusal> {
+        let own_id = context.broker_id(context.broker).0;
+        let why = match kind {
+            TOPIC => return Ok(Self::Topic(context.described_topic(name)?)),
+            BROKER if name.is_empty() => return Ok(Self::Broker(None)),
+            BROKER if name.parse() == Ok(own_id) => return Ok(Self::Broker(Some(context.broker))),
+            BROKER => format!("Unexpected broker id, expected {own_id}, but received {name}"),
+            _ => "kdrill has configurations only for topics and brokers.".to_owned(),
+        };
+        Err(refusal(ResponseError::InvalidRequest, why))
+    }
+
+    pub(super) const fn component(self) -> Component {
+        match self {
+            Self::Topic(_) => Component::Topic,
+            Self::Broker(_) => Component::Broker,
+        }
+    }
+
+    /// The keys that were set dynamically for it.
+    pub(super) fn overrides<'a>(self, context: &'a Context<'_>) -> &'a Level {
+        match self {
+            Self::Topic(topic) => context.simulation().topic_configs(topic),
+            Self::Broker(broker) => context.simulation().broker_configs(broker),
+        }
+    }
+}
 
 /// A key with its values from all sources, the effective one first.
 type Entry<'a> = (&'static ConfigKey, Vec<Synonym<'a>>);
@@ -63,7 +93,7 @@ fn topic_entries<'a>(
     let simulation = context.simulation();
     config::topic::table().map(move |key| {
         let mut values = Vec::from_iter(own(key.name).map(|it| (SOURCES[0], key.name, it)));
-        let of_broker = config::broker::dynamic::synonym(key.name).into_iter();
+        let of_broker = dynamic::synonym(key.name).into_iter();
         values.extend(of_broker.flat_map(|it| synonyms(it.name, context.broker, simulation)));
         // A broker synonym may have another unit, so the topic key's default is used.
         values.retain(|it| it.0 != SOURCES[4]);
@@ -100,11 +130,10 @@ pub(super) fn of_new_topic(
 /// Every key of the broker itself. The defaults of topics have a value even if they are not set.
 fn broker_entries<'a>(context: &'a Context<'_>) -> impl Iterator<Item = Entry<'a>> {
     let simulation = context.simulation();
-    config::broker::table().map(move |key| {
+    Component::Broker.keys().map(move |(_, key)| {
         let mut values = synonyms(key.name, context.broker, simulation);
-        let is_synonym = |it: &&ConfigKey| {
-            config::broker::dynamic::synonym(it.name).is_some_and(|it| it.name == key.name)
-        };
+        let is_synonym =
+            |it: &&ConfigKey| dynamic::synonym(it.name).is_some_and(|it| it.name == key.name);
         let is_unset = values.is_empty() && key.name.starts_with("log.");
         if let Some(of_topic) = config::topic::table().filter(|_| is_unset).find(is_synonym)
             && let DefaultValue::Text(default) = of_topic.default(simulation.config().kafka)
@@ -121,20 +150,19 @@ fn configs(
     resource: &DescribeConfigsResource,
     includes_synonyms: bool,
 ) -> Result<Vec<DescribeConfigsResourceResult>, Refusal> {
-    let name = &resource.resource_name;
-    let entries: Vec<_> = match resource.resource_type {
-        TOPIC => {
-            let topic = context.existing_topic(name)?;
-            let own = context.simulation().topic_configs(topic);
-            topic_entries(context, |key| own.get(key).map(String::as_str)).collect()
+    let owner = Resource::find(context, resource.resource_type, &resource.resource_name)?;
+    let own = |key: &str| owner.overrides(context).get(key).map(String::as_str);
+    let entries: Vec<_> = match owner {
+        Resource::Topic(_) => topic_entries(context, own).collect(),
+        Resource::Broker(Some(_)) => broker_entries(context).collect(),
+        Resource::Broker(None) => {
+            let entry =
+                |key: &'static ConfigKey| Some((key, vec![(SOURCES[2], key.name, own(key.name)?)]));
+            dynamic::keys().filter_map(entry).collect()
         }
-        BROKER if name.parse() == Ok(context.broker_id(context.broker).0) => {
-            broker_entries(context).collect()
-        }
-        _ => {
-            let why = "kdrill describes topics, and each broker itself.";
-            return Err(refusal(ResponseError::InvalidRequest, why));
-        }
+    };
+    let is_static = |key: &ConfigKey| {
+        matches!(owner, Resource::Broker(_)) && dynamic::keys().all(|it| it.name != key.name)
     };
     let synonym = |&(from, name, value): &Synonym<'_>| {
         let synonym = DescribeConfigsSynonym::default().with_name(text(name));
@@ -152,6 +180,7 @@ fn configs(
             DescribeConfigsResourceResult::default()
                 .with_name(text(key.name))
                 .with_value(shown(key.name, value))
+                .with_read_only(is_static(key))
                 .with_is_sensitive(shown(key.name, value).is_none())
                 .with_config_source(source(from))
                 .with_config_type(kind.map_or(0, |it| it as i8 + 1))
@@ -178,54 +207,5 @@ pub(super) fn describe(
                 .with_configs(configs.unwrap_or_default())
         });
         DescribeConfigsResponse::default().with_results(results.collect())
-    })
-}
-
-fn alteration(
-    context: &mut Context<'_>,
-    resource: &AlterConfigsResource,
-) -> Result<Command, Refusal> {
-    check_controller(context)?;
-    let invalid = |why: &str| refusal(ResponseError::InvalidRequest, why);
-    if resource.resource_type != TOPIC {
-        return Err(invalid("kdrill alters only topics."));
-    }
-    let topic = context.existing_topic(&resource.resource_name)?;
-    let mut changes = Vec::new();
-    for change in &resource.configs {
-        let value = match (change.config_operation, &change.value) {
-            (SET, Some(value)) => Some(secrets::shown(&change.name, value).to_owned()),
-            (DELETE, _) => None,
-            _ => return Err(invalid("kdrill only sets a value or deletes it.")),
-        };
-        changes.push((change.name.to_string(), value));
-    }
-    if let Some(key) = config::topic::fixed_key(&changes) {
-        return Err(invalid(&format!("kdrill cannot change {key}.")));
-    }
-    let cluster = context.simulation().config();
-    let defaults = &cluster.brokers[0].settings.topic_defaults;
-    config::topic::altered(cluster.kafka, defaults, defaults, &changes)
-        .map_err(|problems| refusal(ResponseError::InvalidConfig, problems[0].text.clone()))?;
-    Ok(Command::SetTopic { topic, changes })
-}
-
-pub(super) fn alter(
-    _: &mut Context<'_>,
-    request: IncrementalAlterConfigsRequest,
-) -> Plan<IncrementalAlterConfigsResponse> {
-    Plan::read(move |context| {
-        let results = request.resources.into_iter().map(|resource| {
-            let command = alteration(context, &resource);
-            let mut result = AlterConfigsResourceResponse::default()
-                .with_resource_type(resource.resource_type)
-                .with_resource_name(resource.resource_name);
-            (result.error_code, result.error_message) = status(&command);
-            if let (Ok(command), false) = (command, request.validate_only) {
-                context.session.apply_live(command);
-            }
-            result
-        });
-        IncrementalAlterConfigsResponse::default().with_responses(results.collect())
     })
 }

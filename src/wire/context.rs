@@ -254,8 +254,20 @@ impl<'a> Context<'a> {
         topic.ok_or(ErrorCode::UnknownTopicOrPartition.into())
     }
 
+    /// The internal topic of this name, if brokers have created it.
+    pub(super) fn internal_topic(&self, name: &str) -> Option<TopicIndex> {
+        let (topic, _) = TopicIndex::INTERNAL.into_iter().find(|it| it.1 == name)?;
+        self.simulation().internal_topics().find(|it| *it == topic)
+    }
+
+    /// An existing topic, which may be internal.
+    pub(super) fn described_topic(&mut self, name: &str) -> Result<TopicIndex, Code> {
+        let internal = self.internal_topic(name);
+        internal.map_or_else(|| self.existing_topic(name), Ok)
+    }
+
     pub(super) fn topic_name(&self, topic: TopicIndex) -> TopicName {
-        TopicName(text(&self.simulation().config().topics[topic.index()].name))
+        TopicName(text(self.simulation().config().topic_name(topic)))
     }
 
     /// A recreated topic has another id.
@@ -266,7 +278,8 @@ impl<'a> Context<'a> {
 
     pub(super) fn topic_with_id(&self, id: Uuid) -> Option<TopicIndex> {
         let topic = TopicIndex(id.as_u64_pair().1 as u16);
-        let is_known = topic.index() < self.simulation().config().topics.len();
+        let is_known = topic.index() < self.simulation().config().topics.len()
+            || self.simulation().internal_topics().any(|it| it == topic);
         (is_known && self.topic_id(topic) == id).then_some(topic)
     }
 

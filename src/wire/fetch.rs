@@ -31,7 +31,7 @@ use super::records::summarize;
 use crate::kafka::error::ErrorCode;
 use crate::kafka::settings::{FetchSettings, IsolationLevel};
 use crate::sim::external::{ConsumerRequest, Details, ExternalRequest, Fetch, FetchPart};
-use crate::sim::ids::PartitionIndex;
+use crate::sim::ids::{PartitionIndex, TopicPartition};
 use crate::sim::log::batches::{Content, LogBatch};
 use crate::sim::log::partition::Partition;
 
@@ -91,9 +91,8 @@ impl<'a> Led<'a> {
         let real = log.batches().take_while(|_| store.has_dropped(self.index));
         let dropped = (real.filter(|it| self.is_real(it)))
             .take_while(|it| store.get(self.index, it).is_none());
-        dropped
-            .last()
-            .map_or(log.first_fetchable(), |it| it.end_offset())
+        let dropped_end = dropped.last().map_or(0, |it| it.end_offset());
+        dropped_end.max(log.first_fetchable())
     }
 
     fn end_offset(&self, isolation: IsolationLevel) -> u64 {
@@ -168,11 +167,12 @@ impl<'a> Led<'a> {
     /// The offset and timestamp for a `ListOffsets` request.
     fn offset_at(&self, timestamp: i64, isolation: IsolationLevel) -> Option<(u64, i64)> {
         let (end, store) = (self.end_offset(isolation), &self.context.shared.store);
+        let start = self.partition.log.start_offset();
         let batches = || {
             let readable = self
                 .partition
                 .log
-                .batches()
+                .batches_from(start)
                 .take_while(|it| it.base_offset < end);
             let real = readable.filter(|it| self.is_real(it));
             real.filter_map(|it| Some((it.base_offset, store.get(self.index, &it)?)))
@@ -186,15 +186,24 @@ impl<'a> Led<'a> {
         let mut late_enough = batches().filter(|it| it.1.latest_timestamp() >= wanted);
         late_enough.find_map(|(base_offset, batch)| {
             if let Some(timestamp) = batch.append_time {
-                return Some((base_offset, timestamp));
+                return Some((base_offset.max(start), timestamp));
             }
             let Some(records) = summarize(batch) else {
-                return Some((base_offset, batch.first_timestamp));
+                return Some((base_offset.max(start), batch.first_timestamp));
             };
             let timestamps = records.into_iter().map(|it| it.timestamp);
-            (base_offset..).zip(timestamps).find(|it| it.1 >= wanted)
+            (base_offset..)
+                .zip(timestamps)
+                .find(|it| it.0 >= start && it.1 >= wanted)
         })
     }
+}
+
+/// Whether this is a partition of an internal topic, which clients see as empty.
+fn is_internal(context: &Context<'_>, topic: &str, number: i32) -> bool {
+    let number = number as u32;
+    let name = (context.internal_topic(topic)).map(|topic| TopicPartition { topic, number });
+    name.is_some_and(|it| context.simulation().described_partition(it).is_some())
 }
 
 /// The partition of a fetch and whether its log diverges, unless the broker can refuse it at once.
@@ -216,6 +225,10 @@ pub(super) fn fetch(context: &mut Context<'_>, request: FetchRequest) -> Plan<Fe
     let mut any_diverges = false;
     for topic in &request.topics {
         for wanted in &topic.partitions {
+            if is_internal(context, &topic.topic, wanted.partition) {
+                slots.push(Ok(None));
+                continue;
+            }
             let slot = fetch.parts.len() as u32;
             slots.push(
                 check(context, &topic.topic, wanted).map(|(index, diverges)| {
@@ -224,7 +237,7 @@ pub(super) fn fetch(context: &mut Context<'_>, request: FetchRequest) -> Plan<Fe
                     fetch
                         .parts
                         .push(FetchPart::new(index, (slot, (0, slot)), from));
-                    (slot, index)
+                    Some((slot, index))
                 }),
             );
             partition_bytes = partition_bytes.max(wanted.partition_max_bytes);
@@ -257,7 +270,10 @@ pub(super) fn fetch(context: &mut Context<'_>, request: FetchRequest) -> Plan<Fe
                 .iter()
                 .zip(&mut slots)
                 .map(|(wanted, slot)| {
-                    let data = slot.and_then(|(slot, index)| {
+                    let data = slot.and_then(|slot| {
+                        let Some((slot, index)) = slot else {
+                            return Ok(PartitionData::default().with_last_stable_offset(0));
+                        };
                         let part = parts.as_ref().map_err(|error| *error)?.get(&slot);
                         let led = Led::new(context, index, wanted.current_leader_epoch)?;
                         if let Some(diverging) = led.divergence(wanted) {
@@ -296,9 +312,13 @@ fn list_offset(
     if context.version < first_version {
         return Err(ErrorCode::UnsupportedVersion.into());
     }
+    let mut response = ListOffsetsPartitionResponse::default();
+    if is_internal(context, topic, wanted.partition_index) {
+        let is_end = matches!(wanted.timestamp, LATEST | EARLIEST | EARLIEST_LOCAL);
+        return Ok(response.with_offset(if is_end { 0 } else { -1 }));
+    }
     let index = context.partition(topic, wanted.partition_index)?;
     let led = Led::new(context, index, wanted.current_leader_epoch)?;
-    let mut response = ListOffsetsPartitionResponse::default();
     if let Some((offset, timestamp)) = led.offset_at(wanted.timestamp, isolation) {
         (response.offset, response.timestamp) = (offset as i64, timestamp);
         if context.version >= 4 {

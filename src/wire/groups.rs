@@ -37,7 +37,7 @@ const REQUIRES_MEMBER_ID: i16 = 4;
 /// The first version that can tell a returning static leader not to assign (KIP-814).
 const SKIPS_ASSIGNMENT: i16 = 9;
 
-fn member_name(member: MemberId) -> StrBytes {
+pub(super) fn member_name(member: MemberId) -> StrBytes {
     format!("{MEMBER_PREFIX}{member}").into()
 }
 

@@ -12,12 +12,13 @@ use kafka_protocol::messages::{
     BrokerId, DescribeClusterRequest, DescribeClusterResponse, MetadataRequest, MetadataResponse,
 };
 
+use super::acls::authorized_operations;
 use super::context::{Code, Context, Note, Plan, text};
 use crate::command::tools::topics::create::{INTERNAL, flaw};
-use crate::kafka::acl::AclOperation;
+use crate::kafka::acl::{AclOperation, CLUSTER, ResourceType};
 use crate::kafka::error::ErrorCode;
 use crate::sim::external::{ExternalRequest, Image};
-use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex};
+use crate::sim::ids::{BrokerIndex, TopicIndex};
 
 const CLUSTER_ID: &str = "kdrill-simulated-kafka";
 
@@ -39,13 +40,15 @@ pub(super) fn metadata(
         let all = simulation.config().topic_indices();
         let name = |it| MetadataRequestTopic::default().with_name(Some(context.topic_name(it)));
         all.filter(|it| simulation.partitions_of(*it) > 0)
+            .chain(simulation.internal_topics())
             .map(name)
             .collect()
     });
     let mut seen = BTreeSet::new();
     named.retain(|it| seen.insert((it.name.clone(), it.topic_id)));
     let found: Vec<_> = named.iter().map(|it| find(context, it, creates)).collect();
-    let topics: Vec<_> = found.iter().flatten().copied().collect();
+    let mut topics: Vec<_> = found.iter().flatten().copied().collect();
+    topics.retain(|it| it.internal_name().is_none());
     let mut missing = topics.clone();
     missing.retain(|it| context.simulation().partitions_of(*it) == 0);
     Plan::new(ExternalRequest::Metadata(topics), move |context, done| {
@@ -56,19 +59,17 @@ pub(super) fn metadata(
             return MetadataResponse::default();
         };
         let topics = named.into_iter().zip(found).filter_map(|(named, found)| {
-            let found = found.and_then(|it| match image.topic(it).partitions.len() {
-                _ if done.denied_topics.contains(&it) => {
-                    Err(ErrorCode::TopicAuthorizationFailed.into())
-                }
-                0 => Err(ErrorCode::UnknownTopicOrPartition.into()),
-                _ => Ok(it),
-            });
+            let found = found.and_then(|it| describe(context, (image, &done.denied_topics), it));
             match found {
-                Ok(topic) if request.include_topic_authorized_operations => Some(
-                    describe(context, image, topic)
-                        .with_topic_authorized_operations(authorized_operations(context, topic)),
-                ),
-                Ok(topic) => Some(describe(context, image, topic)),
+                Ok(mut topic) => {
+                    if request.include_topic_authorized_operations
+                        && let Some(name) = &topic.name
+                    {
+                        topic.topic_authorized_operations =
+                            authorized_operations(context, (ResourceType::Topic, name));
+                    }
+                    Some(topic)
+                }
                 Err(_) if is_all => None,
                 Err(error) => {
                     let topic = MetadataResponseTopic::default().with_error_code(error.0);
@@ -98,15 +99,12 @@ fn find(
     creates: bool,
 ) -> Result<TopicIndex, Code> {
     match &topic.name {
-        Some(name) if topic.topic_id.is_nil() && creates => context.reserve_topic(name),
-        Some(name)
-            if topic.topic_id.is_nil()
-                && flaw(name).is_some()
-                && !INTERNAL.contains(&name.as_str()) =>
-        {
-            Err(ErrorCode::InvalidTopicException.into())
-        }
-        Some(name) if topic.topic_id.is_nil() => context.existing_topic(name),
+        Some(name) if topic.topic_id.is_nil() => match name.as_str() {
+            name if INTERNAL.contains(&name) => context.described_topic(name),
+            name if creates => context.reserve_topic(name),
+            name if flaw(name).is_some() => Err(ErrorCode::InvalidTopicException.into()),
+            name => context.existing_topic(name),
+        },
         _ => (context.topic_with_id(topic.topic_id)).ok_or(ResponseError::UnknownTopicId.into()),
     }
 }
@@ -129,17 +127,6 @@ fn note_if_created(context: &mut Context<'_>, topic: TopicIndex) {
     }
 }
 
-/// One bit for each operation that the clients may perform on a topic, by its code.
-fn authorized_operations(context: &Context<'_>, topic: TopicIndex) -> i32 {
-    use AclOperation::{
-        Alter, AlterConfigs, Create, Delete, Describe, DescribeConfigs, Read, Write,
-    };
-    let codes = (3..).zip([Read, Write, Create, Delete, Alter, Describe]);
-    let codes = codes.chain((10..).zip([DescribeConfigs, AlterConfigs]));
-    let allowed = codes.filter(|it| context.simulation().allows_real_clients(it.1, topic));
-    allowed.fold(0, |bits, (code, _)| bits | 1 << code)
-}
-
 fn unfenced(image: &Image) -> impl Iterator<Item = BrokerIndex> {
     let brokers = (0..).map(BrokerIndex).zip(&image.unfenced);
     brokers.filter(|it| *it.1).map(|it| it.0)
@@ -152,36 +139,70 @@ fn controller(context: &Context<'_>, image: &Image) -> BrokerId {
     broker.map_or(BrokerId(-1), |it| context.broker_id(it))
 }
 
-fn describe(context: &Context<'_>, image: &Image, topic: TopicIndex) -> MetadataResponseTopic {
-    let id = |broker| context.broker_id(broker);
-    let partition = |index: PartitionIndex| {
-        let state = image.partition(index);
-        let replicas = || context.simulation().partition_log(index).assignment();
-        let offline = replicas().filter(|it| !image.unfenced[it.index()]);
+/// A topic as this broker knows it. An internal topic is described as the controller knows it.
+fn describe(
+    context: &Context<'_>,
+    (image, denied): (&Image, &[TopicIndex]),
+    topic: TopicIndex,
+) -> Result<MetadataResponseTopic, Code> {
+    let simulation = context.simulation();
+    let ids = |brokers: &[BrokerIndex]| brokers.iter().map(|it| context.broker_id(*it)).collect();
+    let partition = |number: u32, leader: Option<_>, epoch: u32, [replicas, isr]: [&[_]; 2]| {
+        let mut offline: Vec<BrokerIndex> = replicas.to_vec();
+        offline.retain(|it| !image.unfenced[it.index()]);
         MetadataResponsePartition::default()
-            .with_error_code(
-                state
-                    .leader
-                    .map_or(ErrorCode::LeaderNotAvailable as i16, |_| 0),
-            )
-            .with_partition_index(index.name().number as i32)
-            .with_leader_id(state.leader.map_or(BrokerId(-1), id))
-            .with_leader_epoch(state.epoch as i32)
-            .with_replica_nodes(replicas().map(id).collect())
-            .with_isr_nodes(state.isr.iter().copied().map(id).collect())
-            .with_offline_replicas(offline.map(id).collect())
+            .with_error_code(leader.map_or(ErrorCode::LeaderNotAvailable as i16, |_| 0))
+            .with_partition_index(number as i32)
+            .with_leader_id(leader.map_or(BrokerId(-1), |it| context.broker_id(it)))
+            .with_leader_epoch(epoch as i32)
+            .with_replica_nodes(ids(replicas))
+            .with_isr_nodes(ids(isr))
+            .with_offline_replicas(ids(&offline))
     };
-    MetadataResponseTopic::default()
+    let (is_denied, partitions): (_, Vec<_>) = if let Some(name) = topic.internal_name() {
+        let resource = (ResourceType::Topic, name);
+        let views = simulation.described_partitions(topic).into_iter();
+        let partitions = views.map(|it| {
+            partition(
+                it.number,
+                it.leader,
+                it.leader_epoch,
+                [&it.replicas, &it.isr],
+            )
+        });
+        let is_allowed = simulation.allows_real_clients(AclOperation::Describe, resource);
+        (!is_allowed, partitions.collect())
+    } else {
+        let partitions = image.partitions_of(topic).map(|index| {
+            let state = image.partition(index);
+            let replicas: Vec<_> = simulation.partition_log(index).assignment().collect();
+            partition(
+                index.name().number,
+                state.leader,
+                state.epoch,
+                [&replicas, &state.isr],
+            )
+        });
+        (denied.contains(&topic), partitions.collect())
+    };
+    if is_denied {
+        return Err(ErrorCode::TopicAuthorizationFailed.into());
+    }
+    if partitions.is_empty() {
+        return Err(ErrorCode::UnknownTopicOrPartition.into());
+    }
+    Ok(MetadataResponseTopic::default()
         .with_name(Some(context.topic_name(topic)))
         .with_topic_id(context.topic_id(topic))
-        .with_partitions(image.partitions_of(topic).map(partition).collect())
+        .with_is_internal(topic.internal_name().is_some())
+        .with_partitions(partitions))
 }
 
 pub(super) fn describe_cluster(
     _: &mut Context<'_>,
-    _: DescribeClusterRequest,
+    request: DescribeClusterRequest,
 ) -> Plan<DescribeClusterResponse> {
-    Plan::read(|context| {
+    Plan::read(move |context| {
         let image = context.simulation().metadata();
         let broker = |it| {
             let (host, port) = context.address(it);
@@ -191,7 +212,12 @@ pub(super) fn describe_cluster(
                 .with_port(port)
                 .with_rack(context.rack(it))
         };
-        DescribeClusterResponse::default()
+        let mut response = DescribeClusterResponse::default();
+        if request.include_cluster_authorized_operations {
+            response.cluster_authorized_operations =
+                authorized_operations(context, (ResourceType::Cluster, CLUSTER));
+        }
+        response
             .with_cluster_id(text(CLUSTER_ID))
             .with_controller_id(controller(context, image))
             .with_brokers(unfenced(image).map(broker).collect())

@@ -18,8 +18,25 @@ use super::groups::{exchange, identity};
 use crate::sim::external::{Commit, ConsumerRequest, ConsumerResponse, Details, ExternalRequest};
 use crate::sim::ids::{GroupIndex, PartitionIndex};
 
-/// One more than the default of `offset.metadata.max.bytes`.
-const METADATA_BYTES_OVER: usize = 4097;
+/// The default of `offset.metadata.max.bytes`.
+const METADATA_BYTES_MAX: usize = 4096;
+
+/// What the coordinator stores for a partition; `None` for a negative offset.
+pub(super) fn commit_of(
+    offset: i64,
+    epoch: i32,
+    metadata: Option<&str>,
+) -> Result<Option<Commit>, Code> {
+    let metadata = metadata.filter(|it| !it.is_empty());
+    if metadata.is_some_and(|it| it.len() > METADATA_BYTES_MAX) {
+        return Err(ResponseError::OffsetMetadataTooLarge.into());
+    }
+    Ok(u64::try_from(offset).ok().map(|offset| Commit {
+        offset,
+        epoch,
+        metadata: metadata.map(Into::into),
+    }))
+}
 
 pub(super) fn commit(
     context: &mut Context<'_>,
@@ -29,21 +46,14 @@ pub(super) fn commit(
     for topic in &request.topics {
         for partition in &topic.partitions {
             let index = context.partition(&topic.name, partition.partition_index);
-            let metadata = partition
-                .committed_metadata
-                .as_deref()
-                .filter(|it| !it.is_empty());
-            let index = index.and_then(|it| match metadata.map(str::len) {
-                Some(METADATA_BYTES_OVER..) => Err(ResponseError::OffsetMetadataTooLarge.into()),
-                _ => Ok(it),
-            });
-            let commit = u64::try_from(partition.committed_offset).map(|offset| Commit {
-                offset,
-                epoch: partition.committed_leader_epoch,
-                metadata: metadata.map(Into::into),
-            });
-            offsets.extend(index.ok().map(|it| (it, commit.ok())));
-            found.push(index);
+            let commit = commit_of(
+                partition.committed_offset,
+                partition.committed_leader_epoch,
+                partition.committed_metadata.as_deref(),
+            );
+            let entry = index.and_then(|index| Ok((index, commit?)));
+            found.push(entry.as_ref().map(drop).map_err(|error| *error));
+            offsets.extend(entry);
         }
     }
     let ask = context.group(&request.group_id).map(|group| {

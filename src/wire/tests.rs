@@ -1,9 +1,11 @@
 //! Tests of the `kdrill serve` wire protocol over loopback sockets: API versions, produce, fetch,
 //! groups, transactions and admin requests. Error codes are Kafka's numbers.
 
+mod admin;
 mod client;
 mod coordinators;
 mod faults;
+mod groups;
 mod malformed;
 mod reports;
 mod timeline;
@@ -71,6 +73,9 @@ fn every_advertised_version_gets_a_response_that_decodes() {
         OffsetForLeaderEpochRequest AddPartitionsToTxnRequest AddOffsetsToTxnRequest EndTxnRequest
         TxnOffsetCommitRequest DescribeConfigsRequest CreatePartitionsRequest DescribeClusterRequest
         IncrementalAlterConfigsRequest GetTelemetrySubscriptionsRequest PushTelemetryRequest
+        ListGroupsRequest DescribeGroupsRequest DeleteGroupsRequest OffsetDeleteRequest
+        DeleteRecordsRequest ElectLeadersRequest AlterConfigsRequest CreateAclsRequest
+        DescribeAclsRequest DeleteAclsRequest SaslHandshakeRequest ConsumerGroupHeartbeatRequest
     );
     // An empty Produce has `acks=0`, and gets no response.
     assert_eq!(left.len(), 1);
@@ -330,7 +335,7 @@ fn an_altered_topic_configuration_applies_to_the_next_batch() {
     // The operation and value, then the errors of the change and of a batch over 200 bytes.
     for (operation, value, errors) in [
         (0, "many", (40, 0)),
-        (2, "100", (42, 0)),
+        (2, "100", (40, 0)),
         (0, "100", (0, 10)),
         (1, "", (0, 0)),
     ] {

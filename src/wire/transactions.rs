@@ -17,12 +17,12 @@ use kafka_protocol::messages::{
 
 use super::context::{Code, Context, Plan, code, unsigned};
 use super::groups::identity;
+use super::offsets::commit_of;
 use crate::kafka::error::ErrorCode;
 use crate::kafka::transaction::{TransactionResult, TransactionVersion};
 use crate::sim::external::{
     CoordinatorKey, Details, ExternalRequest, KnownErrors, Owner, Request, TxnAnswer, TxnAsk,
 };
-use crate::sim::ids::PartitionIndex;
 
 /// The first version of `EndTxn` and `TxnOffsetCommit` under transaction version 2.
 const TRANSACTIONS_V2: i16 = 5;
@@ -210,13 +210,19 @@ pub(super) fn commit_offsets(
     context: &mut Context<'_>,
     request: TxnOffsetCommitRequest,
 ) -> Plan<TxnOffsetCommitResponse> {
-    let (mut offsets, mut found) = (Vec::new(), Vec::new());
+    let (mut commits, mut found) = (Vec::new(), Vec::new());
     for topic in &request.topics {
         for partition in &topic.partitions {
             let index = context.partition(&topic.name, partition.partition_index);
-            let offset = u64::try_from(partition.committed_offset).ok();
-            offsets.extend(index.ok().map(PartitionIndex::name).zip(offset));
-            found.push(index);
+            let commit = commit_of(
+                partition.committed_offset,
+                partition.committed_leader_epoch,
+                partition.committed_metadata.as_deref(),
+            );
+            found.push(index.and_then(|index| {
+                commits.extend(commit?.map(|it| (index, it)));
+                Ok(())
+            }));
         }
     }
     let ask = context.group(&request.group_id).map(|group| {
@@ -227,13 +233,15 @@ pub(super) fn commit_offsets(
                 request.producer_epoch,
             ),
             group,
-            offsets,
+            offsets: (commits.iter())
+                .map(|(index, commit)| (index.name(), commit.offset))
+                .collect(),
             version: transaction_version(context),
         };
         let member = identity(group, &request.member_id, request.generation_id);
         let is_member = request.generation_id >= 0 || !request.member_id.is_empty();
-        let details = is_member.then_some(Details::Source(member));
-        ExternalRequest::Transactional(ask, details.unwrap_or_default())
+        let details = Details::Offsets(is_member.then_some(member), commits);
+        ExternalRequest::Transactional(ask, details)
     });
     Plan::unless_refused(ask, move |_, done| {
         let answer = answer(done);

@@ -16,7 +16,7 @@ use crate::kafka::acl::{
     PatternType, Permission, ResourceType,
 };
 use crate::sim::Simulation;
-use crate::sim::command::operation::Step;
+use crate::sim::command::operation::{Operation, Step};
 use crate::sim::simulation::health::NO_AUTHORIZER;
 
 const USAGE: &str =
@@ -295,6 +295,52 @@ impl Resolver<'_> {
         let steps = vec![Step::AddAcls(acls.clone())];
         self.change(steps, move |it| added(&acls, it).map(Reply::from))
     }
+}
+
+/// The `--add` of one ACL.
+pub(crate) fn addition(acl: Acl) -> Operation {
+    Operation {
+        line: line("--add", &acl),
+        steps: vec![Step::AddAcls(vec![acl])],
+        duration: None,
+    }
+}
+
+/// The `--remove` of one ACL.
+pub(crate) fn removal(acl: Acl) -> Operation {
+    let line = line("--remove", &acl);
+    let patterns = vec![PatternFilter {
+        resource: acl.pattern.resource,
+        name: acl.pattern.name,
+        matching: match acl.pattern.kind {
+            PatternType::Literal => Matching::Literal,
+            PatternType::Prefixed => Matching::Prefixed,
+        },
+        entries: vec![(acl.principal, acl.operation, acl.permission)],
+    }];
+    Operation {
+        line,
+        steps: vec![Step::RemoveAcls(AclFilter { patterns })],
+        duration: None,
+    }
+}
+
+fn line(action: &str, acl: &Acl) -> String {
+    let name = shell_words::quote(&acl.pattern.name);
+    let resource = match acl.pattern.resource {
+        ResourceType::Topic => format!("--topic {name}"),
+        ResourceType::Group => format!("--group {name}"),
+        ResourceType::TransactionalId => format!("--transactional-id {name}"),
+        ResourceType::Cluster => "--cluster".to_owned(),
+    };
+    format!(
+        "kafka-acls.sh {action} --{}-principal {} --operation {} {resource} \
+         --resource-pattern-type {}",
+        acl.permission.to_string().to_lowercase(),
+        shell_words::quote(&acl.principal),
+        acl.operation,
+        acl.pattern.kind
+    )
 }
 
 struct List {

@@ -24,7 +24,9 @@ use crate::sim::config::Config;
 use crate::sim::ids::{
     BrokerIndex, ConsumerIndex, GroupIndex, PartitionIndex, ProducerIndex, TopicIndex,
 };
-use crate::sim::protocol::consumer::{CallId, Identity, Join, Joined, MemberId, MemberInfo};
+use crate::sim::protocol::consumer::{
+    CallId, Commit, Identity, Join, Joined, MemberId, MemberInfo,
+};
 use crate::sim::protocol::external::Opaque;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::{GroupMemberView, GroupPartitionView, GroupState, GroupView};
@@ -61,6 +63,8 @@ pub struct Group {
     abandoned: Vec<CallId>,
     /// The assignments of real members, as their leader encoded them.
     opaque_assignments: SortedMap<MemberId, Opaque>,
+    /// Set once a real client has joined, or has committed without joining, which makes it empty.
+    protocol_type: Option<Arc<str>>,
 }
 
 /// Offsets that were committed in a transaction that is open.
@@ -68,7 +72,7 @@ pub struct Group {
 struct PendingOffsets {
     epoch: i16,
     /// Each with the number of its write.
-    offsets: Vec<(PartitionIndex, u64, u64)>,
+    offsets: Vec<(PartitionIndex, Commit, u64)>,
 }
 
 /// Whether a rebalance is the first of an empty group, which waits for more members
@@ -126,6 +130,7 @@ impl Group {
             host: None,
             abandoned: Vec::new(),
             opaque_assignments: SortedMap::new(),
+            protocol_type: None,
         }
     }
 
@@ -138,7 +143,7 @@ impl Group {
     pub(super) fn add_pending_offsets(
         &mut self,
         (producer_id, epoch): ProducerIdAndEpoch,
-        offsets: Vec<(PartitionIndex, u64)>,
+        offsets: Vec<(PartitionIndex, Commit)>,
     ) {
         let pending = self.pending_offsets.entry(producer_id).or_default();
         if pending.epoch != epoch {
@@ -154,8 +159,8 @@ impl Group {
         if let Some(pending) = self.pending_offsets.remove(&producer_id)
             && result == TransactionResult::Commit
         {
-            for (partition, offset, write) in pending.offsets {
-                self.committed.insert(partition, offset.into(), write);
+            for (partition, commit, write) in pending.offsets {
+                self.committed.insert(partition, commit, write);
             }
         }
     }

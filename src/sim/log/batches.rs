@@ -215,7 +215,7 @@ impl Log {
     /// The offset below which batches of real records may have been forgotten.
     pub(crate) fn first_fetchable(&self) -> u64 {
         if self.has_real_records() && self.batches.len() >= BATCHES_KEPT_MAX {
-            self.oldest_remembered()
+            self.oldest_remembered().max(self.start_offset)
         } else {
             self.start_offset
         }
@@ -324,6 +324,12 @@ impl Log {
         gone
     }
 
+    /// Hides the records before `offset` from readers. Their batches stay until retention deletes
+    /// them, so they are still part of the audit of real records.
+    pub(crate) fn raise_start(&mut self, offset: u64) {
+        self.start_offset = self.start_offset.max(offset);
+    }
+
     /// Records the offset and bytes of each record that the cleaner kept before `end_offset`.
     pub fn note_cleaned(&mut self, end_offset: u64, kept: &[(u64, u64)]) {
         self.sums.clean(end_offset, kept);
@@ -384,6 +390,7 @@ impl Log {
                 self.end_offset = offset;
             }
         }
+        self.start_offset = self.start_offset.min(self.end_offset);
         self.sums.truncate(self.end_offset, gone_bytes);
         gone.reverse();
         gone

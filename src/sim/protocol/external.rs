@@ -7,11 +7,17 @@ use std::sync::Arc;
 
 use crate::kafka::error::ErrorCode;
 use crate::kafka::settings::FetchSettings;
-use crate::sim::ids::{ConsumerIndex, TopicIndex};
-use crate::sim::protocol::consumer::{ConsumerRequest, ConsumerResponse, Identity, MemberId};
+use crate::sim::ids::{ConsumerIndex, PartitionIndex, TopicIndex};
+use crate::sim::protocol::consumer::{
+    Commit, ConsumerRequest, ConsumerResponse, Identity, MemberId,
+};
 use crate::sim::protocol::request::{Part, Request, RequestId};
 use crate::sim::protocol::transaction::TxnAsk;
 use crate::sim::runtime::event::Channel;
+use crate::sim::view::GroupState;
+
+/// The protocol type of consumers.
+pub(crate) const CONSUMER_PROTOCOL: &str = "consumer";
 
 /// Bytes that only the members of a group interpret.
 pub(crate) type Opaque = Arc<[u8]>;
@@ -46,8 +52,8 @@ pub(crate) enum Details {
     None,
     /// The newest error code that the version of a transactional request knows.
     Errors(KnownErrors),
-    /// The member that commits offsets in a transaction (KIP-447).
-    Source(Identity),
+    /// The member that commits offsets in a transaction (KIP-447), and those with their metadata.
+    Offsets(Option<Identity>, Vec<(PartitionIndex, Commit)>),
     /// By part: the error for its records, which a broker cannot read.
     Produce(Vec<Option<ErrorCode>>, KnownErrors),
     Fetch(FetchSettings),
@@ -110,6 +116,26 @@ pub(crate) struct Generation {
     pub(crate) replaced_leader: Option<MemberId>,
     /// For the leader: each member's instance id and metadata.
     pub(crate) members: Vec<(MemberId, Option<Arc<str>>, Opaque)>,
+}
+
+/// A group as `DescribeGroups` reports it.
+pub(crate) struct GroupDescription {
+    pub(crate) state: GroupState,
+    /// Empty if the group has only ever had offsets.
+    pub(crate) protocol_type: Arc<str>,
+    /// `None` unless the group is stable.
+    pub(crate) protocol: Option<Arc<str>>,
+    pub(crate) members: Vec<MemberDescription>,
+}
+
+pub(crate) struct MemberDescription {
+    pub(crate) id: MemberId,
+    pub(crate) instance: Option<Arc<str>>,
+    pub(crate) consumer: ConsumerIndex,
+    pub(crate) topics: Vec<TopicIndex>,
+    pub(crate) assignment: Vec<PartitionIndex>,
+    /// The metadata and assignment of a real member of a stable group.
+    pub(crate) opaque: Option<(Opaque, Opaque)>,
 }
 
 /// An event at a real client's end of a connection.

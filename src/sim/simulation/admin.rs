@@ -4,6 +4,7 @@
 //! Simplification: requests reach the controller without network delay.
 
 use crate::kafka::config::broker::dynamic::Level;
+use crate::kafka::error::ErrorCode;
 use crate::sim::cluster::{NO_CONTROLLER, ReassignFailure};
 use crate::sim::command::{Command, Layout, Placement, Reassign};
 use crate::sim::ids::{BrokerIndex, TopicIndex};
@@ -42,6 +43,16 @@ impl Simulation {
             }
             _ => Ok(()),
         }
+    }
+
+    /// The error and message with which the cluster refuses a change of a serving broker.
+    pub(crate) fn check_broker_changes(
+        &self,
+        broker: Option<BrokerIndex>,
+        changes: &[(String, Option<String>)],
+    ) -> Result<(), (ErrorCode, String)> {
+        self.cluster
+            .check_broker_changes(&self.config, broker, changes)
     }
 
     /// The existing topic that a new name collides with.

@@ -121,8 +121,11 @@ impl Simulation {
         })
     }
 
-    pub(crate) fn allows_real_clients(&self, operation: AclOperation, topic: TopicIndex) -> bool {
-        let resource = (ResourceType::Topic, self.config.topic_name(topic));
+    pub(crate) fn allows_real_clients(
+        &self,
+        operation: AclOperation,
+        resource: (ResourceType, &str),
+    ) -> bool {
         let client = self.external_producer().map(ClientIndex::Producer);
         client.is_some_and(|it| self.access.allows(it, operation, resource))
     }
@@ -384,6 +387,13 @@ impl Simulation {
             let rank = Rank::producer(&self.config, producer);
             self.outbox.flow(rank, Flow::Acknowledged(acknowledged));
         }
+    }
+
+    /// `DeleteRecords` up to an offset not above the high watermark. Returns the log start offset.
+    pub(crate) fn delete_records(&mut self, index: PartitionIndex, offset: u64) -> u64 {
+        let (mut ctx, cluster, _) = self.split(self.now);
+        cluster.delete_records(&mut ctx, index, offset);
+        self.partition_log(index).log.start_offset()
     }
 
     /// A partition's log and leadership.

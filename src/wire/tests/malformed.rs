@@ -25,7 +25,7 @@ fn a_malformed_frame_closes_only_its_connection() {
         ),
         (framed(&header(0, 2)), "Produce v2 request is malformed"),
         (framed(&header(1, 99)), "Fetch v99 is not supported"),
-        (framed(&header(17, 1)), "it uses SASL"),
+        (framed(&header(38, 1)), "CreateDelegationToken is not"),
         (vec![0x16, 3, 1, 2, 0], "it uses TLS"),
         (b"GET / HTTP/1.1".to_vec(), "the length of a request"),
     ] {

@@ -5,6 +5,7 @@ use std::net::TcpStream;
 
 use kafka_protocol::messages::{DeleteTopicsRequest, EndTxnRequest, InitProducerIdRequest};
 
+use super::admin::delete_records;
 use super::client::{Cluster, PLAIN, frame, produce_request, records, request_of};
 use super::coordinator;
 use crate::insight::Outcome::{self, Failed, Held, Inconclusive};
@@ -152,6 +153,18 @@ fn records_are_compared_although_the_test_deletes_its_topic() {
             let request = DeleteTopicsRequest::default().with_topic_names(vec![text("t").into()]);
             let response = cluster.call(&mut cluster.connect(1), 4, &request);
             assert_eq!(response.responses[0].error_code, 0);
+        });
+    }
+}
+
+#[test]
+fn deleted_records_are_not_lost_and_are_still_compared() {
+    for (second, expected) in [("a", &["repeat"][..]), ("b", &[])] {
+        assert_fails(expected, |cluster| {
+            send(cluster, 1, ("a", 1));
+            cluster.skip(SimSpan::from_seconds(1));
+            assert_eq!(delete_records(cluster, 1, -1), (0, 1));
+            send(cluster, 1, (second, 2));
         });
     }
 }

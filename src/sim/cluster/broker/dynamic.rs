@@ -11,6 +11,7 @@ use std::sync::Arc;
 
 use crate::kafka::config::broker::dynamic::{self, Level, THROTTLES};
 use crate::kafka::config::{ConfigKey, broker, topic};
+use crate::kafka::error::ErrorCode;
 use crate::kafka::settings::{BrokerSettings, TopicSettings};
 use crate::sim::cluster::Cluster;
 use crate::sim::cluster::controller::configs::MIN_ISR;
@@ -94,6 +95,17 @@ impl Cluster {
     ) -> Result<(), String> {
         let answer = broker.map_or(Ok(()), |broker| self.check_answers(broker));
         answer.map_err(|timeout| format!("{timeout} Call: incrementalAlterConfigs"))?;
+        let checked = self.check_broker_changes(config, broker, changes);
+        checked.map_err(|(error, why)| format!("{}: {why}", error.exception().simple_name()))
+    }
+
+    /// The error and message with which the cluster refuses well-formed changes.
+    pub(crate) fn check_broker_changes(
+        &self,
+        config: &Config,
+        broker: Option<BrokerIndex>,
+        changes: &[(String, Option<String>)],
+    ) -> Result<(), (ErrorCode, String)> {
         let is_tracked = self.controller.tracks_elr();
         for (_, value) in changes
             .iter()
@@ -104,16 +116,14 @@ impl Cluster {
                 (None, None) => ("Cluster", "removed"),
                 (None, Some(_)) => continue,
             };
-            return Err(format!(
-                "InvalidConfigurationException: {level}-level {MIN_ISR} cannot be {deed} while \
-                 ELR is enabled."
-            ));
+            let why = format!("{level}-level {MIN_ISR} cannot be {deed} while ELR is enabled.");
+            return Err((ErrorCode::InvalidConfig, why));
         }
         let mut after = self.dynamic.clone();
         after.change(broker, changes);
         let file = &config.brokers[broker.map_or(0, BrokerIndex::index)].given;
         dynamic::check_step(&self.dynamic.over(file, broker), &after.over(file, broker))
-            .map_err(|text| format!("InvalidRequestException: {text}"))
+            .map_err(|why| (ErrorCode::InvalidRequest, why))
     }
 
     /// Applies changes that [`Cluster::check_broker`] has accepted.

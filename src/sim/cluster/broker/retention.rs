@@ -47,6 +47,17 @@ impl Cluster {
         }
     }
 
+    /// Raises the log start offset of all replicas at once (`DeleteRecords`).
+    pub(crate) fn delete_records(
+        &mut self,
+        ctx: &mut Context<'_>,
+        index: PartitionIndex,
+        offset: u64,
+    ) {
+        self.partitions[index.index()].log.raise_start(offset);
+        self.wake_fetches(ctx, index);
+    }
+
     /// Removes producer state that is older than `producer.id.expiration.ms`.
     pub(crate) fn on_producer_id_expiration(&mut self, ctx: &mut Context<'_>) {
         let Some(first) = self.brokers.first() else {

@@ -149,6 +149,9 @@ impl Cluster {
         let (index, session) = (join.group, join.session);
         let group = &mut self.groups[index.index()];
         let member = join.member;
+        if let Some(protocols) = &join.protocols {
+            group.protocol_type = Some(protocols.kind.clone());
+        }
         group.members.push(Member {
             id: member,
             consumer,

@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use super::Group;
+use super::{Group, Member};
 use crate::kafka::error::ErrorCode;
 use crate::sim::cluster::Cluster;
 use crate::sim::config::Config;
@@ -11,7 +11,10 @@ use crate::sim::ids::{BrokerIndex, ConsumerIndex, GroupIndex};
 use crate::sim::protocol::consumer::{
     CallId, ConsumerRequest, ConsumerResponse, Identity, Join, MemberId,
 };
-use crate::sim::protocol::external::{Details, Exchange, Generation, Protocols};
+use crate::sim::protocol::external::{
+    CONSUMER_PROTOCOL, Details, Exchange, Generation, GroupDescription, MemberDescription,
+    Protocols,
+};
 use crate::sim::runtime::context::Context;
 use crate::sim::time::SimTime;
 use crate::sim::view::GroupState;
@@ -188,6 +191,38 @@ impl Cluster {
     /// The error for transactional offsets of a real member that has lost its partitions.
     pub(in crate::sim::cluster) fn validate_member(&self, identity: Identity) -> Option<ErrorCode> {
         self.groups[identity.group.index()].validate(identity)
+    }
+
+    pub(crate) fn describe_group(&self, index: GroupIndex) -> GroupDescription {
+        let group = &self.groups[index.index()];
+        let simulated = || group.assignor.map(|it| it.name().into());
+        let is_stable = group.state == GroupState::Stable;
+        let protocol = (group.choose_protocol().or_else(simulated)).filter(|_| is_stable);
+        let opaque = |member: &Member| {
+            let metadata = member
+                .join
+                .protocols
+                .as_ref()?
+                .metadata(protocol.as_ref()?)?;
+            let assignment = group.opaque_assignments.get(&member.id).cloned();
+            Some((Arc::clone(metadata), assignment.unwrap_or_default()))
+        };
+        let members = group.members.iter().map(|member| MemberDescription {
+            id: member.id,
+            instance: member.join.instance.clone(),
+            consumer: member.consumer,
+            topics: member.join.topics.clone(),
+            assignment: member.assignment.clone(),
+            opaque: opaque(member),
+        });
+        let had_members = group.generation > 0 || !group.members.is_empty();
+        let unset = if had_members { CONSUMER_PROTOCOL } else { "" };
+        GroupDescription {
+            state: group.state,
+            protocol_type: group.protocol_type.clone().unwrap_or_else(|| unset.into()),
+            members: members.collect(),
+            protocol,
+        }
     }
 
     pub(crate) fn add_group(&mut self) {

@@ -29,6 +29,9 @@ impl Cluster {
         if let Some(member) = group.member_mut(identity.member) {
             member.last_seen = ctx.now;
         }
+        if identity == Identity::standalone(identity.group) {
+            group.protocol_type.get_or_insert_default();
+        }
         let bytes = GROUP_RESPONSE_BYTES + PARTITION_BYTES * offsets.len() as u32;
         let write = group.committed.next_write();
         for (partition, commit) in offsets {

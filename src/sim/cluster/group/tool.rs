@@ -27,7 +27,10 @@ impl Cluster {
     /// Whether a group's coordinator knows it: it has, or had, members, or offsets.
     pub fn is_group_known(&self, index: GroupIndex) -> bool {
         let group = &self.groups[index.index()];
-        group.generation > 0 || !group.members.is_empty() || !group.committed.is_empty()
+        group.generation > 0
+            || !group.members.is_empty()
+            || !group.committed.is_empty()
+            || group.protocol_type.is_some()
     }
 
     /// Fails if the group has no coordinator, which the tool needs to describe or change it.

@@ -12,7 +12,7 @@ use crate::kafka::transaction::{ProducerIdAndEpoch, TransactionResult};
 use crate::sim::cluster::Cluster;
 use crate::sim::cluster::transaction::metadata::Participant;
 use crate::sim::cluster::transaction::peers::AddPartitionsRequest;
-use crate::sim::ids::{BrokerIndex, GroupIndex};
+use crate::sim::ids::{BrokerIndex, GroupIndex, PartitionIndex};
 use crate::sim::protocol::external::Details;
 use crate::sim::protocol::request::RequestId;
 use crate::sim::protocol::transaction::{TxnAnswer, TxnAsk};
@@ -81,7 +81,7 @@ impl Cluster {
             // Before 2.5 the request has no member id and generation (KIP-447).
             let java = ctx.config.producers[producer.index()].client.java();
             let error = match ctx.requests.get(id).details() {
-                Some(&Details::Source(member)) => self.validate_member(member),
+                Some(Details::Offsets(member, _)) => member.and_then(|it| self.validate_member(it)),
                 None if java.is_none_or(|it| it.version.at_least(2, 5)) => {
                     self.groups[group.index()].validate_source(producer)
                 }
@@ -90,9 +90,13 @@ impl Cluster {
             if let Some(error) = error {
                 return self.reply(ctx, (at, id), TxnAnswer::Error(error));
             }
-            let offsets = offsets.iter();
-            let known = offsets.filter_map(|&(name, offset)| Some((self.find(name)?, offset)));
-            let known: Vec<_> = known.collect();
+            let known = if let Some(Details::Offsets(_, commits)) = ctx.requests.get(id).details() {
+                let exists = |index: &PartitionIndex| self.find(index.name()) == Some(*index);
+                commits.iter().filter(|it| exists(&it.0)).cloned().collect()
+            } else {
+                let find = |&(name, offset): &(_, u64)| Some((self.find(name)?, offset.into()));
+                offsets.iter().filter_map(find).collect()
+            };
             self.groups[group.index()].add_pending_offsets(owner.producer, known);
         }
         self.reply(ctx, (at, id), TxnAnswer::Done);

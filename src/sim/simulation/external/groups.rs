@@ -7,6 +7,7 @@ use crate::kafka::version::KafkaVersion;
 use crate::sim::config::{CONSUMERS_MAX, ConsumerConfig, GroupConfig};
 use crate::sim::ids::{ConsumerIndex, GroupIndex, PartitionIndex};
 use crate::sim::protocol::consumer::{Identity, Join, MemberId};
+use crate::sim::protocol::external::GroupDescription;
 use crate::sim::protocol::request::RequestId;
 use crate::sim::simulation::Simulation;
 use crate::sim::simulation::group_views::Roster;
@@ -59,6 +60,11 @@ impl Simulation {
     pub(crate) fn static_member(&self, group: GroupIndex, instance: &str) -> Option<MemberId> {
         let mut members = self.cluster.member_slots(group);
         members.find(|it| it.2 == Some(instance)).map(|it| it.0)
+    }
+
+    /// `None` if the coordinator does not know the group.
+    pub(crate) fn describe_group(&self, group: GroupIndex) -> Option<GroupDescription> {
+        (self.is_group_known(group)).then(|| self.cluster.describe_group(group))
     }
 
     /// The partitions for which a group has committed an offset.

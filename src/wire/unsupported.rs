@@ -1,0 +1,37 @@
+//! Refuses SASL and the consumer protocol of KIP-848, with a note that names the setting to change.
+//!
+//! Both APIs are advertised, because a client that misses them gives up without telling the broker.
+//! A plaintext listener, and a broker that has the protocol disabled, return the same errors.
+
+use kafka_protocol::ResponseError;
+use kafka_protocol::messages::{
+    ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse, SaslHandshakeRequest,
+    SaslHandshakeResponse,
+};
+
+use super::context::{Context, Plan, text};
+
+const NO_SASL: &str = "a client uses SASL, which kdrill lacks; set security.protocol=PLAINTEXT";
+const NO_KIP_848: &str =
+    "a consumer uses the protocol of KIP-848, which kdrill lacks; set group.protocol=classic";
+
+pub(super) fn sasl_handshake(
+    context: &mut Context<'_>,
+    _: SaslHandshakeRequest,
+) -> Plan<SaslHandshakeResponse> {
+    context.shared.note_problem(NO_SASL.to_owned());
+    let error = ResponseError::IllegalSaslState.code();
+    Plan::read(move |_| SaslHandshakeResponse::default().with_error_code(error))
+}
+
+pub(super) fn consumer_group_heartbeat(
+    context: &mut Context<'_>,
+    _: ConsumerGroupHeartbeatRequest,
+) -> Plan<ConsumerGroupHeartbeatResponse> {
+    context.shared.note_problem(NO_KIP_848.to_owned());
+    Plan::read(|_| {
+        ConsumerGroupHeartbeatResponse::default()
+            .with_error_code(ResponseError::UnsupportedVersion.code())
+            .with_error_message(Some(text(NO_KIP_848)))
+    })
+}
