@@ -8,7 +8,7 @@ use crate::text::strings::{append, escaped};
 use super::problem::Paint;
 use super::select::scenarios_in;
 use super::sources::Source;
-use super::{Loaded, Overrides, Problems, open};
+use super::{Loaded, Overrides, Problems, open, served};
 
 /// Whether all checked scenario files are valid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -74,11 +74,19 @@ fn open_with_suggestions(source: &Source) -> Result<Loaded, Problems> {
 
 fn one(file: PathBuf, paint: Paint, checked: &mut Checked) {
     let shown = escaped(&file.display().to_string());
-    match open_with_suggestions(&Source::Path(file)) {
+    let source = Source::Path(file);
+    let opened = open_with_suggestions(&source).or_else(|problems| {
+        served::open_if_for_serve(&source, &Overrides::default()).unwrap_or(Err(problems))
+    });
+    match opened {
         Ok(scenario) => {
             for note in &scenario.notes {
                 checked.text.push_str(&note.rendered);
                 checked.text.push_str("\n\n");
+            }
+            if scenario.served.is_some() {
+                let note = "note: this scenario is for real clients; only `kdrill serve` runs it\n";
+                checked.text.push_str(note);
             }
             if !scenario.playbook.victory.is_empty() {
                 let command = format!("kdrill rehearse {} --verify", shell_words::quote(&shown));

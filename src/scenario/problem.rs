@@ -128,6 +128,14 @@ impl Problems {
         self.list.len() + self.uncounted
     }
 
+    /// Adds a hint to the last problem.
+    #[must_use]
+    pub(crate) fn hint(mut self, hint: &str) -> Self {
+        let last = self.list.pop();
+        self.list.extend(last.map(|problem| problem.hint(hint)));
+        self
+    }
+
     pub(crate) fn files(&self) -> Vec<std::path::PathBuf> {
         self.sources.files()
     }

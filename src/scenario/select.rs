@@ -12,6 +12,7 @@ use std::sync::atomic::AtomicBool;
 use crate::compact::Sort;
 use crate::explain;
 use crate::os::progress::loading;
+use crate::scenario::served::suggest_serve;
 use crate::scenario::{Clients, Loaded, Overrides, Problems, Source, library, open, open_for};
 use crate::sim::time::SimSpan;
 use crate::text::strings::escaped;
@@ -56,8 +57,18 @@ pub(crate) fn open_one_for(
     let source = one(wanted)?;
     let paint = crate::os::paint_for(&std::io::stderr());
     let (name, overrides) = (shown(&source), overrides.clone());
-    let load = move || open_for(clients, source, &overrides).map_err(|it| it.render(paint));
+    let load = move || {
+        let loaded = match clients {
+            Clients::Simulated => open_simulated(&source, &overrides),
+            Clients::Real => open_for(clients, source, &overrides),
+        };
+        loaded.map_err(|problems| problems.render(paint))
+    };
     loading(&name, &AtomicBool::new(false), load).unwrap_or_else(|| Err("interrupted".to_owned()))
+}
+
+fn open_simulated(source: &Source, overrides: &Overrides) -> Result<Loaded, Problems> {
+    open(source.clone(), overrides).map_err(|problems| suggest_serve(problems, source, overrides))
 }
 
 /// Resolves `wanted` to a single scenario. The error is ready to print.
@@ -81,7 +92,7 @@ pub(crate) fn open_until(
     mut overrides: Overrides,
     until: Option<SimSpan>,
 ) -> Result<Loaded, Problems> {
-    let scenario = open(source.clone(), &overrides)?;
+    let scenario = open_simulated(source, &overrides)?;
     overrides.until =
         until.filter(|until| *until == SimSpan::ZERO || scenario.config.duration < *until);
     match overrides.until {

@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use super::Loaded;
+use super::{Clients, Loaded, Overrides, Problems, Source, open_for};
 use crate::insight::events::kind::FactKind;
 use crate::insight::expect::expectation::{Check, EventKind, Window};
 use crate::insight::expect::spec::{Forbidden, Spec};
@@ -22,6 +22,53 @@ use crate::text::{
 
 /// The name of the producer that is added for real clients when `--as` is not given.
 pub(crate) const ADDED_PRODUCER: &str = "real-app";
+
+/// The overrides that also add the producer for real clients.
+pub(crate) fn with_added_producer(overrides: &Overrides) -> Overrides {
+    let mut with_added = overrides.clone();
+    (with_added.set).insert(0, format!("producer.{ADDED_PRODUCER}={{}}"));
+    with_added
+}
+
+/// Loads a scenario that cannot be simulated as `kdrill serve` does, if it is written for that: it
+/// has no producer, names the added one, or has a producer without records for `--as`. Otherwise
+/// an undeclared name is a mistake, and the result is `None`.
+pub(super) fn open_if_for_serve(
+    source: &Source,
+    overrides: &Overrides,
+) -> Option<Result<Loaded, Problems>> {
+    // A pipe cannot be read again.
+    if matches!(source, Source::Path(path) if !path.is_file() || path.starts_with("/dev")) {
+        return None;
+    }
+    let open = |overrides| open_for(Clients::Real, source.clone(), overrides);
+    let with_added = with_added_producer(overrides);
+    let (loaded, producer) = match open(overrides) {
+        Ok(loaded) => {
+            let mut producers = loaded.config.first_producers().iter();
+            let idle = producers.find(|it| it.loads.is_empty() && it.script.is_empty());
+            let name = idle?.name.clone();
+            (loaded, name)
+        }
+        Err(without) => match open(&with_added) {
+            Ok(loaded) => (loaded, ADDED_PRODUCER.to_owned()),
+            Err(with) => return (with.count() < without.count()).then_some(Err(with)),
+        },
+    };
+    loaded.served(&producer, false).ok().map(Ok)
+}
+
+/// Adds a hint to the errors of a scenario that only `kdrill serve` can run.
+pub(super) fn suggest_serve(
+    problems: Problems,
+    source: &Source,
+    overrides: &Overrides,
+) -> Problems {
+    match open_if_for_serve(source, overrides) {
+        Some(Ok(_)) => problems.hint("this scenario is for real clients; use `kdrill serve`"),
+        _ => problems,
+    }
+}
 
 #[derive(Clone, Debug)]
 pub(crate) struct Served {
