@@ -6,11 +6,13 @@
 
 A case passes if the acknowledged records that its consumer misses are exactly those
 that kdrill reports as lost, and if it reads as many twice as kdrill reports duplicated.
+The cases `pytest` and `junit` run the examples of the control endpoint.
 Clients are installed in target/conformance/serve.
 """
 
 import argparse
 import json
+import os
 import shutil
 import subprocess
 import sys
@@ -22,8 +24,9 @@ from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
 WORK = HERE.parent.parent / "target/conformance/serve"
+EXAMPLES = HERE.parent.parent / "docs/serve-example"
 KAFKA = "4.3.1"
-PYTHON_CLIENTS = ["confluent-kafka==2.16.*", "kafka-python==3.0.*"]
+PYTHON_CLIENTS = ["confluent-kafka==2.16.*", "kafka-python==3.0.*", "pytest==9.*"]
 FAILURE = [str(HERE / "leader-failure.toml")]
 TIMEOUT_SECONDS = 180
 
@@ -97,6 +100,37 @@ OTHERS = {
 }
 
 
+def pytest_example(_: Path) -> list[str]:
+    """The fixture starts the kdrill that it finds on the PATH."""
+    options = ["-q", "-p", "no:cacheprovider"]
+    return [python()[0], "-B", "-m", "pytest", *options, str(EXAMPLES / "pytest")]
+
+
+def junit_example(kdrill: Path) -> list[str]:
+    shutil.copytree(EXAMPLES / "junit", WORK / "junit", dirs_exist_ok=True)
+    serve = [str(kdrill), "serve", str(EXAMPLES / "cluster.toml"), "--start=request"]
+    return [*serve, "--", "mvn", "-q", "-B", "-f", str(WORK / "junit"), "test"]
+
+
+DRIVERS = {"pytest": pytest_example, "junit": junit_example}
+
+
+def drive(kdrill: Path, name: str) -> bool:
+    """Run an example whose own assertions decide."""
+    done = subprocess.run(
+        DRIVERS[name](kdrill),
+        env=os.environ | {"PATH": f"{kdrill.parent}{os.pathsep}{os.environ['PATH']}"},
+        stdout=subprocess.PIPE,
+        stderr=subprocess.STDOUT,
+        text=True,
+        timeout=TIMEOUT_SECONDS,
+        check=False,
+    )
+    failure = f"FAILED, with exit code {done.returncode}\n{done.stdout[-4000:]}"
+    print(f"{name:24}{failure if done.returncode else 'passed':>11}", flush=True)
+    return done.returncode == 0
+
+
 def play(kdrill: Path, name: str, case: Case) -> bool:
     client = [*case.install(), *case.arguments.split()]
     with tempfile.TemporaryDirectory() as folder:
@@ -139,13 +173,17 @@ def main() -> None:
     )
     parser.add_argument("kdrill", type=Path, help="the binary to drive")
     parser.add_argument("--all", action="store_true", help="add four more clients")
-    parser.add_argument("--only", nargs="+", choices=CASES | OTHERS)
+    parser.add_argument("--only", nargs="+", choices=[*CASES, *OTHERS, *DRIVERS])
     args = parser.parse_args()
     WORK.mkdir(parents=True, exist_ok=True)
-    names = args.only or [*CASES, *(OTHERS if args.all else [])]
+    names = args.only or [*CASES, *(OTHERS if args.all else []), *DRIVERS]
     columns = ["acked", "not read", "lost", "read twice", "duplicated", "aborted"]
     print(f"{'':24}" + "".join(f"{it:>11}" for it in columns))
-    passed = [play(args.kdrill.resolve(), it, (CASES | OTHERS)[it]) for it in names]
+    kdrill, cases = args.kdrill.resolve(), CASES | OTHERS
+    passed = [
+        drive(kdrill, name) if name in DRIVERS else play(kdrill, name, cases[name])
+        for name in names
+    ]
     sys.exit(not all(passed))
 
 

@@ -3,6 +3,7 @@
 
 mod application;
 mod checks;
+mod control;
 mod processes;
 
 use std::ffi::OsString;
@@ -16,17 +17,19 @@ use clap::Args;
 
 use super::{refuse, unwritten};
 use crate::command::units;
+use crate::insight::real_clients::TimelineStart;
 use crate::os::progress::supervise;
 use crate::os::{Exit, open_output, print_error};
 use crate::report::serve::Exporter;
 use crate::report::{Details, Format, Outcome, Report, render_detailed};
-use crate::scenario::served::ADDED_PRODUCER;
+use crate::scenario::served::{ADDED_PRODUCER, with_added_producer};
 use crate::scenario::{Clients, Overrides, select};
 use crate::session::replay::Budget;
 use crate::session::{Memory, Session};
 use crate::wire::{Listen, Server};
 
 use application::{Application, Termination};
+use control::{Control, TOKEN_VARIABLE};
 
 /// Real time between two checks of the command's status and of signals.
 const STEP: Duration = Duration::from_millis(20);
@@ -48,6 +51,18 @@ pub(crate) struct ServerOptions {
     /// Memory for the records of real clients; beyond it the oldest can no longer be fetched.
     #[arg(long, value_name = "SIZE", default_value = "1GiB", value_parser = units::size)]
     max_stored: u64,
+    /// Start the timeline after this many records, or with `request` when the control endpoint is
+    /// asked to; by default at the first record.
+    #[arg(long, value_name = "N|request", value_parser = timeline_start)]
+    start: Option<TimelineStart>,
+}
+
+fn timeline_start(text: &str) -> Result<TimelineStart, &'static str> {
+    match (text, text.parse()) {
+        ("request", _) => Ok(TimelineStart::OnRequest),
+        (_, Ok(count)) => Ok(TimelineStart::AfterRecords(count)),
+        _ => Err("expected a number of records, or `request`"),
+    }
 }
 
 fn host(text: &str) -> Result<String, &'static str> {
@@ -59,6 +74,11 @@ fn host(text: &str) -> Result<String, &'static str> {
 }
 
 impl ServerOptions {
+    /// Whether only the control endpoint of a headless run can start the timeline.
+    pub(crate) fn starts_on_request(&self) -> bool {
+        self.start == Some(TimelineStart::OnRequest)
+    }
+
     fn listen(&self) -> Result<Listen, Exit> {
         let address = self.listen;
         if !address.is_loopback() {
@@ -88,8 +108,7 @@ impl ServerOptions {
         is_open_ended: bool,
     ) -> Result<(Session, Server), Exit> {
         let listen = self.listen()?;
-        let mut with_added = overrides.clone();
-        (with_added.set).insert(0, format!("producer.{ADDED_PRODUCER}={{}}"));
+        let with_added = with_added_producer(overrides);
         let open = |overrides| select::open_one_for(Clients::Real, scenario, overrides);
         let loaded = match &self.producer {
             None => open(&with_added).map_err(refuse)?,
@@ -108,8 +127,14 @@ impl ServerOptions {
         let mut session = Session::open(served, Memory::ForwardsOnly);
         let server = Server::bind(&mut session, &listen, self.max_stored)
             .map_err(|error| refuse(format!("error: cannot listen on {error}")))?;
+        session.set_timeline_start(self.start.unwrap_or_default());
         Ok((session, server))
     }
+}
+
+fn render_report(report: Report, session: &Session, format: Format) -> String {
+    let outcomes = [Outcome::Ran(Box::new(report))];
+    render_detailed(&outcomes, &[Details::of(session, Budget::NONE)], format)
 }
 
 /// A run without the dashboard.
@@ -129,14 +154,27 @@ impl Headless<'_> {
         for note in &session.scenario().notes {
             print_error(&note.rendered);
         }
+        let control = self.control(&session)?;
         let bootstrap = server.bootstrap();
         print_error(&format!("serving Kafka at {bootstrap}"));
+        if let Some(control) = control.as_ref().filter(|_| self.command.is_empty()) {
+            print_error(&format!("serving control at {}", control.url()));
+        }
         // A machine-readable report must not share standard output with the command.
         let keeps_stdout = self.output.is_some() || self.format == Format::Text;
-        let application = application::command(self.command, &bootstrap, keeps_stdout)
-            .map(|it| Application::start(it, cfg!(unix) && session.live().control_real_process()));
+        let command = application::command(self.command, &bootstrap, keeps_stdout);
+        let application = command.map(|mut command| {
+            command.envs(control.iter().flat_map(Control::environment));
+            Application::start(command, cfg!(unix) && session.live().control_real_process())
+        });
         let application = application.transpose()?;
-        let status = self.serve(&mut session, &mut server, application, &termination)?;
+        let status = self.serve(
+            &mut session,
+            &mut server,
+            application,
+            control,
+            &termination,
+        )?;
         let is_command_down = session.has_outlasted_application();
         if let Some(real) = session.real_clients_mut() {
             real.is_command_down = is_command_down;
@@ -168,16 +206,22 @@ impl Headless<'_> {
         } else {
             Exit::of(&report)
         };
-        let outcomes = [Outcome::Ran(Box::new(report))];
-        let text = render_detailed(
-            &outcomes,
-            &[Details::of(&session, Budget::NONE)],
-            self.format,
-        );
-        let written = destination.write(&text);
+        let written = destination.write(&render_report(report, &session, self.format));
         written
             .map(|()| exit)
             .map_err(|it| exit.merge(unwritten(it)))
+    }
+
+    fn control(&self, session: &Session) -> Result<Option<Control>, Exit> {
+        let control = Control::open(!self.command.is_empty())?;
+        let start = session.real_clients().map(|real| real.timeline_start);
+        if control.is_none() && start == Some(TimelineStart::OnRequest) {
+            return Err(refuse(format!(
+                "error: --start request needs the control endpoint\n\n\
+                 give a command after `--`, or set {TOKEN_VARIABLE}"
+            )));
+        }
+        Ok(control)
     }
 
     /// Returns the application's exit status, unless the timeline has left it paused or dead.
@@ -186,14 +230,19 @@ impl Headless<'_> {
         session: &mut Session,
         server: &mut Server,
         mut application: Option<Application>,
+        mut control: Option<Control>,
         termination: &Termination,
     ) -> Result<Option<ExitStatus>, Exit> {
         while !session.is_at_end() && !session.has_outlasted_application() {
             if termination.flag.load(Ordering::Relaxed) {
+                drop(control);
                 let mut serve = || server.serve_for(session, STEP);
                 return Ok(application.and_then(|it| it.terminate(termination, &mut serve)));
             }
             server.serve_for(session, STEP);
+            if let Some(control) = &mut control {
+                control.step(session, server);
+            }
             for note in server.take_notes() {
                 print_error(&format!("note: {}", note.text));
             }

@@ -82,6 +82,7 @@ impl Serve {
             looks: self.looks,
         };
         let wants_report = self.headless || self.format.is_some() || self.output.is_some();
+        let wants_report = wants_report || self.server.starts_on_request();
         let has_command = !self.command.is_empty();
         let is_shown = has_terminal() && !screen.is_plain() && !wants_report && !has_command;
         let overrides = Overrides {

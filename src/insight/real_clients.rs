@@ -5,6 +5,7 @@ use strum::{EnumCount, VariantArray};
 
 use super::metrics::series::Series;
 use crate::compact::{SortedMap, SortedSet};
+use crate::sim::command::operation::Operation;
 use crate::sim::ids::{BrokerIndex, PartitionIndex};
 use crate::sim::time::{SimSpan, SimTime};
 
@@ -49,6 +50,10 @@ pub(crate) struct RealClients {
     pub(crate) records_sent: u64,
     /// The first refusal of a command in the timeline, as the event log describes it.
     pub(crate) refusal: Option<String>,
+    /// The latest refusal of any command, until the control endpoint takes it.
+    pub(crate) last_refusal: Option<String>,
+    /// The faults that came through the control endpoint, each with its time in the run.
+    pub(crate) requested_faults: Vec<(SimTime, Operation)>,
     /// Set when the run is finished.
     pub(crate) contents: Option<Contents>,
     /// The timeline has left the command paused or dead, so it has no exit status.
@@ -143,6 +148,8 @@ impl RealClients {
             timeline_start: TimelineStart::default(),
             records_sent: 0,
             refusal: None,
+            last_refusal: None,
+            requested_faults: Vec::new(),
             contents: None,
             is_command_down: false,
             tracks: std::array::from_fn(track),

@@ -4,7 +4,7 @@
 //! connection's thread formats the text; scrapes get the last published values for as long as the
 //! [`Exporter`] lives.
 
-mod http;
+pub(crate) mod http;
 mod scrape;
 pub(super) mod targets;
 
@@ -16,8 +16,8 @@ use std::sync::{Arc, Mutex, PoisonError};
 use crate::insight::exposition::Profile;
 use crate::session::Session;
 
-use http::{Page, Server};
-use scrape::{DISCOVERY_PATH, Scrape};
+use http::{Request, Response, Server, Status};
+use scrape::{DISCOVERY_PATH, PATH, Page, Scrape};
 
 /// Serves Prometheus scrapes until it is dropped.
 #[derive(Debug)]
@@ -43,12 +43,13 @@ impl Exporter {
                 .clone();
             match (scrape, path) {
                 (Some(scrape), _) => scrape.page(path, host),
-                (None, http::PATH) => Page::Metrics(String::new()),
+                (None, PATH) => Page::Metrics(String::new()),
                 (None, DISCOVERY_PATH) => Page::Json("[]\n".to_owned()),
                 (None, _) => Page::Missing,
             }
         };
-        match Server::start(address, Arc::new(page)) {
+        let handler = move |request: &Request<'_>| respond(request, &page);
+        match Server::start(address, Arc::new(handler)) {
             Ok(server) => Ok(Self {
                 server,
                 latest,
@@ -66,7 +67,7 @@ impl Exporter {
 
     /// The scrape URL, such as `http://127.0.0.1:9464/metrics`.
     pub fn url(&self) -> String {
-        format!("http://{}{}", self.address(), http::PATH)
+        format!("http://{}{}", self.address(), PATH)
     }
 
     /// Publishes the current state of `session` to scrapers. The session may differ between calls,
@@ -80,6 +81,25 @@ impl Exporter {
         }
         let scrape = Scrape::of(session, naming, previous.as_deref());
         *latest() = Some(Arc::new(scrape));
+    }
+}
+
+/// `page` gives the page for a path and a `Host` header.
+fn respond(request: &Request<'_>, page: &dyn Fn(&str, &str) -> Page) -> Response {
+    let refusal = |status| Response::text(status, format!("use GET {PATH} or GET /targets"));
+    if !matches!(request.method, "GET" | "HEAD") {
+        return refusal(Status::WrongMethod("GET, HEAD"));
+    }
+    let local = request.local.to_string();
+    match page(request.path, request.header("host").unwrap_or(&local)) {
+        Page::Metrics(body) => Response {
+            status: Status::Ok,
+            content_type: "text/plain; version=0.0.4; charset=utf-8",
+            body,
+        },
+        Page::Json(body) => Response::json(body),
+        Page::Down => Response::text(Status::Unavailable, "the process is down"),
+        Page::Missing => refusal(Status::NotFound),
     }
 }
 

@@ -1,5 +1,6 @@
 //! A `kdrill serve` session: has real Kafka clients, follows the wall clock and cannot rewind.
 
+mod control;
 pub(crate) mod faults;
 
 use std::path::PathBuf;

@@ -27,6 +27,7 @@ pub(crate) mod reading;
 mod replay;
 pub(crate) mod revisions;
 pub(crate) mod sample;
+pub(crate) mod settling;
 pub(crate) mod source;
 pub(crate) mod tools;
 mod views;

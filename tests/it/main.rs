@@ -10,6 +10,7 @@ mod client_tools;
 mod comparison;
 mod compatibility;
 mod configs_tool;
+mod control_endpoint;
 mod controls;
 mod dashboard;
 mod debrief;

@@ -92,17 +92,22 @@ fn wrong_options_are_refused_before_anything_runs() {
 }
 
 /// Starts the timeline with a record for `t`, whichever broker leads it.
-#[cfg(unix)]
 pub fn produce(bootstrap: &str) {
     use std::io::{Read, Write};
+    use std::sync::atomic::{AtomicU64, Ordering};
 
     use kafka_protocol::messages::produce_request::{PartitionProduceData, TopicProduceData};
     use kafka_protocol::messages::{ProduceRequest, RequestHeader};
     use kafka_protocol::protocol::{Encodable, StrBytes};
 
+    // With an equal timestamp, a record would count as the retry of an earlier one.
+    static CALLS: AtomicU64 = AtomicU64::new(0);
+    let timestamp = CALLS.fetch_add(1, Ordering::Relaxed).to_be_bytes();
     // From the attributes on: no producer id, and one record without key, value or headers.
     let checked = [
-        &[0; 22][..],
+        &[0; 6][..],
+        &timestamp,
+        &timestamp,
         &[0xff; 14],
         &[0, 0, 0, 1, 12, 0, 0, 0, 1, 1, 0],
     ]

@@ -54,7 +54,7 @@ pub fn eventually<T>(mut look: impl FnMut() -> Option<T>) -> T {
     }
 }
 
-fn ask(address: SocketAddr, request: &[u8]) -> String {
+pub fn ask(address: SocketAddr, request: &[u8]) -> String {
     let mut stream = TcpStream::connect(address).expect("it listens");
     stream.set_read_timeout(Some(PATIENCE)).expect("a socket");
     stream.write_all(request).expect("it reads");
@@ -88,6 +88,14 @@ fn a_paused_run_serves_client_metrics_that_nobody_asked_for() {
     let exporter = exporter_of("full-buffer");
     let name = "kafka_producer_producer_metrics_buffer_total_bytes";
     assert_eq!(figure(exporter.address(), name), Some(33_554_432.0));
+}
+
+#[test]
+fn other_paths_and_methods_are_refused() {
+    let exporter = exporter_of("full-buffer");
+    assert!(get(exporter.address(), "/").starts_with("HTTP/1.1 404"));
+    let response = ask(exporter.address(), b"PUT /metrics HTTP/1.1\r\n\r\n");
+    assert!(response.starts_with("HTTP/1.1 405") && response.contains("Allow: GET, HEAD"));
 }
 
 #[test]

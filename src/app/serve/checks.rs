@@ -85,6 +85,12 @@ pub(super) fn add(
             _ => "the timeline is started",
         };
         all.push(inconclusive(name, never_started(session)));
+    } else if is_idle_since_start(session) {
+        let observed = "no record was produced or consumed after the timeline started";
+        all.push(inconclusive(
+            "the application is active",
+            observed.to_owned(),
+        ));
     } else if let Some(miss) = session.missed_faults() {
         let (name, reason) = match miss {
             Miss::All => ("a fault", "no fault in that time concerned it".to_owned()),
@@ -106,6 +112,12 @@ pub(super) fn add(
         let observed = "all of the scenario's expectations need a simulated client".to_owned();
         all.push(inconclusive("an expectation applies", observed));
     }
+}
+
+/// Whether all records came before the timeline, as those of a fixture do.
+fn is_idle_since_start(session: &Session) -> bool {
+    let last = session.real_clients().and_then(|it| it.usage.last_record);
+    last < session.simulation().timeline_start()
 }
 
 /// A message about which partitions the application used, and for how long.

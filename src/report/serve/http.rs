@@ -1,7 +1,8 @@
-//! The minimal HTTP server of the Prometheus exporter: one thread and one request per connection.
+//! The minimal HTTP server of the Prometheus exporter and of the control endpoint of `kdrill
+//! serve`: one thread and one request per connection.
 //!
 //! Invariant: no client can lock out another. When [`CONNECTIONS_MAX`] connections are open, the
-//! oldest is closed to admit the next.
+//! oldest that is not waiting for its handler is closed to admit the next.
 
 use std::collections::VecDeque;
 use std::io::{self, Read, Write};
@@ -11,12 +12,13 @@ use std::sync::{Arc, Weak};
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
-/// The main scrape path.
-pub(super) const PATH: &str = "/metrics";
 /// The most open connections.
 const CONNECTIONS_MAX: usize = 32;
-/// The maximum size of a request.
-const REQUEST_BYTES_MAX: usize = 16 * 1024;
+/// The maximum size of a request's line and headers.
+const HEAD_BYTES_MAX: usize = 16 * 1024;
+const BODY_BYTES_MAX: usize = 64 * 1024;
+/// The most bytes that are read and dropped after a response.
+const DRAINED_BYTES_MAX: u64 = 4 << 20;
 /// The most headers in a request.
 const HEADERS_MAX: usize = 100;
 /// The read and write timeout of a connection.
@@ -24,20 +26,124 @@ const SILENCE_MAX: Duration = Duration::from_secs(5);
 /// The backoff after an accept error, and the timeout for waking the listener at shutdown.
 const PAUSE: Duration = Duration::from_millis(200);
 
-/// Produces the page for a request's path and `Host` header.
-type Site = dyn Fn(&str, &str) -> Page + Send + Sync;
+/// Responds to a request. It may block.
+pub(crate) type Handler = dyn Fn(&Request<'_>) -> Response + Send + Sync;
 
-pub(super) enum Page {
-    Metrics(String),
-    Json(String),
-    /// The target's process is dead or hangs.
-    Down,
-    Missing,
+pub(crate) struct Request<'a> {
+    pub(crate) method: &'a str,
+    pub(crate) path: &'a str,
+    /// Without the `?`.
+    pub(crate) query: &'a str,
+    pub(crate) headers: &'a [httparse::Header<'a>],
+    pub(crate) body: &'a [u8],
+    /// The address that the client has connected to.
+    pub(crate) local: SocketAddr,
+}
+
+impl<'a> Request<'a> {
+    /// The value of the first header of this name, if it is text.
+    pub(crate) fn header(&self, name: &str) -> Option<&'a str> {
+        let mut headers = self.headers.iter();
+        let header = headers.find(|header| header.name.eq_ignore_ascii_case(name))?;
+        str::from_utf8(header.value).ok()
+    }
+
+    fn body_length(&self) -> Result<usize, Response> {
+        let refusal = match self.header("content-length").map_or(Ok(0), str::parse) {
+            _ if self.header("transfer-encoding").is_some() => {
+                Response::text(Status::LengthRequired, "send a Content-Length")
+            }
+            Ok(length) if length <= BODY_BYTES_MAX => return Ok(length),
+            Ok(_) => Response::text(
+                Status::TooLarge,
+                format!("the body is too large (limit: {BODY_BYTES_MAX} bytes)"),
+            ),
+            Err(_) => Response::text(Status::BadRequest, "the Content-Length is invalid"),
+        };
+        Err(refusal)
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Status {
+    Ok,
+    BadRequest,
+    Unauthorized,
+    Forbidden,
+    NotFound,
+    /// With the methods that are allowed.
+    WrongMethod(&'static str),
+    Conflict,
+    LengthRequired,
+    TooLarge,
+    Unavailable,
+    Timeout,
+}
+
+impl Status {
+    /// The code and reason, and any header that HTTP requires with them.
+    fn head(self) -> String {
+        let text = match self {
+            Self::Ok => "200 OK",
+            Self::BadRequest => "400 Bad Request",
+            Self::Unauthorized => "401 Unauthorized\r\nWWW-Authenticate: Bearer",
+            Self::Forbidden => "403 Forbidden",
+            Self::NotFound => "404 Not Found",
+            Self::WrongMethod(allowed) => {
+                return format!("405 Method Not Allowed\r\nAllow: {allowed}");
+            }
+            Self::Conflict => "409 Conflict",
+            Self::LengthRequired => "411 Length Required",
+            Self::TooLarge => "413 Content Too Large",
+            Self::Unavailable => "503 Service Unavailable",
+            Self::Timeout => "504 Gateway Timeout",
+        };
+        text.to_owned()
+    }
+}
+
+pub(crate) struct Response {
+    pub(super) status: Status,
+    pub(super) content_type: &'static str,
+    pub(super) body: String,
+}
+
+impl Response {
+    /// Plain text, which ends with a line feed unless it is empty.
+    pub(crate) fn text(status: Status, text: impl Into<String>) -> Self {
+        let mut body = text.into();
+        if !body.is_empty() && !body.ends_with('\n') {
+            body.push('\n');
+        }
+        Self {
+            status,
+            content_type: "text/plain; charset=utf-8",
+            body,
+        }
+    }
+
+    pub(crate) fn json(body: String) -> Self {
+        Self {
+            status: Status::Ok,
+            content_type: "application/json",
+            body,
+        }
+    }
+
+    fn render(&self, has_body: bool) -> String {
+        format!(
+            "HTTP/1.1 {}\r\nContent-Type: {}\r\nContent-Length: {}\r\nConnection: close\r\n\r\n{}",
+            self.status.head(),
+            self.content_type,
+            self.body.len(),
+            if has_body { &self.body } else { "" }
+        )
+    }
 }
 
 /// Listens until it is dropped.
 #[derive(Debug)]
-pub(super) struct Server {
+pub(crate) struct Server {
     address: SocketAddr,
     is_stopped: Arc<AtomicBool>,
     thread: Option<JoinHandle<()>>,
@@ -45,12 +151,13 @@ pub(super) struct Server {
 
 impl Server {
     /// Listens at `address`.
-    pub(super) fn start(address: SocketAddr, page: Arc<Site>) -> io::Result<Self> {
+    pub(crate) fn start(address: SocketAddr, handler: Arc<Handler>) -> io::Result<Self> {
         let listener = TcpListener::bind(address)?;
         let address = listener.local_addr()?;
         let is_stopped = Arc::new(AtomicBool::new(false));
         let flag = Arc::clone(&is_stopped);
-        let thread = Some(thread::Builder::new().spawn(move || listen(&listener, &page, &flag))?);
+        let run = move || listen(&listener, &handler, &flag);
+        let thread = Some(thread::Builder::new().spawn(run)?);
         Ok(Self {
             address,
             is_stopped,
@@ -59,7 +166,7 @@ impl Server {
     }
 
     /// The bound address, with the actual port.
-    pub(super) fn address(&self) -> SocketAddr {
+    pub(crate) fn address(&self) -> SocketAddr {
         self.address
     }
 }
@@ -84,6 +191,8 @@ impl Drop for Server {
 /// A client that is being served. Its socket closes when its thread ends.
 struct Connection {
     stream: Weak<TcpStream>,
+    /// Set while the handler has its request.
+    is_waiting: Arc<AtomicBool>,
     thread: JoinHandle<io::Result<()>>,
 }
 
@@ -96,7 +205,7 @@ impl Connection {
     }
 }
 
-fn listen(listener: &TcpListener, page: &Arc<Site>, is_stopped: &AtomicBool) {
+fn listen(listener: &TcpListener, handler: &Arc<Handler>, is_stopped: &AtomicBool) {
     let mut open: VecDeque<Connection> = VecDeque::new();
     for client in listener.incoming() {
         if is_stopped.load(Ordering::SeqCst) {
@@ -107,24 +216,36 @@ fn listen(listener: &TcpListener, page: &Arc<Site>, is_stopped: &AtomicBool) {
             continue;
         };
         open.retain(|connection| !connection.thread.is_finished());
+        let is_idle = |connection: &Connection| !connection.is_waiting.load(Ordering::SeqCst);
         if CONNECTIONS_MAX <= open.len()
-            && let Some(oldest) = open.pop_front()
+            && let Some(oldest) = open.iter().position(is_idle).and_then(|it| open.remove(it))
         {
             oldest.close();
         }
-        let (stream, page) = (Arc::downgrade(&client), Arc::clone(page));
-        if let Ok(thread) = thread::Builder::new().spawn(move || converse(&client, &*page)) {
-            open.push_back(Connection { stream, thread });
+        let (stream, is_waiting) = (Arc::downgrade(&client), Arc::new(AtomicBool::new(false)));
+        let (handler, flag) = (Arc::clone(handler), Arc::clone(&is_waiting));
+        let handle = move |request: &Request<'_>| {
+            flag.store(true, Ordering::SeqCst);
+            let response = handler(request);
+            flag.store(false, Ordering::SeqCst);
+            response
+        };
+        if let Ok(thread) = thread::Builder::new().spawn(move || converse(&client, &handle)) {
+            open.push_back(Connection {
+                stream,
+                is_waiting,
+                thread,
+            });
         }
     }
     open.into_iter().for_each(Connection::close);
 }
 
-fn converse(mut client: &TcpStream, page: &Site) -> io::Result<()> {
+fn converse(mut client: &TcpStream, handler: &Handler) -> io::Result<()> {
     client.set_read_timeout(Some(SILENCE_MAX))?;
     client.set_write_timeout(Some(SILENCE_MAX))?;
-    let local = client.local_addr()?.to_string();
-    let mut request = vec![0; REQUEST_BYTES_MAX];
+    let local = client.local_addr()?;
+    let mut request = vec![0; HEAD_BYTES_MAX + BODY_BYTES_MAX];
     let mut filled = 0;
     loop {
         match client.read(&mut request[filled..]) {
@@ -133,87 +254,89 @@ fn converse(mut client: &TcpStream, page: &Site) -> io::Result<()> {
             Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
             Err(error) => return Err(error),
         }
-        if let Some(answer) = answer(&request[..filled], &local, page) {
-            return client.write_all(answer.as_bytes());
+        if let Some(response) = respond(&request[..filled], local, handler) {
+            client.write_all(response.as_bytes())?;
+            client.shutdown(Shutdown::Write)?;
+            // Closing a socket with unread bytes resets it, which can discard the response.
+            return io::copy(&mut client.take(DRAINED_BYTES_MAX), &mut io::sink()).map(drop);
         }
     }
 }
 
 /// The response to these bytes; `None` while the request is incomplete.
-fn answer(bytes: &[u8], local: &str, page: &Site) -> Option<String> {
+fn respond(bytes: &[u8], local: SocketAddr, handler: &Handler) -> Option<String> {
     let mut headers = [httparse::EMPTY_HEADER; HEADERS_MAX];
-    let mut request = httparse::Request::new(&mut headers);
-    let refusal = |status| (status, format!("use GET {PATH} or GET /targets\n"));
-    let mut content_type = "text/plain; version=0.0.4; charset=utf-8";
-    let parsed = request.parse(bytes);
-    let path = request.path.and_then(|path| path.split('?').next());
-    let host = request
-        .headers
-        .iter()
-        .find(|it| it.name.eq_ignore_ascii_case("host"));
-    let host = host.and_then(|it| str::from_utf8(it.value).ok());
-    let (status, body) = match parsed {
-        Ok(httparse::Status::Partial) if bytes.len() < REQUEST_BYTES_MAX => return None,
-        Ok(httparse::Status::Partial) | Err(_) => refusal("400 Bad Request"),
-        Ok(_) if matches!(request.method, Some("GET" | "HEAD")) => {
-            match page(path.unwrap_or_default(), host.unwrap_or(local)) {
-                Page::Metrics(text) => ("200 OK", text),
-                Page::Json(text) => {
-                    content_type = "application/json";
-                    ("200 OK", text)
-                }
-                Page::Down => (
-                    "503 Service Unavailable",
-                    "the process is down\n".to_owned(),
-                ),
-                Page::Missing => refusal("404 Not Found"),
-            }
+    let mut head = httparse::Request::new(&mut headers);
+    let body = match head.parse(&bytes[..bytes.len().min(HEAD_BYTES_MAX)]) {
+        Ok(httparse::Status::Complete(length)) => &bytes[length..],
+        Ok(httparse::Status::Partial) if bytes.len() < HEAD_BYTES_MAX => return None,
+        Ok(httparse::Status::Partial) | Err(_) => {
+            let refusal = Response::text(Status::BadRequest, "the request is invalid or too long");
+            return Some(refusal.render(true));
         }
-        Ok(_) => refusal("405 Method Not Allowed"),
     };
-    let length = body.len();
-    let body = if request.method == Some("HEAD") {
-        ""
-    } else {
-        &body
+    let target = head.path.unwrap_or_default();
+    let (path, query) = target.split_once('?').unwrap_or((target, ""));
+    let mut request = Request {
+        method: head.method.unwrap_or_default(),
+        path,
+        query,
+        headers: head.headers,
+        body,
+        local,
     };
-    Some(format!(
-        "HTTP/1.1 {status}\r\nContent-Type: {content_type}\r\n\
-         Content-Length: {length}\r\nAllow: GET, HEAD\r\nConnection: close\r\n\r\n{body}"
-    ))
+    let response = match request.body_length() {
+        Ok(length) => {
+            request.body = body.get(..length)?;
+            handler(&request)
+        }
+        Err(refusal) => refusal,
+    };
+    Some(response.render(request.method != "HEAD"))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn said(request: &str) -> Option<String> {
-        answer(request.as_bytes(), "", &|path, _| match path {
-            PATH => Page::Metrics("up 1\n".to_owned()),
-            _ => Page::Missing,
-        })
+    /// The response of a server that repeats the request's path and body.
+    fn echoed(request: &str) -> Option<String> {
+        let echo = |request: &Request<'_>| {
+            let body = String::from_utf8_lossy(request.body);
+            Response::text(Status::Ok, format!("{}{body}", request.path))
+        };
+        respond(request.as_bytes(), (Ipv4Addr::LOCALHOST, 1).into(), &echo)
     }
 
     #[test]
     fn half_a_request_is_waited_for_but_not_an_endless_one() {
-        assert_eq!(said("GET /met"), None);
-        let endless = format!("GET /{}", "m".repeat(REQUEST_BYTES_MAX));
-        assert!(said(&endless).unwrap().contains(" 400 "));
+        assert_eq!(echoed("GET /met"), None);
+        let endless = format!("GET /{}", "m".repeat(HEAD_BYTES_MAX));
+        assert!(echoed(&endless).unwrap().contains(" 400 "));
     }
 
     #[test]
-    fn other_paths_and_methods_are_refused() {
-        assert!(said("GET / HTTP/1.1\r\n\r\n").unwrap().contains(" 404 "));
+    fn a_body_needs_a_length_within_the_limit() {
+        let post =
+            |header: &str, body| echoed(&format!("POST /a HTTP/1.1\r\n{header}\r\n\r\n{body}"));
+        assert_eq!(post("Content-Length: 3", "bc"), None);
         assert!(
-            said("PUT /metrics HTTP/1.1\r\n\r\n")
+            post("Content-Length: 3", "bcde")
                 .unwrap()
-                .contains(" 405 ")
+                .ends_with("\n/abcd\n")
         );
+        for (header, status) in [
+            ("Content-Length: 65537", " 413 "),
+            ("Content-Length: -1", " 400 "),
+            ("Transfer-Encoding: chunked", " 411 "),
+        ] {
+            assert!(post(header, "").unwrap().contains(status), "{header}");
+        }
     }
 
     #[test]
     fn head_gets_the_length_without_the_page() {
-        let answer = said("HEAD /metrics?a=b HTTP/1.0\r\n\r\n").unwrap();
-        assert!(answer.contains("Length: 5\r\n") && answer.ends_with("\r\n\r\n"));
+        let response = echoed("HEAD /metrics?a=b HTTP/1.0\r\n\r\n").unwrap();
+        assert!(response.contains("Length: 9\r\n") && response.ends_with("\r\n\r\n"));
     }
 }

@@ -3,7 +3,6 @@
 
 use std::sync::Arc;
 
-use super::http::{PATH, Page};
 use super::targets::{Scraped, Targets};
 use crate::compact::{Sort, SortedSet};
 use crate::insight::exposition::{Kind, Naming, Profile, Role, Target, UP};
@@ -15,11 +14,21 @@ use crate::session::Session;
 use crate::sim::config::Config;
 use crate::sim::time::SimTime;
 
+/// The main scrape path.
+pub(super) const PATH: &str = "/metrics";
 /// The path of HTTP service discovery.
 pub(super) const DISCOVERY_PATH: &str = "/targets";
 /// The most metrics served in addition to the sampled ones. Under kdrill's own names, `/metrics`
 /// has as many again from brokers, controllers and `kafka_exporter`.
 const UNSAMPLED_MAX: usize = 4_096;
+
+pub(super) enum Page {
+    Metrics(String),
+    Json(String),
+    /// The target's process is dead or hangs.
+    Down,
+    Missing,
+}
 
 /// The metric values of a run at one time.
 #[derive(Debug)]

@@ -16,7 +16,7 @@ use crate::sim::fact::event_batch::Emitted;
 use crate::sim::ids::{BrokerIndex, PartitionIndex};
 use crate::sim::time::{SimSpan, SimTime};
 
-/// How the timeline's faults failed to test the real clients.
+/// How the faults of a run failed to test the real clients.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Miss {
     /// No fault affected anything that the real clients used.
@@ -38,9 +38,10 @@ impl Session {
         })
     }
 
-    /// Remembers the first refused fault, unless it is listed as not applicable.
+    /// Remembers the latest refusal, and the first refused fault of the timeline that is not listed
+    /// as not applicable.
     pub(in crate::session) fn note_refused_faults(&mut self) {
-        if self.simulation.timeline_start().is_none() {
+        if self.real_clients.is_none() {
             return;
         }
         for emitted in &self.output.events {
@@ -60,21 +61,32 @@ impl Session {
                     }
                 }
             };
-            let is_fault = self.faults().any(|(at, _)| at == emitted.at())
+            let is_fault = self.simulation.timeline_start().is_some()
+                && self.faults().any(|(at, _)| at == emitted.at())
                 && self.simulation.check_operation_is_simulated(&steps).is_ok();
-            if let Some(real) = self.real_clients.as_mut().filter(|_| is_fault) {
-                (real.refusal).get_or_insert_with(|| event.text(self.simulation.config()));
+            if let Some(real) = &mut self.real_clients {
+                let text = event.text(self.simulation.config());
+                if is_fault {
+                    real.refusal.get_or_insert_with(|| text.clone());
+                }
+                real.last_refusal = Some(text);
             }
         }
     }
 
-    /// `None` if the timeline has no faults, or they have tested the real clients.
+    /// `None` if there are no faults, or they have tested the real clients. A fault that a test has
+    /// requested is never late, because the test has chosen its time.
     pub(crate) fn missed_faults(&self) -> Option<Miss> {
         let (simulation, real) = (&self.simulation, self.real_clients()?);
         let usage = &real.usage;
         let reach = Reach { simulation, usage };
-        self.faults().next()?;
-        let (mut has_hit, mut late) = (false, None);
+        if self.faults().next().is_none() && real.requested_faults.is_empty() {
+            return None;
+        }
+        let mut has_hit = real.requested_faults.iter().any(|(at, operation)| {
+            usage.is_active_at(*at) && operation.steps.iter().any(|step| reach.of_step(step))
+        });
+        let mut late = None;
         for (at, operation) in self.faults() {
             let is_simulated = simulation.check_operation_is_simulated(operation).is_ok();
             for step in (operation.steps.iter()).filter(|it| is_simulated && reach.of_step(it)) {
