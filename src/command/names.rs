@@ -107,12 +107,11 @@ impl Names {
     /// Takes a topic to exist, with as many partitions as it can ever have.
     pub(super) fn assume_topic(&mut self, name: &str) {
         let partitions = PARTITIONS_MAX;
-        match self.topic(name) {
-            Some(topic) => self.set_partitions(topic, partitions),
-            None => {
-                let name = name.to_owned();
-                self.topics.push(TopicNames { name, partitions });
-            }
+        if let Some(topic) = self.topic(name) {
+            self.set_partitions(topic, partitions);
+        } else {
+            let name = name.to_owned();
+            self.topics.push(TopicNames { name, partitions });
         }
     }
 
