@@ -10,7 +10,8 @@ use kafka_protocol::messages::{
 use super::admin::{Refusal, check_controller, refusal, status};
 use super::configs::Resource;
 use super::context::{Context, Plan, repeated};
-use crate::kafka::config::{self, DefaultValue, ValueKind, secrets};
+use crate::kafka::config::topic::THROTTLED_REPLICAS;
+use crate::kafka::config::{self, ConfigKey, DefaultValue, ValueKind, secrets};
 use crate::sim::command::Command;
 
 /// The operations of `IncrementalAlterConfigs`.
@@ -37,7 +38,9 @@ fn current_list<'a>(
     name: &str,
 ) -> Result<Vec<&'a str>, Refusal> {
     let key = resource.component().find(name);
-    let key = key.filter(|it| it.kind == ValueKind::List).ok_or_else(|| {
+    let is_list =
+        |key: &&ConfigKey| key.kind == ValueKind::List || THROTTLED_REPLICAS.contains(&key.name);
+    let key = key.filter(is_list).ok_or_else(|| {
         let why = format!("Can't append to or subtract from {name}, which is not a list.");
         refusal(ResponseError::InvalidConfig, why)
     })?;

@@ -36,7 +36,9 @@ fn delete_before(
     let index = context.partition(topic, wanted.partition_index)?;
     let partition = context.simulation().partition_log(index);
     (partition.leadership_of(context.broker)).ok_or(ErrorCode::NotLeaderOrFollower)?;
-    if partition.settings.cleanup_policy == CleanupPolicy::Compact {
+    // The cleaner of simulated records cannot follow a change of the log start offset.
+    let is_cleaned = partition.compaction.is_some() && partition.log.records_in() > 0;
+    if is_cleaned || partition.settings.cleanup_policy == CleanupPolicy::Compact {
         return Err(ResponseError::PolicyViolation.into());
     }
     let readable = partition.readable_by(context.broker, IsolationLevel::ReadUncommitted);
@@ -89,7 +91,11 @@ fn run_election(
     election: ElectionType,
     partition: Option<TopicPartition>,
 ) -> Vec<(TopicPartition, Result<(), Refusal>)> {
-    let planned = context.simulation().plan_election(election, partition);
+    let mut planned = context.simulation().plan_election(election, partition);
+    planned.retain(|(name, _)| {
+        let internal = name.topic.internal_name();
+        internal.is_none_or(|it| context.internal_topic(it).is_some())
+    });
     if planned.iter().any(|it| it.1 == ElectionOutcome::Elected) {
         context.session.apply_live(Command::ElectLeaders {
             election,

@@ -211,7 +211,7 @@ fn a_transaction_commits_the_metadata_and_leader_epoch_of_an_offset() {
 }
 
 #[test]
-fn the_offsets_topic_is_listed_and_empty_once_a_group_exists() {
+fn the_offsets_topic_is_listed_and_empty_once_a_group_has_existed() {
     let mut cluster = Cluster::new();
     let mut stream = coordinator(&mut cluster, 0, "g");
     let name = m::TopicName(text("__consumer_offsets"));
@@ -220,6 +220,7 @@ fn the_offsets_topic_is_listed_and_empty_once_a_group_exists() {
     let response = cluster.call(&mut stream, 12, &request);
     assert_eq!(response.topics[0].error_code, 3);
     commit_without_joining(&mut cluster, &mut stream);
+    assert_eq!(delete(&mut cluster, &mut stream), 0);
     let all = cluster.call(&mut stream, 12, &request.with_topics(None));
     let internal: Vec<_> = all.topics.iter().filter(|it| it.is_internal).collect();
     assert_eq!(internal.len(), 1);

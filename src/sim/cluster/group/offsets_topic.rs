@@ -57,7 +57,8 @@ impl Cluster {
     /// The partitions of `__consumer_offsets`; none until a group has used the topic.
     pub(crate) fn offsets_partitions(&self) -> impl Iterator<Item = TopicPartition> + use<> {
         let mut groups = (0..self.groups.len() as u16).map(GroupIndex);
-        let exists = groups.any(|it| self.is_group_known(it));
+        // A deleted group keeps its `turn`.
+        let exists = groups.any(|it| self.is_group_known(it) || self.groups[it.index()].turn > 0);
         let topic = TopicIndex::CONSUMER_OFFSETS;
         let numbers = 0..self.offsets_topic.0.len() as u32 * u32::from(exists);
         numbers.map(move |number| TopicPartition { topic, number })

@@ -115,7 +115,7 @@ impl Entry {
         };
         self.offsets = match self.grain {
             Grain::Record => offset..offset + 1,
-            Grain::Batch => batch.base_offset..batch.end_offset(),
+            Grain::Batch => batch.base_offset.max(log.view.log_start_offset)..batch.end_offset(),
             Grain::Run => self.offsets.clone(),
         };
         let is_within =
