@@ -164,6 +164,21 @@ impl<'a> Led<'a> {
         })
     }
 
+    /// The response for a partition of a fetch, given what the engine has decided about it.
+    fn fetched(
+        &self,
+        wanted: &FetchPartition,
+        part: Option<&FetchPart>,
+        isolation: IsolationLevel,
+    ) -> Result<PartitionData, Code> {
+        if let Some(diverging) = self.divergence(wanted) {
+            return Ok(diverging);
+        }
+        part.and_then(|it| it.error).map_or(Ok(()), Err)?;
+        let (from, to) = (wanted.fetch_offset as u64, part.map_or(0, |it| it.to));
+        self.read(from, to, isolation)
+    }
+
     /// The offset and timestamp for a `ListOffsets` request.
     fn offset_at(&self, timestamp: i64, isolation: IsolationLevel) -> Option<(u64, i64)> {
         let (end, store) = (self.end_offset(isolation), &self.context.shared.store);
@@ -275,13 +290,8 @@ pub(super) fn fetch(context: &mut Context<'_>, request: FetchRequest) -> Plan<Fe
                             return Ok(PartitionData::default().with_last_stable_offset(0));
                         };
                         let part = parts.as_ref().map_err(|error| *error)?.get(&slot);
-                        let led = Led::new(context, index, wanted.current_leader_epoch)?;
-                        if let Some(diverging) = led.divergence(wanted) {
-                            return Ok(diverging);
-                        }
-                        part.and_then(|it| it.error).map_or(Ok(()), Err)?;
-                        let (from, to) = (wanted.fetch_offset as u64, part.map_or(0, |it| it.to));
-                        led.read(from, to, isolation)
+                        Led::new(context, index, wanted.current_leader_epoch)?
+                            .fetched(wanted, part, isolation)
                     });
                     let error = code(&data);
                     (data.unwrap_or_else(|_| PartitionData::default().with_high_watermark(-1)))
