@@ -158,7 +158,7 @@ impl Rehearse {
                 own_cluster::arrange_drawn(&incident, &record, &mut setting).map(|it| (name, it))
             }
             Some((name, incident)) => own_cluster::arrange(&incident, setting).map(|it| (name, it)),
-            None if twist.is_some() => own_cluster::arrange_any_game(args.level, &record, setting),
+            None if twist.is_some() => own_cluster::arrange_any(args.level, Some(&record), setting),
             None => self.any_incident(setting),
         };
         let (name, arranged) = arranged.map_err(refuse)?;
@@ -217,7 +217,7 @@ impl Rehearse {
     fn any_incident(&self, setting: Setting<'_>) -> Result<(String, Arranged), String> {
         let (draw, level) = (setting.seed.unwrap_or(setting.variant), self.args.level);
         if setting.on.is_some() {
-            return own_cluster::arrange_any(draw, level, setting);
+            return own_cluster::arrange_any(level, None, setting);
         }
         let earlier = attempts::file().map(|file| attempts::read(&file));
         let last = earlier.as_ref().and_then(|all| all.last());

@@ -25,7 +25,7 @@ pub(super) fn finding(text: &str) -> Option<Finding> {
     let (entry, found) = all.filter(|it| !it.1.is_empty()).min_by_key(order)?;
     Some(Finding {
         is_by_class: true,
-        assumes_kafka: !scan::names_kafka(text) || search::has("handler", text),
+        assumes_kafka: !scan::names_kafka(text) || search::Pattern::Handler.is_in(text),
         ..Finding::of_symptom(entry, found.join(", "), text)
     })
 }

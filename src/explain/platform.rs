@@ -79,7 +79,11 @@ pub(super) fn searched(text: &str) -> String {
 
 /// The platforms that a text mentions, the more specific first.
 pub(super) fn mentioned(text: &str) -> Vec<&'static Platform> {
-    let head = searched(text);
+    found_in(&searched(text))
+}
+
+/// [`mentioned`] for the result of [`searched`].
+pub(super) fn found_in(head: &str) -> Vec<&'static Platform> {
     let found = PLATFORMS.iter().filter(|it| it.1.is_match(head.as_bytes()));
     found.map(|it| &it.0).collect()
 }

@@ -56,6 +56,7 @@ impl Finding {
             r"(?ix) \b(?:tried|setting|changing|increasing|raising|lowering|adding)\b (?:[^.\n]|\.\S)*
             (?:n['’]?t|\bnot|\bno|\bnothing|\bwithout) \x20 (?:help|change|fix|solve|effect|difference|luck|success|avail)"
         );
+        let (platforms, shows_consumer) = clients_in(text);
         Self {
             error: symptom,
             line: 1,
@@ -63,10 +64,10 @@ impl Finding {
             matched,
             is_by_class: false,
             assumes_kafka: false,
-            shows_consumer: shows_consumer(text),
+            shows_consumer,
             context: one_line(futile.replace_all(text, " ").as_bytes()),
             nearby: one_line(text.as_bytes()),
-            platforms: platform::mentioned(text),
+            platforms,
         }
     }
 
@@ -140,8 +141,7 @@ pub(crate) fn findings(text: &str) -> Vec<Finding> {
     let assumes_kafka =
         !hits.is_empty() && hits.iter().all(|it| it.is_generic) && !names_kafka(original);
     for (finding, ..) in &mut found {
-        let (platforms, is_consumer) =
-            whole.get_or_insert_with(|| (platform::mentioned(original), shows_consumer(original)));
+        let (platforms, is_consumer) = whole.get_or_insert_with(|| clients_in(original));
         finding.platforms.extend(platforms.iter());
         finding.shows_consumer |= *is_consumer;
         finding.assumes_kafka |= assumes_kafka || is_guess;
@@ -149,9 +149,12 @@ pub(crate) fn findings(text: &str) -> Vec<Finding> {
     found.into_iter().map(|it| it.0).collect()
 }
 
-fn shows_consumer(text: &str) -> bool {
+/// The platforms that a text mentions, and whether it shows a consumer and no producer.
+fn clients_in(text: &str) -> (Vec<&'static Platform>, bool) {
     let text = platform::searched(text);
-    search::has("consumer", &text) && !search::has("producer", &text)
+    let is_consumer =
+        search::Pattern::Consumer.is_in(&text) && !search::Pattern::Producer.is_in(&text);
+    (platform::found_in(&text), is_consumer)
 }
 
 fn one_line(bytes: &[u8]) -> String {
@@ -245,15 +248,16 @@ impl Hit {
         let to = end + after.windows(2).position(is_entry).unwrap_or(after.len());
         let around = start.saturating_sub(NEARBY_BYTES)..bytes.len().min(end + NEARBY_BYTES);
         let context = one_line(&bytes[from..to]);
+        let (platforms, shows_consumer) = clients_in(&context);
         Finding {
             error: self.error,
             line: self.line,
             lines: 1,
             matched: one_line(&bytes[start..end]),
             is_by_class: false,
-            assumes_kafka: self.is_generic && search::has("handler", &context),
-            shows_consumer: shows_consumer(&context),
-            platforms: platform::mentioned(&context),
+            assumes_kafka: self.is_generic && search::Pattern::Handler.is_in(&context),
+            shows_consumer,
+            platforms,
             context,
             nearby: one_line(&bytes[around]),
         }

@@ -4,6 +4,7 @@
 //! Words are compared by their stems. Only words of the vocabulary are ever quoted.
 
 use std::cmp::Reverse;
+use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 use regex::{Captures, Regex};
@@ -39,8 +40,22 @@ struct Term {
 struct Vocabulary {
     stop: String,
     corrected: String,
-    patterns: SortedMap<String, Regex>,
+    patterns: SortedMap<Pattern, Regex>,
     classes: SortedMap<String, Stems>,
+}
+
+/// The keys of `[patterns]` in words.toml.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(super) enum Pattern {
+    Systems,
+    Mentions,
+    Error,
+    LoggedError,
+    HowTo,
+    Handler,
+    Consumer,
+    Producer,
 }
 
 static VOCABULARY: LazyLock<Vocabulary> = LazyLock::new(|| {
@@ -48,7 +63,7 @@ static VOCABULARY: LazyLock<Vocabulary> = LazyLock::new(|| {
     struct File {
         stop: String,
         corrected: String,
-        patterns: toml::Table,
+        patterns: BTreeMap<Pattern, toml::Value>,
         classes: toml::Table,
     }
     let file: File = toml::from_str(include_str!("words.toml")).expect("a valid vocabulary");
@@ -56,7 +71,7 @@ static VOCABULARY: LazyLock<Vocabulary> = LazyLock::new(|| {
         let words = words.as_str().expect("a list of words").split_whitespace();
         (name, words.map(stem).collect())
     };
-    let compile = |(name, pattern): (String, toml::Value)| {
+    let compile = |(name, pattern): (Pattern, toml::Value)| {
         let pattern = pattern.as_str().expect("a pattern");
         (name, compiled(&format!("(?ix-u){pattern}")))
     };
@@ -295,8 +310,8 @@ fn head(text: &str) -> &str {
 pub(crate) fn symptoms(text: &str) -> Vec<Symptom> {
     let prose = prose(head(text));
     let sentences = sentences(&prose);
-    let is_in_error = has("error", &prose) || has("logged-error", head(text));
-    let is_how_to = has("how-to", &prose);
+    let is_in_error = Pattern::Error.is_in(&prose) || Pattern::LoggedError.is_in(head(text));
+    let is_how_to = Pattern::HowTo.is_in(&prose);
     let mut found = Vec::new();
     for &(entry, ref phrasings) in &*PHRASINGS {
         let weighed = |(index, words): (usize, &Vec<Word>)| {
@@ -350,19 +365,13 @@ pub(super) fn is_about_kafka(text: &str, symptoms: &[Symptom]) -> bool {
 
 /// Whether `text` names a system whose errors and symptoms resemble Kafka's.
 pub(super) fn names_other_system(text: &str) -> bool {
-    has("systems", &named("mentions").replace_all(text, " "))
+    Pattern::Systems.is_in(&VOCABULARY.patterns[&Pattern::Mentions].replace_all(text, " "))
 }
 
-/// Whether `text` matches the pattern of words.toml that has this name.
-pub(super) fn has(name: &str, text: &str) -> bool {
-    named(name).is_match(text)
-}
-
-fn named(name: &str) -> &'static Regex {
-    VOCABULARY
-        .patterns
-        .get(name)
-        .expect("a pattern of words.toml")
+impl Pattern {
+    pub(super) fn is_in(self, text: &str) -> bool {
+        VOCABULARY.patterns[&self].is_match(text)
+    }
 }
 
 /// Whether each word of `term` starts a word of `text` or is another form of one. Stop words may be

@@ -172,3 +172,22 @@ fn a_producer_that_stays_locked_out_loses_the_game_and_is_left_behind() {
     let left = review["left_behind"].to_string();
     assert!(left.contains("have expired"), "{left}");
 }
+
+#[test]
+fn a_process_that_still_hangs_is_left_behind() {
+    let sandbox = Sandbox::empty();
+    sandbox.write("script.txt", "at page+1s give-up");
+    for (incident, process) in [
+        ("rejected-writes", "broker"),
+        ("frozen-settlement", "producer"),
+    ] {
+        let line = format!("rehearse {incident} --variant 1 --mode operator --script script.txt");
+        let review = sandbox.run(&format!("{line} --format json"), 1).json();
+        let mut left = review["left_behind"].as_array().expect("a list").iter();
+        let hangs = |text: &str| text.starts_with(process) && text.ends_with(" hangs");
+        assert!(
+            left.any(|item| item.as_str().is_some_and(hangs)),
+            "{review}"
+        );
+    }
+}

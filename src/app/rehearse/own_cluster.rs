@@ -44,30 +44,21 @@ pub(super) fn try_arrange(
     Ok(fitted.map_err(|why| trial.refusal(&name, &why)))
 }
 
-/// [`arrange`] for the incident of the library that `draw` picks among those that apply.
-/// Also returns its name.
+/// [`arrange`] for an incident of the library that applies, drawn by the seed or variant. With
+/// `games` it is a game, of the incidents and twists that this record lacks. Also returns its name.
 pub(crate) fn arrange_any(
-    draw: u64,
     level: Option<u8>,
+    games: Option<&Record>,
     setting: Setting<'_>,
 ) -> Result<(String, Arranged), String> {
     let trial = brief(setting)?;
     let _progress = supervise(FITTING, None);
-    let names = picker::shuffled(draw, level, setting.variant);
-    first_that_applies(&trial, names, &Record::default())
-}
-
-/// [`arrange`] for a game of a drawn incident. It prefers the incidents and twists that `record`
-/// lacks. Also returns the incident's name.
-pub(crate) fn arrange_any_game(
-    level: Option<u8>,
-    record: &Record,
-    setting: Setting<'_>,
-) -> Result<(String, Arranged), String> {
-    let trial = brief(setting)?;
-    let _progress = supervise(FITTING, None);
-    let names = record.incidents(setting.seed.unwrap_or(setting.variant), level);
-    first_that_applies(&trial, names, record)
+    let draw = setting.seed.unwrap_or(setting.variant);
+    let names = match games {
+        Some(record) => record.incidents(draw, level),
+        None => picker::shuffled(draw, level, setting.variant),
+    };
+    first_that_applies(&trial, names, games.unwrap_or(&Record::default()))
 }
 
 /// [`arrange`] for a variant that was drawn. If it does not apply to its generated cluster,

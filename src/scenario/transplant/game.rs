@@ -398,7 +398,8 @@ fn commands(table: &Table, key: &str) -> Vec<String> {
     }
 }
 
-fn entry(at: SimTime, command: &str) -> Value {
+/// An entry of `[[timeline]]`.
+pub(super) fn entry(at: SimTime, command: &str) -> Value {
     let values = [("at", shown(at)), ("do", command.to_owned())];
     Table::from_iter(values.map(|(key, it)| (key.to_owned(), it.into()))).into()
 }

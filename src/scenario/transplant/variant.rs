@@ -9,7 +9,7 @@ use crate::sim::time::{SimSpan, SimTime};
 
 use super::phrases::{each_text, replaced};
 use super::victims::{Host, Victims};
-use super::{Incident, description, extend, generated, items, table};
+use super::{Incident, description, extend, game, generated, items, table};
 
 /// The keys whose values are times from the start of the run.
 const TIMES: [&str; 4] = ["at", "start", "when", "duration"];
@@ -147,7 +147,7 @@ fn add_game_decoys(
     let mut draws = Draws::new(incident.variant, "decoys");
     let mut time = || {
         let at = begins.as_seconds() as u64 - 5 - draws.below(COINCIDENCE_SECONDS);
-        (draws.below(2) == 0).then(|| format!("{at}s"))
+        (draws.below(2) == 0).then_some(at)
     };
     let mut names = generated::spare_names(incident.variant).skip(incident.roles.brings.len());
     let topics = &host.loaded.config.topics;
@@ -157,13 +157,11 @@ fn add_game_decoys(
             "kafka-acls.sh --remove --force --allow-principal User:{user} --operation Write \
              --topic {topic}"
         );
-        let entry = toml! {
-            at = at
-            do = command
-        };
-        extend(root, "timeline", [entry.into()]);
+        let at = SimTime::ZERO + SimSpan::from_seconds(at);
+        extend(root, "timeline", [game::entry(at, &command)]);
     }
     if let (Some(at), Some(name)) = (time(), names.next()) {
+        let at = format!("{at}s");
         let topic = topics[(victims.topic.index() + 1) % topics.len()]
             .name
             .as_str();

@@ -54,7 +54,7 @@ pub fn apply(
 
 /// [`apply`] for an incident of the library that the seed picks among those that apply.
 pub fn pick(on: &Path, seed: u64, level: Option<u8>, set: &[String]) -> Result<Source, String> {
-    arrange_any(seed, level, setting(on, Some(seed), set)).map(|it| it.1.source)
+    arrange_any(level, None, setting(on, Some(seed), set)).map(|it| it.1.source)
 }
 
 /// Loads an incident as it happens in the scenario `on`. The error is ready to print.

@@ -46,9 +46,10 @@ impl Trial<'_> {
         let scenario = self.load(&game.source(Some(page)))?;
 
         victims.counted = counted(&scenario.setup.focus, &scenario.config);
-        game.rebase(&incident.on(&self.host, &victims));
-        let is_on_call = self.setting.player == Some(Mode::Operator);
-        let opening = is_on_call.then(|| Opening::start(game.source(Some(page)), &self.setting));
+        let opening = (self.setting.player == Some(Mode::Operator)).then(|| {
+            game.rebase(&incident.on(&self.host, &victims));
+            Opening::start(game.source(Some(page)), &self.setting)
+        });
         let paged = until_page(&scenario, Mode::Operator)?;
         if paged.called_at() != Some(page) {
             return Err("the twist changes its page".to_owned());
