@@ -29,12 +29,12 @@ mod warnings;
 pub use crate::os::output;
 
 pub(crate) use details::Details;
-pub(crate) use model::rounded;
 pub use model::{
     ConsumerSummary, Expected, Fates, Happening, Latencies, LedgerSummary, Measured, MetricSummary,
     PartitionSummary, ProducerSummary, RecordStory, Report, SeriesRow, StoryStep, Totals,
     TransactionSummary, Warned,
 };
+pub(crate) use model::{FORMAT, rounded};
 
 /// The output format of a report.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -33,6 +33,7 @@ mod store;
 mod telemetry;
 #[cfg(test)]
 mod tests;
+pub(crate) mod traffic;
 mod transactions;
 mod unsupported;
 mod validation;
@@ -41,7 +42,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::io;
 use std::time::{Duration, Instant};
 
-use crate::insight::real_clients::Usage;
+use crate::insight::real_clients::{TimelineStart, Usage};
 use crate::session::Session;
 use crate::sim::external::{
     Channel, ConsumerRequest, ExternalEvent, ExternalRequest, Request, RequestId, TxnAsk,
@@ -50,11 +51,13 @@ use crate::sim::ids::BrokerIndex;
 use crate::sim::time::{SimSpan, SimTime};
 
 use apis::Accepted;
-use context::{Context, Note, Shared};
+use context::{Context, Shared};
 use sockets::{Frame, Inbound, Sockets, Writer};
+use traffic::{Traffic, Trigger};
 
 #[cfg(any(test, fuzzing))]
 pub(crate) use apis::check_frame;
+pub(crate) use context::Note;
 pub(crate) use sockets::Listen;
 
 /// The most engine events between two polls of the sockets.
@@ -66,6 +69,9 @@ const SLEEP_MIN: Duration = Duration::from_micros(50);
 /// The length and number of the steps in which sockets are drained after the application exits.
 const DRAIN_STEP: Duration = Duration::from_millis(20);
 const DRAIN_STEPS: u32 = 25;
+
+/// Serves real clients for one frame of the dashboard, and returns a note to show.
+pub(crate) type ServeFrame<'a> = &'a mut dyn FnMut(&mut Session, Duration) -> Option<Note>;
 
 /// The brokers' listeners and the connections of real clients.
 pub(crate) struct Server {
@@ -127,6 +133,20 @@ impl Server {
         self.shared.bootstrap()
     }
 
+    /// Records the clients' traffic from now on. Only `trigger` starts the timeline, if given.
+    pub(crate) fn observe(&mut self, session: &mut Session, trigger: Option<Trigger>) {
+        if trigger.is_some() {
+            session.set_timeline_start(TimelineStart::OnRequest);
+        }
+        self.shared.traffic = Some(Traffic::new(trigger));
+        self.shared.deleted.by_topic.get_or_insert_default();
+    }
+
+    /// What has been recorded since [`Server::observe`].
+    pub(crate) fn take_traffic(&mut self) -> Traffic {
+        self.shared.traffic.take().unwrap_or_default()
+    }
+
     /// The notes since the last call, without repetitions.
     pub(crate) fn take_notes(&mut self) -> &[Note] {
         self.shared.take_notes()
@@ -157,6 +177,15 @@ impl Server {
                 self.receive(session, inbound);
             }
         }
+    }
+
+    /// [`Server::serve_for`], which also returns the latest new problem.
+    pub(crate) fn serve_frame(&mut self, session: &mut Session, span: Duration) -> Option<Note> {
+        self.serve_for(session, span);
+        self.take_notes()
+            .iter()
+            .rfind(|note| note.is_problem)
+            .cloned()
     }
 
     /// After the application has exited, drains its sockets and closes its connections. Returns
@@ -252,6 +281,9 @@ impl Server {
         let (request, accepted) = apis::accept(&mut context, bytes)?;
         if let Some(real) = session.real_clients_mut() {
             note_usage(&mut real.usage, &request, connection.broker);
+        }
+        if let Some(traffic) = &mut self.shared.traffic {
+            traffic.note_request(&request, session.simulation());
         }
         connection.pending.push_back(Pending {
             id: session.live().send_request(channel, request, size),

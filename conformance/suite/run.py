@@ -159,10 +159,11 @@ def check(suite: list[str], command: list[str], name: str, version: str) -> bool
     if not passes:
         expected = f"{causes} under {faults}" if version == "bug" else "survived"
         row += f"\n  expected {expected}; exit code {done.returncode}"
-        for fault in report["faults"]:
+        for fault in [report["healthy"], *report["faults"]]:
             is_expected = version == "bug" and fault["name"] in faults.split()
             if is_expected or fault["verdict"] in ("failed", "inconclusive"):
                 row += f"\n  {fault['name']}: {fault['verdict']}: {fault['summary']}"
+                row += "".join(f"\n    {line}" for line in fault["output"][-5:])
     print(row, flush=True)
     return passes
 

@@ -5,6 +5,7 @@ mod application;
 mod checks;
 mod control;
 mod processes;
+pub(crate) mod suite;
 
 use std::ffi::OsString;
 use std::net::{IpAddr, Ipv4Addr};
@@ -23,7 +24,7 @@ use crate::os::{Exit, open_output, print_error};
 use crate::report::serve::Exporter;
 use crate::report::{Details, Format, Outcome, Report, render_detailed};
 use crate::scenario::served::{ADDED_PRODUCER, with_added_producer};
-use crate::scenario::{Clients, Overrides, select};
+use crate::scenario::{Clients, Loaded, Overrides, Source, select};
 use crate::session::replay::Budget;
 use crate::session::{Memory, Session};
 use crate::wire::{Listen, Server};
@@ -100,6 +101,20 @@ impl ServerOptions {
         })
     }
 
+    /// The flags and values that give these options again.
+    fn arguments(&self) -> Vec<(&'static str, String)> {
+        let listen = (!self.listen.is_loopback()).then(|| self.listen.to_string());
+        let all = [
+            ("--as", self.producer.clone()),
+            ("--port", self.port.map(|port| port.to_string())),
+            ("--listen", listen),
+            ("--advertise", self.advertise.clone()),
+        ];
+        (all.into_iter()
+            .filter_map(|(flag, value)| Some((flag, value?))))
+        .collect()
+    }
+
     /// Loads the scenario and opens the brokers' ports.
     pub(crate) fn open(
         &self,
@@ -108,8 +123,18 @@ impl ServerOptions {
         is_open_ended: bool,
     ) -> Result<(Session, Server), Exit> {
         let listen = self.listen()?;
+        let source = select::one(scenario).map_err(refuse)?;
+        self.bind(self.load(&source, overrides, is_open_ended)?, &listen)
+    }
+
+    fn load(
+        &self,
+        source: &Source,
+        overrides: &Overrides,
+        is_open_ended: bool,
+    ) -> Result<Loaded, Exit> {
         let with_added = with_added_producer(overrides);
-        let open = |overrides| select::open_one_for(Clients::Real, scenario, overrides);
+        let open = |overrides| select::open_source(Clients::Real, source.clone(), overrides);
         let loaded = match &self.producer {
             None => open(&with_added).map_err(refuse)?,
             Some(_) => open(overrides).map_err(|problem| match open(&with_added) {
@@ -123,9 +148,12 @@ impl ServerOptions {
             self.producer.as_deref().unwrap_or(ADDED_PRODUCER),
             is_open_ended,
         );
-        let served = served.map_err(|problem| refuse(format!("error: {problem}")))?;
-        let mut session = Session::open(served, Memory::ForwardsOnly);
-        let server = Server::bind(&mut session, &listen, self.max_stored)
+        served.map_err(|problem| refuse(format!("error: {problem}")))
+    }
+
+    fn bind(&self, scenario: Loaded, listen: &Listen) -> Result<(Session, Server), Exit> {
+        let mut session = Session::open(scenario, Memory::ForwardsOnly);
+        let server = Server::bind(&mut session, listen, self.max_stored)
             .map_err(|error| refuse(format!("error: cannot listen on {error}")))?;
         session.set_timeline_start(self.start.unwrap_or_default());
         Ok((session, server))
@@ -237,7 +265,7 @@ impl Headless<'_> {
             if termination.flag.load(Ordering::Relaxed) {
                 drop(control);
                 let mut serve = || server.serve_for(session, STEP);
-                return Ok(application.and_then(|it| it.terminate(termination, &mut serve)));
+                return Ok(application.and_then(|mut it| it.terminate(termination, &mut serve)));
             }
             server.serve_for(session, STEP);
             if let Some(control) = &mut control {

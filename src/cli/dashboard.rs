@@ -19,13 +19,13 @@ use crate::tui::frontend::picker::Activity;
 use crate::tui::state::lesson::Lesson;
 use crate::tui::state::pace::Speed;
 use crate::tui::{Checklist, Launch, Outcome, Start, frontend::plain};
-use crate::wire::Server;
+use crate::wire::ServeFrame;
 
 /// Optional inputs of the front end, which only some subcommands provide.
 #[derive(Default)]
 pub(super) struct Extras<'a> {
     pub(super) exporter: Option<&'a Exporter>,
-    pub(super) server: Option<Server>,
+    pub(super) server: Option<ServeFrame<'a>>,
     pub(super) checklist: Option<Checklist>,
     pub(super) lesson: Option<Lesson>,
     pub(super) cue: Option<Cue>,

@@ -13,22 +13,28 @@ use super::{LooksArgs, ScreenArgs};
 use crate::app::focus_options::FocusOptions;
 use crate::app::headless::options::address;
 use crate::app::monitor_options::MonitorOptions;
+use crate::app::refuse;
+use crate::app::serve::suite::{Suite, SuiteOptions};
 use crate::app::serve::{Headless, ServerOptions};
 use crate::os::Exit;
 use crate::report::Format;
+use crate::report::serve::Exporter;
 use crate::scenario::Overrides;
-use crate::tui::Start;
+use crate::session::Session;
+use crate::tui::{self, Outcome, Start};
+use crate::wire::ServeFrame;
 
 /// Let real Kafka clients connect to a scenario's cluster.
 ///
 /// The timeline starts at the first produced record. With a COMMAND, kdrill runs it with
 /// `KAFKA_BOOTSTRAP_SERVERS` set, ends when it exits, and fails if it or an expectation fails.
+/// With --suite it needs no scenario, and reports which faults the COMMAND survives.
 #[derive(Args)]
 #[command(mut_arg("presenter", |it| it.hide(true)))]
 pub(super) struct Serve {
     /// Scenario file or library name.
-    #[arg(value_name = "SCENARIO")]
-    scenario: PathBuf,
+    #[arg(value_name = "SCENARIO", required_unless_present = "suite")]
+    scenario: Option<PathBuf>,
     #[command(flatten)]
     server: ServerOptions,
     /// Run without the dashboard and print a report.
@@ -48,6 +54,7 @@ pub(super) struct Serve {
     output: Option<PathBuf>,
     /// Serve Prometheus metrics at ADDRESS/metrics, such as 127.0.0.1:9464.
     #[arg(long = "serve-metrics", value_name = "ADDRESS", value_parser = address)]
+    #[arg(conflicts_with = "suite")]
     metrics_address: Option<SocketAddr>,
     #[command(flatten)]
     monitor: MonitorOptions,
@@ -58,6 +65,8 @@ pub(super) struct Serve {
     /// The application or test to run; implies --headless.
     #[arg(last = true, value_name = "COMMAND")]
     command: Vec<OsString>,
+    #[command(flatten)]
+    suite: SuiteOptions,
 }
 
 #[derive(Clone, Copy, ValueEnum)]
@@ -70,6 +79,44 @@ enum FormatName {
     Junit,
     /// Metric samples as rows.
     Csv,
+}
+
+impl From<FormatName> for Format {
+    fn from(name: FormatName) -> Self {
+        match name {
+            FormatName::Text => Self::Text,
+            FormatName::Json => Self::Json,
+            FormatName::Junit => Self::Junit,
+            FormatName::Csv => Self::Csv,
+        }
+    }
+}
+
+fn show<'a>(
+    session: Session,
+    serve: ServeFrame<'a>,
+    screen: &ScreenArgs,
+    exporter: Option<&'a Exporter>,
+) -> Result<Outcome, Exit> {
+    let extras = Extras {
+        exporter,
+        server: Some(serve),
+        ..Extras::default()
+    };
+    dashboard::show(Start::Run(Box::new(session)), screen, extras)
+}
+
+fn watch(suite: &Suite<'_>, screen: &ScreenArgs) -> Result<Exit, Exit> {
+    if !has_terminal() || screen.is_plain() {
+        return Err(refuse(
+            "error: --watch needs a terminal; omit it for a report",
+        ));
+    }
+    suite.watch(|session, serve| {
+        let outcome = show(session, serve, screen, None)?;
+        let run = outcome.run.filter(|_| outcome.exit == tui::Exit::Quit);
+        Ok(run.map(|run| run.session))
+    })
 }
 
 impl Serve {
@@ -90,26 +137,31 @@ impl Serve {
             set: [self.set, self.monitor.overrides(), self.focus.overrides()].concat(),
             ..Overrides::default()
         };
-        let (session, server) =
-            (self.server).open(&self.scenario, &overrides, is_shown || has_command)?;
+        let format = self.format.map_or(Format::Text, Format::from);
+        let Some(scenario) = self.scenario.as_ref().filter(|_| !self.suite.suite) else {
+            let suite = Suite {
+                options: &self.suite,
+                server: &self.server,
+                scenario: self.scenario.as_deref(),
+                overrides: &overrides,
+                command: &self.command,
+            };
+            if self.suite.watch {
+                return watch(&suite, &screen).map(Into::into);
+            }
+            return suite.run(format, self.output.as_deref()).map(Into::into);
+        };
+        let (session, mut server) =
+            (self.server).open(scenario, &overrides, is_shown || has_command)?;
         let exporter = dashboard::serve(self.metrics_address)?;
         if is_shown {
-            let extras = Extras {
-                exporter: exporter.as_ref(),
-                server: Some(server),
-                ..Extras::default()
-            };
-            let outcome = dashboard::show(Start::Run(Box::new(session)), &screen, extras)?;
+            let serve = &mut |session: &mut Session, span| server.serve_frame(session, span);
+            let outcome = show(session, serve, &screen, exporter.as_ref())?;
             return Ok(outcome.exit.code().into());
         }
         let headless = Headless {
             command: &self.command,
-            format: match self.format {
-                None | Some(FormatName::Text) => Format::Text,
-                Some(FormatName::Json) => Format::Json,
-                Some(FormatName::Junit) => Format::Junit,
-                Some(FormatName::Csv) => Format::Csv,
-            },
+            format,
             output: self.output.as_deref(),
             exporter,
         };

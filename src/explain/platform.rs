@@ -98,6 +98,23 @@ pub(crate) fn unread_client(text: &str) -> Option<&'static str> {
     all.find(|it| it.unread).map(|it| it.name.as_str())
 }
 
+/// A sentence that gives the Java client's producer settings as spelled by the client library that
+/// `names` identify. It is empty without settings.
+pub(crate) fn spell_for_client(names: &str, set: &[&str]) -> String {
+    let mut clients = mentioned(names);
+    clients.retain(|platform| platform.kind == Kind::Client);
+    let set: Vec<_> = set.iter().map(|setting| (*setting).to_owned()).collect();
+    let stack = Stack::of(&clients);
+    let spelled = stack.spell(&set, |_| "producer");
+    let settings = (!spelled.set.is_empty()).then(|| format!("Set: {}.", spelled.set.join("; ")));
+    let note = spelled.set_note.filter(|_| stack.has_client());
+    settings
+        .into_iter()
+        .chain(note)
+        .collect::<Vec<_>>()
+        .join(" ")
+}
+
 impl Platform {
     fn with_bases(&'static self) -> impl Iterator<Item = &'static Self> {
         std::iter::successors(Some(self), |it| by_id(it.base.as_deref()?))

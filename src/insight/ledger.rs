@@ -232,8 +232,20 @@ impl Ledger {
 
     /// The totals of all producers in one partition. Refused records have no partition.
     pub fn of_partition(&self, partition: PartitionIndex) -> Tally {
+        self.of_producers_in(partition, |_| true)
+    }
+
+    /// [`Ledger::of_partition`] for the producers that `counts` selects.
+    pub(crate) fn of_producers_in(
+        &self,
+        partition: PartitionIndex,
+        counts: impl Fn(ProducerIndex) -> bool,
+    ) -> Tally {
         let mut sum = Tally::default();
-        for (producer, records) in self.records_of(partition) {
+        for (producer, records) in self
+            .records_of(partition)
+            .filter(|(producer, _)| counts(*producer))
+        {
             match records {
                 Records::InOrder(prefix) => sum.add(&prefix.tally(self.confirmation_of(producer))),
                 Records::Entered(index) => sum.add(self.entries[index as usize].tally()),

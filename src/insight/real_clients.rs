@@ -91,6 +91,9 @@ impl Usage {
 /// The records of real clients, compared by topic, key and value.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Contents {
+    /// By topic, the sorted checksums of what a `read_committed` consumer gets, without the copies
+    /// from retries. Only the suite collects them.
+    pub(crate) readable: SortedMap<String, Vec<u64>>,
     /// A broker received them, but neither they nor an equal record are in a log.
     pub(crate) unwritten: Count,
     /// The application never ended their transaction, and no equal record is committed.

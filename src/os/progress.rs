@@ -25,6 +25,15 @@ pub(crate) fn bar(length: Option<u64>) -> ProgressBar {
     styled(length, template)
 }
 
+/// A bar that counts `length` long steps, and keeps its clock running between them.
+pub(crate) fn steps(length: u64) -> ProgressBar {
+    let bar = styled(Some(length), "{bar:16} {pos}/{len} {elapsed}  {wide_msg}");
+    if !bar.is_hidden() {
+        bar.enable_steady_tick(5 * DELAY);
+    }
+    bar
+}
+
 fn styled(length: Option<u64>, template: &str) -> ProgressBar {
     let bar = ProgressBar::with_draw_target(length, ProgressDrawTarget::stderr());
     match ProgressStyle::with_template(template) {

@@ -9,7 +9,7 @@ use super::exposition::Exposed;
 use crate::insight::expect::judge::Outcome;
 
 /// The version of the format.
-pub(super) const FORMAT: u32 = 1;
+pub(crate) const FORMAT: u32 = 1;
 
 /// The results of one run.
 #[derive(Clone, Debug, PartialEq, Serialize)]

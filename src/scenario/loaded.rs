@@ -48,6 +48,22 @@ pub struct Loaded {
 }
 
 impl Loaded {
+    /// The value of `extends` that names this scenario from anywhere. The error is ready to print.
+    pub(crate) fn reference(&self) -> Result<String, String> {
+        let source = &self.origin.source;
+        let shown = super::select::shown(source);
+        match source {
+            Source::Path(path) if !path.is_file() => Err(format!(
+                "error: {shown}: the scenario must be a regular file"
+            )),
+            Source::Path(path) => std::path::absolute(path)
+                .ok()
+                .and_then(|path| path.to_str().map(str::to_owned))
+                .ok_or_else(|| format!("error: {shown}: the path is not valid UTF-8")),
+            Source::Embedded(name) | Source::Text { name, .. } => Ok(name.clone()),
+        }
+    }
+
     /// The setup from which the simulation is built.
     pub fn setup(&self) -> &Setup {
         &self.setup

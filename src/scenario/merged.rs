@@ -1,11 +1,13 @@
 //! Flattens a scenario into one TOML document, with `extends` and `set` entries applied.
 
+use std::sync::Arc;
+
 use toml::{Table, Value};
 
 use crate::sim::config::ClientConfig;
 use crate::sim::config::environment::{ClientIndex, FailedSend};
 
-use super::problem::Findings;
+use super::problem::{Findings, Problems};
 use super::sources::Sources;
 use super::{Loaded, Source, extend, secrets, set, tree};
 
@@ -84,6 +86,27 @@ pub(super) fn document_with(source: &Source, values: &[String]) -> Table {
         set::apply(&mut whole.table, value, &mut sources, &mut findings);
     }
     plain_table(&whole.table)
+}
+
+/// [`document`] for a part of a scenario: fails unless its files can be read, and have only known
+/// keys and values of the right types.
+pub(crate) fn checked_document(source: &Source) -> Result<Table, Problems> {
+    let (mut sources, mut findings) = (Sources::default(), Findings::default());
+    let mut table = Table::new();
+    match sources.open(source.clone()) {
+        Ok(main) => {
+            let whole = extend::read(&mut sources, main, &mut findings);
+            super::shape_of_torn(
+                &whole,
+                tree::Place::new(main, &(0..0)),
+                &sources,
+                &mut findings,
+            );
+            table = plain_table(&whole.table);
+        }
+        Err(problem) => findings.problem(problem),
+    }
+    findings.finish(&Arc::new(sources)).map(|_notes| table)
 }
 
 fn plain_table(table: &tree::Table) -> Table {

@@ -46,15 +46,15 @@ pub fn select(wanted: &[PathBuf]) -> Vec<Result<Source, NothingThere>> {
 
 /// Loads the single scenario that `wanted` names. The error is ready to print.
 pub fn open_one(wanted: &Path, overrides: &Overrides) -> Result<Loaded, String> {
-    open_one_for(Clients::Simulated, wanted, overrides)
+    open_source(Clients::Simulated, one(wanted)?, overrides)
 }
 
-pub(crate) fn open_one_for(
+/// Loads a scenario behind a spinner. The error is ready to print.
+pub(crate) fn open_source(
     clients: Clients,
-    wanted: &Path,
+    source: Source,
     overrides: &Overrides,
 ) -> Result<Loaded, String> {
-    let source = one(wanted)?;
     let paint = crate::os::paint_for(&std::io::stderr());
     let (name, overrides) = (shown(&source), overrides.clone());
     let load = move || {

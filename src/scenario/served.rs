@@ -1,6 +1,8 @@
 //! Adapts a scenario for `kdrill serve`, where real Kafka clients replace one simulated producer,
 //! and selects the expectations that can still be checked.
 
+pub(crate) mod placeholders;
+
 use std::sync::Arc;
 
 use super::{Clients, Loaded, Overrides, Problems, Source, open_for};

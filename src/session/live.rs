@@ -9,7 +9,7 @@ use super::Session;
 use crate::command::render_action;
 use crate::insight::real_clients::{Gauge, RealClients, TimelineStart};
 use crate::os::interrupt::Interrupted;
-use crate::scenario::served::Served;
+use crate::scenario::served::{Served, placeholders};
 use crate::sim::command::operation::Operation;
 use crate::sim::ids::PartitionIndex;
 use crate::sim::time::{SimSpan, SimTime};
@@ -178,6 +178,12 @@ impl Session {
         if is_due {
             self.start_timeline();
         }
+    }
+
+    /// [`Session::start_timeline`], with these names for the placeholders in its commands.
+    pub(crate) fn start_timeline_with(&mut self, names: &[(&str, String)]) {
+        (self.simulation).rewrite_deferred(|line| placeholders::replaced(line, names));
+        self.start_timeline();
     }
 
     /// Starts the timeline and the expectations now, unless they have started.

@@ -53,7 +53,7 @@ impl fmt::Debug for Options {
 
 /// Shows the dashboard until the user quits.
 pub fn show(start: Start, options: Options) -> io::Result<Outcome> {
-    let outcome = options.launch(|launch| dashboard(start, launch, None));
+    let outcome = options.launch(|launch| dashboard(start, launch));
     drop(options);
     outcome
 }

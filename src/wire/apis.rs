@@ -201,7 +201,13 @@ impl Accepted {
     }
 }
 
-fn api_versions(_: &mut Context<'_>, _: ApiVersionsRequest) -> Plan<ApiVersionsResponse> {
+fn api_versions(
+    context: &mut Context<'_>,
+    request: ApiVersionsRequest,
+) -> Plan<ApiVersionsResponse> {
+    if let Some(traffic) = &mut context.shared.traffic {
+        traffic.note_software(&request.client_software_name);
+    }
     Plan::read(|context| versions(context))
 }
 

@@ -10,7 +10,7 @@ use super::batch::Batch;
 use super::context::Shared;
 use super::records::{ContentId, contents};
 use super::store::Store;
-use crate::compact::Sort;
+use crate::compact::{Sort, SortedMap};
 use crate::insight::interval::IntervalSet;
 use crate::insight::names;
 use crate::insight::real_clients::{Contents, Count};
@@ -29,6 +29,8 @@ const CONNECTED: &str = "clients were still connected when the run ended";
 pub(super) struct Census {
     /// The records that a `read_committed` consumer gets, without the copies from retries.
     readable: Vec<ContentId>,
+    /// The same by topic, if the clients' traffic is being recorded.
+    pub(super) by_topic: Option<SortedMap<String, Vec<ContentId>>>,
     /// How many of those equal an earlier one that was in the topic at the same time.
     repeats: u64,
     unwritten: Vec<ContentId>,
@@ -60,6 +62,10 @@ pub(super) fn compare(session: &Session, shared: &Shared, is_connected: bool) ->
         census.add_missing(session, store, (producer, partition));
     }
     census.readable.stable_sort();
+    let mut readable = census.by_topic.take().unwrap_or_default();
+    readable
+        .values_mut()
+        .for_each(|records| records.stable_sort());
     let gap = |is_lacking: bool| is_lacking.then(|| NOT_KEPT.to_owned());
     let count = |records: &[ContentId], is_lacking| {
         (census.without_copy(records, is_connected)).plus(Count::new(0, gap(is_lacking)))
@@ -72,6 +78,7 @@ pub(super) fn compare(session: &Session, shared: &Shared, is_connected: bool) ->
             .filter(|it| !it.is_retriable())
             .map(ErrorCode::name)
             .collect(),
+        readable,
         unwritten,
         left_open: count(&census.left_open, census.lacks_transactional),
         aborted: count(&census.aborted, census.lacks_transactional),
@@ -110,7 +117,7 @@ impl Census {
             let requested = store.aborts.get(&(batch.producer_id, batch.epoch));
             requested.is_some_and(|at| since <= *at)
         };
-        let mut seen = IntervalSet::default();
+        let (mut seen, first) = (IntervalSet::default(), self.readable.len());
         for entry in log.log.batches().filter(|it| it.producer == producer) {
             let Some((batch, records)) = store
                 .get(partition, &entry)
@@ -128,6 +135,9 @@ impl Census {
                 Some(_) => &mut self.left_open,
             };
             take_new(list, records, entry.first_ordinal, &mut seen);
+        }
+        if let Some(by_topic) = &mut self.by_topic {
+            (by_topic.entry(topic.to_owned()).or_default()).extend(&self.readable[first..]);
         }
     }
 

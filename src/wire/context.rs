@@ -11,6 +11,7 @@ use uuid::Uuid;
 
 use super::contents::Census;
 use super::store::Store;
+use super::traffic::Traffic;
 use crate::command::tools::topics::create::flaw;
 use crate::kafka::error::ErrorCode;
 use crate::session::Session;
@@ -122,6 +123,8 @@ pub(super) struct Shared {
     pub(super) start_ms: i64,
     /// The records of the topics that clients have deleted.
     pub(super) deleted: Census,
+    /// `None` unless it is being recorded.
+    pub(super) traffic: Option<Traffic>,
     /// The distinct notes, and how many of them have been taken.
     notes: (Vec<Note>, usize),
 }
@@ -135,6 +138,7 @@ impl Shared {
             topics: BTreeMap::new(),
             store: Store::new(stored_max),
             deleted: Census::default(),
+            traffic: None,
             notes: (Vec::new(), 0),
         }
     }

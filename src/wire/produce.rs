@@ -12,12 +12,14 @@ use kafka_protocol::messages::{ProduceRequest, ProduceResponse, TopicName};
 use super::batch::Batch;
 use super::context::{Code, Context, Plan, unix_time, unsigned};
 use super::store::{Fingerprint, Origin, RUNS_MAX, Stored};
+use super::traffic::Arrival;
 use super::validation::{Invalid, Validator};
 use crate::kafka::error::ErrorCode;
 use crate::kafka::settings::TimestampType;
 use crate::kafka::transaction::TransactionVersion;
 use crate::sim::external::{ExternalRequest, KnownErrors, Part, Request, TxnAsk};
 use crate::sim::ids::PartitionIndex;
+use crate::sim::time::SimSpan;
 
 /// The first version that can name the new leader (KIP-951).
 const NAMES_LEADER: i16 = 10;
@@ -32,6 +34,7 @@ const PARTS_MAX: usize = u16::MAX as usize;
 struct Sent {
     /// The indexes of the batch's parts in the engine's request.
     parts: Range<usize>,
+    first_timestamp: i64,
     append_time: Option<i64>,
     invalid: Option<Invalid>,
 }
@@ -64,15 +67,23 @@ pub(super) fn produce(context: &mut Context<'_>, request: ProduceRequest) -> Pla
                 if settings.timestamp_type == TimestampType::LogAppendTime {
                     batch.set_append_time(now);
                 }
-                let (first, append_time) = (parts.len(), batch.append_time);
-                for (part, fingerprint) in store(context, partition, batch, &mut new_records) {
+                let first = parts.len();
+                let arrival = Arrival {
+                    topic: &topic.name,
+                    partition: data.index,
+                    batch: &batch,
+                    acks: request.acks,
+                    transactional_id: request.transactional_id.as_deref(),
+                };
+                for (part, fingerprint) in store(context, partition, &arrival, &mut new_records) {
                     parts.push(part);
                     errors.push(invalid.as_ref().map(|it| it.error));
                     fingerprints.push(fingerprint);
                 }
                 Ok(Sent {
                     parts: first..parts.len(),
-                    append_time,
+                    first_timestamp: batch.first_timestamp,
+                    append_time: batch.append_time,
                     invalid,
                 })
             });
@@ -83,10 +94,6 @@ pub(super) fn produce(context: &mut Context<'_>, request: ProduceRequest) -> Pla
         }
         topics.push((topic.name, partitions));
     }
-    let version = match context.version {
-        TRANSACTIONS_V2.. => context.simulation().config().transactions.version,
-        _ => TransactionVersion::One,
-    };
     let id = request.transactional_id.filter(|_| is_transactional);
     context.session.note_produce(new_records);
     context.note_records();
@@ -99,11 +106,28 @@ pub(super) fn produce(context: &mut Context<'_>, request: ProduceRequest) -> Pla
             KNOWS_ABORTABLE.. => KnownErrors::TransactionAbortable,
             _ => KnownErrors::InvalidProducerEpoch,
         },
-        transaction: id.map(|it| TxnAsk::Produce(it.as_str().into(), version)),
+        transaction: id.map(|it| TxnAsk::Produce(it.as_str().into(), version(context))),
     };
     Plan::new(external, move |context, done| {
         respond(context, &done, topics, &fingerprints)
     })
+}
+
+fn version(context: &Context<'_>) -> TransactionVersion {
+    match context.version {
+        TRANSACTIONS_V2.. => context.simulation().config().transactions.version,
+        _ => TransactionVersion::One,
+    }
+}
+
+/// Records a batch, and starts the suite's fault if it is due.
+fn observe(context: &mut Context<'_>, arrival: &Arrival<'_>, new_records: u64) {
+    let (Some(traffic), now) = (&mut context.shared.traffic, context.session.now()) else {
+        return;
+    };
+    if let Some(victims) = traffic.note_batch(arrival, new_records, &context.client_id, now) {
+        context.session.start_timeline_with(&victims.names());
+    }
 }
 
 fn respond(
@@ -123,7 +147,16 @@ fn respond(
             // The engine closes the connection for the batches that it refuses itself.
             context.must_close |= sent.is_err() && done.is_unanswered();
             let all = (&done.parts[..], fingerprints);
+            let created = sent.as_ref().map_or(0, |sent| sent.first_timestamp);
             let outcome = outcome(context, sent, all, &mut response.node_endpoints);
+            if let Some(traffic) = &mut context.shared.traffic {
+                let age = (unix_time().as_millis() as i64).saturating_sub(created);
+                let age = SimSpan::from_millis(age.max(0) as u64);
+                match outcome.error_code {
+                    0 => traffic.note_ack((&name, number), age, context.session.now()),
+                    code => traffic.note_error(Some(&name), code),
+                }
+            }
             if outcome.error_code != 0 {
                 note_rejected(context, &name, outcome.error_code);
             }
@@ -152,9 +185,10 @@ fn note_rejected(context: &mut Context<'_>, topic: &str, code: i16) {
 fn store(
     context: &mut Context<'_>,
     partition: PartitionIndex,
-    mut batch: Batch,
+    arrival: &Arrival<'_>,
     total_new: &mut u64,
 ) -> Vec<(Part, Fingerprint)> {
+    let mut batch = arrival.batch.clone();
     // Copy, so that dropping this batch frees its memory regardless of the frame's other batches.
     batch.bytes = Bytes::copy_from_slice(&batch.bytes);
     let origin = Origin {
@@ -166,6 +200,7 @@ fn store(
     (context.session).note_batch(partition, batch.producer_id >= 0);
     let new_records = pieces.iter().map(|it| it.new_records).sum();
     *total_new += new_records;
+    observe(context, arrival, new_records);
     (context.session.live()).count_sent(&context.client_id, new_records);
     let part = |stored: Stored| {
         let share = batch.bytes.len() as u64 * u64::from(stored.records);

@@ -200,6 +200,9 @@ pub(super) fn end(context: &mut Context<'_>, request: EndTxnRequest) -> Plan<End
     Plan::new(transactional(context, ask, 2, 4), |context, done| {
         context.note_records();
         let answer = answer(Ok(done));
+        if let Some(traffic) = &mut context.shared.traffic {
+            traffic.note_error(None, code(&answer));
+        }
         let (id, epoch) = producer_of(answer);
         let response = EndTxnResponse::default().with_error_code(code(&answer));
         response.with_producer_id(id).with_producer_epoch(epoch)

@@ -86,6 +86,7 @@ mod skew;
 mod source;
 mod stage;
 mod static_members;
+mod suite;
 mod support;
 mod swarm;
 mod sweep;

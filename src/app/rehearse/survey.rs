@@ -8,7 +8,7 @@ use crate::insight::metrics::path::resolve;
 use crate::scenario::transplant::{
     BYSTANDERS, Host, PartitionLoad, changes_host, first_rate, generated_cluster,
 };
-use crate::scenario::{self, Loaded, Overrides, Source, focus_override, select};
+use crate::scenario::{self, Loaded, Overrides, focus_override, select};
 use crate::session::{Memory, Session};
 use crate::sim::config::Config;
 use crate::sim::ids::ProducerIndex;
@@ -51,13 +51,7 @@ fn open_host(setting: &Setting<'_>) -> Result<(Loaded, Option<String>, String), 
         return Err(format!("error: {shown}: --on needs a regular file"));
     }
     let loaded = select::open_one(on, &overrides)?;
-    let reference = match &loaded.origin.source {
-        Source::Path(path) => std::path::absolute(path)
-            .ok()
-            .and_then(|it| it.to_str().map(str::to_owned))
-            .ok_or_else(|| format!("error: {shown}: the path is not valid UTF-8"))?,
-        Source::Embedded(name) | Source::Text { name, .. } => name.clone(),
-    };
+    let reference = loaded.reference()?;
     Ok((loaded, Some(reference), shown))
 }
 

@@ -30,6 +30,8 @@ pub(super) struct Application {
     child: Option<Child>,
     /// Whether the command leads its own process group.
     has_group: bool,
+    /// The id of its process group, if kdrill runs other commands whose processes must be spared.
+    isolated: Option<u32>,
     polls: u32,
 }
 
@@ -67,24 +69,51 @@ impl Application {
             child: Some(spawn(&mut command)?),
             command,
             has_group,
+            isolated: None,
             polls: 0,
         })
     }
 
+    /// Starts one of several commands. Dropping it also kills what is left of its process group.
+    pub(super) fn start_isolated(mut command: Command) -> Result<Self, Exit> {
+        #[cfg(unix)]
+        std::os::unix::process::CommandExt::process_group(&mut command, 0);
+        let child = spawn(&mut command)?;
+        Ok(Self {
+            isolated: Some(child.id()),
+            child: Some(child),
+            command,
+            has_group: cfg!(unix),
+            polls: 0,
+        })
+    }
+
+    /// Whether the command, or a process that it has started, still runs.
+    pub(super) fn has_processes(&self) -> bool {
+        self.child.is_some()
+            || self.isolated.is_some_and(processes::has_members)
+            || !self.descendants().is_empty()
+    }
+
     pub(super) fn apply(&mut self, fault: ProducerFault) -> Result<(), Exit> {
-        print_error(match fault {
+        let note = match fault {
             ProducerFault::Pause => "note: the timeline pauses the command",
             ProducerFault::Resume => "note: the timeline resumes the command",
             ProducerFault::Crash => "note: the timeline kills the command, and the run goes on",
             ProducerFault::Restart => "note: the timeline restarts the command",
-        });
+        };
+        if self.isolated.is_none() {
+            print_error(note);
+        }
         match fault {
             ProducerFault::Pause => self.signal(Signal::Stop),
             ProducerFault::Resume => self.signal(Signal::Continue),
             ProducerFault::Crash => drop(self.kill()),
             ProducerFault::Restart => {
                 self.kill();
-                self.child = Some(spawn(&mut self.command)?);
+                let child = spawn(&mut self.command)?;
+                self.isolated = self.isolated.map(|_| child.id());
+                self.child = Some(child);
             }
         }
         Ok(())
@@ -93,7 +122,7 @@ impl Application {
     /// Forwards the signal, and kills any process that is left after the grace period. `step`
     /// serves clients for one step.
     pub(super) fn terminate(
-        mut self,
+        &mut self,
         termination: &Termination,
         step: &mut dyn FnMut(),
     ) -> Option<ExitStatus> {
@@ -107,6 +136,8 @@ impl Application {
         } else {
             (Signal::Terminate, 0)
         };
+        // Once the command has ended, nothing leads to those that have left its group.
+        let known = self.isolated.map_or(Vec::new(), |_| self.descendants());
         let mut status = None;
         for count in 0..GRACE_STEPS {
             // Processes that have outlived the command are cleaning up.
@@ -116,9 +147,12 @@ impl Application {
             }
             step();
             status = status.or_else(|| self.exit_status());
-            if self.child.is_none() && self.descendants().is_empty() {
-                return status;
+            if !self.has_processes() {
+                break;
             }
+        }
+        for id in known {
+            processes::send(id, false, Signal::Kill);
         }
         let killed = self.kill();
         status.or(killed)
@@ -127,7 +161,7 @@ impl Application {
     /// The status of a process that has just ended by itself.
     pub(super) fn exit_status(&mut self) -> Option<ExitStatus> {
         self.polls += 1;
-        if self.polls.is_multiple_of(REAP_STEPS) {
+        if self.isolated.is_none() && self.polls.is_multiple_of(REAP_STEPS) {
             self.descendants();
         }
         let status = self.child.as_mut()?.try_wait().ok()??;
@@ -145,11 +179,23 @@ impl Application {
     }
 
     fn descendants(&self) -> Vec<u32> {
-        processes::descendants(self.child.as_ref().map(Child::id))
+        let command = self.child.as_ref().map(Child::id);
+        match (self.isolated, command) {
+            (None, _) => processes::descendants(command),
+            (Some(_), Some(command)) => processes::descendants_of(command, None),
+            (Some(_), None) => Vec::new(),
+        }
     }
 
     fn signal(&self, signal: Signal) {
-        if FINDS_DESCENDANTS {
+        if let Some(group) = self.isolated {
+            // A descendant can have left the group. The others must not get a signal twice.
+            let is_repeatable = !matches!(signal, Signal::Interrupt | Signal::Terminate);
+            for id in self.descendants().into_iter().filter(|_| is_repeatable) {
+                processes::send(id, false, signal);
+            }
+            processes::send(group, true, signal);
+        } else if FINDS_DESCENDANTS {
             for id in self.descendants() {
                 processes::send(id, false, signal);
             }
@@ -161,7 +207,7 @@ impl Application {
 
 impl Drop for Application {
     fn drop(&mut self) {
-        if self.child.is_some() {
+        if self.child.is_some() || self.isolated.is_some() {
             self.kill();
         }
     }

@@ -33,6 +33,11 @@ pub(super) fn ignores_hangup() -> bool {
 /// The running descendants of kdrill, parents first. Also reaps the orphans that have ended, but
 /// never `command`.
 pub(super) fn descendants(command: Option<u32>) -> Vec<u32> {
+    descendants_of(std::process::id(), command)
+}
+
+/// [`descendants`] of any process. Only kdrill's own children can be reaped.
+pub(super) fn descendants_of(ancestor: u32, command: Option<u32>) -> Vec<u32> {
     let entries = FINDS_DESCENDANTS.then(|| std::fs::read_dir("/proc").ok());
     let processes = entries.flatten().into_iter().flatten().filter_map(|entry| {
         let entry = entry.ok()?;
@@ -48,12 +53,12 @@ pub(super) fn descendants(command: Option<u32>) -> Vec<u32> {
         ))
     });
     let processes: Vec<_> = processes.collect();
-    let (mut found, mut next) = (vec![std::process::id()], 0);
+    let (mut found, mut next) = (vec![ancestor], 0);
     while let Some(&parent) = found.get(next) {
         for &(id, is_zombie, _) in processes.iter().filter(|it| it.2 == parent) {
             if !is_zombie {
                 found.push(id);
-            } else if next == 0 && command != Some(id) {
+            } else if parent == std::process::id() && command != Some(id) {
                 reap(id);
             }
         }
@@ -81,6 +86,19 @@ pub(super) fn send(id: u32, is_group: bool, signal: Signal) {
             process::kill_process(id, signal)
         }
     });
+}
+
+/// Whether the process group that `leader` has founded still has a member.
+#[cfg(unix)]
+pub(super) fn has_members(leader: u32) -> bool {
+    use rustix::process::{Pid, test_kill_process_group};
+
+    Pid::from_raw(leader as i32).is_some_and(|id| test_kill_process_group(id).is_ok())
+}
+
+#[cfg(not(unix))]
+pub(super) fn has_members(_: u32) -> bool {
+    false
 }
 
 #[cfg(unix)]

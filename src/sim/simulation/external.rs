@@ -158,6 +158,17 @@ impl Simulation {
         times.filter(|at| elapsed.is_none_or(|it| it < *at)).min()
     }
 
+    /// Changes the lines of the timeline that are parsed when they are due.
+    pub(crate) fn rewrite_deferred(&mut self, rewrite: impl Fn(&str) -> String) {
+        let timeline = self
+            .external
+            .iter_mut()
+            .flat_map(|external| &mut external.timeline);
+        for (_, operation) in timeline.filter(|(_, operation)| operation.deferred().is_some()) {
+            operation.line = rewrite(&operation.line);
+        }
+    }
+
     pub(super) fn note_resolved(&mut self, at: SimTime, operation: &Operation) {
         if let Some(external) = &mut self.external {
             external.resolved.push((at, operation.clone()));

@@ -28,7 +28,7 @@ use crate::tui::state::pace::Motion;
 use crate::tui::state::settings::{Settings, Switch};
 use crate::tui::state::update::end_card::CardMsg;
 use crate::tui::state::update::front_end::FrontEndMsg;
-use crate::wire::Server;
+use crate::wire::ServeFrame;
 
 /// What the picker of the `kdrill` program has beside the list of scenarios.
 pub(crate) struct Library<'a> {
@@ -49,12 +49,8 @@ pub(crate) struct Cue {
 }
 
 /// Shows the dashboard until the user quits.
-pub(crate) fn dashboard(
-    start: Start,
-    launch: Launch<'_>,
-    server: Option<Server>,
-) -> io::Result<Outcome> {
-    browse(start, launch, server, None, None).map(|(outcome, _)| outcome)
+pub(crate) fn dashboard(start: Start, launch: Launch<'_>) -> io::Result<Outcome> {
+    browse(start, launch, None, None, None).map(|(outcome, _)| outcome)
 }
 
 /// Whether a signal has asked the program to end since the last dashboard was opened.
@@ -66,7 +62,7 @@ pub(crate) fn is_ending() -> bool {
 pub(crate) fn browse<'a>(
     start: Start,
     launch: Launch<'a>,
-    server: Option<Server>,
+    server: Option<ServeFrame<'_>>,
     library: Option<Library<'a>>,
     cue: Option<Cue>,
 ) -> io::Result<(Outcome, Option<Activity>)> {
@@ -103,7 +99,7 @@ pub(crate) fn browse<'a>(
             library,
             activity: None,
             launch,
-            server,
+            server: server.map(|serve| serve as ServeFrame<'_>),
             clock: None,
             drawn: None,
             grip: Grip::Free,
@@ -167,7 +163,7 @@ struct App<'a> {
     /// What the user has chosen in the picker, which ends the loop.
     activity: Option<Activity>,
     /// Set when real clients are connected. The server then advances the run instead of the pace.
-    server: Option<Server>,
+    server: Option<ServeFrame<'a>>,
     /// When the last frame began, while simulated time passes.
     clock: Option<Instant>,
     drawn: Option<Drawn>,
@@ -293,7 +289,7 @@ impl App<'_> {
     /// Advances simulated time by one frame.
     fn frame(&mut self) -> io::Result<Option<Exit>> {
         if let (Some(server), Stage::Run(run)) = (&mut self.server, &mut self.stage) {
-            run.serve(server, FRAME);
+            run.serve(*server, FRAME);
             self.mark_stale();
             return Ok(None);
         }

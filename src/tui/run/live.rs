@@ -8,19 +8,22 @@ use crate::session::live::TIME_IS_REAL;
 use crate::tui::state::model::Notice;
 use crate::tui::state::msg::{Advanced, Msg, Trouble};
 use crate::tui::state::update::front_end::FrontEndMsg;
-use crate::wire::Server;
+use crate::wire::ServeFrame;
 
 impl Run {
     /// Serves real clients for one frame.
-    pub(crate) fn serve(&mut self, server: &mut Server, elapsed: Duration) {
+    pub(crate) fn serve(&mut self, serve: ServeFrame<'_>, elapsed: Duration) {
         self.send(FrontEndMsg::WallClock);
-        let movement = move_session(self, |session| server.serve_for(session, elapsed));
+        let mut note = None;
+        let movement = move_session(self, |session| note = serve(session, elapsed));
         self.send(Msg::Advanced(Advanced {
             elapsed,
             ..movement
         }));
-        if let Some(note) = server.take_notes().iter().rfind(|it| it.is_problem) {
-            self.notify(Notice::Failed(Trouble::new(note.text.clone())));
+        match note {
+            Some(note) if note.is_problem => self.notify(Notice::Failed(Trouble::new(note.text))),
+            Some(note) => self.notify(Notice::Done(note.text)),
+            None => {}
         }
     }
 

@@ -1,0 +1,262 @@
+//! The faults of `kdrill serve --suite`: scenario files without a cluster, whose commands use
+//! placeholders for the application's names and sizes.
+
+use std::path::PathBuf;
+
+use include_dir::{Dir, include_dir};
+use toml::{Table, Value};
+
+use super::aim::Aim;
+use crate::command::units::{duration, show_duration};
+use crate::compact::Sort;
+use crate::scenario::served::{ADDED_PRODUCER, placeholders};
+use crate::scenario::{Loaded, Source, merged, select};
+use crate::sim::time::SimSpan;
+use crate::text::strings::escaped;
+
+static BUILT_IN: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/src/app/serve/suite/faults");
+const DEFAULT_CLUSTER: &str = include_str!("cluster.toml");
+
+/// Twice the topic's number of partitions.
+const MORE_PARTITIONS: &str = "MORE_PARTITIONS";
+/// A rate in bytes per second that the application exceeds at a broker.
+const LOW_BYTE_RATE: &str = "LOW_BYTE_RATE";
+/// Repeats a step for every broker, [`ROLL_INTERVAL`] apart.
+const EACH_BROKER: &str = "EACH_BROKER";
+const ROLL_INTERVAL: SimSpan = SimSpan::from_seconds(2);
+/// The duration of a fault whose file gives none.
+const DEFAULT_DURATION: SimSpan = SimSpan::from_seconds(30);
+
+pub(super) struct Fault {
+    /// The file's stem, which `--only` takes.
+    pub(super) name: String,
+    pub(super) title: String,
+    pub(super) description: String,
+    /// The file, unless the fault is built in.
+    pub(super) path: Option<PathBuf>,
+    document: Table,
+    steps: Vec<Step>,
+}
+
+struct Step {
+    at: SimSpan,
+    command: String,
+}
+
+/// The cluster that every run starts from.
+pub(super) struct Cluster {
+    /// The value of `extends` for the user's scenario; `None` for the default cluster.
+    reference: Option<String>,
+    /// The producer that represents the application.
+    producer: String,
+    /// The brokers' ids.
+    pub(super) brokers: Vec<u32>,
+}
+
+impl Cluster {
+    pub(super) fn new(scenario: Option<&Loaded>, producer: Option<&str>) -> Result<Self, String> {
+        Ok(Self {
+            reference: scenario.map(Loaded::reference).transpose()?,
+            producer: producer.unwrap_or(ADDED_PRODUCER).to_owned(),
+            brokers: Vec::new(),
+        })
+    }
+
+    /// The scenario of a healthy run.
+    pub(super) fn healthy(&self) -> Source {
+        let scenario = "scenario = { title = 'healthy', duration = '1s' }";
+        let document = scenario.parse().expect("valid TOML");
+        self.with("healthy", document, Vec::new())
+    }
+
+    /// `document` on this cluster, without the cluster's own timeline and expectations.
+    fn with(&self, name: &str, mut document: Table, timeline: Vec<Value>) -> Source {
+        document.insert("timeline".to_owned(), timeline.into());
+        document.entry("expect").or_insert(Value::Array(Vec::new()));
+        match &self.reference {
+            Some(reference) => {
+                document.insert("extends".to_owned(), reference.clone().into());
+            }
+            None => add_missing(&mut document, DEFAULT_CLUSTER.parse().expect("valid TOML")),
+        }
+        Source::Text {
+            name: name.to_owned(),
+            text: document.to_string(),
+        }
+    }
+}
+
+fn add_missing(table: &mut Table, defaults: Table) {
+    for (key, default) in defaults {
+        match (table.get_mut(&key), default) {
+            (Some(Value::Table(inner)), Value::Table(default)) => add_missing(inner, default),
+            (Some(_), _) => {}
+            (None, default) => drop(table.insert(key, default)),
+        }
+    }
+}
+
+/// The built-in faults, then those in `paths`. A file replaces the built-in fault of its name.
+pub(super) fn load(paths: &[PathBuf]) -> Result<Vec<Fault>, String> {
+    let mut files: Vec<_> = BUILT_IN.files().collect();
+    files.stable_sort_by_key(|file| file.path());
+    let mut all = Vec::new();
+    for file in files {
+        let stem = file
+            .path()
+            .file_stem()
+            .unwrap_or_default()
+            .to_string_lossy();
+        let name = stem.split_once('-').map_or("", |(_order, name)| name);
+        let text = file.contents_utf8().unwrap_or_default().to_owned();
+        let source = Source::Text {
+            name: name.to_owned(),
+            text,
+        };
+        all.push(Fault::read(name.to_owned(), &source, None)?);
+    }
+    for source in select::select(paths) {
+        let source = source.map_err(|nothing| nothing.to_string())?;
+        let Source::Path(path) = &source else {
+            let name = select::shown(&source);
+            return Err(format!(
+                "error: `{name}` is a library scenario; --fault takes a file or a directory"
+            ));
+        };
+        let name = path.file_stem().unwrap_or_default().to_string_lossy();
+        let fault = Fault::read(name.into_owned(), &source, Some(path.clone()))?;
+        match all.iter_mut().find(|other| other.name == fault.name) {
+            Some(built_in) if built_in.path.is_none() => *built_in = fault,
+            Some(_) => {
+                return Err(format!(
+                    "error: two faults are named `{}`",
+                    escaped(&fault.name)
+                ));
+            }
+            None => all.push(fault),
+        }
+    }
+    Ok(all)
+}
+
+impl Fault {
+    fn read(name: String, source: &Source, path: Option<PathBuf>) -> Result<Self, String> {
+        let document = merged::checked_document(source).map_err(|problems| problems.to_string())?;
+        let text = |key| {
+            Some(
+                document
+                    .get("scenario")?
+                    .get(key)?
+                    .as_str()?
+                    .trim()
+                    .to_owned(),
+            )
+        };
+        let entries = document.get("timeline").and_then(Value::as_array);
+        let step = |entry: &Value| {
+            Some(Step {
+                at: duration(entry.get("at")?.as_str()?).ok()?,
+                command: entry.get("do")?.as_str()?.to_owned(),
+            })
+        };
+        let steps =
+            entries.and_then(|entries| entries.iter().map(step).collect::<Option<Vec<_>>>());
+        let Some(steps) = steps.filter(|steps| !steps.is_empty()) else {
+            let file = select::shown(source);
+            return Err(format!(
+                "error: the fault {file} needs a [[timeline]] with `at` and `do`"
+            ));
+        };
+        Ok(Self {
+            title: text("title").unwrap_or_else(|| name.clone()),
+            description: text("description").unwrap_or_default(),
+            name,
+            path,
+            steps,
+            document,
+        })
+    }
+
+    pub(super) fn names(&self, placeholder: &str) -> bool {
+        let mut steps = self.steps.iter();
+        steps.any(|step| placeholders::is_in(placeholder, &step.command))
+    }
+
+    /// Whether the fault affects one topic rather than a broker, so that each topic needs a run.
+    pub(super) fn is_per_topic(&self) -> bool {
+        (self.names(placeholders::TOPIC) || self.names(placeholders::PARTITION))
+            && !self
+                .steps
+                .iter()
+                .any(|step| step.names_role(&["leader:", "followers:"]))
+    }
+
+    /// Whether no step applies to a topic with a single replica.
+    pub(super) fn needs_followers(&self) -> bool {
+        self.steps.iter().all(Step::needs_followers)
+    }
+
+    /// The steps for an application of these sizes. Its names are known only when the fault starts.
+    pub(super) fn timeline(&self, cluster: &Cluster, aim: &Aim) -> Vec<(SimSpan, String)> {
+        let sizes = [
+            (MORE_PARTITIONS, (aim.partitions * 2).to_string()),
+            (LOW_BYTE_RATE, aim.low_byte_rate.to_string()),
+            (ADDED_PRODUCER, cluster.producer.clone()),
+        ];
+        let mut timeline = Vec::new();
+        for step in (self.steps.iter()).filter(|step| aim.replicas > 1 || !step.needs_followers()) {
+            let command = placeholders::replaced(&step.command, &sizes);
+            if !placeholders::is_in(EACH_BROKER, &command) {
+                timeline.push((step.at, command));
+                continue;
+            }
+            for (turn, id) in (0..).zip(&cluster.brokers) {
+                let command = placeholders::replaced(&command, &[(EACH_BROKER, id.to_string())]);
+                timeline.push((step.at + ROLL_INTERVAL.times(turn), command));
+            }
+        }
+        timeline
+    }
+
+    /// The scenario that applies this fault. Its duration covers every step.
+    pub(super) fn scenario(&self, cluster: &Cluster, aim: &Aim) -> Source {
+        let (mut document, timeline) = (self.document.clone(), self.timeline(cluster, aim));
+        let last = timeline.iter().map(|(at, _)| *at).max().unwrap_or_default();
+        let scenario = document.entry("scenario").or_insert(Table::new().into());
+        if let Value::Table(scenario) = scenario {
+            let written = scenario.get("duration").and_then(Value::as_str);
+            let written = written.and_then(|text| duration(text).ok());
+            let length = written
+                .unwrap_or(DEFAULT_DURATION)
+                .max(last + ROLL_INTERVAL);
+            scenario.insert("duration".to_owned(), show_duration(length).into());
+            scenario.insert("title".to_owned(), self.title.clone().into());
+        }
+        let entry = |(at, command)| {
+            let entries = [("at", show_duration(at)), ("do", command)];
+            Value::Table(
+                entries
+                    .map(|(key, text)| (key.to_owned(), text.into()))
+                    .into_iter()
+                    .collect(),
+            )
+        };
+        let file = self
+            .path
+            .as_ref()
+            .map(|path| format!("{} (aimed)", path.display()));
+        let timeline = timeline.into_iter().map(entry).collect();
+        cluster.with(file.as_ref().unwrap_or(&self.name), document, timeline)
+    }
+}
+
+impl Step {
+    fn names_role(&self, roles: &[&str]) -> bool {
+        let mut words = self.command.split_whitespace();
+        words.any(|word| roles.iter().any(|role| word.starts_with(role)))
+    }
+
+    fn needs_followers(&self) -> bool {
+        self.names_role(&["followers:TOPIC-"])
+    }
+}

@@ -1,0 +1,294 @@
+//! The ways in which an application fails a fault, each with its cause and a likely fix.
+
+use serde::Serialize;
+
+use super::baseline::Basis;
+use super::trial::Observed;
+use crate::explain;
+use crate::text::number::{count, plural};
+use crate::text::strings::listed;
+use crate::wire::traffic::{Guarantee, TopicTraffic};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub(super) enum Kind {
+    AcknowledgedLoss,
+    /// A client's own retry was stored twice.
+    Duplicate,
+    /// The application sent a stored record again.
+    Repeat,
+    Reordered,
+    /// A broker received the record, but it is in no log.
+    Unwritten,
+    OpenTransaction,
+    Aborted,
+    /// The record is absent, and not known to have reached a broker.
+    Missing,
+    Hang,
+    /// One of the fault's own expectations failed.
+    Expectation,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub(super) enum Cause {
+    #[serde(rename = "acks-0")]
+    Acks0,
+    #[serde(rename = "acks-1")]
+    Acks1,
+    TooFewReplicas,
+    NoIdempotence,
+    ProducerReset,
+    ApplicationResend,
+    ReprocessedInput,
+    IgnoredError,
+    GaveUp,
+    NeverSent,
+    TransactionNotEnded,
+    TransactionNotRedone,
+    Fenced,
+    Hang,
+    Unknown,
+}
+
+#[derive(Clone, Debug, Serialize)]
+pub(super) struct Finding {
+    pub(super) kind: Kind,
+    pub(super) records: u64,
+    /// What was found, such as "6 acknowledged records lost".
+    pub(super) summary: String,
+    /// The affected topics; empty if they are not known.
+    pub(super) topics: Vec<String>,
+    pub(super) cause: Cause,
+    /// The cause in a few words.
+    #[serde(skip)]
+    pub(super) hint: String,
+    pub(super) explanation: String,
+    pub(super) fix: String,
+}
+
+/// The texts of a cause. `set` has the Java client's settings that belong to the fix.
+struct Advice {
+    hint: &'static str,
+    explanation: &'static str,
+    fix: &'static str,
+    set: &'static [&'static str],
+}
+
+impl Finding {
+    /// The cause is that of the first of `topics`, or else of the topic that the fault aimed at.
+    pub(super) fn new(kind: Kind, records: u64, topics: &[&str], run: &Observed) -> Self {
+        let aimed_at = run
+            .traffic
+            .victims
+            .as_ref()
+            .map(|victims| victims.topic.as_str());
+        let with_errors = run
+            .traffic
+            .topics
+            .iter()
+            .find(|(_, topic)| !topic.errors.is_empty());
+        let topic =
+            (topics.first().copied().or(aimed_at)).or(with_errors.map(|(name, _)| name.as_str()));
+        let cause = cause_of(kind, topic, run);
+        let advice = advice(cause);
+        let traffic = topic.and_then(|name| run.traffic.topics.get(name));
+        let (mut hint, mut explanation) = (advice.hint.to_owned(), advice.explanation.to_owned());
+        let errors = traffic.iter().flat_map(|topic| &topic.errors);
+        let errors = errors.filter(|error| cause != Cause::IgnoredError || !error.is_retriable());
+        let errors: Vec<_> = errors.map(|error| error.name()).collect();
+        if matches!(cause, Cause::IgnoredError | Cause::GaveUp) && !errors.is_empty() {
+            explanation = format!(
+                "A broker returned {}. {explanation}",
+                listed(&errors, "and")
+            );
+        }
+        if let (Cause::IgnoredError, [error]) = (cause, &errors[..]) {
+            hint = format!("{error} was ignored");
+        }
+        let software = run.traffic.software.iter().map(String::as_str);
+        let writer = traffic.and_then(|topic| topic.writers.values().next());
+        let clients = writer
+            .map(|writer| writer.client_id.as_str())
+            .into_iter()
+            .chain(software);
+        let settings =
+            explain::spell_for_client(&clients.collect::<Vec<_>>().join("\n"), advice.set);
+        Self {
+            kind,
+            records,
+            summary: summary(kind, records),
+            topics: topics.iter().map(|name| (*name).to_owned()).collect(),
+            cause,
+            hint,
+            explanation,
+            fix: format!("{} {settings}", advice.fix).trim().to_owned(),
+        }
+    }
+
+    /// States how the missing records are known, and when that can mislead.
+    pub(super) fn based_on(mut self, basis: Basis) -> Self {
+        self.explanation.push_str(match basis {
+            Basis::Statement => " The application stated that it had delivered them.",
+            Basis::Brokers => {
+                " No equal record was stored later. If the application sent them with other \
+                 values, or gave them up on purpose, make it print `kdrill: delivered N`."
+            }
+            Basis::HealthyRuns => {
+                " Both healthy runs wrote them. If the application writes fewer on purpose, as \
+                 when it runs for a fixed time, make it print `kdrill: delivered N`."
+            }
+        });
+        self
+    }
+}
+
+fn summary(kind: Kind, records: u64) -> String {
+    let (number, noun) = (count(records), plural(records, "record", "records"));
+    match kind {
+        Kind::AcknowledgedLoss => format!("{number} acknowledged {noun} lost"),
+        Kind::Duplicate | Kind::Repeat => format!("{number} stored twice"),
+        Kind::Reordered => format!("{number} out of order"),
+        Kind::Unwritten => format!("{number} sent but not stored"),
+        Kind::OpenTransaction => format!("{number} never committed"),
+        Kind::Aborted => format!("{number} aborted"),
+        Kind::Missing => format!("{number} {noun} missing"),
+        Kind::Hang | Kind::Expectation => String::new(),
+    }
+}
+
+pub(super) fn cause_of(kind: Kind, topic: Option<&str>, run: &Observed) -> Cause {
+    let traffic = topic.and_then(|name| run.traffic.topics.get(name));
+    let guarantee = traffic.map(TopicTraffic::guarantee).unwrap_or_default();
+    let is_rejected = traffic.is_some_and(|it| it.errors.iter().any(|error| !error.is_retriable()));
+    let is_transactional = traffic.is_some_and(TopicTraffic::has_transactions);
+    let has_one_copy =
+        (topic.and_then(|name| run.topics.get(name))).is_some_and(|it| it.min_isr < 2);
+    // The application reads another topic through a group, and not this one.
+    let is_output =
+        run.traffic.group.is_some() && !topic.is_some_and(|it| run.traffic.fetched.contains(it));
+    match kind {
+        Kind::AcknowledgedLoss if guarantee == Guarantee::Acks1 => Cause::Acks1,
+        Kind::AcknowledgedLoss if has_one_copy => Cause::TooFewReplicas,
+        Kind::AcknowledgedLoss | Kind::Expectation => Cause::Unknown,
+        Kind::Duplicate | Kind::Reordered if guarantee < Guarantee::Idempotent => {
+            Cause::NoIdempotence
+        }
+        Kind::Duplicate | Kind::Reordered => Cause::ProducerReset,
+        Kind::Repeat if is_output && !is_transactional => Cause::ReprocessedInput,
+        Kind::Repeat => Cause::ApplicationResend,
+        Kind::Hang => Cause::Hang,
+        _ if guarantee == Guarantee::Acks0 => Cause::Acks0,
+        _ if is_transactional && run.traffic.was_fenced => Cause::Fenced,
+        Kind::OpenTransaction => Cause::TransactionNotEnded,
+        Kind::Aborted => Cause::TransactionNotRedone,
+        // Among equal records, the audit cannot tell which were received but not written.
+        Kind::Missing if run.contents.unwritten.gap.is_none() => Cause::NeverSent,
+        Kind::Unwritten | Kind::Missing if is_rejected => Cause::IgnoredError,
+        Kind::Unwritten | Kind::Missing => Cause::GaveUp,
+    }
+}
+
+#[expect(clippy::too_many_lines, reason = "a table of texts")]
+const fn advice(cause: Cause) -> Advice {
+    let (hint, explanation, fix, set): (_, _, _, &[_]) = match cause {
+        Cause::Acks0 => (
+            "acks=0: use acks=all",
+            "The producer uses acks=0, so it never learns whether a record was stored.",
+            "Wait for all in-sync replicas, and check the result of every send.",
+            &["acks=all"],
+        ),
+        Cause::Acks1 => (
+            "acks=1: use acks=all",
+            "The producer uses acks=1, so the leader acknowledged records that no follower had.",
+            "Wait for all in-sync replicas.",
+            &["acks=all", "enable.idempotence=true"],
+        ),
+        Cause::TooFewReplicas => (
+            "min.insync.replicas is 1",
+            "The topic accepts acks=all writes that only its leader has.",
+            "Give the topic 3 replicas and min.insync.replicas=2.",
+            &[],
+        ),
+        Cause::NoIdempotence => (
+            "idempotence is off",
+            "The producer is not idempotent, so the leader appends a retry as if it were new.",
+            "Enable idempotence, which needs acks=all and retries above 0, and leave retries to \
+             the client. Or use --allow if your consumers tolerate this.",
+            &["enable.idempotence=true"],
+        ),
+        Cause::ProducerReset => (
+            "retried under a new epoch",
+            "The idempotent producer retried under a new epoch or producer id, which the leader \
+             cannot match with the first attempt. Clients do so after a record has failed.",
+            "Let records wait out a fault instead of timing out, or use transactions.",
+            &["delivery.timeout.ms=120000"],
+        ),
+        Cause::ApplicationResend => (
+            "the application sent them again",
+            "Records with the same key and value arrived as new ones, which idempotence does not \
+             cover. A send that fails or times out may still have been stored.",
+            "Leave retries to an idempotent client and wait for its result, or use transactions.",
+            &[],
+        ),
+        Cause::ReprocessedInput => (
+            "input was processed again",
+            "Records with the same key and value arrived as new ones. Probably the consumer read \
+             its input again from the last committed offset; or the application sent them again.",
+            "Commit the offsets in the output's transaction, or use --allow duplicates.",
+            &[],
+        ),
+        Cause::IgnoredError => (
+            "an error was ignored",
+            "Clients do not retry that error, and the application went on without the records.",
+            "Check the result of every send before you commit offsets or exit with 0.",
+            &[],
+        ),
+        Cause::GaveUp => (
+            "gave up without a report",
+            "The client stopped retrying, or the application stopped waiting for it.",
+            "Retry for longer than a fault lasts, wait for every result, and fail on an error.",
+            &[],
+        ),
+        Cause::NeverSent => (
+            "they never reached a broker",
+            "No broker received these records, so kdrill cannot see why. Usually they timed out in \
+             the client, its buffer was full, the application exited before a flush had finished, \
+             or it skipped some of its input.",
+            "Check the result of every send and of the last flush, and fail on an error.",
+            &[],
+        ),
+        Cause::TransactionNotEnded => (
+            "a transaction was left open",
+            "The application neither committed nor aborted a transaction, and did not redo it.",
+            "After an error, abort the transaction and send its records again, or fail.",
+            &[],
+        ),
+        Cause::TransactionNotRedone => (
+            "an abort was not redone",
+            "The application aborted a transaction, and did not send its records again.",
+            "After an abort, rewind the input or send the records again, or fail.",
+            &[],
+        ),
+        Cause::Fenced => (
+            "fencing was ignored",
+            "A broker told the producer that it is fenced, and the application went on.",
+            "Treat fencing as fatal: close the producer, and fail or redo the work with a new one.",
+            &[],
+        ),
+        Cause::Hang => (
+            "it hangs",
+            "The application had not exited at the time limit. Its output may show what it waits for.",
+            "Count failed sends as finished, and give every wait a timeout. If it is only slow, \
+             raise --time-limit.",
+            &[],
+        ),
+        Cause::Unknown => ("", "", "", &[]),
+    };
+    Advice {
+        hint,
+        explanation,
+        fix,
+        set,
+    }
+}
