@@ -85,6 +85,7 @@ impl Report {
             keys: keys(session),
             consumers: config
                 .group_indices()
+                .filter(|&group| !session.simulation().is_only_named(group))
                 .map(|group| of_group(session, group))
                 .collect(),
             transactions: transactions(session),

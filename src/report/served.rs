@@ -76,7 +76,7 @@ impl RealClients {
             (name.unwrap_or_else(|| format!("error {code}")), count)
         });
         let groups = (simulation.config().group_indices())
-            .filter(|&it| simulation.has_real_members(it))
+            .filter(|&it| simulation.has_real_members(it) && !simulation.is_only_named(it))
             .map(|it| simulation.config().groups[it.index()].name.clone());
         Some(Self {
             producer: simulation.config().producers[producer.index()].name.clone(),

@@ -1,9 +1,12 @@
 //! Tests of a `kdrill serve` report: the counts for real clients, and the values left unknown.
 
+use kafka_protocol::messages::metadata_request::MetadataRequestTopic;
+use kafka_protocol::messages::{FindCoordinatorRequest, MetadataRequest};
 use serde_json::json;
 
 use super::client::{Cluster, PLAIN, produce_request};
 use crate::sim::time::SimSpan;
+use crate::wire::context::text;
 
 fn send(cluster: &mut Cluster, broker: i32, values: &[&str]) -> i16 {
     let request = produce_request(-1, values, PLAIN, None);
@@ -100,4 +103,21 @@ fn counts_that_only_a_client_knows_are_null() {
     ] {
         assert_eq!(report.pointer(pointer), Some(&json!(null)), "{pointer}");
     }
+}
+
+#[test]
+fn asking_creates_a_topic_once_and_no_group() {
+    let mut cluster = Cluster::new();
+    let mut stream = cluster.connect(1);
+    let topic = MetadataRequestTopic::default().with_name(Some(text("new").into()));
+    let metadata = MetadataRequest::default().with_topics(Some(vec![topic]));
+    for _ in 0..3 {
+        cluster.call(&mut stream, 9, &metadata);
+    }
+    let coordinator = FindCoordinatorRequest::default().with_key(text("unused"));
+    cluster.call(&mut stream, 3, &coordinator);
+    let report = cluster.report();
+    assert_eq!(report["consumers"], json!({}));
+    let creations = report.to_string().matches("created automatically").count();
+    assert_eq!(creations, 1, "{report}");
 }

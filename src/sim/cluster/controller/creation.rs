@@ -142,7 +142,7 @@ impl Cluster {
             given: Vec::new(),
             if_needless: IfNeedless::Pass,
         };
-        if self.check_creation(ctx.config, &new).is_ok() {
+        if !self.has(topic) && self.check_creation(ctx.config, &new).is_ok() {
             self.create_topic(ctx, &new);
             let created = Occurrence::TopicAutoCreated(topic);
             ctx.outbox.occurrence(ctx.now, Rank::CONTROLLER, created);

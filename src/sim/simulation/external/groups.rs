@@ -62,6 +62,11 @@ impl Simulation {
         members.find(|it| it.2 == Some(instance)).map(|it| it.0)
     }
 
+    /// Whether real clients have only asked about a group, or have deleted it.
+    pub(crate) fn is_only_named(&self, group: GroupIndex) -> bool {
+        self.has_real_members(group) && !self.is_group_known(group)
+    }
+
     /// `None` if the coordinator does not know the group.
     pub(crate) fn describe_group(&self, group: GroupIndex) -> Option<GroupDescription> {
         (self.is_group_known(group)).then(|| self.cluster.describe_group(group))
