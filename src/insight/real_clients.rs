@@ -54,6 +54,8 @@ pub(crate) struct RealClients {
     pub(crate) last_refusal: Option<String>,
     /// The faults that came through the control endpoint, each with its time in the run.
     pub(crate) requested_faults: Vec<(SimTime, Operation)>,
+    /// Whether a command from there has failed since the timeline started.
+    pub(crate) has_failed_request: bool,
     /// Set when the run is finished.
     pub(crate) contents: Option<Contents>,
     /// The timeline has left the command paused or dead, so it has no exit status.
@@ -153,6 +155,7 @@ impl RealClients {
             refusal: None,
             last_refusal: None,
             requested_faults: Vec::new(),
+            has_failed_request: false,
             contents: None,
             is_command_down: false,
             tracks: std::array::from_fn(track),

@@ -178,6 +178,14 @@ fn a_requested_fault_must_reach_the_application() {
 }
 
 #[test]
+fn a_test_whose_only_fault_is_mistyped_proves_nothing() {
+    let served = Served::start("", "");
+    produce(&served.bootstrap);
+    assert_eq!(served.command("broker kill 9").0, 400);
+    assert!(served.doubts("a fault reaches the application"));
+}
+
+#[test]
 fn a_wait_that_times_out_has_a_reason() {
     let served = Served::start("", "");
     assert_eq!(served.command("link delay 1 2 1ms --for 5m").0, 200);

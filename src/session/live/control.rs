@@ -15,11 +15,16 @@ impl Session {
         self.take_refusal();
         let known = self.command_log().schedule().len();
         let output = self.run_input(text);
-        if let Some(refusal) = self.take_refusal() {
-            return Err(Problem::rejected(CommandProblem::on_line(refusal, text)));
+        let result = if let Some(refusal) = self.take_refusal() {
+            Err(Problem::rejected(CommandProblem::on_line(refusal, text)))
+        } else {
+            self.note_requested_faults(known);
+            output
+        };
+        if let (Some(real), Some(_)) = (&mut self.real_clients, self.simulation.timeline_start()) {
+            real.has_failed_request |= result.is_err();
         }
-        self.note_requested_faults(known);
-        output
+        result
     }
 
     /// Finishes this instant, and returns the engine's latest refusal since the last call.

@@ -80,7 +80,8 @@ impl Session {
         let (simulation, real) = (&self.simulation, self.real_clients()?);
         let usage = &real.usage;
         let reach = Reach { simulation, usage };
-        if self.faults().next().is_none() && real.requested_faults.is_empty() {
+        let has_request = real.has_failed_request || !real.requested_faults.is_empty();
+        if self.faults().next().is_none() && !has_request {
             return None;
         }
         let mut has_hit = real.requested_faults.iter().any(|(at, operation)| {
