@@ -219,6 +219,16 @@ impl Loaded {
         Ok(self)
     }
 
+    /// Makes the `no` lists of a served scenario count only the real clients' records.
+    pub(crate) fn judging_only_real_clients(mut self) -> Self {
+        let real = self.setup.external;
+        let specs = (self.served.iter_mut()).flat_map(|served| &mut Arc::make_mut(served).specs);
+        specs
+            .filter(|spec| !spec.forbidden.is_empty())
+            .for_each(|spec| spec.only = real);
+        self
+    }
+
     fn find_producer(&self, name: &str) -> Result<ProducerIndex, String> {
         let (all, services) = (self.config.first_producers(), self.setup.focus.services());
         let own = all.iter().position(|it| it.name == name);

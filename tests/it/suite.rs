@@ -226,6 +226,25 @@ fn a_team_adds_a_fault_and_its_cluster() {
 }
 
 #[test]
+fn a_fault_does_not_blame_the_application_for_a_simulated_producer() {
+    let sandbox = Sandbox::empty();
+    sandbox.write(
+        "busy.toml",
+        "[scenario]\ntitle = 'Busy'\nduration = '9s'\n[cluster]\nbrokers = 1\n\
+         [[topic]]\nname = 'orders'\npartitions = 2\n[[topic]]\nname = 'logs'\npartitions = 1\n\
+         [[producer]]\nname = 'noise'\nload = [{ topic = 'logs', rate = 20 }]",
+    );
+    sandbox.write(
+        "both.toml",
+        "[[timeline]]\nat = '0s'\ndo = 'inject INVALID_RECORD --partition logs-0'\n\
+         [[timeline]]\nat = '0s'\ndo = 'link reset real-app *'\n[[expect]]\nno = ['unwritten']",
+    );
+    let options = "busy.toml --fault both.toml --only both --allow duplicates";
+    let (code, report) = suite(&sandbox, options, careless(-1));
+    assert_eq!(code, 0, "{report}");
+}
+
+#[test]
 fn a_command_that_cannot_be_tested_runs_no_fault() {
     let sandbox = Sandbox::empty();
     for (command, code, reason) in [

@@ -321,7 +321,10 @@ impl Checked<'_> {
         if self.pool().is_stopped() {
             return Err(Exit::Interrupted);
         }
-        result
+        result?;
+        // The pool drops the result of a worker that panics.
+        assert_eq!(table.faults().count(), jobs.len(), "a run has no result");
+        Ok(())
     }
 
     /// Stops after a run that shows that the application cannot be tested.

@@ -280,7 +280,7 @@ impl Table {
         self.bar.suspend(work)
     }
 
-    fn faults(&self) -> impl Iterator<Item = &Row> {
+    pub(super) fn faults(&self) -> impl Iterator<Item = &Row> {
         self.rows.values().skip(1)
     }
 

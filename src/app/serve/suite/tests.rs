@@ -215,11 +215,14 @@ fn a_run_that_proves_nothing_is_inconclusive() {
 
 #[test]
 fn healthy_runs_must_end_write_and_state_their_total() {
-    let (mut hung, mut renamed) = (run(0..30), run(0..0));
+    let silent = || Observed {
+        ending: exited(0),
+        ..Observed::default()
+    };
+    let (mut hung, mut renamed) = (run(0..30), silent());
     hung.ending = Ending::Hung(Duration::from_secs(1));
     write(&mut renamed, "orders-7f3a", 0..30);
-    renamed.topics.remove("orders");
-    for other in [hung, run(0..0), stating(run(0..30), 29), renamed] {
+    for other in [hung, silent(), stating(run(0..30), 29), renamed] {
         let runs = [run(0..30), other];
         assert_eq!(healthy::judge(&runs, &[]).0.verdict, Verdict::Inconclusive);
     }

@@ -114,7 +114,10 @@ impl Trials<'_> {
         source: &Source,
         trigger: Option<Trigger>,
     ) -> Result<(Session, Server, Running), Exit> {
-        let scenario = self.server.load(source, self.overrides, true)?;
+        let scenario = self
+            .server
+            .load(source, self.overrides, true)?
+            .judging_only_real_clients();
         let (mut session, mut server) = self.server.bind(scenario, &self.listen)?;
         server.observe(&mut session, trigger);
         let unreadable =
@@ -214,7 +217,10 @@ impl Trials<'_> {
         let (traffic, miss) = (server.take_traffic(), session.missed_faults());
         let notes = server.take_notes().iter().filter(|note| note.is_problem);
         let real = session.real_clients().expect("a served run");
-        let missed = "it did not affect anything that the application used";
+        let missed = (miss == Some(Miss::All))
+            .then(|| "it did not affect anything that the application used".to_owned());
+        let unplayable = session.not_applicable().into_iter().next();
+        let unplayable = unplayable.map(|part| format!("`{part}` needs a simulated client"));
         Ok(Observed {
             ending,
             elapsed,
@@ -223,8 +229,7 @@ impl Trials<'_> {
             traffic,
             contents: real.contents.clone().unwrap_or_default(),
             expectations: Report::of(&session).expectations,
-            miss: (real.refusal.clone())
-                .or_else(|| (miss == Some(Miss::All)).then(|| missed.to_owned())),
+            miss: (real.refusal.clone()).or(unplayable).or(missed),
             late_step: match miss {
                 Some(Miss::Late(at)) => Some(at),
                 _ => None,

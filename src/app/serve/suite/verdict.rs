@@ -283,7 +283,7 @@ fn doubt(run: &Observed, difference: &Difference, is_reported: bool) -> Option<S
         .or(absent_gap.filter(|_| difference.is_partial && !is_reported));
     let undecided = run.expectations.iter().find(|it| it.held.is_none());
     if let Some(miss) = &run.miss {
-        Some(format!("the fault had no effect: {}", escaped(miss)))
+        Some(format!("the fault was not tested: {}", escaped(miss)))
     } else if let Some(gap) = gap {
         Some(format!("the records cannot be compared, because {gap}"))
     } else if run.topics.values().any(|topic| topic.tally.late > 0) {
