@@ -103,7 +103,7 @@ OTHERS = {
 def pytest_example(_: Path) -> list[str]:
     """The fixture starts the kdrill that it finds on the PATH."""
     options = ["-q", "-p", "no:cacheprovider"]
-    return [python()[0], "-B", "-m", "pytest", *options, str(EXAMPLES / "pytest")]
+    return [python()[0], "-B", "-m", "pytest", *options, str(EXAMPLES / "python")]
 
 
 def junit_example(kdrill: Path) -> list[str]:

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Check the verdicts of `kdrill serve --suite` on applications with known bugs.
 
-    conformance/suite/run.py target/release/kdrill
-    conformance/suite/run.py target/release/kdrill --only go-audit --version bug
+    conformance/suite/verdicts.py target/release/kdrill
+    conformance/suite/verdicts.py target/release/kdrill --only go-audit --version bug
 
 A buggy version passes if one of its expected faults fails with an expected cause.
 A fixed version passes if it survives the whole suite. Needs Maven, a JDK and Go.
