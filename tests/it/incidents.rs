@@ -157,13 +157,13 @@ fn only_the_solution_wins_in_practice_mode() {
 }
 
 #[test]
-#[ignore = "more seeds; .ci/run runs it"]
+#[ignore = "more seeds; .ci/extended runs it"]
 fn only_the_solution_wins_in_operator_mode_with_more_seeds() {
     check_table(Way::Operator, more_seeds);
 }
 
 #[test]
-#[ignore = "more seeds; .ci/run runs it"]
+#[ignore = "more seeds; .ci/extended runs it"]
 fn only_the_solution_wins_in_practice_mode_with_more_seeds() {
     check_table(Way::ReleasedLoader, more_seeds);
 }

@@ -157,7 +157,7 @@ fn each_incident_applies_to_one_of_three_clusters_or_says_why_not() {
 }
 
 #[test]
-#[ignore = "a large grid; .ci/run runs it"]
+#[ignore = "a large grid; .ci/extended runs it"]
 fn each_incident_applies_to_the_other_two_clusters_or_says_why_not() {
     check_a_transactional_producer(&[2, 3]);
     check_librdkafka(&[1, 2]);

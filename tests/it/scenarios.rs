@@ -104,7 +104,7 @@ fn every_scenario_meets_its_expectations_and_matches_its_snapshot() {
 }
 
 #[test]
-#[ignore = "a second seed; .ci/run runs it"]
+#[ignore = "a second seed; .ci/extended runs it"]
 fn every_scenario_meets_its_expectations_with_a_second_seed() {
     let overrides = Overrides {
         seed: Some(SECOND_SEED),

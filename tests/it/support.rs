@@ -157,7 +157,7 @@ pub fn why_warnings(session: &Session) -> String {
     links.collect::<Vec<_>>().join("\n")
 }
 
-/// For a slow property: all of `count` cases if `KDRILL_ALL_CASES` is set, as in CI, or a quarter.
+/// For a slow property: all of `count` cases if `KDRILL_ALL_CASES` is set, or a quarter.
 pub fn cases(count: u32) -> proptest::test_runner::Config {
     let is_all = std::env::var_os("KDRILL_ALL_CASES").is_some();
     proptest::test_runner::Config::with_cases(if is_all { count } else { count / 4 })

@@ -49,7 +49,7 @@ fn every_series_of_an_incident_exists_in_every_profile() {
 }
 
 #[test]
-#[ignore = "80 plays; .ci/run runs it"]
+#[ignore = "80 plays; .ci/extended runs it"]
 fn every_incident_pages_alike_and_is_won_in_every_profile() {
     for incident in incidents() {
         let pages = PROFILES.map(|profile| {

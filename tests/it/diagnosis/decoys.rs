@@ -109,7 +109,7 @@ fn a_sample_of_diagnoses_names_the_harmful_fault() {
 
 /// At a true rate of 95%, more than 19 misses in 200 have a probability of 0.3%.
 #[test]
-#[ignore = "about 1,400 runs; .ci/run runs it"]
+#[ignore = "about 1,400 runs; .ci/extended runs it"]
 fn a_large_sample_of_diagnoses_names_the_harmful_fault() {
     let misses = misses(200);
     assert!(misses.len() <= 19, "{}", misses.join("\n\n"));

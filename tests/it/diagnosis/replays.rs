@@ -396,7 +396,7 @@ fn a_sample_of_library_reports_opens_with_an_answer_and_its_fixes_work() {
 }
 
 #[test]
-#[ignore = "the whole library with its replays; .ci/run runs it"]
+#[ignore = "the whole library with its replays; .ci/extended runs it"]
 fn every_library_report_opens_with_an_answer_and_its_fixes_work() {
     let sandbox = Sandbox::of("replays");
     for name in kdrill::scenario::library::names() {
@@ -465,7 +465,7 @@ fn a_sample_of_chains_names_a_real_cause_among_three_faults() {
 
 /// 98% of 500 runs leaves 10 misses.
 #[test]
-#[ignore = "500 runs with their replays; .ci/run runs it"]
+#[ignore = "500 runs with their replays; .ci/extended runs it"]
 fn the_largest_chain_names_a_real_cause_in_490_of_500_runs() {
     let misses = misses(500);
     println!("misses: {misses:?}");

@@ -150,7 +150,7 @@ fn check(name: &str, variant: u64) -> String {
     playbook.cause.clone() + &solution.collect::<String>()
 }
 
-/// Checks every fourth incident: five variants of each if `KDRILL_ALL_CASES` is set, as in CI, and
+/// Checks every fourth incident: five variants of each if `KDRILL_ALL_CASES` is set, and
 /// otherwise one variant of the first.
 fn check_quarter(skip: usize) {
     let mut incidents = library::incidents().iter().skip(skip).step_by(4);
