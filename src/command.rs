@@ -21,7 +21,7 @@ pub(crate) mod prompt;
 mod reference;
 pub(crate) mod render;
 mod reply;
-mod roles;
+pub(crate) mod roles;
 pub mod screen;
 mod setting;
 #[cfg(test)]

@@ -140,6 +140,20 @@ impl Secrets {
         self.learn(value, Syntax::Data)
     }
 
+    /// [`Secrets::learn_variable`] for the environment of a real process, where a long value of a
+    /// variable such as `STRIPE_KEY` is a credential rather than a record key.
+    pub(crate) fn learn_inherited(&mut self, name: &str, value: &str) -> Result<(), TooMany> {
+        const KEY_BYTES_MIN: usize = 12;
+        match name {
+            // Directories, not passwords.
+            "PWD" | "OLDPWD" => Ok(()),
+            _ if name.ends_with("_KEY") && value.len() >= KEY_BYTES_MIN => {
+                self.learn_variable("secret", value)
+            }
+            _ => self.learn_variable(name, value),
+        }
+    }
+
     /// Learns the credentials in an expanded command, and those of its `variables` that are a part
     /// of one, as in `password=${BASE}2`.
     pub(crate) fn learn_expanded(

@@ -27,6 +27,7 @@ use crate::scenario::served::{ADDED_PRODUCER, with_added_producer};
 use crate::scenario::{Clients, Loaded, Overrides, Source, select};
 use crate::session::replay::Budget;
 use crate::session::{Memory, Session};
+use crate::sim::command::ProducerFault;
 use crate::wire::{Listen, Server};
 
 use application::{Application, Termination};
@@ -160,6 +161,15 @@ impl ServerOptions {
     }
 }
 
+const fn note_of(fault: ProducerFault) -> &'static str {
+    match fault {
+        ProducerFault::Pause => "note: the timeline pauses the command",
+        ProducerFault::Resume => "note: the timeline resumes the command",
+        ProducerFault::Crash => "note: the timeline kills the command, and the run goes on",
+        ProducerFault::Restart => "note: the timeline restarts the command",
+    }
+}
+
 fn render_report(report: Report, session: &Session, format: Format) -> String {
     let outcomes = [Outcome::Ran(Box::new(report))];
     render_detailed(&outcomes, &[Details::of(session, Budget::NONE)], format)
@@ -284,6 +294,7 @@ impl Headless<'_> {
                     return Ok(Some(status));
                 }
                 for fault in session.live().take_process_faults() {
+                    print_error(note_of(fault));
                     application.apply(fault)?;
                 }
             }

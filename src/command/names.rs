@@ -122,7 +122,7 @@ impl Names {
         }
     }
 
-    pub(crate) fn add_transactional_ids<'a>(&mut self, ids: impl IntoIterator<Item = &'a str>) {
+    pub(super) fn add_transactional_ids<'a>(&mut self, ids: impl IntoIterator<Item = &'a str>) {
         for id in ids {
             let known = &mut self.transactional_ids;
             if let Err(index) = known.binary_search_by(|other| other.as_str().cmp(id)) {
@@ -367,9 +367,18 @@ impl Names {
         Some((producer.client, &producer.given))
     }
 
+    /// Takes real clients' transactional ids, instead of the one that is named after their producer.
+    pub(crate) fn follow_real_ids(&mut self, simulation: &Simulation) {
+        if let Some(real) = simulation.external_producer() {
+            let name = &self.producers[real.index()].name;
+            self.transactional_ids.retain(|id| id != name);
+        }
+        self.add_transactional_ids(simulation.real_transactional_ids());
+    }
+
     /// Takes the producers' current properties, and real clients' transactional ids, from a run.
     pub(crate) fn follow_clients(&mut self, simulation: &Simulation) {
-        self.add_transactional_ids(simulation.real_transactional_ids());
+        self.follow_real_ids(simulation);
         for (index, producer) in (0..).map(ProducerIndex).zip(&mut self.producers) {
             simulation
                 .client_properties(index)

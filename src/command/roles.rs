@@ -17,7 +17,8 @@ pub(super) const FOLLOWERS: &str = "followers:";
 pub(super) const COORDINATOR: &str = "coordinator:";
 pub(super) const TXN_COORDINATOR: &str = "txn-coordinator:";
 
-enum Role<'a> {
+#[derive(PartialEq, Eq)]
+pub(crate) enum Role<'a> {
     Leader(&'a str),
     Followers(&'a str),
     /// Of a consumer group, or else of a transactional id.
@@ -33,6 +34,11 @@ impl<'a> Role<'a> {
             .or(after(COORDINATOR).map(Self::Coordinator))
             .or(after(TXN_COORDINATOR).map(Self::TransactionCoordinator))
     }
+}
+
+/// The roles in a command that has not been parsed, also as the value of a flag.
+pub(crate) fn in_command(line: &str) -> impl Iterator<Item = Role<'_>> {
+    (line.split([' ', '\t', '=', '\'', '"'])).filter_map(Role::parse)
 }
 
 pub(super) fn is_role(word: &str) -> bool {

@@ -10,7 +10,7 @@ use crate::text::pattern::pattern;
 /// The entry with the most different keywords in `text`, if that is short and about Kafka. Of two
 /// with as many, a wrapper loses, and then the later one.
 pub(super) fn finding(text: &str) -> Option<Finding> {
-    let is_about_kafka = scan::is_about_kafka(text) || search::is_about_kafka(text, &[]);
+    let is_about_kafka = scan::is_kafka_line(text) || search::is_about_kafka(text, &[]);
     (is_about_kafka && scan::is_excerpt(text)).then_some(())?;
     // Routine log lines and settings describe no problem.
     let said = pattern!(r".*\b(?:INFO|DEBUG|TRACE)\b.*|\S+=\S+").replace_all(text, "");

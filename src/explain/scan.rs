@@ -188,7 +188,7 @@ fn hits_in(text: &str, is_all_kafka: bool) -> Vec<Hit> {
                 let bytes = start..phrase.end(bytes, start)?;
                 let counts = !phrase.is_generic
                     || is_all_kafka
-                    || *is_kafka.get_or_insert_with(|| is_about_kafka(entry));
+                    || *is_kafka.get_or_insert_with(|| is_kafka_line(entry));
                 counts.then_some(Hit {
                     error: phrase.error,
                     bytes,
@@ -213,7 +213,7 @@ pub(super) fn is_excerpt(text: &str) -> bool {
 }
 
 /// Whether a line is from a Kafka client or broker, and not about another system that it uses.
-pub(super) fn is_about_kafka(line: &str) -> bool {
+pub(super) fn is_kafka_line(line: &str) -> bool {
     has_kafka_mark(line) && !search::names_other_system(line)
 }
 

@@ -90,6 +90,11 @@ impl Usage {
     }
 }
 
+/// The number of sorted checksums that equal their predecessor.
+pub(crate) fn repeats(records: &[u64]) -> u64 {
+    records.windows(2).filter(|pair| pair[0] == pair[1]).count() as u64
+}
+
 /// The records of real clients, compared by topic, key and value.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Contents {

@@ -302,7 +302,11 @@ fn real_records(text: &mut String, real: &RealClients) {
     );
     record_line(text, "duplicated", real.records_duplicated);
     record_line(text, "reordered", real.records_reordered);
-    record_line(text, "aborted", real.records_aborted);
+    record_line(
+        text,
+        "aborted by client or coordinator",
+        real.records_aborted,
+    );
     for (what, count) in [
         ("received but never written", real.records_unwritten),
         ("left in an open transaction", real.records_left_open),

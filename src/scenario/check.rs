@@ -75,8 +75,12 @@ fn open_with_suggestions(source: &Source) -> Result<Loaded, Problems> {
 fn one(file: PathBuf, paint: Paint, checked: &mut Checked) {
     let shown = escaped(&file.display().to_string());
     let source = Source::Path(file);
+    let mut is_fault = false;
     let opened = open_with_suggestions(&source).or_else(|problems| {
-        served::open_if_for_serve(&source, &Overrides::default()).unwrap_or(Err(problems))
+        let fault = served::open_if_fault(&source);
+        is_fault = fault.is_some();
+        let served = fault.or_else(|| served::open_if_for_serve(&source, &Overrides::default()));
+        served.unwrap_or(Err(problems))
     });
     match opened {
         Ok(scenario) => {
@@ -84,7 +88,11 @@ fn one(file: PathBuf, paint: Paint, checked: &mut Checked) {
                 checked.text.push_str(&note.rendered);
                 checked.text.push_str("\n\n");
             }
-            if scenario.served.is_some() {
+            if is_fault {
+                let note = "note: this file has no [cluster], so it was checked as a fault for \
+                            `kdrill serve --suite --fault`\n";
+                checked.text.push_str(note);
+            } else if scenario.served.is_some() {
                 let note = "note: this scenario is for real clients; only `kdrill serve` runs it\n";
                 checked.text.push_str(note);
             }

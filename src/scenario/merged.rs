@@ -109,6 +109,16 @@ pub(crate) fn checked_document(source: &Source) -> Result<Table, Problems> {
     findings.finish(&Arc::new(sources)).map(|_notes| table)
 }
 
+/// Tables are merged key by key; any other value of `upper` replaces that of `lower`.
+pub(super) fn overlay(lower: &mut Table, upper: Table) {
+    for (key, value) in upper {
+        match (lower.get_mut(&key), value) {
+            (Some(Value::Table(lower)), Value::Table(upper)) => overlay(lower, upper),
+            (_, value) => drop(lower.insert(key, value)),
+        }
+    }
+}
+
 fn plain_table(table: &tree::Table) -> Table {
     let entries = table.entries.iter();
     let entries = entries.map(|it| (it.key.clone(), plain(&it.node.value)));

@@ -1,6 +1,7 @@
 //! Adapts a scenario for `kdrill serve`, where real Kafka clients replace one simulated producer,
 //! and selects the expectations that can still be checked.
 
+pub(crate) mod fault;
 pub(crate) mod placeholders;
 
 use std::sync::Arc;
@@ -39,8 +40,7 @@ pub(super) fn open_if_for_serve(
     source: &Source,
     overrides: &Overrides,
 ) -> Option<Result<Loaded, Problems>> {
-    // A pipe cannot be read again.
-    if matches!(source, Source::Path(path) if !path.is_file() || path.starts_with("/dev")) {
+    if is_pipe(source) {
         return None;
     }
     let open = |overrides| open_for(Clients::Real, source.clone(), overrides);
@@ -58,6 +58,21 @@ pub(super) fn open_if_for_serve(
         },
     };
     loaded.served(&producer, false).ok().map(Ok)
+}
+
+/// Loads a file as `kdrill serve --suite --fault` does, if it is a fault.
+pub(super) fn open_if_fault(source: &Source) -> Option<Result<Loaded, Problems>> {
+    let example = match source {
+        Source::Path(path) if !is_pipe(source) => fault::example_of(path)?,
+        _ => return None,
+    };
+    let overrides = with_added_producer(&Overrides::default());
+    Some(open_for(Clients::Real, example, &overrides))
+}
+
+/// A pipe cannot be read again.
+fn is_pipe(source: &Source) -> bool {
+    matches!(source, Source::Path(path) if !path.is_file() || path.starts_with("/dev"))
 }
 
 /// Adds a hint to the errors of a scenario that only `kdrill serve` can run.

@@ -67,7 +67,7 @@ impl Session {
 
     /// Lets commands name the transactional ids of real clients.
     pub(super) fn follow_real_names(&mut self) {
-        (self.names).add_transactional_ids(self.simulation.real_transactional_ids());
+        self.names.follow_real_ids(&self.simulation);
     }
 
     pub(super) fn sample_real_clients(&mut self) {

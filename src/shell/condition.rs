@@ -61,7 +61,7 @@ impl Machine<'_> {
     fn tested_file(&mut self, path: &str) -> Result<Option<String>, Stop> {
         let text = self.stored(path)?;
         if text.is_none() {
-            self.state.caveats.untested = Some(super::files::no_such_file(path));
+            self.state.caveats.untested = Some(self.no_such_file(path));
         }
         Ok(text)
     }

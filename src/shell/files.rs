@@ -45,16 +45,19 @@ pub(super) fn check_writable(path: &str) -> Result<(), Stop> {
     Ok(())
 }
 
-/// The error for a missing file. It is `Unsupported`, because a real host may have the file.
-pub(super) fn no_such_file(path: &str) -> Problem {
-    let text = format!(
-        "{path}: no such file\nonly files written in this run, and those in the folder of the \
-         scenario or runbook, can be read"
-    );
-    problem(&text).of_kind(Kind::Unsupported)
-}
-
 impl Machine<'_> {
+    /// The error for a missing file. It is `Unsupported`, because a real host may have the file.
+    pub(super) fn no_such_file(&self, path: &str) -> Problem {
+        let others = if self.state.folders.is_empty() {
+            ""
+        } else {
+            ", and those in the folder of the scenario or runbook,"
+        };
+        let text =
+            format!("{path}: no such file\nonly files written in this run{others} can be read");
+        problem(&text).of_kind(Kind::Unsupported)
+    }
+
     /// Keeps a file for the rest of the run, in memory.
     pub(super) fn write_file(&mut self, path: &str, text: &str, appends: bool) -> Result<(), Stop> {
         expand::check_set(&[path])?;
@@ -116,7 +119,7 @@ impl Machine<'_> {
             self.note(&format!("note: reading `{name}` in place of `{path}`"));
             return Ok(text);
         }
-        Err(Stop::Failed(no_such_file(path)))
+        Err(Stop::Failed(self.no_such_file(path)))
     }
 
     /// The text of a written or real file, if there is one.

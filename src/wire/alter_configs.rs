@@ -7,6 +7,7 @@ use kafka_protocol::messages::{
     IncrementalAlterConfigsResponse, alter_configs_response, incremental_alter_configs_response,
 };
 
+use super::Note;
 use super::admin::{Refusal, check_controller, refusal, status};
 use super::configs::Resource;
 use super::context::{Context, Plan, repeated};
@@ -112,6 +113,25 @@ fn alteration<'a>(
     }
 }
 
+/// Runs the command. It changes which records a topic accepts, but not whether the cleaner runs.
+fn apply(context: &mut Context<'_>, command: Command) {
+    let topic = match command {
+        Command::SetTopic { topic, .. } => Some(topic),
+        _ => None,
+    };
+    let is_compacted = |context: &Context<'_>| Some(context.simulation().is_compacted(topic?));
+    let before = is_compacted(context);
+    context.session.apply_live(command);
+    if let Some(topic) = topic.filter(|_| is_compacted(context) != before) {
+        let text = format!(
+            "a client changed cleanup.policy of {}, which does not start or stop compaction here",
+            &*context.topic_name(topic).0
+        );
+        let is_problem = false;
+        context.shared.note(Note { text, is_problem });
+    }
+}
+
 pub(super) fn incremental(
     _: &mut Context<'_>,
     request: IncrementalAlterConfigsRequest,
@@ -128,7 +148,7 @@ pub(super) fn incremental(
                 .with_resource_name(wanted.resource_name);
             (result.error_code, result.error_message) = status(&command);
             if let (Ok(command), false) = (command, request.validate_only) {
-                context.session.apply_live(command);
+                apply(context, command);
             }
             result
         });
@@ -157,7 +177,7 @@ pub(super) fn replace(
                 .with_resource_name(wanted.resource_name);
             (result.error_code, result.error_message) = status(&command);
             if let (Ok(command), false) = (command, request.validate_only) {
-                context.session.apply_live(command);
+                apply(context, command);
             }
             result
         });

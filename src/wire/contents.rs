@@ -13,7 +13,7 @@ use super::store::Store;
 use crate::compact::{Sort, SortedMap};
 use crate::insight::interval::IntervalSet;
 use crate::insight::names;
-use crate::insight::real_clients::{Contents, Count};
+use crate::insight::real_clients::{Contents, Count, repeats};
 use crate::kafka::error::ErrorCode;
 use crate::session::Session;
 use crate::sim::ids::{PartitionIndex, ProducerIndex, TopicIndex};
@@ -101,7 +101,7 @@ impl Census {
         }
         let added = &mut self.readable[first..];
         added.stable_sort();
-        self.repeats += added.windows(2).filter(|it| it[0] == it[1]).count() as u64;
+        self.repeats += repeats(added);
     }
 
     fn add_log(

@@ -14,6 +14,7 @@ use super::store::Store;
 use super::traffic::Traffic;
 use crate::command::tools::topics::create::flaw;
 use crate::kafka::error::ErrorCode;
+use crate::kafka::transaction::TransactionVersion;
 use crate::session::Session;
 use crate::sim::Simulation;
 use crate::sim::external::{ExternalRequest, Request};
@@ -212,6 +213,14 @@ impl<'a> Context<'a> {
         if let Some(real) = self.session.real_clients_mut() {
             real.usage.note_record(now);
         }
+    }
+
+    /// The request's transaction version. `first_of_two` is its API's first version that can use 2.
+    pub(super) fn transaction_version(&self, first_of_two: i16) -> TransactionVersion {
+        if self.version < first_of_two {
+            return TransactionVersion::One;
+        }
+        self.simulation().config().transactions.version
     }
 
     pub(super) fn broker_id(&self, broker: BrokerIndex) -> BrokerId {

@@ -16,7 +16,6 @@ use super::traffic::Arrival;
 use super::validation::{Invalid, Validator};
 use crate::kafka::error::ErrorCode;
 use crate::kafka::settings::TimestampType;
-use crate::kafka::transaction::TransactionVersion;
 use crate::sim::external::{ExternalRequest, KnownErrors, Part, Request, TxnAsk};
 use crate::sim::ids::PartitionIndex;
 use crate::sim::time::SimSpan;
@@ -97,6 +96,7 @@ pub(super) fn produce(context: &mut Context<'_>, request: ProduceRequest) -> Pla
     let id = request.transactional_id.filter(|_| is_transactional);
     context.session.note_produce(new_records);
     context.note_records();
+    let version = context.transaction_version(TRANSACTIONS_V2);
     let external = ExternalRequest::Produce {
         acks: i8::try_from(request.acks).unwrap_or(i8::MAX),
         timeout_ms: unsigned(request.timeout_ms),
@@ -106,18 +106,11 @@ pub(super) fn produce(context: &mut Context<'_>, request: ProduceRequest) -> Pla
             KNOWS_ABORTABLE.. => KnownErrors::TransactionAbortable,
             _ => KnownErrors::InvalidProducerEpoch,
         },
-        transaction: id.map(|it| TxnAsk::Produce(it.as_str().into(), version(context))),
+        transaction: id.map(|it| TxnAsk::Produce(it.as_str().into(), version)),
     };
     Plan::new(external, move |context, done| {
         respond(context, &done, topics, &fingerprints)
     })
-}
-
-fn version(context: &Context<'_>) -> TransactionVersion {
-    match context.version {
-        TRANSACTIONS_V2.. => context.simulation().config().transactions.version,
-        _ => TransactionVersion::One,
-    }
 }
 
 /// Records a batch, and starts the suite's fault if it is due.

@@ -19,7 +19,7 @@ use super::context::{Code, Context, Plan, code, unsigned};
 use super::groups::identity;
 use super::offsets::commit_of;
 use crate::kafka::error::ErrorCode;
-use crate::kafka::transaction::{TransactionResult, TransactionVersion};
+use crate::kafka::transaction::TransactionResult;
 use crate::sim::external::{
     CoordinatorKey, Details, ExternalRequest, KnownErrors, Owner, Request, TxnAnswer, TxnAsk,
 };
@@ -63,13 +63,6 @@ fn owner(id: &str, producer_id: ProducerId, epoch: i16) -> Owner {
     Owner {
         transactional_id: id.into(),
         producer: (producer_id.0, epoch),
-    }
-}
-
-fn transaction_version(context: &Context<'_>) -> TransactionVersion {
-    match context.version {
-        TRANSACTIONS_V2.. => context.simulation().config().transactions.version,
-        _ => TransactionVersion::One,
     }
 }
 
@@ -195,7 +188,7 @@ pub(super) fn end(context: &mut Context<'_>, request: EndTxnRequest) -> Plan<End
         } else {
             TransactionResult::Abort
         },
-        version: transaction_version(context),
+        version: context.transaction_version(TRANSACTIONS_V2),
     };
     Plan::new(transactional(context, ask, 2, 4), |context, done| {
         context.note_records();
@@ -239,7 +232,7 @@ pub(super) fn commit_offsets(
             offsets: (commits.iter())
                 .map(|(index, commit)| (index.name(), commit.offset))
                 .collect(),
-            version: transaction_version(context),
+            version: context.transaction_version(TRANSACTIONS_V2),
         };
         let member = identity(group, &request.member_id, request.generation_id);
         let is_member = request.generation_id >= 0 || !request.member_id.is_empty();

@@ -9,8 +9,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::processes::{self, FINDS_DESCENDANTS, Signal};
 use crate::app::refuse;
+use crate::os::Exit;
 use crate::os::progress::{interrupt_flag, termination_flag};
-use crate::os::{Exit, print_error};
 use crate::secrets::masked;
 use crate::sim::command::ProducerFault;
 use crate::text::strings::escaped;
@@ -96,15 +96,6 @@ impl Application {
     }
 
     pub(super) fn apply(&mut self, fault: ProducerFault) -> Result<(), Exit> {
-        let note = match fault {
-            ProducerFault::Pause => "note: the timeline pauses the command",
-            ProducerFault::Resume => "note: the timeline resumes the command",
-            ProducerFault::Crash => "note: the timeline kills the command, and the run goes on",
-            ProducerFault::Restart => "note: the timeline restarts the command",
-        };
-        if self.isolated.is_none() {
-            print_error(note);
-        }
         match fault {
             ProducerFault::Pause => self.signal(Signal::Stop),
             ProducerFault::Resume => self.signal(Signal::Continue),

@@ -35,10 +35,12 @@ const WAITING_MAX: usize = 16;
 
 /// Listens until it is dropped.
 pub(super) struct Control {
-    /// This and `waiting` are dropped before `http`, which joins the threads that wait for them.
+    /// This and the next two are dropped before `http`, which joins the threads that wait for them.
     requests: Receiver<(Action, Sender<Response>)>,
     /// The requests that wait for the cluster to settle, with their deadlines.
     waiting: Vec<(SimTime, Sender<Response>)>,
+    /// The response to a `forceTerminateTransaction`, which returns only when it has an epoch.
+    held: Option<(Response, Sender<Response>)>,
     http: http::Server,
     token: String,
 }
@@ -77,6 +79,7 @@ impl Control {
         Ok(Self {
             requests,
             waiting: Vec::new(),
+            held: None,
             http: http::Server::start((Ipv4Addr::LOCALHOST, 0).into(), Arc::new(handler))?,
             token,
         })
@@ -98,7 +101,16 @@ impl Control {
     pub(super) fn step(&mut self, session: &mut Session, server: &mut Server) {
         if let Ok((action, reply)) = self.requests.try_recv() {
             let response = match action {
-                Action::Command(text) => Some(run_command(session, &text)),
+                Action::Command(text) => {
+                    let was_terminating = is_terminating(session);
+                    let response = run_command(session, &text);
+                    if is_terminating(session) && !was_terminating {
+                        self.held = Some((response, reply.clone()));
+                        None
+                    } else {
+                        Some(response)
+                    }
+                }
                 Action::StartTimeline { after_records } => Some(start(session, after_records)),
                 Action::Report => Some(report_so_far(session, server)),
                 Action::Settle { .. } if self.waiting.len() >= WAITING_MAX => Some(Response::text(
@@ -118,6 +130,9 @@ impl Control {
     }
 
     fn end_waits(&mut self, session: &Session) {
+        if let Some((response, reply)) = self.held.take_if(|_| !is_terminating(session)) {
+            let _sent = reply.send(response);
+        }
         if self.waiting.is_empty() {
             return;
         }
@@ -142,6 +157,10 @@ fn random_token() -> io::Result<String> {
 
 fn is_token(text: &str) -> bool {
     text.len() >= TOKEN_CHARS_MIN && text.bytes().all(|byte| byte.is_ascii_graphic())
+}
+
+fn is_terminating(session: &Session) -> bool {
+    session.simulation().terminating_id().is_some()
 }
 
 fn run_command(session: &mut Session, text: &str) -> Response {

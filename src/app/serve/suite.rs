@@ -5,7 +5,6 @@
 
 mod aim;
 mod baseline;
-mod fault;
 mod finding;
 mod healthy;
 mod output;
@@ -29,6 +28,7 @@ use crate::app::{catalog, refuse, unwritten};
 use crate::command::units;
 use crate::os::{Exit, open_output, print_error};
 use crate::report::Format;
+use crate::scenario::served::fault::{self, Cluster, Fault};
 use crate::scenario::served::placeholders;
 use crate::scenario::{Overrides, Source, select};
 use crate::secrets::{Secrets, Syntax};
@@ -36,11 +36,10 @@ use crate::session::Session;
 use crate::sim::time::SimSpan;
 use crate::text::strings::{escaped, listed};
 use crate::wire::ServeFrame;
-use crate::wire::traffic::Trigger;
+use crate::wire::traffic::{Trigger, Victims};
 
 use aim::Aim;
 use baseline::Baseline;
-use fault::{Cluster, Fault};
 use report::{Row, Table};
 use trial::{Observed, Trials};
 use verdict::{Allowed, Judgement, Verdict};
@@ -50,8 +49,6 @@ const HEALTHY_RUNS: usize = 2;
 const HEALTHY_LIMIT: Duration = Duration::from_secs(120);
 /// Added to a fault's time limit, for session timeouts of 45 s and transaction timeouts of 60 s.
 const RECOVERY_LIMIT: Duration = Duration::from_secs(90);
-/// A shorter value of a variable such as `STRIPE_KEY` is taken for a record key.
-const KEY_BYTES_MIN: usize = 12;
 
 #[derive(Clone, Debug, Args)]
 #[command(next_help_heading = "Suite")]
@@ -118,6 +115,8 @@ struct Job<'a> {
     aim: Result<Aim, String>,
     /// Whether other jobs have the same fault.
     is_one_of_several: bool,
+    /// Whether the command that repeats the run needs `--topic`.
+    needs_topic: bool,
     limit: Duration,
 }
 
@@ -190,7 +189,7 @@ impl<'a> Suite<'a> {
         }
         let (mut faults, mut files) = (Vec::new(), healthy.files().to_vec());
         for fault in self.selected(fault::load(&self.options.fault).map_err(refuse)?)? {
-            let scenario = load(fault.scenario(&cluster, &Aim::example()))?;
+            let scenario = load(fault.example(&cluster))?;
             files.extend(fault.path.clone());
             faults.push((fault, scenario.config.duration));
         }
@@ -234,15 +233,8 @@ impl<'a> Suite<'a> {
         // Neither a command line nor an environment reaches the limit on the number of secrets.
         let _learned = secrets.learn(&self.repeat_command(None, None), Syntax::Command);
         for (name, value) in std::env::vars_os() {
-            let (name, value) = (name.to_string_lossy(), value.to_string_lossy());
-            let _learned = match &*name {
-                // Directories, not passwords.
-                "PWD" | "OLDPWD" => Ok(()),
-                key if key.ends_with("_KEY") && value.len() >= KEY_BYTES_MIN => {
-                    secrets.learn_variable("secret", &value)
-                }
-                name => secrets.learn_variable(name, &value),
-            };
+            let _learned =
+                secrets.learn_inherited(&name.to_string_lossy(), &value.to_string_lossy());
         }
         secrets
     }
@@ -369,7 +361,7 @@ impl Checked<'_> {
             .map(|run| run.elapsed)
             .max()
             .unwrap_or_default();
-        let mut jobs = Vec::new();
+        let (mut jobs, needs_topic) = (Vec::new(), aim::ranked(&healthy[0]).len() > 1);
         for (fault, duration) in &self.faults {
             let aims = match aim::of(fault, &healthy[0], options.topic.as_deref()) {
                 Ok(aims) => aims.into_iter().map(Ok).collect(),
@@ -381,6 +373,7 @@ impl Checked<'_> {
                 fault,
                 aim,
                 is_one_of_several,
+                needs_topic,
                 limit: options.time_limit.unwrap_or(limit),
             }));
         }
@@ -402,28 +395,28 @@ impl Checked<'_> {
                 ));
             }
         };
-        let source = job.fault.scenario(&self.cluster, aim);
+        let mut steps = job.fault.timeline(&self.cluster, aim.sizes);
+        let source = job.fault.scenario(&self.cluster, &steps);
         let run = run(&source, aim.trigger.clone())?;
         let topic = aim.trigger.topic.as_str();
-        let mut judgement = verdict::judge(&run, baseline, &self.suite.options.allow);
-        // The first step of a built-in fault is a test by itself, which a team's need not be.
-        let late_step = run.late_step.filter(|_| job.fault.path.is_some());
-        if let Some(at) = late_step.filter(|_| judgement.verdict == Verdict::Survived) {
-            judgement = Judgement::new(Verdict::Inconclusive, verdict::late(at));
-        }
+        let judge = match job.fault.path {
+            Some(_) => verdict::judge_every_step,
+            None => verdict::judge,
+        };
+        let mut judgement = judge(&run, baseline, &self.suite.options.allow);
         if job.is_one_of_several {
             judgement.summary = format!("in {topic}: {}", judgement.summary);
         }
-        let named = (aim::ranked(baseline.healthy).len() > 1).then_some(topic);
-        let repeat = self.suite.repeat_command(Some(job.fault), named);
-        let steps = run.traffic.victims.as_ref().map(|victims| {
-            let names = victims.names();
-            let steps = job.fault.timeline(&self.cluster, aim).into_iter();
-            steps
-                .map(|(at, line)| (at, placeholders::replaced(&line, &names)))
-                .collect()
-        });
+        let repeat = (self.suite).repeat_command(Some(job.fault), job.needs_topic.then_some(topic));
+        match run.traffic.victims.as_ref().map(Victims::names) {
+            Some(names) => {
+                for (_, line) in &mut steps {
+                    *line = placeholders::replaced(line, &names);
+                }
+            }
+            None => steps.clear(),
+        }
         let row = Row::new(job.fault, judgement).with_run(&run);
-        Ok(row.with_commands(&steps.unwrap_or(Vec::new()), &repeat, &self.trials.secrets))
+        Ok(row.with_commands(&steps, &repeat, &self.trials.secrets))
     }
 }

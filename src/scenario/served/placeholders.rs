@@ -13,6 +13,7 @@ pub(crate) const TOPIC: &str = "TOPIC";
 pub(crate) const GROUP: &str = "GROUP";
 /// The id of the transaction that is open when the fault starts.
 pub(crate) const TRANSACTIONAL_ID: &str = "TRANSACTIONAL_ID";
+pub(super) const ALL: [&str; 4] = [PARTITION, TOPIC, GROUP, TRANSACTIONAL_ID];
 
 fn words() -> &'static regex::Regex {
     pattern!(r"[A-Za-z0-9_.-]+")

@@ -8,6 +8,7 @@ use toml::{Table, Value};
 
 use crate::compact::Sort;
 use crate::scenario::Source;
+use crate::scenario::merged::overlay;
 use crate::scenario::vary::Draws;
 use crate::text::strings::append;
 
@@ -206,14 +207,4 @@ fn keep_running(cluster: &Table) -> Table {
         }
     }
     text.parse().unwrap_or_default()
-}
-
-/// Tables are merged key by key; any other value of `upper` replaces that of `lower`.
-pub(super) fn overlay(lower: &mut Table, upper: Table) {
-    for (key, value) in upper {
-        match (lower.get_mut(&key), value) {
-            (Some(Value::Table(lower)), Value::Table(upper)) => overlay(lower, upper),
-            (_, value) => drop(lower.insert(key, value)),
-        }
-    }
 }

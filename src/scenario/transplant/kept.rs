@@ -6,9 +6,9 @@ use toml::{Table, Value};
 use crate::sim::config::ProducerConfig;
 use crate::text::strings::escaped;
 
-use super::generated::overlay;
 use super::roles::texts;
 use super::{Host, Victims, items, table, tables_mut};
+use crate::scenario::merged::overlay;
 
 const WEIGHTS: &str = "partition-weights";
 

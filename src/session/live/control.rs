@@ -77,6 +77,7 @@ impl Session {
                 broker(replica),
                 partition(index)
             ),
+            Unsettled::Terminating(id) => format!("the transaction of {id} is being terminated"),
             Unsettled::Rebalancing(group) => {
                 format!("group {} is rebalancing", self.names.group_name(group))
             }

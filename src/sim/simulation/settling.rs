@@ -3,6 +3,8 @@
 //! A settled cluster need not be healthy: a broker that stays down has been fenced, and has left
 //! every ISR.
 
+use std::sync::Arc;
+
 use crate::sim::config::Peer;
 use crate::sim::fact::{BrokerState, LinkState};
 use crate::sim::ids::{BrokerIndex, GroupIndex, PartitionIndex};
@@ -11,7 +13,7 @@ use crate::sim::time::SimTime;
 use crate::sim::view::GroupState;
 
 /// Something that a cluster is still waiting for.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Unsettled {
     /// A step of the timeline, or the end of a `--for`, is due at this time of the run.
     Scheduled(SimTime),
@@ -26,6 +28,8 @@ pub(crate) enum Unsettled {
     /// A replica that cannot fetch is still in the ISR.
     StillInIsr(PartitionIndex, BrokerIndex),
     Rebalancing(GroupIndex),
+    /// `forceTerminateTransaction` is still retrying for this transactional id.
+    Terminating(Arc<str>),
 }
 
 impl Simulation {
@@ -46,6 +50,12 @@ impl Simulation {
                     .find_map(|it| self.unsettled_partition(it))
             })
             .or_else(|| groups.find(is_rebalancing).map(Unsettled::Rebalancing))
+            .or_else(|| self.terminating_id().cloned().map(Unsettled::Terminating))
+    }
+
+    /// A transactional id for which a real `forceTerminateTransaction` would not have returned yet.
+    pub(crate) fn terminating_id(&self) -> Option<&Arc<str>> {
+        self.cluster.terminating_id(self.now)
     }
 
     fn reaches(&self, broker: BrokerIndex, other: Peer) -> bool {

@@ -163,6 +163,11 @@ fn a_list_is_edited_from_its_default_and_replaced_with_the_other_keys() {
         assert_eq!(described(&mut cluster, TOPIC, 1), expected);
     }
     assert_eq!(send(&mut cluster, &["no key"]), 87);
+    let notes = cluster.notes().join("\n");
+    assert!(
+        notes.contains("does not start or stop compaction"),
+        "{notes}"
+    );
     let twice = [(SET, "retention.ms", "1"), (DELETE, "retention.ms", "")];
     assert_eq!(alter(&mut cluster, TOPIC, &twice), 42);
     assert_eq!(replace(&mut cluster, TOPIC, ("retention.ms", "70000")), 0);

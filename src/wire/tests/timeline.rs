@@ -192,3 +192,33 @@ fn a_forced_termination_fences_the_real_producer() {
     assert_eq!(response.error_code, 90);
     assert_eq!(cluster.settled().missed_faults(), None);
 }
+
+#[test]
+fn the_name_of_the_real_clients_is_a_transactional_id_only_if_they_use_it() {
+    let (mut cluster, _) = created("link reset app *", TimelineStart::OnRequest);
+    let line = "broker pause txn-coordinator:app";
+    let problem = cluster.session.run_requested(line).unwrap_err();
+    assert!(problem.detail.message.contains("unknown transactional id"));
+    init(&mut cluster, "app");
+    assert!(cluster.session.run_requested(line).is_ok());
+}
+
+#[test]
+fn a_producer_that_starts_after_a_termination_has_settled_is_not_fenced() {
+    let (mut cluster, leader) = created("link delay app * 1ms", TimelineStart::OnRequest);
+    let send = |cluster: &mut Cluster, (id, epoch)| {
+        let request = produce_request(-1, &["a"], (id, epoch, 0), Some("shop"));
+        let response = cluster.call(&mut cluster.connect(leader), 12, &request);
+        response.responses[0].partition_responses[0].error_code
+    };
+    let first = init(&mut cluster, "shop");
+    assert_eq!(send(&mut cluster, first), 0);
+    let line = "kafka-transactions.sh forceTerminateTransaction --transactionalId shop";
+    assert!(cluster.session.run_requested(line).is_ok());
+    let reason = cluster.session.unsettled_reason().unwrap();
+    assert_eq!(reason, "the transaction of shop is being terminated");
+    cluster.until(|cluster| cluster.session.unsettled_reason().is_none());
+    let second = init(&mut cluster, "shop");
+    cluster.skip(SimSpan::from_seconds(1));
+    assert_eq!(send(&mut cluster, second), 0);
+}

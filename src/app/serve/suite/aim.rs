@@ -2,9 +2,9 @@
 
 use std::cmp::Reverse;
 
-use super::fault::Fault;
 use super::trial::Observed;
 use crate::compact::Sort;
+use crate::scenario::served::fault::{Fault, Sizes};
 use crate::scenario::served::placeholders;
 use crate::sim::time::SimSpan;
 use crate::wire::traffic::{Guarantee, SLOT, Slot, Trigger};
@@ -19,21 +19,7 @@ const QUOTA_DIVISOR: u64 = 4;
 #[derive(Clone, Debug)]
 pub(super) struct Aim {
     pub(super) trigger: Trigger,
-    pub(super) partitions: u32,
-    pub(super) replicas: usize,
-    pub(super) low_byte_rate: u64,
-}
-
-impl Aim {
-    /// Sizes with which a fault's file can be checked before anything runs.
-    pub(super) fn example() -> Self {
-        Self {
-            trigger: Trigger::default(),
-            partitions: 1,
-            replicas: 2,
-            low_byte_rate: 1,
-        }
-    }
+    pub(super) sizes: Sizes,
 }
 
 /// The aims of a fault's runs, or why it does not apply. `only` restricts them to one topic.
@@ -82,16 +68,18 @@ pub(super) fn of(
                 guarantee,
                 needs_group,
             },
-            partitions: topic.partitions,
-            replicas: topic.replicas,
-            low_byte_rate: low_byte_rate(&slots[start..], topic.leaders.len()),
+            sizes: Sizes {
+                partitions: topic.partitions,
+                replicas: topic.replicas,
+                low_byte_rate: low_byte_rate(&slots[start..], topic.leaders.len()),
+            },
         })
     };
     let mut aims: Vec<_> = topics.into_iter().filter_map(aim).collect();
     if aims.is_empty() {
         return Err("it writes nothing while its group is active".to_owned());
     }
-    aims.retain(|aim| aim.replicas > 1 || !fault.needs_followers());
+    aims.retain(|aim| aim.sizes.replicas > 1 || !fault.needs_followers());
     if aims.is_empty() {
         return Err("the topic has only one replica".to_owned());
     }

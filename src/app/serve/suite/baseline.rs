@@ -4,6 +4,7 @@ use super::aim::is_streams_internal;
 use super::output::Statements;
 use super::trial::Observed;
 use crate::compact::SortedMap;
+use crate::insight::real_clients::repeats;
 
 /// How far the healthy runs agree about a topic.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -178,11 +179,6 @@ pub(super) fn covers(stated: &Statements, topic: &str) -> bool {
     stated
         .keys()
         .any(|name| name.as_deref().is_none_or(|name| name == topic))
-}
-
-/// The number of sorted records that equal their predecessor.
-fn repeats(records: &[u64]) -> u64 {
-    records.windows(2).filter(|pair| pair[0] == pair[1]).count() as u64
 }
 
 /// How many of the `expected` records are absent, and how many copies there are beyond the expected

@@ -41,6 +41,7 @@ pub(super) enum Cause {
     ProducerReset,
     ApplicationResend,
     ReprocessedInput,
+    Restarted,
     IgnoredError,
     GaveUp,
     NeverSent,
@@ -176,6 +177,7 @@ pub(super) fn cause_of(kind: Kind, topic: Option<&str>, run: &Observed) -> Cause
         }
         Kind::Duplicate | Kind::Reordered => Cause::ProducerReset,
         Kind::Repeat if is_output && !is_transactional => Cause::ReprocessedInput,
+        Kind::Repeat if run.was_restarted => Cause::Restarted,
         Kind::Repeat => Cause::ApplicationResend,
         Kind::Hang => Cause::Hang,
         _ if guarantee == Guarantee::Acks0 => Cause::Acks0,
@@ -238,10 +240,18 @@ const fn advice(cause: Cause) -> Advice {
             "Commit the offsets in the output's transaction, or use --allow duplicates.",
             &[],
         ),
+        Cause::Restarted => (
+            "sent again after the restart",
+            "The fault restarted the application, and records with the same key and value arrived \
+             as new ones. Idempotence does not cover a new process.",
+            "Resume from saved progress, or use --allow duplicates.",
+            &[],
+        ),
         Cause::IgnoredError => (
             "an error was ignored",
             "Clients do not retry that error, and the application went on without the records.",
-            "Check the result of every send before you commit offsets or exit with 0.",
+            "Check the result of every send before you commit offsets or exit with 0. If it has \
+             handled the error, make it print `kdrill: delivered N`.",
             &[],
         ),
         Cause::GaveUp => (

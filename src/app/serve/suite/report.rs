@@ -11,7 +11,6 @@ use quick_junit::{NonSuccessKind, TestCaseStatus, TestSuite};
 use serde::Serialize;
 use serde_json::json;
 
-use super::fault::Fault;
 use super::trial::{Ending, Observed};
 use super::verdict::{Judgement, Verdict};
 use crate::command::units::show_duration;
@@ -21,6 +20,7 @@ use crate::os::progress::steps;
 use crate::os::{paint_for, print_error};
 use crate::report::{FORMAT, Format, junit};
 use crate::scenario::Paint;
+use crate::scenario::served::fault::Fault;
 use crate::secrets::Secrets;
 use crate::sim::time::SimSpan;
 use crate::text::number::count;

@@ -155,6 +155,33 @@ fn an_exit_status_a_statement_or_a_dead_letter_reports_a_failure() {
 }
 
 #[test]
+fn more_records_in_a_usual_topic_may_be_dead_letters() {
+    let with_letters = |orders: u64, letters: u64| {
+        let mut run = run(0..orders);
+        write(&mut run, "orders.DLT", 100..100 + letters);
+        run
+    };
+    let healthy = [with_letters(30, 8), with_letters(30, 8)];
+    for (run, verdict) in [
+        (with_letters(28, 10), Verdict::Inconclusive),
+        (with_letters(28, 9), Verdict::Failed),
+        (stating(with_letters(28, 10), 38), Verdict::Survived),
+        (stating(with_letters(28, 10), 40), Verdict::Failed),
+    ] {
+        let judgement = judged(&healthy, &run);
+        assert_eq!(judgement.verdict, verdict, "{judgement:?}");
+    }
+}
+
+#[test]
+fn repeats_after_a_restart_are_blamed_on_it() {
+    let mut restarted = run((0..30).chain(0..10));
+    restarted.was_restarted = true;
+    let expected = [(Kind::Repeat, 10, Cause::Restarted)];
+    assert_eq!(found(&repeatable(), &restarted), expected);
+}
+
+#[test]
 fn no_report_excuses_an_acknowledged_loss_and_it_is_counted_once() {
     for code in [0, 1] {
         let mut lossy = run(0..24);

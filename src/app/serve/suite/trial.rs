@@ -22,6 +22,7 @@ use crate::scenario::{Overrides, Source};
 use crate::secrets::Secrets;
 use crate::session::Session;
 use crate::session::live::faults::Miss;
+use crate::sim::command::ProducerFault;
 use crate::sim::ids::{BrokerIndex, PartitionIndex};
 use crate::sim::time::SimSpan;
 use crate::wire::traffic::{Traffic, Trigger};
@@ -54,6 +55,7 @@ pub(super) enum Ending {
 pub(super) struct Observed {
     pub(super) ending: Ending,
     pub(super) elapsed: Duration,
+    pub(super) was_restarted: bool,
     pub(super) output: Output,
     pub(super) traffic: Traffic,
     /// The topics of [`Traffic::topics`] that were sent records.
@@ -91,6 +93,7 @@ struct Running {
     application: Application,
     capture: Capture,
     began: Instant,
+    was_restarted: bool,
 }
 
 impl Running {
@@ -100,6 +103,7 @@ impl Running {
             return Ok(Some(Ending::Exited(status)));
         }
         for fault in session.live().take_process_faults() {
+            self.was_restarted |= fault == ProducerFault::Restart;
             self.application.apply(fault)?;
         }
         Ok(session.has_outlasted_application().then_some(Ending::Down))
@@ -136,6 +140,7 @@ impl Trials<'_> {
             application: Application::start_isolated(command)?,
             capture,
             began: Instant::now(),
+            was_restarted: false,
         };
         Ok((session, server, running))
     }
@@ -224,6 +229,7 @@ impl Trials<'_> {
         Ok(Observed {
             ending,
             elapsed,
+            was_restarted: running.was_restarted,
             output: running.capture.finish(&self.secrets),
             topics: topics_of(&session, &traffic),
             traffic,

@@ -82,12 +82,14 @@ pub(super) fn judge(run: &Observed, baseline: &Baseline<'_>, allowed: &[Allowed]
     let absent = absent(run, baseline, is_complete.then_some(&difference));
     let absent_count = absent.iter().map(|finding| finding.records).sum();
     let report = report(run, &difference, absent_count);
+    let dead_letters =
+        possible_dead_letters(&difference, absent_count).filter(|_| report.is_none());
     if let Ending::Hung(_) = run.ending {
         findings.push(Finding {
             summary: ending(run.ending),
             ..Finding::new(Kind::Hang, 0, &[], run)
         });
-    } else if report.is_none() && run.ending != Ending::Down {
+    } else if report.is_none() && dead_letters.is_none() && run.ending != Ending::Down {
         findings.extend(absent);
     }
     let failed = run.expectations.iter().filter(|it| it.held == Some(false));
@@ -108,7 +110,7 @@ pub(super) fn judge(run: &Observed, baseline: &Baseline<'_>, allowed: &[Allowed]
             findings,
         };
     }
-    if let Some(reason) = doubt(run, &difference, report.is_some()) {
+    if let Some(reason) = doubt(run, &difference, report.is_some()).or(dead_letters) {
         return inconclusive(reason);
     }
     let stall = || format!("longest stall {}", number::span(run.traffic.longest_stall));
@@ -120,6 +122,19 @@ pub(super) fn judge(run: &Observed, baseline: &Baseline<'_>, allowed: &[Allowed]
     );
     summary.extend(caveats(run, baseline, &difference));
     Judgement::new(Verdict::Survived, summary.join("; "))
+}
+
+/// [`judge`] for a team's fault. Unlike a built-in one, its first step need not be a test by itself.
+pub(super) fn judge_every_step(
+    run: &Observed,
+    baseline: &Baseline<'_>,
+    allowed: &[Allowed],
+) -> Judgement {
+    let judgement = judge(run, baseline, allowed);
+    match (judgement.verdict, run.late_step) {
+        (Verdict::Survived, Some(at)) => Judgement::new(Verdict::Inconclusive, late(at)),
+        _ => judgement,
+    }
 }
 
 /// What may be wrong with a run that survived, but cannot be checked.
@@ -147,7 +162,7 @@ fn caveats(run: &Observed, baseline: &Baseline<'_>, difference: &Difference) -> 
 }
 
 /// The message for a step that came after the application's last record.
-pub(super) fn late(at: SimSpan) -> String {
+fn late(at: SimSpan) -> String {
     format!("it finished before the step at {}", show_duration(at))
 }
 
@@ -267,11 +282,29 @@ fn report(run: &Observed, difference: &Difference, absent: u64) -> Option<String
             escaped(topic)
         )),
         _ if absent == 0 && difference.admitted > 0 => Some(format!(
-            "reported: {} fewer delivered",
+            "reported: it stated a lower count; {} not stored",
             count(difference.admitted)
         )),
         _ => None,
     }
+}
+
+/// The doubt if another topic of the healthy runs has gained as many records as are absent.
+fn possible_dead_letters(difference: &Difference, absent: u64) -> Option<String> {
+    let is_stated = (difference.missing.iter()).any(|(.., basis)| *basis == Basis::Statement);
+    let (topic, more) = difference
+        .surplus
+        .iter()
+        .find(|(_, more)| absent <= *more)?;
+    (absent > 0 && !is_stated).then(|| {
+        format!(
+            "{} not stored, but {} has {} more than when healthy. If those are dead letters, print \
+             `kdrill: delivered N`",
+            count(absent),
+            escaped(topic),
+            count(*more)
+        )
+    })
 }
 
 /// Why a run without findings proves too little.

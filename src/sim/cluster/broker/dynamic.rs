@@ -111,12 +111,12 @@ impl Cluster {
             .iter()
             .filter(|(key, _)| is_tracked && key == MIN_ISR)
         {
-            let (level, deed) = match (broker, value) {
+            let (level, action) = match (broker, value) {
                 (Some(_), _) => ("Broker", "altered"),
                 (None, None) => ("Cluster", "removed"),
                 (None, Some(_)) => continue,
             };
-            let why = format!("{level}-level {MIN_ISR} cannot be {deed} while ELR is enabled.");
+            let why = format!("{level}-level {MIN_ISR} cannot be {action} while ELR is enabled.");
             return Err((ErrorCode::InvalidConfig, why));
         }
         let mut after = self.dynamic.clone();

@@ -20,7 +20,7 @@ use crate::sim::cluster::transaction::state_log::Then;
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::Event;
 use crate::sim::runtime::queue::Rank;
-use crate::sim::time::SimSpan;
+use crate::sim::time::{SimSpan, SimTime};
 
 /// `transaction.timeout.ms` that the id has afterwards: the admin client's `request.timeout.ms`.
 const TIMEOUT_MS: u64 = 30_000;
@@ -60,8 +60,21 @@ impl Cluster {
             // An unknown id is created, as it is for a new producer.
             None => self.enter_id(ctx, (at, home), &name, TIMEOUT_MS).0,
         };
+        let deadline = ctx.now + BACKOFF.times(TRIES_MAX.into());
+        self.transactions.id_mut(place).termination_deadline = Some(deadline);
         self.on_termination(ctx, place, 0);
         Ok(())
+    }
+
+    /// An id for which the tool is still retrying, and so would fence a new producer too.
+    pub(in crate::sim) fn terminating_id(&self, now: SimTime) -> Option<&Arc<str>> {
+        let mut ids = self.transactions.ids.iter();
+        let id = ids.find(|id| id.termination_deadline.is_some_and(|at| now <= at))?;
+        Some(&id.name)
+    }
+
+    pub(super) fn end_termination(&mut self, place: IdPlace) {
+        self.transactions.id_mut(place).termination_deadline = None;
     }
 
     /// Runs one attempt of the tool's `InitProducerId`.
@@ -83,7 +96,7 @@ impl Cluster {
                 }
                 ask_again(ctx, place, tries);
             }
-            Decision::Refuse(_) | Decision::Respond => {}
+            Decision::Refuse(_) | Decision::Respond => self.end_termination(place),
             Decision::Write(target) => {
                 self.write_state(ctx, (at, place), target, Then::Terminated(tries));
             }

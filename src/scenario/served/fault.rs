@@ -1,20 +1,20 @@
 //! The faults of `kdrill serve --suite`: scenario files without a cluster, whose commands use
 //! placeholders for the application's names and sizes.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use include_dir::{Dir, include_dir};
 use toml::{Table, Value};
 
-use super::aim::Aim;
+use super::{ADDED_PRODUCER, placeholders};
+use crate::command::roles::{self, Role};
 use crate::command::units::{duration, show_duration};
 use crate::compact::Sort;
-use crate::scenario::served::{ADDED_PRODUCER, placeholders};
 use crate::scenario::{Loaded, Source, merged, select};
 use crate::sim::time::SimSpan;
 use crate::text::strings::escaped;
 
-static BUILT_IN: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/src/app/serve/suite/faults");
+static BUILT_IN: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/src/scenario/served/faults");
 const DEFAULT_CLUSTER: &str = include_str!("cluster.toml");
 
 /// Twice the topic's number of partitions.
@@ -27,13 +27,13 @@ const ROLL_INTERVAL: SimSpan = SimSpan::from_seconds(2);
 /// The duration of a fault whose file gives none.
 const DEFAULT_DURATION: SimSpan = SimSpan::from_seconds(30);
 
-pub(super) struct Fault {
+pub(crate) struct Fault {
     /// The file's stem, which `--only` takes.
-    pub(super) name: String,
-    pub(super) title: String,
-    pub(super) description: String,
+    pub(crate) name: String,
+    pub(crate) title: String,
+    pub(crate) description: String,
     /// The file, unless the fault is built in.
-    pub(super) path: Option<PathBuf>,
+    pub(crate) path: Option<PathBuf>,
     document: Table,
     steps: Vec<Step>,
 }
@@ -43,18 +43,27 @@ struct Step {
     command: String,
 }
 
+/// The sizes of the topic that a fault aims at.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Sizes {
+    pub(crate) partitions: u32,
+    pub(crate) replicas: usize,
+    /// Bytes per second.
+    pub(crate) low_byte_rate: u64,
+}
+
 /// The cluster that every run starts from.
-pub(super) struct Cluster {
+pub(crate) struct Cluster {
     /// The value of `extends` for the user's scenario; `None` for the default cluster.
     reference: Option<String>,
     /// The producer that represents the application.
     producer: String,
     /// The brokers' ids.
-    pub(super) brokers: Vec<u32>,
+    pub(crate) brokers: Vec<u32>,
 }
 
 impl Cluster {
-    pub(super) fn new(scenario: Option<&Loaded>, producer: Option<&str>) -> Result<Self, String> {
+    pub(crate) fn new(scenario: Option<&Loaded>, producer: Option<&str>) -> Result<Self, String> {
         Ok(Self {
             reference: scenario.map(Loaded::reference).transpose()?,
             producer: producer.unwrap_or(ADDED_PRODUCER).to_owned(),
@@ -63,7 +72,7 @@ impl Cluster {
     }
 
     /// The scenario of a healthy run.
-    pub(super) fn healthy(&self) -> Source {
+    pub(crate) fn healthy(&self) -> Source {
         let scenario = "scenario = { title = 'healthy', duration = '1s' }";
         let document = scenario.parse().expect("valid TOML");
         self.with("healthy", document, Vec::new())
@@ -73,11 +82,12 @@ impl Cluster {
     fn with(&self, name: &str, mut document: Table, timeline: Vec<Value>) -> Source {
         document.insert("timeline".to_owned(), timeline.into());
         document.entry("expect").or_insert(Value::Array(Vec::new()));
-        match &self.reference {
-            Some(reference) => {
-                document.insert("extends".to_owned(), reference.clone().into());
-            }
-            None => add_missing(&mut document, DEFAULT_CLUSTER.parse().expect("valid TOML")),
+        if let Some(reference) = &self.reference {
+            document.insert("extends".to_owned(), reference.clone().into());
+        } else {
+            let cluster = DEFAULT_CLUSTER.parse().expect("valid TOML");
+            let own = std::mem::replace(&mut document, cluster);
+            merged::overlay(&mut document, own);
         }
         Source::Text {
             name: name.to_owned(),
@@ -86,18 +96,21 @@ impl Cluster {
     }
 }
 
-fn add_missing(table: &mut Table, defaults: Table) {
-    for (key, default) in defaults {
-        match (table.get_mut(&key), default) {
-            (Some(Value::Table(inner)), Value::Table(default)) => add_missing(inner, default),
-            (Some(_), _) => {}
-            (None, default) => drop(table.insert(key, default)),
-        }
-    }
+/// The scenario with which a file is checked on the default cluster, if it is a fault: it has no
+/// cluster, and either uses a placeholder or declares no topics and producers.
+pub(crate) fn example_of(path: &Path) -> Option<Source> {
+    let source = Source::Path(path.to_owned());
+    let fault = Fault::read(String::new(), &source, Some(path.to_owned())).ok()?;
+    let has = |key| fault.document.contains_key(key);
+    let is_aimed = placeholders::ALL.iter().any(|word| fault.names(word));
+    let is_fault = is_aimed || !(has("topic") || has("producer"));
+    let mut cluster = Cluster::new(None, None).ok()?;
+    cluster.brokers = vec![1];
+    (is_fault && !has("cluster")).then(|| fault.example(&cluster))
 }
 
 /// The built-in faults, then those in `paths`. A file replaces the built-in fault of its name.
-pub(super) fn load(paths: &[PathBuf]) -> Result<Vec<Fault>, String> {
+pub(crate) fn load(paths: &[PathBuf]) -> Result<Vec<Fault>, String> {
     let mut files: Vec<_> = BUILT_IN.files().collect();
     files.stable_sort_by_key(|file| file.path());
     let mut all = Vec::new();
@@ -177,35 +190,37 @@ impl Fault {
         })
     }
 
-    pub(super) fn names(&self, placeholder: &str) -> bool {
+    pub(crate) fn names(&self, placeholder: &str) -> bool {
         let mut steps = self.steps.iter();
         steps.any(|step| placeholders::is_in(placeholder, &step.command))
     }
 
     /// Whether the fault affects one topic rather than a broker, so that each topic needs a run.
-    pub(super) fn is_per_topic(&self) -> bool {
+    pub(crate) fn is_per_topic(&self) -> bool {
         (self.names(placeholders::TOPIC) || self.names(placeholders::PARTITION))
-            && !self
+            && !(self
                 .steps
                 .iter()
-                .any(|step| step.names_role(&["leader:", "followers:"]))
+                .flat_map(|step| roles::in_command(&step.command)))
+            .any(|role| matches!(role, Role::Leader(_) | Role::Followers(_)))
     }
 
     /// Whether no step applies to a topic with a single replica.
-    pub(super) fn needs_followers(&self) -> bool {
+    pub(crate) fn needs_followers(&self) -> bool {
         self.steps.iter().all(Step::needs_followers)
     }
 
     /// The steps for an application of these sizes. Its names are known only when the fault starts.
-    pub(super) fn timeline(&self, cluster: &Cluster, aim: &Aim) -> Vec<(SimSpan, String)> {
-        let sizes = [
-            (MORE_PARTITIONS, (aim.partitions * 2).to_string()),
-            (LOW_BYTE_RATE, aim.low_byte_rate.to_string()),
+    pub(crate) fn timeline(&self, cluster: &Cluster, sizes: Sizes) -> Vec<(SimSpan, String)> {
+        let values = [
+            (MORE_PARTITIONS, (sizes.partitions * 2).to_string()),
+            (LOW_BYTE_RATE, sizes.low_byte_rate.to_string()),
             (ADDED_PRODUCER, cluster.producer.clone()),
         ];
         let mut timeline = Vec::new();
-        for step in (self.steps.iter()).filter(|step| aim.replicas > 1 || !step.needs_followers()) {
-            let command = placeholders::replaced(&step.command, &sizes);
+        for step in (self.steps.iter()).filter(|step| sizes.replicas > 1 || !step.needs_followers())
+        {
+            let command = placeholders::replaced(&step.command, &values);
             if !placeholders::is_in(EACH_BROKER, &command) {
                 timeline.push((step.at, command));
                 continue;
@@ -218,9 +233,19 @@ impl Fault {
         timeline
     }
 
-    /// The scenario that applies this fault. Its duration covers every step.
-    pub(super) fn scenario(&self, cluster: &Cluster, aim: &Aim) -> Source {
-        let (mut document, timeline) = (self.document.clone(), self.timeline(cluster, aim));
+    /// A scenario with which the fault's file can be checked before anything runs.
+    pub(crate) fn example(&self, cluster: &Cluster) -> Source {
+        let sizes = Sizes {
+            partitions: 1,
+            replicas: 2,
+            low_byte_rate: 1,
+        };
+        self.scenario(cluster, &self.timeline(cluster, sizes))
+    }
+
+    /// The scenario that applies a [`Fault::timeline`]. Its duration covers every step.
+    pub(crate) fn scenario(&self, cluster: &Cluster, timeline: &[(SimSpan, String)]) -> Source {
+        let mut document = self.document.clone();
         let last = timeline.iter().map(|(at, _)| *at).max().unwrap_or_default();
         let scenario = document.entry("scenario").or_insert(Table::new().into());
         if let Value::Table(scenario) = scenario {
@@ -245,18 +270,14 @@ impl Fault {
             .path
             .as_ref()
             .map(|path| format!("{} (aimed)", path.display()));
-        let timeline = timeline.into_iter().map(entry).collect();
+        let timeline = timeline.iter().cloned().map(entry).collect();
         cluster.with(file.as_ref().unwrap_or(&self.name), document, timeline)
     }
 }
 
 impl Step {
-    fn names_role(&self, roles: &[&str]) -> bool {
-        let mut words = self.command.split_whitespace();
-        words.any(|word| roles.iter().any(|role| word.starts_with(role)))
-    }
-
     fn needs_followers(&self) -> bool {
-        self.names_role(&["followers:TOPIC-"])
+        roles::in_command(&self.command)
+            .any(|role| role == Role::Followers(placeholders::PARTITION))
     }
 }
