@@ -367,7 +367,7 @@ impl Names {
         Some((producer.client, &producer.given))
     }
 
-    /// Takes real clients' transactional ids, instead of the one that is named after their producer.
+    /// Replaces the placeholder transactional id of real clients with their own ids.
     pub(crate) fn follow_real_ids(&mut self, simulation: &Simulation) {
         if let Some(real) = simulation.external_producer() {
             let name = &self.producers[real.index()].name;

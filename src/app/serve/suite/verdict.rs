@@ -124,7 +124,7 @@ pub(super) fn judge(run: &Observed, baseline: &Baseline<'_>, allowed: &[Allowed]
     Judgement::new(Verdict::Survived, summary.join("; "))
 }
 
-/// [`judge`] for a team's fault. Unlike a built-in one, its first step need not be a test by itself.
+/// [`judge`] for a team's fault, whose first step need not be a test by itself.
 pub(super) fn judge_every_step(
     run: &Observed,
     baseline: &Baseline<'_>,
