@@ -89,7 +89,7 @@ fn one(file: PathBuf, paint: Paint, checked: &mut Checked) {
                 checked.text.push_str("\n\n");
             }
             if is_fault {
-                let note = "note: this file has no [cluster], so it was checked as a fault for \
+                let note = "note: this file has no brokers, so it was checked as a fault for \
                             `kdrill serve --suite --fault`\n";
                 checked.text.push_str(note);
             } else if scenario.served.is_some() {

@@ -289,10 +289,12 @@ fn check_accepts_a_fault_but_not_a_scenario_that_lacks_its_cluster() {
     let sandbox = Sandbox::empty();
     let step = |line| format!("[[timeline]]\nat = '0s'\ndo = '{line}'\n");
     let topic = "[[topic]]\nname = 't'\npartitions = 1\n";
+    let settings = "[cluster.config]\n'num.partitions' = 6\n";
     let as_fault = "checked as a fault";
     for (text, code, message) in [
         (step("broker stop EACH_BROKER --for 1s"), 0, as_fault),
         (step("disk full leader:TOPIC-0") + topic, 0, as_fault),
+        (step("link reset real-app *") + settings, 0, as_fault),
         (step("broker kil leader:TOPIC-0"), 2, "1 problem"),
         (step("broker kill 1") + topic, 2, "cluster"),
     ] {

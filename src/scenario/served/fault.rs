@@ -97,16 +97,18 @@ impl Cluster {
 }
 
 /// The scenario with which a file is checked on the default cluster, if it is a fault: it has no
-/// cluster, and either uses a placeholder or declares no topics and producers.
+/// brokers, and either uses a placeholder or declares no topics and producers.
 pub(crate) fn example_of(path: &Path) -> Option<Source> {
     let source = Source::Path(path.to_owned());
     let fault = Fault::read(String::new(), &source, Some(path.to_owned())).ok()?;
     let has = |key| fault.document.contains_key(key);
     let is_aimed = placeholders::ALL.iter().any(|word| fault.names(word));
     let is_fault = is_aimed || !(has("topic") || has("producer"));
+    let count = (fault.document.get("cluster")).and_then(|cluster| cluster.get("brokers"));
+    let has_brokers = count.is_some() || has("broker");
     let mut cluster = Cluster::new(None, None).ok()?;
     cluster.brokers = vec![1];
-    (is_fault && !has("cluster")).then(|| fault.example(&cluster))
+    (is_fault && !has_brokers).then(|| fault.example(&cluster))
 }
 
 /// The built-in faults, then those in `paths`. A file replaces the built-in fault of its name.
