@@ -107,7 +107,8 @@ pub(crate) fn spell_for_client(names: &str, set: &[&str]) -> String {
     let stack = Stack::of(&clients);
     let spelled = stack.spell(&set, |_| "producer");
     let settings = (!spelled.set.is_empty()).then(|| format!("Set: {}.", spelled.set.join("; ")));
-    let note = spelled.set_note.filter(|_| stack.has_client());
+    let java_names = || "These names are the Java client's.".to_owned();
+    let note = (spelled.set_note).map(|it| if stack.has_client() { it } else { java_names() });
     settings
         .into_iter()
         .chain(note)

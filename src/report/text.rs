@@ -309,7 +309,7 @@ fn real_records(text: &mut String, real: &RealClients) {
     );
     for (what, count) in [
         ("received but never written", real.records_unwritten),
-        ("left in an open transaction", real.records_left_open),
+        ("client never ended the transaction", real.records_left_open),
         ("same key and value stored again", real.records_repeated),
     ] {
         let count = count.map_or("unknown".to_owned(), number::count);

@@ -86,6 +86,7 @@ apis! {
     ConsumerGroupHeartbeat 0..=1 => unsupported::consumer_group_heartbeat,
     GetTelemetrySubscriptions 0..=0 => telemetry::subscriptions,
     PushTelemetry 0..=0 => telemetry::push,
+    ShareGroupHeartbeat 1..=1 => unsupported::share_group_heartbeat,
 }
 
 fn handle<Q: Decodable, R: Encodable + 'static>(

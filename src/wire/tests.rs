@@ -76,6 +76,7 @@ fn every_advertised_version_gets_a_response_that_decodes() {
         ListGroupsRequest DescribeGroupsRequest DeleteGroupsRequest OffsetDeleteRequest
         DeleteRecordsRequest ElectLeadersRequest AlterConfigsRequest CreateAclsRequest
         DescribeAclsRequest DeleteAclsRequest SaslHandshakeRequest ConsumerGroupHeartbeatRequest
+        ShareGroupHeartbeatRequest
     );
     // An empty Produce has `acks=0`, and gets no response.
     assert_eq!(left.len(), 1);

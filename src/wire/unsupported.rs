@@ -1,12 +1,12 @@
-//! Refuses SASL and the consumer protocol of KIP-848, with a note that names the setting to change.
+//! Refuses SASL, share groups and the protocol of KIP-848, with a note that says what to change.
 //!
-//! Both APIs are advertised, because a client that misses them gives up without telling the broker.
+//! Their APIs are advertised, because a client that misses one gives up without telling the broker.
 //! A plaintext listener, and a broker that has the protocol disabled, return the same errors.
 
 use kafka_protocol::ResponseError;
 use kafka_protocol::messages::{
     ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse, SaslHandshakeRequest,
-    SaslHandshakeResponse,
+    SaslHandshakeResponse, ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse,
 };
 
 use super::context::{Context, Plan, text};
@@ -14,6 +14,8 @@ use super::context::{Context, Plan, text};
 const NO_SASL: &str = "a client uses SASL, which kdrill lacks; set security.protocol=PLAINTEXT";
 const NO_KIP_848: &str =
     "a consumer uses the protocol of KIP-848, which kdrill lacks; set group.protocol=classic";
+const NO_SHARE_GROUPS: &str =
+    "a consumer joins a share group, which kdrill lacks; use an ordinary consumer group";
 
 pub(super) fn sasl_handshake(
     context: &mut Context<'_>,
@@ -33,5 +35,17 @@ pub(super) fn consumer_group_heartbeat(
         ConsumerGroupHeartbeatResponse::default()
             .with_error_code(ResponseError::UnsupportedVersion.code())
             .with_error_message(Some(text(NO_KIP_848)))
+    })
+}
+
+pub(super) fn share_group_heartbeat(
+    context: &mut Context<'_>,
+    _: ShareGroupHeartbeatRequest,
+) -> Plan<ShareGroupHeartbeatResponse> {
+    context.shared.note_problem(NO_SHARE_GROUPS.to_owned());
+    Plan::read(|_| {
+        ShareGroupHeartbeatResponse::default()
+            .with_error_code(ResponseError::UnsupportedVersion.code())
+            .with_error_message(Some(text(NO_SHARE_GROUPS)))
     })
 }

@@ -125,7 +125,7 @@ pub fn words(command: &Command, config: &Config) -> String {
             format!("operator aborted the transaction {transaction} on {partition}")
         }
         Command::ForceTerminate(id) => format!(
-            "operator force-terminated transaction `{}`",
+            "operator ran forceTerminateTransaction for `{}`",
             names::shown(id)
         ),
         Command::Follow { key, .. } => format!("operator traced key {}", names::shown(key)),

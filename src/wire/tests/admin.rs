@@ -257,7 +257,7 @@ fn an_acl_denies_writes_until_it_is_deleted() {
 }
 
 #[test]
-fn sasl_and_the_new_consumer_protocol_get_a_note_with_the_setting() {
+fn sasl_and_the_new_group_protocols_get_a_note_with_the_remedy() {
     let mut cluster = Cluster::new();
     let mut stream = cluster.connect(1);
     let handshake = m::SaslHandshakeRequest::default().with_mechanism(text("PLAIN"));
@@ -266,4 +266,7 @@ fn sasl_and_the_new_consumer_protocol_get_a_note_with_the_setting() {
     let heartbeat = m::ConsumerGroupHeartbeatRequest::default();
     assert_eq!(cluster.call(&mut stream, 1, &heartbeat).error_code, 35);
     assert!(cluster.notes()[0].contains("group.protocol=classic"));
+    let heartbeat = m::ShareGroupHeartbeatRequest::default();
+    assert_eq!(cluster.call(&mut stream, 1, &heartbeat).error_code, 35);
+    assert!(cluster.notes()[0].contains("share group"));
 }
