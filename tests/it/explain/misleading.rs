@@ -199,3 +199,30 @@ fn a_mention_of_a_topic_or_an_acl_is_not_their_symptom() {
         );
     }
 }
+
+/// The cause that must be first, and a text with words that suggest another.
+const NEAR_MISSES: &str = "\
+    registry-url-missing ConfigException: Missing required configuration \"schema.registry.url\" which has no default value.
+    schema-registry SerializationException: Error serializing Avro message Caused by: java.net.ConnectException: Connection refused
+    listener-open Kafka SASL authentication not working: clients can connect without a password
+    listener-open Kafka SSL is not working, traffic is still plaintext in Wireshark
+    configuration ConfigException: Invalid value 1 for configuration acks: Expected value to be a string, but it was a java.lang.Integer
+    jvm-native Kafka Streams crashes with SIGSEGV in librocksdbjni.so on Alpine
+    jvm-native Kafka broker JVM crashes with SIGSEGV in libzstd-jni
+    advertised-address Our producer with schema.registry.url=http://registry:8081 cannot connect to Kafka
+    separate-transactions Spring Kafka transactions not working: database is not rolled back when the send fails
+    empty-polls Kafka consumer poll does not throw an exception when the broker is down
+    bootstrap-format KafkaJS cannot connect, brokers: ['http://kafka:9092']
+    bootstrap-format kafka-python NoBrokersAvailable with bootstrap_servers='https://kafka.example.com:9092'
+    ipv6-localhost rdkafka#producer-1| b:9092/1: Connect to ipv6#[2001:db8::1]:9092 failed: Network is unreachable
+    line-delimiter KafkaException: No key separator found on line number 1: 'hello'";
+
+#[test]
+fn the_whole_text_decides_the_first_cause() {
+    for line in NEAR_MISSES.lines() {
+        let (cause, text) = line.trim().split_once(' ').unwrap();
+        assert_eq!(first(text)["causes"][0]["id"], cause, "{text}");
+    }
+    let crash = first("Kafka broker JVM crashes with SIGSEGV in libzstd-jni");
+    assert_eq!(crash["stored"]["answer"], "maybe");
+}

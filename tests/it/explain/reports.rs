@@ -55,7 +55,20 @@ const REPORTS: &str = "\
     connect-decimal Debezium writes our decimal column as letters
     line-delimiter kcat splits my message in two
     topic-routing Records go to the wrong topic
-    authorizer-off Kafka's ACLs are not enforced";
+    authorizer-off Kafka's ACLs are not enforced
+    authorizer-off My client can write to the topic without ACLs
+    open-files rdkafka#producer-9: Failed to resolve 'b:9092': Too many open files
+    metadata-old After I added partitions, produce() gives Local: Unknown partition
+    acks-value Broker: Invalid required acks value
+    registry-url-missing Failed to construct kafka producer, since we use KafkaAvroSerializer
+    serializer-instance Invalid value a for configuration key.serializer: Expected a Class instance or class name
+    callback-setting Property \"partitioner_cb\" must be set through dedicated .._set_..() function
+    bootstrap-format Broker name \"kafka://b:9092\" parse error: unsupported protocol \"KAFKA\"
+    schema-per-record IllegalStateException: Too many schema objects created for a-value!
+    logging-loop With our KafkaAppender, we get: Failed to update metadata after 60000 ms
+    freed-too-early Our librdkafka producer has a segmentation fault
+    connect-producer-settings Compression has no effect in Kafka Connect
+    key-not-passed The producer ignores the key, and the topic has the key as null";
 
 #[test]
 fn a_short_report_has_its_cause_among_the_first_three() {
