@@ -68,7 +68,15 @@ const REPORTS: &str = "\
     logging-loop With our KafkaAppender, we get: Failed to update metadata after 60000 ms
     freed-too-early Our librdkafka producer has a segmentation fault
     connect-producer-settings Compression has no effect in Kafka Connect
-    key-not-passed The producer ignores the key, and the topic has the key as null";
+    key-not-passed The producer ignores the key, and the topic has the key as null
+    forked-producer Failed to join internal main thread: Connection timed out (was process forked?)
+    transaction-log-missing Number of alive brokers '1' does not meet the required replication factor '3' for the transactions state topic
+    untrusted-ca Failed to verify broker certificate: unable to get issuer certificate
+    http-client InvalidReceiveException: Invalid receive (size = 1195725856 larger than 104857600)
+    jdk-too-new UnsupportedOperationException: getSubject is supported only if a security manager is allowed
+    call-order No transaction is in process; run in a transaction started by a listener container when consuming a record
+    idle-drop Some messages fail with Local: Message timed out
+    settings-elsewhere The producer settings in application.yml have no effect";
 
 #[test]
 fn a_short_report_has_its_cause_among_the_first_three() {
