@@ -155,6 +155,8 @@ pub(super) fn prose(text: &str) -> String {
             .to_owned()
     };
     let joined = lines.join("\n").replace("topic partition", "partition");
+    // The operating system is not a stream's window.
+    let joined = joined.replace("on Windows", "on a host");
     let long = pattern!(r"(?-u)\b[A-Za-z]{6,12}\b");
     long.replace_all(&joined, corrected).into_owned()
 }

@@ -215,7 +215,15 @@ const NEAR_MISSES: &str = "\
     bootstrap-format KafkaJS cannot connect, brokers: ['http://kafka:9092']
     bootstrap-format kafka-python NoBrokersAvailable with bootstrap_servers='https://kafka.example.com:9092'
     ipv6-localhost rdkafka#producer-1| b:9092/1: Connect to ipv6#[2001:db8::1]:9092 failed: Network is unreachable
-    line-delimiter KafkaException: No key separator found on line number 1: 'hello'";
+    line-delimiter KafkaException: No key separator found on line number 1: 'hello'
+    synchronous-send Our Kafka producer is 3 times slower than the consumer
+    stream-time Kafka Streams windowed aggregation with suppress emits nothing
+    request-size-limit InvalidReceiveException: Invalid receive (size = 115343500 larger than 104857600)
+    schema-id-unknown SchemaRegistryException: Schema 42 not found; error code: 40403
+    damaged-batch Kafka records are corrupted on disk after a power loss
+    empty-polls My Kafka consumer does not report any error when the broker is down, poll just returns empty
+    jdk-too-old Kafka java.lang.NoSuchMethodError: java.nio.ByteBuffer.flip()Ljava/nio/ByteBuffer;
+    charset Binary values are corrupted after going through Kafka, the image has EF BF BD bytes";
 
 #[test]
 fn the_whole_text_decides_the_first_cause() {
@@ -223,6 +231,12 @@ fn the_whole_text_decides_the_first_cause() {
         let (cause, text) = line.trim().split_once(' ').unwrap();
         assert_eq!(first(text)["causes"][0]["id"], cause, "{text}");
     }
+    let on_windows = explained("Kafka consumer on Windows gives no output");
+    assert!(!column(&on_windows, "id").contains(&"window-silent"));
+    assert_ne!(
+        first("My Kafka consumer is 3 times slower")["id"],
+        "duplicates"
+    );
     let crash = first("Kafka broker JVM crashes with SIGSEGV in libzstd-jni");
     assert_eq!(crash["stored"]["answer"], "maybe");
 }
