@@ -84,7 +84,9 @@ fn hour(name: &str, scenario: &Arc<Scenario>, memory: Memory) -> Session {
 }
 
 fn seeks(session: &mut Session) {
-    let (mut all, mut worst, mut farthest) = (Duration::ZERO, Duration::ZERO, SimTime::ZERO);
+    let mut all = Duration::ZERO;
+    let mut worst = Duration::ZERO;
+    let mut farthest = SimTime::ZERO;
     let mut draw = 12_345_u64;
     for _ in 0..SEEKS {
         draw = draw.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1);
@@ -113,7 +115,8 @@ fn seeks(session: &mut Session) {
 
 /// Forks the run at its midpoint, and advances both branches by one second.
 fn fork(session: &mut Session) {
-    let (middle, later) = (SimTime::from_seconds(1_800), SimTime::from_seconds(1_801));
+    let middle = SimTime::from_seconds(1_800);
+    let later = SimTime::from_seconds(1_801);
     session.approach(middle);
     let _ = session.advance_to(middle, u64::MAX);
     let mut other = None;

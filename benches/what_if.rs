@@ -41,7 +41,9 @@ fn what_if() -> (Duration, Duration) {
         Msg::Paste("what-if buffer.memory=67108864".to_owned()),
         &load,
     );
-    let (start, mut longest, mut msg) = (Instant::now(), Duration::ZERO, Msg::Accept);
+    let start = Instant::now();
+    let mut longest = Duration::ZERO;
+    let mut msg = Msg::Accept;
     loop {
         let frame = Instant::now();
         run.apply(msg, &load);
@@ -58,11 +60,13 @@ fn what_if() -> (Duration, Duration) {
 }
 
 fn main() {
-    let (mut ratios, mut longest) = (Vec::new(), Duration::ZERO);
+    let mut ratios = Vec::new();
+    let mut longest = Duration::ZERO;
     for _ in 0..PAIRS {
         let start = Instant::now();
         finished(Memory::ForwardsOnly);
-        let (headless, (whole, frame)) = (start.elapsed(), what_if());
+        let headless = start.elapsed();
+        let (whole, frame) = what_if();
         ratios.push((whole.div_duration_f64(headless) * 100.0).round() as u32);
         longest = longest.max(frame);
     }

@@ -389,10 +389,8 @@ impl Rehearsal {
     /// Whether a step is shown as done. A change that no step waits for restores the service, so
     /// it is done only when the goals hold.
     pub(crate) fn is_step_complete(&self, index: usize) -> bool {
-        let (steps, is_won) = (
-            &self.playbook.steps,
-            matches!(self.verdict, Verdict::Won { .. }),
-        );
+        let steps = &self.playbook.steps;
+        let is_won = matches!(self.verdict, Verdict::Won { .. });
         let restores = |step: &PlaybookStep| {
             step.requires_change()
                 && (step.is_optional || steps.iter().all(|it| it.after != Some(index)))
@@ -416,7 +414,8 @@ impl Rehearsal {
 
     /// The progress of the goal at this index in the plan.
     pub fn goal(&self, index: usize) -> Option<GoalState> {
-        let (watch, goal) = (self.goals.get(index)?, self.playbook.victory.get(index)?);
+        let watch = self.goals.get(index)?;
+        let goal = self.playbook.victory.get(index)?;
         Some(GoalState {
             since: watch.since(),
             is_reached: watch.holds(goal.check.hold, self.now),
@@ -438,7 +437,8 @@ impl Rehearsal {
     /// The time left to meet a step's requirement; `None` unless it is open and has a limit.
     pub fn time_left(&self, index: usize) -> Option<SimSpan> {
         let state = self.step(index);
-        let (opened, before) = (state.opened?, self.playbook.steps.get(index)?.before?);
+        let opened = state.opened?;
+        let before = self.playbook.steps.get(index)?.before?;
         let is_open = state.done.is_none() && state.missed.is_none();
         is_open.then(|| (opened + before).since(self.now))
     }

@@ -298,7 +298,8 @@ impl Secrets {
         }
         let is_gap = |c: char| c.is_whitespace() || ".,:;=/`'\"".contains(c);
         let parts: SortedSet<_> = values.split(is_gap).collect();
-        let (mut at, quoted) = (open + 1, &message[open + 1..close]);
+        let mut at = open + 1;
+        let quoted = &message[open + 1..close];
         let mut ranges = Vec::new();
         if quoted.len() >= TYPED_BYTES && values.contains(quoted) {
             ranges.push(at..close);
@@ -317,7 +318,8 @@ impl Secrets {
         let first = line.match_indices(' ').nth(1).map_or(line.len(), |it| it.0);
         let is_argument = |range: Range<usize>| {
             let is_edge = |c: char| c.is_whitespace() || c == '\'';
-            let (before, after) = (line.get(..range.start), line.get(range.end..));
+            let before = line.get(..range.start);
+            let after = line.get(range.end..);
             first < range.start
                 && before.is_some_and(|it| it.ends_with(is_edge))
                 && after.is_some_and(|it| it.is_empty() || it.starts_with(is_edge))
@@ -510,7 +512,8 @@ fn merged(text: &str, mut ranges: Vec<Range<usize>>) -> Vec<Range<usize>> {
     for range in ranges.into_iter().filter(|it| !it.is_empty()) {
         let start = (0..=range.start).rfind(|it| text.is_char_boundary(*it));
         let end = (range.end..text.len()).find(|it| text.is_char_boundary(*it));
-        let (start, end) = (start.unwrap_or(0), end.unwrap_or(text.len()));
+        let start = start.unwrap_or(0);
+        let end = end.unwrap_or(text.len());
         match joined.last_mut() {
             Some(last) if start <= last.end => last.end = last.end.max(end),
             _ => joined.push(start..end),
@@ -521,7 +524,8 @@ fn merged(text: &str, mut ranges: Vec<Range<usize>>) -> Vec<Range<usize>> {
 
 /// Replaces each of these merged ranges with the mask.
 fn replaced(text: &str, ranges: Vec<Range<usize>>) -> String {
-    let (mut safe, mut done) = (String::new(), 0);
+    let mut safe = String::new();
+    let mut done = 0;
     for range in ranges {
         safe.extend([&text[done..range.start], MASK]);
         done = range.end;

@@ -275,7 +275,8 @@ impl Server {
         let Some(connection) = self.connections.get_mut(&number) else {
             return Ok(());
         };
-        let (channel, bytes) = (connection.channel, std::mem::take(&mut frame.bytes));
+        let channel = connection.channel;
+        let bytes = std::mem::take(&mut frame.bytes);
         let size = bytes.len() as u32 + 4;
         let mut context = Context::new(session, &mut self.shared, connection.broker, number);
         let (request, accepted) = apis::accept(&mut context, bytes)?;

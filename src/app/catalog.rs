@@ -132,7 +132,8 @@ pub(crate) fn print_library(options: &ListOptions) -> Exit {
     }
     entries.stable_sort_by_key(|it| (!is_incident(it), it.level.filter(|_| is_incident(it))));
     let results = library::search(&entries, &term);
-    let (matches, first) = (results.matches, results.diagnoses.first());
+    let matches = results.matches;
+    let first = results.diagnoses.first();
     if matches.is_empty() {
         let advice = match first {
             Some(error) => format!("\n{}", symptoms::summary(error)),

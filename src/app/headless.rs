@@ -84,7 +84,8 @@ pub(crate) fn execute(request: &Request, options: &RunOptions) -> Result<Exit, E
     let destination = open_output(request.output.as_deref(), &request.scenarios)?;
     let mut outputs = Outputs::open(request)?;
     let mut exit = Exit::Held;
-    let (mut outcomes, mut all_details) = (Vec::new(), Vec::new());
+    let mut outcomes = Vec::new();
+    let mut all_details = Vec::new();
     for wanted in scenarios {
         let (outcome, details) = match wanted {
             Ok(source) => one(&source, request, options, &mut outputs, &interrupted)
@@ -174,7 +175,8 @@ fn one(
 ) -> Result<(Outcome, Details), Exit> {
     let name = select::shown(source);
     let overrides = overrides(request);
-    let (source, until) = (source.clone(), request.until);
+    let source = source.clone();
+    let until = request.until;
     let load = move || select::open_until(&source, overrides, until);
     let loaded = loading(&name, interrupted, load).ok_or(Exit::Interrupted)?;
     let inputs = loaded

@@ -121,7 +121,8 @@ impl Course {
         let names: Vec<_> = self.entries.iter().map(|it| escaped(&it.name)).collect();
         let width = names.iter().map(|it| it.chars().count()).max().unwrap_or(0);
         let next = self.next();
-        let (mut text, mut exit) = (String::new(), Exit::Held);
+        let mut text = String::new();
+        let mut exit = Exit::Held;
         for (index, (entry, name)) in self.entries.iter().zip(names).enumerate() {
             let title = self.title(index).map(|title| escaped(&title));
             let title = title.unwrap_or_else(|refused| {
@@ -139,7 +140,8 @@ impl Course {
                 format_args!("{number:>2}  {state:<6}  {name:<width$}  {title}\n"),
             );
         }
-        let (solved, all) = (self.solved(), self.entries.len());
+        let solved = self.solved();
+        let all = self.entries.len();
         append(&mut text, format_args!("\n{solved} of {all} solved.\n"));
         catalog::print(&text).merge(exit)
     }
@@ -159,7 +161,8 @@ fn stem_of(path: &Path) -> Option<String> {
 
 fn built_in() -> Vec<(String, Source)> {
     let files = BUILT_IN.files().filter_map(|file| {
-        let (name, text) = (stem_of(file.path())?, file.contents_utf8()?.to_owned());
+        let name = stem_of(file.path())?;
+        let text = file.contents_utf8()?.to_owned();
         Some((name.clone(), Source::Text { name, text }))
     });
     files.collect()

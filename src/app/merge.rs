@@ -36,7 +36,8 @@ pub fn run(options: &MergeOptions, settings: &Settings) -> Exit {
 }
 
 fn merge(options: &MergeOptions, settings: &Settings) -> Result<Exit, Exit> {
-    let (output, results) = (options.output.as_deref(), options.results.as_deref());
+    let output = options.output.as_deref();
+    let results = options.results.as_deref();
     protect_inputs(output, &options.files)?;
     let shards = Shards::check(&options.files).map_err(refuse)?;
     match shards.first.header.kdrill {

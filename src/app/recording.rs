@@ -128,7 +128,8 @@ fn load(request: &Request, cluster: &ClusterOptions) -> Result<(Loaded, Journal)
         None => (scenario, Journal::new()),
         Some(path) => journal::split(select::open_one(path, &request.overrides)?, &scenario)?,
     };
-    let (from, end) = (request.from, loaded.0.config.duration);
+    let from = request.from;
+    let end = loaded.0.config.duration;
     let to = request.to.map_or(end, |to| to.min(end));
     if to < from {
         return Err(format!(

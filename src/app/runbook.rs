@@ -106,7 +106,8 @@ impl Selection {
             let name = escaped(name);
             print_error(&format!("warning: no command of the runbook has `{name}`"));
         }
-        let (file, entries) = (escaped(&path.display().to_string()), &runbook.entries);
+        let file = escaped(&path.display().to_string());
+        let entries = &runbook.entries;
         for line in entries
             .iter()
             .flat_map(|it| &it.unfenced)

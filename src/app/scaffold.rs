@@ -75,10 +75,12 @@ fn read<T>(path: &Path, parse: impl FnOnce(&str) -> Result<T, String>) -> Result
 
 /// Reads the cluster's files. One that describes no cluster is skipped, unless none does.
 fn describe(paths: &[PathBuf]) -> Result<Cluster, String> {
-    let (mut cluster, mut refusals) = (Cluster::default(), Vec::new());
+    let mut cluster = Cluster::default();
+    let mut refusals = Vec::new();
     let mut files = Vec::new();
     for path in paths {
-        let (name, text) = (path.to_string_lossy(), read(path, |it| Ok(it.to_owned()))?);
+        let name = path.to_string_lossy();
+        let text = read(path, |it| Ok(it.to_owned()))?;
         cluster
             .read(&name, &text)
             .map_err(|why| about(path, &why))?;

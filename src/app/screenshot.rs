@@ -190,7 +190,8 @@ pub struct Still {
 impl Still {
     fn draw(mut run: Run, request: &Request) -> Self {
         let area = lay_out(&mut run, request);
-        let (name, at) = (&run.session.scenario().name, run.session.now());
+        let name = &run.session.scenario().name;
+        let at = run.session.now();
         let mut buffer = Buffer::empty(area);
         let _cursor = run.draw(&mut buffer);
         let title = format!("kdrill: {name} at {at}");

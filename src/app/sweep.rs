@@ -192,7 +192,8 @@ impl<'a> Started<'a> {
 
     /// Writes the report, if all runs have finished.
     fn finish(self, recorded: io::Result<()>) -> Result<Exit, Exit> {
-        let (runner, shards) = (&self.runner, &self.options.shards);
+        let runner = &self.runner;
+        let shards = &self.options.shards;
         let file = self
             .journal
             .as_ref()
@@ -204,7 +205,8 @@ impl<'a> Started<'a> {
             return Err(runner.stopped(self.journal.as_ref()));
         }
         if let Some(shard) = shards.shard {
-            let (runs, file) = (runner.results().runs, journal::shown(&file));
+            let runs = runner.results().runs;
+            let file = journal::shown(&file);
             return Ok(catalog::print(&format!(
                 "shard {shard}: {runs} runs in {file}\n"
             )));
@@ -221,12 +223,11 @@ impl<'a> Started<'a> {
 /// Runs the sweep behind a progress bar, and writes its report. `settings` style an SVG.
 pub fn run(options: &SweepOptions, settings: &Settings) -> Exit {
     let run = |mut sweep: Started<'_>| {
-        let (runner, stop) = (&sweep.runner, interrupt_flag());
+        let runner = &sweep.runner;
+        let stop = interrupt_flag();
         let file = sweep.journal.as_ref().map_or(Path::new(""), Journal::path);
-        let (total, done) = (
-            runner.subject.plan.runs(runner.shard),
-            runner.results().runs,
-        );
+        let total = runner.subject.plan.runs(runner.shard);
+        let done = runner.results().runs;
         let mut progress = Progress::resuming(total, done, file);
         let pool = Pool {
             jobs: pool::jobs(options.jobs),
@@ -251,7 +252,8 @@ pub fn show(
     dashboard: Dashboard<'_>,
 ) -> Result<u8, Exit> {
     let mut sweep = Started::new(options, settings)?;
-    let (runner, journal) = (&sweep.runner, sweep.journal.as_mut());
+    let runner = &sweep.runner;
+    let journal = sweep.journal.as_mut();
     let stop = AtomicBool::new(false);
     let pool = Pool {
         jobs: pool::jobs(options.jobs),
@@ -306,7 +308,8 @@ pub(crate) fn merge(
     let output = Output::open(&plan, (format, file), settings)?;
     let mut results = Results::default();
     let version = shards.read(|reader| {
-        let (shard, before) = (reader.shard, results.runs);
+        let shard = reader.shard;
+        let before = results.runs;
         reader.runs(|record| results.add(&plan, shard, record))?;
         let runs = results.runs - before;
         Ok(runner::is_complete(&plan, &results, shard, runs))

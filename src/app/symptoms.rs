@@ -58,12 +58,14 @@ pub(super) fn not_recognized(arguments: &[String], possible: &[Symptom]) -> Stri
     {
         text.push_str("No file has that name either.\n");
     }
-    let (entries, term) = (library::list(), arguments.join(" "));
+    let entries = library::list();
+    let term = arguments.join(" ");
     let matches = library::Query::of_words(&term).matches(&entries);
     if !matches.is_empty() && term.contains(char::is_alphabetic) {
         text.push_str("\nScenarios with these words:\n");
         for entry in matches.iter().take(LISTED_MAX).map(|it| it.entry) {
-            let (name, title) = (&entry.name, &entry.title);
+            let name = &entry.name;
+            let title = &entry.title;
             append(&mut text, format_args!("  {title}\n    $ kdrill {name}\n"));
         }
     }

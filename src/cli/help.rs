@@ -15,7 +15,8 @@ const NAME_WIDTH: usize = 15;
 /// `subcommand_help_heading` begins a group.
 pub(super) fn template(root: &Command) -> String {
     let styles = root.get_styles();
-    let (header, literal) = (styles.get_header(), styles.get_literal());
+    let header = styles.get_header();
+    let literal = styles.get_literal();
     let heading = |title: &str| format!("\n{header}{title}:{header:#}\n");
     let row = |name: &str, about: &str| {
         let lines = textwrap::wrap(about, LINE_WIDTH - NAME_WIDTH);

@@ -197,7 +197,8 @@ impl Rehearse {
             )],
             None => library::incidents().iter().map(embedded).collect(),
         };
-        let (own, set) = (&self.options.cluster, self.options.overrides());
+        let own = &self.options.cluster;
+        let set = self.options.overrides();
         let setting = own.setting(self.args.seed, &set);
         if setting.twist.is_some() {
             return verify::twists::run(&incidents, setting, self.format());
@@ -215,7 +216,8 @@ impl Rehearse {
 
     /// The name of a drawn incident, and that incident in `setting`.
     fn any_incident(&self, setting: Setting<'_>) -> Result<(String, Arranged), String> {
-        let (draw, level) = (setting.seed.unwrap_or(setting.variant), self.args.level);
+        let draw = setting.seed.unwrap_or(setting.variant);
+        let level = self.args.level;
         if setting.on.is_some() {
             return own_cluster::arrange_any(level, None, setting);
         }
@@ -239,7 +241,8 @@ impl Rehearse {
         arranged: Arranged,
         exporter: Option<&Exporter>,
     ) -> Result<ExitCode, Exit> {
-        let (screen, set) = (&self.args.screen, self.options.overrides());
+        let screen = &self.args.screen;
+        let set = self.options.overrides();
         let scenario =
             rehearse::open_rehearsal_with(&request.source, request.seed, &set).map_err(refuse)?;
         let inputs = scenario.files().iter().chain(&screen.looks.config);

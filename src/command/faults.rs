@@ -347,7 +347,8 @@ impl Resolver<'_> {
     /// The pairs of endpoints that a link command names. Opposite several hosts, such as a rack,
     /// `*` means every other host, so that they stay connected with each other.
     fn links(&self, ends: &Ends) -> Result<Vec<(Peer, Peer)>, Problem> {
-        let (a, b) = (self.endpoints(&ends.a)?, self.endpoints(&ends.b)?);
+        let a = self.endpoints(&ends.a)?;
+        let b = self.endpoints(&ends.b)?;
         let outside = |own: &[Peer], other: &[Peer]| match own {
             [Peer::Any] if other.len() > 1 => self
                 .names

@@ -29,7 +29,8 @@ pub(crate) fn parse(line: &str, names: &Names) -> Result<LogsCommand, CommandPro
         greps,
         ..LogsCommand::default()
     };
-    let (mut words, mut name) = (words.iter().skip(1), Vec::new());
+    let mut words = words.iter().skip(1);
+    let mut name = Vec::new();
     while let Some(word) = words.next() {
         let problem = |text: &str| CommandProblem::new(text, word.range.clone()).hint(USAGE);
         let count = match word.text.as_str() {
@@ -80,7 +81,8 @@ fn source(words: &[&Word], names: &Names) -> Result<Peer, CommandProblem> {
         _ => None,
     };
     found.ok_or_else(|| {
-        let (name, known) = (texts.join(" "), sources(names).collect::<Vec<_>>());
+        let name = texts.join(" ");
+        let known = sources(names).collect::<Vec<_>>();
         let range = words[0].range.start..words[words.len() - 1].range.end;
         let near = nearest(&name, known.iter().map(String::as_str)).filter(|_| words.len() == 1);
         CommandProblem::new(format!("no process named `{name}`"), range)

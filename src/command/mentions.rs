@@ -88,7 +88,8 @@ const QUOTED_WORDS_MAX: usize = 24;
 pub(crate) fn in_command(text: &str, span: Range<usize>) -> Option<Vec<Mention>> {
     let line = &text[span.clone()];
     let (words, matches) = matched(line)?;
-    let ((verb, mut matches), mut next) = (matches.subcommand()?, 1);
+    let (verb, mut matches) = matches.subcommand()?;
+    let mut next = 1;
     while let Some((_, inner)) = matches.subcommand() {
         (matches, next) = (inner, next + 1);
     }
@@ -101,7 +102,8 @@ pub(crate) fn in_command(text: &str, span: Range<usize>) -> Option<Vec<Mention>>
         }
     }
     values.stable_sort_by_key(|&(index, ..)| index);
-    let (mut found, mut entity_types) = (Vec::new(), raw("entity_type"));
+    let mut found = Vec::new();
+    let mut entity_types = raw("entity_type");
     for (_, mut id, value) in values {
         if id == "entity_name" {
             id = entity_types.next().and_then(|it| it.to_str()).unwrap_or(id);

@@ -117,7 +117,8 @@ impl Names {
 
     pub(super) fn assume_group(&mut self, name: &str) {
         if self.group(name).is_none() {
-            let (name, members) = (name.to_owned(), Vec::new());
+            let name = name.to_owned();
+            let members = Vec::new();
             self.groups.push(GroupNames { name, members });
         }
     }

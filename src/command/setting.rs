@@ -129,7 +129,8 @@ pub(super) fn parse(
     }
     match refused(client, given, (key, value)).first() {
         Some(refused) => {
-            let (error, text) = (refused.error.name(), refused.text.trim_end_matches('.'));
+            let error = refused.error.name();
+            let text = refused.text.trim_end_matches('.');
             let problem = problem(format!("{error}: {text}"));
             Err(refused.hint.iter().fold(problem, Problem::hint))
         }

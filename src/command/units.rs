@@ -192,7 +192,8 @@ pub fn byte_rate(text: &str) -> Result<u64, QuantityError> {
 
 /// Reads records per second, in millionths; `max` means the highest supported rate.
 pub fn record_rate(text: &str) -> Result<u64, QuantityError> {
-    let (quantity, most) = (Quantity::RecordRate, RATE_MAX * MILLION as u64);
+    let quantity = Quantity::RecordRate;
+    let most = RATE_MAX * MILLION as u64;
     if text.trim() == "max" {
         return Ok(most);
     }
@@ -241,7 +242,8 @@ pub fn show_byte_rate(bytes: u64) -> String {
 
 /// A number of millionths with as many decimals as it needs: `20000`, `0.5`.
 pub fn show_millionths(micro: u64) -> String {
-    let (whole, part) = (micro / MILLION as u64, micro % MILLION as u64);
+    let whole = micro / MILLION as u64;
+    let part = micro % MILLION as u64;
     if part == 0 {
         return whole.to_string();
     }

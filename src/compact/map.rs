@@ -240,7 +240,8 @@ impl<K: Ord, V> SortedMap<K, V> {
 impl Position {
     /// Advances by `step`, which is 0 or 1. The end of a chunk becomes the start of the next.
     fn plus<T>(self, step: usize, chunks: &[Vec<T>]) -> Self {
-        let (chunk, index) = (self.chunk, self.index + step);
+        let chunk = self.chunk;
+        let index = self.index + step;
         if index < chunks[chunk].len() {
             return Self { chunk, index };
         }
@@ -423,7 +424,8 @@ mod tests {
             steps in prop::collection::vec((0..400_u16, 0..KEYS), 0..1_500),
             ranges in prop::collection::vec((bound(), bound()), 20),
         ) {
-            let (mut map, mut expected) = (SortedMap::new(), BTreeMap::new());
+            let mut map = SortedMap::new();
+            let mut expected = BTreeMap::new();
             for (step, key) in steps {
                 match step {
                     // Empties whole chunks.

@@ -229,7 +229,8 @@ impl Suspect {
     /// `None` if the cause exists only on other platforms, in the other client, or with evidence
     /// that is absent.
     fn new(link: &'static Link, evidence: &Evidence<'_>, leads: &[Lead]) -> Option<Self> {
-        let (cause, stack) = (catalog::cause(&link.id), &evidence.stack);
+        let cause = catalog::cause(&link.id);
+        let stack = &evidence.stack;
         // An error's wording reveals its client, but a symptom can be of any.
         let is_symptom = !evidence.finding.error.phrasings.is_empty();
         let is_any_client = is_symptom && !stack.has_client();

@@ -116,7 +116,8 @@ fn address(message: &str, servers: &str) -> Option<Address> {
         let each = found.captures_iter(&text);
         each.map(|it| format!("{}:{}", &it[1], &it[2])).collect()
     };
-    let (named, listed) = (addresses(message), addresses(servers));
+    let named = addresses(message);
+    let listed = addresses(servers);
     if named.iter().any(|it| listed.contains(it)) {
         return Some(Address::Listed);
     }

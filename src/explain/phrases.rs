@@ -102,7 +102,8 @@ pub(super) fn named(part: &str) -> impl Iterator<Item = &'static Error> {
 /// Whether a word starts or ends before `text[at]`, also inside `ErrQueueFull` or `JSError`.
 pub(super) fn is_boundary(text: &[u8], at: usize) -> bool {
     let byte = |at: usize| text.get(at).copied().unwrap_or(b' ');
-    let (before, here) = (byte(at.wrapping_sub(1)), byte(at));
+    let before = byte(at.wrapping_sub(1));
+    let here = byte(at);
     !before.is_ascii_alphabetic()
         || !here.is_ascii_alphabetic()
         || here.is_ascii_uppercase()
@@ -151,7 +152,8 @@ impl Phrase {
                 return None;
             }
         }
-        let (before, found) = (&text[..start], &text[start..end]);
+        let before = &text[..start];
+        let found = &text[start..end];
         let fits = match self.form {
             Form::Words => true,
             Form::Name => {

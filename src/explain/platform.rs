@@ -211,7 +211,8 @@ impl Stack {
                 set_note: (!set.is_empty() && !self.has_client()).then(|| note.to_owned()),
             };
         };
-        let (mut lines, mut unknown) = (Vec::new(), Vec::new());
+        let mut lines = Vec::new();
+        let mut unknown = Vec::new();
         for setting in set {
             let (name, value) = setting.split_once('=').unwrap_or((setting, ""));
             let Some(template) = spelling.template_of(setting, role_of(name), name) else {

@@ -108,7 +108,8 @@ pub(crate) fn findings(text: &str) -> Vec<Finding> {
         | (?:\\+t|(?-u:\b)) at \x20 [a-zA-Z0-9_$.<>/@-]+ \( [^()\n]* \)
         | \\+ (?:[nrt]|u00[0-9a-fA-F]{2}) | &(?:quot|amp|lt|gt|apos);"
     );
-    let (original, text) = (text, noise.replace_all(text, " "));
+    let original = text;
+    let text = noise.replace_all(text, " ");
     // A short text that names no other system is meant to be about Kafka.
     let is_report = text.len() <= REPORT_BYTES_MAX;
     let is_own = is_report && !search::names_other_system(&text);
@@ -195,7 +196,10 @@ fn claims(text: &str) -> Passage {
 fn hits_in(text: &str, is_all_kafka: bool) -> Vec<Hit> {
     let bytes = text.as_bytes();
     let mut hits: Vec<Hit> = Vec::new();
-    let (mut previous, mut offset, mut depth, mut entry_line) = (0, 0, 0, 1);
+    let mut previous = 0;
+    let mut offset = 0;
+    let mut depth = 0;
+    let mut entry_line = 1;
     for (line, content) in (1..).zip(text.split_inclusive('\n')) {
         if is_log_entry(content) {
             (depth, entry_line) = (0, line);
@@ -206,7 +210,8 @@ fn hits_in(text: &str, is_all_kafka: bool) -> Vec<Hit> {
         } else {
             offset
         };
-        let (entry, mut is_kafka) = (&text[first..offset + content.len()], None);
+        let entry = &text[first..offset + content.len()];
+        let mut is_kafka = None;
         let starts = (offset..offset + content.len())
             .filter(|at| bytes[*at].is_ascii_alphabetic() && phrases::is_boundary(bytes, *at));
         for start in starts {
@@ -283,7 +288,8 @@ impl Hit {
 
     /// Starts on the match's own line, and ends before the next log entry.
     fn context<'t>(&self, text: &'t str) -> Cow<'t, str> {
-        let (bytes, Range { start, end }) = (text.as_bytes(), self.bytes.clone());
+        let bytes = text.as_bytes();
+        let Range { start, end } = self.bytes.clone();
         let from = start.saturating_sub(CONTEXT_BYTES);
         let from = memchr::memrchr(b'\n', &bytes[from..start]).map_or(from, |it| from + it);
         let after = &bytes[end..bytes.len().min(end + CONTEXT_BYTES)];
@@ -293,7 +299,8 @@ impl Hit {
     }
 
     fn finding(&self, text: &str) -> Finding {
-        let (bytes, Range { start, end }) = (text.as_bytes(), self.bytes.clone());
+        let bytes = text.as_bytes();
+        let Range { start, end } = self.bytes.clone();
         let around = start.saturating_sub(NEARBY_BYTES)..bytes.len().min(end + NEARBY_BYTES);
         let matched = String::from_utf8_lossy(&bytes[start..end]);
         let context = Passage::new(&self.context(text));

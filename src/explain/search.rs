@@ -181,7 +181,8 @@ fn words(sentence: &str) -> Vec<Word> {
     let token = pattern!(
         r"\w+(?:\.\w+){2,}|\w+(?:Exception|Error)\b|[0-9]+|\p{Lu}+[\p{Ll}0-9]*|\p{L}[\p{Ll}0-9]*|[,;:]"
     );
-    let (mut words, mut clause) = (Vec::new(), 0);
+    let mut words = Vec::new();
+    let mut clause = 0;
     let sentence = contraction.replace_all(sentence, "not");
     for (position, token) in token.find_iter(&sentence).enumerate() {
         let text = token.as_str().to_lowercase();
@@ -407,7 +408,8 @@ pub(super) fn with_terms(pattern: &str) -> Cow<'_, str> {
 /// Whether each word of `term` starts a word of `text` or is another form of one. Stop words may be
 /// absent, unless `term` has no others.
 pub(crate) fn has_words(text: &str, term: &str) -> bool {
-    let (text, term) = (text.to_lowercase(), term.to_lowercase());
+    let text = text.to_lowercase();
+    let term = term.to_lowercase();
     let is_separator = |it: char| !it.is_alphanumeric();
     let is_stop = |word: &str| is_in(word, &VOCABULARY.stop);
     let is_found = |word: &str| {

@@ -199,7 +199,8 @@ fn apply_profiles(
     profile_file: ProfileFile<'_>,
 ) -> Result<Option<String>, String> {
     let active = profiles::active(entries, selection.profile.as_deref());
-    let (mut found, mut file) = (SortedSet::new(), 0);
+    let mut found = SortedSet::new();
+    let mut file = 0;
     for profile in &active {
         if let Some((name, text)) = profile_file(profile) {
             let more = flatten(&text, Syntax::detect(&name, &text), selection.role)
@@ -401,7 +402,8 @@ impl Imported {
                 || matches!(self.component, Component::Producer | Component::Consumer));
         let mut used = SortedSet::new();
         for binding in &section.bindings {
-            let (key, entry) = (binding.key, binding.entry);
+            let key = binding.key;
+            let entry = binding.entry;
             let is_quotable = is_plausible_key(key) && !entry.value.trim_matches('=').is_empty();
             if self.component.accepts(key) || (passes_unknown && is_quotable) {
                 self.add(binding, &variables, section.layout);
@@ -459,7 +461,8 @@ impl Imported {
             else {
                 return true;
             };
-            let (key, line) = (found[1].to_owned(), entry.line);
+            let key = found[1].to_owned();
+            let line = entry.line;
             (self.notes).push(format!(
                 "line {line}: {key} configures the topic, not the client"
             ));

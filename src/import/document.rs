@@ -179,10 +179,12 @@ impl Syntax {
 /// and Kubernetes containers, and the files in a `ConfigMap`.
 pub(super) fn unwrap_manifests(entries: Vec<Entry>) -> Result<Vec<Entry>, String> {
     let mut out = Entries::default();
-    let (mut variable, mut container) = (String::new(), String::new());
+    let mut variable = String::new();
+    let mut container = String::new();
     let mut embedded = ENTRIES_MAX;
     for entry in entries {
-        let (mut key, mut value) = (entry.key.as_str(), entry.value.as_str());
+        let mut key = entry.key.as_str();
+        let mut value = entry.value.as_str();
         (out.document, out.group) = (entry.document, String::new());
         if let Some(found) =
             pattern!(r"^(?:services\.)?(?:(.+)\.)?environment\.([A-Z0-9][^.]*)$").captures(key)

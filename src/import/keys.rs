@@ -216,7 +216,8 @@ impl KeyReader {
 
     /// The fields of a CSV line, unless it ends inside quotes.
     fn fields(&mut self, line: &[u8]) -> Option<Vec<Vec<u8>>> {
-        let (mut bytes, mut ends) = (vec![0; line.len() + 1], [0; 256]);
+        let mut bytes = vec![0; line.len() + 1];
+        let mut ends = [0; 256];
         self.csv.reset();
         let (result, .., count) =
             self.csv

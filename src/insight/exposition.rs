@@ -75,7 +75,8 @@ pub(crate) enum Profile {
 impl Profile {
     /// The accepted profile names, including aliases.
     pub(crate) const NAMES: &[&str] = &{
-        let (mut names, mut index) = ([""; PROFILES.len()], 0);
+        let mut names = [""; PROFILES.len()];
+        let mut index = 0;
         while index < names.len() {
             names[index] = PROFILES[index].0;
             index += 1;
@@ -243,7 +244,8 @@ fn check_label(key: &str) -> Result<(), String> {
         None => key,
         Some((kind, name)) if Target::VARIANTS.contains(&kind) => name,
         Some((kind, _)) => {
-            let (kind, known) = (escaped(kind), listed(Target::VARIANTS, "or"));
+            let kind = escaped(kind);
+            let known = listed(Target::VARIANTS, "or");
             return Err(format!("unknown kind of target `{kind}`; expected {known}"));
         }
     };

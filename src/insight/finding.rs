@@ -79,10 +79,8 @@ pub(super) fn authentication_failing(
     producer: ProducerIndex,
     simulation: &Simulation,
 ) -> Option<Observed> {
-    let (kind, client) = (
-        SymptomKind::AuthenticationFailed,
-        ClientIndex::Producer(producer),
-    );
+    let kind = SymptomKind::AuthenticationFailed;
+    let client = ClientIndex::Producer(producer);
     let failing = recent(simulation, kind, client, RECENT).map(with_expired_certificate);
     let is_stuck = simulation.has_lost_producer_id_request(producer)
         && protocol_mismatch(producer, simulation).is_none();
@@ -279,7 +277,8 @@ pub(super) fn heap_pressure(broker: BrokerIndex, simulation: &Simulation) -> Opt
 pub(super) fn handlers_saturated(broker: BrokerIndex, simulation: &Simulation) -> Option<Observed> {
     let handlers =
         Some(simulation.handlers(broker)).filter(|it| it.queue_time >= QUEUE_TIME_LONG)?;
-    let (waiting, millis) = (handlers.queue_size, handlers.queue_time.as_millis());
+    let waiting = handlers.queue_size;
+    let millis = handlers.queue_time.as_millis();
     let name = names::broker(simulation.config(), broker);
     Some(Observed::now(format!(
         "requests wait up to {millis} ms for a handler on broker {name}, in a queue of {waiting} \

@@ -235,10 +235,8 @@ pub(crate) fn for_warnings(warnings: &[&Warning], setup: &Setup) -> Vec<Fix> {
         Some(Kind::TransactionalIdExpired) => &[&[to::keep_transactional_ids]],
         _ => return Vec::new(),
     };
-    let (config, subjects) = (
-        &setup.config,
-        warnings.iter().map(|warning| warning.subject),
-    );
+    let config = &setup.config;
+    let subjects = warnings.iter().map(|warning| warning.subject);
     let subjects: SortedSet<Subject> = subjects.collect();
     let is_concerned = |&producer: &ProducerIndex| {
         let written = topics(&config.producers[producer.index()]).map(Subject::Topic);
@@ -308,7 +306,8 @@ impl<'a> Draft<'a> {
     /// One fix for each list whose last remedy changes something. The others are its prerequisites.
     fn complete(self, fixes: &[&[Remedy]]) -> Vec<Fix> {
         let complete = |remedies: &&[Remedy]| {
-            let (mut draft, mut before) = (self.clone(), 0);
+            let mut draft = self.clone();
+            let mut before = 0;
             for remedy in *remedies {
                 before = draft.fix.changes.len();
                 remedy(&mut draft);
@@ -340,7 +339,8 @@ impl<'a> Draft<'a> {
 
     /// Sets `path` in the table of this kind and name. The user sees the path's last key.
     fn set(&mut self, (kind, name): (&str, &str), path: &str, value: impl Display) {
-        let (config, value) = (&self.setup.config, value.to_string());
+        let config = &self.setup.config;
+        let value = value.to_string();
         let (table, tables) = match kind {
             "producer" => (
                 format!("producer.{name}"),

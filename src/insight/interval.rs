@@ -174,7 +174,8 @@ fn changed(old: &[(u64, u64, i32)], change_at: (u64, u64), change: i32) -> Vec<(
     edges.dedup();
     let mut new: Vec<(u64, u64, i32)> = Vec::with_capacity(edges.len());
     for pair in edges.windows(2) {
-        let (start, end) = (pair[0], pair[1]);
+        let start = pair[0];
+        let end = pair[1];
         let before = old
             .iter()
             .find(|run| run.0 <= start && end <= run.1)

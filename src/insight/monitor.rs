@@ -148,7 +148,8 @@ impl Monitor {
 
     /// A selector that the rule needs, and that has matched no series so far.
     pub(crate) fn unmatched(&self, rule: RuleId) -> Option<String> {
-        let (matched, query) = (self.unmatched.get(&rule)?, &self.setup.rule(rule).query);
+        let matched = self.unmatched.get(&rule)?;
+        let query = &self.setup.rule(rule).query;
         let missing = query.as_ref().ok()?.missing(&|index, _| matched[index]);
         missing.map(ToString::to_string)
     }
@@ -202,9 +203,8 @@ impl Monitor {
             self.note_active();
         }
         for of_rule in transitions.chunk_by(|a, b| a.rule == b.rule) {
-            let (rule, to) = (of_rule[0].rule, |state| {
-                of_rule.iter().filter(move |it| it.to == state)
-            });
+            let rule = of_rule[0].rule;
+            let to = |state| of_rule.iter().filter(move |it| it.to == state);
             let name = &self.setup.rule(rule).name;
             let alerts: Vec<_> = to(State::Firing)
                 .map(|it| (it.labels.clone(), summary(it)))

@@ -167,7 +167,8 @@ impl Route {
     fn new(view: &ProducerView, queues: &[PartitionQueue], simulation: &Simulation) -> Self {
         let mut held: Vec<_> = queues.iter().filter(|queue| queue.len() > 0).collect();
         held.stable_sort_by_key(|queue| queue.oldest);
-        let (leader, oldest) = (queues[0].leader, held.first().copied());
+        let leader = queues[0].leader;
+        let oldest = held.first().copied();
         let is_backed_up = oldest.is_some_and(|it| it.oldest < overdue(view.index, simulation));
         let is_pressed = is_backed_up || (oldest.is_some() && CROWDED <= view.fill().0);
         let outage = match leader {
@@ -252,7 +253,8 @@ fn of_client(view: &ProducerView, simulation: &Simulation) -> Option<Bottleneck>
     if finding::holding_up(view.index, simulation).is_some() {
         return Some(at_client(Obstacle::Client));
     }
-    let (queue, wait) = (view.queue.unwrap_or_default(), longest_wait(view));
+    let queue = view.queue.unwrap_or_default();
+    let wait = longest_wait(view);
     let overdue = overdue(view.index, simulation);
     let is_old = (view.oldest_age()).is_some_and(|age| simulation.now() - age < overdue);
     let (bottleneck, is_flagged) = match wait {
@@ -322,7 +324,8 @@ pub(super) fn of_coordinator(
         Some((Obstacle::Withheld, Some(swallowing.or_else(holding)?)))
     };
     let markers = || {
-        let (coordinator, ids) = (Peer::Broker(log.leader?), simulation.transactions());
+        let coordinator = Peer::Broker(log.leader?);
+        let ids = simulation.transactions();
         let view = ids.iter().find(|view| &*view.transactional_id == id)?;
         view.state.prepared()?;
         let mut partitions = view.partitions.iter();
@@ -358,7 +361,8 @@ pub(super) fn at_leader(
     partitions: &[PartitionIndex],
     simulation: &Simulation,
 ) -> Option<Obstacle> {
-    let (producer, broker) = (view.index, simulation.broker(leader));
+    let producer = view.index;
+    let broker = simulation.broker(leader);
     let awaits_replicas = simulation.client_settings(producer).acks() == Some(Acks::All);
     let replicated = partitions.iter().filter(|_| awaits_replicas);
     let replicated: Vec<_> = (replicated.map(|&it| simulation.partition_state(it))).collect();
@@ -390,7 +394,8 @@ fn sign_of_load(
     queue: &PartitionQueue,
     simulation: &Simulation,
 ) -> Option<Obstacle> {
-    let (leader, client) = (queue.leader?, simulation.client_settings(view.index));
+    let leader = queue.leader?;
+    let client = simulation.client_settings(view.index);
     let partition = simulation.partition_state(queue.partition);
     let awaits_replicas = client.acks() == Some(Acks::All) && partition.isr.len() > 1;
     let known = connection(view, leader);

@@ -188,7 +188,8 @@ impl Overview {
     }
 
     fn record(&mut self, now: SimTime, series: Vec<(Labels, f64)>) {
-        let (at_ms, index) = (now.as_millis() as i64, now.as_nanos() / INTERVAL.as_nanos());
+        let at_ms = now.as_millis() as i64;
+        let index = now.as_nanos() / INTERVAL.as_nanos();
         self.next_scrape = SimTime::ZERO + INTERVAL.times(index + 1);
         self.store.scrape(at_ms, series);
         self.store.retain_since(at_ms - RETENTION_MS);

@@ -211,7 +211,8 @@ pub fn cause(
     partitions: &[PartitionView],
     fullest: &PartitionView,
 ) -> Cause {
-    let (config, topic) = (simulation.config(), fullest.topic);
+    let config = simulation.config();
+    let topic = fullest.topic;
     let count = partitions.len() as u32;
     let loads: Vec<Placer<'_>> = placers(config, topic).collect();
     if loads

@@ -293,7 +293,8 @@ impl TransactionHistory {
             }
             Fact::UnassignedFailed { .. } => {}
             fact => {
-                let (producer, class) = (producer_of(fact)?, exception_of(fact)?.class);
+                let producer = producer_of(fact)?;
+                let class = exception_of(fact)?.class;
                 let lane = self.producer(producer, config)?;
                 let is_fencing = class.is_java(ExceptionClass::ProducerFenced)
                     || class == RdkafkaError::Fenced.into();

@@ -362,7 +362,8 @@ impl<'a> Context<'a> {
 
     /// Follows a cause to its root, and returns whether that is a setting that is itself a problem.
     fn trace(self, mut cause: Cause) -> (Explanation, bool) {
-        let (mut chain, mut explained) = (Vec::new(), Vec::new());
+        let mut chain = Vec::new();
+        let mut explained = Vec::new();
         while let Cause::Effect(effect) = cause {
             if explained.contains(&effect) || LINKS_MAX <= chain.len() {
                 break;

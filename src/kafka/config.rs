@@ -140,10 +140,8 @@ impl fmt::Display for ConfigProblem {
                 class,
                 raised_in: RaisedIn::Constructor,
             } => {
-                let (outer, inner) = (
-                    ExceptionClass::Kafka.qualified_name(),
-                    class.qualified_name(),
-                );
+                let outer = ExceptionClass::Kafka.qualified_name();
+                let inner = class.qualified_name();
                 write!(
                     f,
                     "{outer}: {FAILED_TO_CONSTRUCT}\nCaused by: {inner}: {text}"

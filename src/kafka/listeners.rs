@@ -95,7 +95,8 @@ impl Listeners {
         } else {
             "listeners"
         };
-        let (mut external, mut internal) = (Vec::new(), Vec::new());
+        let mut external = Vec::new();
+        let mut internal = Vec::new();
         for (name, address) in items(key).filter_map(|it| it.split_once("://")) {
             let listener = Listener {
                 port: port_of(address),

@@ -240,7 +240,8 @@ mod tests {
     #[test]
     fn since_3_8_a_sample_counts_until_its_last_event_is_two_windows_old() {
         let values = [(45.0, 0), (45.0, 29_000)];
-        let (new, old) = (recorded(window(), &values), recorded(before_3_8(), &values));
+        let new = recorded(window(), &values);
+        let old = recorded(before_3_8(), &values);
         assert_eq!(old.rate(59_999), new.rate(59_999));
         assert_eq!((old.rate(60_000), new.rate(60_000)), (Some(0.0), Some(1.5)));
         assert_eq!(new.rate(88_999), Some(90.0 / 88.999));
@@ -279,7 +280,8 @@ mod tests {
 
     #[test]
     fn a_first_look_begins_the_window_of_a_rate_and_not_of_a_mean() {
-        let (mut rate, mut mean) = (Sensor::new(window()), Sensor::new(window()));
+        let mut rate = Sensor::new(window());
+        let mut mean = Sensor::new(window());
         rate.look(1000, Figures::WithRate);
         mean.look(1000, Figures::OfValues);
         for sensor in [&mut rate, &mut mean] {

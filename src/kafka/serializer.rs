@@ -109,7 +109,8 @@ fn json(text: &str, key: &mut Vec<u8>) {
             0x0c => b'f',
             b'\r' => b'r',
             0x00..=0x1f => {
-                let (high, low) = (usize::from(byte >> 4), usize::from(byte & 15));
+                let high = usize::from(byte >> 4);
+                let low = usize::from(byte & 15);
                 key.extend_from_slice(&[b'\\', b'u', b'0', b'0', DIGITS[high], DIGITS[low]]);
                 continue;
             }

@@ -337,7 +337,8 @@ mod tests {
         for row in table.trim().lines() {
             let mut cells = row.split_whitespace();
             let mut number = || cells.next().unwrap().parse::<u32>().unwrap();
-            let (value, record) = (number(), number());
+            let value = number();
+            let record = number();
             assert_eq!(record_bytes(0, 0, null_key(value)), record, "{value}");
             for (limit, expected) in limits.into_iter().zip(cells) {
                 let (records, bytes) = fill(limit, value, 0);

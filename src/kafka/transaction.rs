@@ -107,7 +107,8 @@ mod tests {
 
     #[test]
     fn an_older_client_speaks_version_1_to_any_cluster() {
-        let (old, new) = (KafkaVersion::new(3, 9, 0), KafkaVersion::new(4, 0, 0));
+        let old = KafkaVersion::new(3, 9, 0);
+        let new = KafkaVersion::new(4, 0, 0);
         let of = TransactionVersion::of_client;
         assert_eq!(of(TransactionVersion::Two, old), TransactionVersion::One);
         assert_eq!(of(TransactionVersion::Two, new), TransactionVersion::Two);

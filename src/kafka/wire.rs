@@ -239,7 +239,8 @@ mod tests {
 
     #[test]
     fn topic_ids_need_4_1_on_both_sides() {
-        let (old, new) = (KafkaVersion::new(4, 0, 0), KafkaVersion::new(4, 1, 0));
+        let old = KafkaVersion::new(4, 0, 0);
+        let new = KafkaVersion::new(4, 1, 0);
         assert_eq!(TopicNaming::negotiated(new, new), TopicNaming::Ids);
         assert_eq!(TopicNaming::negotiated(old, new), TopicNaming::Names);
         assert_eq!(TopicNaming::negotiated(new, old), TopicNaming::Names);

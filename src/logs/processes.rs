@@ -116,7 +116,8 @@ impl Processes {
 
     /// Reads the disk counters only at sample times, so that time slicing has no effect.
     fn read_disks(&mut self, simulation: &Simulation) {
-        let (now, config) = (simulation.now(), simulation.config());
+        let now = simulation.now();
+        let config = simulation.config();
         let last = self.readings.back();
         if last.is_none_or(|it| it.0 + READING_INTERVAL <= now)
             && now.as_nanos().is_multiple_of(config.sample.as_nanos())

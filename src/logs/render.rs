@@ -162,7 +162,8 @@ impl Writer<'_> {
             let stamp = format!("%{level}|{}.{:03}|", millis / 1000, millis % 1000);
             (stamp, format!("{logger}|{client}#producer-1| {message}"))
         };
-        let (body, text) = (stamp.len(), stamp + &rest);
+        let body = stamp.len();
+        let text = stamp + &rest;
         let severity = match level {
             "INFO" => 6,
             "WARN" => 4,

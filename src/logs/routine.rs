@@ -114,7 +114,8 @@ impl Slot<'_> {
     }
 
     fn routine(&self, process: Process, is_settled: bool) -> Option<Routine> {
-        let (simulation, config) = (self.simulation, self.simulation.config());
+        let simulation = self.simulation;
+        let config = self.simulation.config();
         let reaches = |&broker: &BrokerIndex| {
             let link = simulation.link_state(peer(config, process), Peer::Broker(broker));
             is_settled && simulation.is_serving(broker) && link == LinkState::Up

@@ -198,7 +198,8 @@ impl State {
 
     /// Installs a hook that also writes panic messages to the log.
     pub fn log_panics(&self) {
-        let (state, before) = (self.clone(), std::panic::take_hook());
+        let state = self.clone();
+        let before = std::panic::take_hook();
         std::panic::set_hook(Box::new(move |info| {
             state.log(&info.to_string());
             before(info);

@@ -148,7 +148,8 @@ fn decode(bytes: Vec<u8>, kind: FileKind) -> io::Result<String> {
             encoding_rs::mem::decode_latin1(error.as_bytes()).into_owned()
         }
         Err(error) => {
-            let (bytes, at) = (error.as_bytes(), error.utf8_error().valid_up_to());
+            let bytes = error.as_bytes();
+            let at = error.utf8_error().valid_up_to();
             let line = memchr::memchr_iter(b'\n', &bytes[..at]).count() + 1;
             return Err(invalid(&format!(
                 "byte {at} (0x{:02x}, in line {line}) is not UTF-8; save the file as UTF-8",

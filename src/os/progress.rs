@@ -84,7 +84,8 @@ pub(crate) fn loading<T: Send + 'static>(
     load: impl FnOnce() -> T + Clone + Send + 'static,
 ) -> Option<T> {
     let (done, is_done) = channel::<()>();
-    let (thread, there) = (std::thread::Builder::new(), load.clone());
+    let thread = std::thread::Builder::new();
+    let there = load.clone();
     let Ok(thread) = thread.stack_size(STACK_BYTES).spawn(move || {
         let _dropped_when_done = done;
         there()

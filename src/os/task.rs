@@ -19,7 +19,8 @@ impl<T: Send + 'static> Task<T> {
     pub(crate) fn start(work: impl FnOnce() -> T + Send + 'static) -> Self {
         let work = Arc::new(Mutex::new(Some(work)));
         let run = move || work.lock().ok()?.take().map(|work| work());
-        let ((sender, statuses), run_here) = (sync_channel(1), run.clone());
+        let (sender, statuses) = sync_channel(1);
+        let run_here = run.clone();
         let thread = thread::Builder::new().stack_size(STACK_BYTES);
         let thread = thread.spawn(move || {
             let _supervision = interrupt::supervise(move |status| match sender.try_send(status) {

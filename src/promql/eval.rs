@@ -247,7 +247,8 @@ pub(super) fn over_time(
     work: &Work,
     vector_at: impl Fn(i64) -> Result<Vector, String>,
 ) -> Result<Matrix, String> {
-    let (mut rows, mut matrix) = (Index::default(), Matrix::new());
+    let mut rows = Index::default();
+    let mut matrix = Matrix::new();
     for at_ms in times {
         let vector = vector_at(at_ms)?;
         work.spend(STEP_UNITS + vector.len())?;

@@ -81,10 +81,8 @@ impl Recorded {
     /// Accounts for a write, unless it would exceed a limit.
     fn admit(&mut self, store: &Store, name: &str, samples: &Vector) -> Result<(), String> {
         let id = name_id(name);
-        let (before, after) = (
-            self.sizes.entry(id).or_default(),
-            store.size_with(id, samples),
-        );
+        let before = self.sizes.entry(id).or_default();
+        let after = store.size_with(id, samples);
         let total = Size {
             series: self.total.series - before.series + after.series,
             bytes: self.total.bytes - before.bytes + after.bytes,
@@ -132,8 +130,10 @@ impl Evaluator {
     ///
     /// The first call runs all groups. Transitions are ordered by rule, then by labels.
     pub(crate) fn evaluate_due(&mut self, store: &mut Store, at_ms: i64) -> Vec<Transition> {
-        let (mut transitions, mut units) = (Vec::new(), 0);
-        let (last_ms, share) = (self.last_ms.replace(at_ms), self.share());
+        let mut transitions = Vec::new();
+        let mut units = 0;
+        let last_ms = self.last_ms.replace(at_ms);
+        let share = self.share();
         for (number, (group, states)) in self.groups.iter().zip(&mut self.states).enumerate() {
             let interval_ms = group.interval_ms.unwrap_or(self.default_interval_ms).max(1);
             if last_ms.is_some_and(|it| it.div_euclid(interval_ms) >= at_ms.div_euclid(interval_ms))
@@ -212,10 +212,8 @@ struct Run<'a> {
 impl Run<'_> {
     /// An error writes nothing and leaves the alerts unchanged. Exceeding a limit ends the alerts.
     fn evaluate(&mut self, state: &mut RuleState, store: &mut Store, recorded: &mut Recorded) {
-        let (announced, query_ms) = (
-            state.alerts.clone(),
-            self.at_ms - self.group.query_offset_ms,
-        );
+        let announced = state.alerts.clone();
+        let query_ms = self.at_ms - self.group.query_offset_ms;
         let samples = self.samples(&mut state.alerts, store, query_ms);
         let name = self.rule.metric_name();
         let allowed = self.work.check().and_then(|()| match &samples {
@@ -231,7 +229,8 @@ impl Run<'_> {
             }
             (_, Err(error)) => state.error = Some(error),
             (_, Ok(samples)) if self.exceeds_group_limit(&samples) => {
-                let (limit, count) = (self.group.limit.unwrap_or(0), samples.len());
+                let limit = self.group.limit.unwrap_or(0);
+                let count = samples.len();
                 state.alerts = announced;
                 self.end_all(
                     state,

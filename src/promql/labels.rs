@@ -82,7 +82,8 @@ impl Labels {
         labels.retain(|(_, value)| !value.is_empty());
         let mut text = String::with_capacity(labels.iter().map(|it| it.0.len() + it.1.len()).sum());
         let pair = |(name, value): &(&str, &str)| {
-            let (start, key) = (text.len(), key(name));
+            let start = text.len();
+            let key = key(name);
             text.extend([*name, *value]);
             Pair {
                 key,
@@ -186,7 +187,9 @@ impl Labels {
 
     fn text(&self, pair: &Pair) -> (&str, &str) {
         let [start, middle, end] = pair.bounds;
-        let (start, middle, end) = (start as usize, middle as usize, end as usize);
+        let start = start as usize;
+        let middle = middle as usize;
+        let end = end as usize;
         (&self.set.text[start..middle], &self.set.text[middle..end])
     }
 }

@@ -94,7 +94,8 @@ impl Query {
         work.spend_on_text(text.len())?;
         work.spend(TOKEN_UNITS * count_tokens(&code_of(text)))?;
         let relabels = text.contains("label_replace");
-        let (mut follows_tilde, mut start) = (false, 0);
+        let mut follows_tilde = false;
+        let mut start = 0;
         for literal in strings_and_comments().find_iter(text) {
             let before = text[start..literal.start()].trim_end();
             follows_tilde = before.ends_with('~') || follows_tilde && before.is_empty();
@@ -236,7 +237,8 @@ impl Query {
             Expr::Call(it) => self.call(it, scope)?,
             Expr::Aggregate(it) => {
                 let parameter = it.param.as_ref().map(|it| self.lower(it, scope));
-                let (parameter, input) = (parameter.transpose()?, self.lower(&it.expr, scope)?);
+                let parameter = parameter.transpose()?;
+                let input = self.lower(&it.expr, scope)?;
                 Node::Aggregate(Box::new(Aggregation::new(it, parameter, input)?))
             }
             Expr::Binary(it) => {
@@ -260,7 +262,8 @@ impl Query {
         let reach_ms = scope.back_ms + window.offset_ms + range_ms;
         self.reach_ms = self.reach_ms.max(reach_ms);
         self.spans.offset_ms = self.spans.offset_ms.max(window.offset_ms);
-        let (name, matchers) = (selector.name.as_deref(), &selector.matchers.matchers);
+        let name = selector.name.as_deref();
+        let matchers = &selector.matchers.matchers;
         self.selectors.push(Selector::new(name, matchers));
         Ok((self.selectors.len() - 1, window))
     }
@@ -278,7 +281,8 @@ impl Query {
     }
 
     fn call(&mut self, call: &ast::Call, scope: Scope) -> Result<Node, QueryError> {
-        let (name, arguments) = (call.func.name, &call.args.args);
+        let name = call.func.name;
+        let arguments = &call.args.args;
         let Some(function) = Function::named(name) else {
             return unsupported(format!("function `{name}`"));
         };

@@ -114,7 +114,8 @@ impl Store {
     pub(super) fn size_with(&self, name_id: u64, samples: &Vector) -> Size {
         let empty = Metric::default();
         let metric = self.metrics.get(&name_id).map_or(&empty, |it| it);
-        let (mut series, mut bytes) = (metric.series.labels.len(), metric.series.bytes);
+        let mut series = metric.series.labels.len();
+        let mut bytes = metric.series.bytes;
         for (labels, _) in samples {
             if metric.series.rows.get(labels.id()).is_none() {
                 series += 1;

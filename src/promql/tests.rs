@@ -126,10 +126,13 @@ fn a_clone_does_not_see_later_changes() {
 
 #[test]
 fn retention_bounds_memory_under_churn_and_changes_no_result() {
-    let (mut all, mut recent, mut sizes) = (Store::default(), Store::default(), Vec::new());
+    let mut all = Store::default();
+    let mut recent = Store::default();
+    let mut sizes = Vec::new();
     let expr = "sum_over_time(a[3s])";
     for second in 0..300 {
-        let (series, metric) = (format!(r#"a{{i="{second}"}}"#), format!("m{second}"));
+        let series = format!(r#"a{{i="{second}"}}"#);
+        let metric = format!("m{second}");
         let samples = [(&*series, 1.0), (&*metric, 1.0), ("a", second as f64)];
         scrape(&mut all, second, &samples);
         scrape(&mut recent, second, &samples);

@@ -128,7 +128,8 @@ impl Playbook {
             });
             self.victory = goals.collect();
         }
-        let (names, lines) = (Names::planned(config), plan.solution.iter());
+        let names = Names::planned(config);
+        let lines = plan.solution.iter();
         let operations = lines.filter_map(|it| command::parse_action(&it.command, &names).ok());
         self.solution.operations = operations.collect();
         self.solution.lines.clone_from(&plan.solution);

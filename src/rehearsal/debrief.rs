@@ -272,7 +272,8 @@ pub(super) fn chain_lines(chain: &Chain, clock: Clock) -> Vec<String> {
 pub(super) fn verdict_text(verdict: Verdict, clock: Clock) -> String {
     match verdict {
         Verdict::Won { since, at } => {
-            let (since, at) = (clock.time(since), clock.time(at));
+            let since = clock.time(since);
+            let at = clock.time(at);
             format!("Won: all goals met from {since}, confirmed at {at}.")
         }
         Verdict::Lost {

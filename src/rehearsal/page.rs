@@ -46,11 +46,10 @@ pub(super) fn describe(
 
 /// The most specific subject that Prometheus labels name.
 fn subject<'a>(label: &dyn Fn(&str) -> Option<&'a str>, config: &Config) -> Subject {
-    let (producer, topic) = (label("producer"), label("topic"));
-    let (group, broker) = (
-        label("consumergroup").or_else(|| label("group")),
-        label("broker"),
-    );
+    let producer = label("producer");
+    let topic = label("topic");
+    let group = label("consumergroup").or_else(|| label("group"));
+    let broker = label("broker");
     let producer =
         (config.producer_indices()).find(|&it| producer == Some(names::producer(config, it)));
     let group = (config.group_indices()).find(|&it| group == Some(names::group(config, it)));

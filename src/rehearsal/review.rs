@@ -206,7 +206,8 @@ const FURTHER: [Measure; 11] = [
 
 impl Outcome {
     pub(crate) fn of(run: &'static str, debrief: &Debrief) -> Self {
-        let (times, records) = (debrief.times, debrief.records);
+        let times = debrief.times;
+        let records = debrief.records;
         Self {
             run,
             verdict: debrief.verdict,

@@ -35,7 +35,8 @@ pub(super) struct Sample<'a> {
 impl Progress {
     /// Updates the step. `is_unblocked` is whether the step that it comes `after` lets it open.
     pub(super) fn sample(&mut self, step: &PlaybookStep, is_unblocked: bool, sample: &Sample<'_>) {
-        let (now, state) = (sample.now, &mut self.state);
+        let now = sample.now;
+        let state = &mut self.state;
         for watch in self.trigger.iter_mut().chain(&mut self.requirement) {
             watch.sample(sample.insight, (now, sample.firing));
         }

@@ -43,7 +43,8 @@ impl Directory<'_> {
     ) -> Result<Option<Subject>, CommandProblem> {
         let problem = |text: String| CommandProblem::new(text, 0..line.len()).hint(EXAMPLES);
         let mut words = (words.iter()).map(|it| it.trim_matches(['"', '\'', '`', '.', ',', ':']));
-        let (mut found, mut fallback) = (Vec::new(), None);
+        let mut found = Vec::new();
+        let mut fallback = None;
         while let Some(word) = words.next() {
             let lower = word.to_lowercase();
             if word.is_empty() || is_in(&lower, FILLER) {
@@ -111,7 +112,8 @@ impl Directory<'_> {
 
     /// A principal, with the clients that log in as it.
     fn principal(&self, user: &str) -> (String, Vec<Peer>) {
-        let (config, environment) = (self.config, self.environment);
+        let config = self.config;
+        let environment = self.environment;
         let clients = ClientIndex::all(config).filter_map(|client| {
             let host = match client {
                 ClientIndex::Producer(it) => Peer::Producer(it),

@@ -59,7 +59,8 @@ impl Watch {
         config: &Config,
         watch: impl FnOnce(&[MetricId]) -> Vec<Watched>,
     ) -> Self {
-        let (mut tracks, mut lookback) = (Vec::new(), 0);
+        let mut tracks = Vec::new();
+        let mut lookback = 0;
         if let Predicate::Metric {
             metrics,
             across,

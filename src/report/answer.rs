@@ -158,7 +158,8 @@ fn shortened(links: &[String], height: usize) -> String {
 }
 
 fn result(report: &Report, details: &Details) -> String {
-    let (mut harms, mut warnings) = (Vec::new(), Vec::new());
+    let mut harms = Vec::new();
+    let mut warnings = Vec::new();
     for problem in &details.findings.problems {
         match problem.symptom {
             Symptom::Records(Measure::Refused) => {
@@ -215,7 +216,8 @@ fn result(report: &Report, details: &Details) -> String {
         .find_map(|(held, word)| {
             let mut unmet = report.expectations.iter().filter(|it| it.held == held);
             let name = clipped(&escaped(&unmet.next()?.name), 1).concat();
-            let (number, all) = (unmet.count() + 1, count(total, "expectation"));
+            let number = unmet.count() + 1;
+            let all = count(total, "expectation");
             Some(format!(
                 "{number} of {all} {word}: \"{name}\"{}",
                 if number > 1 { " and more" } else { "" }

@@ -45,7 +45,8 @@ impl Backfill {
             return;
         }
         let naming = session.naming();
-        let (profile, config) = (naming.profile, session.simulation().config());
+        let profile = naming.profile;
+        let config = session.simulation().config();
         let at = Some(config.start_epoch_ms as f64 / 1e3 + session.now().as_seconds());
         let mut samples = 0;
         for target in Targets::of(session, naming).all {
@@ -67,7 +68,8 @@ impl Backfill {
 
     /// Adds the sampled series of a run that is over.
     pub(crate) fn end(&mut self, session: &Session) {
-        let (naming, sampler) = (session.naming(), session.insight().sampler());
+        let naming = session.naming();
+        let sampler = session.insight().sampler();
         let keeps = |metric: MetricId, at| match naming.profile {
             Profile::Kdrill => metric
                 .exporting_broker()

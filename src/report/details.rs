@@ -39,7 +39,8 @@ pub(crate) struct Details {
 }
 
 fn offsets_skipped(session: &Session) -> u64 {
-    let (simulation, mut offsets) = (session.simulation(), 0);
+    let simulation = session.simulation();
+    let mut offsets = 0;
     for group in session.insight().groups() {
         for view in &group.partitions {
             offsets += simulation.skipped(group.index, view.partition).total();
@@ -58,7 +59,8 @@ impl Details {
 
     /// Collects the details, replaying the run within `budget`.
     pub(crate) fn of(session: &Session, budget: Budget) -> Self {
-        let (config, insight) = (session.simulation().config(), session.insight());
+        let config = session.simulation().config();
+        let insight = session.insight();
         let findings = Findings::of(session, budget);
         let diagnoses = findings.diagnoses.iter();
         let simulation = session.simulation();

@@ -93,10 +93,8 @@ impl Diagnosis {
             harm: found,
             explained,
         } = revised;
-        let (producers, symptom) = (
-            found.producers.iter(),
-            Symptom::Records(found.harm.measure()),
-        );
+        let producers = found.producers.iter();
+        let symptom = Symptom::Records(found.harm.measure());
         Self {
             kind: found.harm.into(),
             error: found.harm.error().map(ErrorClass::name),

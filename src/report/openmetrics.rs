@@ -106,7 +106,8 @@ impl RunNames {
 
 /// All series of all runs.
 pub(super) fn render(outcomes: &[Outcome]) -> String {
-    let (mut families, mut names) = (Families::default(), RunNames::default());
+    let mut families = Families::default();
+    let mut names = RunNames::default();
     for outcome in outcomes {
         let Outcome::Ran(report) = outcome else {
             continue;

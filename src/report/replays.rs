@@ -122,7 +122,8 @@ impl Replays<'_> {
             0 => String::new(),
             _ => format!(" instead of {}", self.value(self.problem.amount)),
         };
-        let (command, clause) = (command(&self.faults[fault]), self.clause(amount));
+        let command = command(&self.faults[fault]);
+        let clause = self.clause(amount);
         format!("Without {command}, {clause}{instead}.")
     }
 
@@ -166,7 +167,8 @@ impl Replays<'_> {
                 } else {
                     "any one"
                 };
-                let (commands, clause) = (self.commands(needed.clone(), "and"), self.clause(left));
+                let commands = self.commands(needed.clone(), "and");
+                let clause = self.clause(left);
                 match left {
                     0 => (
                         format!("{commands} are needed together: without {one}, {clause}."),
@@ -180,7 +182,8 @@ impl Replays<'_> {
             }
             Conclusion::Enough(enough) => {
                 let least = enough.iter().map(|&(_, amount)| amount).min().unwrap_or(0);
-                let (commands, clause) = (self.commands(faults(enough), "or"), self.clause(least));
+                let commands = self.commands(faults(enough), "or");
+                let clause = self.clause(least);
                 let text = match enough.len() {
                     1 => format!("{commands} is enough: with no other command, {clause}."),
                     _ => format!(
@@ -208,7 +211,8 @@ impl Replays<'_> {
                 faults(&causes.others),
             ),
             Conclusion::Chance(noise) => {
-                let (seed, clause) = (noise.furthest.0, self.clause(noise.furthest.1));
+                let seed = noise.furthest.0;
+                let clause = self.clause(noise.furthest.1);
                 (
                     format!("Replays cannot confirm a cause: with seed {seed}, {clause}."),
                     faults(&causes.others),
@@ -226,7 +230,8 @@ impl Replays<'_> {
         let effects = causes.effects.iter().filter(|(fault, _)| is_new(fault));
         sentences.extend(effects.map(|&effect| self.without(effect)));
         for &(fault, amount) in causes.alone.iter().filter(|(fault, _)| is_new(fault)) {
-            let (command, clause) = (command(&self.faults[fault]), self.clause(amount));
+            let command = command(&self.faults[fault]);
+            let clause = self.clause(amount);
             sentences.push(format!("With only {command}, {clause}."));
         }
         let mut others = [faults(&causes.others), causes.cleared.clone()].concat();
@@ -271,8 +276,8 @@ impl Replays<'_> {
             .filter(is_price)
             .chain(gains)
             .map(|change| change.text("→"));
-        let ([failed, fail], is_help) =
-            (trial.failed_expectations, trial.verdict == Verdict::Helps);
+        let [failed, fail] = trial.failed_expectations;
+        let is_help = trial.verdict == Verdict::Helps;
         let expectations =
             (is_help && failed != fail).then(|| format!("failed expectations {failed} → {fail}"));
         let effects = [format!("{} {before} → {after}", self.name())]

@@ -74,7 +74,8 @@ impl Exporter {
     /// or have been rewound. Cheap enough to call on every frame.
     pub fn publish(&self, session: &Session) {
         let latest = || self.latest.lock().unwrap_or_else(PoisonError::into_inner);
-        let (mut naming, previous) = (session.naming().clone(), latest().clone());
+        let mut naming = session.naming().clone();
+        let previous = latest().clone();
         naming.profile = self.profile.unwrap_or(naming.profile);
         for label in &self.labels {
             let _skipped_if_invalid = naming.set_label(label);

@@ -242,7 +242,9 @@ fn expectations(text: &mut String, report: &Report) {
             .filter(|e| e.held == held)
             .count()
     };
-    let (held, failed, open) = (count(Some(true)), count(Some(false)), count(None));
+    let held = count(Some(true));
+    let failed = count(Some(false));
+    let open = count(None);
     let _written = writeln!(
         text,
         "\nExpectations: {held} held, {failed} failed, {open} inconclusive"

@@ -77,7 +77,8 @@ impl<W: Write> Trace<W> {
     }
 
     fn write_all(&mut self, events: &[Emitted], session: &Session) -> io::Result<()> {
-        let (scenario, names) = (session.scenario(), session.names());
+        let scenario = session.scenario();
+        let names = session.names();
         let mut events = events.iter();
         events.try_for_each(|it| self.write(it.at(), it.into(), scenario, names))
     }
@@ -129,7 +130,8 @@ impl<W: Write> Trace<W> {
 
     /// Ends the trace, with a last line if it was truncated, and returns the writer.
     pub fn finish(mut self) -> io::Result<W> {
-        let (limit, omitted) = (self.facts_max, self.omitted());
+        let limit = self.facts_max;
+        let omitted = self.omitted();
         if 0 < omitted {
             let last = json!({ "kind": "trace-limit-reached", "limit": limit, "omitted": omitted });
             writeln!(self.out, "{last}")?;

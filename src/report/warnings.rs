@@ -95,7 +95,8 @@ pub(super) fn write(text: &mut String, warnings: &[Warned], all: &Details) {
         .collect();
     order.stable_sort_by_key(|&index| groups[index]);
     let has_causes = order.first().is_some_and(|&first| cause(first).is_some());
-    let (mut fixes, mut kinds) = (Vec::new(), Vec::new());
+    let mut fixes = Vec::new();
+    let mut kinds = Vec::new();
     for group in order.chunk_by(|&one, &other| groups[one] == groups[other]) {
         match cause(group[0]) {
             Some(cause) => {
@@ -130,7 +131,9 @@ pub(super) fn write(text: &mut String, warnings: &[Warned], all: &Details) {
 }
 
 fn write_one(text: &mut String, indent: &str, warning: &Warned, details: Option<&WarningDetails>) {
-    let (name, first, last) = (&warning.name, warning.first_seconds, warning.last_seconds);
+    let name = &warning.name;
+    let first = warning.first_seconds;
+    let last = warning.last_seconds;
     let heading = match details.filter(|it| 1 < it.times_raised) {
         Some(it) => format!(
             "{name}, {} times, for {:.1} s in total",

@@ -196,7 +196,9 @@ pub(super) fn split(language: &str, block: &str) -> Vec<Part> {
     } else {
         &["> ", "% "]
     };
-    let (mut parts, mut index, mut is_in_output) = (Vec::new(), 0, false);
+    let mut parts = Vec::new();
+    let mut index = 0;
+    let mut is_in_output = false;
     // The last command of several lines, or else the first command.
     let mut block_start = None;
     while let Some(line) = lines.get(index) {
@@ -250,7 +252,8 @@ fn join(parts: &mut Vec<Part>, start: usize) {
 /// The command that begins with `start`, and how many of the following lines it takes.
 fn complete(start: &str, rest: &[&str], indent: &str, is_prompted: bool) -> (String, usize) {
     let mut extent = Extent::default();
-    let (mut last, mut taken) = (start.trim_end(), 0);
+    let mut last = start.trim_end();
+    let mut taken = 0;
     let mut input = last.to_owned();
     for line in rest {
         if !extent.continues_after(&placeholder::replaced(last, "x")) {

@@ -260,7 +260,8 @@ impl Reader {
         if self.skipping == Skipping::NextBlock {
             self.skipping = Skipping::UpToLine(line + html.lines().count() - 1);
         }
-        let (mut line, mut counted) = (line, 0);
+        let mut line = line;
+        let mut counted = 0;
         let pre = pattern!(r"(?s)<pre[^>]*>(?:<code[^>]*>)?(.*?)(?:</code>)?\s*</pre>");
         for found in pre.captures_iter(html).filter_map(|it| it.get(1)) {
             line += html[counted..found.start()].matches('\n').count();
@@ -281,7 +282,8 @@ impl Reader {
         let skip = is_warning(intro).then_some(WARNED);
         let name = FILE_NAME.find(info).or(FILE_NAME.find_iter(intro).last());
         if let Some(name) = name.filter(|_| parts.iter().all(|it| matches!(it, Part::Other(..)))) {
-            let (name, content) = (name.as_str().to_owned(), content.to_owned());
+            let name = name.as_str().to_owned();
+            let content = content.to_owned();
             self.files.push(File {
                 name,
                 content,
@@ -380,7 +382,8 @@ fn write_files(entries: &mut Vec<Entry>, files: &[File]) {
         // No line of the file may end its here-document.
         let tags = file.content.lines().filter(|it| it.starts_with("EOF"));
         let tag = "EOF".to_owned() + &"_".repeat(tags.map(str::len).max().unwrap_or(0));
-        let (name, content) = (&file.name, file.content.trim_end());
+        let name = &file.name;
+        let content = file.content.trim_end();
         let command = Command {
             input: format!("cat > {name} <<'{tag}'\n{content}\n{tag}"),
             step: file.line,

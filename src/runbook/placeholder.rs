@@ -96,7 +96,8 @@ fn variable(hole: &str) -> Option<&str> {
 
 /// Replaces each match of [`HOLE`] with the result of `value` for its offset and text, if any.
 fn substituted(input: &str, mut value: impl FnMut(usize, &str) -> Option<String>) -> String {
-    let (mut text, mut done) = (String::new(), 0);
+    let mut text = String::new();
+    let mut done = 0;
     for hole in HOLE.find_iter(input) {
         if let Some(value) = value(hole.start(), hole.as_str()) {
             text.extend([&input[done..hole.start()], &value]);

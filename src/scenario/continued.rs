@@ -77,7 +77,8 @@ pub(crate) fn candidates(scenario: &Loaded, typed: &[Scheduled], path: &Path) ->
 /// The scenario with the history of each topic with keys as an override. The default depends on the
 /// timeline, which typed commands change.
 pub(crate) fn with_fixed_history(scenario: &Loaded) -> Loaded {
-    let (config, mut fixed) = (&scenario.config, scenario.clone());
+    let config = &scenario.config;
+    let mut fixed = scenario.clone();
     let overrides = &mut Arc::make_mut(&mut fixed.scenario).origin.overrides.set;
     for (index, topic) in config.topic_indices().zip(&config.topics) {
         let history = match topic.existing.as_ref().map(|existing| existing.history) {
@@ -216,10 +217,8 @@ fn entry(at: SimTime, line: &str) -> String {
 
 /// A time in seconds, with as many decimals as it needs.
 fn moment(at: SimTime) -> String {
-    let (seconds, nanos) = (
-        at.as_nanos() / NANOS_PER_SECOND,
-        at.as_nanos() % NANOS_PER_SECOND,
-    );
+    let seconds = at.as_nanos() / NANOS_PER_SECOND;
+    let nanos = at.as_nanos() % NANOS_PER_SECOND;
     if nanos == 0 {
         return format!("{seconds}s");
     }

@@ -77,7 +77,8 @@ pub(super) fn document(source: &Source) -> Table {
 
 /// [`document`] with values of `--set`.
 pub(super) fn document_with(source: &Source, values: &[String]) -> Table {
-    let (mut sources, mut findings) = (Sources::default(), Findings::default());
+    let mut sources = Sources::default();
+    let mut findings = Findings::default();
     let Ok(main) = sources.open(source.clone()) else {
         return Table::new();
     };
@@ -91,7 +92,8 @@ pub(super) fn document_with(source: &Source, values: &[String]) -> Table {
 /// [`document`] for a part of a scenario: fails unless its files can be read, and have only known
 /// keys and values of the right types.
 pub(crate) fn checked_document(source: &Source) -> Result<Table, Problems> {
-    let (mut sources, mut findings) = (Sources::default(), Findings::default());
+    let mut sources = Sources::default();
+    let mut findings = Findings::default();
     let mut table = Table::new();
     match sources.open(source.clone()) {
         Ok(main) => {

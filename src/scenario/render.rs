@@ -76,7 +76,8 @@ enum Excerpt<'a> {
 /// would otherwise go through the whole text for every problem.
 fn excerpt<'a>(marks: &[&'a Mark], sources: &'a Sources) -> Excerpt<'a> {
     let source = marks[0].place.source;
-    let (path, text) = (sources.path(source), sources.text(source));
+    let path = sources.path(source);
+    let text = sources.text(source);
     let ranges: Vec<_> = marks.iter().map(|mark| sources.range(mark.place)).collect();
     let first = ranges.iter().map(|range| range.start).min().unwrap_or(0);
     let last = ranges.iter().map(|range| range.end).max().unwrap_or(0);

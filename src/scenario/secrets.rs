@@ -22,7 +22,8 @@ const COMMAND_FIELDS: &[&str] = &["do", "solution", "trap", "require"];
 const AMBIGUOUS_FIELDS: &[&str] = &["key", "value", "user", "config"];
 
 static FIELDS: LazyLock<SortedSet<&str>> = LazyLock::new(|| {
-    let (mut names, mut pending) = (SortedSet::new(), vec![Kind::Table(&ROOT)]);
+    let mut names = SortedSet::new();
+    let mut pending = vec![Kind::Table(&ROOT)];
     while let Some(kind) = pending.pop() {
         match kind {
             Kind::Table(spec) | Kind::Tables(spec, _) => {

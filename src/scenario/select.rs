@@ -56,7 +56,8 @@ pub(crate) fn open_source(
     overrides: &Overrides,
 ) -> Result<Loaded, String> {
     let paint = crate::os::paint_for(&std::io::stderr());
-    let (name, overrides) = (shown(&source), overrides.clone());
+    let name = shown(&source);
+    let overrides = overrides.clone();
     let load = move || {
         let loaded = match clients {
             Clients::Simulated => open_simulated(&source, &overrides),

@@ -245,7 +245,8 @@ impl Loaded {
     }
 
     fn find_producer(&self, name: &str) -> Result<ProducerIndex, String> {
-        let (all, services) = (self.config.first_producers(), self.setup.focus.services());
+        let all = self.config.first_producers();
+        let services = self.setup.focus.services();
         let own = all.iter().position(|it| it.name == name);
         let service = services.iter().find(|it| it.name == name);
         let found = own.map(|it| ProducerIndex(it as u16));

@@ -150,7 +150,9 @@ impl<'a> Scan<'a> {
     fn command(&self, at: usize) -> &'a str {
         let line = self.before(at);
         // A separator between quotes counts only until they close.
-        let (mut start, mut quoted_start, mut open) = (0, None, None);
+        let mut start = 0;
+        let mut quoted_start = None;
+        let mut open = None;
         for (index, c) in line.char_indices() {
             match (c, open) {
                 ('|' | '&' | ';', None) => start = index + 1,
@@ -202,7 +204,8 @@ impl<'a> Scan<'a> {
     }
 
     fn assignment(&mut self, label: Range<usize>, separator: char, at: usize) {
-        let (name, rest) = (&self.text[label.clone()], self.after(at));
+        let name = &self.text[label.clone()];
+        let rest = self.after(at);
         let is_certain = match separator {
             ' ' | ',' if name.starts_with('-') => suggests_credential(name),
             ' ' | ',' => name.contains('.') && names_credential(name) && suggests_credential(name),
@@ -299,11 +302,9 @@ impl<'a> Scan<'a> {
         let end_pattern = pattern!(
             r"[^\\\r](\r?\n)|([ ,][a-z]+(?:\.[a-z]+)+=)|(; | --| -[A-Za-z](?: |$)| [|&>])"
         );
-        let (name, rest, open) = (
-            &self.text[label.clone()],
-            self.after(at),
-            self.open_quote(at),
-        );
+        let name = &self.text[label.clone()];
+        let rest = self.after(at);
+        let open = self.open_quote(at);
         if self.text[..label.start].ends_with("${") {
             let has_default = rest.starts_with('-') || self.text[..at].ends_with(":=");
             let start = at + usize::from(rest.starts_with('-'));
@@ -377,7 +378,8 @@ impl<'a> Scan<'a> {
             if !content.is_empty() && from - start <= depth {
                 break;
             }
-            let (end, content) = (from + content.trim_end().len(), content.trim_end());
+            let end = from + content.trim_end().len();
+            let content = content.trim_end();
             match content.find(": ").filter(|_| !is_scalar) {
                 Some(key) => self.push(from, from + key + 2..end, self.is_secret_manifest),
                 None if is_scalar || !content.ends_with(':') => self.push(from, from..end, true),
@@ -426,7 +428,8 @@ impl<'a> Scan<'a> {
 
     /// Lines of a properties file that are not settings, such as the rest of a broken value.
     fn stray_lines(&mut self) {
-        let (mut start, mut is_continued) = (0, false);
+        let mut start = 0;
+        let mut is_continued = false;
         for line in self.text.split_inclusive('\n') {
             let key = line.split_once(['=', ':']).map(|it| it.0.trim());
             let is_comment = line.trim_start().starts_with(['#', '!']);

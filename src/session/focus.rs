@@ -36,7 +36,8 @@ impl Session {
 
     /// The debrief's note on the focus; `None` if all clients are fully simulated.
     pub(super) fn focus_note(&self) -> Option<String> {
-        let (exact, focus) = (self.focus_names()?, self.simulation.focus());
+        let exact = self.focus_names()?;
+        let focus = self.simulation.focus();
         let counted = focus
             .services()
             .iter()
@@ -50,7 +51,8 @@ impl Session {
     }
 
     pub(super) fn focus_on_clients_of(&mut self, operation: &Operation) -> Result<(), Interrupted> {
-        let (setup, config) = (&self.scenario.setup, self.simulation.config());
+        let setup = &self.scenario.setup;
+        let config = self.simulation.config();
         if !setup.focus.is_partial() || !operation.meanings(config).iter().any(Meaning::is_change) {
             return Ok(());
         }

@@ -82,7 +82,8 @@ impl Session {
         let Some(next) = self.pending().filter(|it| it.at <= self.now()) else {
             return false;
         };
-        let (at, operation) = (next.at, Operation::clone(&next.operation));
+        let at = next.at;
+        let operation = Operation::clone(&next.operation);
         let needs_slot = self.simulation.config().lacks_slot_for(&operation);
         let omitted = self
             .omitted

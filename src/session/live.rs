@@ -75,7 +75,8 @@ impl Session {
         let Some(real) = &mut self.real_clients else {
             return;
         };
-        let (now, sample) = (self.simulation.now(), self.scenario.config.sample);
+        let now = self.simulation.now();
+        let sample = self.scenario.config.sample;
         real.sample(now);
         if real.usage.last_record.is_some_and(|it| now <= it + sample) {
             // Traffic that stops at a fault is an outage, and not the end of a test.

@@ -47,7 +47,8 @@ impl Session {
         let mut is_cut = command.tail.is_none() && processes.any(|it| self.logs.counts(it).1 > 0);
         let mut unread = command.tail.unwrap_or(usize::MAX);
         // Settings are counted separately, so that many starts do not displace everything else.
-        let (mut lines, mut settings) = (Vec::new(), 0);
+        let mut lines = Vec::new();
+        let mut settings = 0;
         for line in entries.flat_map(|lines| lines.into_iter().rev()) {
             let is_full = lines.len() - settings >= LINES_MAX;
             is_cut |= is_full && unread > 0;

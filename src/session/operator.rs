@@ -122,13 +122,15 @@ impl Session {
         let has_exited = |it: &Self| {
             from < it.now() && it.simulation.producer(producer).state == ProcessState::Exited
         };
-        let (latest, stride) = (from + FOREGROUND_MAX, Stride::Every(TOOL_STRIDE));
+        let latest = from + FOREGROUND_MAX;
+        let stride = Stride::Every(TOOL_STRIDE);
         let _stopped = self.advance_until("running the tool", latest, stride, &has_exited);
     }
 
     /// Advances time by `span`, or until the rehearsal is won or lost.
     pub(super) fn wait(&mut self, span: SimSpan) -> String {
-        let (from, verdict) = (self.now(), self.verdict());
+        let from = self.now();
+        let verdict = self.verdict();
         let line = format!("wait {}", show_duration(span));
         self.record_read(&line, Meaning::read(Verb::Wait));
         let target = (from + span.min(self.end().since(from))).min(self.end());

@@ -32,7 +32,9 @@ const ROW_COST: usize = 1_000;
 impl Session {
     /// Evaluates a `query`, which was parsed from `line`.
     pub(super) fn query(&mut self, command: &QueryCommand, line: &str) -> Result<String, Problem> {
-        let (expr, is_chart, start) = (command.expr.as_str(), command.is_chart, command.start);
+        let expr = command.expr.as_str();
+        let is_chart = command.is_chart;
+        let start = command.start;
         let work = Work::default();
         let _parsing_reports_it = Query::admit(expr, &work);
         let mut kind = Kind::Failed;
@@ -114,8 +116,10 @@ impl Session {
             names.retain(|name| !name.starts_with(SIMULATOR_PREFIX));
         }
         let since = self.scrape_history(&names).map_err(|it| it.to_string())?;
-        let (monitor, now) = (self.insight.monitor(), self.now());
-        let (at_ms, mut store) = (monitor.timestamp(now), monitor.store().clone());
+        let monitor = self.insight.monitor();
+        let now = self.now();
+        let at_ms = monitor.timestamp(now);
+        let mut store = monitor.store().clone();
         if now < since {
             store = Store::default();
             store.scrape(

@@ -239,13 +239,15 @@ impl<'a> Replayer<'a> {
         let mut loaded = if variation.overrides.is_empty() {
             Loaded::clone(&self.run.scenario)
         } else {
-            let (original, mut origin) = (&self.run.scenario, self.run.scenario.origin.clone());
+            let original = &self.run.scenario;
+            let mut origin = self.run.scenario.origin.clone();
             origin.overrides.set.extend_from_slice(&variation.overrides);
             if original.has_pipe() {
                 if original.files().len() > 1 || original.path.is_none() {
                     return Err(Skipped::Invalid);
                 }
-                let (name, text) = (original.name.clone(), original.text.clone());
+                let name = original.name.clone();
+                let text = original.text.clone();
                 origin.source = Source::Text { name, text };
             }
             scenario::open(origin.source, &origin.overrides)
@@ -281,7 +283,8 @@ impl<'a> Replayer<'a> {
             .map(|fault| fault.at)
             .filter(|&due| due <= at);
         for due in ahead.collect::<Vec<_>>() {
-            let (last, stop) = (self.snapshots.len() - 1, due - SimSpan::from_nanos(1));
+            let last = self.snapshots.len() - 1;
+            let stop = due - SimSpan::from_nanos(1);
             if self.snapshots[last].now() < stop && self.snapshots.len() < SNAPSHOTS_MAX {
                 let mut session = self.snapshots[last].clone();
                 self.advance(&mut session, stop)?;

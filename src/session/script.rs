@@ -104,7 +104,8 @@ impl Session {
         let is_refused = logged.iter().any(|it| matches!(it.kind, Kind::Refused(_)));
         let may_fail = self.attempt.failures.is_some() && !self.shell.has_failed_change;
         if logged.is_empty() && !may_fail {
-            let (line, text) = (line.number, problem.to_string());
+            let line = line.number;
+            let text = problem.to_string();
             return Err(ScriptProblem { line, text });
         }
         if let Some(failures) = self.attempt.failures.as_mut().filter(|_| !is_refused) {
@@ -158,7 +159,8 @@ impl Session {
     /// The debrief's comparison, from the `idle` run without a response and this run of the
     /// reference solution. The error budget excludes the `unavoidable` records.
     pub(crate) fn into_trials(self, idle: &Self, unavoidable: u64) -> Trials {
-        let (mode, solved) = (self.mode(), self.into_outcome(SOLVED, unavoidable));
+        let mode = self.mode();
+        let solved = self.into_outcome(SOLVED, unavoidable);
         let idle = idle.clone().into_outcome(IDLE, unavoidable);
         (mode, idle.into_iter().chain(solved).collect())
     }

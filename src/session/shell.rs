@@ -62,7 +62,8 @@ impl Session {
         let now = self.now();
         self.shell.watch.take_if(|it| now < it.renewed);
         self.watch().filter(|it| it.renewed + it.every <= now)?;
-        let (mut shell, log) = (mem::take(&mut self.shell), self.command_log().clone());
+        let mut shell = mem::take(&mut self.shell);
+        let log = self.command_log().clone();
         let output = shell.renew(self);
         self.shell = shell;
         // Keep repeated reads out of the log: the operator typed the command only once.

@@ -155,7 +155,8 @@ impl Snapshots {
     }
 
     fn thin_out(&mut self) {
-        let (mut index, count) = (0, self.kept.len() as u64);
+        let mut index = 0;
+        let count = self.kept.len() as u64;
         let covered = self.kept.last().map_or(0, |last| last.effort.0);
         self.spacing = self.spacing.max(Effort(covered / count));
         // The first one, at time zero, stays.

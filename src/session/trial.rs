@@ -34,7 +34,8 @@ impl Session {
             Moment::At(at) => Some(at),
             Moment::AfterPage(_) => None,
         });
-        let (first, sample) = (times.min(), trial.scenario.config.sample);
+        let first = times.min();
+        let sample = trial.scenario.config.sample;
         let is_due = |it: &Self| {
             it.called_at().is_some() || first.is_some_and(|first| first < it.now() + sample)
         };

@@ -78,7 +78,8 @@ impl Session {
         stride: Stride,
         is_met: &dyn Fn(&Self) -> bool,
     ) -> Result<(), Interrupted> {
-        let (from, until) = (self.now(), latest.min(self.end()));
+        let from = self.now();
+        let until = latest.min(self.end());
         while self.now() < until && !is_met(self) {
             let stop = match stride {
                 Stride::Samples => self.next_sample,

@@ -227,10 +227,8 @@ impl Session {
 
     /// Takes over the commands of a run that differs from this one only by a what-if.
     pub(crate) fn adopt_commands(&mut self, other: &Self) {
-        let (commands, other_commands) = (
-            self.command_log().schedule(),
-            other.command_log().schedule(),
-        );
+        let commands = self.command_log().schedule();
+        let other_commands = other.command_log().schedule();
         let common = commands
             .iter()
             .zip(other_commands)
@@ -330,8 +328,8 @@ impl Session {
         let name = self.names.producer_name(producer);
         let deploy = command::parse_deploy(name, changes.iter().copied(), &self.names)?;
         let setup = &self.scenario.setup;
-        let (mut config, mut environment) =
-            (Config::clone(&setup.config), setup.environment.clone());
+        let mut config = Config::clone(&setup.config);
+        let mut environment = setup.environment.clone();
         deploy
             .apply(&mut config, &mut environment)
             .map_err(problem)?;
@@ -361,7 +359,8 @@ fn overrides(
     producer: ProducerIndex,
     deploy: &Deploy,
 ) -> Result<Vec<Change>, CommandProblem> {
-    let (producer, changes) = (&config.producers[producer.index()], deploy.application);
+    let producer = &config.producers[producer.index()];
+    let changes = deploy.application;
     let mut sets = Vec::new();
     for (key, value) in &deploy.settings {
         let value = value.as_deref();
@@ -403,7 +402,8 @@ fn overrides(
 
 /// Whether brokers, topics and clients match. Commands and panes refer to them by index.
 fn has_same_hosts(one: &Config, other: &Config) -> bool {
-    let (one, other) = (Names::of(one), Names::of(other));
+    let one = Names::of(one);
+    let other = Names::of(other);
     one.all() == other.all()
         && one.brokers().eq(other.brokers())
         && one.members().eq(other.members())

@@ -83,7 +83,8 @@ fn word((usage, _): &(String, String), index: usize) -> Option<&str> {
 impl Machine<'_> {
     /// Shortens the error for an unknown command; in operator mode, hints omit fault injection.
     pub(super) fn unknown(&self, stop: Stop, words: &[String]) -> Stop {
-        let (name, is_operator) = (words[0].as_str(), self.backend.is_operator());
+        let name = words[0].as_str();
+        let is_operator = self.backend.is_operator();
         let (Stop::Refused(problem) | Stop::Failed(problem)) = &stop else {
             return stop;
         };
@@ -118,7 +119,8 @@ impl Machine<'_> {
         let known = verbs.chain(OFFERED.split_whitespace().chain(others));
         let is_typo =
             |it: &&str| it.len() > 3 && strsim::damerau_levenshtein(it, name) <= 1 + name.len() / 8;
-        let (message, range) = (&problem.detail.message, problem.detail.range.clone());
+        let message = &problem.detail.message;
+        let range = problem.detail.range.clone();
         Stop::Refused(match nearest(name, known).filter(is_typo) {
             Some(near) => Problem::new(message, range)
                 .hint(format!("did you mean `{near}`?"))

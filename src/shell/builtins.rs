@@ -53,7 +53,8 @@ impl Machine<'_> {
         if let Some(status) = self.declared(words) {
             return status;
         }
-        let (name, arguments) = (base_name(first), &words[1..]);
+        let name = base_name(first);
+        let arguments = &words[1..];
         if let Some(status) = self.wrapper(name, words) {
             return status;
         }

@@ -404,7 +404,8 @@ impl Machine<'_> {
     }
 
     pub(super) fn here_document(&mut self, body: &str) -> Result<String, Stop> {
-        let (mut text, mut done) = (String::new(), 0);
+        let mut text = String::new();
+        let mut done = 0;
         for found in document_words(body) {
             let found = found?;
             text.push_str(&body[done..found.start()]);
@@ -437,7 +438,8 @@ impl Machine<'_> {
                 self.calculate(inner)?.checked_neg()
             }
             ArithmeticExpr::BinaryOp(operator, left, right) => {
-                let (left, right) = (self.calculate(left)?, self.calculate(right)?);
+                let left = self.calculate(left)?;
+                let right = self.calculate(right)?;
                 match operator {
                     BinaryOperator::Add => left.checked_add(right),
                     BinaryOperator::Subtract => left.checked_sub(right),

@@ -28,10 +28,8 @@ pub(super) fn normalized(path: &str) -> &str {
 
 /// Fails for a path whose content would configure a real host, which writing cannot do here.
 pub(super) fn check_writable(path: &str) -> Result<(), Stop> {
-    let (name, folders) = (
-        base_name(path),
-        ["/etc/default/", "/etc/sysconfig/", "/etc/systemd/"],
-    );
+    let name = base_name(path);
+    let folders = ["/etc/default/", "/etc/sysconfig/", "/etc/systemd/"];
     let is_unit = folders.iter().any(|it| path.starts_with(it));
     if is_unit || is_in(name, "server.properties kafka-server-start.sh") {
         return Err(unsupported(format!(
@@ -68,7 +66,8 @@ impl Machine<'_> {
         let before = if appends { self.stored(path)? } else { None };
         let text = before.unwrap_or_default() + text;
         work::spend(text.len(), work::BYTE)?;
-        let (files, key) = (&mut self.state.files, normalized(path));
+        let files = &mut self.state.files;
+        let key = normalized(path);
         let others = files.iter().filter(|(name, _)| *name != key);
         let sizes: Vec<_> = others.map(|(_, it)| it.len()).collect();
         if sizes.len() >= FILES_MAX || sizes.iter().sum::<usize>() + text.len() > TEXT_BYTES_MAX {

@@ -96,7 +96,8 @@ impl Machine<'_> {
                 return text::tr(&options, &self.read_stdin("tr")?);
             }
             "tee" => {
-                let (options, text) = (Options::parse(words, "a,append")?, self.read_stdin("tee")?);
+                let options = Options::parse(words, "a,append")?;
+                let text = self.read_stdin("tee")?;
                 for path in &options.operands {
                     self.write_file(path, &text, options.has("a"))?;
                 }

@@ -357,10 +357,8 @@ impl Machine<'_> {
     }
 
     fn see(&self, process: Process) -> Seen {
-        let (simulation, mut life) = (
-            self.backend.simulation(),
-            self.backend.processes().life(process),
-        );
+        let simulation = self.backend.simulation();
+        let mut life = self.backend.processes().life(process);
         let (state, start) = match process {
             Process::Producer(it) => {
                 let start = simulation.config().producers[it.index()].start;

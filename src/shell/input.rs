@@ -106,7 +106,8 @@ fn check_depth(depth: usize, limit: usize) -> Result<(), String> {
 
 /// Fails for tokens that would take the parser too long or too deep.
 fn check_tokens(tokens: &[Token]) -> Result<(), Stop> {
-    let (mut nesting, mut parentheses) = (Nesting::default(), 0_usize);
+    let mut nesting = Nesting::default();
+    let mut parentheses = 0_usize;
     for token in tokens {
         match token {
             Token::Word(word, _) => nesting.take_word(word),
@@ -308,7 +309,8 @@ pub(crate) fn query(command: &str) -> Option<(&str, &str)> {
     if command.split_whitespace().next()? != "query" {
         return None;
     }
-    let (mut quote, mut is_escaped) = (None, false);
+    let mut quote = None;
+    let mut is_escaped = false;
     for (at, c) in command.char_indices() {
         match quote {
             _ if is_escaped => {}

@@ -231,7 +231,8 @@ impl<'a> Machine<'a> {
     }
 
     fn masked(&self, mut problem: Problem) -> Problem {
-        let (secrets, detail) = (&self.state.secrets, &mut problem.detail);
+        let secrets = &self.state.secrets;
+        let detail = &mut problem.detail;
         detail.message = secrets.mask_error(&detail.message, self.input);
         detail.hint = detail.hint.as_ref().map(|it| secrets.mask(it));
         problem
@@ -280,7 +281,8 @@ impl<'a> Machine<'a> {
     pub(super) fn subshell(&mut self, body: impl FnOnce(&mut Self) -> Status) -> Status {
         work::spend(self.state.variables.len(), work::ITEM)?;
         let outer = (self.state.variables.clone(), self.state.host.clone());
-        let (stops, failures) = (self.stops_at_failure, self.failures.len());
+        let stops = self.stops_at_failure;
+        let failures = self.failures.len();
         let status = self.nested(body);
         (self.state.variables, self.state.host) = outer;
         self.stops_at_failure = stops;

@@ -79,7 +79,9 @@ pub(super) struct Expansions {
 }
 
 pub(super) fn expansions(word: &str) -> Expansions {
-    let (mut nesting, mut rest, mut parameters) = (Nesting::default(), word, Vec::new());
+    let mut nesting = Nesting::default();
+    let mut rest = word;
+    let mut parameters = Vec::new();
     while let Some(c) = rest.chars().next() {
         let is_in_command = matches!(nesting.top(), Some(Open::Substitution | Open::Values));
         let taken = nesting.quoting(rest, c);
@@ -165,7 +167,8 @@ impl Nesting {
 
     /// Takes an escape, a quote, the start of an expansion or quoted text, and returns its length.
     fn quoting(&mut self, rest: &str, c: char) -> Option<usize> {
-        let (top, next) = (self.top(), rest[c.len_utf8()..].chars().next());
+        let top = self.top();
+        let next = rest[c.len_utf8()..].chars().next();
         let mut length = c.len_utf8();
         match (top, c, next) {
             (Some(Open::Quote(end, _)), ..) if c == end => drop(self.open.pop()),

@@ -41,7 +41,8 @@ impl Machine<'_> {
         redirects: &[&IoRedirect],
         body: impl FnOnce(&mut Self) -> Status,
     ) -> Status {
-        let (mut sink, mut stdin) = (None, None);
+        let mut sink = None;
+        let mut stdin = None;
         for redirect in redirects {
             self.redirect(redirect, &mut sink, &mut stdin)?;
         }

@@ -238,7 +238,8 @@ impl Producer {
     fn live(&mut self, ctx: &mut Context<'_>, limit: SimTime) {
         let global = ctx.now;
         ctx.now = self.acts_at;
-        let (mut repeats, mut buffered) = (0, 0);
+        let mut repeats = 0;
+        let mut buffered = 0;
         let (mut alone, mut asked) = self.horizon(ctx.network, global);
         loop {
             let at = self.next_at().max(ctx.now);

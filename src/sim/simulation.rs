@@ -214,7 +214,8 @@ impl Simulation {
     }
 
     fn start_clients(&mut self) {
-        let (config, focus) = (Arc::clone(&self.config), self.focus.clone());
+        let config = Arc::clone(&self.config);
+        let focus = self.focus.clone();
         for place in 0..config.first_producers().len() as u16 {
             self.begin_replays(SimTime::ZERO, ProducerIndex(place));
         }
@@ -416,7 +417,8 @@ impl Simulation {
             read_order: &mut self.read_order,
             coverage: &mut self.coverage,
         };
-        let (cluster, producers) = (&mut self.cluster, &mut self.producers);
+        let cluster = &mut self.cluster;
+        let producers = &mut self.producers;
         (context, cluster, producers, &mut self.consumers)
     }
 }

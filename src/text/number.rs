@@ -127,14 +127,16 @@ pub(crate) fn seconds(seconds: f64) -> String {
 /// `HH:MM:SS` in UTC, from milliseconds since 1970.
 pub(crate) fn time_of_day(epoch_ms: i64) -> String {
     let seconds = epoch_ms / 1000 % 86_400;
-    let (hours, minutes) = (seconds / 3600, seconds / 60 % 60);
+    let hours = seconds / 3600;
+    let minutes = seconds / 60 % 60;
     format!("{hours:02}:{minutes:02}:{:02}", seconds % 60)
 }
 
 /// A simulated time for an axis or an event list, in its shortest exact form: `60s`, `7.7s`, `12m`.
 pub fn moment(at: SimTime) -> String {
     let millis = at.as_millis();
-    let (seconds, rest) = (millis / 1000, millis % 1000);
+    let seconds = millis / 1000;
+    let rest = millis % 1000;
     if rest != 0 {
         let exact = format!("{seconds}.{rest:03}");
         format!("{}s", exact.trim_end_matches('0'))

@@ -47,7 +47,9 @@ pub(crate) fn lines(text: &str, columns: usize) -> Vec<String> {
 /// The lines that `textwrap` gives, several times faster, which the dashboard needs in every frame.
 /// `None` if a word must be broken.
 fn first_fit(words: &[&str], columns: usize) -> Option<Vec<String>> {
-    let (mut lines, mut line, mut used) = (Vec::new(), String::new(), 0);
+    let mut lines = Vec::new();
+    let mut line = String::new();
+    let mut used = 0;
     for word in words {
         let is_plain = word.bytes().all(|byte| byte.is_ascii_graphic());
         let width = if is_plain {
@@ -74,8 +76,10 @@ fn first_fit(words: &[&str], columns: usize) -> Option<Vec<String>> {
 
 /// An indented shell command, continued with backslashes between its options.
 pub(crate) fn wrapped_command(command: &str, margin: usize) -> String {
-    let (mut text, mut width) = (" ".repeat(margin), margin);
-    let (mut part, mut quotes) = (String::new(), 0);
+    let mut text = " ".repeat(margin);
+    let mut width = margin;
+    let mut part = String::new();
+    let mut quotes = 0;
     let mut words = command.split(' ').peekable();
     while let Some(word) = words.next() {
         part.push_str(word);

@@ -31,9 +31,11 @@ fn padded(text: &str) -> Option<String> {
             \s* : (?: \s+ | $ ) )?
         (?: [&!]\S* \s* )*"#
     );
-    let (mut padded, mut rest) = (String::new(), text);
+    let mut padded = String::new();
+    let mut rest = text;
     // The column of the latest key or dash, and whether its value is a plain or block scalar.
-    let (mut parent, mut is_in_scalar) = (0, false);
+    let mut parent = 0;
+    let mut is_in_scalar = false;
     while let Some(line) = rest.split_inclusive('\n').next() {
         let mut length = line.len();
         is_in_scalar &= indentation(line) > parent || line.trim().is_empty();
@@ -112,7 +114,8 @@ mod tests {
             "a:\n  script: |\n    b: [\"\n\n    - '\n  c: it's\n    \"so\n  d: [~]",
             "---\na:\n  http://b#c: [~1]\n---\nd: {~}\n",
         ] {
-            let (one_line, several) = (template.replace('~', " "), template.replace('~', "\n"));
+            let one_line = template.replace('~', " ");
+            let several = template.replace('~', "\n");
             let reindented = reindented(&several);
             assert_eq!(events(&reindented), events(&one_line), "{several}");
             assert_eq!(reindented.lines().count(), several.lines().count());

@@ -168,7 +168,8 @@ impl Panel for MetricChart<'_> {
 /// Highlights a selected line, and marks it in the margin to its left.
 pub(super) fn highlight(buffer: &mut Buffer, theme: &Theme, line: Rect) {
     buffer.set_style(line, theme.styles.text.selected);
-    let (x, style) = (line.x.saturating_sub(1), theme.styles.text.accent);
+    let x = line.x.saturating_sub(1);
+    let style = theme.styles.text.accent;
     buffer.set_string(x, line.y, theme.glyphs.selected, style);
 }
 

@@ -320,7 +320,8 @@ fn perform(run: &mut Run, load: &Loader<'_>, effect: Effect) -> Option<Effect> {
             if run.explain_selection().is_some() {
                 return None;
             }
-            let (simulation, insight) = (run.session.simulation(), run.session.insight());
+            let simulation = run.session.simulation();
+            let insight = run.session.insight();
             let mut chains = with_diagnoses(question, simulation, insight);
             if run.model.focus == Pane::Partitions && chains.is_empty() {
                 let finding = key_map::finding(&run.scene());
@@ -410,7 +411,8 @@ fn advance(run: &mut Run, elapsed: Duration) -> Msg {
         .min(run.horizon.max(from));
     let presents =
         run.model.settings.presenter == Switch::On && run.model.pace.motion == Motion::Running;
-    let (began, patience) = (Instant::now(), run.patience);
+    let began = Instant::now();
+    let patience = run.patience;
     let is_late = || patience == Patience::Frame && SLICE_TIME <= began.elapsed();
     loop {
         let stop = if presents {

@@ -169,7 +169,8 @@ pub(super) fn describe(
         .with_operation(request.operation)
         .with_permission_type(request.permission_type);
     Plan::read(move |context| {
-        let (acls, mut response) = (selected(context, &filter), DescribeAclsResponse::default());
+        let acls = selected(context, &filter);
+        let mut response = DescribeAclsResponse::default();
         (response.error_code, response.error_message) = status(&acls);
         let entry = |acl: &Acl| {
             AclDescription::default()

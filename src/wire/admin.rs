@@ -51,7 +51,8 @@ pub(super) fn check_controller(context: &Context<'_>) -> Result<(), Refusal> {
 
 fn layout(context: &Context<'_>, topic: &CreatableTopic) -> Result<Layout, Refusal> {
     if topic.assignments.is_empty() {
-        let (partitions, factor) = (topic.num_partitions, topic.replication_factor);
+        let partitions = topic.num_partitions;
+        let factor = topic.replication_factor;
         if partitions == 0 || partitions < -1 {
             let why = "The number of partitions must be positive, or -1 for the default.";
             return Err(refusal(ResponseError::InvalidPartitions, why));
@@ -105,7 +106,8 @@ fn creation(context: &mut Context<'_>, topic: &CreatableTopic) -> Result<NewTopi
     }
     let given = topic.configs.iter();
     let given = given.filter_map(|it| Some((it.name.to_string(), it.value.as_ref()?.to_string())));
-    let (given, config) = (given.collect::<Vec<_>>(), context.simulation().config());
+    let given = given.collect::<Vec<_>>();
+    let config = context.simulation().config();
     let defaults = &config.brokers[0].settings;
     config::topic::validate(config.kafka, &defaults.topic_defaults, &given)
         .map_err(|problems| refusal(ResponseError::InvalidConfig, problems[0].text.clone()))?;
@@ -171,10 +173,8 @@ pub(super) fn create_topics(
 
 fn growth(context: &mut Context<'_>, wanted: &CreatePartitionsTopic) -> Result<Command, Refusal> {
     check_controller(context)?;
-    let (topic, partitions) = (
-        context.existing_topic(&wanted.name)?,
-        wanted.count.max(0) as u32,
-    );
+    let topic = context.existing_topic(&wanted.name)?;
+    let partitions = wanted.count.max(0) as u32;
     if wanted.assignments.as_ref().is_some_and(|it| !it.is_empty()) {
         let why = "kdrill places new partitions itself.";
         return Err(refusal(ResponseError::InvalidReplicaAssignment, why));

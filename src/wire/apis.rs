@@ -102,7 +102,8 @@ fn handle<Q: Decodable, R: Encodable + 'static>(
 
 fn encoded<R: Encodable + 'static>(plan: Plan<R>) -> Plan<Body> {
     Plan::new(plan.request, |context, request| {
-        let (response, mut body) = ((plan.finish)(context, request), BytesMut::new());
+        let response = (plan.finish)(context, request);
+        let mut body = BytesMut::new();
         response.encode(&mut body, context.version).ok()?;
         Some(body)
     })
@@ -155,7 +156,8 @@ pub(super) fn accept(
     mut frame: Bytes,
 ) -> Result<(ExternalRequest, Accepted), String> {
     let (api, mut header, lengths) = read_header(&mut frame)?;
-    let (key, version) = (api.key, header.request_api_version);
+    let key = api.key;
+    let version = header.request_api_version;
     (context.version, context.client_id) = (version, header.client_id.clone().unwrap_or_default());
     let plan = if api.versions.contains(&version) {
         (api.handler)(Some(context), frame, version, lengths)
@@ -181,7 +183,8 @@ impl Accepted {
         context: &mut Context<'_>,
         request: Request,
     ) -> Result<Option<Bytes>, String> {
-        let (key, version) = (self.key, self.header.request_api_version);
+        let key = self.key;
+        let version = self.header.request_api_version;
         context.version = version;
         let is_unanswered = request.is_unanswered();
         let body = (self.finish)(context, request);

@@ -42,15 +42,19 @@ pub(super) struct Batch {
 impl Batch {
     /// A partition of a Produce request has exactly one batch.
     pub(super) fn parse(bytes: Bytes) -> Result<Self, Code> {
-        let (corrupt, invalid) = (ErrorCode::CorruptMessage, ErrorCode::InvalidRecord);
+        let corrupt = ErrorCode::CorruptMessage;
+        let invalid = ErrorCode::InvalidRecord;
         if bytes.is_empty() {
             return Err(invalid.into());
         }
         let mut header = bytes.get(..HEADER_BYTES).ok_or(corrupt)?;
-        let (base_offset, length) = (header.get_u64(), header.get_u32() as usize);
-        let (_leader_epoch, magic, checksum) =
-            (header.get_i32(), header.get_i8(), header.get_u32());
-        let (attributes, last_offset_delta) = (header.get_i16(), header.get_i32());
+        let base_offset = header.get_u64();
+        let length = header.get_u32() as usize;
+        let _leader_epoch = header.get_i32();
+        let magic = header.get_i8();
+        let checksum = header.get_u32();
+        let attributes = header.get_i16();
+        let last_offset_delta = header.get_i32();
         let mut batch = Self {
             codec: match attributes & CODEC_MASK {
                 0 => CompressionType::None,
@@ -120,7 +124,8 @@ impl Batch {
 
     /// Adds flags to the header's attributes, and replaces its highest timestamp.
     fn rewrite(&mut self, flags: i16, timestamp: i64) {
-        let (mut checked, mut bytes) = (self.bytes[CHECKED_FROM..].to_vec(), BytesMut::new());
+        let mut checked = self.bytes[CHECKED_FROM..].to_vec();
+        let mut bytes = BytesMut::new();
         let attributes = (&checked[..]).get_i16();
         (&mut checked[..]).put_i16(attributes | flags);
         (&mut checked[MAX_TIMESTAMP_FROM - CHECKED_FROM..]).put_i64(timestamp);
@@ -136,8 +141,10 @@ impl Batch {
     /// A batch with the same header, but these uncompressed records.
     pub(super) fn with_records(&self, count: u32, records: &[u8]) -> Self {
         let mut checked = &self.bytes[CHECKED_FROM..HEADER_BYTES];
-        let (attributes, _last_offset_delta) = (checked.get_i16(), checked.get_i32());
-        let (mut body, mut bytes) = (Vec::new(), BytesMut::new());
+        let attributes = checked.get_i16();
+        let _last_offset_delta = checked.get_i32();
+        let mut body = Vec::new();
+        let mut bytes = BytesMut::new();
         body.put_i16(attributes & !CODEC_MASK);
         body.put_u32(count - 1);
         // The timestamps, producer id, epoch and sequence, without the count that follows them.

@@ -196,10 +196,8 @@ pub(super) fn describe(
 ) -> Plan<DescribeConfigsResponse> {
     Plan::read(move |context| {
         let results = request.resources.into_iter().map(|resource| {
-            let (configs, mut result) = (
-                configs(context, &resource, request.include_synonyms),
-                DescribeConfigsResult::default(),
-            );
+            let configs = configs(context, &resource, request.include_synonyms);
+            let mut result = DescribeConfigsResult::default();
             (result.error_code, result.error_message) = status(&configs);
             result
                 .with_resource_type(resource.resource_type)

@@ -47,7 +47,8 @@ pub(super) struct Census {
 
 /// Runs the audit. If `is_connected`, a client may still retry records or end its transaction.
 pub(super) fn compare(session: &Session, shared: &Shared, is_connected: bool) -> Contents {
-    let (simulation, store) = (session.simulation(), &shared.store);
+    let simulation = session.simulation();
+    let store = &shared.store;
     let (Some(producer), Some(real)) = (simulation.external_producer(), session.real_clients())
     else {
         return Contents::default();
@@ -117,7 +118,8 @@ impl Census {
             let requested = store.aborts.get(&(batch.producer_id, batch.epoch));
             requested.is_some_and(|at| since <= *at)
         };
-        let (mut seen, first) = (IntervalSet::default(), self.readable.len());
+        let mut seen = IntervalSet::default();
+        let first = self.readable.len();
         for entry in log.log.batches().filter(|it| it.producer == producer) {
             let Some((batch, records)) = store
                 .get(partition, &entry)

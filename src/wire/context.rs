@@ -245,7 +245,8 @@ impl<'a> Context<'a> {
 
     /// The index of a known topic name. The topic need not currently exist.
     pub(super) fn topic(&mut self, name: &str) -> Option<TopicIndex> {
-        let (config, known) = (self.session.simulation().config(), &mut self.shared.topics);
+        let config = self.session.simulation().config();
+        let known = &mut self.shared.topics;
         let added = config.topic_indices().zip(&config.topics).skip(known.len());
         known.extend(added.map(|(index, topic)| (topic.name.clone(), index)));
         known.get(name).copied()

@@ -87,7 +87,8 @@ impl<'a> Led<'a> {
 
     /// The log start offset, as if retention had deleted what is no longer stored.
     fn start_offset(&self) -> u64 {
-        let (log, store) = (&self.partition.log, &self.context.shared.store);
+        let log = &self.partition.log;
+        let store = &self.context.shared.store;
         let real = log.batches().take_while(|_| store.has_dropped(self.index));
         let dropped = (real.filter(|it| self.is_real(it)))
             .take_while(|it| store.get(self.index, it).is_none());
@@ -103,11 +104,14 @@ impl<'a> Led<'a> {
     /// Reads from the batch that contains offset `from` up to `to`. Simulated records have no
     /// bytes, so they become gaps.
     fn read(&self, from: u64, to: u64, isolation: IsolationLevel) -> Result<PartitionData, Code> {
-        let (log, to) = (&self.partition.log, to.min(self.end_offset(isolation)));
+        let log = &self.partition.log;
+        let to = to.min(self.end_offset(isolation));
         if from < log.first_fetchable() {
             return Err(ErrorCode::OffsetOutOfRange.into());
         }
-        let (mut out, mut aborted, mut next) = (BytesMut::new(), BTreeMap::new(), from);
+        let mut out = BytesMut::new();
+        let mut aborted = BTreeMap::new();
+        let mut next = from;
         for batch in log
             .batches_from(from)
             .take_while(|it| from < to && it.base_offset < to)
@@ -129,7 +133,8 @@ impl<'a> Led<'a> {
             stored
                 .ok_or(ErrorCode::OffsetOutOfRange)?
                 .write(&batch, &mut out);
-            let (id, states) = (batch.stamp.producer_id, self.partition.transactions());
+            let id = batch.stamp.producer_id;
+            let states = self.partition.transactions();
             let first = states.and_then(|it| it.aborted_from(id, batch.base_offset));
             aborted.extend(first.map(|offset| (offset, id)));
         }
@@ -175,13 +180,15 @@ impl<'a> Led<'a> {
             return Ok(diverging);
         }
         part.and_then(|it| it.error).map_or(Ok(()), Err)?;
-        let (from, to) = (wanted.fetch_offset as u64, part.map_or(0, |it| it.to));
+        let from = wanted.fetch_offset as u64;
+        let to = part.map_or(0, |it| it.to);
         self.read(from, to, isolation)
     }
 
     /// The offset and timestamp for a `ListOffsets` request.
     fn offset_at(&self, timestamp: i64, isolation: IsolationLevel) -> Option<(u64, i64)> {
-        let (end, store) = (self.end_offset(isolation), &self.context.shared.store);
+        let end = self.end_offset(isolation);
+        let store = &self.context.shared.store;
         let start = self.partition.log.start_offset();
         let batches = || {
             let readable = self
@@ -236,7 +243,9 @@ fn check(
 }
 
 pub(super) fn fetch(context: &mut Context<'_>, request: FetchRequest) -> Plan<FetchResponse> {
-    let (mut fetch, mut slots, mut partition_bytes) = (Fetch::without_session(), Vec::new(), 0);
+    let mut fetch = Fetch::without_session();
+    let mut slots = Vec::new();
+    let mut partition_bytes = 0;
     let mut any_diverges = false;
     for topic in &request.topics {
         for wanted in &topic.partitions {
@@ -383,7 +392,8 @@ pub(super) fn end_of_epoch(
                     .and_then(|index| {
                         let led = Led::new(context, index, wanted.current_leader_epoch)?;
                         let epoch = u32::try_from(wanted.leader_epoch).ok();
-                        let (epochs, end) = (&led.partition.epochs, led.partition.log.end_offset());
+                        let epochs = &led.partition.epochs;
+                        let end = led.partition.log.end_offset();
                         Ok(epoch
                             .filter(|it| *it <= led.epoch)
                             .and_then(|it| epochs.end_of(it, end)))

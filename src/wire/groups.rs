@@ -188,7 +188,8 @@ pub(super) fn sync(
     context: &mut Context<'_>,
     request: SyncGroupRequest,
 ) -> Plan<SyncGroupResponse> {
-    let (mut typed, mut opaque) = (Vec::new(), Vec::new());
+    let mut typed = Vec::new();
+    let mut opaque = Vec::new();
     for it in request.assignments {
         opaque.push((member_id(&it.member_id), (*it.assignment).into()));
         typed.push((

@@ -42,7 +42,8 @@ pub(super) fn commit(
     context: &mut Context<'_>,
     request: OffsetCommitRequest,
 ) -> Plan<OffsetCommitResponse> {
-    let (mut offsets, mut found) = (Vec::new(), Vec::new());
+    let mut offsets = Vec::new();
+    let mut found = Vec::new();
     for topic in &request.topics {
         for partition in &topic.partitions {
             let index = context.partition(&topic.name, partition.partition_index);

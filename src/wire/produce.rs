@@ -42,11 +42,15 @@ struct Sent {
 type Partitions = Vec<(i32, Result<Sent, Code>)>;
 
 pub(super) fn produce(context: &mut Context<'_>, request: ProduceRequest) -> Plan<ProduceResponse> {
-    let (mut parts, mut topics, mut is_transactional) = (Vec::new(), Vec::new(), false);
-    let (mut fingerprints, has_id) = (Vec::new(), request.transactional_id.is_some());
+    let mut parts = Vec::new();
+    let mut topics = Vec::new();
+    let mut is_transactional = false;
+    let mut fingerprints = Vec::new();
+    let has_id = request.transactional_id.is_some();
     let now = unix_time().as_millis() as i64;
     let mut validator = Validator::new(now);
-    let (mut errors, mut new_records) = (Vec::new(), 0);
+    let mut errors = Vec::new();
+    let mut new_records = 0;
     for topic in request.topic_data {
         let mut partitions = Vec::new();
         for data in topic.partition_data {
@@ -236,7 +240,8 @@ fn outcome(
         Ok(sent) => sent,
         Err(error) => return response.with_error_code(error.0),
     };
-    let (parts, fingerprints) = (&parts[sent.parts.clone()], &fingerprints[sent.parts]);
+    let parts = &parts[sent.parts.clone()];
+    let fingerprints = &fingerprints[sent.parts];
     for (part, fingerprint) in parts.iter().zip(fingerprints) {
         context.shared.store.settle(part, fingerprint);
     }
@@ -256,7 +261,8 @@ fn outcome(
         .current_leader
         .filter(|_| context.version >= NAMES_LEADER)
     {
-        let (id, (host, port)) = (context.broker_id(leader), context.address(leader));
+        let id = context.broker_id(leader);
+        let (host, port) = context.address(leader);
         let named = LeaderIdAndEpoch::default().with_leader_id(id);
         response.current_leader = named.with_leader_epoch(epoch as i32);
         if endpoints.iter().all(|it| it.node_id != id) {

@@ -140,10 +140,8 @@ impl Store {
         if self.partitions.len() <= partition {
             (self.partitions).resize_with(partition + 1, Partition::default);
         }
-        let (own, fingerprint) = (
-            &self.partitions[partition],
-            Fingerprint::of(partition, &batch),
-        );
+        let own = &self.partitions[partition];
+        let fingerprint = Fingerprint::of(partition, &batch);
         let earlier = self.attempts.get(&fingerprint);
         let mut ordinal = own.next_ordinal;
         let is_retry = |it: &&Attempt| {
@@ -198,7 +196,8 @@ impl Store {
         batch: Batch,
         origin: Origin,
     ) -> Stored {
-        let (partition, records) = (fingerprint.partition, batch.records);
+        let partition = fingerprint.partition;
+        let records = batch.records;
         let base_sequence = batch.base_sequence;
         let own = &mut self.partitions[partition];
         let new_records = (ordinal + u64::from(records)).saturating_sub(own.next_ordinal);

@@ -115,7 +115,8 @@ fn a_newer_api_versions_request_gets_the_ranges_in_version_0() {
 #[test]
 fn a_waiting_fetch_gets_the_records_of_a_later_produce() {
     let mut cluster = Cluster::new();
-    let (mut consumer, mut producer) = (cluster.connect(1), cluster.connect(1));
+    let mut consumer = cluster.connect(1);
+    let mut producer = cluster.connect(1);
     let waiting = fetch_request(0)
         .with_min_bytes(1)
         .with_max_wait_ms(i32::MAX);
@@ -152,7 +153,8 @@ fn acks_0_has_no_response_and_holds_up_no_other() {
 #[test]
 fn an_aborted_transaction_is_listed_for_read_committed() {
     let mut cluster = Cluster::new();
-    let (mut coordinator, mut leader) = (coordinator(&mut cluster, 1, "tx"), cluster.connect(1));
+    let mut coordinator = coordinator(&mut cluster, 1, "tx");
+    let mut leader = cluster.connect(1);
     let init = m::InitProducerIdRequest::default().with_transaction_timeout_ms(60_000);
     let given = cluster.call(
         &mut coordinator,

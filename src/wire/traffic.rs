@@ -149,7 +149,8 @@ impl Traffic {
 
     /// Records the use of a group, and the topics of a fetch.
     pub(super) fn note_request(&mut self, request: &ExternalRequest, simulation: &Simulation) {
-        let (config, now) = (simulation.config(), simulation.now());
+        let config = simulation.config();
+        let now = simulation.now();
         let group = match request {
             ExternalRequest::Consumer(ConsumerRequest::Fetch(fetch), _) => {
                 for part in &fetch.parts {
@@ -191,7 +192,8 @@ impl Traffic {
             let records = summarize(arrival.batch).unwrap_or_default();
             topic.is_keyed = records.first().is_some_and(|record| record.has_key);
         }
-        let (after_records, guarantee) = (topic.records(), arrival.guarantee());
+        let after_records = topic.records();
+        let guarantee = arrival.guarantee();
         let writer = topic.writers.entry(guarantee).or_insert_with(|| Writer {
             client_id: client_id.to_owned(),
             ..Writer::default()

@@ -77,7 +77,8 @@ pub(super) fn find_coordinator(
     };
     let ask = key.map(|it| transactional(context, TxnAsk::FindCoordinator(it), 0, 0));
     Plan::unless_refused(ask, |context, done| {
-        let (answer, response) = (answer(done), FindCoordinatorResponse::default());
+        let answer = answer(done);
+        let response = FindCoordinatorResponse::default();
         let Ok(TxnAnswer::Coordinator(broker)) = answer else {
             let response = response.with_node_id(BrokerId(-1)).with_port(-1);
             return response.with_error_code(code(&answer));
@@ -206,7 +207,8 @@ pub(super) fn commit_offsets(
     context: &mut Context<'_>,
     request: TxnOffsetCommitRequest,
 ) -> Plan<TxnOffsetCommitResponse> {
-    let (mut commits, mut found) = (Vec::new(), Vec::new());
+    let mut commits = Vec::new();
+    let mut found = Vec::new();
     for topic in &request.topics {
         for partition in &topic.partitions {
             let index = context.partition(&topic.name, partition.partition_index);

@@ -43,7 +43,8 @@ impl Validator {
         (topic, partition): (&str, i32),
         settings: &TopicSettings,
     ) -> Option<Invalid> {
-        let (allowed, needs_key) = (self.allowed(settings), settings.cleanup_policy.compacts());
+        let allowed = self.allowed(settings);
+        let needs_key = settings.cleanup_policy.compacts();
         let is_late_or_early = |it| it != NO_TIMESTAMP && !allowed.contains(&it);
         // The header does not have the lowest timestamp.
         let is_suspect = *allowed.start() > 0
@@ -52,7 +53,8 @@ impl Validator {
         if !needs_key && !is_suspect {
             return None;
         }
-        let (mut error, mut records) = (None, Vec::new());
+        let mut error = None;
+        let mut records = Vec::new();
         for (index, Summary { timestamp, has_key }) in (0..).zip(summarize(batch)?) {
             let lacks_key = needs_key && !has_key;
             if lacks_key {

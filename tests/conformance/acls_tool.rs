@@ -37,7 +37,8 @@ pub fn compare() -> Vec<Comparison> {
 
 /// The lines, each ACL after its resource. They are sorted, because the tool prints in hash order.
 fn lines(output: &str) -> Vec<String> {
-    let (mut lines, mut heading) = (Vec::new(), "");
+    let mut lines = Vec::new();
+    let mut heading = "";
     for line in output.lines().map(str::trim).filter(|it| !it.is_empty()) {
         if line.starts_with('(') {
             lines.push(format!("{heading} {line}"));

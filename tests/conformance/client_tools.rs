@@ -92,7 +92,8 @@ fn masked(text: &str, masks: &[(Regex, &str)]) -> Vec<String> {
 }
 
 pub fn compare() -> Vec<Comparison> {
-    let (golden, mut session) = (golden::of("client-tools"), session());
+    let golden = golden::of("client-tools");
+    let mut session = session();
     let masks = MASKS.map(|(regex, with)| (Regex::new(regex).expect("a regex"), with));
     let mut comparisons = Vec::new();
     for (case, recorded) in &golden.cases {
@@ -171,7 +172,8 @@ fn broker_defaults(comparison: Comparison, real: &str, said: &[String]) -> Compa
 
 /// Every option in a real tool's help is accepted, or is refused as not simulated.
 pub fn compare_flags() -> Vec<Comparison> {
-    let (golden, mut session) = (golden::of("tool-flags"), session());
+    let golden = golden::of("tool-flags");
+    let mut session = session();
     let of_tool = |(tool, recorded): (&String, &serde_json::Value)| {
         let options = recorded["options"].as_array().into_iter().flatten();
         let real: Vec<_> = options.filter_map(|it| it.as_str()).collect();

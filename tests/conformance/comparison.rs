@@ -102,7 +102,8 @@ impl Comparison {
     /// Adds two lists that must be equal. If they are not, the first difference is shown.
     pub fn list<T: Display>(self, name: &str, real: &[T], simulated: &[T]) -> Self {
         let text = |items: &[T]| items.iter().map(ToString::to_string).collect::<Vec<_>>();
-        let (real, simulated) = (text(real), text(simulated));
+        let real = text(real);
+        let simulated = text(simulated);
         let length = real.len().max(simulated.len());
         let differs = (0..length).find(|&at| real.get(at) != simulated.get(at));
         let Some(at) = differs else {

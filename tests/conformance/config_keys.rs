@@ -23,10 +23,8 @@ fn keys(case: &serde_json::Value) -> BTreeMap<String, [String; 3]> {
 }
 
 fn check(component: &str, name: &str, value: &str) -> Option<Vec<Note>> {
-    let (version, mut pairs) = (
-        KafkaVersion::NEWEST,
-        vec![(name.to_owned(), value.to_owned())],
-    );
+    let version = KafkaVersion::NEWEST;
+    let mut pairs = vec![(name.to_owned(), value.to_owned())];
     if name == "group.remote.assignor" {
         pairs.push(("group.protocol".to_owned(), "consumer".to_owned()));
     }
@@ -111,10 +109,8 @@ fn the_catalog_is_generated_from_the_recording() {
             );
         }
     }
-    let (path, catalog) = (
-        concat!(env!("CARGO_MANIFEST_DIR"), "/src/kafka/config/catalog.tsv"),
-        rows.into_values().collect::<String>(),
-    );
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/src/kafka/config/catalog.tsv");
+    let catalog = rows.into_values().collect::<String>();
     if std::env::var_os("KDRILL_UPDATE").is_some() {
         std::fs::write(path, &catalog).unwrap();
     }

@@ -86,7 +86,8 @@ fn simulate(case: &Value) -> Run {
 }
 
 fn outcome(comparison: Comparison, case: &Value) -> Comparison {
-    let (run, runs) = (simulate(case), items(&case["runs"]));
+    let run = simulate(case);
+    let runs = items(&case["runs"]);
     let lines = run
         .simulation
         .log_lines(run.simulation.partition_views()[0].index);

@@ -57,7 +57,8 @@ type Page = BTreeMap<String, (String, BTreeMap<String, f64>)>;
 
 pub fn compare() -> Vec<Comparison> {
     let golden = golden::of("exporter");
-    let (name, text) = ("exporter".to_owned(), SCENARIO.to_owned());
+    let name = "exporter".to_owned();
+    let text = SCENARIO.to_owned();
     let loaded = scenario::open(Source::Text { name, text }, &Overrides::default())
         .unwrap_or_else(|problems| panic!("{}", problems.render(Paint::Plain)));
     let mut session = Session::open(loaded, Memory::ForwardsOnly);
@@ -74,7 +75,8 @@ pub fn compare() -> Vec<Comparison> {
                 None if target == "second-producer" => ("jmx", "producer/2".to_owned()),
                 None => ("jmx", format!("{target}/0")),
             };
-            let (real, simulated) = (recorded(real), scrape(&session, profile, &path));
+            let real = recorded(real);
+            let simulated = scrape(&session, profile, &path);
             let up = |page: &Option<Page>| f64::from(page.is_some());
             let comparison = Comparison::new(golden.path(case), "JMX exporter series").number(
                 "up",
@@ -96,7 +98,8 @@ pub fn compare() -> Vec<Comparison> {
 fn broker(mut comparison: Comparison, (real, simulated): &(Page, Page)) -> Comparison {
     let has_offsets_topic = comparison.case.ends_with("/1");
     let is_last = comparison.case.contains("/recovered/");
-    let (mut expected, mut found) = (Vec::new(), Vec::new());
+    let mut expected = Vec::new();
+    let mut found = Vec::new();
     let absent = Default::default();
     for (name, (kind, series)) in simulated {
         // A second name for the one-minute idle share, which the probe's rules do not give.

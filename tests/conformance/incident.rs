@@ -185,7 +185,8 @@ pub fn properties(config: &Value) -> String {
 
 /// The table of a recorded client. It starts 50 ms late, so that faults fall between its records.
 pub fn client(client: &Value, principal: &str) -> String {
-    let (config, topic) = (&client["config"], &client["topic"]);
+    let config = &client["config"];
+    let topic = &client["topic"];
     let start = number(&client["start"]) + 0.05;
     let common = format!(
         "start = '{start:.3}s'\nprincipal = '{principal}'\n{}",
@@ -248,7 +249,8 @@ impl Comparison {
             return self.text(name, "never", shown);
         }
         let (low, high) = range(real);
-        let (low, high) = (low - slack, high + slack);
+        let low = low - slack;
+        let high = high + slack;
         if low > 0.0 {
             let tolerance = Tolerance::Range(low, high, why);
             return self.number(
@@ -277,7 +279,8 @@ impl Comparison {
                 texts.collect::<Vec<_>>(),
             )
         };
-        let (real, simulated) = (describe(sets[0].clone()), describe(run.errors()));
+        let real = describe(sets[0].clone());
+        let simulated = describe(run.errors());
         self.text("errors", real.0, simulated.0)
             .list("error messages", &real.1, &simulated.1)
     }

@@ -68,7 +68,8 @@ fn librdkafkas_partitions_stand_in_the_columns_of_its_partitioners() {
     for partitions in ["7", "12", "29"] {
         let columns = columns(partitions);
         for name in ["consistent", "murmur2", "fnv1a"] {
-            let (plain, random) = (&columns[name], &columns[&format!("{name}_random")]);
+            let plain = &columns[name];
+            let random = &columns[&format!("{name}_random")];
             let real = golden.cases[name]["digests"][partitions].as_str();
             let ours = digest_of_partitions(&numbers_of(plain));
             assert_eq!(Some(&*ours), real, "{name} of {partitions}");

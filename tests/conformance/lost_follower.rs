@@ -89,7 +89,8 @@ fn compare_case(path: &str, setting: &str, real: &Value) -> Comparison {
 }
 
 fn acknowledged_while_away(trace: &Trace) -> f64 {
-    let (from, to) = (LOAD_STARTS_MS + 4_000, LOAD_STARTS_MS + 11_000);
+    let from = LOAD_STARTS_MS + 4_000;
+    let to = LOAD_STARTS_MS + 11_000;
     let batches = trace.acknowledged.iter().filter(|batch| {
         let at = batch.at.as_millis();
         from <= at && at < to

@@ -49,7 +49,8 @@ fn run(release: &str, rest: &str) -> Session {
 /// Every simulated key that the real broker lists with its default.
 fn defaults(comparison: Comparison, release: &str, real: &Value) -> Comparison {
     let version: KafkaVersion = release.parse().expect("a release");
-    let (mut recorded, mut simulated) = (Vec::new(), Vec::new());
+    let mut recorded = Vec::new();
+    let mut simulated = Vec::new();
     for key in broker::table().filter(|key| key.modelling == Modelling::Modelled) {
         let Some(value) = real[key.name].as_str() else {
             continue;

@@ -23,7 +23,8 @@ fn serve_answers_as_the_recorded_brokers_did() {
         .output()
         .expect("it starts");
     let printed = [&output.stdout, &output.stderr].map(|it| String::from_utf8_lossy(it));
-    let (printed, count) = (printed.concat(), golden::of(PROBE).cases.len());
+    let printed = printed.concat();
+    let count = golden::of(PROBE).cases.len();
     let all = format!("{count} of {count} answers agree");
     assert!(printed.contains(&all), "{printed}");
 }

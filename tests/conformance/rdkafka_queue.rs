@@ -188,7 +188,8 @@ fn full(comparison: Comparison, real: &Value, config: &str) -> Comparison {
 fn full_kbytes(comparison: Comparison, real: &Value) -> Comparison {
     let config = "config.queue.buffering.max.kbytes = 1\nconfig.linger.ms = 1000\n\
                   delivery-report = \"none\"";
-    let (key, value) = ("k".repeat(500), value(300));
+    let key = "k".repeat(500);
+    let value = value(300);
     let call = format!("produce events partition=0 key={key} value={value}");
     let text = client(1, 1.0, config) + &calls(START_MS * 1_000, 10, &call);
     let mut trace = Trace::new("10s", &text);
@@ -285,10 +286,8 @@ fn linger(comparison: Comparison, real: &Value) -> Comparison {
 
 /// The limit on in-flight requests.
 fn in_flight(comparison: Comparison, real: &Value) -> Comparison {
-    let (messages, idempotence) = (
-        &real["batch.num.messages"],
-        real["enable.idempotence"].as_str().unwrap_or("false"),
-    );
+    let messages = &real["batch.num.messages"];
+    let idempotence = real["enable.idempotence"].as_str().unwrap_or("false");
     let config = format!(
         "config.batch.num.messages = {messages}\nconfig.enable.idempotence = {idempotence}\n\
          config.linger.ms = 5\ndelivery-report = \"none\""

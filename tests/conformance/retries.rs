@@ -388,7 +388,8 @@ pub fn forgive_a_millisecond(real: &[String], simulated: Vec<String>) -> Vec<Str
 }
 
 fn are_a_millisecond_apart(a: &str, b: &str) -> bool {
-    let ((a_at, a_age, a_rest), (b_at, b_age, b_rest)) = (times_of(a), times_of(b));
+    let (a_at, a_age, a_rest) = times_of(a);
+    let (b_at, b_age, b_rest) = times_of(b);
     let close = |a: Option<u64>, b: Option<u64>| match (a, b) {
         (Some(a), Some(b)) => a.abs_diff(b) <= 1,
         (None, None) => true,

@@ -43,7 +43,8 @@ pub fn compare() -> Vec<Comparison> {
     let played = SETS.iter().flat_map(|(folder, mechanism)| {
         let files = files_in(folder).into_iter();
         files.map(|(name, path)| {
-            let (mut simulated, runs) = (simulate(&path), runs(&recordings[&name]));
+            let mut simulated = simulate(&path);
+            let runs = runs(&recordings[&name]);
             let mut names = runs.iter().flat_map(|run| values(run).keys());
             if names.any(|it| it.ends_with(GAP)) {
                 simulated.extend(longest_gaps(&path));
@@ -82,9 +83,11 @@ pub fn first_try() -> String {
                 let runs = runs(&recordings[name]);
                 comparison(name, "", first, &runs[..most.min(runs.len())]).holds()
             };
-            let (count, in_two) = (names.len(), names.iter().filter(|it| agrees(it, 2)).count());
+            let count = names.len();
+            let in_two = names.iter().filter(|it| agrees(it, 2)).count();
             names.retain(|name| !agrees(name, usize::MAX));
-            let (in_all, missed) = (count - names.len(), names.join(", "));
+            let in_all = count - names.len();
+            let missed = names.join(", ");
             let _written = writeln!(
                 text,
                 "| {folder} | {client} | {count} | {in_two} | {in_all} | {missed} |"
@@ -121,7 +124,8 @@ fn comparison(
         let mut comparison = Comparison::new(format!("{PROBE}/{name}"), mechanism);
         let names: BTreeSet<_> = values(run).keys().collect();
         for name in names {
-            let (real, value) = (&run["values"][name], simulated.get(name));
+            let real = &run["values"][name];
+            let value = simulated.get(name);
             let mut allowed = run["tolerances"][name].as_f64();
             if HARMS.iter().any(|(harm, _)| harm == name) {
                 allowed = allowed.and(real.as_f64()).map(|it| (0.15 * it).max(2.0));
@@ -297,6 +301,7 @@ fn error_text(event: &Value) -> Option<String> {
     for (pattern, mask) in MASKS.iter() {
         message = pattern.replace_all(&message, *mask).into_owned();
     }
-    let (place, error) = (step.as_deref().unwrap_or(place), event["error"].as_str()?);
+    let place = step.as_deref().unwrap_or(place);
+    let error = event["error"].as_str()?;
     Some(format!("{place}: {error}: {message}"))
 }

@@ -66,7 +66,8 @@ fn handshake(comparison: Comparison, case: &Value) -> Comparison {
 
 fn password(comparison: Comparison, case: &Value, inputs: &Value) -> Comparison {
     let run = &repetitions(case)[0];
-    let (client, actions) = (&run["client"], &run["actions_done_s"]);
+    let client = &run["client"];
+    let actions = &run["actions_done_s"];
     let session = &inputs["connections.max.reauth.ms"][text(&client["case"])];
     let scenario = format!(
         "{ONE_BROKER}config.connections.max.reauth.ms = {}\n{}{}{}",

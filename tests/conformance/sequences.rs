@@ -43,7 +43,8 @@ pub fn compare() -> Vec<Comparison> {
 pub fn first_try() -> String {
     let mut recordings = golden::of(PROBE).cases;
     recordings.retain(|name, _| name.starts_with(HOLDOUT));
-    let (mut misses, mut agreed) = (String::new(), 0);
+    let mut misses = String::new();
+    let mut agreed = 0;
     for (name, recording) in &recordings {
         match recording["first_try"][0]["text"].as_str() {
             Some(text) => drop(writeln!(misses, "- `{name}`, {text}")),
@@ -152,7 +153,8 @@ fn scenario(recording: &Value) -> String {
             format!("{lines}config.{key} = {value}\n")
         })
     };
-    let (sequence, observed) = (&recording["sequence"], observations(recording));
+    let sequence = &recording["sequence"];
+    let observed = observations(recording);
     let replicas = sequence["replicas"].as_array().expect("a list");
     let mut toml = format!(
         "scenario = {{ format = 1, title = \"A sequence\", duration = \"{}s\" }}\n\

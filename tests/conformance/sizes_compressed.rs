@@ -92,7 +92,8 @@ fn compressed(path: &str, codec: Codec, clicks: &[&[u8]], real: &Value) -> Compa
     let curve = Curve::of_sample(codec, &records_of(clicks), 0).expect("memory");
     let start = Comparison::new(path, "compressed batch sizes");
     rows(real).iter().fold(start, |comparison, row| {
-        let (depth, count) = (row[0] as usize, row[1] as usize);
+        let depth = row[0] as usize;
+        let count = row[1] as usize;
         let batches = clicks.chunks_exact(depth).take(count);
         let (plain, bytes) = batches.fold((0, 0), |sum, values| {
             let (plain, bytes) = build(codec, values, 0);
@@ -158,7 +159,8 @@ fn filled(path: &str, codec: Codec, clicks: &[&[u8]], real: &Value) -> Compariso
 fn fill(codec: Codec, clicks: &[&[u8]], count: usize) -> Vec<(u64, u64)> {
     let mut ratio = RatioEstimate::INITIAL;
     let mut full = Vec::new();
-    let (mut first, mut open): (usize, Option<FillingBatch>) = (0, None);
+    let mut first: usize = 0;
+    let mut open: Option<FillingBatch> = None;
     for (place, value) in clicks.iter().enumerate() {
         let ms = |place: usize| (place as u64 * INTERVAL_US / 1_000) as i64;
         let payload = payload_bytes(None, Some(value.len() as u32), &[]);

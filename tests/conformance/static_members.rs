@@ -115,7 +115,8 @@ impl Group {
     /// Milliseconds until pod-a has partitions in a later generation.
     fn until_next_generation(&mut self) -> f64 {
         let generation = |group: &Self| group.state()["pod-a"]["generation"].as_i64();
-        let (before, mut millis) = (generation(self), 0_u32);
+        let before = generation(self);
+        let mut millis = 0_u32;
         while generation(self) <= before && !self.session.is_over() {
             self.wait(10);
             millis += 10;
@@ -139,7 +140,8 @@ fn continuity(before: &Value, after: &Value) -> Vec<String> {
 }
 
 fn restart(golden: &Golden, case: &str, mut group: Group) -> Comparison {
-    let (real, before) = (&golden.cases[case], group.state());
+    let real = &golden.cases[case];
+    let before = group.state();
     let mut comparison = Comparison::new(golden.path(case), MECHANISM);
     for (place, (name, _)) in MEMBERS.iter().enumerate() {
         group.command(&format!("consumer close readers/{}", place + 1));
@@ -221,10 +223,8 @@ fn absence(
 ) -> Comparison {
     let mut group = Group::new(true, config, late);
     group.command("consumer close readers/3");
-    let (real, mut comparison) = (
-        &golden.cases[case],
-        next_generation(golden, case, &mut group),
-    );
+    let real = &golden.cases[case];
+    let mut comparison = next_generation(golden, case, &mut group);
     group.wait(1_000);
     if late.is_some() {
         comparison = members(comparison, "first", &real["first"], &group.state());

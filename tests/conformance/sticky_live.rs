@@ -87,7 +87,8 @@ fn real_differences(real: &Value) -> Option<Vec<f64>> {
 /// The simulated latency difference. Records join a batch every `gap_ms`.
 fn difference_ms(acknowledged: &[Acknowledged], gap_ms: f64) -> f64 {
     let mean = |brokers: &[u32]| {
-        let (mut sum, mut records) = (0.0, 0.0);
+        let mut sum = 0.0;
+        let mut records = 0.0;
         for batch in acknowledged {
             if brokers.contains(&(batch.partition.index() as u32 % 3)) {
                 let count = f64::from(batch.records);

@@ -72,7 +72,8 @@ fn results(comparisons: &[&Comparison]) -> String {
          |---|---|---:|---|---:|---:|---:|---|\n"
     );
     for ((probe, mechanism, label), group) in groups {
-        let (passing, cases) = (group.iter().filter(|c| c.holds()).count(), group.len());
+        let passing = group.iter().filter(|c| c.holds()).count();
+        let cases = group.len();
         let figures = group
             .iter()
             .flat_map(|c| c.figures.iter().map(|figure| (probe_and_case(c).1, figure)));
@@ -123,7 +124,8 @@ fn misses(comparisons: &[&Comparison]) -> String {
             "\n{reason}\n\n| Case | Value | {COLUMNS}\n|---|---|---:|---:|---:|---|"
         );
         for comparison in comparisons {
-            let (case, label) = (comparison.case.as_str(), label(comparison));
+            let case = comparison.case.as_str();
+            let label = label(comparison);
             for figure in comparison.differences() {
                 if misses.contains(&(case, figure.name.as_str())) {
                     let _written = writeln!(text, "| {case}{label} | {}", cells(figure));

@@ -104,7 +104,9 @@ fn churn(path: String, real: &Value) -> Comparison {
         let step = &steps[index];
         (number(&step["seconds"]), number(&step["ProducerIdCount"]))
     };
-    let (first, second, last) = (step(0), step(1), step(steps.len() - 1));
+    let first = step(0);
+    let second = step(1);
+    let last = step(steps.len() - 1);
     let calls = (0..3).map(|it| format!("{{ at = \"12s\", do = \"produce t partition={it}\" }}"));
     let tables = format!(
         "{}[[producer]]\nname = \"p\"\n[[producer.load]]\ntopic = \"t\"\nrate = 20\n\

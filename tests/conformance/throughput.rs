@@ -44,7 +44,8 @@ fn grid(golden: &Golden, timing: &str) -> Vec<Comparison> {
 }
 
 fn case(path: String, real: &Value, request_ms: f64) -> Comparison {
-    let (config, value) = (config_lines(&real["config"]), value_line(&real["load"]));
+    let config = config_lines(&real["config"]);
+    let value = value_line(&real["load"]);
     let cluster = format!(
         "[cluster]\nbrokers = 1\nrequest-time = \"{request_ms:.2}ms\"\n\
          link = {{ rtt = \"{}ms\", bandwidth = \"100Gbit/s\" }}\n{}\

@@ -269,7 +269,8 @@ fn beside(golden: &Golden, case: &str, session: &mut Session) -> Comparison {
         .replace("/tmp/plan.json", PLAN)
         .replace("/tmp/wrong.json", &PLAN.replace("1]", "9]"));
     let comparison = Comparison::new(golden.path(case), MECHANISM);
-    let (real, mut said) = (printed(recorded), answer(session, &line));
+    let real = printed(recorded);
+    let mut said = answer(session, &line);
     if case.contains("dump-log") {
         said = kept_of_dump(case, &said);
     }

@@ -237,7 +237,8 @@ impl Script {
                 self.call(owner, "commit_transaction");
                 // Crash after the request has arrived, and before the response returns.
                 self.millis -= CALL_SECONDS * 1_000;
-                let (seconds, millis) = (self.millis / 1_000, self.millis % 1_000);
+                let seconds = self.millis / 1_000;
+                let millis = self.millis % 1_000;
                 let _written = write!(
                     self.timeline,
                     "[[timeline]]\nat = \"{seconds}.{millis:03}7s\"\ndo = 'producer crash {owner}'\n"
@@ -359,7 +360,8 @@ impl Tale {
     /// The result of each call.
     fn calls(&self) -> Vec<String> {
         let calls = self.told.iter().map(|told| {
-            let (owner, call) = (told.owner, told.call);
+            let owner = told.owner;
+            let call = told.call;
             let Some(place) = told.place else {
                 return format!("{owner} {call}");
             };
@@ -400,7 +402,8 @@ impl Tale {
 
     fn log(&self, topic: u16) -> Vec<String> {
         let simulation = self.trace.simulation();
-        let (topic, number) = (TopicIndex(topic), 0);
+        let topic = TopicIndex(topic);
+        let number = 0;
         let Some(index) = simulation.find_partition(TopicPartition { topic, number }) else {
             return Vec::new();
         };
@@ -497,7 +500,8 @@ fn anybody(text: &str) -> String {
 
 fn recorded_log(batches: &Value) -> Vec<String> {
     let line = |batch: &Value| {
-        let (id, epoch) = (&batch["producer_id"], &batch["epoch"]);
+        let id = &batch["producer_id"];
+        let epoch = &batch["epoch"];
         let offset = &batch["offset"];
         match batch["marker"].as_str() {
             Some(marker) => format!("{offset}: {marker} {id}/{epoch}"),
@@ -518,7 +522,8 @@ fn recorded_states(recorded: &Value) -> Vec<String> {
         let mut topics: Vec<_> = topics.map(|topic| &topic[topic.len() - 1..]).collect();
         topics.sort_unstable();
         let status = state["transactionStatus"].as_str().unwrap_or("?");
-        let (id, epoch) = (&state["producerId"], &state["producerEpoch"]);
+        let id = &state["producerId"];
+        let epoch = &state["producerEpoch"];
         format!("{status} {id}/{epoch} [{}]", topics.join(" "))
     };
     let states = recorded["states"].as_array();
@@ -529,7 +534,8 @@ fn recorded_states(recorded: &Value) -> Vec<String> {
 fn recorded_calls(recorded: &Value) -> Vec<String> {
     let line = |call: &Value| {
         let text = |key: &str| call[key].as_str().unwrap_or("?").to_owned();
-        let (owner, what) = (text("by"), text("do"));
+        let owner = text("by");
+        let what = text("do");
         let error = &call["error"];
         if what == "crash" || call["answer"].is_string() {
             return format!("{owner} {what}");

@@ -165,10 +165,8 @@ fn beside_tools(comparison: Comparison, recorded: &Value, trace: &Trace) -> Comp
     let mut comparison = comparison;
     for (tool, place) in tools_of(recorded).zip(0..) {
         let line = tool["command"].as_str().unwrap_or_default();
-        let (mut real, mut said) = (
-            tools::printed(tool),
-            tools::lines(shown.get(place).map_or("nothing", String::as_str)),
-        );
+        let mut real = tools::printed(tool);
+        let mut said = tools::lines(shown.get(place).map_or("nothing", String::as_str));
         if line.ends_with(" list") {
             real.sort();
             said.sort();

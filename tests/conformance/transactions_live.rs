@@ -323,7 +323,8 @@ fn readers((path, recorded): (String, &Value), dialect: Dialect) -> Comparison {
     for isolation in ISOLATIONS {
         story.read_by(isolation);
     }
-    let (mut sent, mut commits) = (Vec::new(), Vec::new());
+    let mut sent = Vec::new();
+    let mut commits = Vec::new();
     for run in 0..RUNS {
         let start = 6_000 + 3_000 * run;
         story.call(start, "begin_transaction");

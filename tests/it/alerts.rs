@@ -172,7 +172,8 @@ fn a_range_of_one_scrape_interval_is_silent_and_reported() {
     let sandbox = sandbox();
     let rule =
         |name, range| format!("{{alert: {name}, expr: 'delta(kafka_brokers[{range}]) < 0'}}");
-    let (short, long) = (rule("Short", "15s"), rule("Long", "30s"));
+    let short = rule("Short", "15s");
+    let long = rule("Long", "30s");
     sandbox.write(
         "r.yml",
         format!("groups: [{{name: g, rules: [{short}, {long}]}}]"),

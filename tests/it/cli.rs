@@ -180,7 +180,8 @@ fn two_equal_runs_give_equal_bytes_in_every_format() {
     let folder = Folder::new(&[("quiet.toml", QUIET)]);
     for format in ["text", "json", "junit", "csv"] {
         let arguments = ["quiet.toml", "--format", format, "--seed", "5"];
-        let (one, two) = (folder.kdrill(&arguments), folder.kdrill(&arguments));
+        let one = folder.kdrill(&arguments);
+        let two = folder.kdrill(&arguments);
         assert!(!one.stdout.is_empty());
         assert_eq!(stdout(&one), stdout(&two), "{format}");
     }

@@ -246,7 +246,8 @@ fn tools_that_write_replay_after_a_rewind_and_in_a_saved_run() {
         say(session, line);
         wait(session, 1);
     }
-    let (end, digest) = (session.now(), session.digest());
+    let end = session.now();
+    let digest = session.digest();
     session.rewind_to(seconds(30.0));
     let _ = session.advance_to(end, u64::MAX);
     assert_eq!(session.digest(), digest);

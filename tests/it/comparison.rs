@@ -60,7 +60,8 @@ fn assert_changed_results_show(name: &str, set: &str) {
         line
     };
     let whole = stage(name, None);
-    let (at_end, end) = (results(&whole.run.session), whole.run.session.now());
+    let at_end = results(&whole.run.session);
+    let end = whole.run.session.now();
     let shown = check(&what_if(whole, set), &at_end);
 
     let half = stage(name, Some(end.as_seconds() / 2.0));

@@ -106,7 +106,8 @@ fn interface(binary: &OsStr, folder: &str, reports: &[&str]) -> BTreeSet<String>
     };
     let mut found = BTreeSet::new();
     // The completion script lists every subcommand with its flags and their values.
-    let (script, mut command) = (run("completions bash"), "");
+    let script = run("completions bash");
+    let mut command = "";
     for line in script.lines().map(str::trim) {
         if line.starts_with("kdrill") {
             command = line
@@ -129,7 +130,8 @@ fn interface(binary: &OsStr, folder: &str, reports: &[&str]) -> BTreeSet<String>
         }
     }
     for line in reports {
-        let (text, name) = (run(line), line.split(' ').next().unwrap_or_default());
+        let text = run(line);
+        let name = line.split(' ').next().unwrap_or_default();
         if line.ends_with("csv") {
             found.extend(text.lines().next().map(|header| format!("csv {header}")));
         } else if line.ends_with("openmetrics") {
@@ -200,10 +202,8 @@ fn a_scenario_and_a_saved_session_load_whole() {
             "60 link heal app 1"
         ]
     );
-    let (producer, topic) = (
-        &config.producers[0],
-        config.topics[0].existing.as_ref().unwrap(),
-    );
+    let producer = &config.producers[0];
+    let topic = config.topics[0].existing.as_ref().unwrap();
     assert_eq!(
         (config.seed, config.brokers.len(), saved.expectations.len()),
         (9, 3, 1)
@@ -280,7 +280,8 @@ fn a_saved_session_applies_each_newer_command_at_its_time() {
     assert_eq!(timeline.len(), 12);
     let seconds = |text: &str| text.trim_end_matches('s').parse::<f64>().unwrap();
     for entry in timeline {
-        let (at, command) = (entry["at"].as_str().unwrap(), entry["do"].as_str().unwrap());
+        let at = entry["at"].as_str().unwrap();
+        let command = entry["do"].as_str().unwrap();
         // A fault that ends on time also began on time.
         let (kind, due) = match command.split_once(" --for ") {
             Some((_, duration)) => ("fault-ended", seconds(at) + seconds(duration)),
@@ -320,7 +321,8 @@ fn an_import_loads_whole() {
 #[test]
 fn results_files_give_their_reports_and_resume_without_new_runs() {
     let sandbox = Sandbox::of(EXTENDED);
-    let (results, report) = (sandbox.read("sweep.jsonl"), sandbox.read("sweep.csv"));
+    let results = sandbox.read("sweep.jsonl");
+    let report = sandbox.read("sweep.csv");
     assert_eq!(sandbox.run("merge sweep.jsonl --format csv", 0).out, report);
     let sweep = "sweep outage.toml --vary producer.app.config.buffer.memory=32KiB,1MiB --seeds 2 \
                  --metric ledger.records-refused --results sweep.jsonl --format csv";

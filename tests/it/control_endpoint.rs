@@ -265,7 +265,8 @@ fn a_request_needs_the_token_and_must_not_come_from_a_browser() {
     // More silent clients than the server keeps connections.
     let connect = |_| TcpStream::connect(served.control).unwrap();
     let _silent: Vec<_> = (0..40).map(connect).collect();
-    let (valid, address) = (served.headers(), served.control.to_string());
+    let valid = served.headers();
+    let address = served.control.to_string();
     for (headers, status) in [
         (format!("Host: {address}\r\n"), 401),
         (valid.replace(TOKEN, &TOKEN[..8]), 401),

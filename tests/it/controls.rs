@@ -256,7 +256,8 @@ fn every_main_setting_of_both_clients_can_be_stepped() {
                 "{client} row {row}:\n{}",
                 stage.text()
             );
-            let (new, old) = (&stage.run.session, stage.run.other.as_ref().unwrap());
+            let new = &stage.run.session;
+            let old = stage.run.other.as_ref().unwrap();
             assert_ne!(
                 new.scenario().config,
                 old.scenario().config,

@@ -69,7 +69,8 @@ const START: &str = "at page+2s broker start 2\n";
 const DIAGNOSE: &str = "at page+3s diagnose broker-down\n";
 
 fn loaded(text: &str) -> Loaded {
-    let (name, text) = ("night".to_owned(), text.to_owned());
+    let name = "night".to_owned();
+    let text = text.to_owned();
     scenario::open(Source::Text { name, text }, &Overrides::default()).unwrap()
 }
 

@@ -40,7 +40,8 @@ fn lesson(name: &str, size: (u16, u16)) -> Stage {
 }
 
 fn own(text: &str) -> Stage {
-    let (name, text) = ("own".to_owned(), text.to_owned());
+    let name = "own".to_owned();
+    let text = text.to_owned();
     stage_of(Source::Text { name, text }, &[], MEDIUM)
 }
 
@@ -288,10 +289,8 @@ fn mistakes_in_a_lesson_are_errors() {
              suggestion = [{{ say = 'y', effect = 'lowers', set = [{set}] }}]"
         )
     };
-    let (metric, set) = (
-        "metric = 'ledger.records-failed'",
-        "'producer.trips.config.acks=0'",
-    );
+    let metric = "metric = 'ledger.records-failed'";
+    let set = "'producer.trips.config.acks=0'";
     for (text, message) in [
         (
             with(metric, set, "next = 'zombi'"),

@@ -21,7 +21,8 @@ producer = [
 pub const ZOMBIE: &str = "scenario = { extends = 'zombie' }";
 
 fn open(base: &str, more: &str) -> Result<Loaded, String> {
-    let (name, text) = ("test".to_owned(), format!("{base}\n{more}"));
+    let name = "test".to_owned();
+    let text = format!("{base}\n{more}");
     scenario::open(Source::Text { name, text }, &Overrides::default())
         .map_err(|problems| crate::support::messages(&problems.render(Paint::Plain)))
 }

@@ -88,7 +88,8 @@ fn the_backlog_of_a_dead_replica_is_not_copied_into_snapshots() {
         let batches: usize = logs.map(|it| simulation.log_batches(it).count()).sum();
         (batches, simulation.bytes_copied())
     };
-    let (early, late) = (measure(20.0), measure(60.0));
+    let early = measure(20.0);
+    let late = measure(60.0);
     // 40 s of 400 records/s, in batches of one or two.
     let batches = late.0 - early.0;
     assert!(batches > 8_000, "{batches}");

@@ -165,7 +165,8 @@ fn a_growing_backlog_is_never_said_to_have_no_bottleneck() {
 fn every_pane_counts_an_error_and_the_unpolled_reports_alike() {
     let stage = Stage::narrated("acl-removed", SIZE).at(13.0);
     let failed = stage.run.session.insight().ledger().total().failed();
-    let (screen, repeats) = (stage.text(), format!("×{failed}"));
+    let screen = stage.text();
+    let repeats = format!("×{failed}");
     assert_eq!(screen.matches(&repeats).count(), 2, "{screen}");
     let stage = Stage::new("queue-full", SIZE).at(1.0).type_in("1e");
     let screen = stage.text();

@@ -74,7 +74,8 @@ fn a_twist_can_be_seen_and_its_solution_wins_where_the_usual_one_fails() {
 fn games_share_their_briefing_first_step_hint_count_and_time_limit() {
     let first_screen = |incident, twist| {
         let game = game(incident, twist);
-        let (plan, page) = (plan(&game), at_page(&game).now());
+        let plan = plan(&game);
+        let page = at_page(&game).now();
         let hints: usize = plan.steps.iter().map(|it| it.hints.len()).sum();
         let limit = plan.deadline.expect("a deadline").since(page);
         (

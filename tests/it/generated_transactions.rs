@@ -33,7 +33,8 @@ fn world(client: &str, rest: &str) -> Session {
 
 fn lines(session: &Session) -> Vec<String> {
     let simulation = session.simulation();
-    let (topic, number) = (TopicIndex(0), 0);
+    let topic = TopicIndex(0);
+    let number = 0;
     let index = simulation.find_partition(TopicPartition { topic, number });
     index.map_or_else(Vec::new, |index| simulation.log_lines(index))
 }

@@ -42,7 +42,9 @@ impl Block {
 fn blocks(page: &Path) -> Vec<Block> {
     let text = fs::read_to_string(page).expect("a page");
     let mut lines = text.lines();
-    let (mut found, mut mark, mut adjacent) = (Vec::new(), None, false);
+    let mut found = Vec::new();
+    let mut mark = None;
+    let mut adjacent = false;
     while let Some(line) = lines.next() {
         let line = line.trim();
         if let Some(language) = line.strip_prefix("```") {

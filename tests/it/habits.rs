@@ -144,7 +144,8 @@ fn after_its_debrief_a_rehearsal_is_split_and_its_result_stays() {
 }
 
 fn pointed(modifiers: KeyModifiers, events: &[(MouseEventKind, u16, u16)]) -> Stage {
-    let (mut stage, mut grip) = (Stage::new("hot-key", SMALL), Grip::Free);
+    let mut stage = Stage::new("hot-key", SMALL);
+    let mut grip = Grip::Free;
     stage.run.patience = Patience::Whole;
     for &(kind, column, row) in events {
         for msg in grip.meaning(

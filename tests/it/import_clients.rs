@@ -51,10 +51,8 @@ fn agreed(name: &str, text: &str) -> (ClientConfig, Printed) {
 fn every_format_gives_the_same_client_in_lint_new_and_config_file() {
     for folder in ["import/java", "import/librdkafka"] {
         for file in fixtures(folder).read_dir().unwrap() {
-            let (sandbox, name) = (
-                Sandbox::of(folder),
-                file.unwrap().file_name().into_string().unwrap(),
-            );
+            let sandbox = Sandbox::of(folder);
+            let name = file.unwrap().file_name().into_string().unwrap();
             let client = client(&sandbox, &name);
             let read = match &client {
                 ClientConfig::Java(it) => ("import/java", it.linger_ms),

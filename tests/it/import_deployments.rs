@@ -315,7 +315,8 @@ spec: {{ partitions: 12, replicas: 1, config: {{ min.insync.replicas: 1, retenti
     let description =
         "Topic: t PartitionCount: 1 ReplicationFactor: 2 Configs: min.insync.replicas=2
 Topic: t Partition: 0 Leader: 1 Replicas: 1,2 Isr: 1,2\n";
-    let (declared, described) = (("t.yaml", &*declaration), ("t.txt", description));
+    let declared = ("t.yaml", &*declaration);
+    let described = ("t.txt", description);
     let alone = import(&[described]).2;
     for files in [[declared, described], [described, declared]] {
         let (printed, _, loaded) = import(&files);

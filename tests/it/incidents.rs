@@ -112,7 +112,8 @@ impl Row {
             way: self.way,
             lines,
         };
-        let (debrief, response) = (play.debrief(), self.response);
+        let debrief = play.debrief();
+        let response = self.response;
         let describe = || format!("{incident}, {response:?}:\n{}", debrief.markdown());
         (!(self.holds)(debrief, &scenario)).then(describe)
     }

@@ -233,7 +233,8 @@ fn progress_is_kept_for_each_course() {
 
 #[test]
 fn a_damaged_progress_file_is_set_aside_and_a_newer_one_is_left_alone() {
-    let (sandbox, solve) = (course(), format!("2\n{FIX}\ncheck\n"));
+    let sandbox = course();
+    let solve = format!("2\n{FIX}\ncheck\n");
     fs::create_dir(sandbox.path("kdrill")).expect("a folder");
     let newer = r#"{"format": 2, "other": []}"#;
     sandbox.write("kdrill/learn.json", newer);

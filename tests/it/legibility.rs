@@ -36,7 +36,8 @@ fn at_key(name: &str) -> Stage {
 
 /// One pane alone, whatever the scenario's layout.
 fn pane(stage: &Stage, pane: Pane, (width, height): (u16, u16)) -> String {
-    let (scene, area) = (stage.run.scene(), Rect::new(0, 0, width, height));
+    let scene = stage.run.scene();
+    let area = Rect::new(0, 0, width, height);
     let mut buffer = Buffer::empty(area);
     panel::read(&scene, pane, area).draw(area, &mut buffer);
     text::of_buffer(&buffer)

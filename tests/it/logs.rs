@@ -198,7 +198,8 @@ fn logs_do_not_depend_on_slicing_rewinding_or_reading() {
         (40, "broker pause 2"),
         (60, "broker resume 2"),
     ];
-    let (mut whole, mut sliced) = (run(&timeline), open(&timeline));
+    let mut whole = run(&timeline);
+    let mut sliced = open(&timeline);
     for step in 1..=1_300 {
         let _ = sliced.advance_to(seconds(f64::from(step) * 0.0371), 7);
     }
@@ -383,7 +384,9 @@ fn variant(number: u32, timeline: &[(u32, &str)]) -> Session {
 
 #[test]
 fn routine_lines_depend_on_neither_slicing_nor_rewinding_and_change_no_digest() {
-    let (mut plain, mut whole, mut sliced) = (variant(0, &[]), variant(1, &[]), variant(1, &[]));
+    let mut plain = variant(0, &[]);
+    let mut whole = variant(1, &[]);
+    let mut sliced = variant(1, &[]);
     for step in 1..=1_000 {
         let _ = sliced.advance_to(seconds(f64::from(step) * 0.0371), 7);
     }

@@ -164,7 +164,8 @@ fn check_cast(sandbox: &Sandbox, commands: &[String]) {
     let cast = sandbox
         .run("record base.toml --keys keys --size 120x24", 0)
         .out;
-    let (mut terminal, mut has_stars) = (vt100::Parser::new(24, 120, 0), false);
+    let mut terminal = vt100::Parser::new(24, 120, 0);
+    let mut has_stars = false;
     for line in cast.lines().skip(1) {
         let event: (f64, String, String) = serde_json::from_str(line).expect("an event");
         terminal.process(event.2.as_bytes());

@@ -82,7 +82,8 @@ fn stage_of(session: Session, size: (u16, u16)) -> Stage {
 
 /// The line of a pane's table that begins with this name.
 fn line(stage: &Stage, pane: Pane, name: &str) -> String {
-    let (scene, area) = (stage.run.scene(), Rect::new(0, 0, 120, 4));
+    let scene = stage.run.scene();
+    let area = Rect::new(0, 0, 120, 4);
     let mut buffer = Buffer::empty(Rect::new(0, 0, 121, 4));
     panel::read(&scene, pane, area).draw(Rect { x: 1, ..area }, &mut buffer);
     let text = |y| {
@@ -167,7 +168,8 @@ fn every_figure_is_what_a_query_or_a_tool_returns_under_every_profile() {
         let output = stage.run.session.command(tool).unwrap();
         let tool: Vec<_> = output.lines().nth(1).unwrap().split_whitespace().collect();
         let open_for = tool[7].parse::<f64>().unwrap() / 1e3;
-        let (lso, [id, producer, state]) = (now - lso_lag, [tool[1], tool[2], tool[4]]);
+        let lso = now - lso_lag;
+        let [id, producer, state] = [tool[1], tool[2], tool[4]];
         assert_eq!(
             cells(stage, Pane::Markers, "pay-0", 8).join(" "),
             format!("{lso_lag} {lso} 1 {producer} {open_for:.1} s {state} {id}")
@@ -241,7 +243,8 @@ fn the_paged_producer_leads_a_table_that_says_how_many_rows_it_hides() {
         );
     let stage = stage_of(begin_with(text), SMALL);
     assert_eq!(stage.run.session.now(), seconds(22.0));
-    let (scene, area) = (stage.run.scene(), Rect::new(1, 0, 40, 2));
+    let scene = stage.run.scene();
+    let area = Rect::new(1, 0, 40, 2);
     let mut buffer = Buffer::empty(Rect::new(0, 0, 41, 2));
     panel::read(&scene, Pane::Fill, area).draw(area, &mut buffer);
     let text = |y| (1..7).map(|x| buffer[(x, y)].symbol()).collect::<String>();

@@ -45,11 +45,10 @@ fn command(stage: Stage, line: &str) -> Stage {
 
 /// The title's value and the lines of the partitions view, with room for all rows.
 fn bars(stage: &Stage) -> (String, String) {
-    let (scene, area) = (
-        Scene::new(&stage.run.model, &stage.run.session),
-        Rect::new(0, 0, 140, 400),
-    );
-    let (pane, mut buffer) = (Partitions::read(&scene, area), Buffer::empty(area));
+    let scene = Scene::new(&stage.run.model, &stage.run.session);
+    let area = Rect::new(0, 0, 140, 400);
+    let pane = Partitions::read(&scene, area);
+    let mut buffer = Buffer::empty(area);
     pane.render(area, &mut buffer);
     (
         pane.title_value().to_string(),
@@ -119,8 +118,10 @@ fn check_agreement(name: &str) -> usize {
         r"^(\S+) is a hot partition: it received (\S+) times the mean of topic \S+ (?:since|in the last (\d+) s|from (\d+) s to (\d+) s)",
     );
     let flag = Regex::new(r"(?m)^(\S+-\d+) .*▲ (\S+)× mean").expect("well-formed");
-    let (warned, mut stage) = (warned.expect("well-formed"), Stage::new(name, MEDIUM));
-    let (mut history, mut seen) = (vec![counts(&stage.run.session)], 0);
+    let warned = warned.expect("well-formed");
+    let mut stage = Stage::new(name, MEDIUM);
+    let mut history = vec![counts(&stage.run.session)];
+    let mut seen = 0;
     for second in 1..=(stage.run.session.end().as_seconds() as usize).min(40) {
         let _reached = stage
             .run
@@ -130,7 +131,8 @@ fn check_agreement(name: &str) -> usize {
         if second % 5 != 0 {
             continue;
         }
-        let ((title, pane), session) = (bars(&stage), &stage.run.session);
+        let (title, pane) = bars(&stage);
+        let session = &stage.run.session;
         let context = format!("{name} at {second} s: {title}\n{}", pane.trim_end());
         let flags: Vec<_> = flag
             .captures_iter(&pane)
@@ -164,7 +166,8 @@ fn check_agreement(name: &str) -> usize {
             );
         }
         for found in active().filter_map(|it| warned.captures(&it.text)) {
-            let (partition, factor) = (&found[1], &found[2]);
+            let partition = &found[1];
+            let factor = &found[2];
             let is_failing = words(&pane, partition).contains(&"✗");
             assert!(
                 flags.contains(&[partition, factor]) || is_failing,
@@ -242,10 +245,8 @@ fn a_segment_is_as_long_as_its_key_is_frequent() {
 
 #[test]
 fn the_key_map_has_the_partitions_of_both_hashes() {
-    let (map, (_, pane)) = (
-        key_map(stage("two-clients", 2.0)),
-        bars(&stage("two-clients", 2.0)),
-    );
+    let map = key_map(stage("two-clients", 2.0));
+    let (_, pane) = bars(&stage("two-clients", 2.0));
     // The partitions that real clients chose, as in the scenario's description.
     for (user, (java, librdkafka)) in (1..).zip([2, 2, 5, 1, 4, 5].iter().zip([2, 4, 0, 3, 3, 3])) {
         for text in [&map, &pane] {
@@ -384,7 +385,8 @@ fn the_key_control_steps_through_all_forms_and_back() {
             &format!(r#"producer = [{{ name = "app", load = [{load}] }}]"#),
             1.0,
         );
-        let (digest, plain) = (stage.run.session.digest(), keys(&stage));
+        let digest = stage.run.session.digest();
+        let plain = keys(&stage);
         let mut stage = stage.type_in("t").press(&[Up, Down, Down, Down]);
         // Up to three keys get 7 more each; then each gets 50 sub-keys.
         let salted = count + 7 * count.min(3);

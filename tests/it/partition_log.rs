@@ -32,7 +32,8 @@ fn command(stage: Stage, line: &str) -> Stage {
 }
 
 fn drawn(stage: &Stage, width: u16, height: u16) -> String {
-    let (scene, area) = (stage.run.scene(), Rect::new(0, 0, width, height));
+    let scene = stage.run.scene();
+    let area = Rect::new(0, 0, width, height);
     let mut buffer = Buffer::empty(area);
     panel::read(&scene, Pane::Markers, area).draw(area, &mut buffer);
     text::of_buffer(&buffer)
@@ -203,7 +204,8 @@ fn a_divergent_tail_becomes_a_truncation_and_goes_with_a_rewind() {
 fn keys_zoom_to_records_and_pan_until_escape_returns() {
     let ruler = |stage: &Stage| row(stage, "events-0", "offset  ");
     let stage = opened("acks-1-loss", 5.0);
-    let (whole, time) = (ruler(&stage), stage.run.model.zoom);
+    let whole = ruler(&stage);
+    let time = stage.run.model.zoom;
     let end = stage.run.session.simulation().partition_views()[0].log_end_offset;
     let stage = stage.type_in("++++++++++++");
     let last = count(end - 1);
@@ -286,7 +288,8 @@ fn the_key_map_and_the_log_agree_on_stale_values() {
     let stage = Stage::new("grow-compacted", (220, 90));
     let end = stage.run.session.end().as_seconds();
     let stage = expanded(stage.at(end - 0.1));
-    let (scene, area) = (stage.run.scene(), Rect::new(0, 0, 216, 80));
+    let scene = stage.run.scene();
+    let area = Rect::new(0, 0, 216, 80);
     let mut buffer = Buffer::empty(area);
     panel::read(&scene, Pane::Partitions, area).draw(area, &mut buffer);
     let keys = |pattern: &str, pane: &str| -> BTreeSet<String> {

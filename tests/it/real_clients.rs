@@ -112,7 +112,8 @@ pub fn produce(bootstrap: &str) {
         &[0, 0, 0, 1, 12, 0, 0, 0, 1, 1, 0],
     ]
     .concat();
-    let (length, crc) = (checked.len() as u32 + 9, crc32c::crc32c(&checked));
+    let length = checked.len() as u32 + 9;
+    let crc = crc32c::crc32c(&checked);
     let front = [&[0; 8][..], &length.to_be_bytes(), &[0, 0, 0, 0, 2]].concat();
     let batch = [&front[..], &crc.to_be_bytes(), &checked].concat();
     let partition = PartitionProduceData::default().with_records(Some(batch.into()));

@@ -64,7 +64,8 @@ fn run_on_screen(name: &str, problems: &mut Vec<String>) -> Session {
     problems.extend(lines_with_nan(&mut run));
     // Warnings are checked at whole seconds.
     let interval = SimSpan::from_seconds((end.as_seconds() as u64).div_ceil(6).max(1));
-    let (mut comparison, mut is_key_past) = (SimTime::ZERO + interval, false);
+    let mut comparison = SimTime::ZERO + interval;
+    let mut is_key_past = false;
     while run.session.now() < end {
         let step = run.session.now() + SimSpan::from_millis(100);
         run.go_to(if is_key_past { comparison } else { step }.min(end));
@@ -83,7 +84,8 @@ fn run_on_screen(name: &str, problems: &mut Vec<String>) -> Session {
 
 #[test]
 fn every_scenario_meets_its_expectations_and_matches_its_snapshot() {
-    let (incidents, mut problems) = (crate::plays::incidents(), Vec::new());
+    let incidents = crate::plays::incidents();
+    let mut problems = Vec::new();
     for name in library::names() {
         let session = run_on_screen(&name, &mut problems);
         if incidents.contains(&name) {

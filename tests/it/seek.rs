@@ -151,7 +151,8 @@ fn a_quiet_hour_needs_few_snapshots_and_a_busy_one_has_many() {
         assert!(session.snapshots_bytes() <= SNAPSHOT_BYTES_MAX);
         session.snapshots_kept()
     };
-    let (quiet, busy) = (hour(1), hour(2_000));
+    let quiet = hour(1);
+    let busy = hour(2_000);
     assert!(2 * quiet < busy, "{quiet} and {busy}");
 }
 
@@ -194,7 +195,8 @@ impl Stage {
         self.run.measure(self.area);
         let mut buffer = Buffer::empty(self.area);
         let _cursor = self.run.draw(&mut buffer);
-        let (width, height) = (self.area.width, self.area.height);
+        let width = self.area.width;
+        let height = self.area.height;
         let line = |y| (0..width).map(move |x| (x, y));
         let line = |y| line(y).map(|at| buffer[at].symbol()).collect::<String>();
         (0..height)

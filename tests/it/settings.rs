@@ -114,10 +114,8 @@ fn a_style_is_changed_by_its_meaning() {
 #[test]
 fn keeping_a_setting_leaves_the_rest_of_the_file_as_it_was() {
     let folder = tempfile::tempdir().unwrap();
-    let (path, text) = (
-        folder.path().join("config.toml"),
-        "# Mine\ntheme  = \"dark\" # at night\n[keys]\nwhy = 'W'\n",
-    );
+    let path = folder.path().join("config.toml");
+    let text = "# Mine\ntheme  = \"dark\" # at night\n[keys]\nwhy = 'W'\n";
     fs::write(&path, text).unwrap();
     let mut settings = Settings::default();
     settings.theme = ThemeName::Light;

@@ -145,7 +145,8 @@ fn verdicts(report: &str) -> Value {
 
 #[test]
 fn acks_1_loses_records_in_a_leader_crash_and_acks_all_does_not() {
-    let (sandbox, options) = (Sandbox::empty(), "--only leader-crash --format json");
+    let sandbox = Sandbox::empty();
+    let options = "--only leader-crash --format json";
     let (code, report) = suite(&sandbox, options, careless(1));
     let lost = json!([["failed", "acknowledged-loss", "acks-1"]]);
     assert_eq!((code, verdicts(&report)), (1, lost), "{report}");

@@ -148,7 +148,8 @@ fn the_list_and_the_picker_find_a_symptoms_scenarios() {
         ("lag is never 0", "lag-never-zero"),
         ("very slow", "sync-send"),
     ] {
-        let (list, picked) = (kdrill(&["list", term], b"").1, picked(term));
+        let list = kdrill(&["list", term], b"").1;
+        let picked = picked(term);
         for name in names.split(' ') {
             assert!(list.contains(&format!("\n  {name} ")), "{name}: {list}");
             assert!(picked.iter().any(|it| it == name), "{name}: {picked:?}");

@@ -68,7 +68,8 @@ fn a_marker_of_an_earlier_epoch_is_refused() {
 
 #[test]
 fn looking_at_transactions_is_not_part_of_the_run() {
-    let (mut looked, plain) = (hanging(), hanging());
+    let mut looked = hanging();
+    let plain = hanging();
     for line in ["list", FIND, "describe --transactional-id payouts-pod-2"] {
         let _ = says(&mut looked, line);
     }

@@ -47,7 +47,8 @@ fn fix_cases(sandbox: &Sandbox) -> Vec<Case> {
 
 /// The `--set` values for changes to `healthy.toml`, written as `fixes.toml` describes.
 fn overrides(client: &str, changes: &[impl AsRef<str>]) -> Vec<String> {
-    let (mut timeline, mut set) = (Vec::new(), vec![format!("producer.p.client={client}")]);
+    let mut timeline = Vec::new();
+    let mut set = vec![format!("producer.p.client={client}")];
     for change in changes.iter().map(AsRef::as_ref) {
         match change.split_once(['.', ' ']) {
             Some(("client", rest)) => set.push(format!("producer.p.config.{rest}")),

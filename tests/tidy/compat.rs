@@ -31,7 +31,8 @@ fn uses(sources: &[(&Path, String)]) -> Vec<String> {
     let (adapters, live): (Vec<_>, Vec<_>) =
         sources.iter().partition(|it| it.0.ends_with("compat.rs"));
     let all: String = live.iter().map(|it| it.1.as_str()).collect();
-    let (items, others) = (captures(ITEM, &all), captures(OTHER, &all));
+    let items = captures(ITEM, &all);
+    let others = captures(OTHER, &all);
     let mut patterns = vec![r"\bcompat::".to_owned()];
     for (path, code) in adapters {
         let module = path.iter().rev().nth(1).unwrap().to_str().unwrap();

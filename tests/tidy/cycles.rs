@@ -181,7 +181,8 @@ pub(super) fn graph(folder: &str, depth: usize) -> Graph {
 /// Every import that is part of a cycle, as `a imports b`. Modules without an entry are ignored.
 pub(super) fn cycles(graph: &Graph) -> Vec<String> {
     let reaches = |from: &String, to: &String| {
-        let (mut seen, mut pending) = (BTreeSet::new(), vec![from]);
+        let mut seen = BTreeSet::new();
+        let mut pending = vec![from];
         while let Some(module) = pending.pop() {
             let used = graph.get(module).into_iter().flatten();
             pending.extend(used.filter(|&name| seen.insert(name)));

@@ -87,7 +87,8 @@ impl Coverage {
         let mut rules = rules(outcomes);
         let (healthy, faulty): (Vec<_>, Vec<_>) =
             outcomes.iter().partition(|it| it.fault.is_none());
-        let (mut incidents, mut notes) = (Vec::new(), SortedSet::new());
+        let mut incidents = Vec::new();
+        let mut notes = SortedSet::new();
         for run in &healthy {
             let fired: SortedSet<_> = run.monitor.firings().map(|firing| firing.rule).collect();
             for &id in &fired {
@@ -210,10 +211,12 @@ fn key(run: &Outcome, id: RuleId) -> Option<Key<'_>> {
 
 fn rules(outcomes: &[Outcome]) -> SortedMap<Key<'_>, RuleResult> {
     let mut rules = SortedMap::<Key<'_>, RuleResult>::new();
-    let (mut matched, mut observed) = (SortedSet::new(), SortedSet::new());
+    let mut matched = SortedSet::new();
+    let mut observed = SortedSet::new();
     let has_healthy_run = outcomes.iter().any(|run| run.fault.is_none());
     for run in outcomes {
-        let (monitor, setup) = (&run.monitor, run.monitor.setup());
+        let monitor = &run.monitor;
+        let setup = run.monitor.setup();
         for (index, skipped) in setup.skipped.iter().enumerate() {
             let result = rules
                 .entry((&skipped.name, usize::MAX - index))

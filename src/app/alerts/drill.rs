@@ -69,7 +69,8 @@ impl Drill {
     /// soon as that returns false.
     pub(super) fn run(&self, continues: &mut dyn FnMut(SimSpan) -> bool) -> Option<Outcome> {
         let mut session = Session::open(self.scenario.clone(), Memory::ForwardsOnly);
-        let (mut end, mut reported) = (self.end, SimTime::ZERO);
+        let mut end = self.end;
+        let mut reported = SimTime::ZERO;
         let mut report = |now: SimTime| {
             let before = std::mem::replace(&mut reported, now.min(self.end));
             continues(reported.since(before))

@@ -23,7 +23,8 @@ pub(super) fn text(coverage: &Coverage) -> String {
         );
         let width = incident.alerts.iter().map(|it| it.alert.len()).max();
         for page in &incident.alerts {
-            let (name, width) = (escaped(&page.alert), width.unwrap_or(0));
+            let name = escaped(&page.alert);
+            let width = width.unwrap_or(0);
             append(
                 &mut text,
                 format_args!("  {name:width$}  {}\n", timing(page)),
@@ -149,10 +150,8 @@ pub(super) fn junit(coverage: &Coverage) -> String {
 }
 
 fn timing(page: &Page) -> String {
-    let (after, failed) = (
-        minutes(page.seconds_after_fault),
-        count(page.records_failed),
-    );
+    let after = minutes(page.seconds_after_fault);
+    let failed = count(page.records_failed);
     format!("after {after}, {failed} records failed")
 }
 

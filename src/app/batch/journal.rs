@@ -270,7 +270,8 @@ impl Journal {
         header: &Header,
         mut add: impl FnMut(R) -> Result<(), String>,
     ) -> Result<(), Exit> {
-        let (path, lines) = (self.path.clone(), header.lines());
+        let path = self.path.clone();
+        let lines = header.lines();
         let failed = |error| unwritten(&path, &error);
         let longest = lines.iter().map(String::len).max().unwrap_or(0);
         let start = self.read_from(0, longest as u64).map_err(failed)?;

@@ -41,7 +41,8 @@ impl Pool<'_> {
         };
         let (sender, results) = mpsc::sync_channel(jobs);
         thread::scope(|scope| {
-            let (next, work) = (&next, &work);
+            let next = &next;
+            let work = &work;
             let spawn = |_| {
                 let sender = sender.clone();
                 let worker =

@@ -30,7 +30,8 @@ impl<'a> Shards<'a> {
             return Err("error: merge reads regular files, not pipes or devices".to_owned());
         }
         let first = Reader::open(paths.first().ok_or("error: no results file given")?)?;
-        let (mut files, mut problems) = (SortedMap::new(), Vec::new());
+        let mut files = SortedMap::new();
+        let mut problems = Vec::new();
         for path in paths {
             let reader = match Reader::open(path) {
                 Ok(reader) => reader,
@@ -39,7 +40,8 @@ impl<'a> Shards<'a> {
                     continue;
                 }
             };
-            let (name, shard) = (&reader.name, reader.shard);
+            let name = &reader.name;
+            let shard = reader.shard;
             let count = (shard.count != first.shard.count).then(|| {
                 format!(
                     "it is one of {} shards, not {}",
@@ -70,10 +72,12 @@ impl<'a> Shards<'a> {
         &self,
         mut read: impl FnMut(Reader) -> Result<bool, String>,
     ) -> Result<&'static str, Exit> {
-        let (mut problems, mut versions) = (Vec::new(), Vec::new());
+        let mut problems = Vec::new();
+        let mut versions = Vec::new();
         for path in self.files.values() {
             let reader = Reader::open(path).map_err(refuse)?;
-            let (name, shard) = (reader.name.clone(), reader.shard);
+            let name = reader.name.clone();
+            let shard = reader.shard;
             versions.push(reader.header.version.clone());
             if !read(reader).map_err(refuse)? {
                 problems.push(format!(

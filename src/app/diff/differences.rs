@@ -140,7 +140,8 @@ fn differences(a: &Value, b: &Value) -> Option<Value> {
     let mut found = Map::new();
     for key in of_a.keys().chain(of_b.keys()) {
         let none = &Value::Null;
-        let (one, other) = (of_a.get(key).unwrap_or(none), of_b.get(key).unwrap_or(none));
+        let one = of_a.get(key).unwrap_or(none);
+        let other = of_b.get(key).unwrap_or(none);
         if let Some(difference) = differences(one, other) {
             found.insert(key.clone(), difference);
         }

@@ -151,7 +151,8 @@ fn expectations(text: &mut String, figures: &Value) {
 
 /// Appends the warnings that only one of the runs raised.
 fn warnings(text: &mut String, comparison: &Comparison) {
-    let (of_a, of_b) = (&comparison.a.report.warnings, &comparison.b.report.warnings);
+    let of_a = &comparison.a.report.warnings;
+    let of_b = &comparison.b.report.warnings;
     for (letter, own, others) in [("A", of_a, of_b), ("B", of_b, of_a)] {
         let only: Vec<_> = own
             .iter()

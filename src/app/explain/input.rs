@@ -89,7 +89,8 @@ fn read(path: &Path, bytes_max: u64) -> io::Result<String> {
         .read_to_end(&mut bytes)?;
     let sample = bytes.iter().skip_while(|it| **it == 0).take(SAMPLE_BYTES);
     let is_control = |it: &&u8| **it < b' ' && !b"\t\n\r\x1b".contains(it);
-    let (length, controls) = (sample.clone().count(), sample.filter(is_control).count());
+    let length = sample.clone().count();
+    let controls = sample.filter(is_control).count();
     let problem = if bytes.starts_with(&[0x1f, 0x8b]) {
         "it is compressed; pipe it through `zcat`".to_owned()
     } else if controls * 20 > length || length == 0 && !bytes.is_empty() {

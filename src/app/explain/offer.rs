@@ -66,7 +66,8 @@ impl Offer {
         let shows = |transfers: &[Transfer]| {
             Trial::new(run, transfers, true).filter(|it| it.covers(&plain))
         };
-        let (mut applied, mut withheld) = (Vec::new(), Vec::new());
+        let mut applied = Vec::new();
+        let mut withheld = Vec::new();
         // Settings can depend on each other, so they are tried together first.
         let mut best = (!pending.is_empty()).then(|| shows(&pending)).flatten();
         if best.is_some() {
@@ -162,7 +163,8 @@ fn transfers(user: &Settings, scenario: &Loaded) -> Vec<Transfer> {
                     is_scenarios_own: false,
                 });
             }
-            let (table, value) = (&service.name, scenario::set_value(value));
+            let table = &service.name;
+            let value = scenario::set_value(value);
             all[index]
                 .overrides
                 .push(format!("producer.{table}.config.{name}={value}"));

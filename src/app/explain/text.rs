@@ -15,7 +15,8 @@ const EXPLAINED_MAX: usize = 3;
 const DETAILED_MAX: usize = 3;
 
 pub(super) fn explanation(explanation: &Explanation, is_complete: bool) -> String {
-    let (errors, mut text) = (&explanation.errors, String::new());
+    let errors = &explanation.errors;
+    let mut text = String::new();
     let shown = if is_complete {
         errors.len()
     } else {
@@ -122,7 +123,9 @@ fn revealed(setting: &Revealed) -> String {
     } else {
         ""
     };
-    let (number, name, value) = (setting.number, setting.name, setting.value);
+    let number = setting.number;
+    let name = setting.name;
+    let value = setting.value;
     let mut text = format!("{name} is {about}{value}{default}.");
     if number != value {
         text = format!("{number} means that {text}");

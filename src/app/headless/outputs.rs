@@ -72,7 +72,8 @@ impl<'a> Outputs<'a> {
         target: SimTime,
         events_max: u64,
     ) -> Result<Advance, Exit> {
-        let (mut written, mut logged) = (Ok(()), Ok(()));
+        let mut written = Ok(());
+        let mut logged = Ok(());
         let target = (self.backfill.as_ref()).map_or(target, |it| target.min(it.next_scrape()));
         let advance = session.advance_observing(target, events_max, &mut |session, batch| {
             if let (Some((_, trace)), Ok(())) = (&mut self.trace, &written) {

@@ -68,10 +68,8 @@ pub(crate) fn execute(request: &Request, options: &Options) -> Result<Exit, Exit
     let interrupted = Arc::new(AtomicBool::new(false));
     if request.output.is_some() {
         // A half-written file must be removed; a second Ctrl+C exits without waiting for that.
-        let (code, flag) = (
-            i32::from(Exit::Interrupted.code()),
-            Arc::clone(&interrupted),
-        );
+        let code = i32::from(Exit::Interrupted.code());
+        let flag = Arc::clone(&interrupted);
         let signal = signal_hook::consts::SIGINT;
         let _second = signal_hook::flag::register_conditional_shutdown(signal, code, flag);
         let _first = signal_hook::flag::register(signal, Arc::clone(&interrupted));
@@ -150,7 +148,8 @@ impl<'a> Writing<'a> {
     fn new(stream: Stream, request: &'a Request) -> io::Result<Self> {
         let tap = stream.tap();
         let output = BufWriter::with_capacity(WRITE_BYTES, stream);
-        let (partitions, grow) = (request.partitions, request.grow);
+        let partitions = request.partitions;
+        let grow = request.grow;
         let listed = match request.format {
             Format::Text => Listed::Text(TextRows::default(), output),
             Format::Json => Listed::Json(JsonRows::new(output, request)?),

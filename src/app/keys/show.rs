@@ -28,7 +28,8 @@ pub fn fit(text: &str, columns: usize) -> String {
         return text.to_owned();
     }
     let room = columns.saturating_sub(1);
-    let (tail_room, head_room) = (room / 2, room - room / 2);
+    let tail_room = room / 2;
+    let head_room = room - room / 2;
     let head: String = within(text.chars(), head_room).collect();
     let tail: Vec<char> = within(text.chars().rev(), tail_room).collect();
     head + "…" + &tail.into_iter().rev().collect::<String>()

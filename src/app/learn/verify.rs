@@ -21,7 +21,9 @@ type Finding = (&'static str, Result<String, String>);
 impl Course {
     /// Verifies the challenges at these indices, and prints each result as it comes.
     pub(crate) fn verify(&self, indices: Range<usize>) -> Exit {
-        let (mut exit, mut sound, all) = (Exit::Held, 0, indices.len());
+        let mut exit = Exit::Held;
+        let mut sound = 0;
+        let all = indices.len();
         for index in indices {
             let name = &self.entries[index].name;
             let Ok((scenario, challenge)) = self.load(index) else {

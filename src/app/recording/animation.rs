@@ -93,7 +93,8 @@ impl Animation {
     fn encode(&self, stride: usize, interrupted: &AtomicBool) -> Option<Vec<u8>> {
         const VALID: &str = "frames fit the screen and the palette, and are written to memory";
         let Rect { width, height, .. } = self.screen.area;
-        let (width, height) = (width * WIDTH as u16, height * HEIGHT as u16);
+        let width = width * WIDTH as u16;
+        let height = height * HEIGHT as u16;
         let palette = self.tiles.palette.as_flattened();
         let mut encoder = Encoder::new(Vec::new(), width, height, palette).expect(VALID);
         encoder.set_repeat(Repeat::Infinite).expect(VALID);
@@ -130,16 +131,12 @@ impl Animation {
             .keys()
             .map(|at| Rect::new(at.x, at.y, 1, 1))
             .reduce(Rect::union)?;
-        let (width, height) = (
-            usize::from(area.width) * WIDTH,
-            usize::from(area.height) * HEIGHT,
-        );
+        let width = usize::from(area.width) * WIDTH;
+        let height = usize::from(area.height) * HEIGHT;
         let mut pixels = vec![TRANSPARENT; width * height];
         for (at, &tile) in changes {
-            let (x, y) = (
-                usize::from(at.x - area.x) * WIDTH,
-                usize::from(at.y - area.y) * HEIGHT,
-            );
+            let x = usize::from(at.x - area.x) * WIDTH;
+            let y = usize::from(at.y - area.y) * HEIGHT;
             for (y, row) in (y..).zip(self.tiles.pixels[tile as usize].chunks(WIDTH)) {
                 pixels[y * width + x..][..WIDTH].copy_from_slice(row);
             }
@@ -207,7 +204,8 @@ mod tests {
         let mut options = gif::DecodeOptions::new();
         options.set_color_output(gif::ColorOutput::RGBA);
         let mut decoder = options.read_info(&file[..]).unwrap();
-        let (mut image, mut delays) = (vec![Vec::new(); 5 * WIDTH * 3 * HEIGHT], Vec::new());
+        let mut image = vec![Vec::new(); 5 * WIDTH * 3 * HEIGHT];
+        let mut delays = Vec::new();
         while let Some(frame) = decoder.read_next_frame().unwrap() {
             delays.push(frame.delay);
             let area = Rect::new(frame.left, frame.top, frame.width, frame.height);

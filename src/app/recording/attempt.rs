@@ -79,7 +79,8 @@ impl Attempt {
         request: &Request,
         cluster: &ClusterOptions,
     ) -> Result<(Loaded, Replay, Journal), String> {
-        let (seed, set) = (request.overrides.seed, &request.overrides.set);
+        let seed = request.overrides.seed;
+        let set = &request.overrides.set;
         let path: &Path = &self.script;
         let invalid = |text: String| escaped(&format!("error: {}: {text}", path.display()));
         let text =
@@ -90,7 +91,8 @@ impl Attempt {
         let scenario = open_rehearsal_with(&arranged.source, seed, set)?;
         let mut session = begin(&scenario, Some(Mode::Operator))?;
         session.set_trials(arranged.trials);
-        let (page, mut timed) = (session.now(), Vec::new());
+        let page = session.now();
+        let mut timed = Vec::new();
         for line in lines {
             let at = match line.when {
                 Moment::At(at) if at < page => {

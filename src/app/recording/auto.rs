@@ -72,7 +72,8 @@ pub(super) fn script(scene: &Scene<'_>, from: SimTime, fps: u32) -> Vec<Action> 
 
 impl Storyboard {
     fn of(scene: &Scene<'_>, from: SimTime, fps: u32) -> Self {
-        let (session, scenario) = (scene.session, scene.session.scenario());
+        let session = scene.session;
+        let scenario = scene.session.scenario();
         let mut stops: Vec<Stop> = session
             .captions()
             .map(|(at, it)| Stop {
@@ -127,7 +128,8 @@ impl Storyboard {
     /// `padding` is added to each pause.
     fn script(&self, scale: f64, padding: f64) -> (Vec<Action>, f64) {
         let whole_frames = |seconds: f64| (seconds * self.fps).ceil() / self.fps;
-        let (mut actions, mut length) = (Vec::new(), 0.0);
+        let mut actions = Vec::new();
+        let mut length = 0.0;
         for (index, stop) in self.stops.iter().enumerate() {
             let next = self.stops.get(index + 1).map_or(self.end, |next| next.at);
             let events = self
@@ -135,7 +137,9 @@ impl Storyboard {
                 .iter()
                 .copied()
                 .filter(|at| (stop.at..next).contains(at));
-            let (mut motion, mut moving, mut now) = (Vec::new(), 0.0, stop.at);
+            let mut motion = Vec::new();
+            let mut moving = 0.0;
+            let mut now = stop.at;
             for to in events.chain([next]) {
                 for (span, speed) in legs(to.since(now), scale) {
                     now += span;

@@ -84,7 +84,8 @@ impl Cast {
             Asciicast::V3 => at_micros.saturating_sub(self.last_micros),
         };
         self.last_micros = at_micros;
-        let (seconds, rest) = (micros / 1_000_000, micros % 1_000_000);
+        let seconds = micros / 1_000_000;
+        let rest = micros % 1_000_000;
         let data = json!(data);
         let _always = writeln!(self.text, "[{seconds}.{rest:06}, \"{kind}\", {data}]");
     }

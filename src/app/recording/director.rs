@@ -371,7 +371,8 @@ impl Director {
     /// The marker labels for the cues and captions since the last frame.
     fn markers(&mut self) -> Vec<String> {
         let scene = self.run.scene();
-        let (cues, captions) = (self.news.take(&scene), self.news.take_captions(&scene));
+        let cues = self.news.take(&scene);
+        let captions = self.news.take_captions(&scene);
         let captions = captions.iter().filter(|_| is_narrated(scene.session));
         cues.iter()
             .map(|cue| cue.words(&scene))

@@ -112,7 +112,8 @@ impl ClusterOptions {
         // A setting that survives an incident fails its trial, but must be possible to try.
         let unchanged = (!overrides.set.is_empty()).then(|| self.setting(overrides.seed, &[]));
         let unchanged = std::cell::LazyCell::new(|| Trial::new(unchanged?).ok());
-        let (mut moved, mut skipped) = (Vec::new(), Vec::new());
+        let mut moved = Vec::new();
+        let mut skipped = Vec::new();
         for source in scenarios {
             let loaded = scenario::open(source, &Overrides::default());
             let loaded = loaded.map_err(|it| rendered(&it))?;
@@ -120,7 +121,8 @@ impl ClusterOptions {
             for file in loaded.files() {
                 output::protect(file);
             }
-            let (scenario, shown) = (loaded.name.clone(), &trial.host.shown);
+            let scenario = loaded.name.clone();
+            let shown = &trial.host.shown;
             let fitted = trial.fit_any(loaded.clone()).or_else(|why| {
                 let fitted = unchanged.as_ref().and_then(|it| it.fit_any(loaded).ok());
                 let fitted = fitted.ok_or_else(|| why.clone())?;

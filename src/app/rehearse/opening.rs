@@ -17,7 +17,9 @@ pub(crate) struct Opening {
 
 impl Opening {
     pub(super) fn start(source: Source, setting: &Setting<'_>) -> Self {
-        let (text, seed, set) = (source.clone(), setting.seed, setting.set.to_vec());
+        let text = source.clone();
+        let seed = setting.seed;
+        let set = setting.set.to_vec();
         let run = Task::start(move || on_call(open_rehearsal_with(&text, seed, &set).ok()?));
         Self { source, run }
     }

@@ -143,7 +143,8 @@ mod tests {
 
     #[test]
     fn nothing_repeats_until_all_is_played_and_then_a_loss_comes_first() {
-        let (mut record, count) = (Record::default(), picker::all(None).count());
+        let mut record = Record::default();
+        let count = picker::all(None).count();
         let draws = 0..count as u64;
         let games: Vec<_> = draws.map(|it| play(&mut record, it, it != 3)).collect();
         let incidents: std::collections::BTreeSet<_> = games.iter().map(|it| &it.0).collect();

@@ -72,10 +72,8 @@ pub(super) fn survey(setting: &Setting<'_>) -> Result<Host, String> {
             }
             Detail::AsWritten | Detail::Exact => false,
         };
-    let (focus, mut healthy) = (
-        is_focused.then(|| named.to_vec()),
-        loaded.without_timeline(),
-    );
+    let focus = is_focused.then(|| named.to_vec());
+    let mut healthy = loaded.without_timeline();
     if is_focused {
         healthy.setup.set_focus(Vec::new(), &[]);
     }

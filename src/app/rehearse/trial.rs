@@ -47,7 +47,8 @@ impl<'a> Trial<'a> {
 
     /// The message for a scenario that does not fit.
     pub(super) fn refusal(&self, name: &str, why: &str) -> String {
-        let (name, shown) = (escaped(name), &self.host.shown);
+        let name = escaped(name);
+        let shown = &self.host.shown;
         format!("`{name}` does not apply to {shown}: {why}")
     }
 
@@ -139,7 +140,8 @@ impl<'a> Trial<'a> {
             _ => trials,
         };
         let seed = if variant > 0 { Some(variant) } else { seed };
-        let (mut tried, mut reason) = (Vec::new(), None);
+        let mut tried = Vec::new();
+        let mut reason = None;
         for attempt in 0..attempts {
             let draw = seed.unwrap_or(0).wrapping_mul(trials);
             let victims = incident.victims(&self.host, draw.wrapping_add(attempt))?;

@@ -72,7 +72,8 @@ pub(crate) fn run(jobs: &[Job<'_>], mode: Mode, format: Format) -> Result<Exit, 
     let mut helped = Vec::new();
     let show = |job: &Job<'_>, game: &Game| lines(game, job.is_detailed, &mut helped);
     let (games, exit) = play_all(jobs, format, |job| play(job, mode), show)?;
-    let (sound, all) = (games.iter().filter(|it| it.is_sound).count(), jobs.len());
+    let sound = games.iter().filter(|it| it.is_sound).count();
+    let all = jobs.len();
     let summary = format!("{sound} of {all} verified.");
     Ok(exit.merge(conclude(sound == all, &summary, ("games", &games), format)))
 }
@@ -88,7 +89,8 @@ fn play_all<J: Sync, R: Send>(
     let bar = progress::bar(Some(jobs.len() as u64));
     let stop = AtomicBool::new(false);
     let mut results: Vec<_> = jobs.iter().map(|_| None).collect();
-    let (mut done, mut exit) = (Vec::new(), Exit::Held);
+    let mut done = Vec::new();
+    let mut exit = Exit::Held;
     bar.set_message("verifying");
     let pool = Pool {
         jobs: pool::jobs(None),

@@ -148,7 +148,8 @@ pub(super) fn play(
         }
         None => player.wait(last_fault.unwrap_or(SimTime::ZERO).since(SimTime::ZERO) + SETTLING)?,
     }
-    let (start, page) = (player.session.now(), page(&player.session));
+    let start = player.session.now();
+    let page = page(&player.session);
     let mut lines = player.play_all(&runbook, options.pause)?;
     let incident = player
         .is_judged()
@@ -212,7 +213,9 @@ impl Player {
     }
 
     fn play_all(&mut self, runbook: &Runbook, pause: SimSpan) -> Result<Vec<Played>, Interrupted> {
-        let (mut lines, mut section, mut step) = (Vec::new(), None, None);
+        let mut lines = Vec::new();
+        let mut section = None;
+        let mut step = None;
         for entry in &runbook.entries {
             if matches!(entry.kind, Kind::Heading(_)) {
                 section = Some(&entry.text);
@@ -252,7 +255,8 @@ impl Player {
         (line.status, line.message) = match self.session.run_input(input) {
             Ok(output) => {
                 line.output = shortened(output);
-                let (status, caveats) = (self.session.exit_status(), self.session.caveats());
+                let status = self.session.exit_status();
+                let caveats = self.session.caveats();
                 let status = (status != 0).then(|| format!("exit status {status}"));
                 let notes = status.into_iter().chain(caveats.unknown_host.clone());
                 let note = notes.reduce(|first, second| format!("{first}\n{second}"));
@@ -356,7 +360,8 @@ fn unplayed(entry: &Entry, command: &Command, section: Option<&String>) -> Playe
 fn unsupported(session: &Session, command: &Command) -> Option<String> {
     let broker = session.names().brokers().next()?;
     let problem_with = |word: &str| {
-        let (mut input, value) = (command.input.clone(), format!("{word}-{broker}"));
+        let mut input = command.input.clone();
+        let value = format!("{word}-{broker}");
         for name in &command.missing {
             for (open, close) in [("<", ">"), ("{{", "}}"), ("{{ ", " }}")] {
                 input = input.replace(&format!("{open}{name}{close}"), &value);

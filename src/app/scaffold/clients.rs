@@ -50,7 +50,8 @@ impl Producer {
 
 /// One producer for each client in each file; at least one. Paths are relative to `folder`.
 pub(super) fn read(options: &NewOptions, folder: &Path) -> Result<Vec<Producer>, String> {
-    let (mut producers, mut taken) = (Vec::new(), SortedSet::new());
+    let mut producers = Vec::new();
+    let mut taken = SortedSet::new();
     for path in &options.properties {
         let open = |section| {
             let selection = Selection {
@@ -131,7 +132,8 @@ fn unique(wanted: &str, taken: &mut SortedSet<String>) -> String {
     if base == "controller" || base.bytes().all(|byte| byte.is_ascii_digit()) {
         base.insert_str(0, "app");
     }
-    let (mut name, mut number) = (base.clone(), 1);
+    let mut name = base.clone();
+    let mut number = 1;
     while !taken.insert(name.clone()) {
         number += 1;
         name = format!("{base}-{number}");
@@ -302,7 +304,8 @@ fn guess_protocol(out: &mut Writer, cluster: &Cluster) {
 }
 
 fn write_client(out: &mut Writer, producer: &Producer, options: &NewOptions) {
-    let (file, flags) = (producer.file.as_ref(), &options.client);
+    let file = producer.file.as_ref();
+    let flags = &options.client;
     out.line("\n[[producer]]");
     out.set("name", quoted(&producer.name));
     let is_rdkafka = file.map_or(flags.client == Some(ClientName::Librdkafka), |it| {

@@ -91,10 +91,8 @@ fn write_brokers(out: &mut Writer, cluster: &Cluster, is_transactional: bool) {
         out.set_or_guess("brokers", nodes.len(), cluster.is_count_known, hint);
     }
     if !cluster.controllers.is_empty() {
-        let (ids, hint) = (
-            &cluster.controllers,
-            "the brokers that are also controllers",
-        );
+        let ids = &cluster.controllers;
+        let hint = "the brokers that are also controllers";
         out.set_or_guess(
             "controllers",
             format_args!("{ids:?}"),
@@ -163,7 +161,9 @@ fn write_settings(
     subject: &str,
     settings: &Settings,
 ) {
-    let (version, mut kept, mut skipped) = (version(cluster), Vec::new(), Vec::new());
+    let version = version(cluster);
+    let mut kept = Vec::new();
+    let mut skipped = Vec::new();
     for (key, value) in settings {
         let value = shown(key, value);
         if !component.simulates(key) {
@@ -291,7 +291,8 @@ fn write_replicas(out: &mut Writer, cluster: &Cluster, topic: &Topic, count: u32
     {
         out.set("initial-leaders", format_args!("{leaders:?}"));
     }
-    let (name, listed) = (&topic.name, topic.partitions.len());
+    let name = &topic.name;
+    let listed = topic.partitions.len();
     match topic.count {
         None => out.note(&format!("{name}: no PartitionCount line; assuming {count} partitions")),
         Some(stated) if stated as usize != listed || stated != count => out.note(&format!("{name}: {stated} partitions stated and {listed} listed; the scenario has {count}, and missing replicas are guessed")),

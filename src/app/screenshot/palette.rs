@@ -73,9 +73,11 @@ pub(super) struct Look {
 
 impl Look {
     pub(super) fn of(cell: &Cell, background: Background) -> Self {
-        let (mut text, mut ground) = (rgb(cell.fg), rgb(cell.bg));
+        let mut text = rgb(cell.fg);
+        let mut ground = rgb(cell.bg);
         if cell.modifier.contains(Modifier::REVERSED) {
-            let (over, under) = (ground, text);
+            let over = ground;
+            let under = text;
             text = over.or(Some(background.ground()));
             ground = under.or(Some(background.text()));
         }

@@ -78,7 +78,8 @@ fn coverage(shape: &Shape, x: usize, y: usize) -> u8 {
     /// Unicode's bit for each braille dot, by row and column.
     const DOTS: [[u8; 2]; 4] = [[0, 3], [1, 4], [2, 5], [6, 7]];
     // Offsets from the pixel at which lines meet.
-    let (dx, dy) = (x as i32 - 3, y as i32 - 7);
+    let dx = x as i32 - 3;
+    let dy = y as i32 - 7;
     let on_line = |weight, offset| offset == 0 || (weight == Weight::Heavy && offset == 1);
     let is_inked = match *shape {
         Shape::Shade(quarters) => return quarters * SOLID / 4,

@@ -44,7 +44,8 @@ pub(super) struct Termination {
 
 impl Termination {
     pub(super) fn listen() -> Self {
-        let (is_interrupt, flag) = (interrupt_flag(), termination_flag());
+        let is_interrupt = interrupt_flag();
+        let flag = termination_flag();
         #[cfg(target_os = "linux")]
         if !processes::ignores_hangup() {
             let _registered =

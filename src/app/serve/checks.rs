@@ -122,10 +122,8 @@ fn is_idle_since_start(session: &Session) -> bool {
 
 /// A message about which partitions the application used, and for how long.
 fn usage(session: &Session) -> String {
-    let (simulation, usage) = (
-        session.simulation(),
-        session.real_clients().map(|it| &it.usage),
-    );
+    let simulation = session.simulation();
+    let usage = session.real_clients().map(|it| &it.usage);
     let partitions = usage.iter().flat_map(|it| it.partitions.iter());
     let mut names: Vec<_> = partitions
         .map(|&it| simulation.partition_name(it))

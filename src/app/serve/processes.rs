@@ -53,7 +53,8 @@ pub(super) fn descendants_of(ancestor: u32, command: Option<u32>) -> Vec<u32> {
         ))
     });
     let processes: Vec<_> = processes.collect();
-    let (mut found, mut next) = (vec![ancestor], 0);
+    let mut found = vec![ancestor];
+    let mut next = 0;
     while let Some(&parent) = found.get(next) {
         for &(id, is_zombie, _) in processes.iter().filter(|it| it.2 == parent) {
             if !is_zombie {

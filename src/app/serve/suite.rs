@@ -125,7 +125,8 @@ impl<'a> Suite<'a> {
         if format == Format::Csv {
             return Err(refuse("error: --suite writes text, json or junit"));
         }
-        let (began, termination) = (Instant::now(), Termination::listen());
+        let began = Instant::now();
+        let termination = Termination::listen();
         let checked = self.check(&termination)?;
         let destination = open_output(output, &checked.files)?;
         let is_streamed = format == Format::Text && output.is_none();
@@ -151,7 +152,8 @@ impl<'a> Suite<'a> {
                 "error: --watch shows one fault; name only one with --only",
             ));
         }
-        let (began, mut table) = (Instant::now(), Table::new(true, 2));
+        let began = Instant::now();
+        let mut table = Table::new(true, 2);
         if let Some(healthy) = checked.learn(&mut table)? {
             let job = checked.jobs(&healthy).swap_remove(0);
             let row = checked.row(&job, &Baseline::of(&healthy), |source, trigger| {
@@ -187,7 +189,8 @@ impl<'a> Suite<'a> {
         for note in own.iter().flat_map(|scenario| &scenario.notes) {
             print_error(&note.rendered);
         }
-        let (mut faults, mut files) = (Vec::new(), healthy.files().to_vec());
+        let mut faults = Vec::new();
+        let mut files = healthy.files().to_vec();
         for fault in self.selected(fault::load(&self.options.fault).map_err(refuse)?)? {
             let scenario = load(fault.example(&cluster))?;
             files.extend(fault.path.clone());
@@ -289,10 +292,12 @@ impl Checked<'_> {
         let (progress, Some(runs)) = (table.progress(), self.learn(table)?) else {
             return Ok(());
         };
-        let (baseline, jobs) = (Baseline::of(&runs), self.jobs(&runs));
+        let baseline = Baseline::of(&runs);
+        let jobs = self.jobs(&runs);
         table.expect(jobs.len() + 1);
         table.notes = healthy::notes(&baseline, self.suite.options.topic.as_deref());
-        let (mut result, has_error) = (Ok(()), AtomicBool::new(false));
+        let mut result = Ok(());
+        let has_error = AtomicBool::new(false);
         let waiting = (1..)
             .zip(&jobs)
             .take_while(|_| !has_error.load(Ordering::Relaxed));
@@ -322,7 +327,8 @@ impl Checked<'_> {
     /// Stops after a run that shows that the application cannot be tested.
     fn healthy_runs(&self) -> Result<Vec<Observed>, Exit> {
         let limit = self.suite.options.time_limit.unwrap_or(HEALTHY_LIMIT);
-        let (mut runs, is_broken) = (Vec::new(), AtomicBool::new(false));
+        let mut runs = Vec::new();
+        let is_broken = AtomicBool::new(false);
         let run = |_| {
             let run = self.trials.run(&self.cluster.healthy(), None, limit);
             let is_usable = run
@@ -361,7 +367,8 @@ impl Checked<'_> {
             .map(|run| run.elapsed)
             .max()
             .unwrap_or_default();
-        let (mut jobs, needs_topic) = (Vec::new(), aim::ranked(&healthy[0]).len() > 1);
+        let mut jobs = Vec::new();
+        let needs_topic = aim::ranked(&healthy[0]).len() > 1;
         for (fault, duration) in &self.faults {
             let aims = match aim::of(fault, &healthy[0], options.topic.as_deref()) {
                 Ok(aims) => aims.into_iter().map(Ok).collect(),

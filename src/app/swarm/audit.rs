@@ -174,7 +174,8 @@ impl RecordAudit {
             partitions.resize_with(partition.index() + 1, Vec::new);
         }
         let records = &mut partitions[partition.index()];
-        let (first, end) = (first as usize, first as usize + count as usize);
+        let end = first as usize + count as usize;
+        let first = first as usize;
         if records.len() < end {
             records.resize(end, Record::default());
         }

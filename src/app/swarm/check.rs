@@ -232,7 +232,8 @@ fn healed(simulation: &Simulation, view: &PartitionView) -> Option<Broken> {
 /// Compares the ledger's interval sums with the audit's record-by-record counts.
 fn ledger(run: &Observed) -> Option<Broken> {
     for index in run.simulation.config().producer_indices() {
-        let (audit, tally) = (run.audit.of(index), run.ledger.of(index));
+        let audit = run.audit.of(index);
+        let tally = run.ledger.of(index);
         let counts = [
             (
                 "acknowledged and present",

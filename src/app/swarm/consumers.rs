@@ -40,10 +40,8 @@ pub(super) fn unfinished(
             let mut visible = transactions::visible(run, view.index, isolation);
             visible.retain(|offset| *offset < end);
             let is_missed = |offset: &&u64| consumed.count_within(**offset, **offset + 1) == 0;
-            let (expected, missed) = (
-                visible.len() as u64,
-                visible.iter().filter(is_missed).count(),
-            );
+            let expected = visible.len() as u64;
+            let missed = visible.iter().filter(is_missed).count();
             let total = consumed.count_within(view.log_start_offset.min(end), end);
             let unread = (missed > 0 || total != expected).then(|| {
                 let text = format!(

@@ -98,7 +98,8 @@ impl Delivery<'_> {
                 lost.push(ordinal);
             }
         }
-        let (first, count) = (lost.first()?, lost.len());
+        let first = lost.first()?;
+        let count = lost.len();
         let text = format!("acknowledged record {first} is not in the log ({count} lost)");
         Some(self.violation(Invariant::AcknowledgedStays, &text))
     }
@@ -130,7 +131,8 @@ impl Delivery<'_> {
             ClientConfig::Rdkafka(_) => false,
         };
         let mut last_copy = SortedMap::new();
-        let (mut highest, mut highest_by_epoch) = (0, SortedMap::new());
+        let mut highest = 0;
+        let mut highest_by_epoch = SortedMap::new();
         let mut found = SortedMap::new();
         for batch in self.batches() {
             let epoch = (batch.stamp.producer_id, batch.stamp.epoch);
@@ -187,7 +189,8 @@ fn unexplained_duplicates(run: &Observed, producer: ProducerIndex) -> Option<Bro
     let cause = causes
         .into_iter()
         .find(|cause| tally.duplicated_by(*cause) > 0)?;
-    let (name, count) = (&run.config(producer).name, tally.duplicated_by(cause));
+    let name = &run.config(producer).name;
+    let count = tally.duplicated_by(cause);
     let text = format!("{name}: {count} unexpected duplicates ({})", cause.words());
     Some(violation(Invariant::DuplicatesNamed, text))
 }

@@ -125,7 +125,8 @@ pub(super) fn observe(setup: &Setup, seed: u64) -> Observed {
 pub(super) fn replay(setup: &Setup, run: &Observed) -> Option<Broken> {
     let mut simulation = Simulation::from_setup(setup);
     let _ended = simulation.advance_to(simulation.end(), u64::MAX);
-    let (sliced, whole) = (run.digest, simulation.digest());
+    let sliced = run.digest;
+    let whole = simulation.digest();
     (sliced != whole).then(|| Broken {
         invariant: Invariant::SameDigest,
         text: format!("digest {sliced:016x} when run in slices, {whole:016x} in one step"),

@@ -88,7 +88,8 @@ impl Exemption {
 pub(crate) fn exemptions_help() -> String {
     let mut text = "Exemptions (cases in which Kafka does not keep an invariant):".to_owned();
     for exemption in Exemption::iter() {
-        let (name, indent) = (format!("  {exemption:<21}"), " ".repeat(23));
+        let name = format!("  {exemption:<21}");
+        let indent = " ".repeat(23);
         let options = textwrap::Options::new(78)
             .initial_indent(&name)
             .subsequent_indent(&indent);
@@ -148,7 +149,8 @@ impl fmt::Display for Coverage {
             "exemptions (see --help)", "checked", "exempted"
         )?;
         for exemption in Exemption::iter() {
-            let ((checked, exempted), (unit, _)) = (self.of(exemption), exemption.describe());
+            let (checked, exempted) = self.of(exemption);
+            let (unit, _) = exemption.describe();
             write!(f, "\n  {exemption:<24} {checked:>12} {exempted:>9}  {unit}")?;
         }
         Ok(())

@@ -290,7 +290,7 @@ mod tests {
             text: "one thing\nand more".to_owned(),
         };
         let plan = draw(3);
-        let (plan, runs) = (plan, 1);
+        let runs = 1;
         let text = file_of(&Shrunk { plan, broken, runs });
         assert!(text.starts_with("# Why does swarm run 3 violate drained?\n"));
         let name = "swarm-3".to_owned();

@@ -105,7 +105,8 @@ impl<'a> Finished<'a> {
             return fuzz::report(self.totals, self.spec.seed, output, interrupted);
         }
         let failures: SortedMap<_, _> = self.totals.failures.into_iter().collect();
-        let (mut text, mut exit) = (String::new(), Exit::Held);
+        let mut text = String::new();
+        let mut exit = Exit::Held;
         for (run, name) in (0..).zip(&self.spec.scenarios) {
             let broken = failures.get(&run).map_or(&[][..], Vec::as_slice);
             exit = exit.merge(fuzz::report_file(&mut text, &escaped(name), broken));
@@ -118,8 +119,10 @@ impl<'a> Finished<'a> {
     /// Prints the size and the failures of one shard.
     fn report_shard(mut self, shard: Shard, file: &Path) -> Exit {
         self.totals.failures.stable_sort_by_key(|(seed, _)| *seed);
-        let (runs, failures) = (self.totals.runs, &self.totals.failures);
-        let (file, failed) = (journal::shown(file), failures.len());
+        let runs = self.totals.runs;
+        let failures = &self.totals.failures;
+        let file = journal::shown(file);
+        let failed = failures.len();
         let mut text = format!("shard {shard}: {runs} runs, {failed} failures, in {file}\n");
         for (seed, broken) in failures {
             let scenario = usize::try_from(*seed)
@@ -149,7 +152,8 @@ pub(super) fn record(request: &Request, part: Option<Shard>, file: &Path) -> Res
     journal.resume(&header, |record| finished.add(record, shard))?;
     let total = shard.share_of(spec.runs);
     let mut progress = Progress::resuming(total, finished.totals.runs, file);
-    let (resumed, stop) = (finished.runs.clone(), interrupt_flag());
+    let resumed = finished.runs.clone();
+    let stop = interrupt_flag();
     let runs = (0..total).map(|nth| nth * shard.count + shard.index - 1);
     let judge = |run: u64| match usize::try_from(run).ok().and_then(|it| sources.get(it)) {
         None => Record::new(run, run_plan(&draw(spec.seed.wrapping_add(run)))),
@@ -173,7 +177,8 @@ pub(super) fn record(request: &Request, part: Option<Shard>, file: &Path) -> Res
     synced.map_err(|error| journal::unwritten(file, &error))?;
     journal.note_mixed_versions();
     if finished.totals.runs < total {
-        let (done, file) = (finished.totals.runs, journal::shown(file));
+        let done = finished.totals.runs;
+        let file = journal::shown(file);
         print_error(&format!(
             "stopped after {done} of {total} runs; the same command resumes from {file}"
         ));
@@ -223,7 +228,8 @@ pub(crate) fn merge(shards: &Shards<'_>, output: Option<&Path>) -> Result<Exit, 
     let spec: Spec = shards.first.plan().map_err(refuse)?;
     let mut finished = Finished::new(&spec);
     shards.read(|reader| {
-        let (shard, before) = (reader.shard, finished.totals.runs);
+        let shard = reader.shard;
+        let before = finished.totals.runs;
         reader.runs(|record| finished.add(record, shard))?;
         Ok(finished.totals.runs - before == shard.share_of(spec.runs))
     })?;

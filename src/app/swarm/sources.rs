@@ -31,7 +31,8 @@ pub(super) fn miscopied(
     let first = sources.first()?;
     let settings = &config.consumers[first.consumer.index()].settings;
     let load = run.config(first.producer).loads.first()?;
-    let (input, output) = (load.replay?, load.topic);
+    let input = load.replay?;
+    let output = load.topic;
     let loads = config.producers.iter().flat_map(|it| &it.loads);
     let members = config.consumers.iter().filter(|it| it.group == group);
     if loads.filter(|it| it.topic == output).count() != sources.len()

@@ -100,7 +100,8 @@ fn duplicate(run: &mut Observed, producer: ProducerIndex, retries: u64) {
 
 /// The match is exhaustive, so a new invariant does not compile until it has a corruption here.
 fn corrupt(invariant: Invariant, setup: &Setup, run: &mut Observed) -> Verdict {
-    let (partition, at) = (run.partitions[0].index, run.simulation.now());
+    let partition = run.partitions[0].index;
+    let at = run.simulation.now();
     let mut output = Output::default();
     match invariant {
         Invariant::Conservation => record(run, JAVA, 0).acknowledged = 2,

@@ -246,7 +246,8 @@ pub(super) fn unfinished(
         texts.extend(coverage.waive(Exemption::LostMarker, run.watch.is_state_lost, open));
     }
     for view in &run.partitions {
-        let (stable, end) = (view.last_stable_offset, view.high_watermark);
+        let stable = view.last_stable_offset;
+        let end = view.high_watermark;
         let is_stuck = run
             .data_batches(view.index)
             .any(|batch| batch.base_offset == stable && stuck.contains(&batch.producer));

@@ -280,7 +280,8 @@ impl Offsets {
     /// Checks the offsets against each other and against earlier ones of the same epoch.
     fn wrong(self, before: Option<Self>, log_end_offset: u64) -> Option<(Invariant, String)> {
         let before = before.unwrap_or(self);
-        let (mark, stable) = (self.high_watermark, self.last_stable_offset);
+        let mark = self.high_watermark;
+        let stable = self.last_stable_offset;
         let back =
             |what: &str, from: u64, to: u64| format!("the {what} went from {from} back to {to}");
         let beyond = |what: &str, at: u64, end: &str, end_at: u64| {

@@ -124,8 +124,10 @@ impl<'a> Cell<'a> {
             return self.summary.note();
         };
         let at = self.failing_point().at;
-        let (summary, value) = (self.summary_at(at), find.range.value_at(at).text);
-        let (note, runs) = (summary.note(), summary.runs);
+        let summary = self.summary_at(at);
+        let value = find.range.value_at(at).text;
+        let note = summary.note();
+        let runs = summary.runs;
         match runs - summary.held {
             0 => String::new(),
             others if runs > 1 && summary.invalid.is_none() => {

@@ -68,8 +68,10 @@ fn layer(Report { plan, results }: Report<'_>, index: usize) -> Layer {
 }
 
 fn tile(report: Report<'_>, index: usize, layer: usize) -> Tile {
-    let (plan, cell) = (report.plan, report.cell(index));
-    let (runs, seeds) = (cell.summary.runs, plan.spec.seeds);
+    let plan = report.plan;
+    let cell = report.cell(index);
+    let runs = cell.summary.runs;
+    let seeds = plan.spec.seeds;
     let (heat, text) = match (layers(plan)[layer], cell.finding()) {
         (_, Some(Finding::Needs(_))) => (Heat::Pending, String::new()),
         _ if cell.summary.invalid.is_some() => (Heat::Invalid, "invalid".to_owned()),
@@ -125,7 +127,8 @@ fn boundary_tile(cell: &Cell<'_>, holds: u64, fails: u64) -> (Heat, String) {
 
 /// Refuses a picture that would be too large to read.
 pub(super) fn check_picture(plan: &Plan) -> Result<(), String> {
-    let (tiles, columns) = (plan.cells() * layers(plan).len(), layout(plan).columns());
+    let tiles = plan.cells() * layers(plan).len();
+    let columns = layout(plan).columns();
     if tiles <= PICTURE_TILES_MAX && columns <= PICTURE_COLUMNS_MAX {
         return Ok(());
     }
@@ -225,7 +228,8 @@ impl Source for Live<'_> {
 
     fn detail(&self, cursor: Cursor) -> Detail {
         self.with(|report| {
-            let (plan, cell) = (report.plan, report.cell(cursor.cell));
+            let plan = report.plan;
+            let cell = report.cell(cursor.cell);
             let (point, nth) = self.run(&cell, cursor);
             let mut opens = format!("seed {}", plan.seed(nth));
             if let Some(find) = &plan.find {

@@ -160,7 +160,8 @@ impl Plan {
 
     /// The runs of a shard; for a search, an upper bound.
     pub(super) fn runs(&self, shard: Shard) -> u64 {
-        let (cells, seeds) = (self.cells() as u64, u64::from(self.spec.seeds));
+        let cells = self.cells() as u64;
+        let seeds = u64::from(self.spec.seeds);
         match &self.find {
             Some(find) => shard.share_of(cells) * seeds * search::points_max(&find.range),
             None => shard.share_of(cells * seeds),

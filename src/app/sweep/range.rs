@@ -159,7 +159,8 @@ impl Range {
         if let Some(&step) = amounts.get(2) {
             spacing = Some(Spacing::Step(step));
         }
-        let (low, high) = (amounts[0], amounts[1]);
+        let low = amounts[0];
+        let high = amounts[1];
         match spacing {
             _ if high <= low => Err("LOW must be less than HIGH".to_owned()),
             Some(Spacing::Step(0)) => Err("the step must be greater than 0".to_owned()),
@@ -401,7 +402,9 @@ impl Item {
 
 /// Splits at the commas outside quotes, brackets and braces.
 fn split(text: &str) -> Vec<&str> {
-    let (mut depth, mut quote, mut is_escaped) = (0_u32, None, false);
+    let mut depth = 0_u32;
+    let mut quote = None;
+    let mut is_escaped = false;
     let is_separator = |c: char| {
         match (quote, c) {
             _ if std::mem::take(&mut is_escaped) => {}

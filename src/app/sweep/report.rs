@@ -66,7 +66,8 @@ impl<'a> Report<'a> {
     }
 
     pub(super) fn text(self, out: &mut dyn Write) -> io::Result<()> {
-        let (plan, spec) = (self.plan, &self.plan.spec);
+        let plan = self.plan;
+        let spec = &self.plan.spec;
         writeln!(out, "{}: {}", escaped(&spec.scenario), escaped(&spec.title))?;
         let flags = [
             ("set", &spec.set[..]),
@@ -125,7 +126,8 @@ impl<'a> Report<'a> {
         let values = self.plan.values(cell.point.cell);
         let mut row: Vec<_> = values.iter().map(|it| it.text.clone()).collect();
         row.push(cell.status().to_owned());
-        let (summary, share) = (&cell.summary, cell.summary.share(self.plan));
+        let summary = &cell.summary;
+        let share = cell.summary.share(self.plan);
         row.extend(if let Some((_, search)) = &cell.search {
             let [holds, fails] = boundary(cell).unwrap_or_default();
             [holds, fails, search.is_monotonic().to_string()]
@@ -143,7 +145,8 @@ impl<'a> Report<'a> {
 
     /// One object, with each cell on a line of its own.
     pub(super) fn json(self, out: &mut dyn Write) -> io::Result<()> {
-        let (plan, spec) = (self.plan, &self.plan.spec);
+        let plan = self.plan;
+        let spec = &self.plan.spec;
         let axes = plan.axes.iter().map(|axis| {
             let values: Vec<_> = axis.values.iter().map(|it| typed(&it.text)).collect();
             json!({ "path": axis.path, "values": values })
@@ -182,7 +185,8 @@ impl<'a> Report<'a> {
     }
 
     fn json_cell(self, cell: &Cell<'_>) -> Value {
-        let (plan, summary) = (self.plan, &cell.summary);
+        let plan = self.plan;
+        let summary = &cell.summary;
         let values = plan.axes.iter().zip(plan.values(cell.point.cell));
         let values: SortedMap<_, _> = values
             .map(|(axis, it)| (&axis.path, typed(&it.text)))
@@ -205,7 +209,8 @@ impl<'a> Report<'a> {
         if let Some((find, search)) = &cell.search {
             let boundary = boundary(cell).map(|it| it.map(|text| typed(&text)));
             let samples = search.samples.iter().map(|(&at, outcome)| {
-                let (value, held) = (find.range.value_at(at).text, cell.summary_at(at).held);
+                let value = find.range.value_at(at).text;
+                let held = cell.summary_at(at).held;
                 json!({ "value": typed(&value), "outcome": outcome, "held": held })
             });
             object["boundary"] = json!(boundary.as_ref().map(|[holds, _]| holds));

@@ -95,7 +95,8 @@ impl Results {
         let run = record.run(plan).filter(|it| plan.is_in(shard, *it));
         let (point, nth) =
             run.ok_or_else(|| format!("this run is not part of shard {shard} of the sweep"))?;
-        let (seeds, metrics) = (plan.spec.seeds as usize, plan.spec.metrics.len());
+        let seeds = plan.spec.seeds as usize;
+        let metrics = plan.spec.metrics.len();
         let number = |raw: &Option<Box<RawValue>>| match raw {
             Some(raw) => raw.get().parse().ok().filter(|it: &f64| it.is_finite()),
             None => Some(f64::NAN),
@@ -277,7 +278,9 @@ pub(super) struct Spread {
 impl Spread {
     fn of(mut values: Vec<f64>) -> Option<Self> {
         values.stable_sort_by(f64::total_cmp);
-        let (min, max, seeds) = (*values.first()?, *values.last()?, values.len());
+        let min = *values.first()?;
+        let max = *values.last()?;
+        let seeds = values.len();
         let median = f64::midpoint(values[(seeds - 1) / 2], values[seeds / 2]);
         Some(Self {
             median: Measured::new(Some(median)).get()?,

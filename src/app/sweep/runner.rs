@@ -140,7 +140,8 @@ impl Runner {
 
     /// Prints how many runs have finished, and how to resume.
     pub(super) fn stopped(&self, journal: Option<&Journal>) -> Exit {
-        let (done, all) = (self.results().runs, self.subject.plan.runs(self.shard));
+        let done = self.results().runs;
+        let all = self.subject.plan.runs(self.shard);
         let resume = journal.map_or_else(String::new, |it| {
             format!(
                 "; the same command resumes from {}",

@@ -49,7 +49,8 @@ pub(super) struct Search {
 impl Search {
     pub(super) fn new(range: &Range, results: &Results, cell: usize) -> Self {
         let first = (0..=FIRST_INTERVALS).map(|nth| range.sample(nth, FIRST_INTERVALS));
-        let (mut round, mut samples): (Vec<_>, _) = (first.collect(), SortedMap::new());
+        let mut round: Vec<_> = first.collect();
+        let mut samples: _ = SortedMap::new();
         let finding = loop {
             round.dedup();
             let outcome = |&at: &u64| Some((at, results.outcome(Point { cell, at })?));

@@ -316,6 +316,7 @@ fn unknown_metric(text: &str, problem: path::PathProblem) -> String {
         Some(near) => format!("did you mean `{}`?", escaped(&near)),
         None => "`kdrill metrics SCENARIO` lists the available metrics".to_owned(),
     };
-    let (text, message) = (escaped(text), escaped(&problem.message));
+    let text = escaped(text);
+    let message = escaped(&problem.message);
     format!("error: --metric {text}: {message}\n\n{hint}")
 }

@@ -42,7 +42,8 @@ pub(crate) fn parse(input: &str, running: &str) -> Option<Line> {
 
 /// The values of one or more `--set` flags; `None` if there is anything else.
 fn changes(flags: &[&str]) -> Option<Vec<Change>> {
-    let (mut flags, mut changes) = (flags.iter(), Vec::new());
+    let mut flags = flags.iter();
+    let mut changes = Vec::new();
     while let Some(&flag) = flags.next() {
         let set = match flag {
             "--set" => *flags.next()?,

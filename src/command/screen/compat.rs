@@ -109,7 +109,8 @@ mod tests {
 
     #[test]
     fn a_moment_is_named_or_counted_from_now() {
-        let (now, end) = (SimTime::from_seconds(10), SimTime::from_seconds(60));
+        let now = SimTime::from_seconds(10);
+        let end = SimTime::from_seconds(60);
         let at = |line| to(line).unwrap().from(now, end).as_millis();
         assert_eq!(at("goto 12.5s"), 12_500);
         assert_eq!(at("goto +3s"), 13_000);

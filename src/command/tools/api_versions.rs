@@ -40,7 +40,8 @@ impl Query for ApiVersions {
             }
         });
         let ranges = format!("(\n{}\n)", ranges.collect::<Vec<_>>().join(",\n"));
-        let (config, mut text) = (simulation.config(), String::new());
+        let config = simulation.config();
+        let mut text = String::new();
         for broker in listed_brokers(simulation) {
             let rack = config.brokers[broker.index()].rack.as_deref();
             let response = if simulation.responds_to_tools(broker, Address::Advertised(broker)) {

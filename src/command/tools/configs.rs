@@ -136,13 +136,11 @@ impl Resolver<'_> {
     }
 
     fn entity(&self, tool: &KafkaConfigs) -> Result<Entity, Problem> {
-        let (mut topic, mut quota) = (
-            tool.topic.clone(),
-            QuotaEntity {
-                user: named(tool.user.as_ref(), tool.user_defaults),
-                client_id: named(tool.client.as_ref(), tool.client_defaults),
-            },
-        );
+        let mut topic = tool.topic.clone();
+        let mut quota = QuotaEntity {
+            user: named(tool.user.as_ref(), tool.user_defaults),
+            client_id: named(tool.client.as_ref(), tool.client_defaults),
+        };
         let mut names = tool.entity_name.iter();
         for kind in &tool.entity_type {
             let name = match (names.next(), tool.entity_default) {
@@ -247,7 +245,9 @@ fn named(name: Option<&String>, is_default: bool) -> Option<QuotaName> {
 
 /// Splits a list at the commas that are outside brackets.
 fn entries(list: &str) -> Vec<&str> {
-    let (mut entries, mut start, mut depth) = (Vec::new(), 0, 0_u32);
+    let mut entries = Vec::new();
+    let mut start = 0;
+    let mut depth = 0_u32;
     for (place, letter) in list.char_indices() {
         match letter {
             '[' => depth += 1,

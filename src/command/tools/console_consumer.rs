@@ -215,7 +215,8 @@ impl Query for Consume {
     }
 
     fn line(&self, _names: &Names) -> String {
-        let (request, mut line) = (&self.request, "kafka-console-consumer.sh".to_owned());
+        let request = &self.request;
+        let mut line = "kafka-console-consumer.sh".to_owned();
         line += &flag(self.selection.0, Some(&self.selection.1));
         line += &flag("--partition", request.partition);
         if let Start::Offset(offset) = request.start {

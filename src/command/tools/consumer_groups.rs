@@ -309,7 +309,8 @@ pub(crate) fn reset_line(reset: &ResetOffsets, names: &Names) -> String {
 }
 
 pub(crate) fn delete_offsets_line(group: GroupIndex, scope: &GroupScope, names: &Names) -> String {
-    let (group, scope) = (names.group_name(group), scope_flags(scope, names));
+    let group = names.group_name(group);
+    let scope = scope_flags(scope, names);
     format!("kafka-consumer-groups.sh --delete-offsets --group {group}{scope}")
 }
 

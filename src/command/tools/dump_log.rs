@@ -215,7 +215,8 @@ impl Dump<'_> {
     }
 
     fn header(&self, batch: &LogBatch, position: u64) -> String {
-        let (stamp, last) = (batch.stamp, batch.records.saturating_sub(1));
+        let stamp = batch.stamp;
+        let last = batch.records.saturating_sub(1);
         let is_control = matches!(stamp.content, Content::Marker(..));
         let head = format!(
             "baseOffset: {} lastOffset: {} count: {} baseSequence: {} lastSequence: {} \

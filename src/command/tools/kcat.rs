@@ -106,7 +106,8 @@ impl Resolver<'_> {
         }
         let topic = tool.topic.last();
         if tool.list {
-            let (topic, is_json) = (topic.cloned(), tool.json);
+            let topic = topic.cloned();
+            let is_json = tool.json;
             return Ok(metadata::List { topic, is_json }.into());
         }
         let topic = topic.ok_or_else(|| self.end("% ERROR: -t <topic> missing", USAGE))?;

@@ -180,7 +180,8 @@ fn status(quorum: &QuorumView, simulation: &Simulation) -> String {
 
 fn listed(nodes: &[&Node]) -> String {
     let entries = nodes.iter().map(|node| {
-        let (id, port) = (node.id, PORT_BASE + node.id);
+        let id = node.id;
+        let port = PORT_BASE + node.id;
         match node.status {
             Status::Observer => format!(r#"{{"id": {id}, "directoryId": "{}"}}"#, node.directory),
             _ => format!(r#"{{"id": {id}, "endpoints": ["CONTROLLER://127.0.0.1:{port}"]}}"#),

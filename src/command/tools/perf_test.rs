@@ -143,7 +143,8 @@ struct Latencies(SortedMap<u64, u64>);
 impl Latencies {
     /// Adds a batch's records; `pace` is the time between two records, in nanoseconds.
     fn add(&mut self, batch: &Acknowledged, pace: u64) {
-        let (records, chunk) = (u64::from(batch.records), (NANOS_PER_MILLI / pace).max(1));
+        let records = u64::from(batch.records);
+        let chunk = (NANOS_PER_MILLI / pace).max(1);
         for first in (0..records).step_by(chunk as usize) {
             let sent = batch.created + SimSpan::from_nanos(first.saturating_mul(pace));
             let latency = batch.at.since(sent.min(batch.drained)).as_millis();
@@ -166,7 +167,8 @@ impl Latencies {
     }
 
     fn percentile(&self, per_mille: u64) -> u64 {
-        let (rank, mut below) = (self.count() * per_mille / 1000, 0);
+        let rank = self.count() * per_mille / 1000;
+        let mut below = 0;
         let found = self.0.iter().find(|(_, records)| {
             below += **records;
             below > rank
@@ -196,14 +198,17 @@ pub(super) fn report(tool: &ToolProducer, trial: &Trial, interval: SimSpan) -> R
     };
     let pace = 1_000_000_000_000_000 / micro_rate;
     let mut reply = errors(trial);
-    let (mut all, mut window, mut since) =
-        (Latencies::default(), Latencies::default(), trial.started);
+    let mut all = Latencies::default();
+    let mut window = Latencies::default();
+    let mut since = trial.started;
     for batch in &trial.acknowledged {
         all.add(batch, pace);
         window.add(batch, pace);
         if batch.at.since(since) >= interval {
             let (records, megabytes) = window.rates(batch.at.since(since), bytes);
-            let (count, mean, max) = (window.count(), window.mean(), window.max());
+            let count = window.count();
+            let mean = window.mean();
+            let max = window.max();
             reply.print(&format!(
                 "{count} records sent, {records:.1} records/sec ({megabytes:.2} MB/sec), \
                      {mean:.1} ms avg latency, {max:.1} ms max latency.\n"
@@ -213,7 +218,9 @@ pub(super) fn report(tool: &ToolProducer, trial: &Trial, interval: SimSpan) -> R
     }
     if trial.has_exited {
         let (records, megabytes) = all.rates(trial.ended.since(trial.started), bytes);
-        let (count, mean, max) = (all.count(), all.mean(), all.max());
+        let count = all.count();
+        let mean = all.mean();
+        let max = all.max();
         let [p50, p95, p99, p999] = [500, 950, 990, 999].map(|it| all.percentile(it));
         reply.print(&format!(
             "{count} records sent, {records:.6} records/sec ({megabytes:.2} MB/sec), \

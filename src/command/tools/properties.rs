@@ -50,7 +50,8 @@ pub(crate) fn of(simulation: &Simulation, broker: BrokerIndex) -> Properties {
 
 /// One listener for each protocol that clients start with, and one for replication.
 fn add_listeners(all: &mut Properties, simulation: &Simulation) {
-    let (config, mut protocols) = (simulation.config(), Vec::new());
+    let config = simulation.config();
+    let mut protocols = Vec::new();
     let is_tool = |it: &_| matches!(*it, ClientIndex::Producer(it) if config.is_tool(it));
     let producers = config.producer_indices().map(ClientIndex::Producer);
     for client in producers.chain(ClientIndex::all(config)) {
@@ -63,7 +64,8 @@ fn add_listeners(all: &mut Properties, simulation: &Simulation) {
         protocols.push(SecurityProtocol::Plaintext);
     }
     let ports = [CLIENT_PORT].into_iter().chain(CONTROLLER_PORT + 1..);
-    let (mut listeners, mut map) = (Vec::new(), Vec::new());
+    let mut listeners = Vec::new();
+    let mut map = Vec::new();
     for (protocol, port) in protocols.iter().zip(ports) {
         listeners.push(format!("{protocol}://:{port}"));
         map.push(format!("{protocol}:{protocol}"));

@@ -88,7 +88,8 @@ impl Request {
         if !read.records.is_empty() || self.wait == SimSpan::ZERO || positions.is_empty() {
             return read;
         }
-        let (mut ahead, mut output) = (simulation.clone(), EventBatch::default());
+        let mut ahead = simulation.clone();
+        let mut output = EventBatch::default();
         let until = simulation.now() + self.wait.min(WAIT_MAX);
         while ahead.now() < until && self.room(&read) > 0 {
             let advance = ahead.advance_to(until.min(ahead.now() + POLL_INTERVAL), POLL_EVENTS_MAX);

@@ -138,7 +138,8 @@ impl Resolver<'_> {
         if partitions.is_empty() {
             return Err(wrong("Partition reassignment list cannot be empty"));
         }
-        let (mut plan, mut listed) = (Vec::new(), SortedSet::new());
+        let mut plan = Vec::new();
+        let mut listed = SortedSet::new();
         for partition in partitions {
             let placement = self.placement(partition, json)?;
             if !listed.insert(placement.partition) {

@@ -122,7 +122,8 @@ impl Resolver<'_> {
             }
             _ => return Ok(None),
         };
-        let (mut topics, regex) = (self.matching_topics(pattern)?, self.topic_pattern(pattern)?);
+        let mut topics = self.matching_topics(pattern)?;
+        let regex = self.topic_pattern(pattern)?;
         let internal = self.names.internal_topics().filter(|_| !excludes_internal);
         topics.extend(internal.filter(|it| regex.is_match(it.1)).map(|it| it.0));
         let may_be_empty = tool.list || tool.if_exists || tool.topic.is_none();

@@ -196,7 +196,8 @@ impl Trial {
         tool: &ToolProducer,
         simulation: &Simulation,
     ) -> Result<Self, String> {
-        let (mut ahead, mut output) = (simulation.clone(), EventBatch::default());
+        let mut ahead = simulation.clone();
+        let mut output = EventBatch::default();
         let started = ahead.now();
         ahead.submit(started, operation.clone());
         ahead.config().check_buffer_limit([])?;

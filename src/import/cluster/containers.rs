@@ -46,7 +46,8 @@ pub(super) fn compose(cluster: &mut Cluster, root: &Object<'_>) -> Result<bool, 
             "a Compose file has at most {SERVICES_MAX} services"
         ));
     }
-    let (mut others, mut sources) = (Vec::new(), SortedSet::new());
+    let mut others = Vec::new();
+    let mut sources = SortedSet::new();
     for &name in &names {
         let fields = &services.below(&format!("{name}."));
         let variables = fields.below("environment.");
@@ -157,7 +158,8 @@ fn resolved(value: &str) -> Option<String> {
 impl Container<'_> {
     /// Adds the container's replicas to the cluster, if it is a Kafka node.
     fn deploy(mut self, cluster: &mut Cluster) -> Result<bool, String> {
-        let (name, written) = (self.name, self.fields.get("image").unwrap_or_default());
+        let name = self.name;
+        let written = self.fields.get("image").unwrap_or_default();
         let image = resolved(written).unwrap_or_else(|| written.to_owned());
         if !self.is_node(&image) {
             return Ok(false);

@@ -25,7 +25,8 @@ pub(super) fn read(
     entries: &[Entry],
 ) -> Result<SortedSet<&'static str>, String> {
     let fields: Vec<_> = (entries.iter().map(|it| (it.clone(), Cell::new(false)))).collect();
-    let (mut formats, mut skipped) = (SortedSet::new(), SortedSet::new());
+    let mut formats = SortedSet::new();
+    let mut skipped = SortedSet::new();
     for document in fields.chunk_by(|a, b| a.0.document == b.0.document) {
         let root = Object::of(document);
         if root.has("originating_broker.") {

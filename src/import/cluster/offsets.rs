@@ -46,7 +46,8 @@ pub(crate) fn traffic(
     before: &Offsets,
     after: &Offsets,
 ) -> Result<Traffic, String> {
-    let (mut traffic, mut unmatched) = (Traffic::new(), Vec::new());
+    let mut traffic = Traffic::new();
+    let mut unmatched = Vec::new();
     for key @ (topic, partition) in after
         .keys()
         .chain(before.keys().filter(|key| !after.contains_key(key)))

@@ -125,7 +125,9 @@ pub(super) fn log(cluster: &mut Cluster, text: &str) -> Result<bool, String> {
 
 /// Reads the variables and the properties files in a `ConfigMap`.
 pub(super) fn config_map(cluster: &mut Cluster, resource: &Object<'_>) -> Result<bool, String> {
-    let (mut found, mut variables, mut others) = (false, Vec::new(), Vec::new());
+    let mut found = false;
+    let mut variables = Vec::new();
+    let mut others = Vec::new();
     for (key, entry) in resource.below("data.").entries() {
         if is_variable(key) {
             variables.push(variable(key, &entry.value, entry.line));
@@ -162,7 +164,8 @@ pub(super) fn node(
             "a broker's configuration has at most {KEYS_MAX} keys"
         ));
     }
-    let (mut node, variables) = (Node::default(), Variables::of(entries));
+    let mut node = Node::default();
+    let variables = Variables::of(entries);
     let names = Names::of(Component::Broker);
     for entry in entries {
         let Some(key) = prefix.key(&entry.key).filter(|key| is_broker_key(key)) else {

@@ -49,7 +49,8 @@ pub(super) fn declare(cluster: &mut Cluster) -> Result<(), String> {
         add(&mut manifests, &topic)?;
     }
     for declared in &manifests.topics {
-        let (name, topic) = (&declared.name, cluster.topic(&declared.name)?);
+        let name = &declared.name;
+        let topic = cluster.topic(&declared.name)?;
         let listed = topic.partitions.values().next();
         topic.factor = listed.map(|it| it.replicas.len() as u32).or(topic.factor);
         if let Some(keys) = merge(topic, declared) {
@@ -201,10 +202,8 @@ pub(super) fn kcat_json(cluster: &mut Cluster, root: &Object<'_>) -> Result<(), 
     cluster.inventory.is_listed |= root.has("brokers.");
     cluster.unread.insert(KCAT_LACKS.to_owned());
     for topic in root.items("topics.") {
-        let (name, partitions) = (
-            topic.get("topic").unwrap_or_default(),
-            topic.items("partitions."),
-        );
+        let name = topic.get("topic").unwrap_or_default();
+        let partitions = topic.items("partitions.");
         for it in &partitions {
             let partition = Partition {
                 leader: it.get("leader").and_then(|id| id.parse().ok()),

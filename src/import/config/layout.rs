@@ -309,7 +309,8 @@ impl Layout {
         binding: &Binding<'a>,
         role: Component,
     ) -> Option<Binding<'a>> {
-        let (written, key) = (&binding.entry.key, binding.key);
+        let written = &binding.entry.key;
+        let key = binding.key;
         let (rank, (rule, section)) =
             self.prefixes(role)
                 .iter()

@@ -32,7 +32,8 @@ const ALIASES: &[(&str, &str)] = &[
 
 /// Lower-case words joined by dots.
 pub(super) fn normalized(key: &str) -> String {
-    let (mut text, mut previous) = (String::new(), '.');
+    let mut text = String::new();
+    let mut previous = '.';
     for c in key.chars() {
         if c.is_alphanumeric() {
             let starts_word =

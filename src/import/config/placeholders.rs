@@ -53,7 +53,8 @@ impl<'a> Variables<'a> {
             let Some(found) = placeholder().find(&value) else {
                 return Some(value);
             };
-            let (range, filled) = (found.range(), self.fill(found.as_str())?);
+            let range = found.range();
+            let filled = self.fill(found.as_str())?;
             value.replace_range(range, &filled);
             if value.len() > VALUE_BYTES_MAX {
                 break;

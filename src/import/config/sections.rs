@@ -27,7 +27,8 @@ pub(super) fn find<'a>(
     syntax: Syntax,
     selection: &Selection,
 ) -> Result<Vec<Section<'a>>, String> {
-    let (role, names) = (selection.role, Names::of(selection.role));
+    let role = selection.role;
+    let names = Names::of(selection.role);
     let mut groups: SortedMap<&str, Vec<&Entry>> = SortedMap::new();
     for entry in entries {
         groups.entry(&entry.group).or_default().push(entry);

@@ -26,7 +26,8 @@ impl Imported {
     }
 
     pub(super) fn add(&mut self, binding: &Binding<'_>, variables: &Variables<'_>, layout: Layout) {
-        let (key, mut entry) = (binding.key, binding.entry.clone());
+        let key = binding.key;
+        let mut entry = binding.entry.clone();
         self.remove(key);
         let mut value = entry.value.clone();
         if !is_secret(key) && placeholder().is_match(&value) {
@@ -169,10 +170,8 @@ impl Imported {
             );
             self.version = Some(KafkaVersion::new(3, 2, 0));
         }
-        let (component, version) = (
-            self.component,
-            self.version.unwrap_or(KafkaVersion::DEFAULT),
-        );
+        let component = self.component;
+        let version = self.version.unwrap_or(KafkaVersion::DEFAULT);
         let before = self.settings.len();
         self.settings.retain(|it| component.simulates(&it.key));
         self.notes.push(format!(
@@ -201,7 +200,8 @@ fn converted(
     layout: Layout,
     component: Component,
 ) -> Option<String> {
-    let (key, written) = (binding.key, squashed(&binding.entry.key));
+    let key = binding.key;
+    let written = squashed(&binding.entry.key);
     if layout == Layout::Spring
         && !written.contains("properties")
         && !written.contains("configuration")

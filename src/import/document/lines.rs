@@ -42,7 +42,8 @@ pub(super) fn env(text: &str, out: &mut Entries) -> Result<(), String> {
     let assignment = pattern!(
         r#"(?m)^[ \t]*(?:export +|set +|ENV +|- +)?([A-Za-z_][A-Za-z0-9_.]*)[ \t]*=[ \t]*("(?s:[^"\\]|\\.)*"|'[^']*'|(?:.*\\\n)*.*)"#
     );
-    let (mut line, mut counted) = (1, 0);
+    let mut line = 1;
+    let mut counted = 0;
     for found in assignment.captures_iter(text) {
         let start = found.get(0).map_or(0, |it| it.start());
         line += text[counted..start].matches('\n').count();

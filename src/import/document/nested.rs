@@ -114,7 +114,8 @@ impl<'a> Yaml<'a> {
     }
 
     fn mapping(&mut self, path: &str, depth: usize) -> Result<(), String> {
-        let (mut own, mut merged) = (SortedSet::new(), Vec::new());
+        let mut own = SortedSet::new();
+        let mut merged = Vec::new();
         loop {
             let key = match self.next()? {
                 (Event::MappingEnd, _) => break,

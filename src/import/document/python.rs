@@ -209,7 +209,8 @@ impl<'a> Reader<'a> {
     }
 
     fn scalar(&self, node: Node<'_>, depth: usize) -> Option<String> {
-        let (source, depth) = (self.source(Some(node)), deeper(depth).ok()?);
+        let source = self.source(Some(node));
+        let depth = deeper(depth).ok()?;
         let nth = |node, index| self.scalar(children(node).nth(index)?, depth);
         let value = match node.kind() {
             "integer" | "float" | "unary_operator" | "true" | "false" => {
@@ -229,8 +230,8 @@ impl<'a> Reader<'a> {
                 .collect::<Option<Vec<_>>>()?
                 .join(","),
             "binary_operator" => {
-                let (left, right): (i64, i64) =
-                    (nth(node, 0)?.parse().ok()?, nth(node, 1)?.parse().ok()?);
+                let left: i64 = nth(node, 0)?.parse().ok()?;
+                let right: i64 = nth(node, 1)?.parse().ok()?;
                 match self.field(node, "operator") {
                     "*" => left.checked_mul(right)?,
                     "+" => left.checked_add(right)?,

@@ -60,7 +60,8 @@ impl Summary {
     /// [`Summary::of`] for runs that end at different times. Lag counts from the consumers'
     /// positions, so that it does not depend on the time since their last commit.
     pub(crate) fn of_attempt(simulation: &Simulation, insight: &Insight) -> Self {
-        let (mut summary, reading) = (Self::of(simulation, insight), insight.reading(simulation));
+        let mut summary = Self::of(simulation, insight);
+        let reading = insight.reading(simulation);
         summary.values[Measure::Lag as usize].clear();
         for group in insight.groups() {
             let lag = (Measure::Lag, total_unread(&reading, group));
@@ -80,7 +81,8 @@ impl Summary {
 
     /// The subjects of both runs with their values; empty if each run has only one.
     pub(super) fn paired_with(&self, after: &Self, measure: Measure) -> Vec<(&str, Pair)> {
-        let (old, new) = (self.subjects(measure), after.subjects(measure));
+        let old = self.subjects(measure);
+        let new = after.subjects(measure);
         if old.len().max(new.len()) < 2 {
             return Vec::new();
         }
@@ -182,7 +184,8 @@ impl Summary {
             let records: u64 = partitions.iter().map(|it| it.records_in).sum();
             let is_enough = records >= SKEW_RECORDS_MIN * partitions.len() as u64;
             let spread = Spread::of(partitions).filter(|_| is_enough);
-            let (subject, split) = (&Subject::Topic(topic), simulation.split_keys(topic));
+            let subject = &Subject::Topic(topic);
+            let split = simulation.split_keys(topic);
             self.add(subject, Measure::Skew, spread.map(|it| it.max_over_mean));
             self.add(subject, Measure::SplitKeys, split.map(|keys| keys as f64));
         }

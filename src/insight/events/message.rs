@@ -60,7 +60,8 @@ pub fn sentence(fact: &Fact, config: &Config) -> String {
             records,
             exception,
         } => {
-            let (records, partition) = (record_count(records), partition_name(partition));
+            let records = record_count(records);
+            let partition = partition_name(partition);
             let context = format!("failed to deliver {records} to {partition}");
             failure(exception, &producer_name(producer), &context)
         }
@@ -70,7 +71,8 @@ pub fn sentence(fact: &Fact, config: &Config) -> String {
             records,
             exception,
         } => {
-            let (records, topic) = (record_count(records), topic_name(topic));
+            let records = record_count(records);
+            let topic = topic_name(topic);
             let context = format!("failed to deliver {records} to {topic} (no partition known)");
             failure(exception, &producer_name(producer), &context)
         }
@@ -435,7 +437,8 @@ pub fn count(number: u64, noun: &str) -> String {
 
 /// The error class, librdkafka's classification if any, the context, then the client's message.
 fn failure(exception: &Exception, client: &str, context: &str) -> String {
-    let (class, text) = (exception.name(), &exception.text);
+    let class = exception.name();
+    let text = &exception.text;
     match exception.remedy.words() {
         "" => format!("{class}: {client} {context}: {text}"),
         remedy => format!("{class} ({remedy}): {client} {context}: {text}"),

@@ -106,7 +106,8 @@ impl fmt::Display for Detail {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::RequestDelayed(delay) => {
-                let (api, millis) = (delay.api, delay.by.as_millis());
+                let api = delay.api;
+                let millis = delay.by.as_millis();
                 write!(f, "the network holds its {api} request for {millis} ms")
             }
             Self::LateRequest(api) => write!(
@@ -141,7 +142,8 @@ impl fmt::Display for Detail {
                 it.client, it.listener
             ),
             Self::AuthorizationFailed(denial) => {
-                let (principal, operation) = (&denial.principal, denial.operation);
+                let principal = &denial.principal;
+                let operation = denial.operation;
                 let (kind, name) = &denial.resource;
                 write!(f, "{principal} is denied {operation} on {kind} {name}")
             }

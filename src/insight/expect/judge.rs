@@ -286,7 +286,8 @@ impl Judge {
         let simulation = records.simulation;
         let now = simulation.now();
         let is_over = simulation.end() <= now;
-        let (mut diffs, mut plain) = (SortedMap::new(), SortedMap::new());
+        let mut diffs = SortedMap::new();
+        let mut plain = SortedMap::new();
         for (index, ((spec, state), judgement)) in self.each().enumerate() {
             let (decision, is_certain) = match (&*state, &spec.expectation.check) {
                 // A window that has closed is already decided.

@@ -47,7 +47,8 @@ impl Target {
 
     /// Every target, and whether a scrape of it succeeds. Clients appear when they first start.
     pub(crate) fn all(profile: Profile, run: &Reading<'_>) -> Vec<(Self, bool)> {
-        let (simulation, config) = (run.simulation, run.simulation.config());
+        let simulation = run.simulation;
+        let config = run.simulation.config();
         let responds = |it| {
             simulation.broker_state_code(it).is_some()
                 && !simulation.fails_scrapes(Peer::Broker(it))
@@ -132,7 +133,8 @@ impl Target {
     }
 
     fn subjects(self, profile: Profile, scope: Scope, run: &Reading<'_>) -> Vec<Subject> {
-        let (simulation, config) = (run.simulation, run.simulation.config());
+        let simulation = run.simulation;
+        let config = run.simulation.config();
         match (self, scope) {
             (Self::Broker(it) | Self::Disk(it), Scope::Broker) => vec![Subject::Broker(it)],
             (Self::Broker(it), Scope::BrokerTopic) => {
@@ -266,7 +268,8 @@ impl Target {
             }
             Self::Consumer(it) => {
                 let consumer = &config.consumers[it.index()];
-                let (group, number) = (names::group(config, consumer.group), consumer.number);
+                let group = names::group(config, consumer.group);
+                let number = consumer.number;
                 (format!("consumer-{group}-{number}"), 9404)
             }
             Self::KafkaExporter => ("kafka-exporter".to_owned(), 9308),

@@ -100,7 +100,8 @@ impl Aborted {
                 let Some(writer) = self.writers.get_mut(&(it.partition, it.producer)) else {
                     return;
                 };
-                let (start, end) = (it.first_ordinal, it.first_ordinal + u64::from(it.records));
+                let start = it.first_ordinal;
+                let end = it.first_ordinal + u64::from(it.records);
                 insert(&mut writer.acknowledged, start, end);
                 let aborted = writer.aborted.count_within(start, end);
                 if aborted > 0 {

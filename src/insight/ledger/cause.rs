@@ -179,7 +179,8 @@ mod tests {
 
     #[test]
     fn a_copy_has_the_cause_of_the_last_retry_before_it() {
-        let (retries, plain) = (retried(), Identity::default());
+        let retries = retried();
+        let plain = Identity::default();
         let cause = |ordinal, at| retries.cause(ordinal, seconds(at), &plain);
         assert_eq!(cause(3, 1), DuplicateCause::Unknown);
         assert_eq!(cause(3, 3), DuplicateCause::Timeout);

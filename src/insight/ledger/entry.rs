@@ -97,7 +97,8 @@ impl Entry {
         identity: &Identity,
     ) -> Irregular {
         let (start, end, _) = self.above_floor(first, records);
-        let (mut irregular, mut next) = (Vec::new(), start);
+        let mut irregular = Vec::new();
+        let mut next = start;
         for (from, to, _) in self.present.positive_within(start, end) {
             let cause = self.retries.cause(from, at, identity);
             self.again[cause.index()].add(from, to, 1);
@@ -269,7 +270,8 @@ impl Entry {
             let mut present = 0;
             let mut all = 0;
             for &(from, to) in set.intervals() {
-                let (from, to) = (from.max(start), to.min(end));
+                let from = from.max(start);
+                let to = to.min(end);
                 if from < to {
                     all += to - from;
                     present += self.present.count_positive_within(from, to);

@@ -109,7 +109,8 @@ impl Sites {
                 records,
                 ..
             } => {
-                let (log, end) = (self.of(partition), from_offset + records);
+                let log = self.of(partition);
+                let end = from_offset + records;
                 match log
                     .cuts
                     .iter_mut()

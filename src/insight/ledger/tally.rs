@@ -73,7 +73,8 @@ impl Tally {
 
     /// Subtracts `old` from every sum and adds `new`.
     pub fn replace(&mut self, old: &Self, new: &Self) {
-        let (mut old, mut new) = (*old, *new);
+        let mut old = *old;
+        let mut new = *new;
         for ((sum, old), new) in self.sums().zip(old.sums()).zip(new.sums()) {
             *sum = (*sum + *new).saturating_sub(*old);
         }

@@ -200,7 +200,8 @@ proptest! {
             state = state.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1);
             shuffled.swap(index, (state >> 33) as usize % (index + 1));
         }
-        let (mut one, mut two) = (Ledger::new(&config()), Ledger::new(&config()));
+        let mut one = Ledger::new(&config());
+        let mut two = Ledger::new(&config());
         one.fold(&flows);
         two.fold(&shuffled);
         prop_assert_eq!(one.total(), two.total());
@@ -225,7 +226,8 @@ proptest! {
                 }
             })
             .collect();
-        let (mut together, mut singly) = (Ledger::new(&config()), Ledger::new(&config()));
+        let mut together = Ledger::new(&config());
+        let mut singly = Ledger::new(&config());
         together.fold(&flows);
         for flow in &flows {
             singly.fold(std::slice::from_ref(flow));

@@ -325,7 +325,8 @@ mod tests {
             [1, 6, 7, 27, 30, 31],
             [2, 7, 9, 29, 32, 33],
         ];
-        let (mut single, mut fleet) = (Latency::new(1), Latency::new(PRODUCERS_MAX + 3));
+        let mut single = Latency::new(1);
+        let mut fleet = Latency::new(PRODUCERS_MAX + 3);
         single.observe(&times.map(|millis| batch(0, millis)));
         let producers = PRODUCERS_MAX as u16..;
         let flows: Vec<_> = producers

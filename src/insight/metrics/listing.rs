@@ -32,7 +32,8 @@ pub(crate) fn listing(config: Option<&Config>) -> String {
         };
         let mut text = format!("{title}\n");
         for (path, it) in rows {
-            let (unit, help) = (unit(it.unit), it.description);
+            let unit = unit(it.unit);
+            let help = it.description;
             append(
                 &mut text,
                 format_args!("  {path:<width$}  {unit:<9}  {help}\n"),
@@ -101,7 +102,9 @@ pub(crate) fn reference() -> String {
             _ => {
                 page.push_str("| Metric | Unit | Description | Prometheus |\n|---|---|---|---|\n");
                 for it in scope.definitions() {
-                    let (name, unit, help) = (it.name, unit(it.unit), it.description);
+                    let name = it.name;
+                    let unit = unit(it.unit);
+                    let help = it.description;
                     append(
                         &mut page,
                         format_args!("| `{name}` | {unit} | {help} | `{}` |\n", it.prometheus),

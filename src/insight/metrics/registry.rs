@@ -106,7 +106,8 @@ impl MetricId {
 
     /// The Prometheus labels in kdrill's own naming profile.
     pub(crate) fn labels(self, config: &Config) -> Vec<(&'static str, String)> {
-        let (mut labels, definition) = (self.subject.labels(config), self.definition());
+        let mut labels = self.subject.labels(config);
+        let definition = self.definition();
         match (definition.origin, labels.as_mut_slice()) {
             (Origin::KafkaExporter(_), [(name @ "group", _), ..]) => *name = "consumergroup",
             (Origin::KafkaExporter(_), [("broker", id)]) => {
@@ -141,7 +142,8 @@ impl MetricId {
 
     /// The reader's current value, before any [`Derivation`].
     pub(crate) fn read(self, reading: &Reading<'_>) -> Option<f64> {
-        let (simulation, config) = (reading.simulation, reading.simulation.config());
+        let simulation = reading.simulation;
+        let config = reading.simulation.config();
         let real = simulation.external_producer();
         if self.subject.background(simulation).is_some()
             || real.is_some_and(|it| {

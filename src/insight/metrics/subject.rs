@@ -120,7 +120,8 @@ impl Subject {
             Self::GroupTopic(it, index) => nested(Self::Group(it), Self::Topic(index)),
             Self::GroupPartition(it, name) => nested(Self::Group(it), Self::Partition(name)),
             Self::Replica(it, partition) => {
-                let (topic, number) = (topic(partition.topic), partition.number.to_string());
+                let topic = topic(partition.topic);
+                let number = partition.number.to_string();
                 path(&["replica", &names::broker(config, it), topic, &number])
             }
         }

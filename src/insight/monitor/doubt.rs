@@ -23,7 +23,8 @@ impl Monitor {
     /// The doubts about each evaluated rule, given the series that the run has had.
     pub(crate) fn doubts(&self) -> SortedMap<RuleId, Doubt> {
         let known = known_names(&self.setup.groups, &self.setup.naming);
-        let (mut doubts, mut recorded) = (SortedMap::new(), SortedMap::<&str, Doubt>::new());
+        let mut doubts = SortedMap::new();
+        let mut recorded = SortedMap::<&str, Doubt>::new();
         for _ in 0..PASSES {
             for (id, rule) in self.setup.rules() {
                 let mut doubt = self.doubt(rule, &known, &recorded);

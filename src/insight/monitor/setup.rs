@@ -199,7 +199,8 @@ fn remove_unusable(groups: &mut [Group], naming: &Naming) -> Vec<Skipped> {
         return skipped;
     }
     for _ in 0..DEPENDENCY_LEVELS_MAX {
-        let (known, before) = (known_names(groups, naming), skipped.len());
+        let known = known_names(groups, naming);
+        let before = skipped.len();
         for (group, it) in groups.iter_mut().enumerate() {
             // Skipping an `[[alert]]` is an error, so only files lose a rule that may fire falsely.
             let is_file = it.name != INLINE;

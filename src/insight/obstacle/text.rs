@@ -32,7 +32,8 @@ impl Obstacle {
         producer: ProducerIndex,
         simulation: &Simulation,
     ) -> String {
-        let (config, client) = (simulation.config(), simulation.client_settings(producer));
+        let config = simulation.config();
+        let client = simulation.client_settings(producer);
         let mut ids: Vec<_> = (brokers.iter().map(|it| config.brokers[it.index()].id)).collect();
         ids.stable_sort();
         let (at, s, is, verb_s) = match ids.len() {

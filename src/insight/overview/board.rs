@@ -139,7 +139,8 @@ impl Board {
             .collect();
         series.stable_sort_by(|a, b| a.0.cmp(&b.0));
         let rows = &mut self.rows[usize::from(!metric.is_of_producer())];
-        let (mut values, mut groups) = (Vec::new(), SortedMap::new());
+        let mut values = Vec::new();
+        let mut groups = SortedMap::new();
         for (key, (labels, value)) in series {
             let row = rows.indices.get(&key).copied().unwrap_or_else(|| {
                 let rows = Arc::make_mut(rows);
@@ -165,7 +166,8 @@ impl Board {
     /// The subjects of firing alerts come first, led by the one in the latest page's text. Among
     /// healthy partitions, those of the topics that a paged producer writes to come first.
     fn rank(&self, table: Table, monitor: &Monitor, now: SimTime) -> Vec<usize> {
-        let (mut paged, mut producers) = (SortedMap::new(), Vec::new());
+        let mut paged = SortedMap::new();
+        let mut producers = Vec::new();
         let is_firing = |rule| monitor.active(rule).is_some_and(|it| it.is_firing);
         for firing in monitor.firings().filter(|it| is_firing(it.rule)) {
             for (index, (labels, _)) in firing.alerts.iter().enumerate() {

@@ -75,7 +75,8 @@ pub(crate) fn can_divide(keys: &KeyConfig) -> bool {
 
 /// The items of a `weighted` list of these keys without their suffixes; `None` if there are many.
 pub(crate) fn weighted_list(keys: &KeyConfig) -> Option<String> {
-    let (mut items, mut start) = (Vec::new(), 0);
+    let mut items = Vec::new();
+    let mut start = 0;
     for family in families(&keys.keys).take(LISTED_MAX + 1) {
         let members = start..start + family.members.len();
         start = members.end;

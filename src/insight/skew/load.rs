@@ -77,7 +77,8 @@ impl TopicLoad {
         if sticky.is_none() && !window.totals(partitions).reaches(volume) {
             return None;
         }
-        let (latest, sustained) = (factors(window, partitions)?, factors(whole, partitions)?);
+        let latest = factors(window, partitions)?;
+        let sustained = factors(whole, partitions)?;
         let is_steady = latest
             .iter()
             .zip(&sustained)
@@ -135,7 +136,8 @@ impl TopicLoad {
 
     /// The window as a phrase: `in the last 5 s`.
     pub(crate) fn window_text(&self) -> String {
-        let (from, to) = (self.window.0.as_seconds(), self.window.1.as_seconds());
+        let from = self.window.0.as_seconds();
+        let to = self.window.1.as_seconds();
         match (from < 1.0, self.is_current) {
             (true, _) => "since the start".to_owned(),
             (false, true) => format!("in the last {:.0} s", to - from),
@@ -178,7 +180,8 @@ impl Reason {
         partitions: &[PartitionView],
         hot: &PartitionView,
     ) -> Self {
-        let (config, count) = (simulation.config(), partitions.len() as u32);
+        let config = simulation.config();
+        let count = partitions.len() as u32;
         let cause = cause(simulation, partitions, hot);
         let unaware = unaware_producer(simulation, hot.topic, count.saturating_sub(1));
         let is_empty = |load: Placer<'_>| load.first_key().is_some_and(<[u8]>::is_empty);

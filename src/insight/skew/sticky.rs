@@ -24,8 +24,10 @@ pub(in crate::insight) fn find(
     partitions: &[PartitionView],
     groups: &[GroupView],
 ) -> Option<(PartitionIndex, String)> {
-    let (spread, number) = (Spread::of(partitions)?, partitions.len() as u32);
-    let (config, topic) = (simulation.config(), partitions[0].topic);
+    let spread = Spread::of(partitions)?;
+    let number = partitions.len() as u32;
+    let config = simulation.config();
+    let topic = partitions[0].topic;
     if number == 1
         || !simulation.focus().has_topic(topic)
         || spread.max_over_mean <= FLAG_FACTOR.min(SKEWED_SHARE * f64::from(number))

@@ -61,10 +61,8 @@ impl Batches {
             (latest.stages[stage].as_seconds() - before.stages[stage].as_seconds()) / batches
         });
         let latency = queued + network + append + replication;
-        let (records, bytes) = (
-            grown(|it| it.records_acked) / batches,
-            grown(|it| it.bytes_acked) / batches,
-        );
+        let records = grown(|it| it.records_acked) / batches;
+        let bytes = grown(|it| it.bytes_acked) / batches;
         let client = checkup.client(producer);
         let size_limit = size_limit(client, 2.0 * records, 2.0 * bytes);
         let linger = size_limit.map_or(client.linger(), |_| SimSpan::ZERO);

@@ -17,7 +17,8 @@ pub(super) fn acknowledged_loss(checkup: &Checkup<'_>) -> Option<Verdict> {
     if lost == 0 {
         return None;
     }
-    let (were, are) = (plural(lost, "was", "were"), plural(lost, "is", "are"));
+    let were = plural(lost, "was", "were");
+    let are = plural(lost, "is", "are");
     Some(Verdict::Raised(format!(
         "{} {were} acknowledged but {are} missing from the log",
         count(lost, "record")
@@ -26,7 +27,8 @@ pub(super) fn acknowledged_loss(checkup: &Checkup<'_>) -> Option<Verdict> {
 
 /// Records for partitions without a live leader hold much of a producer's buffer or queue.
 pub(super) fn dead_leader_pins_pool(checkup: &Checkup<'_>) -> Option<Verdict> {
-    let (simulation, config) = (checkup.simulation, checkup.config());
+    let simulation = checkup.simulation;
+    let config = checkup.config();
     let is_live = |leader: BrokerIndex| simulation.broker(leader).state == BrokerState::Running;
     let live: Vec<bool> = config.broker_indices().map(is_live).collect();
     checkup.producers.iter().find_map(|view| {

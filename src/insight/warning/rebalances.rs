@@ -69,7 +69,8 @@ pub(in crate::insight) fn reason(simulation: &Simulation, group: GroupIndex) -> 
 }
 
 pub(super) fn repeated_rebalances(group: GroupIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
-    let (evidence, config) = (&checkup.evidence.rebalances, checkup.config());
+    let evidence = &checkup.evidence.rebalances;
+    let config = checkup.config();
     let restarts = within(&evidence.restarts, checkup.now())
         .filter(|it| config.consumers[it.index()].group == group)
         .count();

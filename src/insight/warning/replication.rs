@@ -38,7 +38,8 @@ pub(super) fn partitions_offline(topic: TopicIndex, checkup: &Checkup<'_>) -> Op
 pub(super) fn under_min_isr(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
     let is_under = |p: &PartitionView| p.leader.is_some() && p.isr.len() < p.min_isr;
     let (first, more) = first_matching(topic, checkup, is_under)?;
-    let (in_sync, needed) = (first.isr.len(), first.min_isr);
+    let in_sync = first.isr.len();
+    let needed = first.min_isr;
     let name = names::partition(checkup.config(), first.index);
     let subject = match more {
         0 => name,

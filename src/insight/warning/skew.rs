@@ -18,7 +18,8 @@ const COMPARED_KEYS_MAX: usize = 4_096;
 
 /// One partition gets far more than its share.
 pub(super) fn skewed_partitions(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
-    let (simulation, config) = (checkup.simulation, checkup.config());
+    let simulation = checkup.simulation;
+    let config = checkup.config();
     let partitions = of_topic(checkup.partitions, topic);
     // An even topic is spared the search for its window.
     Spread::of(partitions).filter(|spread| {
@@ -52,7 +53,8 @@ pub(super) fn mixed_hashing(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<
         return None;
     }
     let config = checkup.config();
-    let (writers, count) = (distinct(checkup, topic), partitions.len() as u32);
+    let writers = distinct(checkup, topic);
+    let count = partitions.len() as u32;
     for (at, one) in writers.iter().enumerate() {
         for other in &writers[at + 1..] {
             if let Some(key) = key_mapped_differently(one, other, count) {
@@ -81,7 +83,8 @@ struct Writer<'a> {
 
 /// A topic's started writers of keys, one for each distinct combination of partitioner and keys.
 fn distinct<'a>(checkup: &Checkup<'a>, topic: TopicIndex) -> Vec<Writer<'a>> {
-    let (config, simulation) = (checkup.config(), checkup.simulation);
+    let config = checkup.config();
+    let simulation = checkup.simulation;
     let loads = placers(config, topic).map(|placer| Writer {
         producer: placer.producer,
         placing: placer.current(simulation).placing,

@@ -316,7 +316,8 @@ impl Context<'_> {
         };
         let cause = match self.broker_failure(broker, commanded_at).unwrap_or(command) {
             Cause::Unknown => {
-                let (broker_peer, controller) = (Peer::Broker(broker), Peer::Controller);
+                let broker_peer = Peer::Broker(broker);
+                let controller = Peer::Controller;
                 match self.simulation.link_state(broker_peer, controller) {
                     LinkState::Up => self.caused_by(|command| {
                         matches!(*command, Command::Link(a, b, LinkFault::Cut | LinkFault::Refuse)

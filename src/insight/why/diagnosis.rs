@@ -121,7 +121,8 @@ struct Counts([u64; 4], [u64; DuplicateCause::COUNT]);
 
 impl Counts {
     fn of(tally: &Tally, aborted: u64) -> Self {
-        let (lost, reordered) = (tally.acknowledged_lost, tally.reordered);
+        let lost = tally.acknowledged_lost;
+        let reordered = tally.reordered;
         Self(
             [tally.abandoned(), lost, aborted, reordered],
             tally.duplicated_by,
@@ -286,7 +287,8 @@ impl Diagnoses {
     }
 
     fn count(&mut self, context: Context<'_>) {
-        let (ledger, aborted) = (context.insight.ledger(), context.insight.aborted());
+        let ledger = context.insight.ledger();
+        let aborted = context.insight.aborted();
         let total = Counts::of(&ledger.total(), aborted.total());
         if std::mem::replace(&mut self.counted, total) == total {
             return;
@@ -403,7 +405,8 @@ impl Ongoing {
                 .producers
                 .iter()
                 .any(|&it| service(it) == incident_service);
-            let (a, b) = (&other.cause.chain, &cause.chain);
+            let a = &other.cause.chain;
+            let b = &cause.chain;
             match (other.cause.is_fault, cause.is_fault) {
                 (true, true) => a.last() == b.last() && (is_service || a.first() == b.first()),
                 (false, false) => is_service,

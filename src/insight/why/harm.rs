@@ -222,7 +222,8 @@ impl Context<'_> {
     }
 
     fn error(self, incident: &Incident, class: ErrorClass, evidence: &Evidence) -> Explanation {
-        let (producer, code) = (incident.producer, code_of(class));
+        let producer = incident.producer;
+        let code = code_of(class);
         let injected = || self.fault(self.injected(Some(incident.partition?), code, None));
         let recent = injected().filter(|it| it.is_recent(incident.at));
         let found = recent.or_else(|| match Family::of(class) {
@@ -249,7 +250,8 @@ impl Context<'_> {
     }
 
     fn timeout(self, incident: &Incident, class: ErrorClass, evidence: &Evidence) -> Explanation {
-        let (producer, now) = (incident.producer, self.simulation.now());
+        let producer = incident.producer;
+        let now = self.simulation.now();
         let is_full = class.is_java(Java::BufferExhausted) || class == Rdkafka::QueueFull.into();
         let present = self.follow(match (incident.harm, incident.partition) {
             _ if is_full => Cause::Effect(Effect::Full(producer)),

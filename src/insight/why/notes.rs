@@ -120,7 +120,8 @@ pub(crate) fn of_group(group: &GroupView, simulation: &Simulation, insight: &Ins
     let absent = context.absent_member(group).map(|link| link.text);
     let reads = simulation.reads_out_of_order(group.index);
     let reordered = reads.filter(|reads| reads.records > 0).map(|reads| {
-        let (records, keys) = (count(reads.records, "record"), count(reads.keys, "key"));
+        let records = count(reads.records, "record");
+        let keys = count(reads.keys, "key");
         format!("{records} of {keys} read out of order")
     });
     let texts = [timeout, absent, context.skipped(group), reordered];
@@ -155,8 +156,11 @@ impl Context<'_> {
 
     /// The offsets that a group has passed over without reading them, and why.
     fn skipped(self, group: &GroupView) -> Option<String> {
-        let (config, simulation) = (self.config(), self.simulation);
-        let (mut offsets, mut is_added, mut is_deleted) = (0, false, false);
+        let config = self.config();
+        let simulation = self.simulation;
+        let mut offsets = 0;
+        let mut is_added = false;
+        let mut is_deleted = false;
         for &GroupPartitionView { partition, .. } in &group.partitions {
             let skipped = simulation.skipped(group.index, partition);
             is_added |= skipped.at_start > 0;

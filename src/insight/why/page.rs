@@ -170,10 +170,8 @@ impl Context<'_> {
     }
 
     pub(super) fn shared_id(self, producer: ProducerIndex) -> (Link, Cause) {
-        let (config, other) = (
-            self.config(),
-            self.id_shared_with(producer).unwrap_or(producer),
-        );
+        let config = self.config();
+        let other = self.id_shared_with(producer).unwrap_or(producer);
         let text = format!(
             "{} and {} fence each other, because both have transactional.id={}",
             names::producer(config, producer),

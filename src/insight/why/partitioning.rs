@@ -41,7 +41,8 @@ impl Context<'_> {
         let name = names::partition(self.config(), partition);
         let load = (self.insight).topic_load(self.simulation, partition.name().topic);
         let text = load.and_then(|load| {
-            let (factor, window) = (load.hot(partition)?.factor, load.window_text());
+            let factor = load.hot(partition)?.factor;
+            let window = load.window_text();
             Some(format!(
                 "{name} received {factor:.2} times the mean {window}"
             ))
@@ -52,7 +53,8 @@ impl Context<'_> {
 
     /// Why producers choose a hot partition.
     pub(super) fn favored(self, partition: PartitionIndex) -> (Link, Cause) {
-        let (simulation, topic) = (self.simulation, partition.name().topic);
+        let simulation = self.simulation;
+        let topic = partition.name().topic;
         let partitions = of_topic(self.insight.partitions(), topic);
         let sticky = sticky::find(simulation, partitions, self.insight.groups());
         if let Some((_, text)) = sticky.filter(|it| it.0 == partition) {
@@ -90,7 +92,8 @@ impl Context<'_> {
     }
 
     fn mixed_hashing(self, topic: TopicIndex) -> Cause {
-        let (kind, subject) = (WarningKind::MixedHashing, Subject::Topic(topic));
+        let kind = WarningKind::MixedHashing;
+        let subject = Subject::Topic(topic);
         let warning = self.warning(kind, subject);
         warning.map_or(Cause::Unknown, |_| {
             Cause::Effect(Effect::Warned(kind, subject))

@@ -60,7 +60,8 @@ impl Context<'_> {
         let views = self.simulation.partition_views();
         let views = of_topic(&views, topic);
         let is_selected = |partition| only.is_none_or(|it| it == partition);
-        let (mut effects, mut has_queue) = (Vec::new(), false);
+        let mut effects = Vec::new();
+        let mut has_queue = false;
         for view in views.iter().filter(|view| is_selected(view.index)) {
             effects.extend(self.of_replicas(view.index));
             for effect in view.replicas.iter().flat_map(|it| self.of_broker(*it)) {

@@ -115,7 +115,8 @@ impl<'a> Context<'a> {
 
     /// The latest step that changed the authorizer's decision, found by replaying the ACL steps.
     fn acl_change(self, denial: &Denial, until: SimTime) -> Option<Change<'a>> {
-        let (principal, (kind, name)) = (&denial.principal, &denial.resource);
+        let principal = &denial.principal;
+        let (kind, name) = &denial.resource;
         let is_denied = |authorizer: &Authorizer| match denial.operation {
             AclOperation::IdempotentWrite => !authorizer.allows_idempotence(principal),
             operation => !authorizer.allows(principal, operation, (*kind, name)),
@@ -123,7 +124,8 @@ impl<'a> Context<'a> {
         let mut authorizer = self.simulation.authorizer()?.clone();
         let initial = self.simulation.environment().acls.iter().flatten();
         authorizer.acls = initial.cloned().collect();
-        let (mut was_denied, mut change) = (is_denied(&authorizer), None);
+        let mut was_denied = is_denied(&authorizer);
+        let mut change = None;
         for applied in self.insight.history.steps().filter(|it| it.at <= until) {
             match &applied.step {
                 Step::AddAcls(acls) => authorizer.acls.extend(acls.iter().cloned()),

@@ -105,7 +105,8 @@ impl Curve {
         let Some(below) = above.checked_sub(1) else {
             return self.points[above].compressed;
         };
-        let (from, to) = (self.points[below], self.points[above]);
+        let from = self.points[below];
+        let to = self.points[above];
         let run = i128::from(to.plain - from.plain).max(1);
         let rise = i128::from(to.compressed) - i128::from(from.compressed);
         let along = i128::from(plain) - i128::from(from.plain);
@@ -135,7 +136,8 @@ fn average(
     let places = (sample.len() / depth).min(affordable);
     let places = places.clamp(1, BATCHES_A_POINT_MAX);
     let last_start = sample.len() - depth;
-    let (mut plain, mut compressed) = (0, 0);
+    let mut plain = 0;
+    let mut compressed = 0;
     for place in 0..places {
         let start = last_start * place / (places - 1).max(1);
         records.clear();

@@ -58,7 +58,8 @@ mod tests {
 
     #[test]
     fn a_written_record_has_the_bytes_that_arithmetic_gives_it() {
-        let (key, value) = ([7_u8; 70], [9_u8; 9_000]);
+        let key = [7_u8; 70];
+        let value = [9_u8; 9_000];
         let fields = [
             (None, None),
             (Some(&key[..]), None),

@@ -153,7 +153,8 @@ impl Writer<'_> {
             error,
             ..
         } = retry;
-        let (partition, name) = (self.partition(retry.partition), error.name());
+        let partition = self.partition(retry.partition);
+        let name = error.name();
         let node = retry
             .lost
             .map(|it| self.endpoint(Endpoint::Node(it)).0 as i32);
@@ -233,14 +234,16 @@ impl Writer<'_> {
                 );
             }
             ConsumerEvent::OutOfRange(it) => {
-                let (name, node) = (self.partition(it.partition), leader(it.leader));
+                let name = self.partition(it.partition);
+                let node = leader(it.leader);
                 self.write(
                     t::OUT_OF_RANGE,
                     &[&it.offset, &"Optional.empty", &node, &it.epoch, &name],
                 );
             }
             ConsumerEvent::Truncated(it, offset, [old, new]) => {
-                let (name, node) = (self.partition(it.partition), leader(it.leader));
+                let name = self.partition(it.partition);
+                let node = leader(it.leader);
                 self.write(
                     t::TRUNCATED,
                     &[
@@ -249,7 +252,8 @@ impl Writer<'_> {
                 );
             }
             ConsumerEvent::Reset(it) => {
-                let (name, node) = (self.partition(it.partition), leader(it.leader));
+                let name = self.partition(it.partition);
+                let node = leader(it.leader);
                 self.write(t::RESETTING, &[&name, &it.offset, &node, &it.epoch]);
             }
             ConsumerEvent::CommitFailed(partition, offset, error) => {
@@ -291,7 +295,8 @@ impl Writer<'_> {
                 self.write(t::ALL_BROKERS_DOWN, &[&count, &count]);
             }
             RdkafkaEvent::PartitionCount { topic, from, to } => {
-                let (name, id) = (names::topic(self.config, topic), self.topic_id(topic));
+                let name = names::topic(self.config, topic);
+                let id = self.topic_id(topic);
                 self.write(t::RD_PARTITION_COUNT, &[&name, &id, &from, &to]);
             }
             RdkafkaEvent::Abortable(state, ref it, bumps) => {
@@ -364,7 +369,8 @@ impl Writer<'_> {
     }
 
     pub(super) fn application(&mut self, failure: Failure, error: &Exception) {
-        let (class, text) = (class(error), &error.text);
+        let class = class(error);
+        let text = &error.text;
         match (failure, self.entry.process) {
             (Failure::Records(topic, number, records), _) => {
                 let number = number.map_or_else(String::new, |it| format!("-{it}"));

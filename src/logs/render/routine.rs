@@ -8,11 +8,13 @@ use crate::sim::fact::log_event::{Process, Routine};
 
 impl Writer<'_> {
     pub(super) fn routine(&mut self, routine: Routine, drawn: u32) {
-        let (few, epoch) = (1 + drawn % 9, 2 + drawn % 5_000);
+        let few = 1 + drawn % 9;
+        let epoch = 2 + drawn % 5_000;
         match routine {
             Routine::ClientGone => {
                 if let Process::Broker(me) = self.entry.process {
-                    let (port, serial) = (32_768 + drawn % 28_000, self.entry.at.as_millis() / 999);
+                    let port = 32_768 + drawn % 28_000;
+                    let serial = self.entry.at.as_millis() / 999;
                     let id = format!("{}:{PORT}-10.0.2.{few}:{port}-{}-{serial}", ip(me), few % 3);
                     self.write(t::CLIENT_GONE, &[&id]);
                 }

@@ -117,14 +117,16 @@ impl Writer<'_> {
             BrokerEvent::NewEpoch(partition, ref it) => self.new_epoch(partition, it),
             BrokerEvent::Shrinking(partition, ref it) => self.shrinking(partition, it),
             BrokerEvent::IsrUpdated(partition, ref isr) => {
-                let (name, ids) = (self.partition(partition), self.ids(&isr.members, ","));
+                let name = self.partition(partition);
+                let ids = self.ids(&isr.members, ",");
                 self.write(
                     t::ISR_UPDATED,
                     &[&name, &ids, &under_min(isr), &isr.version],
                 );
             }
             BrokerEvent::NotEnoughReplicas(partition, ref isr) => {
-                let (name, ids) = (self.partition(partition), self.ids(&isr.members, ", "));
+                let name = self.partition(partition);
+                let ids = self.ids(&isr.members, ", ");
                 let size = isr.members.len();
                 self.write(
                     t::NOT_ENOUGH_REPLICAS,
@@ -184,14 +186,18 @@ impl Writer<'_> {
     }
 
     fn new_epoch(&mut self, partition: PartitionIndex, it: &Transition) {
-        let (name, version) = (self.partition(partition), it.isr.version);
-        let (epoch, end, watermark) = (it.epoch, it.end_offset, it.high_watermark);
+        let name = self.partition(partition);
+        let version = it.isr.version;
+        let epoch = it.epoch;
+        let end = it.end_offset;
+        let watermark = it.high_watermark;
         let (previous, before) = match it.previous {
             Some((leader, epoch)) => (format!("Some({})", self.leader(leader)), epoch.into()),
             None => ("None".to_owned(), -1_i64),
         };
         if it.leader == Some(self.me()) {
-            let (isr, under) = (self.ids(&it.isr.members, ","), under_min(&it.isr));
+            let isr = self.ids(&it.isr.members, ",");
+            let under = under_min(&it.isr);
             self.write(
                 t::LEADER,
                 &[
@@ -220,13 +226,15 @@ impl Writer<'_> {
 
     fn shrinking(&mut self, partition: PartitionIndex, it: &Shrink) {
         let laggards = it.laggards.iter().map(|&(broker, end, caught_up)| {
-            let (id, millis) = (self.id(broker), self.epoch_ms(caught_up));
+            let id = self.id(broker);
+            let millis = self.epoch_ms(caught_up);
             let end = end.map_or(-1, |it| it as i64);
             format!("(brokerId: {id}, endOffset: {end}, lastCaughtUpTimeMs: {millis})")
         });
         let laggards = laggards.collect::<Vec<_>>().join(" ");
         let name = self.partition(partition);
-        let (from, to) = (self.ids(&it.from, ","), self.ids(&it.to, ","));
+        let from = self.ids(&it.from, ",");
+        let to = self.ids(&it.to, ",");
         self.write(
             t::SHRINKING,
             &[
@@ -278,7 +286,8 @@ impl Writer<'_> {
         let at = coordinator_partition(name, partitions);
         match *event {
             GroupEvent::Rebalancing(member, reason, generation) => {
-                let (id, instance) = (self.member(member), self.simulation.instance_id(member.0));
+                let id = self.member(member);
+                let instance = self.simulation.instance_id(member.0);
                 let rejoin = format!("need to re-join with the given member-id: {id}");
                 let (template, more): (_, &[&str]) = match (reason, instance) {
                     (Reason::Added, Some(instance)) => (t::MEMBER_ADDED, &[instance, UNKNOWN]),

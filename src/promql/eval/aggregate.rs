@@ -88,7 +88,8 @@ impl Aggregation {
             return Err(format!("scalar value {parameter} overflows int64"));
         }
         let (mut members, ends) = self.group(&input);
-        let (mut output, mut start) = (Vec::with_capacity(ends.len()), 0);
+        let mut output = Vec::with_capacity(ends.len());
+        let mut start = 0;
         for end in ends {
             let members = &mut members[std::mem::replace(&mut start, end)..end];
             let value = match self.kind {
@@ -108,7 +109,8 @@ impl Aggregation {
 
     /// A counting sort: the positions of the samples by group, and where each group ends.
     fn group(&self, input: &Vector) -> (Vec<usize>, Vec<usize>) {
-        let (mut groups, mut cursors) = (Index::default(), Vec::new());
+        let mut groups = Index::default();
+        let mut cursors = Vec::new();
         let group_of = input.iter().map(|(labels, _)| {
             let (group, is_new) = groups.insert(self.grouping.id(labels));
             cursors.extend(is_new.then_some(0));

@@ -171,7 +171,8 @@ impl Binary {
         let mut rows = Index::default();
         for (labels, _) in one {
             if let (row, false) = rows.insert(self.matching.id(labels)) {
-                let (group, first) = (self.matching.labels(labels), &one[row].0);
+                let group = self.matching.labels(labels);
+                let first = &one[row].0;
                 let side = if self.many_on_right { "left" } else { "right" };
                 return Err(format!(
                     "many-to-many matching not allowed: {first} and {labels} on the {side} side both match {group}"

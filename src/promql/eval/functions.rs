@@ -222,7 +222,8 @@ fn reduce(
     at_ms: i64,
     function: fn(&Span<'_>) -> Option<f64>,
 ) -> Result<Vector, String> {
-    let (mut range, mut parameter) = (None, 0.0);
+    let mut range = None;
+    let mut parameter = 0.0;
     for node in arguments {
         match node {
             Node::Range(_, window) | Node::Subquery(_, window, _) => range = Some((node, window)),
@@ -264,7 +265,8 @@ fn absent(context: &Context<'_>, node: &Node, at_ms: i64) -> Result<Vector, Stri
 }
 
 fn histogram_quantile(q: f64, vector: Vector) -> Result<Vector, String> {
-    let (mut rows, mut histograms) = (Index::default(), Vec::new());
+    let mut rows = Index::default();
+    let mut histograms = Vec::new();
     for (mut labels, count) in vector {
         let Some(Ok(bound)) = labels.get("le").map(str::parse) else {
             continue;

@@ -59,7 +59,8 @@ pub(super) fn sum(values: impl Iterator<Item = f64>) -> f64 {
 
 /// The running mean. Prometheus compensates it over time, but not across series.
 pub(super) fn mean(values: impl Iterator<Item = f64>, compensated: bool) -> f64 {
-    let (mut mean, mut count) = (Sum::default(), 0.0);
+    let mut mean = Sum::default();
+    let mut count = 0.0;
     for value in values {
         count += 1.0;
         if !(mean.rough.is_infinite() && (value.is_finite() || equal(value, mean.rough))) {
@@ -76,7 +77,9 @@ pub(super) fn mean(values: impl Iterator<Item = f64>, compensated: bool) -> f64 
 /// The population variance by Welford's method, compensated like [`mean`].
 pub(super) fn variance(values: impl Iterator<Item = f64>, compensated: bool) -> f64 {
     let read = |sum: Sum| sum.rough + if compensated { sum.error } else { 0.0 };
-    let (mut mean, mut squares, mut count) = (Sum::default(), Sum::default(), 0.0);
+    let mut mean = Sum::default();
+    let mut squares = Sum::default();
+    let mut count = 0.0;
     for value in values {
         count += 1.0;
         let distance = value - read(mean);
@@ -99,7 +102,8 @@ pub(super) fn quantile(q: f64, values: impl Iterator<Item = f64>) -> f64 {
         let mut values: Vec<_> = values.collect();
         values.stable_sort_by(|a, b| rank(*b, *a, true));
         let position = q * (values.len() - 1) as f64;
-        let (below, weight) = (position as usize, position.fract());
+        let below = position as usize;
+        let weight = position.fract();
         values[below] * (1.0 - weight) + values[(below + 1).min(values.len() - 1)] * weight
     })
 }

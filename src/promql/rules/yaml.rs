@@ -213,7 +213,9 @@ impl<'a> Reader<'a> {
     }
 
     fn map(&mut self, depth: usize) -> Parsed<Vec<Entry>> {
-        let (mut entries, mut merged, mut keys) = (Vec::new(), Vec::new(), SortedSet::new());
+        let mut entries = Vec::new();
+        let mut merged = Vec::new();
+        let mut keys = SortedSet::new();
         loop {
             let (key, line) = match self.next()? {
                 (Event::MappingEnd, _) => break,

@@ -86,7 +86,8 @@ pub(super) fn humanize_duration(seconds: f64) -> String {
     if let Some(text) = non_finite(seconds) {
         return text;
     }
-    let (sign, whole) = (if seconds < 0.0 { "-" } else { "" }, seconds.abs() as u64);
+    let sign = if seconds < 0.0 { "-" } else { "" };
+    let whole = seconds.abs() as u64;
     match (
         whole / 86_400,
         whole / 3_600 % 24,
@@ -102,7 +103,8 @@ pub(super) fn humanize_duration(seconds: f64) -> String {
 
 /// Go's `printf`. `None` if the verbs do not match the arguments.
 pub(super) fn printf(layout: &str, arguments: &[Value]) -> Option<String> {
-    let (mut output, mut arguments) = (String::new(), arguments.iter());
+    let mut output = String::new();
+    let mut arguments = arguments.iter();
     let parts = pattern!(r"[^%]+|%%|%([-+0 ]*)([0-9]{0,3})(\.[0-9]{0,3})?(.?)");
     for part in parts.captures_iter(layout) {
         let Some(flags) = part.get(1).map(|it| it.as_str()) else {

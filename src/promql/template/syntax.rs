@@ -49,7 +49,8 @@ struct Parser<'a> {
 impl<'a> Parser<'a> {
     /// Reads to the end of the text, or through the word `else` or `end`, which it returns.
     fn items(&mut self, depth: usize) -> Result<(Vec<Item<'a>>, &'a str), String> {
-        let (mut items, outer) = (Vec::new(), self.variables.len());
+        let mut items = Vec::new();
+        let outer = self.variables.len();
         while let Some((text, action)) = self.rest.split_once("{{") {
             let trimmed = action.strip_prefix('-');
             let trimmed = trimmed.filter(|it| it.starts_with(char::is_whitespace));

@@ -164,7 +164,8 @@ fn mistakes_are_reported_with_their_line() {
 
 #[test]
 fn aliases_and_nesting_are_bounded() {
-    let (mut wide, mut deep) = ("a0: &a0 x\n".to_owned(), "a0: &a0 x\n".to_owned());
+    let mut wide = "a0: &a0 x\n".to_owned();
+    let mut deep = "a0: &a0 x\n".to_owned();
     for level in 1..100 {
         let below = level - 1;
         writeln!(wide, "a{level}: &a{level} [*a{below}, *a{below}]").unwrap();

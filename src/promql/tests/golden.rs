@@ -86,7 +86,8 @@ fn samples(values: &str) -> Vec<Sample> {
 fn load(test: &Node) -> Store {
     let mut store = Store::default();
     for input in list(test, "input_series") {
-        let (series, mut written) = (labels(text(input, "series")), Written::default());
+        let series = labels(text(input, "series"));
+        let mut written = Written::default();
         for (step, sample) in (0..).zip(samples(text(input, "values"))) {
             let sample = match sample {
                 Sample::Missing => continue,
@@ -155,12 +156,11 @@ fn eval(store: &Store, expr: &str, at_ms: i64) -> BTreeMap<Labels, f64> {
 }
 
 fn run(test: &Node, groups: &Arc<[Group]>, interval_ms: i64) {
-    let (queries, alerts) = (
-        list(test, "promql_expr_test"),
-        list(test, "alert_rule_test"),
-    );
+    let queries = list(test, "promql_expr_test");
+    let alerts = list(test, "alert_rule_test");
     let times = queries.iter().chain(alerts).map(|it| time(it, "eval_time"));
-    let (mut store, mut states) = (load(test), BTreeMap::new());
+    let mut store = load(test);
+    let mut states = BTreeMap::new();
     let mut evaluator = Evaluator::new(Arc::clone(groups), interval_ms);
     for at_ms in (0..=times.max().unwrap()).step_by(interval_ms as usize) {
         let changes = evaluator.evaluate_due(&mut store, at_ms);
@@ -204,7 +204,8 @@ fn firing_times_and_values_equal_those_of_promtool() {
 
 #[test]
 fn rules_that_fire_cover_every_function_and_operator() {
-    let (mut count, mut used) = (0, BTreeSet::new());
+    let mut count = 0;
+    let mut used = BTreeSet::new();
     for (file, groups) in files() {
         let cases = list(&file, "tests")
             .iter()

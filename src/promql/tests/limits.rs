@@ -154,14 +154,12 @@ fn a_file_that_would_take_long_to_read_is_refused() {
 
 #[test]
 fn files_share_the_allowance() {
-    let (text, work) = (
-        format!(
-            "#{}\n{}",
-            "x".repeat(1 << 20),
-            file(&["{record: r, expr: a}"])
-        ),
-        Work::default(),
+    let text = format!(
+        "#{}\n{}",
+        "x".repeat(1 << 20),
+        file(&["{record: r, expr: a}"])
     );
+    let work = Work::default();
     // Each costs a little over a quarter of a million units.
     assert!(rules::parse(&text, &work).is_ok());
     work.add(9_600_000);

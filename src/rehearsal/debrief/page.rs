@@ -111,9 +111,11 @@ impl Page {
 fn literal(text: &str) -> String {
     let has_code = text.matches('`').count().is_multiple_of(2) && !text.contains("``");
     let is_word = |c: Option<char>| c.is_some_and(char::is_alphanumeric);
-    let (mut markdown, mut in_code) = (String::new(), false);
+    let mut markdown = String::new();
+    let mut in_code = false;
     for (at, c) in text.char_indices() {
-        let (before, after) = (&text[..at], &text[at + c.len_utf8()..]);
+        let before = &text[..at];
+        let after = &text[at + c.len_utf8()..];
         match c {
             '`' if has_code => {
                 in_code = !in_code;

@@ -47,7 +47,8 @@ impl Page {
             _ => format!("Score: {} of {}", debrief.score, score::FULL),
         };
         let mode = review.map_or_else(String::new, |it| format!(", {} mode", it.mode));
-        let (name, seed) = (code(&debrief.scenario), debrief.seed);
+        let name = code(&debrief.scenario);
+        let seed = debrief.seed;
         let twist = review.and_then(|it| it.twist.as_ref());
         let twist = twist.filter(|it| !it.description.is_empty());
         let with = twist.map_or_else(String::new, |it| format!(" with {}", code(&it.name)));
@@ -184,7 +185,8 @@ fn times(debrief: &Debrief, clock: Clock, page: &mut Page) {
     let paged = times.page.map_or_else(
         || "never".to_owned(),
         |at| {
-            let (since, at) = (at - times.begins, clock.show(at));
+            let since = at - times.begins;
+            let at = clock.show(at);
             format!("{at} ({since:.1} s after the incident began)")
         },
     );
@@ -200,7 +202,8 @@ fn times(debrief: &Debrief, clock: Clock, page: &mut Page) {
             || "still firing".to_owned(),
             |at| format!("resolved at {}", clock.show(at)),
         );
-        let (alert, fired) = (&line.alert, clock.show(line.fired));
+        let alert = &line.alert;
+        let fired = clock.show(line.fired);
         page.item(format!("Alert {alert}: fired at {fired}, {resolved}"));
     }
 }

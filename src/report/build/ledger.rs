@@ -8,7 +8,8 @@ use crate::sim::ids::ProducerIndex;
 
 /// The outcomes of all records of a run, overall and by producer.
 pub(super) fn of(session: &Session) -> LedgerSummary {
-    let (simulation, insight) = (session.simulation(), session.insight());
+    let simulation = session.simulation();
+    let insight = session.insight();
     let config = simulation.config();
     let of_producer = |producer: ProducerIndex| {
         let sent = simulation.producer_totals(producer).records_sent;

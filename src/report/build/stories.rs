@@ -15,7 +15,8 @@ const STORIES_MAX: usize = 20;
 
 /// The record traces of all traced keys in a topic.
 pub(super) fn of(session: &Session, topic: TopicIndex) -> BTreeMap<String, Vec<RecordStory>> {
-    let (simulation, insight) = (session.simulation(), session.insight());
+    let simulation = session.simulation();
+    let insight = session.insight();
     let config = simulation.config();
     let mut told = BTreeMap::new();
     for key in simulation.traced_keys() {

@@ -222,8 +222,10 @@ fn listen(listener: &TcpListener, handler: &Arc<Handler>, is_stopped: &AtomicBoo
         {
             oldest.close();
         }
-        let (stream, is_waiting) = (Arc::downgrade(&client), Arc::new(AtomicBool::new(false)));
-        let (handler, flag) = (Arc::clone(handler), Arc::clone(&is_waiting));
+        let stream = Arc::downgrade(&client);
+        let is_waiting = Arc::new(AtomicBool::new(false));
+        let handler = Arc::clone(handler);
+        let flag = Arc::clone(&is_waiting);
         let handle = move |request: &Request<'_>| {
             flag.store(true, Ordering::SeqCst);
             let response = handler(request);

@@ -50,7 +50,8 @@ type Common<'a> = (Option<&'a str>, &'a [(String, String)]);
 impl Scrape {
     /// Copies the session's current metric values, without formatting them.
     pub(super) fn of(session: &Session, naming: Naming, previous: Option<&Self>) -> Self {
-        let (insight, simulation) = (session.insight(), session.simulation());
+        let insight = session.insight();
+        let simulation = session.simulation();
         let config = simulation.shared_config();
         let sampled = insight.sampler().tracked().map(|(metric, _)| metric);
         // The limit drops added metrics before released ones.

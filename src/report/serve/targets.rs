@@ -35,8 +35,10 @@ pub(crate) struct Scraped {
 
 impl Targets {
     pub(crate) fn of(session: &Session, naming: &Naming) -> Self {
-        let (simulation, profile) = (session.simulation(), naming.profile);
-        let (reading, is_on_call) = (session.insight().reading(simulation), session.is_on_call());
+        let simulation = session.simulation();
+        let profile = naming.profile;
+        let reading = session.insight().reading(simulation);
+        let is_on_call = session.is_on_call();
         let families = if is_on_call {
             let all = profile.catalog().iter();
             all.filter(|it| !it.name.starts_with(SIMULATOR_PREFIX))

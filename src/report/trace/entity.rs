@@ -30,7 +30,8 @@ pub fn check(entity: &str, config: &Config) -> Result<(), String> {
 
 /// Refuses a client in the background, whose trace would be empty.
 pub(crate) fn check_exact(entity: &str, simulation: &Simulation) -> Result<(), String> {
-    let (config, focus) = (simulation.config(), simulation.focus());
+    let config = simulation.config();
+    let focus = simulation.focus();
     let producers = config
         .producer_indices()
         .filter(|it| !focus.has_producer(*it));

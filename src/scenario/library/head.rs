@@ -46,7 +46,8 @@ pub(crate) fn title_of(text: &str) -> Option<String> {
 
 /// The entry of the scenario at a path inside the library.
 pub(super) fn entry(path: &str) -> Option<Entry> {
-    let (mut tables, mut question) = (Vec::new(), String::new());
+    let mut tables = Vec::new();
+    let mut question = String::new();
     let mut next = text_at(path);
     while let Some(text) = next.filter(|_| tables.len() < EXTENDS_DEPTH_MAX) {
         if question.is_empty() {

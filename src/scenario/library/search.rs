@@ -49,7 +49,8 @@ impl Query {
     }
 
     fn diagnosed(entries: &[Entry], term: &str) -> (Self, Vec<Diagnosis>) {
-        let (mut query, term) = (Self::of_words(term), term.trim());
+        let mut query = Self::of_words(term);
+        let term = term.trim();
         if term.is_empty() {
             return (query, Vec::new());
         }
@@ -72,7 +73,8 @@ impl Query {
     /// that have all the words, and rehearsals of that symptom. If there are none, the term can be
     /// part of an error's name.
     pub(crate) fn matches<'a>(&self, entries: &'a [Entry]) -> Vec<Match<'a>> {
-        let (term, symptom) = (&self.term, self.symptom);
+        let term = &self.term;
+        let symptom = self.symptom;
         let mut matches = of_runs(entries, &self.runs);
         for entry in entries {
             let level = entry.level.map_or("", Level::word);
@@ -118,7 +120,8 @@ pub(crate) fn heading(entry: &Entry) -> &str {
 fn of_runs<'a>(entries: &'a [Entry], runs: &[&'static str]) -> Vec<Match<'a>> {
     let mut matches = Vec::new();
     for &run in runs {
-        let (name, run) = (explain::scenario_of(run), Some(run));
+        let name = explain::scenario_of(run);
+        let run = Some(run);
         if let Some(entry) = entries.iter().find(|it| it.name == name) {
             add(&mut matches, Match { entry, run });
         }

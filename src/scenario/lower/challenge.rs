@@ -116,7 +116,8 @@ fn limit(world: &mut World<'_>, fields: &Fields<'_>, config: &Config) -> Option<
         world.problem(problem.at(place, "").hint(hint));
         return None;
     };
-    let (at_least, at_most) = (fields.number("at-least"), fields.number("at-most"));
+    let at_least = fields.number("at-least");
+    let at_most = fields.number("at-most");
     let is_word = (limit.subjects.iter()).any(|it| matches!(it.1, Reading::Word(_)));
     if is_word && at_least.or(at_most).is_some() {
         let problem = Problem::new("this setting is not a number").at(place, "");
@@ -141,7 +142,8 @@ fn control(world: &mut World<'_>, fields: &Fields<'_>, earlier: &[Control]) -> C
     }
     let mut variants: Vec<Variant> = Vec::new();
     for option in fields.tables("option") {
-        let (name, sets) = (text(&option, "name"), texts(&option, "set"));
+        let name = text(&option, "name");
+        let sets = texts(&option, "set");
         if sets.is_empty() != variants.is_empty() {
             let problem = Problem::new("the first option has no `set`, and all others need one");
             world.problem(problem.at(option.place, ""));

@@ -34,7 +34,8 @@ pub(super) fn import(
     selection: &Selection,
     settings: &mut Settings,
 ) -> Option<Imported> {
-    let (path, place) = (fields.text("config-file")?, fields.place_of("config-file"));
+    let path = fields.text("config-file")?;
+    let place = fields.place_of("config-file");
     let option = |name| fields.text(name).map(str::to_owned);
     let selection = Selection {
         format: option("config-format"),
@@ -73,11 +74,10 @@ fn read(
     selection: &Selection,
     settings: &mut Settings,
 ) -> Result<Imported, Problem> {
-    let (name, text) = (
-        sources.path(source).to_owned(),
-        sources.text(source).to_owned(),
-    );
-    let (mut files, mut unreadable) = (vec![source], None);
+    let name = sources.path(source).to_owned();
+    let text = sources.text(source).to_owned();
+    let mut files = vec![source];
+    let mut unreadable = None;
     let imported = config::read((&name, &text), selection, &mut |profile| {
         let Location::File(path) = sources.location(source) else {
             return None;
@@ -112,7 +112,8 @@ fn read(
         add_masked_copy(sources, file, entries.collect());
     }
     for (setting, places) in imported.settings.iter().zip(places) {
-        let (key, value) = (setting.key.clone(), setting.value.clone());
+        let key = setting.key.clone();
+        let value = setting.value.clone();
         let (key_place, place) = places.unwrap_or_else(|| {
             let place = Place::new(
                 sources.give("the framework's default", format!("{key}={value}")),
@@ -156,7 +157,9 @@ fn add_masked_copy(sources: &mut Sources, file: SourceId, mut entries: Vec<(&Ent
     entries.stable_sort_by_key(|(entry, _)| entry.line);
     let bare = |text: &str| text.replace([' ', '\t', '=', ':', '"', '\'', ','], "");
     let mut lines = sources.text(file).lines();
-    let (mut copy, mut number, mut ranges) = (String::new(), 0, Vec::new());
+    let mut copy = String::new();
+    let mut number = 0;
+    let mut ranges = Vec::new();
     for (entry, _) in &entries {
         let original = entry
             .line
@@ -174,7 +177,8 @@ fn add_masked_copy(sources: &mut Sources, file: SourceId, mut entries: Vec<(&Ent
         let is_same =
             original.len() > entry.value.len() && bare(&rebuilt).ends_with(&bare(original));
         let line = if is_same { original } else { &rebuilt };
-        let (start, key_bytes) = (copy.len(), line.find(['=', ':', ' ']).unwrap_or(line.len()));
+        let start = copy.len();
+        let key_bytes = line.find(['=', ':', ' ']).unwrap_or(line.len());
         ranges.push((start..start + key_bytes, start..start + line.len()));
         copy.push_str(line);
     }
@@ -228,8 +232,9 @@ pub(crate) fn open_producer_file(
     selection: &Selection,
     version: Option<&str>,
 ) -> Result<ProducerFile, Problems> {
-    let (mut sources, mut findings, mut settings) =
-        (Sources::default(), Findings::default(), Settings::default());
+    let mut sources = Sources::default();
+    let mut findings = Findings::default();
+    let mut settings = Settings::default();
     let mut remarks = Vec::new();
     let read = sources
         .read(Location::File(path.to_owned()), FileKind::Import)

@@ -62,7 +62,8 @@ pub(super) fn rdkafka_version(world: &mut World<'_>, fields: &Fields<'_>) -> Rdk
 }
 
 pub(super) fn check_java(version: KafkaVersion) -> Result<(), Problem> {
-    let (oldest, newest) = (KafkaVersion::OLDEST_CLIENT, KafkaVersion::NEWEST);
+    let oldest = KafkaVersion::OLDEST_CLIENT;
+    let newest = KafkaVersion::NEWEST;
     version.is_supported_client().then_some(()).ok_or_else(|| {
         Problem::new(format!("unsupported Java client version {version}")).hint(format!(
             "supported versions: {oldest} to {newest}; for librdkafka, set `client`"
@@ -71,7 +72,8 @@ pub(super) fn check_java(version: KafkaVersion) -> Result<(), Problem> {
 }
 
 pub(super) fn check_rdkafka(version: RdkafkaVersion) -> Result<(), Problem> {
-    let (oldest, newest) = (RdkafkaVersion::OLDEST, RdkafkaVersion::NEWEST);
+    let oldest = RdkafkaVersion::OLDEST;
+    let newest = RdkafkaVersion::NEWEST;
     version.is_supported().then_some(()).ok_or_else(|| {
         Problem::new(format!("unsupported librdkafka version {version}"))
             .hint(format!("supported versions: {oldest} to {newest}"))

@@ -378,10 +378,8 @@ fn count(world: &mut World<'_>, fields: &Fields<'_>) -> (u64, Option<u64>) {
     let Some(table) = table else {
         return (1, None);
     };
-    let (least, most) = (
-        table.whole::<u64>("at-least"),
-        table.whole::<u64>("at-most"),
-    );
+    let least = table.whole::<u64>("at-least");
+    let most = table.whole::<u64>("at-most");
     match (table.whole::<u64>("exactly"), least, most) {
         (Some(n), None, None) => (n, Some(n)),
         (None, Some(least), Some(most)) if least > most => {

@@ -58,7 +58,8 @@ fn names(
 
 /// The service or group that a name stands for. One producer stands for its service.
 fn resolve(name: &str, key: &str, setup: &Setup) -> Result<String, Problem> {
-    let (config, focus) = (&setup.config, &setup.focus);
+    let config = &setup.config;
+    let focus = &setup.focus;
     let services = focus.services().iter().map(|it| it.name.as_str());
     let known = services.chain(config.groups.iter().map(|it| it.name.as_str()));
     if known.clone().any(|it| it == name) {
@@ -97,7 +98,8 @@ pub(super) fn check(world: &mut World<'_>, tables: &[Fields<'_>], specs: &[Spec]
 
 /// A background service or group that an expectation is about, and the key that says so.
 fn background_client<'a>(spec: &Spec, setup: &'a Setup) -> Option<(&'static str, &'a str)> {
-    let (config, focus) = (&*setup.config, &setup.focus);
+    let config = &*setup.config;
+    let focus = &setup.focus;
     let mut services = focus.background_services();
     let any = focus
         .background_services()

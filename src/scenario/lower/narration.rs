@@ -111,7 +111,8 @@ fn view(world: &mut World<'_>, fields: &Fields<'_>, filter: &Filter, config: &Co
     let producers: Vec<&str> = config.producers.iter().map(|it| it.name.as_str()).collect();
     let topics: Vec<&str> = config.topics.iter().map(|it| it.name.as_str()).collect();
     let mut value = |key, known: Option<&[&str]>| {
-        let (name, place) = (fields.text(key)?, fields.place_of(key));
+        let name = fields.text(key)?;
+        let place = fields.place_of(key);
         filter.apply(world, place, |world| {
             if let Some(known) = known.filter(|known| !known.contains(&name)) {
                 let problem = Problem::unknown(format!("{key} `{name}`")).at(place, "");
@@ -120,7 +121,8 @@ fn view(world: &mut World<'_>, fields: &Fields<'_>, filter: &Filter, config: &Co
             Some(name.to_owned())
         })
     };
-    let (preset, focus) = (value("preset", None), value("focus", None));
+    let preset = value("preset", None);
+    let focus = value("focus", None);
     let producer = value("producer", Some(&producers));
     let topic = value("topic", Some(&topics));
     // A preset or chart from a later file or from `--set` replaces the inherited panes.
@@ -178,7 +180,8 @@ fn panes(world: &mut World<'_>, fields: &Fields<'_>) -> Vec<Vec<String>> {
 }
 
 fn chart(world: &mut World<'_>, fields: &Fields<'_>, config: &Config) -> Vec<String> {
-    let (paths, place) = (fields.texts("chart"), fields.place_of("chart"));
+    let paths = fields.texts("chart");
+    let place = fields.place_of("chart");
     let mut count = 0;
     for path in paths.iter().take(CHARTED_MAX + 1) {
         match pattern::expand(path, config) {

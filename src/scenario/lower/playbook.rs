@@ -105,7 +105,8 @@ pub(super) fn steps(
     context: (&Config, &[&str]),
 ) -> Vec<PlaybookStep> {
     let names = Names::planned(context.0);
-    let (mut steps, mut step_names) = (Vec::new(), Vec::new());
+    let mut steps = Vec::new();
+    let mut step_names = Vec::new();
     for fields in root.tables("step") {
         let opens = match fields.table("when") {
             Some(table) => check(world, &table, context).map(Opening::When),

@@ -35,11 +35,13 @@ struct RuleSet {
 
 impl RuleSet {
     fn read(world: &mut World<'_>, root: Fields<'_>) -> Self {
-        let (table, work) = (root.table("prometheus"), Work::default());
+        let table = root.table("prometheus");
+        let work = Work::default();
         let files = (table.iter()).flat_map(|it| [it.items("rules"), it.items("extra-rules")]);
         let files = files.flatten().take_while(|_| work.check().is_ok());
         let mut groups: Vec<_> = files.flat_map(|it| read(world, it, &work)).collect();
-        let (files, is_refused) = (groups.len(), work.check().is_err());
+        let files = groups.len();
+        let is_refused = work.check().is_err();
         groups.extend(inline(root, &work));
         let profile = stated_profile(root).unwrap_or_else(|| detect_profile(&groups));
         let own = detect_profile(&groups[files..]);
@@ -230,7 +232,8 @@ fn inline(root: Fields<'_>, work: &Work) -> Option<Group> {
 
 /// The rule of an `[[alert]]` table, or a problem if it cannot be evaluated.
 pub(super) fn rule_of(world: &mut World<'_>, fields: &Fields<'_>) -> Option<RuleId> {
-    let (setup, name) = (&world.monitor, fields.text("name")?);
+    let setup = &world.monitor;
+    let name = fields.text("name")?;
     let is_it = |group: usize, other: &str| setup.is_inline(group) && other == name;
     if let Some(skipped) = setup.skipped.iter().find(|it| is_it(it.group, &it.name)) {
         let problem = Problem::new("invalid `expr`").at(fields.place_of("expr"), &skipped.reason);

@@ -114,7 +114,8 @@ fn transactional(
             return Err(problem.hint("set config.max.block.ms instead"));
         }
         Some(word) if !begins => {
-            let (last, before) = (std::slice::from_ref(word), &rest[..rest.len() - 1]);
+            let last = std::slice::from_ref(word);
+            let before = &rest[..rest.len() - 1];
             (before, timeout(last)?)
         }
         _ => (rest, None),
@@ -169,7 +170,8 @@ fn offsets(world: &World<'_>, verb: &Word, rest: &[Word]) -> Result<Call, Comman
         let known = word.text.split_once('=').and_then(|(partition, offset)| {
             let (topic, number) = partition.rsplit_once('-')?;
             let topic = world.topics.iter().position(|known| known.name == topic)?;
-            let (topic, number) = (TopicIndex(topic as u16), number.parse::<u32>().ok()?);
+            let topic = TopicIndex(topic as u16);
+            let number = number.parse::<u32>().ok()?;
             Some((
                 TopicPartition { topic, number },
                 offset.parse::<u64>().ok()?,

@@ -95,7 +95,8 @@ impl Settings {
     /// Reports Kafka's errors at the offending keys, or at `otherwise` if the key was not set.
     fn refused(&self, problems: Vec<ConfigProblem>, otherwise: Place, findings: &mut Findings) {
         for refused in problems {
-            let (error, text) = (refused.error.name(), &refused.text);
+            let error = refused.error.name();
+            let text = &refused.text;
             let problem = Problem::new(format!("{error}: {}", text.trim_end_matches('.')));
             let setting = self.get(&refused.key);
             let place = setting.map_or(otherwise, |setting| setting.place);

@@ -70,7 +70,8 @@ pub(super) fn topic(
         let label = "expected \"resend\", \"count\" or \"exit\"";
         world.problem(problem.at(load.place_of("on-failed"), label));
     }
-    let (name, place) = (source.text("topic")?, source.place_of("topic"));
+    let name = source.text("topic")?;
+    let place = source.place_of("topic");
     let exists = |it: &crate::sim::config::TopicConfig| it.name == name && it.existing.is_some();
     let Some(topic) = world.topics.iter().position(exists) else {
         let known = world.topics.iter().map(|it| it.name.as_str());

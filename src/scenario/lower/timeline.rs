@@ -29,7 +29,8 @@ pub(super) fn timeline(
     let names = &grown(root, &made(config, &newcomers));
     // A line may depend on a setting or a transactional id that an earlier line gave.
     let mut changed = names.clone();
-    let (mut timeline, mut changes) = (Vec::new(), Vec::new());
+    let mut timeline = Vec::new();
+    let mut changes = Vec::new();
     for (fields, newcomer) in root.tables("timeline").into_iter().zip(newcomers) {
         if world.findings.is_full() {
             break;
@@ -106,7 +107,8 @@ fn check_deploys(
     actions.stable_sort_by_key(|(at, ..)| *at);
     let mut state = (config.clone(), world.environment.clone());
     // The settings after a rollback are known only to the run, which checks later deploys.
-    let (mut released, mut rolled_back) = (Vec::new(), Vec::new());
+    let mut released = Vec::new();
+    let mut rolled_back = Vec::new();
     for (_, action, place) in actions {
         for deploy in action.client_changes() {
             let overlaps = |it: &Target| it.within(&deploy.target).is_some();
@@ -200,7 +202,8 @@ pub(super) fn pointed_at(
     let place = match written.find(line) {
         Some(offset) if !line.is_empty() => {
             let start = place.start + offset as u32;
-            let (from, to) = (problem.range.start as u32, problem.range.end as u32);
+            let from = problem.range.start as u32;
+            let to = problem.range.end as u32;
             Place {
                 start: start + from,
                 end: start + to,

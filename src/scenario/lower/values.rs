@@ -50,10 +50,8 @@ pub(super) fn values(world: &mut World<'_>, load: &Fields<'_>) -> ValueConfig {
 }
 
 fn uniform(world: &mut World<'_>, fields: &Fields<'_>) -> ValueConfig {
-    let (least, most) = (
-        fields.whole("min").unwrap_or(0),
-        fields.whole("max").unwrap_or(0),
-    );
+    let least = fields.whole("min").unwrap_or(0);
+    let most = fields.whole("max").unwrap_or(0);
     if least > most {
         let problem = Problem::new("`min` is greater than `max`");
         world.problem(
@@ -236,7 +234,8 @@ fn json_payloads(text: &str) -> Option<Vec<Box<[u8]>>> {
 
 /// Valid JSON without whitespace between tokens. Key order and number spellings stay.
 fn compact(json: &str) -> Box<[u8]> {
-    let (mut in_string, mut is_escaped) = (false, false);
+    let mut in_string = false;
+    let mut is_escaped = false;
     json.bytes()
         .filter(|&byte| {
             in_string ^= byte == b'"' && !is_escaped;

@@ -11,8 +11,10 @@ use super::World;
 
 /// Sets the brokers' version and the default version of Java clients.
 pub(super) fn brokers(world: &mut World<'_>, scenario: &Fields<'_>) {
-    let (asked, place) = (world.kafka, scenario.place_of("kafka"));
-    let (oldest, newest) = (KafkaVersion::OLDEST_BROKER, KafkaVersion::NEWEST);
+    let asked = world.kafka;
+    let place = scenario.place_of("kafka");
+    let oldest = KafkaVersion::OLDEST_BROKER;
+    let newest = KafkaVersion::NEWEST;
     world.java = asked.max(KafkaVersion::OLDEST_CLIENT);
     if asked < oldest {
         world.kafka = oldest;

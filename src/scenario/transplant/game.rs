@@ -166,7 +166,8 @@ impl Game {
     fn time(&self, text: &str, page: Option<SimTime>) -> Option<SimTime> {
         let (anchor, offset) = text.split_at(text.find(['+', '-'])?);
         let fault = (anchor == "fault").then_some(self.playbook().begins);
-        let (from, span) = (fault.or(page)?, units::duration(&offset[1..]).ok()?);
+        let from = fault.or(page)?;
+        let span = units::duration(&offset[1..]).ok()?;
         Some(if offset.starts_with('+') {
             from + span
         } else {
@@ -307,7 +308,8 @@ impl Game {
     fn steps(&self) -> Vec<Table> {
         // `kubectl get events` meets `status`.
         let mut inspections = vec!["status".to_owned()];
-        let (mut fixes, mut hints) = (Vec::new(), Vec::new());
+        let mut fixes = Vec::new();
+        let mut hints = Vec::new();
         let mut forbidding = Vec::new();
         let written = items(&self.root, "step").iter().filter_map(Value::as_table);
         for (table, step) in written.zip(&self.playbook().steps) {

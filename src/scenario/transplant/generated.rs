@@ -55,7 +55,8 @@ const SASL: &str =
 
 /// The services, shuffled by the variant number.
 fn services(variant: u64) -> Vec<Service> {
-    let (mut draws, mut left) = (Draws::new(variant, "services"), SERVICES.to_vec());
+    let mut draws = Draws::new(variant, "services");
+    let mut left = SERVICES.to_vec();
     let counts = (1..=left.len() as u64).rev();
     let drawn = counts.map(|count| left.swap_remove(draws.below(count) as usize));
     drawn.collect()
@@ -71,13 +72,17 @@ pub(super) fn spare_names(variant: u64) -> impl Iterator<Item = &'static str> {
 pub(crate) fn cluster(variant: u64) -> Source {
     let mut draws = Draws::new(variant, "cluster");
     let mut draw = |low: u64, high: u64| low + draws.below(high - low + 1);
-    let (month, day, hour, minute) = (draw(1, 12), draw(1, 28), draw(0, 4), draw(0, 59));
+    let month = draw(1, 12);
+    let day = draw(1, 28);
+    let hour = draw(0, 4);
+    let minute = draw(0, 59);
     let mut text = format!(
         "[scenario]\nformat = 1\ntitle = 'Production'\nduration = '1m'\nsample = '1s'\n\
          kafka = '4.3'\nseed = {variant}\n\
          start = '2026-{month:02}-{day:02}T{hour:02}:{minute:02}:00Z'\n{CLUSTER}"
     );
-    let (region, rotation) = (REGIONS[draw(0, 3) as usize], draw(0, 2));
+    let region = REGIONS[draw(0, 3) as usize];
+    let rotation = draw(0, 2);
     for id in 1..=BROKERS {
         let zone = ['a', 'b', 'c'][((id + rotation) % 3) as usize];
         append(

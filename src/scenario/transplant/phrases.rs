@@ -26,7 +26,8 @@ pub(super) struct Rewriter<'a> {
 impl<'a> Rewriter<'a> {
     pub(super) fn new(roles: &'a Roles, host: &'a Host, victims: &'a Victims) -> Self {
         let config = &host.loaded.config;
-        let (old, new) = (&roles.producer, &config.producers[victims.producer.index()]);
+        let old = &roles.producer;
+        let new = &config.producers[victims.producer.index()];
         let topic = &config.topics[victims.topic.index()].name;
         let mut names = Vec::new();
         let mut add = |kind, from: Option<&str>, to: Option<&str>| {
@@ -50,7 +51,8 @@ impl<'a> Rewriter<'a> {
         add(NameKind::Rack, roles.rack.as_deref(), rack.as_deref());
         let mut phrases = Vec::new();
         if let Some(from) = roles.partition {
-            let (from, to) = (from.to_string(), victims.partition.to_string());
+            let from = from.to_string();
+            let to = victims.partition.to_string();
             phrases.extend(["", "topic "].map(|it| {
                 (
                     format!("{it}{}-{from}", roles.topic),
@@ -143,7 +145,8 @@ impl<'a> Rewriter<'a> {
         let (found, is_prose) = subjects::find(key, text, &self.roles.config);
         let phrases = if is_prose { &self.phrases[..] } else { &[] };
         let is_of_topic = |partition: &Mention| {
-            let (start, end) = (partition.range.start, partition.range.end);
+            let start = partition.range.start;
+            let end = partition.range.end;
             let topics = found.iter().filter(|it| it.kind == NameKind::Topic);
             let nearest = topics.min_by_key(|it| {
                 it.range
@@ -153,7 +156,8 @@ impl<'a> Rewriter<'a> {
             });
             nearest.is_none_or(|it| text[it.range.clone()] == self.roles.topic)
         };
-        let (mut mapped, mut done) = (String::new(), 0);
+        let mut mapped = String::new();
+        let mut done = 0;
         for mention in &found {
             if let Some(name) = self.name(mention.kind, &text[mention.range.clone()])
                 && let Some(before) = text.get(done..mention.range.start)
@@ -229,7 +233,8 @@ pub(super) fn mentions(text: &str, phrases: &[String]) -> bool {
 
 /// Replaces all phrases at once, so that a replacement is never replaced again. The longest wins.
 pub(super) fn replaced(text: &str, pairs: &[(String, String)]) -> String {
-    let (mut result, mut at) = (String::new(), 0);
+    let mut result = String::new();
+    let mut at = 0;
     while let Some(next) = text[at..].chars().next() {
         let found = pairs.iter().filter(|it| stands_at(text, at, &it.0));
         if let Some((from, to)) = found.max_by_key(|it| it.0.len()) {

@@ -42,7 +42,8 @@ pub(super) struct Roles {
 
 impl Roles {
     pub(super) fn of(incident: &Loaded, document: &Table) -> Result<Self, String> {
-        let (config, portable) = (&incident.config, table(document, "portable"));
+        let config = &incident.config;
+        let portable = table(document, "portable");
         let text = |key| portable.get(key).and_then(Value::as_str);
         let brings = texts(&portable, "brings");
         let index = config

@@ -26,7 +26,9 @@ pub(super) fn find(key: &str, text: &str, config: &Config) -> (Vec<Mention>, boo
 /// The names in a metric path, which has the segments of any metric that it matches.
 fn in_path(path: &str, config: &Config) -> Option<Vec<Mention>> {
     let metric = *expand(path, config).ok()?.first()?;
-    let (mut found, mut start, mut expected) = (Vec::new(), 0, None);
+    let mut found = Vec::new();
+    let mut start = 0;
+    let mut expected = None;
     for segment in metric.subject.segments(config) {
         let rest = path.get(start..)?;
         let is_literal = rest.starts_with(&format!("{segment}."));
@@ -54,11 +56,13 @@ fn in_path(path: &str, config: &Config) -> Option<Vec<Mention>> {
 
 /// The operands of a host command that are broker ids, as in `logs --tail 5 3`.
 fn broker_operands(line: &str) -> Vec<Mention> {
-    let (mut found, mut is_count) = (Vec::new(), false);
+    let mut found = Vec::new();
+    let mut is_count = false;
     let words = words::split(line).into_iter().flatten();
     for word in words.take_while(|it| it.text != "|") {
         if !is_count && word.text.parse::<u32>().is_ok() {
-            let (kind, range) = (NameKind::Broker, word.range);
+            let kind = NameKind::Broker;
+            let range = word.range;
             found.push(Mention { kind, range });
         }
         is_count = is_in(&word.text, "-n --tail");

@@ -19,10 +19,8 @@ use super::{Host, Incident, Victims, focus, items, subjects, table};
 impl Incident {
     /// An incident whose commands all aim at one producer and one group.
     pub(crate) fn of_timeline(loaded: Loaded, host: &Host) -> Result<Self, String> {
-        let (mut producers, count) = (
-            loaded.config.producers.iter(),
-            loaded.config.producers.len(),
-        );
+        let mut producers = loaded.config.producers.iter();
+        let count = loaded.config.producers.len();
         let is_late = |start| count > 1 && start > SimTime::ZERO;
         if let Some(it) = producers.find(|it| it.loads.is_empty() || is_late(it.start)) {
             let name = escaped(&it.name);
@@ -31,7 +29,8 @@ impl Incident {
             ));
         }
         let mut incident = Self::new(loaded, host, 0)?;
-        let (config, roles) = (&incident.loaded.config, &mut incident.roles);
+        let config = &incident.loaded.config;
+        let roles = &mut incident.roles;
         let mut names = Vec::new();
         for command in column(&incident.document, "timeline", "do") {
             let found = subjects::find("do", command, config).0.into_iter();
@@ -85,7 +84,8 @@ impl Incident {
         for key in ["step", "victory", "escalation", "narration"] {
             root.insert(key.to_owned(), Value::Array(Vec::new()));
         }
-        let (name, cluster) = (&self.loaded.name, &host.loaded.name);
+        let name = &self.loaded.name;
+        let cluster = &host.loaded.name;
         let mut scenario = table(&self.document, "scenario");
         scenario.retain(|key, _| key == "duration");
         let title = format!("The faults of {name}, on {cluster}");

@@ -86,7 +86,8 @@ impl Host {
 
     /// The number that a placeholder stands for.
     pub(super) fn measure(&self, victims: &Victims, name: &str) -> Option<f64> {
-        let (topic, broker) = (victims.topic, victims.brokers[0]);
+        let topic = victims.topic;
+        let broker = victims.brokers[0];
         let rate = self.producer_rate(victims.producer);
         let bytes = |keep: &dyn Fn(&PartitionLoad) -> bool| -> f64 {
             let kept = self.partitions.iter().filter(|it| keep(it));
@@ -184,9 +185,11 @@ pub(super) fn choose(
     host: &Host,
     seed: u64,
 ) -> Result<Victims, String> {
-    let (config, shown) = (&host.loaded.config, &host.shown);
+    let config = &host.loaded.config;
+    let shown = &host.shown;
     if config.brokers.len() < roles.brokers.len() {
-        let (wanted, found) = (roles.brokers.len(), config.brokers.len());
+        let wanted = roles.brokers.len();
+        let found = config.brokers.len();
         return Err(format!("it needs {wanted} brokers; {shown} has {found}"));
     }
     if let Some(it) = (config.producers.iter()).find(|it| roles.brings.contains(&it.name)) {

@@ -37,7 +37,8 @@ impl Session {
     /// Keeps the commands from index `first` of the log, unless they only set a test up or clean
     /// up after it: those before the timeline starts, and those that create or delete a topic.
     fn note_requested_faults(&mut self, first: usize) {
-        let (config, start) = (self.simulation.config(), self.simulation.timeline_start());
+        let config = self.simulation.config();
+        let start = self.simulation.timeline_start();
         let is_fault = |operation: &Operation| {
             let meanings = operation.meanings(config);
             let mut verbs = meanings.iter().map(|meaning| meaning.verb);

@@ -77,7 +77,8 @@ impl Session {
     /// `None` if there are no faults, or they have tested the real clients. A fault that a test has
     /// requested is never late, because the test has chosen its time.
     pub(crate) fn missed_faults(&self) -> Option<Miss> {
-        let (simulation, real) = (&self.simulation, self.real_clients()?);
+        let simulation = &self.simulation;
+        let real = self.real_clients()?;
         let usage = &real.usage;
         let reach = Reach { simulation, usage };
         let has_request = real.has_failed_request || !real.requested_faults.is_empty();
@@ -164,7 +165,9 @@ impl Reach<'_> {
         let changes_load = matches!(meaning.verb, Verb::Deploy | Verb::CloneProducer);
         let mut hosts = meaning.hosts().peekable();
         let has_host = changes_load || hosts.peek().is_none() || hosts.any(|it| self.uses(it));
-        let (mut topics, mut number, mut is_quota) = (Vec::new(), None, false);
+        let mut topics = Vec::new();
+        let mut number = None;
+        let mut is_quota = false;
         for subject in meaning.subjects() {
             match subject {
                 Subject::Resource(ResourceType::Topic, name) => topics.push(name.as_str()),

@@ -45,7 +45,8 @@ fn export(session: &mut Session, directory: &Path) {
 
 #[test]
 fn a_file_is_complete_although_the_session_keeps_a_tail() {
-    let (mut session, directory) = (open(&["app"]), tempfile::tempdir().unwrap());
+    let mut session = open(&["app"]);
+    let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("producer-app.log");
     fs::write(&path, "an earlier run\n").unwrap();
     export(&mut session, directory.path());
@@ -55,10 +56,8 @@ fn a_file_is_complete_although_the_session_keeps_a_tail() {
         "{kept} kept, {dropped} dropped"
     );
 
-    let (file, printed) = (
-        fs::read_to_string(path).unwrap(),
-        session.command("logs app").unwrap(),
-    );
+    let file = fs::read_to_string(path).unwrap();
+    let printed = session.command("logs app").unwrap();
     let (notice, tail) = printed.split_once('\n').unwrap();
     assert!(notice.contains("older lines are omitted"), "{notice}");
     // The settings are printed although later entries are dropped.
@@ -70,7 +69,8 @@ fn a_file_is_complete_although_the_session_keeps_a_tail() {
 
 #[test]
 fn names_that_differ_only_in_case_get_their_own_files() {
-    let (session, directory) = (open(&["app", "App"]), tempfile::tempdir().unwrap());
+    let session = open(&["app", "App"]);
+    let directory = tempfile::tempdir().unwrap();
     let export = Export::create(directory.path(), session.simulation(), &[]);
     export.unwrap().commit().unwrap();
     let files = fs::read_dir(directory.path()).unwrap();
@@ -89,7 +89,8 @@ fn names_that_differ_only_in_case_get_their_own_files() {
 
 #[test]
 fn inputs_and_the_targets_of_links_are_never_overwritten() {
-    let (mut session, directory) = (open(&["app"]), tempfile::tempdir().unwrap());
+    let mut session = open(&["app"]);
+    let directory = tempfile::tempdir().unwrap();
     let input = directory.path().join("keys.txt");
     fs::write(&input, "keys").unwrap();
     fs::hard_link(&input, directory.path().join("producer-app.log")).unwrap();

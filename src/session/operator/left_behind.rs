@@ -23,7 +23,8 @@ type Setting = (String, Option<String>);
 impl Session {
     /// One sentence for each thing that is unfinished, changed or stopped.
     pub(in crate::session) fn left_behind(&self) -> Vec<String> {
-        let (simulation, names) = (&self.simulation, &self.names);
+        let simulation = &self.simulation;
+        let names = &self.names;
         let moving = simulation.moving_partitions().into_iter();
         let moving = moving.map(|it| simulation.partition_name(it));
         let mut left: Vec<_> = moving
@@ -91,7 +92,8 @@ impl Session {
 
     /// The settings that differ from their values before the operator's first change.
     fn changed_settings(&self) -> Vec<String> {
-        let (mut seen, mut changed) = (Vec::new(), Vec::new());
+        let mut seen = Vec::new();
+        let mut changed = Vec::new();
         for entry in self.command_log().until(self.now()) {
             let current = entry.operation.iter().flat_map(|it| self.settings(it));
             let current: SortedMap<_, _> = current.collect();
@@ -116,7 +118,8 @@ impl Session {
 
     /// The current values of the settings that an operation changes.
     pub(super) fn settings(&self, operation: &Operation) -> Vec<Setting> {
-        let (simulation, mut all) = (&self.simulation, Vec::new());
+        let simulation = &self.simulation;
+        let mut all = Vec::new();
         let authorizer = simulation.authorizer();
         let acls = || authorizer.into_iter().flat_map(|it| it.acls.iter());
         let acl = |it: &Acl| {
@@ -134,10 +137,8 @@ impl Session {
                     }));
                 }
                 Step::Command(Command::SetTopic { topic, changes }) => {
-                    let (owner, level) = (
-                        self.names.topic_name(*topic),
-                        simulation.topic_configs(*topic),
-                    );
+                    let owner = self.names.topic_name(*topic);
+                    let level = simulation.topic_configs(*topic);
                     all.extend(changes.iter().map(|(key, _)| {
                         (format!("topic {owner}: {key}"), level.get(key).cloned())
                     }));
@@ -214,7 +215,8 @@ impl Session {
 }
 
 fn acl_name(acl: &Acl) -> String {
-    let (pattern, principal) = (&acl.pattern, &acl.principal);
+    let pattern = &acl.pattern;
+    let principal = &acl.principal;
     format!(
         "ACL {} {principal} {} on {}:{}:{}",
         acl.permission, acl.operation, pattern.resource, pattern.kind, pattern.name

@@ -22,7 +22,8 @@ consumer = [
 ]"#;
 
 fn open() -> Session {
-    let (name, text) = ("names".to_owned(), CLUSTER.to_owned());
+    let name = "names".to_owned();
+    let text = CLUSTER.to_owned();
     let loaded = scenario::open(Source::Text { name, text }, &Overrides::default()).unwrap();
     Session::open(loaded, Memory::ForwardsOnly)
 }
@@ -67,7 +68,8 @@ fn a_step_is_met_by_the_same_verb_on_the_same_subject() {
         else {
             panic!("{row}");
         };
-        let (required, typed) = (meanings(&session, required), meanings(&session, typed));
+        let required = meanings(&session, required);
+        let typed = meanings(&session, typed);
         let is_met = required
             .iter()
             .any(|rule| typed.iter().any(|it| rule.is_met_by(it)));

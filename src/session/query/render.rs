@@ -29,7 +29,8 @@ pub(super) fn value(value: f64) -> String {
 }
 
 pub(super) fn footer(now: SimTime, interval: SimSpan, since: SimTime, clock: Clock) -> String {
-    let (interval, at) = (number::span(interval), clock.short_time(now));
+    let interval = number::span(interval);
+    let at = clock.short_time(now);
     match since {
         SimTime::ZERO => format!("\nat {at}, scraped every {interval}\n"),
         _ => format!(
@@ -98,7 +99,8 @@ pub(super) fn table(vector: &[(Labels, f64)], history: &Matrix) -> String {
             .map(|name| escaped(labels.get(name).unwrap_or("")));
         rows.push(cells.chain([value(*current), trend.collect()]).collect());
     }
-    let (columns, mut text) = (Columns::by_display_width(&rows), String::new());
+    let columns = Columns::by_display_width(&rows);
+    let mut text = String::new();
     for row in &rows {
         text.extend([columns.line(row, "  ").trim_end(), "\n"]);
     }
@@ -126,7 +128,8 @@ pub(super) fn table(vector: &[(Labels, f64)], history: &Matrix) -> String {
 /// in eighths of a cell.
 fn scale(points: &[(i64, f64)], rows: usize) -> (f64, f64, impl Fn(f64) -> usize) {
     let finite = || points.iter().map(|it| it.1).filter(|it| it.is_finite());
-    let (low, high) = (finite().fold(0.0, f64::min), finite().fold(0.0, f64::max));
+    let low = finite().fold(0.0, f64::min);
+    let high = finite().fold(0.0, f64::max);
     let steps = (rows * 8 - 1) as f64;
     // The lowest value is still visible, unlike a gap.
     let level = move |value: f64| match (value.is_finite(), high > low) {

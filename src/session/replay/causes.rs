@@ -161,7 +161,8 @@ impl Replayer<'_> {
             fault: claim.fault,
             is_confirmed: false,
         };
-        let (suspects, mut causes) = (self.suspects(claims), Causes::default());
+        let suspects = self.suspects(claims);
+        let mut causes = Causes::default();
         if suspects.is_empty() {
             causes.conclusion = Conclusion::NoFault;
         }
@@ -244,7 +245,8 @@ impl Experiment<'_, '_> {
     }
 
     fn is_effect(&mut self, fault: usize, amount: u64) -> Option<bool> {
-        let (total, claimed) = (self.noise.total, claimed(self.claims, fault));
+        let total = self.noise.total;
+        let claimed = claimed(self.claims, fault);
         let saved = total.saturating_sub(amount);
         let is_large = saved * PARTS >= total || (claimed > 0 && 2 * saved >= claimed);
         if !is_large || !self.noise.is_exceeded_by(amount) {

@@ -111,7 +111,8 @@ impl Session {
         commands.dedup();
         let mut faults: Vec<Fault> = Vec::new();
         for command in commands {
-            let (steps, config) = (&command.operation.steps, self.simulation.config());
+            let steps = &command.operation.steps;
+            let config = self.simulation.config();
             let is_change = command
                 .operation
                 .meanings(config)

@@ -218,7 +218,8 @@ impl<'a> Replayer<'a> {
 
     /// The producer with most unsent or stuck records, and why it has them.
     fn stall(&self, symptom: Symptom) -> Option<(ProducerIndex, Explanation)> {
-        let (simulation, insight) = (self.run.simulation(), self.run.insight());
+        let simulation = self.run.simulation();
+        let insight = self.run.insight();
         let amount = |&producer: &ProducerIndex| match symptom {
             Symptom::Unsent => simulation.records_unsent(producer).total(),
             Symptom::Stuck => stuck(self.run, producer),
@@ -246,7 +247,8 @@ impl<'a> Replayer<'a> {
     }
 
     fn claims(&self, symptom: Symptom) -> Vec<Claim> {
-        let (insight, original) = (self.run.insight(), self.original());
+        let insight = self.run.insight();
+        let original = self.original();
         let claim = |amount, until, cause: Option<&Explanation>| Claim {
             amount,
             until,
@@ -266,10 +268,8 @@ impl<'a> Replayer<'a> {
             }
             Symptom::Warning(kind) => (self.warnings(kind))
                 .map(|index| {
-                    let (amount, last) = (
-                        original.warnings[index].1,
-                        insight.warnings().all()[index].last,
-                    );
+                    let amount = original.warnings[index].1;
+                    let last = insight.warnings().all()[index].last;
                     claim(amount, last, insight.diagnoses().of_warning(index))
                 })
                 .collect(),
@@ -278,11 +278,13 @@ impl<'a> Replayer<'a> {
 
     /// Each fix with the amount that it targets. Empty for real clients: their config is unknown.
     fn proposals(&self, symptom: Symptom) -> Vec<(Fix, u64)> {
-        let (setup, warnings) = (self.run.scenario.setup(), self.run.insight().warnings());
+        let setup = self.run.scenario.setup();
+        let warnings = self.run.insight().warnings();
         match symptom {
             _ if self.run.is_live() => Vec::new(),
             Symptom::Unsent | Symptom::Stuck => {
-                let (stall, amount) = (self.stall(symptom), self.original().amount(symptom));
+                let stall = self.stall(symptom);
+                let amount = self.original().amount(symptom);
                 let fixes = stall.and_then(|(producer, cause)| {
                     Some(fix::for_stall(
                         producer,

@@ -66,7 +66,8 @@ impl Trial {
 impl Replayer<'_> {
     /// Tries `proposals`, each a fix and the amount that it targets. Returns the best trial first.
     pub(super) fn trials(&mut self, symptom: Symptom, proposals: Vec<(Fix, u64)>) -> Vec<Trial> {
-        let (mut trials, total) = (Vec::<Trial>::new(), self.original().amount(symptom));
+        let mut trials = Vec::<Trial>::new();
+        let total = self.original().amount(symptom);
         for (fix, amount) in proposals {
             // Nothing is better than a cure that harms no other record.
             let is_cure = |trial: &Trial| match trial.rank() {

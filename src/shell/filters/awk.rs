@@ -187,7 +187,9 @@ impl Awk {
             _ if text.is_empty() => Vec::new(),
             _ if separator.chars().count() == 1 => text.split(separator).collect(),
             _ => {
-                let (pattern, mut parts, mut done) = (self.pattern(separator)?, Vec::new(), 0);
+                let pattern = self.pattern(separator)?;
+                let mut parts = Vec::new();
+                let mut done = 0;
                 for found in pattern.matches(text) {
                     if let Some(found) = Some(found?.range).filter(|it| !it.is_empty()) {
                         parts.push(&text[done..found.start]);
@@ -492,7 +494,8 @@ impl Awk {
                 negated,
                 ..
             } => {
-                let (text, source) = (self.text(expr)?, self.source(pattern)?);
+                let text = self.text(expr)?;
+                let source = self.source(pattern)?;
                 truth(self.pattern(&source)?.is_match(&text)? != *negated)
             }
             Expr::Getline { .. } => return unsupported("getline"),
@@ -535,7 +538,8 @@ fn assigned(old: &Value, op: AssignOp, value: Value) -> Result<Value, String> {
 }
 
 fn calculate(left: &Value, op: BinaryOp, right: &Value) -> Result<Value, String> {
-    let (left, right) = (left.to_number(), right.to_number());
+    let left = left.to_number();
+    let right = right.to_number();
     Ok(Value::Number(match op {
         BinaryOp::Add => left + right,
         BinaryOp::Sub => left - right,

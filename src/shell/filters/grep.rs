@@ -47,14 +47,16 @@ pub(super) fn run(
 ) -> Result<(String, u8), Stop> {
     let lines: Vec<_> = input.lines().collect();
     let pattern = compile(options, patterns)?;
-    let (most, is_inverted) = (options.number("m")?.unwrap_or(usize::MAX), options.has("v"));
+    let most = options.number("m")?.unwrap_or(usize::MAX);
+    let is_inverted = options.has("v");
     let mut selected = Vec::new();
     for (index, line) in lines.iter().enumerate() {
         if selected.len() < most && pattern.is_match(line)? != is_inverted {
             selected.push(index);
         }
     }
-    let (status, mut text) = (u8::from(selected.is_empty()), String::new());
+    let status = u8::from(selected.is_empty());
+    let mut text = String::new();
     let is_numbered = options.has("n");
     let number = |index: usize, mark| {
         if is_numbered {
@@ -78,7 +80,8 @@ pub(super) fn run(
         return Ok((text, status));
     }
     let both: Option<usize> = options.number("C")?;
-    let (before, after) = (options.number("B")?.or(both), options.number("A")?.or(both));
+    let before = options.number("B")?.or(both);
+    let after = options.number("A")?.or(both);
     let mut next = 0;
     for &found in &selected {
         let first = found.saturating_sub(before.unwrap_or(0)).max(next);

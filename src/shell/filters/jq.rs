@@ -61,7 +61,9 @@ const PRELUDE: &str = r#"
 pub(super) fn options(words: &[String]) -> Result<(Options, Variables), Stop> {
     const OPTIONS: &str = "r,raw-output c,compact-output s,slurp n,null-input R,raw-input \
         e,exit-status j,join-output S,sort-keys M C";
-    let (mut others, mut variables, mut rest) = (Vec::new(), Vec::new(), words);
+    let mut others = Vec::new();
+    let mut variables = Vec::new();
+    let mut rest = words;
     while let [word, after @ ..] = rest {
         rest = after;
         match (word.as_str(), after) {
@@ -341,13 +343,11 @@ fn compile(program: &str, variables: &Variables) -> Result<jaq_core::Filter<Data
         .collect();
     defs.extend(prelude);
     defs.push(main);
-    let (arena, file) = (
-        Arena::default(),
-        File {
-            code: call.as_str(),
-            path: (),
-        },
-    );
+    let arena = Arena::default();
+    let file = File {
+        code: call.as_str(),
+        path: (),
+    };
     let modules = Loader::new(defs)
         .load(&arena, file)
         .map_err(|_| "jq: invalid variable name")?;
@@ -385,11 +385,10 @@ pub(super) fn run(
         sep_space: !options.has("c"),
         ..Pp::default()
     };
-    let (is_raw, end) = (
-        options.has("r") || options.has("j"),
-        if options.has("j") { "" } else { "\n" },
-    );
-    let (mut text, mut is_true) = (String::new(), false);
+    let is_raw = options.has("r") || options.has("j");
+    let end = if options.has("j") { "" } else { "\n" };
+    let mut text = String::new();
+    let mut is_true = false;
     search::forget();
     work::spend(inputs.len(), STEP / 4 + variables.len() * work::ITEM)?;
     for input in inputs {

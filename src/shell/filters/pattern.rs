@@ -35,7 +35,9 @@ pub(super) fn translate(pattern: &str, dialect: Dialect) -> Result<String, Stop>
         _ => {}
     }
     check_length(pattern)?;
-    let (is_basic, mut rest, mut out) = (dialect == Dialect::Basic, pattern, String::new());
+    let is_basic = dialect == Dialect::Basic;
+    let mut rest = pattern;
+    let mut out = String::new();
     // Whether nothing precedes that a quantifier could repeat.
     let mut is_start = true;
     while let Some(mut c) = rest.chars().next() {
@@ -201,7 +203,8 @@ impl Pattern {
         (rest, reach): (usize, usize),
         run: impl Fn(&Regex) -> Result<T, Error>,
     ) -> Result<T, String> {
-        let (shape, reach) = (&self.shape, reach.min(rest));
+        let shape = &self.shape;
+        let reach = reach.min(rest);
         // An attempt may read on past the end of its match, and the next search reads that again.
         work::spend(
             1,
@@ -257,7 +260,9 @@ impl Pattern {
         &'a self,
         text: &'a str,
     ) -> impl Iterator<Item = Result<Match, String>> + 'a {
-        let (mut next, mut last_end, reach) = (Some(0), None, self.reach(text));
+        let mut next = Some(0);
+        let mut last_end = None;
+        let reach = self.reach(text);
         let mut find = move || {
             while let Some(from) = next.take() {
                 let reach = reach.clone()?;
@@ -308,12 +313,15 @@ impl Pattern {
         replacement: &str,
         which: RangeInclusive<usize>,
     ) -> Result<(String, usize), Stop> {
-        let (mut out, mut done, mut count) = (String::new(), 0, 0);
+        let mut out = String::new();
+        let mut done = 0;
+        let mut count = 0;
         for (number, found) in (1..).zip(self.matches(text).take(*which.end())) {
             let found = found?;
             if which.contains(&number) && done <= found.range.start {
                 out.push_str(&text[done..found.range.start]);
-                let (groups, length) = (self.groups(text, &found)?, out.len());
+                let groups = self.groups(text, &found)?;
+                let length = out.len();
                 let group = |number: usize| {
                     let range = groups.get(number).cloned().flatten();
                     range.map_or("", |it| &text[it])

@@ -46,7 +46,8 @@ pub(super) fn format(
     values: &mut dyn Iterator<Item = Value>,
 ) -> Result<String, Stop> {
     let field = pattern!(r"%([-+0']*)([0-9]{0,3})(?:\.([0-9]{1,2}))?l*(.?)");
-    let (mut text, mut done) = (String::new(), 0);
+    let mut text = String::new();
+    let mut done = 0;
     work::spend(template.len(), 4 * work::BYTE)?;
     for found in field.captures_iter(template) {
         work::spend(1, FIELD_COST + found[0].len() * work::ITEM)?;
@@ -57,12 +58,14 @@ pub(super) fn format(
             text.push('%');
             continue;
         }
-        let (flags, width) = (&found[1], found[2].parse().unwrap_or(0_usize));
+        let flags = &found[1];
+        let width = found[2].parse().unwrap_or(0_usize);
         let precision = found
             .get(3)
             .and_then(|it| it.as_str().parse::<usize>().ok());
         let value = values.next().unwrap_or(Value::Uninitialized);
-        let (number, digits) = (value.to_number(), precision.unwrap_or(6));
+        let number = value.to_number();
+        let digits = precision.unwrap_or(6);
         let body = match &found[4] {
             "s" => value
                 .as_str()

@@ -89,7 +89,8 @@ impl Parser<'_> {
 
     fn address(&mut self) -> Result<Option<Address>, Stop> {
         if self.eat('/') {
-            let (text, ignores_case) = (self.until('/')?, self.eat('I'));
+            let text = self.until('/')?;
+            let ignores_case = self.eat('I');
             return Ok(Some(Address::Match(self.pattern(&text, ignores_case)?)));
         }
         Ok(if self.eat('$') {
@@ -101,7 +102,8 @@ impl Parser<'_> {
 
     fn substitution(&mut self) -> Result<Action, Stop> {
         let delimiter = self.next().ok_or(SUPPORTED)?;
-        let (text, replacement) = (self.until(delimiter)?, self.until(delimiter)?);
+        let text = self.until(delimiter)?;
+        let replacement = self.until(delimiter)?;
         let first = self.number().unwrap_or(1);
         let rest = self.rest.trim_start_matches(['g', 'p', 'i', 'I']);
         let flags = &self.rest[..self.rest.len() - rest.len()];
@@ -119,7 +121,8 @@ impl Parser<'_> {
     }
 
     fn commands(&mut self) -> Result<Vec<Command>, Stop> {
-        let (mut commands, mut open) = (Vec::<Command>::new(), Vec::<usize>::new());
+        let mut commands = Vec::<Command>::new();
+        let mut open = Vec::<usize>::new();
         loop {
             self.rest = self.rest.trim_start_matches([' ', '\n', ';']);
             if self.eat('}') {
@@ -188,10 +191,13 @@ pub(super) fn run(options: &Options, script: &str, input: &str) -> Result<String
             Dialect::Basic
         },
     };
-    let (mut commands, is_quiet) = (parser.commands()?, options.has("n"));
-    let (mut lines, mut text) = ((1..).zip(input.lines().map(str::to_owned)), String::new());
+    let mut commands = parser.commands()?;
+    let is_quiet = options.has("n");
+    let mut lines = (1..).zip(input.lines().map(str::to_owned));
+    let mut text = String::new();
     'lines: while let Some((mut number, mut line)) = lines.next() {
-        let (mut index, mut quits) = (0, false);
+        let mut index = 0;
+        let mut quits = false;
         while let Some(command) = commands.get_mut(index).filter(|_| !quits) {
             index += 1;
             work::spend(1, work::ITEM)?;

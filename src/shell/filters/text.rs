@@ -164,10 +164,8 @@ pub(super) fn head_or_tail(options: &Options, input: &str) -> Result<String, Sto
         ("n", input.split_inclusive('\n').collect())
     };
     let count = options.number::<isize>(key)?.unwrap_or(10).unsigned_abs();
-    let (sign, length) = (
-        options.value(key).and_then(|it| it.chars().next()),
-        units.len(),
-    );
+    let sign = options.value(key).and_then(|it| it.chars().next());
+    let length = units.len();
     let kept = match (options.command.as_str(), sign) {
         ("head", Some('-')) => 0..length.saturating_sub(count),
         ("head", _) => 0..count.min(length),
@@ -206,7 +204,8 @@ pub(super) fn cut(options: &Options, input: &str) -> Result<String, Stop> {
         let kept = numbered.filter(|(number, _)| ranges.iter().any(|it| it.contains(number)));
         kept.map(|it| it.1).collect::<Vec<_>>().join(gap)
     };
-    let (by_fields, only_delimited) = (options.has("f"), options.has("s"));
+    let by_fields = options.has("f");
+    let only_delimited = options.has("s");
     Ok(unlines(input.lines().filter_map(|line| match by_fields {
         true if line.contains(separator) => Some(kept(line.split(separator).collect(), separator)),
         true => (!only_delimited).then(|| line.to_owned()),
@@ -232,7 +231,8 @@ fn set(text: &str) -> Result<Vec<char>, Stop> {
     if text.contains("[:") || text.len() > 100 {
         return Err(unsupported("tr: this set is not supported"));
     }
-    let (chars, mut set) = (text.chars().collect::<Vec<_>>(), Vec::new());
+    let chars = text.chars().collect::<Vec<_>>();
+    let mut set = Vec::new();
     let mut rest = &chars[..];
     while let [first, after @ ..] = rest {
         let (last, after) = match after {
@@ -282,7 +282,8 @@ pub(super) fn tr(options: &Options, input: &str) -> Result<String, Stop> {
 
 /// Rows with aligned columns. It stops once it is too large to print.
 pub(in crate::shell) fn aligned(rows: &[Vec<String>], gap: &str) -> String {
-    let (columns, mut text) = (Columns::by_characters(rows), String::new());
+    let columns = Columns::by_characters(rows);
+    let mut text = String::new();
     for row in rows {
         for (index, cell) in row.iter().enumerate() {
             text.push_str(cell);

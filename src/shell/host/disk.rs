@@ -30,7 +30,8 @@ fn size(bytes: u64, options: &Options) -> String {
             .to_string();
     }
     let base = if options.has("H") { 1000.0 } else { 1024.0 };
-    let (mut value, mut unit) = (bytes as f64, "");
+    let mut value = bytes as f64;
+    let mut unit = "";
     for next in ["K", "M", "G", "T", "P", "E"] {
         if value >= base {
             (value, unit) = (value / base, next);
@@ -138,7 +139,9 @@ impl Machine<'_> {
     /// `find -size +N`, which sees every large file except log segments.
     pub(super) fn find_files(&mut self, words: &[String]) -> Status {
         let usage = || unsupported("only `find PATH -size +N` is simulated; or use `du`");
-        let (mut least, mut name, mut action) = (None, "*", &[][..]);
+        let mut least = None;
+        let mut name = "*";
+        let mut action = &[][..];
         let path = words
             .get(1)
             .filter(|it| !it.starts_with(['-']) && !it.starts_with("/var/log"));
@@ -218,7 +221,8 @@ impl Machine<'_> {
             (false, false) => ("1K-blocks", "Available"),
         };
         let [total, used, rest] = [total, used, total - used].map(|it| size(it, &options));
-        let (device, share) = (format!("/dev/{DEVICE}"), format!("{share}%"));
+        let device = format!("/dev/{DEVICE}");
+        let share = format!("{share}%");
         let mut rows = [
             row(&[
                 "Filesystem",
@@ -259,7 +263,8 @@ impl Machine<'_> {
         let path = path.unwrap_or(directory);
         let simulation = self.backend.simulation();
         let replicas = self.entries(broker);
-        let (last, mut text) = (base_name(&path), String::new());
+        let last = base_name(&path);
+        let mut text = String::new();
         let is_directory =
             !last.contains('*') && last != FILLER && self.backend.names().partition(last).is_none();
         let lists = !options.has("s") && options.value("d") != Some("0");

@@ -19,7 +19,8 @@ const CONTROL: &str = "t,time,timeout= s,signal= d,detach force-recreate no-deps
 impl Machine<'_> {
     pub(super) fn docker(&mut self, words: &[String]) -> Status {
         let global = Options::parse_until(words, GLOBAL, 0)?;
-        let (mut is_compose, mut words) = (global.command.contains("compose"), global.operands);
+        let mut is_compose = global.command.contains("compose");
+        let mut words = global.operands;
         if words
             .first()
             .is_some_and(|it| is_in(it, "compose container"))
@@ -180,15 +181,18 @@ impl Machine<'_> {
             ));
         }
         let lines = processes.iter().map(|&process| {
-            let (seen, name) = (self.see(process), self.host_name(process));
-            let (age, service) = (self.age_of(seen.since), self.service_name(process));
+            let seen = self.see(process);
+            let name = self.host_name(process);
+            let age = self.age_of(seen.since);
+            let service = self.service_name(process);
             let (status, state) = match seen.phase {
                 Phase::Created => ("Created".to_owned(), "created"),
                 Phase::Starting => (format!("Up {age} (health: starting)"), "running"),
                 Phase::Running | Phase::Stopping => (format!("Up {age}"), "running"),
                 Phase::Ended(exit) => (format!("Exited ({}) {age} ago", exit_code(exit)), "exited"),
             };
-            let [id, names] = [name.clone(), name.clone()];
+            let id = name.clone();
+            let names = name.clone();
             fill([
                 id,
                 names,

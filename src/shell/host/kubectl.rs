@@ -207,7 +207,8 @@ impl Machine<'_> {
             for (name, pods) in self.workloads(&processes) {
                 let (ready, desired) = self.replicas(&pods);
                 let created = self.releases(&pods).first().map(|it| it.at.min(self.now()));
-                let (age, image) = (self.age_of(created.unwrap_or_default()), self.image(&pods));
+                let age = self.age_of(created.unwrap_or_default());
+                let image = self.image(&pods);
                 rows.push(row(&[&name, &format!("{ready}/{desired}"), &age, &image.0]));
             }
             ("deployment.apps", 3, rows)
@@ -261,7 +262,8 @@ impl Machine<'_> {
             0 => "0".to_owned(),
             count => format!("{count} ({} ago)", self.age_of(seen.life.started)),
         };
-        let (name, age) = (self.host_name(process), self.age_of(seen.life.created));
+        let name = self.host_name(process);
+        let age = self.age_of(seen.life.created);
         let [ip, node, zone] = self.placement(process);
         row(&[&name, ready, status, &restarts, &age, &ip, &node, &zone])
     }

@@ -112,7 +112,8 @@ impl Machine<'_> {
         const REFUSED: &str = "Connection refused";
         const TIMED_OUT: &str = "Connection timed out";
         expand::check_set(&[port])?;
-        let (simulation, mut outcome) = (self.backend.simulation(), Err(REFUSED));
+        let simulation = self.backend.simulation();
+        let mut outcome = Err(REFUSED);
         for &broker in &to.brokers {
             let ports = properties::ports(simulation, broker);
             let Some(&(_, has_tls)) = ports.iter().find(|it| port.parse() == Ok(it.0)) else {
@@ -153,7 +154,9 @@ impl Machine<'_> {
             Some(LinkState::Cut) => count,
             _ => (count * loss_ppm + 500_000) / 1_000_000,
         };
-        let (ip, received, share) = (&to.ips[0], count - lost, lost * 100 / count);
+        let ip = &to.ips[0];
+        let received = count - lost;
+        let share = lost * 100 / count;
         self.print(&format!(
             "PING {name} ({ip}) 56(84) bytes of data.\n\n--- {name} ping statistics ---\n\
              {count} packets transmitted, {received} received, {share}% packet loss\n"

@@ -119,7 +119,8 @@ impl Machine<'_> {
     pub(super) fn check_replicas(&self, pods: &[Process], replicas: usize) -> Result<(), Stop> {
         match pods.first() {
             Some(&first) if pods.len() < replicas && !matches!(first, Process::Consumer(_)) => {
-                let (name, count) = (self.service_name(first), pods.len());
+                let name = self.service_name(first);
+                let count = pods.len();
                 Err(unsupported(format!(
                     "adding replicas is not supported for `{name}`, which has {count}\n\
                      only consumer groups can be scaled up"
@@ -133,12 +134,14 @@ impl Machine<'_> {
     pub(super) fn scale_workload(&mut self, pods: &[Process], replicas: usize) -> Result<(), Stop> {
         self.check_replicas(pods, replicas)?;
         let Some(&first @ Process::Consumer(member)) = pods.first() else {
-            let (now, removed) = (self.now(), self.pods(&pods[replicas..]));
+            let now = self.now();
+            let removed = self.pods(&pods[replicas..]);
             self.delete_pods(&removed, Control::Stop)?;
             (self.state.scaled_down).extend(removed.into_iter().map(|it| (it, now)));
             return self.control(&pods[..replicas], Control::Start).map(drop);
         };
-        let (name, deployed) = (self.service_name(first), self.deployed(pods));
+        let name = self.service_name(first);
+        let deployed = self.deployed(pods);
         let group = self.backend.simulation().config().consumers[member.index()].group;
         if deployed.len() == replicas && !self.backend.is_changing(Peer::Group(group)) {
             return self.control(&deployed, Control::Start).map(drop);

@@ -108,7 +108,8 @@ impl Machine<'_> {
     }
 
     fn unit_status(&self, process: Process) -> String {
-        let (seen, unit) = (self.see(process), self.service_name(process));
+        let seen = self.see(process);
+        let unit = self.service_name(process);
         let (mark, detail, end) = match seen.phase {
             Phase::Running => ('●', "running", "java"),
             Phase::Starting => ('●', "start", "java"),
@@ -129,7 +130,8 @@ impl Machine<'_> {
         );
         if seen.phase != Phase::Created {
             let since = self.time_of(seen.since, "%a %F %T UTC");
-            let (age, pid) = (self.age_of(seen.since), pid(process, &seen.life));
+            let age = self.age_of(seen.since);
+            let pid = pid(process, &seen.life);
             append(
                 &mut text,
                 format_args!(" since {since}; {age} ago\n   Main PID: {pid} ({end})"),

@@ -92,7 +92,8 @@ impl Machine<'_> {
                 self.redirected(&redirects, |it| it.compound(compound))
             }
             Command::Function(function) => {
-                let (name, known) = (function.fname.value.clone(), &self.state.functions);
+                let name = function.fname.value.clone();
+                let known = &self.state.functions;
                 if known.len() >= DEFINITIONS_MAX && !known.contains_key(&name) {
                     return Err(format!("too many functions (limit: {DEFINITIONS_MAX})").into());
                 }
@@ -160,7 +161,9 @@ impl Machine<'_> {
     }
 
     fn simple(&mut self, command: &ast::SimpleCommand) -> Status {
-        let (mut words, mut assignments, mut redirects) = (Vec::new(), Vec::new(), Vec::new());
+        let mut words = Vec::new();
+        let mut assignments = Vec::new();
+        let mut redirects = Vec::new();
         for item in command.prefix.iter().flat_map(|it| &it.0) {
             match item {
                 Item::IoRedirect(redirect) => redirects.push(redirect),

@@ -22,7 +22,8 @@ impl Machine<'_> {
     /// Splits a text of any number of lines, unless it is too long or its blocks do not match.
     fn commands(&self, text: &str) -> Result<input::Commands, Stop> {
         if text.len() > input::BYTES_MAX || text.lines().count() > input::LINES_MAX {
-            let (lines, size) = (input::LINES_MAX, input::BYTES_MAX >> 10);
+            let lines = input::LINES_MAX;
+            let size = input::BYTES_MAX >> 10;
             return Err(format!("command is too long (limit: {lines} lines, {size} KiB)").into());
         }
         work::spend(text.len(), 2 * work::ITEM)?;

@@ -71,7 +71,8 @@ impl Cadence {
 
 impl Background {
     pub(super) fn new(setup: &Setup, queue: &mut EventQueue<Event>) -> Self {
-        let (config, focus) = (&*setup.config, &setup.focus);
+        let config = &*setup.config;
+        let focus = &setup.focus;
         if !focus.is_partial() {
             return Self::default();
         }

@@ -176,7 +176,8 @@ impl Cluster {
     /// The partitions that a broker leads, without those of internal topics.
     pub(crate) fn leader_count(&self, broker: BrokerIndex) -> u32 {
         let count = || {
-            let (mut counts, image) = (vec![0; self.brokers.len()], &self.controller.image);
+            let mut counts = vec![0; self.brokers.len()];
+            let image = &self.controller.image;
             let indexes = self.topics.iter().flat_map(|it| it.iter());
             for leader in indexes.filter_map(|&it| image.partition(it).leader) {
                 counts[leader.index()] += 1;
@@ -374,7 +375,8 @@ impl Cluster {
                 if was_outside {
                     self.count_unclean_election(ctx);
                 }
-                let (leader, epoch) = (new.leader, new.epoch);
+                let leader = new.leader;
+                let epoch = new.epoch;
                 let fact = Fact::LeaderChanged {
                     partition,
                     leader,

@@ -73,7 +73,8 @@ impl Cluster {
         at: BrokerIndex,
         index: PartitionIndex,
     ) -> Option<ReplicaState> {
-        let (broker, partition) = (&self.brokers[at.index()], &self.partitions[index.index()]);
+        let broker = &self.brokers[at.index()];
+        let partition = &self.partitions[index.index()];
         let replica = partition.replica(at)?;
         if !broker.is_serving() || !has_partition(&broker.image, index) {
             return None;

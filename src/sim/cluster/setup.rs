@@ -35,7 +35,8 @@ use crate::sim::time::{SimSpan, SimTime};
 fn lay_out_topics(setup: &Setup) -> (Vec<Partition>, Vec<TopicImage>, Vec<Arc<[PartitionIndex]>>) {
     let config = &*setup.config;
     let mut partitions = Vec::new();
-    let (mut topics, mut laid_out) = (Vec::new(), Vec::new());
+    let mut topics = Vec::new();
+    let mut laid_out = Vec::new();
     for (place, topic) in config.topics.iter().enumerate() {
         let index = TopicIndex(place as u16);
         let is_used = place < config.first_topics().len();
@@ -121,7 +122,8 @@ impl Cluster {
 
     /// Resizes for the producers and topics that commands have added to `config`.
     pub fn make_room(&mut self, config: &Config) {
-        let (producers, topics) = (config.producers.len(), config.topics.len());
+        let producers = config.producers.len();
+        let topics = config.topics.len();
         self.quotas.make_room(producers);
         self.topics.resize(topics, Arc::default());
         Arc::make_mut(&mut self.topic_configs).reserve(topics);
@@ -164,7 +166,8 @@ fn auto_created(config: &Config, topic: &TopicConfig) -> Option<ExistingTopic> {
     if topic.existing.is_some() || !settings.auto_create_topics {
         return None;
     }
-    let (count, factor) = (settings.num_partitions, settings.default_replication_factor);
+    let count = settings.num_partitions;
+    let factor = settings.default_replication_factor;
     let brokers = config.brokers.len() as u32;
     let replicas = (0..count)
         .map(|number| {

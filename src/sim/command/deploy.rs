@@ -212,7 +212,8 @@ impl Deploy {
         environment: &mut Environment,
         index: ProducerIndex,
     ) -> Result<(), String> {
-        let (producer, changes) = (&mut config.producers[index.index()], self.application);
+        let producer = &mut config.producers[index.index()];
+        let changes = self.application;
         if changes == ApplicationChanges::default() {
             return Ok(());
         }
@@ -230,7 +231,8 @@ impl Deploy {
         }
         change_values(producer, changes)?;
         let host = environment.clients.entry(ClientIndex::Producer(index));
-        let (works, count) = (&mut host.or_default().loads, producer.loads.len() as u64);
+        let works = &mut host.or_default().loads;
+        let count = producer.loads.len() as u64;
         for (number, load) in producer.loads.iter_mut().enumerate() {
             let work = works.entry(number).or_default();
             work.callback_time = changes.callback_time.unwrap_or(work.callback_time);

@@ -184,7 +184,8 @@ impl Config {
             self.producers.iter().any(|producer| producer.name == name)
                 || self.groups.iter().any(|group| group.name == name)
         };
-        let (mut name, mut number) = (wanted.to_owned(), 1);
+        let mut name = wanted.to_owned();
+        let mut number = 1;
         while is_taken(&name) {
             number += 1;
             name = format!("{wanted}-{number}");

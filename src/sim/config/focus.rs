@@ -173,7 +173,8 @@ impl Setup {
     /// Keeps exact the `named` services and groups, those of `hosts` and of the timeline, the
     /// clients that no flow can represent, and all that the exact ones depend on.
     pub(crate) fn set_focus(&mut self, named: Vec<String>, hosts: &[Peer]) {
-        let (config, focus) = (&*self.config, &self.focus);
+        let config = &*self.config;
+        let focus = &self.focus;
         let is_named = |name: &String| named.contains(name);
         let mut services: Vec<_> = (focus.services.iter())
             .map(|it| is_named(&it.name) || needs_client(&config.producers[it.first().index()]))

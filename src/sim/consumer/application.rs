@@ -130,7 +130,8 @@ impl Consumer {
                 break;
             };
             if front.content == Content::Hidden {
-                let (partition, to) = (front.partition, front.to);
+                let partition = front.partition;
+                let to = front.to;
                 ctx.coverage
                     .read(self.group, partition.name(), front.from..to);
                 self.buffered.pop_front();
@@ -142,7 +143,8 @@ impl Consumer {
             let share = |of| share(of, taken, there);
             let bytes = share(front.bytes);
             let decompression_ns = share(front.decompression_ns);
-            let (partition, from) = (front.partition, front.from);
+            let partition = front.partition;
+            let from = front.from;
             let high_watermark = front.high_watermark;
             front.from += taken;
             front.bytes -= bytes;
@@ -171,7 +173,9 @@ impl Consumer {
             let processed = ctx.now + decompression + self.processing_time(records);
             self.application.stage = Stage::Processing { until: processed };
             for range in &ranges {
-                let (partition, from_offset, to_offset) = (range.partition, range.from, range.to);
+                let partition = range.partition;
+                let from_offset = range.from;
+                let to_offset = range.to;
                 let flow = Flow::Consumed(Consumed {
                     consumer: self.me,
                     group: self.group,

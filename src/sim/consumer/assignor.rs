@@ -65,7 +65,8 @@ fn range(members: &[&MemberInfo], image: &Image) -> Assignments {
             .collect();
         let mut partitions = image.partitions_of(topic);
         let count = image.topic(topic).partitions.len();
-        let (each, more) = (count / readers.len(), count % readers.len());
+        let each = count / readers.len();
+        let more = count % readers.len();
         for (turn, place) in readers.into_iter().enumerate() {
             let share = each + usize::from(turn < more);
             assignments[place].1.extend(partitions.by_ref().take(share));
@@ -129,9 +130,11 @@ fn balance(
     all: &[PartitionIndex],
     kept: &mut [Vec<PartitionIndex>],
 ) -> Assignments {
-    let (least, more) = (all.len() / members.len(), all.len() % members.len());
+    let least = all.len() / members.len();
+    let more = all.len() % members.len();
     let mut with_more = 0;
-    let (mut below, mut at_least) = (VecDeque::new(), VecDeque::new());
+    let mut below = VecDeque::new();
+    let mut at_least = VecDeque::new();
     for (place, owned) in kept.iter_mut().enumerate() {
         if owned.len() > least && with_more < more {
             owned.truncate(least + 1);

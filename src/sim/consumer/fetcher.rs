@@ -62,7 +62,8 @@ impl Consumer {
 
     /// Handles a Fetch response.
     pub(super) fn on_fetched(&mut self, ctx: &mut Context<'_>, fetch: &Fetch, sent: Sent) {
-        let (mut records, mut bytes) = (0, 0);
+        let mut records = 0;
+        let mut bytes = 0;
         for part in &fetch.parts {
             let Some(index) = self.subscription.take_fetched(sent.broker, part) else {
                 continue;
@@ -97,7 +98,8 @@ impl Consumer {
 
     /// Buffers a partition's fetched range, and returns the number of records visible to `poll()`.
     fn buffer(&mut self, part: &FetchPart, hidden: &[(PartitionIndex, u64, u64)]) -> u64 {
-        let (mut from, mut records) = (part.from, 0);
+        let mut from = part.from;
+        let mut records = 0;
         let own = hidden
             .iter()
             .filter(|(partition, ..)| *partition == part.partition);

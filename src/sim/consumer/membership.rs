@@ -337,7 +337,8 @@ impl Consumer {
         };
         let is_dynamic = self.membership.member != 0 && self.instance.is_none();
         if is_dynamic && self.approach(ctx, coordinator, Lane::Bootstrap) {
-            let (member, is_closing) = (self.membership.member, matches!(why, Leaving::Closed));
+            let member = self.membership.member;
+            let is_closing = matches!(why, Leaving::Closed);
             self.log(
                 ctx,
                 ConsumerEvent::Leaving {

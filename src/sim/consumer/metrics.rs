@@ -27,7 +27,8 @@ pub(super) struct Metrics {
 impl Metrics {
     pub(super) fn new(settings: &ConsumerSettings) -> Self {
         let metrics = settings.metrics;
-        let (samples, window_ms) = (metrics.num_samples, metrics.sample_window_ms);
+        let samples = metrics.num_samples;
+        let window_ms = metrics.sample_window_ms;
         let window = MetricWindow::of_version(settings.version, samples, window_ms);
         let sensor = || Sensor::new(window);
         Self {

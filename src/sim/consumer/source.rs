@@ -177,7 +177,8 @@ impl Consumer {
     /// Schedules the producer to pick up work, or to notice that `poll()` threw.
     pub(super) fn wake_producer(&self, ctx: &mut Context<'_>, ready: SimTime) {
         if let Some(source) = &self.source {
-            let (producer, at) = (source.config.producer, ready + HANDOVER);
+            let producer = source.config.producer;
+            let at = ready + HANDOVER;
             ctx.network.expect(producer, at);
             ctx.queue.push(at, self.rank, Event::SourcePolled(producer));
         }

@@ -25,7 +25,8 @@ impl Consumer {
         part: &FetchPart,
         leader: BrokerIndex,
     ) {
-        let (partition, is_truncated) = (part.partition, part.to < part.from);
+        let partition = part.partition;
+        let is_truncated = part.to < part.from;
         let name = ctx.config.partition_name(partition.name());
         if self.settings.offset_reset == OffsetReset::None {
             let text = if is_truncated {

@@ -154,7 +154,8 @@ impl LogBatch {
 }
 
 fn reach(batches: impl Iterator<Item = LogBatch>, from: u64, limit_bytes: u64) -> (u64, u64) {
-    let (mut end, mut bytes) = (from, 0);
+    let mut end = from;
+    let mut bytes = 0;
     for batch in batches {
         if bytes > 0 && bytes + u64::from(batch.bytes) > limit_bytes {
             break;
@@ -372,7 +373,8 @@ impl Log {
     /// Removes everything from `offset` on, and returns the removed batches in offset order. A
     /// batch that spans the offset loses only its later records, and bytes in proportion.
     pub fn truncate(&mut self, offset: u64) -> Vec<LogBatch> {
-        let (mut gone, mut gone_bytes) = (Vec::new(), 0);
+        let mut gone = Vec::new();
+        let mut gone_bytes = 0;
         while let Some(&last) = self.batches.back() {
             if last.end_offset() <= offset {
                 break;

@@ -496,7 +496,8 @@ mod tests {
     const P: ProducerIndex = ProducerIndex(0);
 
     fn partition() -> Partition {
-        let (topic, settings) = ((TopicIndex(0), 0), TopicSettings::defaults());
+        let topic = (TopicIndex(0), 0);
+        let settings = TopicSettings::defaults();
         Partition::new(topic, &settings, &[BrokerIndex(0)], 0, HistoryDetail::Sums)
     }
 

@@ -318,7 +318,8 @@ impl Application {
                 load.close_demand(ctx.now);
                 load.pace = pace;
                 load.step = None;
-                let (producer, load) = (self.me, place as u32);
+                let producer = self.me;
+                let load = place as u32;
                 ctx.fact(
                     self.rank,
                     Fact::LoadThrottled {
@@ -342,7 +343,8 @@ impl Application {
         for thread in &mut self.threads {
             let Some(load) = thread.load else { continue };
             if thread.waiting == Waiting::Working && thread.in_hand.is_none() {
-                let (pace, arrival) = (&self.loads[load].pace, self.loads[load].config.arrival);
+                let pace = &self.loads[load].pace;
+                let arrival = self.loads[load].config.arrival;
                 let next = thread.next_interval(pace, arrival, now);
                 thread.next_at = thread.next_at.min(next);
                 thread.arrives_at = thread.next_at;

@@ -100,10 +100,8 @@ mod tests {
 
     #[test]
     fn a_ratio_that_is_read_from_the_start_is_divided_by_more() {
-        let (unread, read) = (
-            ratio_at_20_s(None, 20_000),
-            ratio_at_20_s(looks().monitor, 20_000),
-        );
+        let unread = ratio_at_20_s(None, 20_000);
+        let read = ratio_at_20_s(looks().monitor, 20_000);
         assert!(0.0 < read && read < 0.9 * unread, "{read} {unread}");
         let sliced = ratio_at_20_s(looks().monitor, 50);
         assert!((sliced - read).abs() < f64::EPSILON, "{sliced} {read}");

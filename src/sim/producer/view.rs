@@ -27,10 +27,8 @@ impl Producer {
     /// A snapshot of the whole producer.
     pub fn view(&self, network: &Network, now: SimTime) -> ProducerView {
         let client = self.live_client();
-        let (java, rdkafka) = (
-            client.and_then(Library::java),
-            client.and_then(Library::rdkafka),
-        );
+        let java = client.and_then(Library::java);
+        let rdkafka = client.and_then(Library::rdkafka);
         let application = self.application.as_ref();
         ProducerView {
             index: self.me,

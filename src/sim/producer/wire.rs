@@ -52,7 +52,8 @@ impl Connections {
 
     /// Sends or retransmits a SYN. Linux waits 1 s, and twice as long after each retransmission.
     pub(super) fn send_syn(&mut self, ctx: &mut Context<'_>, slot: Slot) {
-        let (broker, channel) = (self.broker_of(slot), self.channel(slot));
+        let broker = self.broker_of(slot);
+        let channel = self.channel(slot);
         let (address, sent) = self.get(slot).syn;
         self.get_mut(slot).syn.1 += 1;
         let latency = ctx.network.latency(ctx.network.client(self.me, broker));
@@ -73,10 +74,8 @@ impl Connections {
 
     /// Moves a connection's setup or re-authentication on. A failure closes the socket.
     pub(super) fn shake_hands(&mut self, ctx: &mut Context<'_>, slot: Slot) -> Progress {
-        let (ends, transport) = (
-            (ClientIndex::Producer(self.me), self.broker_of(slot)),
-            self.transport,
-        );
+        let ends = (ClientIndex::Producer(self.me), self.broker_of(slot));
+        let transport = self.transport;
         let connection = self.get_mut(slot);
         let progress = connection.handshake.advance(ctx, ends, transport);
         connection.state = match progress {

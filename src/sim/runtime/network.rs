@@ -114,7 +114,8 @@ pub struct Socket {
 impl Network {
     /// The hosts and links of a configuration.
     pub(crate) fn new(config: &Config, environment: &Environment) -> Self {
-        let (brokers, producers) = (config.brokers.len(), config.first_producers().len());
+        let brokers = config.brokers.len();
+        let producers = config.first_producers().len();
         let all_brokers = || (0..brokers as u16).map(BrokerIndex);
         let consumers = config.first_consumers().len();
         let (first, added): (Vec<_>, Vec<_>) = ClientIndex::all(config).partition(|it| match it {
@@ -183,7 +184,8 @@ impl Network {
             }
             ClientIndex::Consumer(_) => (FIRST_ADDED_MEMBER, &mut self.member_links),
         };
-        let (number, row) = (first_number + rows.len() * self.brokers, self.links.len());
+        let number = first_number + rows.len() * self.brokers;
+        let row = self.links.len();
         rows.push(row);
         self.absent.push(client.peer(config));
         self.add_links(config, (client.peer(config), self.hosts.len()));
@@ -302,7 +304,8 @@ impl Network {
     /// The link between two brokers.
     #[inline]
     pub fn replica(&self, a: BrokerIndex, b: BrokerIndex) -> LinkIndex {
-        let (low, high) = (a.min(b), a.max(b));
+        let low = a.min(b);
+        let high = a.max(b);
         let base = self.producers * self.brokers;
         LinkIndex((base + low.index() * self.brokers + high.index()) as u32)
     }

@@ -269,7 +269,8 @@ mod tests {
 
     #[test]
     fn the_digest_does_not_depend_on_the_order_between_entities() {
-        let (one, two) = (Rank(0), Rank(1));
+        let one = Rank(0);
+        let two = Rank(1);
         let mut first = Outbox::new(2);
         first.fact(SimTime::ZERO, one, Fact::Ended);
         first.fact(SimTime::ZERO, two, Fact::Ended);
@@ -281,7 +282,8 @@ mod tests {
 
     #[test]
     fn what_a_look_shows_is_said_and_not_in_the_digest() {
-        let (mut looked_at, mut alone) = (Outbox::new(1), Outbox::new(1));
+        let mut looked_at = Outbox::new(1);
+        let mut alone = Outbox::new(1);
         looked_at.note(SimTime::ZERO, Rank(0), Fact::Ended);
         looked_at.fact(SimTime::ZERO, Rank(0), Fact::Ended);
         alone.fact(SimTime::ZERO, Rank(0), Fact::Ended);
@@ -302,7 +304,8 @@ mod tests {
 
     #[test]
     fn simultaneous_events_come_out_as_causes_facts_and_notices() {
-        let (early, late) = (SimTime::from_millis(1), SimTime::from_millis(2));
+        let early = SimTime::from_millis(1);
+        let late = SimTime::from_millis(2);
         let notice = Occurrence::ConfigNotSimulated("key".to_owned());
         let mut outbox = Outbox::new(2);
         outbox.occurrence(late, Rank(0), notice.clone());

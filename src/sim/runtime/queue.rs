@@ -299,7 +299,8 @@ mod tests {
         ) {
             let mut queue = EventQueue::new(4);
             let mut expected = BTreeSet::<(SimTime, u32, usize)>::new();
-            let (mut now, mut latest) = (0, BTreeMap::new());
+            let mut now = 0;
+            let mut latest = BTreeMap::new();
             for (id, (bits, draw, rank, kind)) in steps.into_iter().enumerate() {
                 let at = SimTime::from_nanos(now + draw % (1 << bits));
                 if kind == 0 {

@@ -179,7 +179,8 @@ mod tests {
         fn a_sparse_map_agrees_with_a_tree(
             steps in prop::collection::vec((0_usize..40, 0..8), 0..200),
         ) {
-            let (mut sparse, mut tree) = (Sparse::<u32>::default(), BTreeMap::new());
+            let mut sparse = Sparse::<u32>::default();
+            let mut tree = BTreeMap::new();
             for (index, kind) in steps {
                 match kind {
                     0 => prop_assert_eq!(sparse.remove(index), tree.remove(&index)),

@@ -29,7 +29,8 @@ impl Simulation {
     }
 
     pub(super) fn check_admin_at(&self, at: SimTime, command: &Command) -> Result<(), String> {
-        let (cluster, config) = (&self.cluster, &*self.config);
+        let cluster = &self.cluster;
+        let config = &*self.config;
         if !cluster.is_controlled_at((at, &self.network)) {
             return Err(NO_CONTROLLER.to_owned());
         }

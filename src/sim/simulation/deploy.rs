@@ -126,7 +126,8 @@ impl Simulation {
         self.add_members(group, &members);
         let (mut ctx, consumers) = self.split_consumers(at);
         for (number, index) in (1..).zip(members) {
-            let (client, consumer) = (ClientIndex::Consumer(index), &mut consumers[index.index()]);
+            let client = ClientIndex::Consumer(index);
+            let consumer = &mut consumers[index.index()];
             let restored = restored.get(usize::from(number) - 1);
             let is_wanted = (deploy.application.members)
                 .map(|count| restored.map_or(number <= count, |it| it.is_deployed));

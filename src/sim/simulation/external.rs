@@ -272,7 +272,8 @@ impl Simulation {
         let id = (self.requests).open(channel, broker, ApiKey::ApiVersions, self.now);
         // Only the network and the broker hold it.
         self.requests.release(id);
-        let (mut details, mut call) = (Details::None, None);
+        let mut details = Details::None;
+        let mut call = None;
         let request = self.requests.get_mut(id);
         (request.bytes, request.response_bytes, request.acks) = (bytes, SEGMENT_BYTES, 1);
         match external {

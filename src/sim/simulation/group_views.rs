@@ -68,10 +68,8 @@ impl Simulation {
             position: None,
             high_watermark: self.cluster.partition(partition).high_watermark,
         };
-        let (image, topics) = (
-            self.cluster.controller().image(),
-            &self.rosters[group.index()].topics,
-        );
+        let image = self.cluster.controller().image();
+        let topics = &self.rosters[group.index()].topics;
         views.clear();
         views.extend(
             topics
@@ -79,7 +77,8 @@ impl Simulation {
                 .flat_map(|&it| image.partitions_of(it))
                 .map(view),
         );
-        let (subscribed, mut hint) = (views.len(), 0);
+        let subscribed = views.len();
+        let mut hint = 0;
         for (partition, offset) in self.cluster.committed(group) {
             let found = find(&views[..subscribed], partition, &mut hint);
             if found.is_none() {

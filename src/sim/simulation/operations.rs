@@ -48,7 +48,8 @@ impl Simulation {
             steps,
             duration,
         } = operation.clone();
-        let (mut reverse, mut occurrence) = (Vec::new(), None);
+        let mut reverse = Vec::new();
+        let mut occurrence = None;
         for step in steps {
             // Released commands report themselves.
             if let Step::Command(command) = step {

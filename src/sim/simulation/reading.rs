@@ -47,10 +47,8 @@ impl Simulation {
         visibility: Visibility,
     ) -> impl Iterator<Item = LogRecord<'_>> {
         let partition = self.cluster.partition(index);
-        let (from, end) = (
-            from.max(partition.log.start_offset()),
-            self.readable_end(index, visibility),
-        );
+        let from = from.max(partition.log.start_offset());
+        let end = self.readable_end(index, visibility);
         let summarized = (from..summarized_end(partition)).map(|offset| (offset, None));
         let stored = partition.records_from(from);
         let stored = stored.map(|(offset, producer, ordinal)| (offset, Some((producer, ordinal))));

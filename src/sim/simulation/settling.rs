@@ -42,7 +42,8 @@ impl Simulation {
                 GroupState::PreparingRebalance | GroupState::CompletingRebalance
             )
         };
-        let (mut brokers, mut groups) = (self.config.broker_indices(), self.config.group_indices());
+        let mut brokers = self.config.broker_indices();
+        let mut groups = self.config.group_indices();
         (self.barriers.front().copied().map(Unsettled::Scheduled))
             .or_else(|| brokers.find_map(|broker| self.unsettled_broker(broker)))
             .or_else(|| {

@@ -97,9 +97,11 @@ impl Simulation {
         let Some(member) = self.sources.members.get(&index) else {
             return;
         };
-        let (consumer, group) = (member.config.consumer.index(), member.group);
+        let consumer = member.config.consumer.index();
+        let group = member.group;
         let (mut ctx, cluster, producers, consumers) = self.split_all(at);
-        let (producer, consumer) = (&mut producers[index.index()], &mut consumers[consumer]);
+        let producer = &mut producers[index.index()];
+        let consumer = &mut consumers[consumer];
         producer.catch_up(&mut ctx);
         if (consumer.failed_process()).is_some_and(|it| producer.is_process(it)) {
             return producer.on_poll_failed(&mut ctx);
@@ -108,7 +110,8 @@ impl Simulation {
         let Some(work) = work.filter(|it| producer.is_process(it.process)) else {
             return;
         };
-        let (mut offsets, mut records) = (Vec::new(), Vec::new());
+        let mut offsets = Vec::new();
+        let mut records = Vec::new();
         for range in &work.ranges {
             let topic = cluster
                 .controller()

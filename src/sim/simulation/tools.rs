@@ -45,7 +45,8 @@ impl Simulation {
         }
         self.cluster.make_room(&self.config);
         self.add_producer_slots();
-        let (tallies, tables) = (&mut self.key_tallies, &mut self.key_tables);
+        let tallies = &mut self.key_tallies;
+        let tables = &mut self.key_tables;
         let keys = keys_of_added(&self.config, tool.index, tallies, tables);
         let producer = Producer::new(&self.config, &self.network, tool.index, keys);
         self.producers.push(producer);
@@ -146,7 +147,8 @@ impl Simulation {
     ) -> Result<Vec<PlannedOffset>, Cow<'static, str>> {
         let mut planned = Vec::new();
         for &(_, name, offset) in reset.listed.iter().filter(|it| it.0 == group) {
-            let (scope, to) = (GroupScope::Partitions(vec![name]), ResetTo::Offset(offset));
+            let scope = GroupScope::Partitions(vec![name]);
+            let to = ResetTo::Offset(offset);
             planned.extend(self.plan_reset(&ResetOffsets { group, scope, to })?);
         }
         let exact = planned

@@ -297,7 +297,8 @@ impl Simulation {
         let mut all: Vec<KeyCount> = Vec::new();
         for tally in self.key_tallies.of_topic(topic) {
             for place in tally.hottest(most) {
-                let (key, records) = (&tally.keys.keys[place], tally.records[place]);
+                let key = &tally.keys.keys[place];
+                let records = tally.records[place];
                 let partition = self.partition_of_key(tally, key, partitions);
                 if !counts(partition) {
                     continue;
@@ -469,7 +470,8 @@ impl Simulation {
         });
         let batches = partition.log.batches();
         let of_batch = |batch: LogBatch| {
-            let (first, producer) = (batch.first_ordinal, batch.producer);
+            let first = batch.first_ordinal;
+            let producer = batch.producer;
             let offsets = batch.base_offset..batch.end_offset();
             let records = offsets.zip(first..);
             records.map(move |(offset, ordinal)| self.log_line(index, offset, (producer, ordinal)))
@@ -494,7 +496,8 @@ impl Simulation {
         let records = self.records.records_of(id);
         let named = records.filter_map(|(producer, place, ordinal, noted)| {
             let known = self.cluster.partitions().get(place)?;
-            let (topic, number) = (known.topic, known.number);
+            let topic = known.topic;
+            let number = known.number;
             let partition = self.cluster.find(TopicPartition { topic, number })?;
             Some((producer, partition, ordinal, noted.at))
         });

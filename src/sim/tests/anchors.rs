@@ -42,7 +42,10 @@ fn queue() -> Config {
 fn a_disk_under_poisson_load_waits_as_an_m_d_1_queue_and_obeys_littles_law() {
     let mut simulation = Simulation::new(Arc::new(queue()));
     let mut out = Output::default();
-    let (mut batches, mut seconds, mut in_hand, mut samples) = (0_u64, 0.0, 0_u64, 0_u64);
+    let mut batches = 0_u64;
+    let mut seconds = 0.0;
+    let mut in_hand = 0_u64;
+    let mut samples = 0_u64;
     let mut at = SimTime::from_seconds(1);
     while at < simulation.end() {
         let _ = simulation.advance_to(at, u64::MAX);
@@ -65,10 +68,8 @@ fn a_disk_under_poisson_load_waits_as_an_m_d_1_queue_and_obeys_littles_law() {
     assert!((sojourn_ms - 3.0).abs() < 0.15, "{sojourn_ms} ms");
     // Little's law: the number present is the arrival rate times the time in the system.
     let arrival_rate = (PRODUCERS * RATE) as f64;
-    let (present, expected) = (
-        in_hand as f64 / samples as f64,
-        arrival_rate * sojourn_ms / 1000.0,
-    );
+    let present = in_hand as f64 / samples as f64;
+    let expected = arrival_rate * sojourn_ms / 1000.0;
     assert!(
         (present - expected).abs() / expected < 0.05,
         "{present} against {expected}"

@@ -74,7 +74,8 @@ fn metric(run: &Run, metric: M) -> f64 {
 
 #[test]
 fn requests_and_log_shrink_with_the_batches() {
-    let (plain, packed) = (at_10_s(java("none")), at_10_s(java("zstd")));
+    let plain = at_10_s(java("none"));
+    let packed = at_10_s(java("zstd"));
     let rate = metric(&packed, M::CompressionRateAvg);
     assert!(rate < 0.35, "{rate}");
     let of_plain = |bytes: f64| bytes / log_bytes(&plain) as f64;
@@ -167,7 +168,8 @@ fn librdkafka_sends_as_it_was_what_does_not_shrink() {
         config.producers[0].loads[0].values = ValueConfig::Fixed(105);
         at_10_s(config)
     };
-    let (plain, packed) = (with(CompressionType::None), with(CompressionType::Lz4));
+    let plain = with(CompressionType::None);
+    let packed = with(CompressionType::Lz4);
     assert_eq!(log_bytes(&packed), log_bytes(&plain));
 }
 

@@ -49,7 +49,8 @@ fn each_producer_learns_of_new_partitions_at_its_own_next_refresh() {
     run.to(4_900);
     assert_eq!(run.records_in()[3..6], [0, 0, 0]);
     run.to(20_000);
-    let (soon, late) = (learned(&run, 0).unwrap(), learned(&run, 1).unwrap());
+    let soon = learned(&run, 0).unwrap();
+    let late = learned(&run, 1).unwrap();
     assert!((5_000..5_020).contains(&soon), "{soon}");
     assert!((10_000..10_020).contains(&late), "{late}");
 }
@@ -209,7 +210,8 @@ fn remembered() -> Config {
 
 #[test]
 fn remembering_records_changes_nothing() {
-    let (mut plain, mut close) = (Run::new(growing()), Run::new(remembered()));
+    let mut plain = Run::new(growing());
+    let mut close = Run::new(remembered());
     plain.to(15_000);
     close.to(15_000);
     assert_eq!(plain.simulation.digest(), close.simulation.digest());

@@ -111,7 +111,8 @@ fn a_follower_cuts_back_to_where_an_unclean_leader_begins() {
     run.to(55_000);
     assert_eq!(view(&run).leader, Some(THIRD));
     run.to(100_000);
-    let (first, second) = (cut_by(&run, FIRST), cut_by(&run, SECOND));
+    let first = cut_by(&run, FIRST);
+    let second = cut_by(&run, SECOND);
     assert!((2_900..3_100).contains(&first), "{first}");
     assert!((450..550).contains(&second), "{second}");
     assert_eq!(view(&run).isr.len(), 3);

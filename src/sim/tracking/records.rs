@@ -181,7 +181,8 @@ impl RecordBook {
             return id;
         }
         let keys = Arc::make_mut(&mut self.keys);
-        let (id, bytes) = (KeyId(keys.bytes.len() as u32), Arc::<[u8]>::from(key));
+        let id = KeyId(keys.bytes.len() as u32);
+        let bytes = Arc::<[u8]>::from(key);
         keys.bytes.push(Arc::clone(&bytes));
         keys.ids.insert(bytes, id);
         id

@@ -142,10 +142,8 @@ fn rate_of(steps: &[RateStep], now: SimTime) -> (u64, SimTime) {
         .map_or(0, |at| steps[at].micro_records_per_second);
     let grid = RAMP_STEP.as_nanos();
     let into = now.since(step.from).as_nanos() / grid * grid;
-    let (from, to) = (
-        i128::from(before),
-        i128::from(step.micro_records_per_second),
-    );
+    let from = i128::from(before);
+    let to = i128::from(step.micro_records_per_second);
     let rate = from + (to - from) * i128::from(into) / i128::from(step.ramp.as_nanos().max(1));
     let until = step.from + SimSpan::from_nanos(into + grid);
     (rate.max(0) as u64, until.min(ends))
@@ -153,14 +151,17 @@ fn rate_of(steps: &[RateStep], now: SimTime) -> (u64, SimTime) {
 
 /// The integral of [`rate_of`] from time zero, in records.
 fn records_until(steps: &[RateStep], now: SimTime) -> f64 {
-    let (mut records, mut before) = (0.0, 0.0);
+    let mut records = 0.0;
+    let mut before = 0.0;
     for (index, step) in steps.iter().enumerate() {
         let end = steps.get(index + 1).map_or(now, |next| next.from.min(now));
-        let (span, rate) = (end.since(step.from), step.micro_records_per_second as f64);
+        let span = end.since(step.from);
+        let rate = step.micro_records_per_second as f64;
         let ramp = span.min(step.ramp);
         if ramp > SimSpan::ZERO {
             let stairs = (ramp.as_nanos() / RAMP_STEP.as_nanos()) as f64;
-            let (width, seconds) = (RAMP_STEP.as_seconds(), ramp.as_seconds());
+            let width = RAMP_STEP.as_seconds();
+            let seconds = ramp.as_seconds();
             let rise = (rate - before) * width / step.ramp.as_seconds();
             // The complete stairs have the heights 0 to `stairs - 1`, and the last has `stairs`.
             let area = width * stairs * (stairs - 1.0) / 2.0 + (seconds - width * stairs) * stairs;

@@ -88,7 +88,8 @@ impl KeyTally {
     pub fn hottest(&self, most: usize) -> Vec<usize> {
         let hottest_first = |&key: &usize| (std::cmp::Reverse(self.records[key]), key);
         // Once `most` keys have `floor` records or more, a later key must have more than that.
-        let (mut order, mut floor) = (Vec::new(), 0);
+        let mut order = Vec::new();
+        let mut floor = 0;
         for (key, &records) in self.records.iter().enumerate() {
             if records > floor {
                 order.push(key);

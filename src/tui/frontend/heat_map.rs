@@ -116,8 +116,10 @@ pub(crate) struct Cursor {
 
 impl Cursor {
     fn press(&mut self, key: KeyCode, layout: &Layout) {
-        let (rows, columns) = (layout.rows(), layout.columns());
-        let (mut row, mut column) = (self.cell / columns, self.cell % columns);
+        let rows = layout.rows();
+        let columns = layout.columns();
+        let mut row = self.cell / columns;
+        let mut column = self.cell % columns;
         match key {
             KeyCode::Up | KeyCode::Char('k') => row = row.saturating_sub(1),
             KeyCode::Down | KeyCode::Char('j') => row += 1,

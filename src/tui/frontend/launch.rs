@@ -173,7 +173,8 @@ impl Launch<'_> {
 
     /// Logs the time and digest at which the user left a run.
     pub(crate) fn close(&self, run: &Run) {
-        let (now, digest) = (run.session.now(), run.session.digest());
+        let now = run.session.now();
+        let digest = run.session.digest();
         self.state.log(&format!("{now} quit, digest {digest:016x}"));
     }
 }

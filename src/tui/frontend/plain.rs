@@ -123,11 +123,9 @@ impl PlainFrontEnd<'_> {
             return self.print_response();
         }
         let session = &self.run.session;
-        let (name, origin, end) = (
-            text::visible(session.shown_name()),
-            panel::header::origin(session),
-            session.clock().time(session.end()),
-        );
+        let name = text::visible(session.shown_name());
+        let origin = panel::header::origin(session);
+        let end = session.clock().time(session.end());
         writeln!(self.out, "{name}, {origin}, runs until {end}")?;
         // The dashboard's briefing sheet is not used, because it names keys.
         if let Some(rehearsal) = self
@@ -507,7 +505,8 @@ impl PlainFrontEnd<'_> {
             },
             _ => PAGE,
         };
-        let (scene, mut buffer) = (self.run.scene(), Buffer::empty(area));
+        let scene = self.run.scene();
+        let mut buffer = Buffer::empty(area);
         panel::read(&scene, pane, area).draw(area, &mut buffer);
         for line in text::of_buffer(&buffer).lines() {
             let is_bar = |word: &&str| 1 < word.len() && !word.contains(char::is_alphanumeric);

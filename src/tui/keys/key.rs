@@ -70,7 +70,8 @@ impl FromStr for Key {
 
     /// Parses a character or a name such as `Space`, `Enter`, `F5`, `Ctrl+R` or `Alt+x`.
     fn from_str(name: &str) -> Result<Self, String> {
-        let (mut modifiers, mut rest) = (KeyModifiers::NONE, name);
+        let mut modifiers = KeyModifiers::NONE;
+        let mut rest = name;
         for (prefix, modifier) in MODIFIERS {
             if let Some((head, tail)) = rest.split_at_checked(prefix.len())
                 && head.eq_ignore_ascii_case(prefix)

@@ -56,7 +56,8 @@ impl LineEdit {
 
     /// Whether `text` contains every word of this line, ignoring case.
     pub fn is_found_in(&self, text: &str) -> bool {
-        let (words, text) = (self.text().to_lowercase(), text.to_lowercase());
+        let words = self.text().to_lowercase();
+        let text = text.to_lowercase();
         words.split_whitespace().all(|word| text.contains(word))
     }
 

@@ -35,7 +35,8 @@ impl Grip {
             return Vec::from_iter(wheel(event));
         }
         let plan = Plan::of(scene.model.area, scene);
-        let (at, end) = (Position::new(event.column, event.row), scene.session.end());
+        let at = Position::new(event.column, event.row);
+        let end = scene.session.end();
         let timeline = Labels::read(scene).timeline_area(plan.dashboard.header);
         match event.kind {
             MouseEventKind::Down(MouseButton::Left) if timeline.contains(at) => {

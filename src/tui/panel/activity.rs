@@ -51,7 +51,8 @@ impl Arranged {
         needed: usize,
     ) -> Self {
         let latest_key = latest.as_ref().map(|block| block.key);
-        let (mut lines, mut keys) = (Vec::new(), Vec::new());
+        let mut lines = Vec::new();
+        let mut keys = Vec::new();
         let mut cut_error = None;
         for block in blocks {
             let is_latest = Some(block.key) == latest_key;
@@ -84,7 +85,8 @@ impl Arranged {
 
 impl<'a> Activity<'a> {
     pub(super) fn read(scene: &'a Scene<'a>, area: Rect) -> (Self, Vec<RowKey>) {
-        let (theme, config) = (scene.theme(), scene.config());
+        let theme = scene.theme();
+        let config = scene.config();
         let all = scene
             .session
             .insight()
@@ -159,7 +161,8 @@ impl<'a> Activity<'a> {
 
 impl Panel for Activity<'_> {
     fn value(&self, _width: u16) -> Line<'static> {
-        let (theme, warnings) = (self.scene.theme(), self.scene.session.insight().warnings());
+        let theme = self.scene.theme();
+        let warnings = self.scene.session.insight().warnings();
         let active = warnings.active().count();
         match (active, warnings.all().len() - active) {
             _ if self.scene.is_secret() => theme.dim("warnings hidden").into(),

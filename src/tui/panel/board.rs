@@ -66,11 +66,9 @@ pub(in crate::tui) fn read<'a>(
     area: Rect,
 ) -> Option<BoardPane<'a>> {
     let (board, table) = scene.table(pane)?;
-    let (spec, order, count) = (
-        Spec::of(table),
-        scene.model.orders[pane.index()],
-        board.len(table),
-    );
+    let spec = Spec::of(table);
+    let order = scene.model.orders[pane.index()];
+    let count = board.len(table);
     let sorted_by = order.column.and_then(|it| Some(spec.metrics().nth(it)?.1));
     let mut rows: Cow<'_, [usize]> =
         if order == Order::default() && count > rows_fitting(area).into() {
@@ -152,7 +150,8 @@ impl BoardPane<'_> {
     }
 
     fn span(&self, cell: Cell, row: usize) -> Span<'static> {
-        let (styles, glyphs) = (self.theme.styles, self.theme.glyphs);
+        let styles = self.theme.styles;
+        let glyphs = self.theme.glyphs;
         match self.cell(cell, row) {
             None => Span::styled(glyphs.none, styles.text.dim),
             Some((text, true)) => Span::styled(format!("{}{text}", glyphs.alert), styles.tone.warn),
@@ -211,7 +210,8 @@ impl BoardPane<'_> {
 
     /// The title's parts: the selected producer, or totals over all rows.
     fn summary(&self) -> Vec<String> {
-        let (board, transactions) = (self.board, self.board.transactions());
+        let board = self.board;
+        let transactions = self.board.transactions();
         let count = |count: usize, what| format!("{} {what}", number::count(count as u64));
         let mut parts = match (self.table, self.selected) {
             (_, Some((row, is_pinned))) => {
@@ -265,7 +265,8 @@ impl Panel for BoardPane<'_> {
     }
 
     fn draw(&self, area: Rect, buffer: &mut Buffer) {
-        let (area, extent) = (area.intersection(buffer.area), self.extent(area));
+        let extent = self.extent(area);
+        let area = area.intersection(buffer.area);
         let first = usize::from(self.scroll.min(extent.scroll_max()));
         let rows = &self.rows[first..self.rows.len().min(first + usize::from(extent.visible))];
         if rows.is_empty() {

@@ -200,7 +200,8 @@ fn question(scene: &Scene<'_>) -> String {
 
 /// A caption holds until the scenario's next fault, and for a limited time.
 fn is_current(scene: &Scene<'_>, fired: SimTime) -> bool {
-    let (now, end) = (scene.now(), scene.session.end());
+    let now = scene.now();
+    let end = scene.session.end();
     let lifetime = LIFETIME.max(SimSpan::from_nanos(end.as_nanos() / 4));
     let mut markers = scene.session.insight().log().markers().iter().rev();
     let is_fault = |it: &Marker| {

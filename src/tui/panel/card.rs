@@ -39,7 +39,8 @@ const fn pane_name(content: &Content) -> PaneName {
 
 /// The card for a pane's content, wrapped to `width` cells.
 pub fn lines(theme: &Theme, content: &Content, width: u16) -> Vec<Line<'static>> {
-    let (pane, styles) = (pane_name(content), theme.styles);
+    let pane = pane_name(content);
+    let styles = theme.styles;
     let paragraph = |text: &str| text::styled(text::wrap(text, width), styles.text.plain);
     let card = FIDELITY.cards.iter().find(|it| it.pane == pane);
     let mut lines = paragraph(card.map_or("", |it| &it.figures));

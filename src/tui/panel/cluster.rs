@@ -78,7 +78,8 @@ pub struct Cluster<'a> {
 impl<'a> Cluster<'a> {
     /// The pane for `height` lines. In a fleet, producers that are out of view are left blank.
     pub(crate) fn read_rows(scene: &'a Scene<'a>, height: u16) -> (Self, Vec<RowKey>) {
-        let (config, height) = (scene.config(), height.saturating_sub(1));
+        let config = scene.config();
+        let height = height.saturating_sub(1);
         let indices = config.broker_indices();
         let replicas = Replicas::count(config.brokers.len(), &scene.partitions());
         let notes = read_notes(scene, &replicas, height);
@@ -186,7 +187,8 @@ fn read_notes(scene: &Scene<'_>, replicas: &[Replicas], height: u16) -> Vec<Note
     if scene.is_secret() {
         return Vec::new();
     }
-    let (config, session) = (scene.config(), scene.session);
+    let config = scene.config();
+    let session = scene.session;
     let mut notes = notes::of_cluster(replicas, session.simulation(), session.insight());
     let height = usize::from(height);
     let spare = height.saturating_sub(config.brokers.len() + config.producers.len());

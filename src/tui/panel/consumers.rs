@@ -140,7 +140,8 @@ fn lagging_first(group: &GroupView, members: &mut [RowKey]) {
 
 /// The lines of a group's notes, which a blind rehearsal hides.
 fn notes_of(scene: &Scene<'_>, key: RowKey, width: u16) -> Vec<Line<'static>> {
-    let (simulation, insight) = (scene.session.simulation(), scene.session.insight());
+    let simulation = scene.session.simulation();
+    let insight = scene.session.insight();
     match key {
         RowKey::Group(group) if !scene.is_secret() => {
             let notes = notes::of_group(&insight.groups()[group.index()], simulation, insight);
@@ -205,7 +206,8 @@ fn group_line(scene: &Scene<'_>, group: &GroupView, width: u16) -> Line<'static>
 
 /// What follows a group's lag, the most important first.
 fn details(scene: &Scene<'_>, group: &GroupView) -> Vec<String> {
-    let (simulation, insight) = (scene.session.simulation(), scene.session.insight());
+    let simulation = scene.session.simulation();
+    let insight = scene.session.insight();
     let mut details = Vec::new();
     if group.lag().is_some() && group.partitions.iter().all(|it| it.committed.is_none()) {
         details.push("nothing committed".to_owned());
@@ -222,7 +224,8 @@ fn details(scene: &Scene<'_>, group: &GroupView) -> Vec<String> {
         && let Some(reads) =
             scene.recent(Metric::Group(group.index, GroupFigure::ConsumeRate), window)
     {
-        let (reads, arrivals) = (number::rate(reads), number::rate(arrivals));
+        let reads = number::rate(reads);
+        let arrivals = number::rate(arrivals);
         details.push(format!("{} s mean: {reads} read", window.as_seconds()));
         details.push(format!("{arrivals} written"));
     }
@@ -295,7 +298,8 @@ fn assignment_text(scene: &Scene<'_>, view: &ConsumerView) -> String {
     let mut runs: Vec<(&str, u32, u32)> = Vec::new();
     for assigned in &view.assigned {
         let name = assigned.partition.name();
-        let (topic, number) = (names::topic(scene.config(), name.topic), name.number);
+        let topic = names::topic(scene.config(), name.topic);
+        let number = name.number;
         match runs.last_mut() {
             Some((last, _, to)) if *last == topic && *to + 1 == number => *to = number,
             _ => runs.push((topic, number, number)),

@@ -131,7 +131,8 @@ impl Widget for &Difference<'_> {
 
 /// A value of branch A and of branch B; `None` without a fork.
 fn of_both<T>(scene: &Scene<'_>, read: impl Fn(&Scene<'_>) -> T) -> Option<[T; 2]> {
-    let (focus, other) = (scene.branch?, scene.other()?);
+    let focus = scene.branch?;
+    let other = scene.other()?;
     Some(match focus {
         Branch::A => [read(scene), read(&other)],
         Branch::B => [read(&other), read(scene)],
@@ -227,7 +228,8 @@ impl ComparedValue {
 
 /// The main value of a pane.
 fn of_pane(scene: &Scene<'_>, pane: Pane) -> ComparedValue {
-    let (simulation, insight) = (scene.session.simulation(), scene.session.insight());
+    let simulation = scene.session.simulation();
+    let insight = scene.session.insight();
     match pane {
         Pane::Fill => ComparedValue {
             name: "buffered",

@@ -29,7 +29,8 @@ pub(crate) fn height(scene: &Scene<'_>, screen: Rect) -> u16 {
     let Some(card) = scene.model.end_card() else {
         return 0;
     };
-    let (theme, width) = (scene.theme(), screen.width.saturating_sub(AROUND_CELLS));
+    let theme = scene.theme();
+    let width = screen.width.saturating_sub(AROUND_CELLS);
     // The tallest evidence counts, so that the panes stay still while the selection moves.
     let evidence = (0..card.choices.len()).map(|index| evidence(theme, card, index, width).len());
     let lines =
@@ -43,7 +44,8 @@ pub(crate) fn draw(scene: &Scene<'_>, outline: Rect, buffer: &mut Buffer) {
     let Some(card) = scene.model.end_card().filter(|_| !outline.is_empty()) else {
         return;
     };
-    let (theme, area) = (scene.theme(), inside(outline));
+    let theme = scene.theme();
+    let area = inside(outline);
     Grid::new(theme, &[outline], Some(outline)).render(outline, buffer);
     (&title(scene, card, area.width)).render(outline, buffer);
     let mut lines = summary(theme, card, area.width);
@@ -113,7 +115,8 @@ fn summary(theme: &Theme, card: &EndCard, width: u16) -> Vec<Line<'static>> {
 fn effects(theme: &Theme, comparison: &Comparison, width: u16) -> Vec<Line<'static>> {
     let mut lines: Vec<Line<'static>> = Vec::new();
     for effect in &comparison.effects {
-        let (spans, count) = (what_if::spans(theme, effect), lines.len());
+        let spans = what_if::spans(theme, effect);
+        let count = lines.len();
         match lines.last_mut() {
             Some(line) if line.width() + difference::cells(&spans) <= width.into() => {
                 line.push_span(" ".repeat(difference::GAP.into()));

@@ -56,7 +56,8 @@ pub struct Events<'a> {
 impl<'a> Events<'a> {
     /// The pane, and the row of each line from the newest.
     pub(crate) fn read_rows(scene: &'a Scene<'a>, area: Rect) -> (Self, Vec<RowKey>) {
-        let (items, height) = (items(scene), usize::from(area.height));
+        let items = items(scene);
+        let height = usize::from(area.height);
         let scroll = usize::from(scene.model.scroll[Pane::Events.index()]);
         // Formatting is costly, so it ends one page above the visible one.
         let pages = if scene.model.is_focused(Pane::Events) {
@@ -64,7 +65,8 @@ impl<'a> Events<'a> {
         } else {
             1
         };
-        let (mut blocks, mut rows) = (Vec::new(), Vec::new());
+        let mut blocks = Vec::new();
+        let mut rows = Vec::new();
         for (key, item) in keys(&items).zip(&items) {
             let mut count = 1;
             if rows.len() < scroll + pages * height {
@@ -114,7 +116,8 @@ fn latest_page(
     blocks: Vec<Vec<Line<'static>>>,
     area: Rect,
 ) -> Vec<Line<'static>> {
-    let (mut page, mut spare) = (Vec::new(), usize::from(area.height));
+    let mut page = Vec::new();
+    let mut spare = usize::from(area.height);
     for index in latest_errors(items) {
         let mut block = lines(scene, &items[index], area.width);
         if page.is_empty() {
@@ -211,7 +214,8 @@ impl<'a> Item<'a> {
                 format!(" {times}{count} since {:.1}s", first.as_seconds())
             }
             _ if self.exception().is_some() && self.last_at().since(self.row.at) >= LASTING => {
-                let (count, last) = (number::count(self.row.count), self.last_at().as_seconds());
+                let count = number::count(self.row.count);
+                let last = self.last_at().as_seconds();
                 format!(" {times}{count} until {last:.1}s")
             }
             _ if self.row.count > 1 => format!(" {times}{}", number::count(self.row.count)),
@@ -261,7 +265,8 @@ pub(super) fn items<'a>(scene: &Scene<'a>) -> Vec<Item<'a>> {
 /// state, the fencing that ends a controlled shutdown, and the exit of a restarted process that
 /// could not create its client.
 fn without_sequels<'a>(bursts: impl Iterator<Item = &'a Burst>) -> impl Iterator<Item = &'a Burst> {
-    let (mut states, mut last_exit) = (SortedMap::new(), None);
+    let mut states = SortedMap::new();
+    let mut last_exit = None;
     bursts.filter(move |burst| match burst.entry.first.fact {
         Fact::BrokerChanged { broker, state } => {
             let previous = states.insert(broker, state);
@@ -308,9 +313,11 @@ fn style_of(theme: &Theme, severity: Severity) -> (&'static str, Style) {
 
 /// The whole message after its time, in as many lines as it takes.
 pub(super) fn wrapped(scene: &Scene<'_>, item: &Item<'_>, width: u16) -> Vec<Line<'static>> {
-    let (theme, Row { at, event, .. }) = (scene.theme(), item.row);
+    let theme = scene.theme();
+    let Row { at, event, .. } = item.row;
     let repeats = item.repeats(theme);
-    let (time, message) = (at.as_seconds(), event.text(scene.config()));
+    let time = at.as_seconds();
+    let message = event.text(scene.config());
     let text = format!("{time:.1}s {message}{repeats}");
     let style = match event.severity() {
         Severity::Info => theme.styles.text.dim,
@@ -321,7 +328,8 @@ pub(super) fn wrapped(scene: &Scene<'_>, item: &Item<'_>, width: u16) -> Vec<Lin
 
 /// An entry of the events pane. Only a routine one is limited to one line.
 fn lines(scene: &Scene<'_>, item: &Item<'_>, width: u16) -> Vec<Line<'static>> {
-    let (theme, entry) = (scene.theme(), item.row);
+    let theme = scene.theme();
+    let entry = item.row;
     let styles = theme.styles;
     let severity = entry.event.severity();
     let (mark, tone) = style_of(theme, severity);

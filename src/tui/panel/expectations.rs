@@ -73,7 +73,8 @@ impl<'a> Expectations<'a> {
     }
 
     fn appearance(&self, outcome: Outcome) -> (&'static str, Style) {
-        let (glyphs, styles) = (self.theme.glyphs, self.theme.styles);
+        let glyphs = self.theme.glyphs;
+        let styles = self.theme.styles;
         let (mark, tone) = match outcome {
             Outcome::Pending => (glyphs.pending, styles.text.dim),
             Outcome::Held => (glyphs.held, styles.tone.good),
@@ -92,7 +93,8 @@ impl<'a> Expectations<'a> {
 
     /// One line for each expectation. A reason that does not fit beside the name goes below it.
     fn lines(&self, width: u16) -> Vec<Line<'static>> {
-        let (styles, mut lines) = (self.theme.styles, Vec::new());
+        let styles = self.theme.styles;
+        let mut lines = Vec::new();
         for &judgement in &self.judgements {
             let (mark, tone) = self.appearance(judgement.outcome);
             let lead = match width {
@@ -104,10 +106,8 @@ impl<'a> Expectations<'a> {
                 _ => styles.text.plain,
             };
             let available = width.saturating_sub(text::width(&lead));
-            let (name, observed) = (
-                text::visible(&judgement.name),
-                text::visible(&judgement.observed),
-            );
+            let name = text::visible(&judgement.name);
+            let observed = text::visible(&judgement.observed);
             let gap =
                 available.checked_sub(text::width(&name).saturating_add(text::width(&observed)));
             let ellipsis = self.theme.glyphs.ellipsis;

@@ -107,7 +107,8 @@ mod tests {
         let cell =
             |text: &Option<String>| text.as_ref().map_or(String::new(), |it| format!(" {it}"));
         let rows = table.rows.iter().map(|row| {
-            let (notes, difference) = (cell(&row.notes), cell(&row.difference));
+            let notes = cell(&row.notes);
+            let difference = cell(&row.difference);
             format!(
                 "| {} | {} |{notes} |{difference} |\n",
                 row.mechanism,
@@ -122,8 +123,10 @@ mod tests {
         let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/fidelity.md");
         let stored = fs::read_to_string(&path).unwrap();
         let fidelity: Fidelity = toml::from_str(TEXT).unwrap();
-        let (mut tables, mut heading) = (fidelity.tables.iter(), "");
-        let (mut lines, mut generated) = (stored.lines().peekable(), String::new());
+        let mut tables = fidelity.tables.iter();
+        let mut heading = "";
+        let mut lines = stored.lines().peekable();
+        let mut generated = String::new();
         while let Some(line) = lines.next() {
             if line.starts_with('#') {
                 heading = line.trim_start_matches(['#', ' ']);

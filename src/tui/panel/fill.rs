@@ -131,7 +131,8 @@ impl Fill<'_> {
             _ if share > 0.8 => self.theme.styles.tone.warn,
             _ => self.theme.styles.frame.value,
         };
-        let (used, total) = (number::bytes(used), number::bytes(self.buffer.total_bytes));
+        let used = number::bytes(used);
+        let total = number::bytes(self.buffer.total_bytes);
         let share = number::percent(share);
         let long = format!("{used} of {total}  {share}");
         let text = if text::width(&long) <= width {
@@ -143,7 +144,8 @@ impl Fill<'_> {
     }
 
     fn parts(&self) -> [(&'static str, Part); 4] {
-        let (glyphs, styles) = (self.theme.glyphs, &self.theme.styles.buffer);
+        let glyphs = self.theme.glyphs;
+        let styles = &self.theme.styles.buffer;
         let part = |value, glyph, style| Part {
             value,
             glyph,

@@ -86,7 +86,9 @@ impl<'a> FlowPane<'a> {
         let pipeline = pipeline(scene);
         let metrics = scene.is_expanded().then(|| Metrics::read(scene));
         let area = metrics::above(metrics.as_ref(), area);
-        let (mut areas, mut rows, mut status) = ([Rect::ZERO, area], Vec::new(), Vec::new());
+        let mut areas = [Rect::ZERO, area];
+        let mut rows = Vec::new();
+        let mut status = Vec::new();
         if let Some(pipeline) = &pipeline {
             let queues = pipeline.routes.iter().map(|it| it.queues.len()).sum();
             let wanted = list(queues, 0).lines.saturating_add(2);
@@ -201,10 +203,8 @@ impl<'a> Picture<'a> {
     fn new(pane: &'a FlowPane<'a>, pipeline: &'a Pipeline, area: Rect) -> Self {
         let from = |width: u16, cells: u16| if area.width >= width { cells } else { 0 };
         let application = from(WIDTH_FULL, APPLICATION_CELLS + 2);
-        let (share, rate) = (
-            from(WIDTH_RATES, SHARE_CELLS),
-            from(WIDTH_RATES, RATE_CELLS),
-        );
+        let share = from(WIDTH_RATES, SHARE_CELLS);
+        let rate = from(WIDTH_RATES, RATE_CELLS);
         let slots = from(WIDTH_SLOTS, SLOTS);
         let fixed = application + share + 3 + slots + rate + 3 + LEADER_CELLS + 1;
         let left = area.width.saturating_sub(fixed);
@@ -356,7 +356,8 @@ impl<'a> Picture<'a> {
                 (false, false) => JOINT_RIGHT,
                 (false, true) => JOINT_RIGHT_END,
             };
-            let (at, style) = ((APPLICATION_CELLS, y as u16), theme.styles.text.dim);
+            let at = (APPLICATION_CELLS, y as u16);
+            let style = theme.styles.text.dim;
             text::put(buffer, body, at, theme.glyphs.joints[joint], style);
         }
     }
@@ -411,8 +412,10 @@ impl<'a> Picture<'a> {
 
     /// The first row of a route has the connection and the leader; the others join it.
     fn draw_route(&self, index: usize, line: Rect, buffer: &mut Buffer) {
-        let (theme, config) = (self.scene.theme(), self.scene.config());
-        let (glyphs, styles) = (theme.glyphs, theme.styles);
+        let theme = self.scene.theme();
+        let config = self.scene.config();
+        let glyphs = theme.glyphs;
+        let styles = theme.styles;
         let Some(number) = self.rows[index].route else {
             let leaders = if index == 0 {
                 "all leaders"
@@ -433,7 +436,8 @@ impl<'a> Picture<'a> {
         };
         let mut spans = vec![theme.dim(format!("{} ", glyphs.joints[joint]))];
         if is_first {
-            let (route, view) = (&self.pipeline.routes[number], &self.pipeline.view);
+            let route = &self.pipeline.routes[number];
+            let view = &self.pipeline.view;
             if self.slots > 0 {
                 let connection = route.leader.and_then(|it| connection(view, it));
                 spans.extend(self.slots(connection.map_or(0, |it| it.in_flight)));
@@ -465,8 +469,10 @@ impl<'a> Picture<'a> {
 
     /// `●●●··`, or a count where the limit is high.
     fn slots(&self, used: u32) -> Vec<Span<'static>> {
-        let (theme, limit) = (self.scene.theme(), self.pipeline.in_flight_max);
-        let (styles, cells) = (theme.styles.buffer, usize::from(SLOTS));
+        let theme = self.scene.theme();
+        let limit = self.pipeline.in_flight_max;
+        let styles = theme.styles.buffer;
+        let cells = usize::from(SLOTS);
         if limit > SLOTS.into() {
             let count = match limit {
                 ..100 => format!("{used}/{limit}"),
@@ -474,7 +480,8 @@ impl<'a> Picture<'a> {
             };
             return vec![Span::styled(format!("{count:>cells$}"), styles.in_flight)];
         }
-        let (used, limit) = (used.min(limit) as usize, limit as usize);
+        let used = used.min(limit) as usize;
+        let limit = limit as usize;
         vec![
             Span::styled(theme.glyphs.now.repeat(used), styles.in_flight),
             Span::styled(theme.glyphs.free.repeat(limit - used), styles.free),
@@ -484,7 +491,8 @@ impl<'a> Picture<'a> {
 
     /// The glyph, name and style of each state, in the order of [`Row::counts`].
     fn states(&self) -> [(&'static str, &'static str, Style); 4] {
-        let (glyphs, styles) = (self.scene.theme().glyphs, self.scene.theme().styles.buffer);
+        let glyphs = self.scene.theme().glyphs;
+        let styles = self.scene.theme().styles.buffer;
         let is_java = self.pipeline.view.queue.is_none();
         [
             (glyphs.open, "open", styles.open),

@@ -39,7 +39,8 @@ impl Footer<'_> {
     }
 
     fn typed(&self) -> Option<(String, &LineEdit)> {
-        let (prompt, slash) = (&self.model.prompt, || " /".to_owned());
+        let prompt = &self.model.prompt;
+        let slash = || " /".to_owned();
         match self.model.layer {
             Layer::Prompt => Some((self.sign(prompt.earlier().len()), &prompt.line)),
             Layer::Filter => Some((slash(), &self.model.filter)),
@@ -112,7 +113,8 @@ impl Footer<'_> {
 
     /// The last finished lines of an input that has several.
     fn earlier_lines(&self) -> Vec<Line<'static>> {
-        let (mut earlier, styles) = (self.model.prompt.starred_lines(), self.model.theme.styles);
+        let mut earlier = self.model.prompt.starred_lines();
+        let styles = self.model.theme.styles;
         earlier.pop();
         let hidden = match earlier.len().saturating_sub(ABOVE_MAX.into()) {
             0 => 0,
@@ -266,7 +268,8 @@ impl Widget for &Footer<'_> {
         if area.is_empty() {
             return;
         }
-        let (theme, styles) = (&self.model.theme, self.model.theme.styles);
+        let theme = &self.model.theme;
+        let styles = self.model.theme.styles;
         if let Some((sign, line)) = self.typed() {
             self.draw_typed(area, &sign, line, buffer);
             self.draw_above(area, buffer);

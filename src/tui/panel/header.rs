@@ -110,7 +110,8 @@ pub(crate) fn origin(session: &Session) -> String {
 
 /// The focus and what the what-ifs have changed, or else that a focus would help.
 fn alterations(scene: &Scene<'_>) -> Option<Line<'static>> {
-    let (session, styles) = (scene.session, scene.theme().styles);
+    let session = scene.session;
+    let styles = scene.theme().styles;
     let focus = session.focus_names().filter(|_| !scene.is_secret());
     let focus = focus.map(|it| format!("focus {}", it.join(", ")));
     let serving = session
@@ -200,7 +201,8 @@ fn seeking(scene: &Scene<'_>, to: SimTime) -> Line<'static> {
 
 /// The requested and the achieved speed; empty once the run is over.
 fn speed(scene: &Scene<'_>) -> Line<'static> {
-    let (model, styles) = (scene.model, scene.theme().styles);
+    let model = scene.model;
+    let styles = scene.theme().styles;
     if scene.session.is_live() {
         return scene.theme().dim("real time").into();
     }

@@ -261,7 +261,8 @@ impl<'a> Ledger<'a> {
 
     /// [`Self::compact_lines`], and whether each begins with a further term of the sum.
     fn compact_rows(&self, width: u16) -> (Vec<Line<'static>>, Vec<bool>) {
-        let (mut lines, mut is_continued) = (Vec::<Line<'static>>::new(), Vec::new());
+        let mut lines = Vec::<Line<'static>>::new();
+        let mut is_continued = Vec::new();
         for group in self.groups() {
             for (index, item) in group.iter().filter(|item| item.is_shown_flat()).enumerate() {
                 let (gap, sign) = match (index, item.sign) {
@@ -312,7 +313,8 @@ impl<'a> Ledger<'a> {
             harm.len()
         };
         for (index, item) in harm.iter().chain(&sum).chain(&zeros).enumerate() {
-            let (row, value) = (index as u16 + u16::from(index >= gap), self.value_of(item));
+            let row = index as u16 + u16::from(index >= gap);
+            let value = self.value_of(item);
             text::put(
                 buffer,
                 inner,

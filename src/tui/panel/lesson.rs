@@ -28,7 +28,8 @@ struct Writer<'a> {
 
 /// The title and lines of the open page; `None` outside a lesson.
 pub(crate) fn page(scene: &Scene<'_>, width: u16) -> Option<(String, Vec<Line<'static>>)> {
-    let (lesson, challenge) = (scene.model.lesson()?, scene.session.challenge()?);
+    let lesson = scene.model.lesson()?;
+    let challenge = scene.session.challenge()?;
     let mut page = Writer {
         theme: scene.theme(),
         width,
@@ -40,7 +41,8 @@ pub(crate) fn page(scene: &Scene<'_>, width: u16) -> Option<(String, Vec<Line<'s
         Page::Assessment => page.assessment(lesson),
         Page::Explanation => page.explanation(challenge),
     }
-    let (number, count) = (lesson.current + 1, lesson.entries.len());
+    let number = lesson.current + 1;
+    let count = lesson.entries.len();
     let title = text::visible(&scene.session.scenario().title);
     Some((
         format!("Challenge {number} of {count}: {title}"),
@@ -68,7 +70,8 @@ impl Writer<'_> {
     }
 
     fn check(&mut self, check: &Check) {
-        let (glyphs, tone) = (self.theme.glyphs, self.theme.styles.tone);
+        let glyphs = self.theme.glyphs;
+        let tone = self.theme.styles.tone;
         let (mark, word) = match check.outcome {
             Outcome::Held => ((glyphs.held, tone.good), "met"),
             Outcome::Failed => ((glyphs.failed, tone.bad), "NOT MET"),
@@ -98,7 +101,8 @@ impl Writer<'_> {
     }
 
     fn goals(&mut self, scene: &Scene<'_>, lesson: &Lesson, challenge: &Challenge) {
-        let (styles, bullet) = (self.theme.styles, ("-", self.theme.styles.text.dim));
+        let styles = self.theme.styles;
+        let bullet = ("-", self.theme.styles.text.dim);
         let right = (lesson.choices.iter().zip(&challenge.choices)).filter(|it| it.0.holds());
         if (lesson.choices.get(lesson.prediction)).is_some_and(Check::holds) {
             self.heading("Your prediction was right.", styles.tone.good);
@@ -146,7 +150,8 @@ impl Writer<'_> {
     }
 
     fn assessment(&mut self, lesson: &Lesson) {
-        let (styles, assessment) = (self.theme.styles, &lesson.assessment);
+        let styles = self.theme.styles;
+        let assessment = &lesson.assessment;
         if assessment.is_solved() {
             self.heading("Solved.", styles.tone.good);
         } else {
@@ -204,7 +209,8 @@ pub(crate) fn hints(challenge: &Challenge, count: usize) -> String {
 
 /// The task and keys below the panes; empty while a page, which repeats them, is open.
 pub(crate) fn band(scene: &Scene<'_>, width: u16) -> Vec<Line<'static>> {
-    let (model, theme) = (scene.model, scene.theme());
+    let model = scene.model;
+    let theme = scene.theme();
     let lesson = model.lesson().filter(|_| model.page().is_none());
     let Some((lesson, challenge)) = lesson.zip(scene.session.challenge()) else {
         return Vec::new();
@@ -256,7 +262,8 @@ pub(crate) fn keys(model: &Model) -> Line<'static> {
         Some(_) if model.producers > 1 => (key(Action::Pin.msg()), "next producer"),
         _ => (key(Action::Controls.msg()), "controls"),
     };
-    let (hint, back) = ((key(Msg::Hint), "hint"), ("Esc".to_owned(), "back"));
+    let hint = (key(Msg::Hint), "hint");
+    let back = ("Esc".to_owned(), "back");
     let restart = (key(Msg::Restart), "start over");
     let mut keys = match (model.page(), lesson.phase) {
         (Some(_), Phase::Predicting) => vec![("Type a number".to_owned(), "to predict")],

@@ -34,7 +34,8 @@ pub(super) struct LogsPane<'a> {
 
 impl<'a> LogsPane<'a> {
     pub(super) fn read(scene: &'a Scene<'a>, area: Rect) -> Self {
-        let (view, session) = (&scene.model.view().logs, scene.session);
+        let view = &scene.model.view().logs;
+        let session = scene.session;
         let until = view.held_at.unwrap_or(SimTime::NEVER);
         let entries = session
             .logs()
@@ -101,7 +102,8 @@ fn rows(scene: &Scene<'_>, line: &logs::Line, width: u16) -> Vec<Line<'static>> 
 
 /// The time of day, the process, the level of a problem, and the message without its boilerplate.
 fn shortened(line: &logs::Line) -> String {
-    let (label, body) = (line.label.replace(" | ", " "), &line.text[line.body..]);
+    let label = line.label.replace(" | ", " ");
+    let body = &line.text[line.body..];
     if line.logger.is_empty() {
         // An exception follows its message; the class says enough without its package.
         let class = body.split([':', ' ']).next().unwrap_or_default();
@@ -138,7 +140,8 @@ fn shortened(line: &logs::Line) -> String {
 
 impl Panel for LogsPane<'_> {
     fn value(&self, width: u16) -> Line<'static> {
-        let (view, theme) = (&self.scene.model.view().logs, self.scene.theme());
+        let view = &self.scene.model.view().logs;
+        let theme = self.scene.theme();
         let name = logs::source_name(self.scene.config(), source(self.scene));
         let grep = if view.greps.is_empty() { "" } else { " | grep" };
         let state = view

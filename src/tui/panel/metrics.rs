@@ -92,7 +92,8 @@ impl<'a> Metrics<'a> {
         let lines = self.lines(area.width);
         let cells = area.width / Self::columns(area.width);
         for (index, (name, value, unit)) in self.rows.iter().enumerate() {
-            let (column, line) = (index / lines.max(1), index % lines.max(1));
+            let column = index / lines.max(1);
+            let line = index % lines.max(1);
             let Some(row) = line.checked_sub(usize::from(first)) else {
                 continue;
             };

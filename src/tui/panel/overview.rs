@@ -97,7 +97,8 @@ impl<'a> OverviewPane<'a> {
     }
 
     fn draw_chart(&self, signal: &Signal, area: Rect, buffer: &mut Buffer) {
-        let (theme, label) = (self.scene.theme(), unit::label(signal.unit));
+        let theme = self.scene.theme();
+        let label = unit::label(signal.unit);
         let end = text::put(
             buffer,
             area,
@@ -112,7 +113,8 @@ impl<'a> OverviewPane<'a> {
             &self.current(signal),
             theme.styles.text.strong,
         );
-        let (area, top) = (below(area, 1), self.history(signal, area.width.into()).1);
+        let top = self.history(signal, area.width.into()).1;
+        let area = below(area, 1);
         let cells = plot_columns(area, Chart::label_width(top, label));
         let (values, _) = self.history(signal, usize::from(cells) * DOTS_X);
         let layers = [Layer {

@@ -55,7 +55,9 @@ pub(crate) fn lines(scene: &Scene<'_>) -> u16 {
     let config = scene.config();
     let topics = config.topics.iter().take(NOTABLE_MAX + 1);
     let existing = topics.filter_map(|topic| topic.existing.as_ref());
-    let (mut replicas, mut topics, mut partitions) = (1, 0_usize, 0);
+    let mut replicas = 1;
+    let mut topics = 0_usize;
+    let mut partitions = 0;
     for topic in existing {
         replicas = topic.replicas.first().map_or(0, Vec::len).max(replicas);
         topics += 1;
@@ -292,7 +294,8 @@ fn join(blocks: Vec<Block<'_>>, area: Rect) -> Vec<Line<'static>> {
     };
     let blocks: Vec<Vec<_>> = blocks.into_iter().map(of_block).collect();
     let mut spare = usize::from(area.height).saturating_sub(blocks.iter().map(Vec::len).sum());
-    let (mut lines, mut previous) = (Vec::new(), 0);
+    let mut lines = Vec::new();
+    let mut previous = 0;
     for block in blocks {
         if spare > 0 && previous > 0 && previous + block.len() > 2 {
             lines.push(Line::default());
@@ -306,7 +309,8 @@ fn join(blocks: Vec<Block<'_>>, area: Rect) -> Vec<Line<'static>> {
 
 impl Panel for LogPane<'_> {
     fn value(&self, width: u16) -> Line<'static> {
-        let (model, simulation) = (self.scene.model, self.scene.session.simulation());
+        let model = self.scene.model;
+        let simulation = self.scene.session.simulation();
         let topics = self.scene.config().topic_indices();
         let all: u32 = topics.map(|topic| simulation.partitions_of(topic)).sum();
         let mut parts = Vec::new();
@@ -316,7 +320,8 @@ impl Panel for LogPane<'_> {
         if model.is_focused(Pane::Markers) && model.view().front_end != Some(Mode::Plain) {
             let key = |msg: Msg| model.settings.keymap.key_of(&msg);
             parts.push(format!("{} {} zoom", key(Msg::ZoomIn), key(Msg::ZoomOut)));
-            let (left, right) = (key(Msg::ProducerPrevious), key(Msg::ProducerNext));
+            let left = key(Msg::ProducerPrevious);
+            let right = key(Msg::ProducerNext);
             parts.push(format!("{left} {right} pan"));
         }
         while text::width(&parts.join("   ")) > width {

@@ -240,7 +240,8 @@ pub(super) fn topic_rate(scene: &Scene<'_>, topic: TopicIndex) -> f64 {
 /// The lines of a table of all partitions, with its heading and a legend. Partitions that the
 /// timeline will add count from the start.
 fn bar_lines(scene: &Scene<'_>) -> u16 {
-    let (config, simulation) = (scene.config(), scene.session.simulation());
+    let config = scene.config();
+    let simulation = scene.session.simulation();
     let of_topic = |topic| match simulation.partitions_of(topic) {
         now if scene.is_fleet() || scene.is_secret() => now,
         now => now.max(config.partitions_planned(topic)),

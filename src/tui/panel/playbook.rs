@@ -77,7 +77,8 @@ fn status_line(scene: &Scene<'_>, rehearsal: &Rehearsal) -> Line<'static> {
 
 /// Actions that are still in progress, and the replies of other teams.
 fn activity(scene: &Scene<'_>, width: u16, lines: &mut Vec<Line<'static>>) {
-    let (styles, glyphs) = (scene.theme().styles, scene.theme().glyphs);
+    let styles = scene.theme().styles;
+    let glyphs = scene.theme().glyphs;
     if scene.session.awaits_diagnosis() {
         let text = "Name the cause to see the debrief: diagnose CAUSE";
         let mark = (glyphs.alert, styles.tone.warn);
@@ -87,7 +88,8 @@ fn activity(scene: &Scene<'_>, width: u16, lines: &mut Vec<Line<'static>>) {
         let mark = (glyphs.pending, styles.tone.warn);
         lines.extend(text::marked(mark, &note, styles.text.plain, width));
     }
-    let (now, time) = (scene.now(), |at| scene.session.clock().short_time(at));
+    let now = scene.now();
+    let time = |at| scene.session.clock().short_time(at);
     for action in scene.session.command_log().until(now) {
         let (mark, text) = match &action.completion {
             Some((at, _)) if now < *at => (
@@ -106,7 +108,8 @@ fn activity(scene: &Scene<'_>, width: u16, lines: &mut Vec<Line<'static>>) {
 
 /// Adds the opened steps and their hints, newest first. Completed steps are dimmed.
 fn steps(scene: &Scene<'_>, rehearsal: &Rehearsal, width: u16, lines: &mut Vec<Line<'static>>) {
-    let (styles, glyphs) = (scene.theme().styles, scene.theme().glyphs);
+    let styles = scene.theme().styles;
+    let glyphs = scene.theme().glyphs;
     for (index, rule) in rehearsal.playbook().steps.iter().enumerate().rev() {
         let state = rehearsal.step(index);
         let hints = scene.session.command_log().entries().iter();
@@ -140,7 +143,8 @@ fn steps(scene: &Scene<'_>, rehearsal: &Rehearsal, width: u16, lines: &mut Vec<L
 }
 
 fn alerts(scene: &Scene<'_>, rehearsal: &Rehearsal, width: u16, lines: &mut Vec<Line<'static>>) {
-    let (styles, glyphs) = (scene.theme().styles, scene.theme().glyphs);
+    let styles = scene.theme().styles;
+    let glyphs = scene.theme().glyphs;
     let mut rules: Vec<_> = rehearsal.playbook().alerts.iter().enumerate().collect();
     let total = rules.len();
     let is_on_call = scene.model.is_on_call();
@@ -191,7 +195,8 @@ fn alerts(scene: &Scene<'_>, rehearsal: &Rehearsal, width: u16, lines: &mut Vec<
 }
 
 fn goals(scene: &Scene<'_>, rehearsal: &Rehearsal, width: u16, lines: &mut Vec<Line<'static>>) {
-    let (styles, glyphs) = (scene.theme().styles, scene.theme().glyphs);
+    let styles = scene.theme().styles;
+    let glyphs = scene.theme().glyphs;
     let heading = "victory conditions (all required):";
     lines.push(Line::from(Span::styled(heading, styles.text.dim)));
     for (index, goal) in rehearsal.playbook().victory.iter().enumerate() {

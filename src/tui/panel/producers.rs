@@ -158,7 +158,8 @@ impl Row<'_> {
                 .collect();
         }
         let up = self.loads.iter().filter(|it| it.score.is_some()).count();
-        let (fill, wait) = (self.max(|it| it.fill), self.max(|it| it.wait_ratio));
+        let fill = self.max(|it| it.fill);
+        let wait = self.max(|it| it.wait_ratio);
         let errors = self.sum(|it| it.error_rate);
         let first = self
             .scene

@@ -122,7 +122,8 @@ impl<'a> Queue<'a> {
     }
 
     fn parts(&self) -> [(&'static str, Part); 5] {
-        let (glyphs, styles) = (self.theme.glyphs, &self.theme.styles.buffer);
+        let glyphs = self.theme.glyphs;
+        let styles = &self.theme.styles.buffer;
         let part = |value, glyph, style| Part {
             value,
             glyph,

@@ -137,7 +137,8 @@ impl Panel for RealBuffer<'_> {
             return text::put_lines(buffer, area, &text::styled(lines, theme.styles.text.dim));
         };
         text::put_line_cut(buffer, area, 0, &self.heading(gauge), theme.glyphs.ellipsis);
-        let (series, area) = (self.real.series(gauge), below(area, 1));
+        let series = self.real.series(gauge);
+        let area = below(area, 1);
         let samples = |cells| self.scene.samples_of(series, cells);
         let top = match gauge {
             Gauge::BufferFill => 1.0,

@@ -18,8 +18,10 @@ const DEPTH_MAX: usize = 4;
 const GUTTER: usize = 4;
 
 pub(super) fn read(scene: &Scene<'_>, area: Rect) -> (Playbook, Vec<RowKey>) {
-    let (mut lines, mut rows) = (Vec::new(), Vec::new());
-    let (mut value, mut first) = (String::new(), 0);
+    let mut lines = Vec::new();
+    let mut rows = Vec::new();
+    let mut value = String::new();
+    let mut first = 0;
     if let Some(checklist) = scene.model.checklist() {
         let next = checklist.next();
         for index in 0..checklist.entries().len() {
@@ -58,7 +60,8 @@ fn entry(
     (index, next): (usize, Option<usize>),
     width: u16,
 ) -> Vec<Line<'static>> {
-    let (styles, glyphs) = (scene.theme().styles, scene.theme().glyphs);
+    let styles = scene.theme().styles;
+    let glyphs = scene.theme().glyphs;
     let entry = &checklist.entries()[index];
     let is_skipped = entry.command().is_some_and(|it| it.skip.is_some());
     let is_step = matches!(entry.kind, Kind::Item(_) | Kind::Command(_));

@@ -178,7 +178,8 @@ pub(super) fn chart_areas(area: Rect, wanted: u16) -> Vec<Rect> {
     if area.height < HEIGHT_MIN || 2 * rows * columns < wanted {
         return area.rows().take(wanted.into()).collect();
     }
-    let (width, height) = ((area.width + GAP) / columns, area.height / rows);
+    let width = (area.width + GAP) / columns;
+    let height = area.height / rows;
     let chart_area = |index| {
         Rect::new(
             area.x + index % columns * width,
@@ -287,7 +288,8 @@ impl Trend {
     }
 
     fn draw_chart(&self, scene: &Scene<'_>, top: f64, area: Rect, buffer: &mut Buffer) {
-        let (theme, label) = (scene.theme(), unit::label(self.metric.definition().unit));
+        let theme = scene.theme();
+        let label = unit::label(self.metric.definition().unit);
         let cells = plot_columns(area, Chart::label_width(top, label));
         let means = self.means(scene, usize::from(cells) * DOTS_X);
         let layers = [Layer {

@@ -305,7 +305,8 @@ impl Wait<'_> {
             ])
         };
         let [reported, actual] = self.curves();
-        let (mut reported, mut actual) = (key(reported, self.metric), key(actual, self.truth));
+        let mut reported = key(reported, self.metric);
+        let mut actual = key(actual, self.truth);
         if area.height < 12 || area.width < 50 {
             reported.extend(actual);
             // The flow view shows the blocked threads too, so a low pane gives this line to the

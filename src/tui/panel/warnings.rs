@@ -50,7 +50,8 @@ impl<'a> Warnings<'a> {
         } else {
             usize::from(first) + usize::from(area.height)
         };
-        let (mut lines, mut keys) = (Vec::new(), Vec::new());
+        let mut lines = Vec::new();
+        let mut keys = Vec::new();
         for &index in active.iter().chain(past.iter().rev()) {
             let wrap = if all[index].standing == Standing::Active {
                 active_lines
@@ -144,7 +145,8 @@ fn past_lines(
     width: u16,
 ) -> Vec<Line<'static>> {
     let styles = theme.styles;
-    let (at, text) = (number::moment(warning.last), text::visible(&warning.text));
+    let at = number::moment(warning.last);
+    let text = text::visible(&warning.text);
     let text = format!("at {at}: {text} ({})", raised(history));
     text::wrap(&text, width.saturating_sub(2))
         .into_iter()

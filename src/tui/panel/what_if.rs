@@ -14,7 +14,8 @@ use crate::tui::style::theme::Theme;
 
 /// The line for this width; `None` without a what-if. The label is truncated before the effects.
 pub(crate) fn line(scene: &Scene<'_>, width: u16) -> Option<Line<'static>> {
-    let (what_if, before) = (scene.model.view().what_if.as_ref()?, scene.previous()?);
+    let what_if = scene.model.view().what_if.as_ref()?;
+    let before = scene.previous()?;
     let theme = scene.theme();
     let effects = if let Some(replay) = what_if.replay {
         vec![vec![theme.dim(format!("replaying to {}", replay.to))]]
@@ -106,7 +107,8 @@ fn lesson_measure(
 
 /// `lost 144 → 0`.
 pub(super) fn spans(theme: &Theme, difference: &Difference) -> Vec<Span<'static>> {
-    let ([before, after], arrow) = (&difference.values, theme.glyphs.arrow);
+    let [before, after] = &difference.values;
+    let arrow = theme.glyphs.arrow;
     let style = if difference.is_worse {
         theme.styles.tone.warn
     } else {

@@ -218,7 +218,8 @@ fn draw_too_small(buffer: &mut Buffer, area: Rect, model: &Model) {
 
 /// Describes a branch by its last unique command, its scenario's name or its what-if.
 fn branch_caption(session: &Session, other: &Session) -> String {
-    let (name, beside) = (session.shown_name(), other.shown_name());
+    let name = session.shown_name();
+    let beside = other.shown_name();
     let mut typed = session.command_log().schedule().iter();
     let unique = typed.rfind(|entry| !other.command_log().schedule().contains(entry));
     match unique {

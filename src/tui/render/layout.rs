@@ -228,7 +228,8 @@ fn row_heights(height: u16, wanted: &[Vec<Pane>], wants: Wants, usage: Usage) ->
         _ => u16::MAX,
     };
     let is_lent = !wanted.iter().flatten().any(|&pane| pane == usage.focus);
-    let (mut spare, mut elastic) = (0, Vec::new());
+    let mut spare = 0;
+    let mut elastic = Vec::new();
     for (index, (panes, height)) in wanted.iter().zip(&mut heights).enumerate() {
         let most = panes
             .iter()
@@ -299,7 +300,8 @@ pub(crate) fn rows(area: Rect, upper: u16) -> [Rect; 2] {
 
 /// A box in the middle of `area`, at most this large.
 pub fn centered(area: Rect, width: u16, height: u16) -> Rect {
-    let (width, height) = (width.min(area.width), height.min(area.height));
+    let width = width.min(area.width);
+    let height = height.min(area.height);
     Rect {
         x: area.x + (area.width - width) / 2,
         y: area.y + (area.height - height) / 2,

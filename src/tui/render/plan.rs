@@ -47,7 +47,8 @@ impl Plan {
     pub fn of(area: Rect, scene: &Scene<'_>) -> Self {
         let model = scene.model;
         let other = scene.other();
-        let (focused, unfocused) = (scene.usage(), other.as_ref().unwrap_or(scene).usage());
+        let focused = scene.usage();
+        let unfocused = other.as_ref().unwrap_or(scene).usage();
         let usage = Usage {
             are_buffers_idle: focused.are_buffers_idle && unfocused.are_buffers_idle,
             activity: focused.activity.max(unfocused.activity),
@@ -88,7 +89,8 @@ impl Plan {
             dashboard.footer.y = taken.bottom();
             taken
         };
-        let (difference, band) = (above_footer(differences), above_footer(captions));
+        let difference = above_footer(differences);
+        let band = above_footer(captions);
         let lesson = above_footer(task);
         let plan = Self {
             dashboard,

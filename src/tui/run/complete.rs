@@ -17,7 +17,8 @@ use crate::tui::state::update::front_end::FrontEndMsg;
 
 /// The completions of the last word of `line`.
 pub(super) fn complete(run: &mut Run, line: &str) -> Completion {
-    let (session, followed) = (&run.session, run.scene().producer());
+    let session = &run.session;
+    let followed = run.scene().producer();
     let mut completion = candidates(session, line, &run.modes());
     let mut notes = Vec::new();
     if let Some(producer) = producer_of(session, line, followed) {
@@ -171,10 +172,12 @@ fn candidates(session: &Session, line: &str, modes: &[Mode]) -> Completion {
 /// Completes an argument of a prompt word or of the main `kubectl` commands. `before` is the line
 /// without its last word.
 fn arguments(session: &Session, line: &str, before: &str) -> Option<Completion> {
-    let (names, config) = (session.names(), session.simulation().config());
+    let names = session.names();
+    let config = session.simulation().config();
     let owned = |words: &[&str]| words.iter().map(|it| (*it).to_owned()).collect();
     let clients = || names.producers().chain(names.groups());
-    let (start, begun) = (before.len(), &line[before.len()..]);
+    let start = before.len();
+    let begun = &line[before.len()..];
     let typed: Vec<_> = before.split_whitespace().collect();
     let mut words: Vec<String> = match (prompt::word(before).map(|it| it.arguments), &typed[..]) {
         (Some(Arguments::Fixed(words)), [_]) => owned(words),

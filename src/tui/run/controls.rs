@@ -46,7 +46,8 @@ fn replay(run: &mut Run, controls: &Controls) -> Result<(), Trouble> {
     } else {
         Base::Shown
     };
-    let (producer, changes) = (Some(controls.producer), controls.changes());
+    let producer = Some(controls.producer);
+    let changes = controls.changes();
     let sought = what_if::begin(run, producer, &changes, label.join(", "), base)?;
     run.send(sought);
     Ok(())
@@ -59,7 +60,8 @@ fn check_deploy(run: &Run, controls: &Controls) -> Result<(), String> {
     {
         return run.session.simulation().check_growth(topic, count);
     }
-    let (names, changes) = (run.session.names(), controls.changes());
+    let names = run.session.names();
+    let changes = controls.changes();
     let name = names.producer_name(controls.producer);
     let deploy = command::parse_deploy(name, changes.iter(), names);
     let deploy = deploy.map_err(|it| CommandProblem::from(it).message)?;

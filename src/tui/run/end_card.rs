@@ -141,7 +141,8 @@ fn leaving(next: Option<&str>) -> Choice {
 
 /// Compares the what-if, if there is one, with the run before it. Both are over.
 fn compare(run: &Run, choices: &[Choice]) -> Option<Comparison> {
-    let (before, after) = (run.other.as_ref()?, &run.session);
+    let before = run.other.as_ref()?;
+    let after = &run.session;
     let known = before.scenario().origin.overrides.set.len();
     let added = after.scenario().origin.overrides.set.get(known..);
     let tried = choices.iter().enumerate().find_map(|(index, choice)| {
@@ -206,7 +207,8 @@ pub(super) fn settle(run: &mut Run) {
     match &run.model.view().end_card {
         CardState::Wanted if is_over => open(run),
         CardState::Open(card) if card.is_trying && is_over => {
-            let (comparison, key_moment) = (compare(run, &card.choices), card.key_moment);
+            let comparison = compare(run, &card.choices);
+            let key_moment = card.key_moment;
             if let Some(at) = key_moment {
                 let seek = seek_to(run, at);
                 run.send(seek);

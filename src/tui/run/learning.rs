@@ -19,7 +19,8 @@ use crate::tui::state::view::action::Action;
 
 /// The message of a key that means something else in a lesson.
 pub(super) fn meaning(run: &Run, key: &KeyEvent) -> Option<Msg> {
-    let (model, lesson) = (&run.model, run.model.lesson()?);
+    let model = &run.model;
+    let lesson = run.model.lesson()?;
     let on_dashboard = || keymap::lookup(Context::Dashboard, Some(model), key);
     match (model.page(), key.code) {
         (Some(Page::Question), KeyCode::Char(digit @ '1'..='9')) => {
@@ -65,7 +66,8 @@ pub(super) fn assess(run: &Run) -> Option<Message> {
 }
 
 pub(super) fn hints(run: &Run) -> Option<Msg> {
-    let (challenge, lesson) = (run.session.challenge()?, run.model.lesson()?);
+    let challenge = run.session.challenge()?;
+    let lesson = run.model.lesson()?;
     Some(Msg::Hinted(panel::lesson::hints(
         challenge,
         lesson.hints_shown,
@@ -87,7 +89,8 @@ pub(super) fn next(run: &mut Run) -> Option<Msg> {
         Err(text) => return Some(Msg::NotRestarted(text)),
     };
     let mut settings = run.model.settings.clone();
-    let (entries, progress) = (lesson.entries.clone(), lesson.progress.clone());
+    let entries = lesson.entries.clone();
+    let progress = lesson.progress.clone();
     settings.lesson = Some(Lesson::new(entries, index, progress, lesson.speed));
     let session = Session::open(scenario, Memory::Snapshots);
     let before = std::mem::replace(

@@ -39,7 +39,8 @@ impl Run {
     }
 
     pub(super) fn next_view(&self) -> Option<PanesMsg> {
-        let (scene, pane) = (self.scene(), self.model.focus);
+        let scene = self.scene();
+        let pane = self.model.focus;
         let next = cycle(scene.views(pane), &scene.pane_view(pane), 1)?;
         Some(PanesMsg::Show(pane, *next))
     }
@@ -53,7 +54,8 @@ impl Run {
     /// Opens the explanation of the selected row; `None` if there is no such row.
     pub(super) fn explain_selection(&mut self) -> Option<()> {
         let scene = self.scene();
-        let (config, insight) = (scene.config(), self.session.insight());
+        let config = scene.config();
+        let insight = self.session.insight();
         let (name, about) = match self.model.view().selected? {
             RowKey::Producers(from, to) => {
                 config.producers.get(usize::from(to) - 1)?;

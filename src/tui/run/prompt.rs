@@ -62,7 +62,8 @@ impl Run {
 
 /// Runs an input, or the runbook's command that it names, and returns the result for the model.
 pub(super) fn execute(run: &mut Run, input: &str) -> Message {
-    let (mut input, mut line) = (input.to_owned(), run.parse(input));
+    let mut line = run.parse(input);
+    let mut input = input.to_owned();
     if let Line::Runbook(command) = line {
         match run.runbook_command(command) {
             Ok(Outcome::Step(step)) => (line, input) = (run.parse(&step), step),

@@ -25,7 +25,8 @@ pub(super) fn to_next_caption(run: &mut Run) -> Msg {
             Err(_) => seek_to(run, session.end()),
         };
     }
-    let (fired, end) = (session.captions().count(), session.end());
+    let fired = session.captions().count();
+    let end = session.end();
     let has_fired = |session: &Session| fired < session.captions().count();
     let movement = move_session(run, |session| {
         // An interruption stops at the time that was reached.

@@ -39,7 +39,8 @@ impl Checklist {
 
     /// The commands to run that belong to an entry: itself, or those of its item or paragraph.
     pub(crate) fn commands_of(&self, index: usize) -> impl Iterator<Item = usize> {
-        let (entries, parent) = (self.entries(), &self.entries()[index]);
+        let entries = self.entries();
+        let parent = &self.entries()[index];
         let is_inside = move |it: &Entry| match (&parent.kind, &it.kind) {
             (Kind::Item(_), Kind::Item(_)) => parent.depth < it.depth,
             (Kind::Item(_), _) => parent.depth <= it.depth,

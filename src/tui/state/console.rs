@@ -98,7 +98,8 @@ impl Console {
 
     /// Lays out the new blocks, or all of them if the width has changed.
     pub(crate) fn measure(&mut self, size: Size) {
-        let (width, is_stale) = (size.width, self.size.width != size.width);
+        let width = size.width;
+        let is_stale = self.size.width != size.width;
         self.size = size;
         let blocks = self.blocks.iter_mut();
         for block in blocks.filter(|it| is_stale || it.rows.is_empty()) {

@@ -226,12 +226,14 @@ impl Trouble {
     }
 
     pub(crate) fn of(problem: CommandProblem) -> Self {
-        let (text, hint) = (problem.message, problem.hint);
+        let text = problem.message;
+        let hint = problem.hint;
         Self { text, hint }
     }
 
     pub(crate) fn with_hint(text: &str, hint: &str) -> Self {
-        let (text, hint) = (text.to_owned(), Some(hint.to_owned()));
+        let text = text.to_owned();
+        let hint = Some(hint.to_owned());
         Self { text, hint }
     }
 }

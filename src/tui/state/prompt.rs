@@ -66,7 +66,8 @@ impl Prompt {
             }
         });
         let text = lines.collect::<Vec<_>>().join("\n").replace("\\\n", "");
-        let (before, after) = (self.line.before_cursor(), self.line.after_cursor());
+        let before = self.line.before_cursor();
+        let after = self.line.after_cursor();
         let mut lines = self.earlier.clone();
         lines.extend(format!("{before}{text}").split('\n').map(str::to_owned));
         let is_long = |it: &String| it.chars().count() + after.chars().count() > LINE_CHARS_MAX;

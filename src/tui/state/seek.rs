@@ -114,7 +114,8 @@ pub fn go(session: &mut Session, to: SimTime, wait: Wait) -> Result<(), Trouble>
 /// The notice to show on arrival at `at`.
 pub fn words(session: &Session, at: SimTime) -> String {
     let ahead = session.change_times().into_iter().filter(|it| at < *it);
-    let (ahead, at) = (ahead.count(), session.clock().time(at));
+    let ahead = ahead.count();
+    let at = session.clock().time(at);
     match ahead {
         0 => format!("at {at}"),
         1 => format!("at {at}; 1 later command will be replayed unless you enter a new one"),

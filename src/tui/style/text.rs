@@ -185,7 +185,8 @@ pub fn put_line(buffer: &mut Buffer, area: Rect, dy: u16, line: &Line<'_>) {
         if line.width() > width.into() {
             width = cut::shown(&line.to_string(), width);
         }
-        let (mut x, end) = (area.x, area.x.saturating_add(width));
+        let mut x = area.x;
+        let end = area.x.saturating_add(width);
         for span in line {
             let style = line.style.patch(span.style);
             x = write(buffer, (x, area.y + dy), &span.content, end - x, style);
@@ -244,8 +245,10 @@ mod tests {
     fn the_fast_path_writes_what_ratatui_writes() {
         let area = Rect::new(0, 0, 3, 1);
         for c in ' '..='\u{2800}' {
-            let (text, style) = (format!("{c}{c}ab"), Style::new().bold());
-            let (mut ours, mut theirs) = (Buffer::empty(area), Buffer::empty(area));
+            let text = format!("{c}{c}ab");
+            let style = Style::new().bold();
+            let mut ours = Buffer::empty(area);
+            let mut theirs = Buffer::empty(area);
             let end = write(&mut ours, (0, 0), &text, 9, style);
             assert_eq!(end, theirs.set_stringn(0, 0, &text, 9, style).0, "{c:?}");
             assert_eq!(ours, theirs, "{c:?}");

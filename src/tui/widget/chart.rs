@@ -344,7 +344,8 @@ impl Chart<'_> {
             let dots = self.trace_layer(layer, plot);
             let is_area = layer.shape != Shape::Line;
             for at in plot.positions() {
-                let (column, row) = (usize::from(at.x - plot.x), usize::from(at.y - plot.y));
+                let column = usize::from(at.x - plot.x);
+                let row = usize::from(at.y - plot.y);
                 let layer_bits = dots.bits(column, row);
                 if layer_bits == 0 {
                     continue;

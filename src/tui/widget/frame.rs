@@ -68,8 +68,10 @@ fn trace(pane: Rect, mut each: impl FnMut(u16, u16, u8)) {
     if pane.width < 2 || pane.height < 2 {
         return;
     }
-    let (left, right) = (pane.x, pane.right() - 1);
-    let (top, bottom) = (pane.y, pane.bottom() - 1);
+    let left = pane.x;
+    let right = pane.right() - 1;
+    let top = pane.y;
+    let bottom = pane.bottom() - 1;
     each(left, top, RIGHT | DOWN);
     each(right, top, LEFT | DOWN);
     each(left, bottom, RIGHT | UP);

@@ -20,7 +20,8 @@ pub struct Raster {
 impl Raster {
     /// An empty grid of `width` × `height` cells.
     pub fn new(width: u16, height: u16) -> Self {
-        let (width, height) = (usize::from(width), usize::from(height));
+        let width = usize::from(width);
+        let height = usize::from(height);
         Self {
             width,
             height,
@@ -78,7 +79,8 @@ const UPPER: u8 = 0x01 | 0x02 | 0x08 | 0x10;
 
 /// The ASCII character for a line, by whether its dots are in the cell's upper or lower half.
 pub const fn ascii(bits: u8) -> char {
-    let (high, low) = (bits & UPPER != 0, bits & !UPPER != 0);
+    let high = bits & UPPER != 0;
+    let low = bits & !UPPER != 0;
     match (high, low) {
         (true, true) => '*',
         (true, false) => '"',

@@ -29,7 +29,8 @@ pub(in crate::tui) fn draw(
             .into_iter()
             .flatten()
         {
-            let (from, to) = (number.start.max(left), number.end.min(right));
+            let from = number.start.max(left);
+            let to = number.end.min(right);
             Clear.render(
                 Rect::new(row.x + (from - left), row.y, to - from, 1),
                 buffer,

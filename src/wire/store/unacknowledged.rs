@@ -122,7 +122,8 @@ impl Unacknowledged {
             known.extend(ids.iter().copied().zip(sent.ordinal..));
         }
         known.first()?;
-        let (mut runs, mut new) = (Vec::<Run>::new(), next_ordinal..);
+        let mut runs = Vec::<Run>::new();
+        let mut new = next_ordinal..;
         for id in identify(batch)? {
             let oldest = known.range((id, 0)..=(id, u64::MAX)).next().copied();
             let repeated = oldest.and_then(|it| known.take(&it)).map(|it| it.1);

@@ -159,7 +159,8 @@ impl Cluster {
 
     /// `None` if the connection is closed first.
     pub(super) fn read(&mut self, stream: &mut TcpStream, count: usize) -> Option<Bytes> {
-        let (mut bytes, mut filled) = (vec![0; count], 0);
+        let mut bytes = vec![0; count];
+        let mut filled = 0;
         self.until(|_| match stream.read(&mut bytes[filled..]) {
             Err(error) if error.kind() == ErrorKind::WouldBlock => false,
             Ok(0) | Err(_) => true,

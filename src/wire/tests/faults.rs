@@ -164,7 +164,8 @@ fn retry_as(batches: &[&[&str]]) {
     cluster.write(&mut streams[1], &frame(9, &request(&["c", "d"])));
     cluster.until(|it| it.fetch(1, 0, 0).high_watermark == 4);
     cluster.skip(SimSpan::from_millis(100));
-    let (mut stream, mut offset) = (cluster.connect(1), 4);
+    let mut stream = cluster.connect(1);
+    let mut offset = 4;
     for values in batches {
         assert_eq!(cluster.produce(&mut stream, &request(values)), (0, offset));
         offset += values.len() as i64;

@@ -29,7 +29,8 @@ fn created(line: &str, start: TimelineStart) -> (Cluster, i32) {
     let request = CreateTopicsRequest::default().with_topics(vec![new]);
     let response = cluster.call(&mut cluster.connect(1), 5, &request);
     assert_eq!(response.topics[0].error_code, 0);
-    let (topic, number) = (TopicIndex(0), 0);
+    let topic = TopicIndex(0);
+    let number = 0;
     let simulation = cluster.session.simulation();
     let partition = simulation.described_partition(TopicPartition { topic, number });
     let leader = partition.unwrap().leader.unwrap();
@@ -135,7 +136,8 @@ fn other_errors_are_reported_at_load() {
         ),
         ("kafka-topics.sh --describe --topic t", "at the prompt"),
     ] {
-        let (name, text) = ("test".to_owned(), scenario_with(line));
+        let name = "test".to_owned();
+        let text = scenario_with(line);
         let source = Source::Text { name, text };
         let problems = scenario::open_for(Clients::Real, source, &Overrides::default());
         let rendered = problems.unwrap_err().render(Paint::Plain);

@@ -42,7 +42,8 @@ fn verdict(cluster: &mut Cluster, records: &[(Option<&str>, i64)]) -> (i16, Vec<
 #[test]
 fn a_compacted_topic_rejects_a_batch_with_a_null_key() {
     for policy in ["compact", "compact,delete"] {
-        let (mut cluster, now) = (cluster_with(&format!("cleanup.policy={policy}")), now());
+        let mut cluster = cluster_with(&format!("cleanup.policy={policy}"));
+        let now = now();
         let mixed = [(KEY, now), (None, now), (None, now)];
         assert_eq!(verdict(&mut cluster, &mixed), (INVALID_RECORD, vec![1, 2]));
         let both = [(KEY, now * 1_000), (None, now)];
@@ -75,7 +76,8 @@ fn a_response_names_a_limited_number_of_records() {
 
 #[test]
 fn a_timestamp_may_be_an_hour_ahead_and_of_any_age_by_default() {
-    let (mut cluster, now) = (Cluster::new(), now());
+    let mut cluster = Cluster::new();
+    let now = now();
     let ahead = [(None, now), (None, now + 2 * HOUR_MS), (None, now)];
     assert_eq!(verdict(&mut cluster, &ahead), (INVALID_TIMESTAMP, vec![1]));
     let allowed = send(&mut cluster, &[(None, now + HOUR_MS / 2), (None, 5)]);
@@ -85,7 +87,8 @@ fn a_timestamp_may_be_an_hour_ahead_and_of_any_age_by_default() {
 #[test]
 fn a_topic_can_limit_the_age_of_a_timestamp() {
     let setting = format!("message.timestamp.before.max.ms={HOUR_MS}");
-    let (mut cluster, now) = (cluster_with(&setting), now());
+    let mut cluster = cluster_with(&setting);
+    let now = now();
     // -1 stands for no timestamp.
     let records = [now, now - 2 * HOUR_MS, -1].map(|it| (None, it));
     assert_eq!(

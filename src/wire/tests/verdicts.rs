@@ -196,10 +196,8 @@ fn a_retry_under_a_new_epoch_or_producer_id_is_a_duplicate() {
     ] {
         assert_fails(&["duplicate"], |cluster| {
             let mut stream = cluster.connect(1);
-            let (first, second) = (
-                init(cluster, &mut stream, None).0,
-                init(cluster, &mut stream, None).0,
-            );
+            let first = init(cluster, &mut stream, None).0;
+            let second = init(cluster, &mut stream, None).0;
             cluster.command("responses swallow 1 --count 1");
             cluster.write(
                 &mut stream,

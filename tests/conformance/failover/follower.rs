@@ -109,7 +109,8 @@ impl Story {
             "#
             ),
         );
-        let (failed, cured) = (millis(fails_at), millis(cured_at));
+        let failed = millis(fails_at);
+        let cured = millis(cured_at);
         let has_follower = |isr: &[BrokerIndex]| isr.contains(&FOLLOWER);
         let mut times: Vec<SimTime> = trace.acknowledged.iter().map(|batch| batch.at).collect();
         times.sort_unstable();

@@ -36,7 +36,8 @@ fn on_screen(session: Session) -> Run {
 /// The active warnings, and the lines with an alert sign or with words in the colour of a warning
 /// or an error.
 fn flags(run: &mut Run) -> Vec<String> {
-    let (area, tone) = (Rect::new(0, 0, 120, 36), run.model.theme.styles.tone);
+    let area = Rect::new(0, 0, 120, 36);
+    let tone = run.model.theme.styles.tone;
     let warnings = run.session.insight().warnings().active();
     let mut found: Vec<_> = warnings.map(|warning| warning.text.clone()).collect();
     let is_transactional = run.session.simulation().config().is_transactional();
@@ -132,7 +133,8 @@ fn an_even_load_without_faults_raises_no_flag() {
 /// Whether every client has delivered its load promptly and evenly, and the followers have copied
 /// it, judged by the engine's state.
 fn is_healthy(session: &Session) -> bool {
-    let (simulation, insight) = (session.simulation(), session.insight());
+    let simulation = session.simulation();
+    let insight = session.insight();
     let is_prompt = insight.producers().iter().all(|view| {
         let totals = view.totals;
         view.state == ProcessState::Running
@@ -147,7 +149,8 @@ fn is_healthy(session: &Session) -> bool {
     let partitions = simulation.partition_views();
     let is_even = partitions.chunk_by(|a, b| a.topic == b.topic).all(|topic| {
         let records = topic.iter().map(|partition| partition.records_in);
-        let (most, all) = (records.clone().max().unwrap_or(0), records.sum::<u64>());
+        let most = records.clone().max().unwrap_or(0);
+        let all = records.sum::<u64>();
         4 * most * topic.len() as u64 <= 5 * all
     });
     let is_read = insight.groups().iter().all(|group| {
@@ -165,13 +168,15 @@ fn is_healthy(session: &Session) -> bool {
 
 #[test]
 fn a_healthy_lesson_raises_no_flag_before_its_first_fault() {
-    let (mut problems, mut healthy) = (Vec::new(), 0);
+    let mut problems = Vec::new();
+    let mut healthy = 0;
     let command = Regex::new(r#"\[\[timeline\]\].*\nat = "([\d.]+)s""#).expect("a pattern");
     for lesson in library::list()
         .iter()
         .filter(|entry| entry.category != "incidents")
     {
-        let (root, name) = (env!("CARGO_MANIFEST_DIR"), &lesson.name);
+        let root = env!("CARGO_MANIFEST_DIR");
+        let name = &lesson.name;
         let path = format!("{root}/scenarios/{}/{name}.toml", lesson.category);
         let source = std::fs::read_to_string(path).expect("a library file");
         let times = command

@@ -14,10 +14,8 @@ const PROFILES: [&str; 4] = ["jmx", "kdrill", "strimzi", "wikimedia"];
 const MIXED_CASE: &str = "kafka_server_ReplicaManager_UnderReplicatedPartitions > 0";
 
 fn open(incident: &str, profile: &str) -> Loaded {
-    let (source, set) = (
-        Source::Embedded(incident.to_owned()),
-        [format!("prometheus.naming={profile}")],
-    );
+    let source = Source::Embedded(incident.to_owned());
+    let set = [format!("prometheus.naming={profile}")];
     open_rehearsal_with(&source, None, &set).unwrap_or_else(|it| panic!("{profile}: {it}"))
 }
 

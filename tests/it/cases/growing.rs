@@ -152,7 +152,8 @@ fn overtaken(session: &Session) -> u64 {
 #[test]
 fn keys_with_events_in_the_minutes_before_and_after_are_overtaken_behind_a_lag_of_a_minute() {
     let session = run_lagging_consumer("rate = 1");
-    let (expected, found) = (written_on_both_sides(&session), overtaken(&session));
+    let expected = written_on_both_sides(&session);
+    let found = overtaken(&session);
     assert!(expected > 4_000, "{expected}");
     let off = found as f64 / expected as f64 - 1.0;
     assert!(off.abs() < 0.01, "{found} of {expected}");
@@ -216,7 +217,8 @@ struct Discovery {
 
 fn discovery(scenario: &Scenario) -> Discovery {
     let mut simulation = Simulation::new(scenario.config.clone());
-    let (mut found, mut output) = (Discovery::default(), Output::default());
+    let mut found = Discovery::default();
+    let mut output = Output::default();
     for tenth in 1..=4_000 {
         let _ = simulation.advance_to(SimTime::from_millis(100 * tenth), u64::MAX);
         simulation.drain(&mut output);

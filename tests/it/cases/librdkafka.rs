@@ -135,7 +135,8 @@ fn queue_cap_case(messages_max: u32) {
         written(&world(1, slow, 1, &app(&config, load))),
         seconds(1.0),
     );
-    let (before, written_before) = (accepted(&session), records(&session)[0]);
+    let before = accepted(&session);
+    let written_before = records(&session)[0];
     for moment in [1.0, 2.0, 3.0, 4.0] {
         go_on(&mut session, moment);
         let queue = queue(&session);

@@ -210,7 +210,8 @@ fn old_is_far_worse_than_by_bytes_and_adaptive_is_best() {
 
 /// Two brokers of four take ten times as long as the others.
 fn sticky_skew_case(config: &str, rate: u32) -> Session {
-    let (slow, fast) = ("request-time = \"10ms\"", "request-time = \"1ms\"");
+    let slow = "request-time = \"10ms\"";
+    let fast = "request-time = \"1ms\"";
     let load = app(config, rate, 1_000_000, 512);
     run_to(
         written(&world("4.3", &[slow, fast, slow, fast], 4, &load)),
@@ -229,7 +230,8 @@ fn clients_before_3_3_send_as_many_batches_everywhere_and_most_records_to_the_sl
                 .produce_requests
         })
         .collect();
-    let (least, most) = (requests.iter().min(), requests.iter().max());
+    let least = requests.iter().min();
+    let most = requests.iter().max();
     assert!(
         most.unwrap_or(&0) * 10 < least.unwrap_or(&0) * 11,
         "{requests:?}"

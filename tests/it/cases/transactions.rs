@@ -360,7 +360,8 @@ fn they_take_turns(facts: &[Fact], turns: &RangeInclusive<usize>) {
         inits.len()
     );
     for pair in inits.windows(2) {
-        let ((one, id, before), (other, same, after)) = (pair[0], pair[1]);
+        let (one, id, before) = pair[0];
+        let (other, same, after) = pair[1];
         assert_ne!(one, other, "they take turns");
         assert_eq!(id, same);
         assert!(after > before, "epoch {before}, then {after}");

@@ -79,7 +79,8 @@ fn variants_keep_their_victims_verdicts_and_scores() {
     for released in &scripts[..if is_all { scripts.len() } else { 1 }] {
         sandbox.write("script.txt", script(&released["lines"]));
         let released = serde_json::json!(released);
-        let (incident, variant) = (released["incident"].as_str().unwrap(), &released["variant"]);
+        let incident = released["incident"].as_str().unwrap();
+        let variant = &released["variant"];
         let line = format!(
             "rehearse {incident} --variant {variant} --mode operator --script script.txt \
              --format json"

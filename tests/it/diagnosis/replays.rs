@@ -57,7 +57,8 @@ fn options(fix: &Value) -> String {
 
 #[test]
 fn a_later_fault_that_adds_nothing_loses_its_chain_to_the_real_cause() {
-    let (disk, link) = ((5, "disk slow 3 100KiB/s"), (14, "link delay 2 3 900ms"));
+    let disk = (5, "disk slow 3 100KiB/s");
+    let link = (14, "link delay 2 3 900ms");
     let client = "--set producer.app.client=librdkafka";
     let unreplayed = |timeline: &[_]| orders(timeline, &format!("{client} --replay-budget 0"));
     let report = orders(&[disk, link], client);
@@ -94,10 +95,8 @@ fn two_faults_are_needed_together_and_the_fix_has_its_price() {
         .find(|fix| fix["settings"] == "acks=all")
         .expect("proposed");
     let fixed = orders(&[CUT, KILL], &format!("{ACKS_1} {}", options(fix)));
-    let (text, duplicated) = (
-        fix["text"].as_str().expect("text"),
-        total(&fixed, "duplicated"),
-    );
+    let text = fix["text"].as_str().expect("text");
+    let duplicated = total(&fixed, "duplicated");
     assert_eq!(
         (&fix["verdict"], total(&fixed, "lost")),
         (&"helps".into(), 0)
@@ -304,7 +303,8 @@ fn the_budget_bounds_the_replays_and_changes_no_verdict() {
             )
             .json()
     };
-    let (all, none) = (run("unlimited"), run("0"));
+    let all = run("unlimited");
+    let none = run("0");
     let events = all["replays"]["events"].as_u64().expect("a count");
     let some = run(&(events / 2).to_string());
     assert_eq!(none["replays"]["count"], 0);
@@ -428,7 +428,8 @@ fn names_a_real_cause(sandbox: &Sandbox, seed: u64) -> Option<bool> {
     let report = Some(run(&|_| true, "")).filter(|it| !diagnoses(it).is_empty())?;
     assert_complete(&report);
     let found = largest(&report);
-    let (kind, records) = (found["kind"].as_str()?, found["records"].as_u64()?);
+    let kind = found["kind"].as_str()?;
+    let records = found["records"].as_u64()?;
     let root = found["chain"].as_array()?.last()?["seconds"].as_f64();
     let root = root.map(|seconds| (seconds * 1e3).round() as u64);
     let mut named = episodes

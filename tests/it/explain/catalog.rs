@@ -82,7 +82,8 @@ fn names(report: &Value, cause: &Value) -> bool {
     let events = events
         .filter(|_| text(pattern).contains("^event"))
         .map(|it| format!("event {}: {}", text(&it["kind"]), text(&it["text"])));
-    let (mut lines, pattern) = (events.chain(diagnosed(report)), compile(pattern));
+    let mut lines = events.chain(diagnosed(report));
+    let pattern = compile(pattern);
     lines.any(|it| pattern.is_match(&it))
 }
 
@@ -90,7 +91,8 @@ fn names(report: &Value, cause: &Value) -> bool {
 /// their numbers. Errors are looked for in the lines, because expectations also name them.
 fn play(run: &str, seconds: f64) -> (Value, Vec<String>) {
     let folder = tempfile::tempdir().expect("a folder");
-    let (logs, trace) = (folder.path().join("logs"), folder.path().join("trace"));
+    let logs = folder.path().join("logs");
+    let trace = folder.path().join("trace");
     let mut words = shell_words::split(run).expect("a command");
     words.extend([
         format!("--until={seconds}s"),
@@ -136,7 +138,9 @@ fn is_in(error: &Value, lines: &[String], recognized: &[Value]) -> bool {
 
 #[test]
 fn each_listed_scenario_produces_its_error_and_names_its_cause() {
-    let (catalog, causes, entries) = (entries(), causes(), library::list());
+    let catalog = entries();
+    let causes = causes();
+    let entries = library::list();
     let mut runs = BTreeMap::<&str, (Vec<&Value>, BTreeSet<&str>)>::new();
     for entry in &catalog {
         for link in list(entry, "causes") {
@@ -191,7 +195,9 @@ fn each_listed_scenario_produces_its_error_and_names_its_cause() {
 
 #[test]
 fn references_and_patterns_are_valid() {
-    let (catalog, causes, platforms) = (entries(), causes(), platforms());
+    let catalog = entries();
+    let causes = causes();
+    let platforms = platforms();
     let ids = column(&catalog, "id").into_iter().collect::<BTreeSet<_>>();
     assert_eq!(ids.len(), catalog.len());
     let assert_platform = |id: &str| assert!(column(&platforms, "id").contains(&id), "{id}");
@@ -294,7 +300,8 @@ fn each_text_is_recognized_as_its_own_error_and_the_output_fits_80_columns() {
 #[test]
 fn every_protocol_error_is_recognized_in_each_client() {
     for code in ErrorCode::ALL {
-        let (class, rdkafka) = (code.exception(), RdkafkaError::of_broker(*code));
+        let class = code.exception();
+        let rdkafka = RdkafkaError::of_broker(*code);
         let mut lines = vec![
             format!("kafka: {code}"),
             format!("{}: {}", class.qualified_name(), code.default_message()),

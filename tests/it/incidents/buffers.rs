@@ -104,7 +104,8 @@ fn the_panes_tell_them_apart_at_the_page() {
         let is_full = "librdkafka_msg_size / librdkafka_msg_size_max > 0.8";
         assert_eq!(holds(&mut session, is_full), !is_java, "{name}");
         for other in CASES {
-            let (evidence, is_own) = (other.evidence, other.name == name);
+            let evidence = other.evidence;
+            let is_own = other.name == name;
             assert_eq!(holds(&mut session, evidence), is_own, "{name}: {evidence}");
         }
     }

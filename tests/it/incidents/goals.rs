@@ -110,7 +110,8 @@ fn skipping_wins_if_it_is_the_solution() {
 
 #[test]
 fn a_crashed_producer_meets_no_latency_goal_unless_the_solution_stops_it() {
-    let (metric, crash) = ("producer.p.kdrill-longest-wait-ms", "producer crash p");
+    let metric = "producer.p.kdrill-longest-wait-ms";
+    let crash = "producer crash p";
     assert!(wins(metric, &[FIX], &[]));
     assert!(!wins(metric, &[FIX], &[crash]));
     assert!(wins(metric, &[crash], &[crash]));

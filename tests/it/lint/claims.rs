@@ -140,7 +140,8 @@ impl Linted {
     /// librdkafka looks for timeouts once a second.
     #[track_caller]
     fn assert_expired(&self, events: &[Value], lateness: f64) {
-        let ([least, most], failed) = (self.expiry(), at(&events[events.len() - 1]));
+        let [least, most] = self.expiry();
+        let failed = at(&events[events.len() - 1]);
         self.assert_within(failed - SENT, [least, most + 1.0 + lateness]);
     }
 }

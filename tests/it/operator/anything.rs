@@ -135,7 +135,8 @@ proptest! {
         deeds in proptest::collection::vec(deed(), 0..60),
     ) {
         let mut desk = improvise(&format!("auto.create.topics.enable = {by_itself}"), &deeds);
-        let (end, digest) = (desk.0.now(), desk.0.digest());
+        let end = desk.0.now();
+        let digest = desk.0.digest();
         prop_assert_eq!(desk.0.insight().account(desk.0.simulation()).imbalance(), None);
         for format in [Format::Text, Format::Json, Format::Csv, Format::Openmetrics] {
             report::render(&[Outcome::Ran(Box::new(Report::of(&desk.0)))], format);

@@ -30,7 +30,8 @@ fn acknowledged_in(desk: &mut Desk, seconds: f64) -> u64 {
 fn a_deploy_flushes_the_buffer_that_a_restart_loses() {
     for client in ["", RDKAFKA] {
         let more = format!("{client}config.linger.ms = 20000\nconfig.batch.size = 1000000\n");
-        let (mut deployed, mut restarted) = (shop(&more), shop(&more));
+        let mut deployed = shop(&more);
+        let mut restarted = shop(&more);
         deployed.types("deploy shop linger.ms=20001").waits(3.0);
         restarted.types("producer restart shop").waits(3.0);
         // One second at 100 records/s was buffered; the last may be due at the deploy itself.
@@ -170,7 +171,8 @@ fn deploys_replay_after_a_rewind_and_from_a_saved_file_without_secrets() {
     );
     desk.waits(2.0).types("set producer shop acks=1").waits(2.0);
     desk.types("deploy billing rate=20").waits(9.0);
-    let (end, digest) = (desk.0.now(), desk.0.digest());
+    let end = desk.0.now();
+    let digest = desk.0.digest();
 
     let folder = tempfile::tempdir().unwrap();
     let path = desk.0.save(Some(&folder.path().join("kept"))).unwrap();

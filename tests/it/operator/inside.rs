@@ -14,7 +14,8 @@ fn brokers_control() -> Desk {
 
 #[test]
 fn the_disk_of_a_dead_broker_stays_as_it_was() {
-    let (mut desk, line) = (Desk::shop(""), format!("{DUMP} /tmp/kafka-logs-2/events-0"));
+    let mut desk = Desk::shop("");
+    let line = format!("{DUMP} /tmp/kafka-logs-2/events-0");
     let before = desk.types("broker kill 2").reads(&line);
     assert!(before.contains("baseOffset: 0 "));
     assert_eq!(desk.waits(2.0).reads(&line), before);
@@ -88,10 +89,8 @@ fn quorum_and_features_are_as_recorded_but_for_ids_epochs_and_offsets() {
 
 #[test]
 fn the_quorum_has_no_leader_and_then_another_one() {
-    let (mut desk, line) = (
-        brokers_control(),
-        "kafka-metadata-quorum.sh describe --status",
-    );
+    let mut desk = brokers_control();
+    let line = "kafka-metadata-quorum.sh describe --status";
     desk.types("broker kill 1")
         .is_refused(line, "no controller");
     desk.waits(5.0)

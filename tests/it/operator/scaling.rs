@@ -177,7 +177,8 @@ fn scaling_replays_after_a_rewind_and_from_a_saved_file() {
     ] {
         desk.types(line).waits(3.0);
     }
-    let (end, digest) = (desk.0.now(), desk.0.digest());
+    let end = desk.0.now();
+    let digest = desk.0.digest();
 
     let folder = tempfile::tempdir().unwrap();
     let path = desk.0.save(Some(&folder.path().join("kept"))).unwrap();

@@ -52,7 +52,8 @@ fn shown(sandbox: &Sandbox, arguments: &str) -> Loaded {
 #[test]
 fn show_run_and_diff_use_the_incident_that_rehearse_plays() {
     let sandbox = sandbox();
-    let (incident, ours) = (sandbox.path("crash.toml"), sandbox.path("ours.toml"));
+    let incident = sandbox.path("crash.toml");
+    let ours = sandbox.path("ours.toml");
     let set = ["producer.app.config.linger.ms=40".to_owned()];
     let mut faults = Vec::new();
     for seed in 1..=3 {
@@ -194,7 +195,8 @@ fn a_scenario_that_cannot_move_is_refused_or_skipped_with_the_reason() {
 
 #[test]
 fn sweep_results_belong_to_one_cluster_in_any_folder() {
-    let [first, second] = [sandbox(), sandbox()];
+    let first = sandbox();
+    let second = sandbox();
     let sweep = "sweep crash.toml --on ours.toml --vary topic.bookings.config.min.insync.replicas=2,3 \
         --set producer.app.config.delivery.timeout.ms=31000";
     first.run(&format!("{sweep} --shard 1/2 --results 1.jsonl"), 0);

@@ -64,7 +64,8 @@ kafka-reassign-partitions.sh --execute --reassignment-json-file '{"partitions":[
 
 #[test]
 fn names_are_mapped_by_their_place_in_a_command_or_path() {
-    let (mut written, mut expected) = (Vec::new(), Vec::new());
+    let mut written = Vec::new();
+    let mut expected = Vec::new();
     for line in COMMANDS.trim().lines() {
         let mut sides = line.split(" => ");
         written.extend(sides.next());

@@ -10,7 +10,8 @@ use super::markdown::{outcomes, play};
 const STOP: &str = "broker stop 1";
 
 fn nested(depth: usize, body: &str) -> String {
-    let (start, end) = ("if true; then\n".repeat(depth), "\nfi".repeat(depth));
+    let start = "if true; then\n".repeat(depth);
+    let end = "\nfi".repeat(depth);
     format!("{start}{body}{end}")
 }
 
@@ -123,7 +124,8 @@ fn a_block_keeps_its_condition_in_every_style_of_code() {
 #[test]
 fn a_rehearsal_script_ends_at_a_block_that_it_spreads_over_lines() {
     let text = format!("at 40s if false; then\nat 40s {STOP}\nat 40s fi\n");
-    let (mut shell, lines) = (Shell::new(), script::parse(&text).unwrap());
+    let mut shell = Shell::new();
+    let lines = script::parse(&text).unwrap();
     let problem = kdrill::headless::rehearse::play(&mut shell.0, &lines).unwrap_err();
     assert_eq!((problem.line, shell.0.journal().len()), (1, 0));
 }

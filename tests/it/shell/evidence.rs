@@ -34,7 +34,8 @@ load = [{ topic = "x", rate = 0.2, value.bytes = 300 }]
 
 /// The cluster in operator mode, 25 s after these faults.
 fn after(faults: &str) -> Shell {
-    let (name, text) = ("evidence".to_owned(), CLUSTER.to_owned());
+    let name = "evidence".to_owned();
+    let text = CLUSTER.to_owned();
     let loaded = scenario::open(Source::Text { name, text }, &Overrides::default());
     let mut shell = Shell(Session::open(loaded.expect("valid"), Memory::ForwardsOnly));
     shell.pass(6);
@@ -86,7 +87,8 @@ fn every_cause_has_evidence() {
     let listed = incident("slow-acks").ok("diagnose");
     let listed = listed.lines().skip(1).filter_map(|it| it.split(' ').next());
     assert!(listed.eq(rows.iter().map(|it| it[0])));
-    let (healthy, mut wrong) = (after(""), Vec::new());
+    let healthy = after("");
+    let mut wrong = Vec::new();
     for row in rows {
         let (mut without, mut with) = match row[1].strip_prefix('@') {
             Some(name) => {
@@ -97,7 +99,8 @@ fn every_cause_has_evidence() {
             }
             None => (healthy.clone(), after(row[1])),
         };
-        let (without, with) = (without.0.command(row[2]), with.0.command(row[2]));
+        let without = without.0.command(row[2]);
+        let with = with.0.command(row[2]);
         let shows = |it: &Result<String, _>| it.as_ref().ok().map(|it| it.contains(row[3]));
         if (shows(&without), shows(&with)) != (Some(false), Some(true)) {
             wrong.push(format!(

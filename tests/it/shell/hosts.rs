@@ -141,7 +141,8 @@ fn containers_and_deployments_reduce_to_the_grammar() {
 
 #[test]
 fn hidden_causes_do_not_show() {
-    let (mut healthy, mut faulty) = (Shell::new(), Shell::new());
+    let mut healthy = Shell::new();
+    let mut faulty = Shell::new();
     faulty.ok("broker pause 1; link cut 2 *; producer pause desk; consumer pause seating");
     for text in [
         "kubectl get pods",
@@ -165,7 +166,8 @@ fn hidden_causes_do_not_show() {
 #[test]
 fn logs_are_those_of_the_logs_command() {
     let mut shell = Shell::new();
-    let (log, controller) = (shell.ok("logs 2"), shell.ok("logs controller"));
+    let log = shell.ok("logs 2");
+    let controller = shell.ok("logs controller");
     let last = shell.ok("logs 2 --tail 3");
     shell
         .prints("docker logs kafka-2", &log)
@@ -270,7 +272,8 @@ fn a_repeated_resize_keeps_the_file_that_filled_the_disk() {
     let text = "scenario = { title = 'disk', duration = '1m' }\n\
                 cluster = { brokers = 3, disk-size = '100GiB', disk-used = '60GiB' }\n\
                 topic = [{ name = 't' }]\nproducer = [{ name = 'idle' }]";
-    let (name, text) = ("disk".to_owned(), text.to_owned());
+    let name = "disk".to_owned();
+    let text = text.to_owned();
     let loaded = scenario::open(Source::Text { name, text }, &Overrides::default());
     let mut shell = Shell(Session::open(loaded.expect("valid"), Memory::ForwardsOnly));
     for line in ["disk full 2", "disk resize 2 200G", "disk resize 2 200G"] {

@@ -82,7 +82,8 @@ fn large_runbooks_are_read_or_refused() {
         2,
     )
     .has("too many");
-    let (inline, block) = ("`echo a` ".repeat(20_000), "echo b\n".repeat(20_000));
+    let inline = "`echo a` ".repeat(20_000);
+    let block = "echo b\n".repeat(20_000);
     play(&format!("{inline}\n```sh\n{block}```\n"), 2).has("too many");
     play(
         &format!("```sh\nif a; then\n{}```\n", "echo b\n".repeat(100_000)),

@@ -10,7 +10,8 @@ use crate::support::seconds;
 fn stage() -> Stage {
     let mut stage = Stage::new("full-buffer", SMALL);
     let settings = stage.run.model.settings.clone();
-    let (speed, origin) = (stage.run.model.pace.speed, stage.run.model.origin);
+    let speed = stage.run.model.pace.speed;
+    let origin = stage.run.model.origin;
     stage.run = kdrill::tui::Run::new(Shell::new().0, settings, speed, origin);
     stage.at(40.0)
 }

@@ -223,7 +223,8 @@ fn wrappers_and_aliases_run_the_tool() {
 #[test]
 fn watch_renews_every_five_simulated_seconds() {
     const BARE: &str = "kafka-consumer-groups.sh --group seating --describe";
-    let (mut shell, mut twin) = (Shell::new(), Shell::new());
+    let mut shell = Shell::new();
+    let mut twin = Shell::new();
     shell.prints(
         "watch -n 5 'kubectl exec -n travel kafka-1 -- kafka-consumer-groups.sh \\\n \
          --bootstrap-server kafka-1:9092 \\\n --group seating \\\n --describe'",

@@ -8,7 +8,8 @@ use super::Shell;
 #[test]
 fn only_visible_files_in_allowed_folders_are_read_and_none_is_written() {
     let root = tempfile::tempdir().expect("a folder");
-    let (inside, outside) = (root.path().join("runbook"), root.path().join("outside.txt"));
+    let inside = root.path().join("runbook");
+    let outside = root.path().join("outside.txt");
     fs::create_dir(&inside).expect("a folder");
     for path in [
         &outside,

@@ -193,10 +193,8 @@ fn merged_shards_equal_a_single_swarm() {
     for command in ["swarm --runs 4 --seed 3", "swarm base.toml outage.toml"] {
         let sandbox = Sandbox::of("sweep");
         let files = shards(&sandbox, command, "swarm").join(" ");
-        let (merged, single) = (
-            sandbox.run(&format!("merge {files}"), 0),
-            sandbox.run(command, 0),
-        );
+        let merged = sandbox.run(&format!("merge {files}"), 0);
+        let single = sandbox.run(command, 0);
         assert_eq!((merged.out, merged.err), (single.out, single.err));
     }
 }

@@ -62,7 +62,8 @@ fn series(csv: &str, path: &str) -> Vec<Option<f64>> {
 
 fn reduced(samples: &[Option<f64>], reduce: &str) -> Option<f64> {
     let mut values: Vec<f64> = samples.iter().flatten().copied().collect();
-    let (last, sum) = (*values.last()?, values.iter().sum::<f64>());
+    let last = *values.last()?;
+    let sum = values.iter().sum::<f64>();
     values.sort_by(f64::total_cmp);
     Some(match reduce {
         "min" => values[0],
@@ -80,7 +81,8 @@ fn bounds(keys: &str, value: Option<f64>) -> Vec<Case> {
     let Some(value) = value else {
         return vec![(format!("{keys}, below = 1e12"), Inconclusive)];
     };
-    let (low, high) = (value - 0.001, value + 0.001);
+    let low = value - 0.001;
+    let high = value + 0.001;
     let mut all = vec![
         (format!("below = {high}"), true),
         (format!("below = {low}"), false),
@@ -107,7 +109,8 @@ fn bounds(keys: &str, value: Option<f64>) -> Vec<Case> {
 }
 
 fn metric_cases(csv: &str, from: usize, to: usize, will_grow: bool) -> Vec<Case> {
-    let (window, mut all) = (format!("from = '{from}00ms', to = '{to}00ms'"), Vec::new());
+    let window = format!("from = '{from}00ms', to = '{to}00ms'");
+    let mut all = Vec::new();
     for path in METRICS {
         let samples = series(csv, path);
         // The sample before a time between two samples counts.
@@ -209,10 +212,12 @@ fn record_cases(oracle: &Oracle) -> Vec<Case> {
 #[test]
 fn verdicts_agree_with_the_exported_samples_and_the_trace() {
     let sandbox = Sandbox::of("sweep");
-    let (mut wrong, mut failing) = (Vec::new(), BTreeSet::new());
+    let mut wrong = Vec::new();
+    let mut failing = BTreeSet::new();
     let runs = cases(168).cases as usize;
     for seed in 0..runs {
-        let (client, fault) = (CLIENTS[seed % CLIENTS.len()], FAULTS[seed % FAULTS.len()]);
+        let client = CLIENTS[seed % CLIENTS.len()];
+        let fault = FAULTS[seed % FAULTS.len()];
         let load = if seed % 5 < 2 {
             "arrival = 'poisson'"
         } else {

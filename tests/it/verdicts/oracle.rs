@@ -35,7 +35,8 @@ fn ids(partition: u32, first: u64, records: u32) -> impl Iterator<Item = Id> {
 impl Oracle {
     pub fn of(scenario: &Loaded, keys: impl Iterator<Item = String>) -> Self {
         let mut simulation = Simulation::from_setup(scenario.setup());
-        let (mut oracle, mut output) = (Self::default(), Output::default());
+        let mut oracle = Self::default();
+        let mut output = Output::default();
         while simulation.now() < simulation.end() {
             let _reached =
                 simulation.advance_to(simulation.now() + SimSpan::from_millis(1), u64::MAX);

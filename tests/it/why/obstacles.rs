@@ -49,7 +49,8 @@ fn shown(run: &mut Run, pane: Pane) -> (String, Vec<String>) {
 fn the_views_agree_on_the_fixtures_and_on_generated_runs() {
     let fixtures = ["slow-replication", "disk-and-link", "two-together"].map(|it| fixture(it, 0.0));
     let generated = (0..12).map(|seed| {
-        let (name, text) = (format!("seed {seed}"), draw(seed).toml("Agreement", ""));
+        let name = format!("seed {seed}");
+        let text = draw(seed).toml("Agreement", "");
         open(Source::Text { name, text }, 0.0)
     });
     let mut problems = Vec::new();

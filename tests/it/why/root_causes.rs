@@ -73,7 +73,8 @@ fn assert_own_faults(cluster: &str, client: &str, fault: &str) {
 
 #[test]
 fn credentials_are_matched_by_principal() {
-    let (alpha, beta) = ("credentials expire alpha", "credentials expire beta");
+    let alpha = "credentials expire alpha";
+    let beta = "credentials expire beta";
     let session = run("", SASL, &[(3, alpha), (8, beta)]);
     assert_eq!(roots(&session, ALPHA), [alpha]);
     assert_eq!(roots(&session, BETA), [beta]);
@@ -133,7 +134,8 @@ fn acls_are_matched_by_principal() {
 #[test]
 fn acls_are_matched_by_resource() {
     let deny = "kafka-acls.sh --add --deny-principal User:alpha --operation Write --topic";
-    let (own, other) = (format!("{deny} orders"), format!("{deny} refunds"));
+    let own = format!("{deny} orders");
+    let other = format!("{deny} refunds");
     let session = run(ACLS, SASL, &[(3, &own), (8, &other)]);
     assert_eq!(roots(&session, ALPHA), [own]);
 }
@@ -175,7 +177,9 @@ fn a_resize_is_blamed_only_for_its_broker_and_only_if_it_shrinks() {
     for (resource, command) in [("disk", "disk resize"), ("heap", "broker heap")] {
         let cluster = format!("{resource}-size = \"1GB\"\n{resource}-used = \"100MB\"");
         let resize = |broker, size| format!("{command} {broker} {size}MB");
-        let (first, second, growth) = (resize(1, 110), resize(2, 112), resize(2, 114));
+        let first = resize(1, 110);
+        let second = resize(2, 112);
+        let growth = resize(2, 114);
         let session = run(&cluster, "", &[(3, &first), (8, &second)]);
         assert_eq!(roots(&session, Question::Cluster), [&*first, &*second]);
 

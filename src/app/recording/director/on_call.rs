@@ -57,7 +57,8 @@ impl Director {
 
     /// Queues the next line if it is due, or the next page of the debrief.
     pub(super) fn take_attempt(&mut self) {
-        let (model, session) = (&self.run.model, &self.run.session);
+        let model = &self.run.model;
+        let session = &self.run.session;
         let actions = &mut self.aside.actions;
         if model.debrief.is_some() {
             let is_shown = model.layer == Layer::Sheet(Sheet::Debrief);

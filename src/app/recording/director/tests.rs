@@ -77,7 +77,8 @@ fn a_terminal_shows_what_was_drawn_frame_by_frame() {
         assert_eq!(screen.hide_cursor(), cursor.is_none());
         for y in 0..SIZE.1 {
             for x in 0..SIZE.0 {
-                let (cell, shown) = (&drawn[(x, y)], screen.cell(y, x).unwrap());
+                let cell = &drawn[(x, y)];
+                let shown = screen.cell(y, x).unwrap();
                 let symbol = if shown.has_contents() {
                     shown.contents()
                 } else {

@@ -98,7 +98,8 @@ impl Runs {
         twist: &Twist,
     ) -> Result<Self, String> {
         let start = |lines: &[ScriptLine]| {
-            let (mut session, lines) = (paged.clone(), lines.to_vec());
+            let mut session = paged.clone();
+            let lines = lines.to_vec();
             Task::start(move || play(&mut session, &lines).map(|()| session))
         };
         let finish = |task: Task<Result<Session, _>>| {
@@ -116,7 +117,8 @@ impl Runs {
             };
             played.map(|()| idle)
         });
-        let (solution, trap) = (&scenario.playbook.solution, &scenario.playbook.trap);
+        let solution = &scenario.playbook.solution;
+        let trap = &scenario.playbook.trap;
         let solved = finish(start(&solution.lines))?;
         check_accepted(&solved)?;
         check_solved(&solved)?;

@@ -86,11 +86,13 @@ const FAULTS: [(&str, &str); 25] = [
 /// the incident.
 fn check_chain(name: &str, case: &str, session: &Session) {
     let rehearsal = session.rehearsal().unwrap();
-    let (page, playbook) = (rehearsal.pages()[0], rehearsal.playbook());
+    let page = rehearsal.pages()[0];
+    let playbook = rehearsal.playbook();
     let [chain] = rehearsal.chains() else {
         panic!("{case} has no chain");
     };
-    let (first, root) = (&chain[0], chain.last().unwrap());
+    let first = &chain[0];
+    let root = chain.last().unwrap();
     let (_, fault) = FAULTS.iter().find(|(it, _)| *it == name).unwrap();
     let routine = playbook.begins - SimSpan::from_seconds(5);
     assert!(
@@ -105,8 +107,10 @@ fn check_chain(name: &str, case: &str, session: &Session) {
 /// Checks one variant, and returns its cause and solution, which name the victims. It opens only
 /// if doing nothing loses.
 fn check(name: &str, variant: u64) -> String {
-    let (scenario, case) = (open(name, variant), format!("{name} --variant {variant}"));
-    let (config, playbook) = (&scenario.config, &scenario.playbook);
+    let scenario = open(name, variant);
+    let case = format!("{name} --variant {variant}");
+    let config = &scenario.config;
+    let playbook = &scenario.playbook;
     for producer in config.producers.iter().filter_map(|it| it.client.java()) {
         assert!(producer.delivery_timeout_ms <= 120_000, "{case}");
     }
@@ -251,7 +255,8 @@ fn a_run_that_began_during_the_trials_equals_one_that_begins_after_them() {
         assert!(arranged.opening.is_some(), "{name}");
         let begin = |opening| {
             let mut session = begin_from(&scenario, None, opening).unwrap();
-            let (page, review) = (session.now(), session.quick_review());
+            let page = session.now();
+            let review = session.quick_review();
             session.rewind_to(page - SimSpan::from_seconds(1));
             (page, review, session.digest(), session.quick_review())
         };
@@ -261,7 +266,8 @@ fn a_run_that_began_during_the_trials_equals_one_that_begins_after_them() {
 
 #[test]
 fn a_drawn_variant_that_does_not_apply_gives_way_to_the_next() {
-    let (incident, mut drawn) = (Source::Embedded("double-orders".to_owned()), setting(41));
+    let incident = Source::Embedded("double-orders".to_owned());
+    let mut drawn = setting(41);
     assert!(arrange(&incident, drawn).is_err());
     let redrawn = arrange_drawn(&incident, &Record::default(), &mut drawn).unwrap();
     assert_eq!(redrawn.source, source("double-orders", drawn.variant));

@@ -87,7 +87,8 @@ impl Flaw {
     }
 
     fn with(self, text: String) -> Problem {
-        let (kind, help) = (self, self.help());
+        let kind = self;
+        let help = self.help();
         Problem { kind, text, help }
     }
 }
@@ -147,10 +148,8 @@ impl Row {
 
 /// The rows of a scenario. If it `is_fitted`, the trials have checked doing nothing already.
 pub(super) fn of(scenario: &Loaded, mode: Mode, is_fitted: bool) -> Result<Vec<Row>, Interrupted> {
-    let (solution, trap) = (
-        &scenario.playbook.solution.lines,
-        &scenario.playbook.trap.lines,
-    );
+    let solution = &scenario.playbook.solution.lines;
+    let trap = &scenario.playbook.trap.lines;
     let paged = Session::trial(scenario.clone(), mode, &[&solution[..], trap].concat())?;
     let mut rows = Vec::new();
     if !is_fitted {
@@ -228,7 +227,8 @@ fn page_problems(idle: &Session) -> Vec<Problem> {
     let Some(rehearsal) = idle.rehearsal() else {
         return Vec::new();
     };
-    let (playbook, page) = (rehearsal.playbook(), rehearsal.pages().first());
+    let playbook = rehearsal.playbook();
+    let page = rehearsal.pages().first();
     let problems = playbook
         .alerts
         .iter()
@@ -249,7 +249,9 @@ fn page_problems(idle: &Session) -> Vec<Problem> {
                     return Some(Flaw::NoPage.with(format!("`{}` never pages{why}", alert.name)));
                 }
             };
-            let (name, fired, begins) = (&alert.name, moment(fired), moment(playbook.begins));
+            let name = &alert.name;
+            let fired = moment(fired);
+            let begins = moment(playbook.begins);
             Some(Flaw::EarlyPage.with(format!(
                 "`{name}` fires at {fired}, before the fault at {begins}"
             )))

@@ -81,6 +81,7 @@ fn line(it: &Combination<'_>) -> String {
         None if it.defeats_usual_solution => ("ok", "the usual solution fails"),
         None => ("ok", "the usual solution still wins"),
     };
-    let (name, twist) = (escaped(it.incident), it.twist);
+    let name = escaped(it.incident);
+    let twist = it.twist;
     format!("{word:7}  {name} --twist {twist}: {result}\n")
 }

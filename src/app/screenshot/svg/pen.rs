@@ -136,7 +136,8 @@ impl Pen {
             }
             Shape::Cross => {
                 let Corner { x, y } = cell;
-                let (right, bottom) = (x + CELL_WIDTH, y + CELL_HEIGHT);
+                let right = x + CELL_WIDTH;
+                let bottom = y + CELL_HEIGHT;
                 let path = format!("M{x} {y}L{right} {bottom}M{right} {y}L{x} {bottom}");
                 self.stroke(Weight::Light, ink).piece(&path);
             }
@@ -149,7 +150,8 @@ impl Pen {
         let mut paths = String::new();
         for (ink, fill) in self.fills.iter_mut() {
             fill.close();
-            let (ink, path) = (ink.attributes("fill"), &fill.path);
+            let ink = ink.attributes("fill");
+            let path = &fill.path;
             let _always = writeln!(paths, "<path{ink} d=\"{path}\"/>");
         }
         for ((weight, ink), stroke) in self.strokes.iter_mut() {
@@ -183,8 +185,10 @@ impl Pen {
 
     fn lines(&mut self, cell: Corner, arms: Arms, ink: Ink) {
         let (x, y) = cell.middle();
-        let (left, right) = (cell.x, cell.x + CELL_WIDTH);
-        let (top, bottom) = (cell.y, cell.y + CELL_HEIGHT);
+        let left = cell.x;
+        let right = cell.x + CELL_WIDTH;
+        let top = cell.y;
+        let bottom = cell.y + CELL_HEIGHT;
         for weight in [Weight::Light, Weight::Heavy] {
             let has = |arm: Option<Weight>| arm == Some(weight);
             match (has(arms.left), has(arms.right)) {

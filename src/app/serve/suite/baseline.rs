@@ -136,7 +136,8 @@ impl<'a> Baseline<'a> {
         }
         for (&name, topic) in &self.topics {
             let records = run.readable(name);
-            let (expected, stored) = (topic.records.len() as u64, self.stored(run, Some(name)));
+            let expected = topic.records.len() as u64;
+            let stored = self.stored(run, Some(name));
             let (missing, copies) = match topic.agreement {
                 Agreement::Contents => differing(topic.records, records),
                 _ if topic.has_repeats => (expected.saturating_sub(stored), 0),
@@ -184,7 +185,8 @@ pub(super) fn covers(stated: &Statements, topic: &str) -> bool {
 /// How many of the `expected` records are absent, and how many copies there are beyond the expected
 /// ones. Both lists are sorted.
 fn differing(expected: &[u64], records: &[u64]) -> (u64, u64) {
-    let (mut present, mut copies) = (0, 0);
+    let mut present = 0;
+    let mut copies = 0;
     for equal in records.chunk_by(|a, b| a == b) {
         let first = expected.partition_point(|record| *record < equal[0]);
         let wanted = expected[first..].partition_point(|record| *record == equal[0]);

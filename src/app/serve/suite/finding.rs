@@ -94,7 +94,8 @@ impl Finding {
         let cause = cause_of(kind, topic, run);
         let advice = advice(cause);
         let traffic = topic.and_then(|name| run.traffic.topics.get(name));
-        let (mut hint, mut explanation) = (advice.hint.to_owned(), advice.explanation.to_owned());
+        let mut hint = advice.hint.to_owned();
+        let mut explanation = advice.explanation.to_owned();
         let errors = traffic.iter().flat_map(|topic| &topic.errors);
         let errors = errors.filter(|error| cause != Cause::IgnoredError || !error.is_retriable());
         let errors: Vec<_> = errors.map(|error| error.name()).collect();
@@ -145,7 +146,8 @@ impl Finding {
 }
 
 fn summary(kind: Kind, records: u64) -> String {
-    let (number, noun) = (count(records), plural(records, "record", "records"));
+    let number = count(records);
+    let noun = plural(records, "record", "records");
     match kind {
         Kind::AcknowledgedLoss => format!("{number} acknowledged {noun} lost"),
         Kind::Duplicate | Kind::Repeat => format!("{number} stored twice"),

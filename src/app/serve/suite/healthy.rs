@@ -72,7 +72,8 @@ pub(super) fn judge<'a>(runs: &'a [Observed], allowed: &[Allowed]) -> (Judgement
         }
         return (judgement, run);
     }
-    let (first, topics) = (&runs[0], aim::ranked(&runs[0]));
+    let first = &runs[0];
+    let topics = aim::ranked(&runs[0]);
     let is_everywhere = |name: &&str| runs.iter().all(|run| run.topics.contains_key(*name));
     if let Some(name) = topics.iter().find(|name| !is_everywhere(name)) {
         let reason = format!("only one of two runs wrote to {name}; topic names must not vary");

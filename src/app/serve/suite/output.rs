@@ -42,10 +42,13 @@ impl Capture {
     /// Starts to read a pipe, and returns its other end.
     pub(super) fn start() -> io::Result<(Self, PipeWriter)> {
         let (reader, writer) = io::pipe()?;
-        let (output, (open, closed)) = (Arc::<Mutex<Output>>::default(), channel());
+        let output = Arc::<Mutex<Output>>::default();
+        let (open, closed) = channel();
         let shared = Arc::clone(&output);
         std::thread::Builder::new().spawn(move || {
-            let (_open, mut reader, mut line) = (open, BufReader::new(reader), Vec::new());
+            let _open = open;
+            let mut reader = BufReader::new(reader);
+            let mut line = Vec::new();
             while reader
                 .by_ref()
                 .take(LINE_BYTES_MAX)
@@ -68,7 +71,8 @@ impl Capture {
     pub(super) fn finish(self, secrets: &Secrets) -> Output {
         let _ended = self.closed.recv_timeout(CLOSE_WAIT);
         let mut shared = self.output.lock().unwrap_or_else(PoisonError::into_inner);
-        let (mut output, mut secrets) = (std::mem::take(&mut *shared), secrets.clone());
+        let mut output = std::mem::take(&mut *shared);
+        let mut secrets = secrets.clone();
         let text = output.lines.make_contiguous().join("\n");
         output.lines = match secrets.learn(&text, Syntax::Data) {
             Ok(()) => secrets.mask(&text).lines().map(shown).collect(),

@@ -195,7 +195,8 @@ fn no_report_excuses_an_acknowledged_loss_and_it_is_counted_once() {
 
 #[test]
 fn each_flag_allows_only_its_own_harm() {
-    let (healthy, mut retried) = (repeatable(), run((0..30).chain([1])));
+    let healthy = repeatable();
+    let mut retried = run((0..30).chain([1]));
     let tally = tally(&mut retried, "orders");
     (tally.duplicated, tally.reordered) = (2, 3);
     let kinds = |allowed| {
@@ -230,7 +231,9 @@ fn a_rejected_record_that_was_replaced_by_another_is_not_missing() {
 
 #[test]
 fn a_run_that_proves_nothing_is_inconclusive() {
-    let (mut unstarted, mut missed, mut evicted) = (run(0..3), run(0..30), run(0..3));
+    let mut unstarted = run(0..3);
+    let mut missed = run(0..30);
+    let mut evicted = run(0..3);
     unstarted.ending = exited(1);
     unstarted.traffic.trigger = Some(Trigger::default());
     missed.miss = Some("a reason".to_owned());
@@ -246,7 +249,8 @@ fn healthy_runs_must_end_write_and_state_their_total() {
         ending: exited(0),
         ..Observed::default()
     };
-    let (mut hung, mut renamed) = (run(0..30), silent());
+    let mut hung = run(0..30);
+    let mut renamed = silent();
     hung.ending = Ending::Hung(Duration::from_secs(1));
     write(&mut renamed, "orders-7f3a", 0..30);
     for other in [hung, silent(), stating(run(0..30), 29), renamed] {

@@ -219,7 +219,8 @@ impl Trials<'_> {
         drop(running.application);
         session.settle_cluster().map_err(|_| Exit::Interrupted)?;
         server.finish(&mut session);
-        let (traffic, miss) = (server.take_traffic(), session.missed_faults());
+        let traffic = server.take_traffic();
+        let miss = session.missed_faults();
         let notes = server.take_notes().iter().filter(|note| note.is_problem);
         let real = session.real_clients().expect("a served run");
         let missed = (miss == Some(Miss::All))
@@ -246,7 +247,8 @@ impl Trials<'_> {
 }
 
 fn topics_of(session: &Session, traffic: &Traffic) -> SortedMap<String, Topic> {
-    let (simulation, ledger) = (session.simulation(), session.insight().ledger());
+    let simulation = session.simulation();
+    let ledger = session.insight().ledger();
     let name_of =
         |partition: PartitionIndex| names::topic(simulation.config(), partition.name().topic);
     let written = traffic

@@ -102,7 +102,8 @@ fn lasting(line: &str, (from, to): Period) -> (u64, String) {
 /// Delays a request, often beyond the generated request timeout, so that it arrives after its
 /// retry.
 fn late_request(rng: &mut Random, _: &World, _: &mut Plan, (from, _): Period) -> Episode {
-    let (api, by) = (rng.pick(&APIS), rng.pick(&["300ms", "2500ms", "6s"]));
+    let api = rng.pick(&APIS);
+    let by = rng.pick(&["300ms", "2500ms", "6s"]);
     steps(
         &[],
         &[(from.min(8_000), format!("request delay {api} {by}"))],
@@ -134,10 +135,8 @@ fn middlebox(rng: &mut Random, world: &World, _: &mut Plan, period: Period) -> E
 /// The producer restarts afterwards, because a failed login can be fatal.
 fn credentials(rng: &mut Random, world: &World, plan: &mut Plan, period: Period) -> Episode {
     let index = rng.below(world.producers.len() as u64) as usize;
-    let (name, toml) = (
-        &world.producers[index].name,
-        &mut plan.producers[index].toml,
-    );
+    let name = &world.producers[index].name;
+    let toml = &mut plan.producers[index].toml;
     let mechanism = rng.pick(&["PLAIN", "SCRAM-SHA-512"]);
     set(toml, "config.security.protocol = \"SASL_SSL\"");
     set(toml, &format!("config.sasl.mechanism = \"{mechanism}\""));

@@ -207,7 +207,8 @@ fn at_once(rng: &mut Random, world: &World, at: u64) -> Episode {
 fn inject(rng: &mut Random, world: &World, at: u64) -> Episode {
     let topic = rng.choose(&world.topics);
     let partition = rng.below(topic.partitions);
-    let (error, count) = (rng.pick(&ERRORS), rng.pick(&[1, 1, 2, 8]));
+    let error = rng.pick(&ERRORS);
+    let count = rng.pick(&[1, 1, 2, 8]);
     let line = format!(
         "inject {error} --partition {}-{partition} --count {count}",
         topic.name

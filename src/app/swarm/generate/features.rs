@@ -53,7 +53,8 @@ fn pipeline(rng: &mut Random, world: &World, plan: &mut Plan) -> Producer {
     output.set("config.min.insync.replicas", world.brokers.min(2));
     plan.topics.push(output.part("copy"));
 
-    let (count, is_transactional) = (rng.pick(&[1, 2]), rng.chance(60));
+    let count = rng.pick(&[1, 2]);
+    let is_transactional = rng.chance(60);
     let mut lines = Lines::default();
     lines.push("[[producer]]");
     lines.text("name", PIPELINE);

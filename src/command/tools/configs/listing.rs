@@ -76,11 +76,9 @@ impl Resolver<'_> {
     pub(super) fn config_listing(&self, tool: &KafkaConfigs) -> Result<Option<Listing>, Problem> {
         let types: Vec<&str> = tool.entity_type.iter().map(String::as_str).collect();
         let is_unnamed = tool.entity_name.len() < types.len() && !tool.entity_default;
-        let (topic, broker, name) = (
-            tool.topic.as_ref(),
-            tool.broker.as_ref(),
-            tool.entity_name.first(),
-        );
+        let topic = tool.topic.as_ref();
+        let broker = tool.broker.as_ref();
+        let name = tool.entity_name.first();
         let has_quota_flag = tool.user.is_some()
             || tool.client.is_some()
             || tool.user_defaults
@@ -160,7 +158,8 @@ impl Query for Listing {
     }
 
     fn output(&self, simulation: &Simulation) -> Result<Reply, String> {
-        let (topics, mut stderr) = (existing_topics(simulation), String::new());
+        let topics = existing_topics(simulation);
+        let mut stderr = String::new();
         let stdout = match self {
             Self::Topics => {
                 let all = all_topics(simulation);

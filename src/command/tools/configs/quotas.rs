@@ -27,7 +27,8 @@ impl Resolver<'_> {
         entity: &QuotaEntity,
         changes: &[(String, Option<String>)],
     ) -> Result<Parsed, Problem> {
-        let (mut steps, mut simulated) = (Vec::new(), None);
+        let mut steps = Vec::new();
+        let mut simulated = None;
         for (key, value) in changes {
             let Some(key) = KEYS.into_iter().find(|it| it == key) else {
                 let problem = self.invalid_quota(&format!("Invalid configuration key {key}"));
@@ -102,7 +103,8 @@ fn altered(steps: &[Step], entity: &QuotaEntity, simulation: &Simulation) -> Rep
 
 /// A line for each selected entity that has quotas.
 pub(crate) fn describe(selects: impl Fn(&QuotaEntity) -> bool, simulation: &Simulation) -> String {
-    let (simulated, stored) = (simulation.quotas(), simulation.stored_quotas());
+    let simulated = simulation.quotas();
+    let stored = simulation.stored_quotas();
     let entities = simulated.iter().map(|it| &it.entity);
     let entities: SortedSet<_> = entities.chain(stored.keys().map(|it| &it.0)).collect();
     let mut text = String::new();
@@ -118,7 +120,8 @@ pub(crate) fn describe(selects: impl Fn(&QuotaEntity) -> bool, simulation: &Simu
             };
             Some(format!("{key}={}", java_double(value)))
         });
-        let (who, limits) = (who(entity), limits.collect::<Vec<_>>().join(", "));
+        let who = who(entity);
+        let limits = limits.collect::<Vec<_>>().join(", ");
         append(
             &mut text,
             format_args!("Quota configs for {who} are {limits}\n"),

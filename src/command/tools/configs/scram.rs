@@ -46,10 +46,8 @@ impl Resolver<'_> {
             duration: None,
         };
         let output = move |simulation: &Simulation| {
-            let (is_used, user) = (
-                |it: &_| simulation.has_login(&principal, *it),
-                escaped(&user),
-            );
+            let is_used = |it: &_| simulation.has_login(&principal, *it);
+            let user = escaped(&user);
             if !mechanisms.iter().any(is_used) {
                 let used = mechanisms[0];
                 return Err(format!(

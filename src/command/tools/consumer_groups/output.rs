@@ -98,7 +98,8 @@ pub(super) fn reset_table(
         "GROUP", "TOPIC"
     );
     for &(group, partition, offset) in rows {
-        let (group, topic) = (name(simulation, group), topic(simulation, partition));
+        let group = name(simulation, group);
+        let topic = topic(simulation, partition);
         let number = partition.name().number;
         append(
             &mut text,

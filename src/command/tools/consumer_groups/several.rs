@@ -155,7 +155,8 @@ impl Query for PlanReset {
             ResetTarget::Datetime(ms) => format!("--to-datetime {}", datetime(ms)),
             ResetTarget::Listed => {
                 let rows = reset.listed.iter().map(|&(group, it, offset)| {
-                    let (group, topic) = (names.group_name(group), names.topic_name(it.topic));
+                    let group = names.group_name(group);
+                    let topic = names.topic_name(it.topic);
                     format!("{group},{topic},{},{offset}", it.number)
                 });
                 format!(
@@ -165,10 +166,8 @@ impl Query for PlanReset {
             }
             ResetTarget::Ago(span) => format!("--by-duration PT{}S", span.as_seconds()),
         };
-        let (scope, export) = (
-            scope_flags(&reset.scope, names),
-            if reset.exports { " --export" } else { "" },
-        );
+        let scope = scope_flags(&reset.scope, names);
+        let export = if reset.exports { " --export" } else { "" };
         format!("kafka-consumer-groups.sh --reset-offsets{groups}{scope} {to} --dry-run{export}")
     }
 
@@ -184,8 +183,11 @@ impl Query for PlanReset {
 
 /// The new offsets, and an error for each active group. Fails if every group is refused.
 pub(crate) fn planned(reset: &GroupReset, simulation: &Simulation) -> Result<Reply, String> {
-    let (config, now) = (simulation.config(), simulation.now());
-    let (mut text, mut rows, mut errors) = (String::new(), Vec::new(), Vec::new());
+    let config = simulation.config();
+    let now = simulation.now();
+    let mut text = String::new();
+    let mut rows = Vec::new();
+    let mut errors = Vec::new();
     let groups = simulation.groups_to_reset(reset);
     for &group in &groups {
         match simulation.plan_group_reset(reset, group, now) {
@@ -198,8 +200,10 @@ pub(crate) fn planned(reset: &GroupReset, simulation: &Simulation) -> Result<Rep
     }
     text.extend(errors.iter().map(|it| format!("\n{it}\n")));
     for (group, row) in &rows {
-        let (name, offset) = (row.partition.name(), row.offset);
-        let (topic, number) = (&config.topics[name.topic.index()].name, name.number);
+        let name = row.partition.name();
+        let offset = row.offset;
+        let topic = &config.topics[name.topic.index()].name;
+        let number = name.number;
         if reset.exports {
             let is_one = reset.groups.len() == 1 && !reset.is_all;
             text.extend((!is_one).then(|| format!("{},", config.groups[group.index()].name)));

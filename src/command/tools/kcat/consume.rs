@@ -129,7 +129,8 @@ impl Query for Consume {
     }
 
     fn output(&self, simulation: &Simulation) -> Result<Reply, String> {
-        let (topic, request) = (&self.topic, &self.request);
+        let topic = &self.topic;
+        let request = &self.request;
         let failed = || format!("% ERROR: Failed to query metadata for topic {topic}: {NO_BROKER}");
         bootstrap_broker(simulation).ok_or_else(failed)?;
         let count = request
@@ -150,7 +151,8 @@ impl Query for Consume {
             Some(format) => self.formatted(format, record),
             None => self.json(record, simulation),
         });
-        let (mut stdout, mut stderr) = (lines.collect::<String>(), String::new());
+        let mut stdout = lines.collect::<String>();
+        let mut stderr = String::new();
         if !stdout.is_empty() && !stdout.ends_with('\n') {
             stdout.push('\n');
         }
@@ -185,7 +187,8 @@ impl Consume {
             Some(field) => field.bytes.map_or("?".to_owned(), |it| it.to_string()),
         };
         let format = separator(&unescaped(format));
-        let (mut line, mut letters) = (String::new(), format.chars());
+        let mut line = String::new();
+        let mut letters = format.chars();
         while let Some(letter) = letters.next() {
             if letter != '%' {
                 line.push(letter);

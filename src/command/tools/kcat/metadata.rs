@@ -93,14 +93,16 @@ impl Metadata<'_> {
     }
 
     fn text(&self, query: &str) -> String {
-        let (id, from) = (self.id(self.from), address(self.simulation, self.from));
+        let id = self.id(self.from);
+        let from = address(self.simulation, self.from);
         let mut text = format!(
             "Metadata for {} (from broker {id}: {from}/{id}):\n {} brokers:\n",
             escaped(query),
             self.brokers.len()
         );
         for &broker in &self.brokers {
-            let (id, at) = (self.id(broker), address(self.simulation, broker));
+            let id = self.id(broker);
+            let at = address(self.simulation, broker);
             let role = if broker == self.from {
                 " (controller)"
             } else {
@@ -111,15 +113,18 @@ impl Metadata<'_> {
         append(&mut text, format_args!(" {} topics:\n", self.topics.len()));
         let ids = |brokers: &[BrokerIndex]| broker_ids(self.simulation, brokers);
         for (name, partitions) in &self.topics {
-            let (name, count) = (escaped(name), partitions.len());
+            let name = escaped(name);
+            let count = partitions.len();
             append(
                 &mut text,
                 format_args!("  topic \"{name}\" with {count} partitions:"),
             );
             text.extend((count == 0).then(|| format!(" {UNKNOWN_TOPIC}")));
             for view in partitions {
-                let (number, leader) = (view.number, self.leader(view));
-                let (replicas, isr) = (ids(&view.replicas), ids(&view.isr));
+                let number = view.number;
+                let leader = self.leader(view);
+                let replicas = ids(&view.replicas);
+                let isr = ids(&view.isr);
                 let line = format!(
                     "\n    partition {number}, leader {leader}, replicas: {replicas}, isrs: {isr}"
                 );
@@ -160,10 +165,12 @@ impl Metadata<'_> {
             )
         }));
         let brokers = joined(self.brokers.iter().map(|&it| {
-            let (id, name) = (self.id(it), address(self.simulation, it));
+            let id = self.id(it);
+            let name = address(self.simulation, it);
             format!(r#"{{"id":{id},"name":"{name}"}}"#)
         }));
-        let (id, from) = (self.id(self.from), address(self.simulation, self.from));
+        let id = self.id(self.from);
+        let from = address(self.simulation, self.from);
         let query = Value::from(escaped(query));
         format!(
             "{{\"originating_broker\":{{\"id\":{id},\"name\":\"{from}/{id}\"}},\"query\":\

@@ -88,10 +88,12 @@ pub(crate) fn answer(
     brokers: &[BrokerIndex],
     simulation: &Simulation,
 ) -> Result<String, String> {
-    let (mut current, mut proposed) = (Vec::new(), Vec::new());
+    let mut current = Vec::new();
+    let mut proposed = Vec::new();
     let mut listed = listed_brokers(simulation);
     listed.retain(|it| brokers.contains(it));
-    let (brokers, mut topics) = (&listed, topics.to_vec());
+    let brokers = &listed;
+    let mut topics = topics.to_vec();
     topics.stable_sort_by_key(|&topic| topic_name(simulation, topic));
     for topic in topics {
         let views = simulation.described_partitions(topic);

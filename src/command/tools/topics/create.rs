@@ -44,7 +44,8 @@ impl Resolver<'_> {
     }
 
     fn new_topic(&self, name: &str, tool: &KafkaTopics) -> Result<NewTopic, Problem> {
-        let (given, layout) = (self.own_configs(tool)?, self.layout(tool)?);
+        let given = self.own_configs(tool)?;
+        let layout = self.layout(tool)?;
         if let Some(flaw) = flaw(name) {
             return Err(self.refused(&format!("Topic name is invalid: {flaw}"), name));
         }

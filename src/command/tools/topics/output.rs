@@ -141,7 +141,8 @@ fn describe_partition(simulation: &Simulation, view: &PartitionView) -> String {
     let moving = if view.adding.is_empty() && view.removing.is_empty() {
         String::new()
     } else {
-        let (adding, removing) = (ids(&view.adding), ids(&view.removing));
+        let adding = ids(&view.adding);
+        let removing = ids(&view.removing);
         format!("\tAdding Replicas: {adding}\tRemoving Replicas: {removing}")
     };
     format!(

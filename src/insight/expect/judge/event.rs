@@ -96,7 +96,8 @@ impl EventState {
     }
 
     pub(super) fn observed(&self) -> String {
-        let (kind, filter) = (&self.kind, &self.filter);
+        let kind = &self.kind;
+        let filter = &self.filter;
         match self.span.map(|(first, last)| (time(first), time(last))) {
             None => format!("no {kind} event{filter}"),
             Some((first, _)) if self.count == 1 => format!("1 {kind} event{filter}, at {first}"),

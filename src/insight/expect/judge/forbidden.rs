@@ -30,7 +30,8 @@ pub(super) fn check(spec: &Spec, records: Records<'_>) -> Decision {
         return Outcome::Inconclusive.with("the list is empty".to_owned());
     }
     let judge = |&item: &Forbidden| {
-        let (count, text) = (records.count(item, spec.only), records.text(item));
+        let count = records.count(item, spec.only);
+        let text = records.text(item);
         match (count.found, count.gap) {
             (0, None) => (Outcome::Held, format!("0 {text}")),
             (0, Some(gap)) => (

@@ -322,7 +322,8 @@ impl MetricState {
     /// Describes the samples up to `until`, which is `None` while more are to come.
     fn observed(&self, until: Option<SimTime>) -> String {
         let track = self.deciding();
-        let (reduce, reduced) = (self.reduce(), track.reduced(self.reduce()));
+        let reduce = self.reduce();
+        let reduced = track.reduced(self.reduce());
         let value = reduced.map_or("no value".to_owned(), |value| {
             let value = wording::with_unit(&self.shown(value), track.unit);
             match reduce {
@@ -361,7 +362,9 @@ impl MetricState {
 
     /// The final observed value in the JSON report, whose wording is released.
     pub(super) fn plain(&self, now: SimTime) -> String {
-        let (track, reduce, to) = (self.deciding(), self.reduce(), self.covered_until(now));
+        let track = self.deciding();
+        let reduce = self.reduce();
+        let to = self.covered_until(now);
         let value = match (track.reduced(reduce).map(|it| self.shown(it)), self.window) {
             (None, _) => "no value".to_owned(),
             (Some(value), Window::At(_)) => value,
@@ -410,7 +413,8 @@ impl MetricState {
 
     /// A caveat to the outcome of a track, as a suffix for its observed value.
     fn caveat(&self, track: &Track) -> String {
-        let (seen, reduce) = (track.seen, self.reduce());
+        let seen = track.seen;
+        let reduce = self.reduce();
         match (track.reduced(reduce), self.bound) {
             (None, _) if self.is_closed && track.missing == 0 => {
                 "; no sample lies in this window".to_owned()

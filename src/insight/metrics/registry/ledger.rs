@@ -42,7 +42,8 @@ fn unsent(scope: Scope) -> Definition {
         "Records that a load's rate called for, and that send() has not accepted or dropped.";
     let about = ("records-unsent", MetricUnit::Records, help);
     let definition = Definition::new(scope, about, |run, subject| {
-        let (simulation, focus) = (run.simulation, run.simulation.focus());
+        let simulation = run.simulation;
+        let focus = run.simulation.focus();
         let of = |producer| simulation.records_unsent(producer).total() as f64;
         Some(match subject {
             Subject::ProducerLedger(producer) => of(run.existing(producer)?),

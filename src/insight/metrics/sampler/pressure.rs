@@ -80,10 +80,8 @@ impl Pressure {
         self.loads.resize(reading.producers.len(), Load::default());
         let elapsed = now.since(self.interval_start);
         for producer in reading.simulation.exact_producers() {
-            let (load, view) = (
-                &mut self.loads[producer.index()],
-                &reading.producers[producer.index()],
-            );
+            let load = &mut self.loads[producer.index()];
+            let view = &reading.producers[producer.index()];
             if elapsed >= RATE_INTERVAL {
                 load.end_interval(view, elapsed.as_seconds());
                 self.interval_start = now;
@@ -158,7 +156,8 @@ impl Load {
     }
 
     fn end_interval(&mut self, view: &ProducerView, seconds: f64) {
-        let (now, before) = (view.totals, self.baseline);
+        let now = view.totals;
+        let before = self.baseline;
         let rate = |of: fn(&ProducerTotals) -> f64| (of(&now) - of(&before)).max(0.0) / seconds;
         self.send_rate = rate(|it| it.records_sent as f64);
         self.error_rate = rate(|it| errors(it) as f64);

@@ -106,7 +106,8 @@ impl Traffic {
         span: SimSpan,
         volume: Volume,
     ) -> Option<Interval<'_>> {
-        let (history, mut end) = (&self.history, &self.recent[1]);
+        let history = &self.history;
+        let mut end = &self.recent[1];
         if self.recent().totals(partitions).records == 0 {
             let has_later = |column: &Column| Interval(column, end).totals(partitions).records > 0;
             let idle = history.get(history.partition_point(has_later));
@@ -153,7 +154,8 @@ impl Column {
                 bytes: view.bytes_in,
             };
             if self.cell(view.index) != Some(cell) {
-                let (chunks, index) = (Arc::make_mut(&mut self.chunks), view.index.index());
+                let chunks = Arc::make_mut(&mut self.chunks);
+                let index = view.index.index();
                 self.len = self.len.max(index + 1);
                 chunks.resize_with(self.len.div_ceil(CHUNK), Arc::default);
                 Arc::make_mut(&mut chunks[index / CHUNK])[index % CHUNK] = cell;

@@ -72,10 +72,8 @@ impl BoardMetric {
                 .unwrap_or(name)
         };
         let lso_lag = format!("max by (topic, partition) ({})", spelled(LSO_LAG));
-        let (total, available) = (
-            format!("{JAVA}_buffer_total_bytes"),
-            format!("{JAVA}_buffer_available_bytes"),
-        );
+        let total = format!("{JAVA}_buffer_total_bytes");
+        let available = format!("{JAVA}_buffer_available_bytes");
         match self {
             Self::Up => "label_replace(up{instance=~\"producer-.+\"}, \"producer\", \"$1\", \
                          \"instance\", \"producer-(.+):[0-9]+\")"

@@ -58,7 +58,8 @@ impl<'a> Tool<'a> {
     }
 
     fn oldest_open(self, key: &Key, listed: &[ListedTransaction]) -> Option<OpenTransaction> {
-        let (topic, number) = (&key.0, key.1?);
+        let topic = &key.0;
+        let number = key.1?;
         let index = self
             .0
             .config()

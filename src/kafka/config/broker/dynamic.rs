@@ -98,9 +98,11 @@ pub fn check(changes: &[(String, Option<String>)]) -> Result<(), ConfigProblem> 
 /// Checks that no thread pool is more than halved or doubled between two configurations.
 pub fn check_step(before: &[(String, String)], after: &[(String, String)]) -> Result<(), String> {
     let read = |pairs| Values::read(keys(), KafkaVersion::DEFAULT, pairs).0;
-    let (before, after) = (read(before), read(after));
+    let before = read(before);
+    let after = read(after);
     for name in POOLS {
-        let (old, new): (u64, u64) = (before.or_zero(name), after.or_zero(name));
+        let old: u64 = before.or_zero(name);
+        let new: u64 = after.or_zero(name);
         let (of_cleaner, of_others) = match new {
             _ if new == old => continue,
             0 => return Err("Log cleaner threads should be at least 1".to_owned()),

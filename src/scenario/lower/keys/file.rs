@@ -18,9 +18,11 @@ struct List {
 }
 
 pub(super) fn keys(world: &mut World<'_>, fields: &Fields<'_>) -> Option<Texts> {
-    let (source, place) = (source(world, fields, "file")?, fields.place_of("file"));
+    let source = source(world, fields, "file")?;
+    let place = fields.place_of("file");
     world.take_key_bytes(world.sources.text(source).len(), place)?;
-    let (name, text) = (world.sources.path(source), world.sources.text(source));
+    let name = world.sources.path(source);
+    let text = world.sources.text(source);
     let mut reader = KeyReader::lines(Some(b'\t'), fields.text("null-marker")).detect(
         fields.text("file-format"),
         name,

@@ -88,13 +88,11 @@ fn divided(
         KeyChoice::Uniform | KeyChoice::Cycle => vec![1.0; keys],
     };
     let is_hot = heaviest(&weights, hottest);
-    let (around, copies) = (
-        division
-            .format
-            .replace(NUMBER, &division.parts.len().to_string())
-            .len(),
-        division.format.matches(KEY).count(),
-    );
+    let around = division
+        .format
+        .replace(NUMBER, &division.parts.len().to_string())
+        .len();
+    let copies = division.format.matches(KEY).count();
     let hot = texts
         .keys
         .iter()
@@ -126,7 +124,8 @@ fn divided(
 
 /// The error, if the keys cannot be split this way.
 fn refusal(fields: &Fields<'_>, division: &Division<'_>) -> Option<Problem> {
-    let (name, format) = (division.name, division.format);
+    let name = division.name;
+    let format = division.format;
     let place = division.place;
     if fields.has("cycle") {
         let problem = Problem::new(format!("`{name}` cannot be combined with `cycle`"));

@@ -22,21 +22,24 @@ impl Awk {
             ("toupper", [text]) => Value::String(self.text(text)?.to_uppercase()),
             ("sprintf", [template, rest @ ..]) => Value::String(self.format(template, rest)?),
             ("index", [text, part]) => {
-                let (text, part) = (self.text(text)?, self.text(part)?);
+                let text = self.text(text)?;
+                let part = self.text(part)?;
                 number(
                     text.find(&part)
                         .map_or(0, |it| text[..it].chars().count() + 1),
                 )
             }
             ("substr", [text, start, length @ ..]) => {
-                let (text, start) = (self.text(text)?, self.value(start)?.to_number());
+                let text = self.text(text)?;
+                let start = self.value(start)?.to_number();
                 let length = length.first().map(|it| self.value(it)).transpose()?;
                 let end = start + length.map_or(f64::MAX, |it| it.to_number());
                 let chars = text.chars().take((end - 1.0) as usize);
                 Value::String(chars.skip((start - 1.0) as usize).collect())
             }
             ("split", [text, Expr::Var(array, _), separator @ ..]) => {
-                let (text, default) = (self.text(text)?, self.get("FS").to_string_val());
+                let text = self.text(text)?;
+                let default = self.get("FS").to_string_val();
                 let separator = separator
                     .first()
                     .map_or(Ok(default), |it| self.source(it))?;
@@ -57,7 +60,8 @@ impl Awk {
     fn search(&mut self, name: &str, arguments: &[Expr]) -> Result<Value, Jump> {
         match (name, arguments) {
             ("match", [text, pattern]) => {
-                let (text, source) = (self.text(text)?, self.source(pattern)?);
+                let text = self.text(text)?;
+                let source = self.source(pattern)?;
                 let found = self.pattern(&source)?.matches(&text).next().transpose()?;
                 let found = found.map(|it| it.range);
                 let count = |range: std::ops::Range<usize>| text[range].chars().count();
@@ -70,7 +74,8 @@ impl Awk {
                 Ok(number(start))
             }
             ("sub" | "gsub", [pattern, replacement, target @ ..]) => {
-                let (source, replacement) = (self.source(pattern)?, self.text(replacement)?);
+                let source = self.source(pattern)?;
+                let replacement = self.text(replacement)?;
                 let at = awk_rs::SourceLocation::new(0, 0);
                 let record = Expr::Field(Box::new(Expr::Number(0.0, at)), at);
                 let target = target.first().unwrap_or(&record);

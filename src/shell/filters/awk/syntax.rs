@@ -13,7 +13,8 @@ const REFUSED: &str = "ENVIRON RS FILENAME ARGV ARGC IGNORECASE FPAT FIELDWIDTHS
 
 pub(in crate::shell::filters) fn parse(program: &str) -> Result<Program, Stop> {
     let invalid = |error| machine::invalid(format!("awk: {error}"));
-    let (mut tokens, mut depth) = (Vec::<Token>::new(), 0_usize);
+    let mut tokens = Vec::<Token>::new();
+    let mut depth = 0_usize;
     let read = Lexer::new(program).tokenize().map_err(invalid)?;
     let mut prefixes = 0;
     for (index, token) in read.iter().enumerate() {

@@ -32,7 +32,8 @@ pub(super) fn forget() {
 
 /// `split_matches(re; flags)`: an array of groups for each match, between the unmatched strings.
 pub(super) fn split_matches(mut cv: Cv<'_, Data>) -> ValX<'_, Val> {
-    let (flags, source) = (cv.0.pop_var(), cv.0.pop_var());
+    let flags = cv.0.pop_var();
+    let source = cv.0.pop_var();
     let parts = split(text(&cv.1)?, text(&source)?, text(&flags)?);
     parts.map_err(|stop| match stop {
         // Unlike an error, a halt cannot be caught.
@@ -70,8 +71,11 @@ fn split(text: &str, source: &str, flags: &str) -> Result<Val, Stop> {
 
 fn parts(pattern: &Pattern, text: &str, flags: &str) -> Result<Val, String> {
     let string = |text: &str| Val::from(text.to_owned());
-    let (is_global, skips_empty) = (flags.contains('g'), flags.contains('n'));
-    let (mut parts, mut done, mut chars_done) = (Vec::new(), 0, 0);
+    let is_global = flags.contains('g');
+    let skips_empty = flags.contains('n');
+    let mut parts = Vec::new();
+    let mut done = 0;
+    let mut chars_done = 0;
     for found in pattern.matches(text) {
         let found = found?;
         if skips_empty && found.range.is_empty() || found.range.start < done {

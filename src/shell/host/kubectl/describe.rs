@@ -76,7 +76,8 @@ impl Machine<'_> {
     pub(super) fn describe(&mut self, options: &mut Options) -> Status {
         let (is_workload, processes) = self.resources(options)?;
         self.inspected_pods(options, &processes);
-        let (events, mut parts) = (self.events()?, Vec::new());
+        let events = self.events()?;
+        let mut parts = Vec::new();
         for (name, pods) in self.objects(is_workload, &processes) {
             let (image, release) = self.image(&pods);
             let mut fields = vec![
@@ -112,7 +113,8 @@ impl Machine<'_> {
     }
 
     fn pod_fields(&self, process: Process) -> Fields {
-        let (seen, [ip, node, zone]) = (self.pod(process), self.placement(process));
+        let seen = self.pod(process);
+        let [ip, node, zone] = self.placement(process);
         let mut fields = vec![("Node:", node), ("Zone:", zone), ("IP:", ip)];
         let mut line = |name, value: &str| fields.push((name, value.to_owned()));
         line("Start Time:", &self.time_of(seen.life.created, DATE));
@@ -160,14 +162,17 @@ impl Machine<'_> {
     }
 
     fn manifest(&self, is_workload: bool, name: &str, pods: &[Process]) -> Value {
-        let (app, (image, release)) = (self.service_name(pods[0]), self.image(pods));
+        let app = self.service_name(pods[0]);
+        let (image, release) = self.image(pods);
         let variables = self.variables(pods[0]).into_iter();
         let env: Value = (variables.map(|it| json!({"name": it.0, "value": it.1}))).collect();
         let mut metadata = json!({"name": name, "labels": {"app": app}});
         let containers = json!([{"name": app, "image": image, "env": env}]);
         if !is_workload {
-            let (seen, [ip, node, _]) = (self.pod(pods[0]), self.placement(pods[0]));
-            let (is_ready, restarts) = (seen.phase == Phase::Running, seen.life.restarts);
+            let seen = self.pod(pods[0]);
+            let [ip, node, _] = self.placement(pods[0]);
+            let is_ready = seen.phase == Phase::Running;
+            let restarts = seen.life.restarts;
             let status = json!({"name": app, "ready": is_ready, "restartCount": restarts});
             return json!({
                 "apiVersion": "v1",

@@ -64,7 +64,8 @@ impl Event {
 /// Keeps the events that match `KEY=VALUE` or `KEY!=VALUE`.
 fn select(events: &mut Vec<Event>, term: &str) -> Result<(), Stop> {
     let (key, value) = term.split_once('=').unwrap_or_default();
-    let (field, value) = (key.trim_end_matches('!'), value.trim_start_matches('='));
+    let field = key.trim_end_matches('!');
+    let value = value.trim_start_matches('=');
     let blank = event(SimTime::ZERO, "", ("", ""), String::new());
     if blank.field(field).is_none() {
         return Err(unsupported(format!(
@@ -131,7 +132,8 @@ impl Machine<'_> {
     ) -> Vec<Vec<String>> {
         let header = ["LAST SEEN", "TIME", "TYPE", "REASON", "OBJECT", "MESSAGE"];
         let rows = events.into_iter().map(|it| {
-            let (age, time) = (self.age_of(it.at), self.time_of(it.at, "%T"));
+            let age = self.age_of(it.at);
+            let time = self.time_of(it.at, "%T");
             let object = format!("{}/{}", it.kind, it.name);
             row(&[&age, &time, it.level(), it.reason, &object, &it.message])
         });
@@ -140,7 +142,8 @@ impl Machine<'_> {
 
     /// All events up to now, oldest first.
     pub(super) fn events(&self) -> Result<Vec<Event>, Stop> {
-        let (audit, mut events) = (&self.backend.processes().audit, Vec::new());
+        let audit = &self.backend.processes().audit;
+        let mut events = Vec::new();
         for (name, pods) in self.workloads(&self.everything()) {
             self.add_releases(&name, &pods, &mut events);
         }
@@ -152,7 +155,8 @@ impl Machine<'_> {
             if self.see(process).life.last_exit.is_none() {
                 continue;
             }
-            let (kind, name) = (super::workload_kind(process), self.service_name(process));
+            let kind = super::workload_kind(process);
+            let name = self.service_name(process);
             let message = format!("Scaled down: removed pod {}", self.host_name(process));
             events.push(event(at, "ScalingReplicaSet", (kind, &name), message));
         }
@@ -186,7 +190,8 @@ impl Machine<'_> {
     /// Adds an event for each of a workload's revisions, except one from the start of the run.
     fn add_releases(&self, name: &str, pods: &[Process], events: &mut Vec<Event>) {
         for release in self.releases(pods) {
-            let (number, image) = (release.number, &release.image);
+            let number = release.number;
+            let image = &release.image;
             let (reason, message) = match number {
                 1 if release.at == SimTime::ZERO => continue,
                 1 => ("Created", format!("New deployment with image {image}")),
@@ -245,7 +250,8 @@ impl Machine<'_> {
     }
 
     fn command_event(&self, at: SimTime, command: &Command) -> Option<Event> {
-        let (names, cluster) = (self.backend.names(), ("cluster", "kafka"));
+        let names = self.backend.names();
+        let cluster = ("cluster", "kafka");
         let topic = |it| ("topic", names.topic_name(it));
         let (reason, object) = match command {
             Command::CloneProducer { original, .. } => {

@@ -101,7 +101,8 @@ impl Machine<'_> {
         };
         let size = size.ok_or_else(|| unsupported(format!("the patch sets no size\n{RESIZE}")))?;
         // Kubernetes writes `700Gi` and `700G` for 700 GiB and 700 GB.
-        let (id, size) = (self.grammar_name(broker), format!("{size}B"));
+        let id = self.grammar_name(broker);
+        let size = format!("{size}B");
         let reply = self.ask(&tool::join(&["disk", "resize", &id, &size]))?;
         self.print(&format!("persistentvolumeclaim/{name} patched\n"))?;
         self.reply_unless_captured(&reply.text())

@@ -112,7 +112,8 @@ impl Machine<'_> {
             }
             _ => return Vec::new(),
         };
-        let (name, mut start) = (self.service_name(pods[0]), None);
+        let name = self.service_name(pods[0]);
+        let mut start = None;
         let releases = simulation.revisions(&target).into_iter().map(|it| {
             let variables = self.client_variables(it.client, it.end);
             let before = start.replace(it.end);

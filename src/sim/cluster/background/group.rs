@@ -176,7 +176,8 @@ impl GroupFlow {
         (topic, number): (usize, usize),
     ) {
         let subscription = &mut self.subscriptions[topic];
-        let (period, partitions) = (subscription.cadence.period(), subscription.positions.len());
+        let period = subscription.cadence.period();
+        let partitions = subscription.positions.len();
         let position = &mut subscription.positions[number];
         let member = &ctx.config.consumers[self.members[position.owner].index()];
         let partition = &cluster.partitions[position.partition.index()];

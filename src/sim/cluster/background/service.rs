@@ -72,7 +72,8 @@ impl ServiceFlow {
 
     /// Rechecks the ACLs, and tracks topic creation, deletion and added partitions.
     pub(super) fn follow_metadata(&mut self, cluster: &mut Cluster, ctx: &mut Context<'_>) {
-        let (topic, client) = (self.workload.topic, self.client());
+        let topic = self.workload.topic;
+        let client = self.client();
         let resource = (ResourceType::Topic, &*ctx.config.topics[topic.index()].name);
         self.is_authorized = ctx.access.allows(client, AclOperation::Write, resource);
         if self.queues.is_empty() && self.workload.rate(ctx.now) > 0.0 {
@@ -167,7 +168,8 @@ impl ServiceFlow {
             return None;
         }
         let leader = self.find_leader(cluster, ctx, number)?;
-        let (workload, route) = (&self.workload, self.route(number, leader, cluster, ctx));
+        let workload = &self.workload;
+        let route = self.route(number, leader, cluster, ctx);
         let queue = &mut self.queues[number];
         let (records, size) = queue.take(workload, route, ctx.now)?;
         let bulk = cluster.queue_bulk(ctx, leader, records, size);
@@ -189,7 +191,8 @@ impl ServiceFlow {
         number: usize,
         bulk: Bulk,
     ) -> Option<SimTime> {
-        let (workload, queue) = (&self.workload, &mut self.queues[number]);
+        let workload = &self.workload;
+        let queue = &mut self.queues[number];
         let format = (workload.acks, workload.codec);
         let Some(end) = cluster.append_bulk(ctx, queue.partition, &bulk, format) else {
             return Some(queue.refuse(&bulk, workload, ctx.now));
@@ -211,7 +214,8 @@ impl ServiceFlow {
         ctx: &Context<'_>,
         number: usize,
     ) -> Option<BrokerIndex> {
-        let (client, workload) = (self.client(), &self.workload);
+        let client = self.client();
+        let workload = &self.workload;
         let queue = &mut self.queues[number];
         let link = |broker| ctx.network.client(workload.producer, broker);
         // Clients refresh the leader only after an error, and an unresponsive broker sends none.
@@ -238,10 +242,8 @@ impl ServiceFlow {
             queue.disconnect();
         }
         let leader = reachable?;
-        let (broker, connection) = (
-            &cluster.brokers[leader.index()],
-            &mut self.connections[leader.index()],
-        );
+        let broker = &cluster.brokers[leader.index()];
+        let connection = &mut self.connections[leader.index()];
         // After a request timeout, a new connection replaces a stalled one.
         connection.stalled_until = SimTime::ZERO;
         if connection.incarnation != broker.incarnation && ctx.can_connect(client, leader) {
@@ -275,7 +277,8 @@ impl ServiceFlow {
         cluster: &Cluster,
         ctx: &Context<'_>,
     ) -> Route {
-        let (workload, queue) = (&self.workload, &self.queues[number]);
+        let workload = &self.workload;
+        let queue = &self.queues[number];
         let rate = workload.rate(ctx.now);
         let replication = match workload.acks {
             Acks::All => cluster.follower_delay(ctx, leader, queue.partition),

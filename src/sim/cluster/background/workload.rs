@@ -74,7 +74,8 @@ impl Workload {
         let producer = &config.producers[service.first().index()];
         let transport = ClientTransport::of(producer.client.component(), &producer.given);
         producer.loads.iter().map(move |load| {
-            let (instances, client) = (service.producers.len() as f64, &producer.client);
+            let instances = service.producers.len() as f64;
+            let client = &producer.client;
             let (value_bytes, record_bytes) = mean_sizes(load);
             let (batch_records, buffer_records, request_timeout_ms) = match client {
                 ClientConfig::Java(it) => (
@@ -131,7 +132,8 @@ impl Workload {
 
     /// Each partition's share of the records, and whether keys or the application decide that.
     pub(super) fn shares(&self, partitions: usize) -> (Vec<f64>, bool) {
-        let (keys, count) = (&self.load.keys, partitions as u32);
+        let keys = &self.load.keys;
+        let count = partitions as u32;
         if let Some(chosen) = keys.explicit_partition {
             return ((0..count).map(|it| f64::from(it == chosen)).collect(), true);
         }
@@ -139,7 +141,8 @@ impl Workload {
             KeyChoice::Weighted(weights) => (&weights[..], 1),
             KeyChoice::Uniform | KeyChoice::Cycle => (&[][..], keys.keys.len() / KEYS_SAMPLED + 1),
         };
-        let (mut shares, mut free) = (vec![0.0; partitions], 0.0);
+        let mut shares = vec![0.0; partitions];
+        let mut free = 0.0;
         for (position, key) in keys.keys.iter().enumerate().step_by(step) {
             let partition = match &self.client {
                 ClientConfig::Java(it) => it.partitioner.partition_of(key, count),
@@ -222,7 +225,8 @@ impl Workload {
     /// Estimates a bulk's batches: new records by linger, and a backlog in full batches.
     pub(super) fn batching(&self, records: f64, route: Route) -> Batching {
         let fresh = records.min((route.rate * route.period.as_seconds()).ceil());
-        let (backlog, round_trips) = (records - fresh, self.round_trips(route));
+        let backlog = records - fresh;
+        let round_trips = self.round_trips(route);
         let batches = (fresh / self.per_linger(route.batch_rate)).min(self.instances * round_trips);
         let batches =
             (batches + backlog / self.batch_records_max).max(records / self.batch_records_max);

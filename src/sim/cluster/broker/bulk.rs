@@ -70,7 +70,8 @@ impl Cluster {
     /// An acknowledgement releases a connection's next request just after the follower's fetch was
     /// answered. If the fetcher is busy, that request therefore waits for two of its round trips.
     fn fetch_delay(&self, ctx: &Context<'_>, follower: BrokerIndex, at: BrokerIndex) -> SimSpan {
-        let (network, now) = (&*ctx.network, ctx.now);
+        let network = &*ctx.network;
+        let now = ctx.now;
         let socket = network.fetcher_socket(self.fetcher(follower, at));
         let latency = network.latency(socket.link);
         let one_way = |from, to| {
@@ -99,11 +100,13 @@ impl Cluster {
             bytes,
         }: Batching,
     ) -> Bulk {
-        let (now, bytes) = (ctx.now, bytes.round() as u64);
+        let now = ctx.now;
+        let bytes = bytes.round() as u64;
         let received = ctx.network.pass_bulk((at, Side::Ingress), now, bytes);
         let written = bytes * u64::from(self.reserve_space(ctx, at, bytes));
         let broker = &mut self.brokers[at.index()];
-        let (service, mut waits) = (broker.time_of_a_request(), None);
+        let service = broker.time_of_a_request();
+        let mut waits = None;
         let threads = broker.handler_threads();
         let work = (requests, service, TICK);
         let handled = broker.handlers.serve_many(now, threads, work, |start| {
@@ -114,7 +117,8 @@ impl Cluster {
             ));
             broker.disk.write(ready, written)
         });
-        let (waits, requests) = (waits.unwrap_or_default(), requests.round().max(1.0) as u32);
+        let waits = waits.unwrap_or_default();
+        let requests = requests.round().max(1.0) as u32;
         broker.meters.queue_time.record_many(waits.0, requests);
         broker.meters.local_time.record_many(waits.1, requests);
         Bulk {
@@ -153,7 +157,8 @@ impl Cluster {
             traffic.failed_produce_requests += u64::from(bulk.batches);
             return None;
         }
-        let (mut records, mut bytes) = (bulk.records, bulk.bytes);
+        let mut records = bulk.records;
+        let mut bytes = bulk.bytes;
         for left in (1..=bytes.div_ceil(STORED_BYTES_MAX).min(records)).rev() {
             let batch = LogBatch {
                 records: (records / left) as u32,

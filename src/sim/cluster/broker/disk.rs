@@ -117,7 +117,8 @@ impl Cluster {
     /// It is 0 on a disk without a size.
     pub(crate) fn disk_filler(&self, at: BrokerIndex) -> Option<u64> {
         let disk = &self.brokers[at.index()].disk;
-        let (filler, size) = (disk.filler?, disk.capacity.size.unwrap_or(0));
+        let filler = disk.filler?;
+        let size = disk.capacity.size.unwrap_or(0);
         let room = size.saturating_sub(self.disk_used(at));
         Some(match disk.space {
             Space::Full => room,
@@ -202,7 +203,8 @@ impl Cluster {
     }
 
     pub(crate) fn resize_disk(&mut self, ctx: &mut Context<'_>, at: BrokerIndex, size: u64) {
-        let (used, filler) = (self.disk_used(at), self.disk_filler(at));
+        let used = self.disk_used(at);
+        let filler = self.disk_filler(at);
         let disk = &mut self.brokers[at.index()].disk;
         // If the filler file would fill the new size, assume a new volume with only Kafka's data.
         disk.filler = filler.filter(|&it| disk.capacity.size.is_some() && used + it < size);
@@ -226,7 +228,8 @@ impl Cluster {
             .iter()
             .map(|index| &self.partitions[index.index()]);
         let earlier = broker.disk.capacity.used / broker.replica_of.len().max(1) as u64;
-        let (mut total, mut largest) = (0, 0);
+        let mut total = 0;
+        let mut largest = 0;
         for partition in replicas {
             let half = u64::from(partition.settings.segment_bytes / 2);
             let bytes = partition

@@ -171,7 +171,8 @@ impl Cluster {
     }
 
     fn apply_throttle_rates(&mut self) {
-        let (default, levels) = (&self.dynamic.levels[0], &self.dynamic.levels[1..]);
+        let default = &self.dynamic.levels[0];
+        let levels = &self.dynamic.levels[1..];
         for (broker, own) in self.brokers.iter_mut().zip(levels) {
             for (quota, key) in broker.throttle.quotas.iter_mut().zip(THROTTLES) {
                 let rate = own.get(key.name).or_else(|| default.get(key.name));

@@ -60,7 +60,8 @@ impl Cluster {
         response: ConsumerResponse,
         bytes: u32,
     ) {
-        let (call, request) = (ctx.calls.take(call), ctx.requests.get_mut(id));
+        let call = ctx.calls.take(call);
+        let request = ctx.requests.get_mut(id);
         let (Some(call), Some(exchange), at) = (call, &mut request.external, request.broker) else {
             return;
         };

@@ -62,7 +62,9 @@ impl Cluster {
         fetch.parts.clear();
         fetch.hidden.clear();
         let limits = self.fetch_sessions.limits(session);
-        let (mut total, mut available, mut is_refused) = (0, 0, false);
+        let mut total = 0;
+        let mut available = 0;
+        let mut is_refused = false;
         self.fetch_sessions.visit(session, |at, mut part| {
             let partition = &self.partitions[part.partition.index()];
             available += read_part(partition, (at, limits), total, &mut part);

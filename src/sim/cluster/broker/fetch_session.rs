@@ -81,7 +81,8 @@ type Readable = ((BrokerIndex, u32), u64, u64, u64);
 /// `None` unless the partition has exactly one leader.
 fn readable(partition: &Partition) -> Option<Readable> {
     let leader = partition.serving.filter(|_| partition.stale.is_empty())?;
-    let (start, stable) = (partition.log.start_offset(), partition.last_stable_offset());
+    let start = partition.log.start_offset();
+    let stable = partition.last_stable_offset();
     Some((leader, start, stable, partition.high_watermark))
 }
 
@@ -222,7 +223,8 @@ impl FetchSessions {
         mut read: impl FnMut(BrokerIndex, FetchPart) -> bool,
     ) {
         let session = &mut self.sessions[index];
-        let ((previous, current), members) = (session.turns, &mut session.members);
+        let (previous, current) = session.turns;
+        let members = &mut session.members;
         session.unread.sort_unstable_by_key(|&slot| {
             let Member { joined, order, .. } = members[slot as usize];
             (if joined == current { order.0 } else { previous }, order.1)

@@ -221,7 +221,8 @@ impl Cluster {
         let Some(leader) = partition.stale.iter_mut().find(|l| l.broker == at) else {
             return;
         };
-        let (high_watermark, has_enough) = (leader.high_watermark, leader.has_enough(min_isr));
+        let high_watermark = leader.high_watermark;
+        let has_enough = leader.has_enough(min_isr);
         let done = leave(ctx, &mut leader.purgatory, |waiting, _| {
             committed(waiting, high_watermark, has_enough)
         });
@@ -307,7 +308,8 @@ impl Cluster {
         is_refused: bool,
     ) {
         let request = ctx.requests.get(id);
-        let (channel, bytes) = (request.channel, request.bytes);
+        let channel = request.channel;
+        let bytes = request.bytes;
         if is_refused {
             self.close(ctx, at, channel);
             send_reset(ctx, at, channel);

@@ -46,7 +46,8 @@ impl Cluster {
             if !broker.is_serving() {
                 continue;
             }
-            let (timeout, now) = (broker.idle_timeout(), ctx.now);
+            let timeout = broker.idle_timeout();
+            let now = ctx.now;
             let is_expired = |since: Option<SimTime>| since.is_some_and(|it| it + timeout <= now);
             let report = |ctx: &mut Context<'_>, client| {
                 ctx.symptom((client, at), Detail::IdleConnectionClosed(timeout));

@@ -125,7 +125,8 @@ impl Meters {
             return;
         }
         self.ticked = (now, busy);
-        let (share, kept) = (idle / seconds, libm::exp(-seconds / 60.0));
+        let share = idle / seconds;
+        let kept = libm::exp(-seconds / 60.0);
         self.recent_idle = Some(share + (self.recent_idle.unwrap_or(share) - share) * kept);
         let decay = libm::exp(-seconds * SAMPLE_DECAY);
         for timer in [

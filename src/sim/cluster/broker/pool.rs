@@ -41,7 +41,8 @@ impl HandlerPool {
         let handlers = (nanos / span.as_nanos() as f64).min(requests).ceil() as u32;
         let handlers = handlers.min(threads).max(1);
         let each = SimSpan::from_nanos(nanos as u64 / u64::from(handlers));
-        let (mut work, mut last) = (Some(work), now);
+        let mut work = Some(work);
+        let mut last = now;
         for _ in 0..handlers {
             let start = self.acquire_for(
                 (requests / f64::from(handlers)).round() as u32,

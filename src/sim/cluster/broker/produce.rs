@@ -46,7 +46,8 @@ impl Cluster {
             let membership = self.membership(at, request);
             (request.acks, request.channel.producer, membership)
         };
-        let (mut waiting, mut released) = (0, Vec::new());
+        let mut waiting = 0;
+        let mut released = Vec::new();
         for (place, part) in parts.iter_mut().enumerate() {
             let invalid = match ctx.requests.get(id).details() {
                 Some(Details::Produce(invalid, _)) => invalid[place],

@@ -45,7 +45,8 @@ impl Cluster {
         id: RequestId,
     ) -> (u64, SimSpan) {
         let producer = ctx.requests.get(id).channel.producer;
-        let (mut bytes, mut took) = (0, SimSpan::ZERO);
+        let mut bytes = 0;
+        let mut took = SimSpan::ZERO;
         for part in &mut ctx.requests.get_mut(id).parts {
             let partition = &self.partitions[part.partition.index()];
             if !partition.leads(at) {

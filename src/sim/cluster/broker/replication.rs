@@ -154,12 +154,14 @@ impl Cluster {
         follower: BrokerIndex,
         partitions: &[PartitionIndex],
     ) {
-        let (mut leaders, mut joined) = (Vec::new(), SortedSet::new());
+        let mut leaders = Vec::new();
+        let mut joined = SortedSet::new();
         for &index in partitions {
             let Some(state) = self.brokers[follower.index()].image.find(index) else {
                 continue;
             };
-            let (leader, epoch) = (state.leader, state.epoch);
+            let leader = state.leader;
+            let epoch = state.epoch;
             let Some(replica) = self.partitions[index.index()].replica_mut(follower) else {
                 continue;
             };
@@ -216,10 +218,8 @@ impl Cluster {
         state.brought.extend(joining.into_iter().filter(still));
         state.state = Fetching::UnderWay;
         let fetcher = self.fetcher(follower, leader);
-        let (socket, way) = (
-            ctx.network.fetcher_socket(fetcher),
-            Way::between(follower, leader),
-        );
+        let socket = ctx.network.fetcher_socket(fetcher);
+        let way = Way::between(follower, leader);
         let transit = ctx
             .network
             .transmit(socket, way, ctx.now, FETCH_REQUEST_BYTES);
@@ -367,7 +367,9 @@ impl Cluster {
         let mut dirty = std::mem::take(&mut self.fetchers[place].dirty);
         let mut taking = std::mem::take(&mut self.fetchers[place].taking);
         // The first `left` of `dirty` stay for the next response.
-        let (indices, mut left, mut bytes) = (dirty.as_mut_slice(), 0, 0);
+        let indices = dirty.as_mut_slice();
+        let mut left = 0;
+        let mut bytes = 0;
         let mut throttled = Vec::new();
         for position in 0..indices.len() {
             let index = indices[position];
@@ -470,7 +472,8 @@ impl Cluster {
         for (index, offset) in std::mem::take(&mut self.fetchers[place].diverging) {
             self.cut_tail(ctx, fetcher, (index, offset));
         }
-        let (bytes, done) = (self.fetchers[place].bytes, ctx.now);
+        let bytes = self.fetchers[place].bytes;
+        let done = ctx.now;
         if !self.reserve_space(ctx, fetcher.follower, bytes) {
             return; // The broker is about to halt.
         }

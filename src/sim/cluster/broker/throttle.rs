@@ -65,7 +65,8 @@ impl Quota {
             }
             _ => {
                 self.samples.retain(|it| now.since(it.last) < WINDOW);
-                let (start, last) = (now, now);
+                let start = now;
+                let last = now;
                 self.samples.push_back(Sample { start, last, bytes });
             }
         }

@@ -134,7 +134,8 @@ impl Cluster {
         if partitions.is_empty() || !self.is_controlled(ctx) {
             return;
         }
-        let (mut image, mut has_moved) = ((*self.controller.image).clone(), false);
+        let mut image = (*self.controller.image).clone();
+        let mut has_moved = false;
         for &name in partitions {
             match self.find(name) {
                 Some(index) => self.change_partition(&mut image, index, kind.into()),

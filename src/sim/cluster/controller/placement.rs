@@ -70,7 +70,8 @@ impl RackList {
     /// none if all are fenced.
     pub fn place(&mut self, replication_factor: usize) -> Vec<BrokerIndex> {
         self.epoch += 1;
-        let (epoch, count) = (self.epoch, self.racks.len());
+        let epoch = self.epoch;
+        let count = self.racks.len();
         if count == 0 {
             return Vec::new();
         }
@@ -89,7 +90,8 @@ impl RackList {
         // The leader's rack sits out one turn.
         let mut sits_out = Some(leader_rack);
         loop {
-            let (placed, sat_out) = (brokers.len(), sits_out.is_none());
+            let placed = brokers.len();
+            let sat_out = sits_out.is_none();
             for place in (0..count).map(|place| from_offset(place, self.offset)) {
                 if brokers.len() >= replication_factor {
                     break;

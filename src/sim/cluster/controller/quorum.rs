@@ -203,7 +203,8 @@ impl Cluster {
 
     fn watch_holder(&mut self, ctx: &mut Context<'_>) {
         let here = (ctx.now, &*ctx.network);
-        let (takes_part, majority) = (self.holder_takes_part(here), self.has_majority(here));
+        let takes_part = self.holder_takes_part(here);
+        let majority = self.has_majority(here);
         let timeout = self.fetch_timeout();
         let due = match (takes_part, majority) {
             (true, true) => {
@@ -220,7 +221,8 @@ impl Cluster {
             self.elect_controller(ctx);
         } else {
             if takes_part {
-                let (epoch, timeout_ms) = (self.quorum.epoch, timeout.as_millis() * 3 / 2);
+                let epoch = self.quorum.epoch;
+                let timeout_ms = timeout.as_millis() * 3 / 2;
                 self.log_controller(ctx, ControllerEvent::LostMajority { epoch, timeout_ms });
             }
             let until = ctx.now + self.election_timeout();

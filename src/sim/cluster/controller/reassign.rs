@@ -272,7 +272,8 @@ fn moving_brokers(moves: &SortedMap<TopicPartition, Move>) -> Vec<BrokerIndex> {
 
 fn unclean_cancellation(config: &Config, refused: &[PartitionIndex]) -> String {
     let reason = |index: &PartitionIndex| {
-        let (topic, number) = (config.topic_name(index.name().topic), index.name().number);
+        let topic = config.topic_name(index.name().topic);
+        let number = index.name().number;
         format!(
             "{topic}-{number}: Unable to revert partition assignment for {topic}:{number} because \
              it would require an unclean leader election."

@@ -124,7 +124,8 @@ impl Cluster {
             let generation = self.groups[index.index()].generation_for(member);
             return self.respond_to_join(ctx, id, generation);
         }
-        let (earlier, who) = (known.joining.replace(id), (known.consumer, member));
+        let earlier = known.joining.replace(id);
+        let who = (known.consumer, member);
         let reason = if is_changed {
             Reason::Updated
         } else {
@@ -146,7 +147,8 @@ impl Cluster {
         let Some(consumer) = ctx.calls.get(id).map(|call| call.wire.consumer) else {
             return;
         };
-        let (index, session) = (join.group, join.session);
+        let index = join.group;
+        let session = join.session;
         let group = &mut self.groups[index.index()];
         let member = join.member;
         if let Some(protocols) = &join.protocols {
@@ -346,7 +348,8 @@ impl Cluster {
         let leader = present.clone().find(|&id| group.leader == Some(id));
         group.leader = leader.or_else(|| present.next());
         group.state = GroupState::CompletingRebalance;
-        let (deadline, turn) = (ctx.now + group.rebalance_timeout(), group.turn);
+        let deadline = ctx.now + group.rebalance_timeout();
+        let turn = group.turn;
         let event = Event::GroupRebalance { group: index, turn };
         let rank = group.host.map_or(Rank::CONTROLLER, Rank::broker);
         ctx.queue.push(deadline, rank, event);

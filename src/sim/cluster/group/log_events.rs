@@ -48,7 +48,8 @@ impl Cluster {
     /// Logs the next generation. Call it before the generation is incremented.
     pub(super) fn log_generation(&self, ctx: &mut Context<'_>, index: GroupIndex) {
         let group = &self.groups[index.index()];
-        let (number, members) = (group.generation + 1, group.members.len() as u32);
+        let number = group.generation + 1;
+        let members = group.members.len() as u32;
         self.log_group(ctx, index, GroupEvent::Generation { number, members });
     }
 }

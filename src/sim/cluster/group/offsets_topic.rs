@@ -49,7 +49,8 @@ impl OffsetsTopic {
 impl Cluster {
     /// A group's coordinator: the leader of its `__consumer_offsets` partition.
     pub(crate) fn coordinator_of(&self, config: &Config, group: GroupIndex) -> Option<BrokerIndex> {
-        let (name, all) = (&config.groups[group.index()].name, &self.offsets_topic.0);
+        let name = &config.groups[group.index()].name;
+        let all = &self.offsets_topic.0;
         let number = coordinator_partition(name, all.len().max(1) as u32);
         all.get(number as usize)?.leader
     }
@@ -143,7 +144,8 @@ impl Cluster {
                 FirstJoin::No => group.rebalance_timeout(),
             };
             group.turn += 1;
-            let (turn, deadline) = (group.turn, ctx.now + wait);
+            let turn = group.turn;
+            let deadline = ctx.now + wait;
             let event = Event::GroupRebalance { group: index, turn };
             ctx.queue.push(deadline, Rank::broker(at), event);
         }

@@ -84,7 +84,8 @@ impl Cluster {
         let Some(consumer) = ctx.calls.get(id).map(|call| call.wire.consumer) else {
             return;
         };
-        let (index, member) = (join.group, join.member);
+        let index = join.group;
+        let member = join.member;
         let event = Event::GroupSession {
             group: index,
             member,

@@ -180,7 +180,8 @@ impl Cluster {
         to: ResetTo,
     ) -> Result<u64, Refusal> {
         let known = self.partition(partition);
-        let (earliest, latest) = (known.log.start_offset(), known.high_watermark);
+        let earliest = known.log.start_offset();
+        let latest = known.high_watermark;
         let committed = group.committed.get(partition).map(|it| it.offset);
         let wanted = match to {
             ResetTo::Earliest => earliest,

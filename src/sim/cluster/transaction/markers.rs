@@ -331,8 +331,10 @@ impl Cluster {
     /// Completes waiting markers after the high watermark has moved or the leader has resigned.
     pub(super) fn look_at_marker_waits(&mut self, ctx: &mut Context<'_>, index: PartitionIndex) {
         let partition = &self.partitions[index.index()];
-        let (high_watermark, serving) = (partition.high_watermark, partition.serving);
-        let (mut done, mut lost) = (Vec::new(), Vec::new());
+        let high_watermark = partition.high_watermark;
+        let serving = partition.serving;
+        let mut done = Vec::new();
+        let mut lost = Vec::new();
         self.transactions.marker_waits.retain(|wait| {
             if wait.partition != index {
                 return true;

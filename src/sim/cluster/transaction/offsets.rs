@@ -32,7 +32,9 @@ impl Cluster {
         else {
             return;
         };
-        let (owner, group, version) = (owner.clone(), *group, *version);
+        let owner = owner.clone();
+        let group = *group;
+        let version = *version;
         if self.coordinator_of(ctx.config, group) != Some(at) {
             let answer = TxnAnswer::Error(ErrorCode::NotCoordinator);
             return self.reply(ctx, (at, id), answer);

@@ -198,7 +198,8 @@ impl Cluster {
         }
         call.stage = Stage::Answered;
         call.answers = answers;
-        let (ends, bytes) = ((call.to, call.from), CALL_BYTES);
+        let ends = (call.to, call.from);
+        let bytes = CALL_BYTES;
         carry(ctx, ends, Message::PeerResponse(id), bytes);
     }
 
@@ -209,7 +210,8 @@ impl Cluster {
         };
         call.stage = Stage::Answered;
         call.answers.fill(Some(ErrorCode::NetworkException));
-        let (from, to) = (call.from, call.to);
+        let from = call.from;
+        let to = call.to;
         let latency = ctx.network.latency(ctx.network.replica(from, to));
         let trip = if from == to { LOOPBACK } else { latency };
         let event = Event::Loopback(Message::PeerResponse(id));

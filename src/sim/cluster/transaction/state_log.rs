@@ -152,7 +152,8 @@ impl Cluster {
     /// Completes waiting state records after the high watermark has moved or the leader resigned.
     pub(super) fn look_at_state_appends(&mut self, ctx: &mut Context<'_>, index: PartitionIndex) {
         let partition = &self.partitions[index.index()];
-        let (high_watermark, serving) = (partition.high_watermark, partition.serving);
+        let high_watermark = partition.high_watermark;
+        let serving = partition.serving;
         let mut done = Vec::new();
         self.transactions.appends.retain(|append| {
             if append.partition != index {
@@ -213,7 +214,8 @@ impl Cluster {
         self.transactions.note_step(place, ctx.now, then.ended_by());
         self.say_transaction(ctx, at, place);
         let id = self.transactions.id(place);
-        let (name, number) = (&id.name, id.partition.name().number);
+        let name = &id.name;
+        let number = id.partition.name().number;
         match then {
             Then::Initialised(request) => {
                 ctx.log_broker(
@@ -315,7 +317,8 @@ impl Cluster {
             return;
         }
         let end_offset = self.partitions[index.index()].log.end_offset();
-        let (mut decided, mut news) = (Vec::new(), Vec::new());
+        let mut decided = Vec::new();
+        let mut news = Vec::new();
         for (place, id) in (0..).zip(&mut self.transactions.ids) {
             if id.partition != index {
                 continue;
@@ -329,7 +332,8 @@ impl Cluster {
                 pending: None,
             });
             let Some(loaded) = &id.loaded else { continue };
-            let (state, producer) = (loaded.metadata.state, loaded.metadata.producer());
+            let state = loaded.metadata.state;
+            let producer = loaded.metadata.producer();
             if state.prepared().is_some() {
                 decided.push(place);
             }

@@ -30,7 +30,8 @@ impl Cluster {
             return;
         }
         let expiration = SimSpan::from_millis(broker.settings.transactions.id_expiration_ms);
-        let (mut overdue, mut unused) = (Vec::new(), Vec::new());
+        let mut overdue = Vec::new();
+        let mut unused = Vec::new();
         for (place, id) in (0..).zip(&self.transactions.ids) {
             let Some(loaded) = &id.loaded else { continue };
             let is_here = self.partitions[id.partition.index()].is_led_by(at);

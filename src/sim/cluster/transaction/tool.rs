@@ -341,7 +341,8 @@ impl Cluster {
         }
         let states = partition.transactions();
         states.map_or(Ok(()), |states| {
-            let (producer, epoch) = (control.producer, control.coordinator_epoch);
+            let producer = control.producer;
+            let epoch = control.coordinator_epoch;
             states.check_marker(producer, epoch, control.version)
         })
     }

@@ -50,14 +50,17 @@ impl Cluster {
         else {
             return false;
         };
-        let (transactional_id, version) = (transactional_id.clone(), *version);
+        let transactional_id = transactional_id.clone();
+        let version = *version;
         let is_asked = self.brokers[at.index()]
             .settings
             .transactions
             .partition_verification
             || version == TransactionVersion::Two;
         let image = &self.brokers[at.index()].image;
-        let (mut parts, mut participants, mut producer) = (Vec::new(), Vec::new(), (-1, -1));
+        let mut parts = Vec::new();
+        let mut participants = Vec::new();
+        let mut producer = (-1, -1);
         for (place, part) in (0..).zip(&mut request.parts) {
             let partition = &mut self.partitions[part.partition.index()];
             let is_here = image.find(part.partition).is_some() && partition.is_led_by(at);

@@ -186,7 +186,8 @@ mod tests {
     proptest! {
         #[test]
         fn behaves_like_a_plain_list(steps in prop::collection::vec(any::<u64>(), 1..12)) {
-            let (mut list, mut plain) = (BatchList::default(), Vec::<LogBatch>::new());
+            let mut list = BatchList::default();
+            let mut plain = Vec::<LogBatch>::new();
             for step in steps {
                 for index in 0..step % 300 {
                     let end = plain.last().map_or(5, LogBatch::end_offset);

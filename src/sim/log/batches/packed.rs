@@ -32,8 +32,11 @@ pub(super) struct Packed {
 
 impl Packed {
     pub(super) fn new(batches: impl Iterator<Item = LogBatch>) -> Self {
-        let (mut bytes, mut kinds) = (Vec::with_capacity(1024), Vec::new());
-        let (mut model, mut offsets, mut len) = (Model::default(), None, 0);
+        let mut bytes = Vec::with_capacity(1024);
+        let mut kinds = Vec::new();
+        let mut model = Model::default();
+        let mut offsets = None;
+        let mut len = 0;
         for batch in batches {
             let kind = (batch.codec, batch.stamp.content);
             let kind = kinds.iter().position(|it| *it == kind).unwrap_or_else(|| {
@@ -65,7 +68,8 @@ impl Packed {
     }
 
     pub(super) fn unpack(&self) -> impl Iterator<Item = LogBatch> {
-        let (mut bytes, mut model) = (self.bytes.iter().copied(), Model::default());
+        let mut bytes = self.bytes.iter().copied();
+        let mut model = Model::default();
         (0..self.len).map(move |_| {
             let producer = ProducerIndex(read(&mut bytes) as u16);
             let mut fields = model.predict(producer);

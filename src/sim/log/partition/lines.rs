@@ -192,7 +192,8 @@ impl Partition {
                 .log
                 .read((offset, shared), limit_bytes, FetchMinimum::OneBatch);
         }
-        let (mut end, mut bytes) = (offset, 0);
+        let mut end = offset;
+        let mut bytes = 0;
         for batch in self
             .line(replica)
             .into_iter()
@@ -214,7 +215,8 @@ impl Partition {
         let Some(of_leader) = self.replica(leader).copied() else {
             return;
         };
-        let (limit, fork) = (of_leader.end_offset, self.shared_end(&of_leader));
+        let limit = of_leader.end_offset;
+        let fork = self.shared_end(&of_leader);
         if let Some(replica) = self.replica_mut(follower) {
             replica.end_offset = replica.end_offset.max(end_offset.min(limit));
             if replica.end_offset > fork {
@@ -226,9 +228,11 @@ impl Partition {
     /// The offset to which a follower must truncate before it fetches from this leader; `None` if
     /// its log is a prefix of the leader's.
     pub fn divergence(&self, leader: BrokerIndex, follower: BrokerIndex) -> Option<u64> {
-        let (of_leader, own) = (self.replica(leader)?, self.replica(follower)?);
+        let of_leader = self.replica(leader)?;
+        let own = self.replica(follower)?;
         let common = self.common_end(of_leader, own);
-        let (leaders, owns) = (self.epochs_of(of_leader), self.epochs_of(own));
+        let leaders = self.epochs_of(of_leader);
+        let owns = self.epochs_of(own);
         let Some(latest) = owns.latest() else {
             return (common < own.end_offset).then_some(common);
         };

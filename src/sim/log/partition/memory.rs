@@ -17,7 +17,8 @@ impl Partition {
     /// Rebuilds the producer states from the log's kept batches, on top of the state known from
     /// earlier ones.
     pub(super) fn recall_producers(&mut self) {
-        let (oldest, end_offset) = (self.log.oldest_remembered(), self.log.end_offset());
+        let oldest = self.log.oldest_remembered();
+        let end_offset = self.log.end_offset();
         let mut producers = std::mem::take(&mut self.producers);
         let last_writes = producers.iter().map(|(index, it)| (index, it.last_write()));
         let last: SortedMap<_, _> = last_writes.collect();
@@ -50,7 +51,8 @@ impl Partition {
         let last_writes = transactions.last_writes();
         transactions.truncate(fork);
         for batch in back {
-            let (offset, stamp) = (batch.base_offset, batch.stamp);
+            let offset = batch.base_offset;
+            let stamp = batch.stamp;
             let at = last_writes.get(&stamp.producer_id).copied();
             let at = at.unwrap_or(SimTime::ZERO);
             match stamp.content {

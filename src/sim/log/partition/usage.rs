@@ -26,7 +26,8 @@ impl Partition {
                 .iter()
                 .map(|it| it.bytes)
                 .sum::<u64>();
-        let (start, end) = (self.log.start_offset(), self.log.end_offset());
+        let start = self.log.start_offset();
+        let end = self.log.end_offset();
         let held = self.replica_end(broker).clamp(start, end) - start;
         (u128::from(bytes) * u128::from(held) / u128::from((end - start).max(1))) as u64
     }

@@ -145,7 +145,8 @@ impl ProducerStates {
 
     /// Starts a verification if the batch needs one, and returns its precondition.
     pub fn begin_verification(&mut self, part: &Part, version: TransactionVersion) -> Need {
-        let (producer_id, epoch) = (part.producer_id, part.epoch);
+        let producer_id = part.producer_id;
+        let epoch = part.epoch;
         if self.is_open(producer_id, epoch) {
             return Need::Nothing;
         }

@@ -214,7 +214,8 @@ impl Application {
             return;
         };
         let partition = client.partition_of(&call);
-        let (producer, topic) = (self.me, call.topic);
+        let producer = self.me;
+        let topic = call.topic;
         ctx.fact(
             self.rank,
             Fact::RecordRefused {
@@ -348,7 +349,8 @@ impl Application {
             thread.next_at = ctx.now + load.compression_time;
             return;
         }
-        let (pace, arrival) = (&load.pace, load.config.arrival);
+        let pace = &load.pace;
+        let arrival = load.config.arrival;
         match load.config.pacing {
             Pacing::Closed => {
                 thread.next_at = thread.next_interval(pace, arrival, ctx.now);
@@ -518,7 +520,8 @@ impl Application {
         };
         if ctx.now < deadline {
             if said == Said::No {
-                let (producer, waited) = (self.me, ctx.now.since(since));
+                let producer = self.me;
+                let waited = ctx.now.since(since);
                 let fact = Fact::ThreadBlocked {
                     producer,
                     thread: place as u32,
@@ -577,7 +580,8 @@ impl Application {
             self.memory_wait_ended = ctx.now;
         }
         if said == Said::Yes {
-            let (producer, thread) = (self.me, place as u32);
+            let producer = self.me;
+            let thread = place as u32;
             ctx.fact(
                 self.rank,
                 Fact::ThreadUnblocked {

@@ -82,7 +82,8 @@ impl Application {
         let Some(source) = &mut self.source else {
             return true;
         };
-        let (thread, inbox) = (&mut self.threads[0], &mut self.loads[0].inbox);
+        let thread = &mut self.threads[0];
+        let inbox = &mut self.loads[0].inbox;
         if source.next == Step::Poll {
             thread.next_at = SimTime::NEVER;
             return false;

@@ -63,7 +63,8 @@ impl Application {
         client: &C,
         place: usize,
     ) -> bool {
-        let (time, thread) = (client.thread_time(), &mut self.threads[place]);
+        let time = client.thread_time();
+        let thread = &mut self.threads[place];
         let polls = |load: usize| matches!(self.loads[load].config.polling, Polling::Calls(_));
         let waits = C::RUNS_CALLBACKS_IN_POLL
             && time.is_in_callback(ctx.now)

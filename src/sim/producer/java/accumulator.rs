@@ -273,7 +273,8 @@ impl Accumulator {
     }
 
     pub(super) fn prefetch(&self, queue: u32) {
-        let (queue, tail) = (&self.queues[queue as usize], &self.tails[queue as usize]);
+        let tail = &self.tails[queue as usize];
+        let queue = &self.queues[queue as usize];
         prefetch(&queue.deque);
         prefetch(&queue.sequences);
         prefetch(tail);
@@ -413,7 +414,8 @@ impl Accumulator {
     /// (`insertInSequenceOrder`), else in front.
     pub fn enqueue_before_new(&mut self, id: BatchId) {
         let batch = self.batches.get(id);
-        let (sequence, place) = (batch.base_sequence, batch.queue);
+        let sequence = batch.base_sequence;
+        let place = batch.queue;
         let queue = &mut self.queues[place as usize];
         let mut at = 0;
         if sequence >= 0 {

@@ -233,7 +233,8 @@ mod tests {
             steps in prop::collection::vec((0_u8..3, 1_u64..400), 1..200),
         ) {
             let mut pool = BufferPool::new(1000, 100);
-            let (mut held, mut thread) = (Vec::new(), 0);
+            let mut held = Vec::new();
+            let mut thread = 0;
             for (step, size) in steps {
                 match step {
                     0 => {

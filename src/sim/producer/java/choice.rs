@@ -168,7 +168,8 @@ impl Client {
 
     fn ask(&mut self, ctx: &Context<'_>, call: &SendCall, count: u32) -> u32 {
         let class = &self.settings.partitioner.class;
-        let (me, topic) = (self.me, call.topic);
+        let me = self.me;
+        let topic = call.topic;
         let partitioner = self
             .class_partitioners
             .get_or_insert_with(topic.index(), || {

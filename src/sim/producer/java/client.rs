@@ -146,7 +146,8 @@ impl Client {
         incarnation: u16,
         (transport, time): (ClientTransport, ThreadTime),
     ) -> Self {
-        let (seed, brokers) = (config.seed, config.brokers.len());
+        let seed = config.seed;
+        let brokers = config.brokers.len();
         let major = u32::from(me.0);
         let stream = |purpose| Stream::new(seed, purpose, major, incarnation);
         let client_id = settings

@@ -112,7 +112,8 @@ impl Application {
         for load in &mut self.loads {
             let table = &load.keys.table;
             if table.hash != hash {
-                let (keys, values) = (&load.config.keys, &load.config.values);
+                let keys = &load.config.keys;
+                let values = &load.config.values;
                 let table = KeyTable::new(keys, hash, values.fixed(), table.partitions);
                 load.keys.table = Arc::new(table);
             }

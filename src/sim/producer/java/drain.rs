@@ -92,7 +92,8 @@ impl Client {
         // After a whole lap the cursor rests on the partition that was visited last.
         led.cursor = led.cursor.checked_sub(1).unwrap_or(led.queues.len() - 1);
         let mut bytes = 0_u64;
-        let (mut topic, mut group) = (None, Drained::default());
+        let mut topic = None;
+        let mut group = Drained::default();
         for place in self.accumulator.active().rotated(start) {
             if self.accumulator.front(place).leader != Some(broker) {
                 continue;

@@ -108,7 +108,8 @@ impl Client {
         exception: Arc<Exception>,
     ) {
         let batch = self.accumulator.batches.get(id);
-        let (records, queue) = (batch.records, batch.queue);
+        let records = batch.records;
+        let queue = batch.queue;
         let topic = self.accumulator.queues[queue as usize].topic.index();
         self.metrics
             .batch_failed(topic, records, ctx.now.as_millis());
@@ -128,7 +129,8 @@ impl Client {
         self.counts.failed += u64::from(batch.records);
         self.time
             .run_callbacks(ctx.now, partition.name().topic, batch.records);
-        let (producer, records) = (self.me, batch.records);
+        let producer = self.me;
+        let records = batch.records;
         let first_ordinal = batch.first_ordinal;
         ctx.flow(
             self.rank,

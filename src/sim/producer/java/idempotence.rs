@@ -174,7 +174,8 @@ impl Idempotence {
     /// Lowers the sequences of the batches after a failed transactional batch
     /// (`adjustSequencesDueToFailedBatch`).
     pub fn close_gap(accumulator: &mut Accumulator, queue: u32, failed: (i32, u32)) {
-        let (base, records) = (failed.0, failed.1 as i32);
+        let base = failed.0;
+        let records = failed.1 as i32;
         let unfinished = accumulator.queues[queue as usize].unfinished.clone();
         for id in unfinished {
             let batch = accumulator.batches.get_mut(id);

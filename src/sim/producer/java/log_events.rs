@@ -61,7 +61,8 @@ impl Client {
         if why == Disconnect::Local {
             return;
         }
-        let (node, connection) = (self.connections.node_of(slot), self.connections.get(slot));
+        let node = self.connections.node_of(slot);
+        let connection = self.connections.get(slot);
         let fault = ctx.address_fault(ClientIndex::Producer(self.me), connection.syn.0);
         let event = if why == Disconnect::Refused && fault == Some(AddressFault::Unresolvable) {
             NetworkEvent::UnknownHost(Endpoint::Node(node))

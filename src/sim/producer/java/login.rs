@@ -64,7 +64,8 @@ impl Client {
             Progress::Ready => {
                 self.connections.get_mut(slot).failed_attempts = 0;
                 self.authentication_errors.remove(&slot);
-                let (producer, node) = (self.me, self.connections.node_of(slot));
+                let producer = self.me;
+                let node = self.connections.node_of(slot);
                 ctx.fact(self.rank, Fact::Connected { producer, node });
             }
             Progress::Closed(disagreement) => {

@@ -30,7 +30,8 @@ impl Client {
     }
 
     pub(super) fn is_update_due(&mut self, now_ms: u64) -> bool {
-        let (backoff, draws) = (self.settings.retry_backoff, &mut self.draws.retry_backoff);
+        let backoff = self.settings.retry_backoff;
+        let draws = &mut self.draws.retry_backoff;
         self.metadata.redraw_backoff(now_ms, backoff, draws);
         self.metadata.due_ms(&self.settings.metadata) <= now_ms
     }
@@ -101,7 +102,8 @@ impl Client {
         let Some(image) = request.image.clone() else {
             return;
         };
-        let (mut topics, denied) = (request.topics.clone(), request.denied_topics.clone());
+        let mut topics = request.topics.clone();
+        let denied = request.denied_topics.clone();
         self.fix_weights();
         let max_idle_ms = self.settings.metadata.max_idle_ms;
         for idle in self.metadata.drop_idle(ctx.now.as_millis(), max_idle_ms) {
@@ -124,7 +126,8 @@ impl Client {
                 continue;
             }
             let before = self.metadata.topic(topic);
-            let (from, to) = (before.queues.len(), known.partitions.len());
+            let from = before.queues.len();
+            let to = known.partitions.len();
             if !before.is_known || from < to {
                 news = News::Newer;
             }
@@ -160,7 +163,8 @@ impl Client {
         }
         self.woken.push(Woken::Metadata);
         if news == News::Newer {
-            let (producer, topics) = (self.me, self.metadata.topics_known());
+            let producer = self.me;
+            let topics = self.metadata.topics_known();
             ctx.fact(self.rank, Fact::MetadataUpdated { producer, topics });
         }
     }

@@ -114,7 +114,8 @@ impl ClientMetrics {
     /// Sensors without events.
     pub fn new(settings: &JavaProducerSettings, brokers: usize) -> Self {
         let metrics = settings.metrics;
-        let (samples, millis) = (metrics.num_samples, metrics.sample_window_ms);
+        let samples = metrics.num_samples;
+        let millis = metrics.sample_window_ms;
         let window = MetricWindow::of_version(settings.version, samples, millis);
         Self {
             window,

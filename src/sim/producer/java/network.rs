@@ -224,7 +224,9 @@ impl Client {
         let slots = self.known_nodes();
         let start = self.draws.least_loaded_node.below(slots.len() as u64) as usize;
         let max_in_flight = self.settings.max_in_flight as usize;
-        let (mut fewest, mut connecting, mut oldest) = (None, None, None);
+        let mut fewest = None;
+        let mut connecting = None;
+        let mut oldest = None;
         let mut fallback = LeastLoaded::Nobody;
         for step in 0..slots.len() {
             let slot = slots[(start + step) % slots.len()];

@@ -186,7 +186,9 @@ impl Client {
 
     fn succeed(&mut self, ctx: &mut Context<'_>, request: RequestId, part: &Part) {
         let batch = self.accumulator.batches.get(part.batch);
-        let (created, drained, stage) = (batch.created, batch.drained, batch.stage);
+        let created = batch.created;
+        let drained = batch.drained;
+        let stage = batch.stage;
         let queue = &mut self.accumulator.queues[batch.queue as usize];
         let identity = (batch.producer_id, batch.epoch);
         if batch.base_sequence >= 0 && queue.sequences.producer_id == identity {
@@ -256,7 +258,8 @@ impl Client {
             return;
         }
         let batch = self.accumulator.batches.get(id);
-        let (place, had_retries) = (batch.queue, batch.attempts < self.settings.retries);
+        let place = batch.queue;
+        let had_retries = batch.attempts < self.settings.retries;
         // What fails as out of order leaves a gap in the log, however often it was tried
         // (`TransactionManager.handleFailedBatch`; `UnknownProducerIdException` is one of these).
         let leaves_gap = matches!(
@@ -372,7 +375,9 @@ impl Client {
         let queue = &self.accumulator.queues[batch.queue as usize];
         self.metrics
             .batch_retried(queue.topic.index(), batch.records, now_ms);
-        let (partition, records, attempts) = (queue.partition, batch.records, batch.attempts);
+        let partition = queue.partition;
+        let records = batch.records;
+        let attempts = batch.attempts;
         let fact = Fact::BatchRetried {
             producer: self.me,
             partition,

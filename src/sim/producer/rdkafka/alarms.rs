@@ -29,7 +29,8 @@ impl Alarms {
     /// The first thread from `from` on that is due, and the earliest alarm of those before it.
     pub(super) fn next_due(&self, from: u16, now: SimTime) -> (Option<BrokerIndex>, SimTime) {
         let alarms = self.0.as_slice();
-        let (mut due, mut earliest) = (u16::MAX, SimTime::NEVER);
+        let mut due = u16::MAX;
+        let mut earliest = SimTime::NEVER;
         for &(broker, at) in alarms.iter().filter(|(broker, _)| from <= broker.0) {
             earliest = earliest.min(at);
             if at <= now {

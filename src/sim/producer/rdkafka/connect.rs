@@ -122,10 +122,8 @@ impl Rdkafka {
 
     /// Advances the reconnect backoff: once when an attempt starts, and again when it fails.
     fn update_backoff(&mut self, now: SimTime, slot: Slot) {
-        let (first_ms, max_ms) = (
-            self.settings.connections.reconnect_backoff_ms,
-            self.settings.connections.reconnect_backoff_max_ms,
-        );
+        let first_ms = self.settings.connections.reconnect_backoff_ms;
+        let max_ms = self.settings.connections.reconnect_backoff_max_ms;
         let index = self.thread_index(slot);
         let thread = &mut self.threads[index];
         let is_long_ago = thread
@@ -135,7 +133,8 @@ impl Rdkafka {
             thread.backoff_ms = first_ms;
         }
         let base = thread.backoff_ms;
-        let (least, most) = (base * 3 / 4, base * 3 / 2);
+        let least = base * 3 / 4;
+        let most = base * 3 / 2;
         let wait_ms = (least + self.draws.reconnect.below(most - least + 1)).min(max_ms);
         thread.reconnect_at = Some(now + SimSpan::from_millis(wait_ms));
         thread.backoff_ms = (base * 2).min(max_ms);

@@ -102,7 +102,8 @@ impl Rdkafka {
             let runs = batch.runs.iter();
             stretches.extend(runs.map(|run| (batch.toppar, run.first, run.count)));
         }
-        let (mut lost, mut unassigned) = (0, Vec::new());
+        let mut lost = 0;
+        let mut unassigned = Vec::new();
         for report in self.reports.take() {
             if let Some((place, first)) = report.at {
                 stretches.push((place, first, report.records));

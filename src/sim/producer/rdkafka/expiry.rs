@@ -98,7 +98,8 @@ impl Rdkafka {
 
     /// When a thread next has to look for timeouts.
     pub(super) fn next_scan(&self, slot: Slot) -> SimTime {
-        let (thread, connection) = (self.thread(slot), self.connections.get(slot));
+        let thread = self.thread(slot);
+        let connection = self.connections.get(slot);
         let has_messages = || self.settings.message_timeout_ms.is_some() && self.has_queued(slot);
         let is_idle = connection.in_flight.is_empty()
             && thread.outbufs.is_empty()

@@ -39,7 +39,8 @@ impl Rdkafka {
     }
 
     fn log_thread(&self, ctx: &mut Context<'_>, slot: Slot, event: ThreadEvent) {
-        let (broker, connection) = (self.connections.broker_of(slot), self.connections.get(slot));
+        let broker = self.connections.broker_of(slot);
+        let connection = self.connections.get(slot);
         // A bootstrap connection that is up stands for the one to the advertised address.
         let node = if connection.syn.0 == Address::Bootstrap && self.bootstrap.is_active {
             Node::Bootstrap(broker)

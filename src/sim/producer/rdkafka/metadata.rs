@@ -261,7 +261,8 @@ impl Rdkafka {
         let Some(image) = request.image.clone() else {
             return;
         };
-        let (topics, denied) = (request.topics.clone(), request.denied_topics.clone());
+        let topics = request.topics.clone();
+        let denied = request.denied_topics.clone();
         if !self.bootstrap.is_active {
             // Skipped on the first response, which closes the bootstrap connection.
             self.hasten_producer_id(ctx.now);

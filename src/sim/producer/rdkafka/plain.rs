@@ -64,7 +64,9 @@ impl Rdkafka {
         thread.keys.use_table(&load.keys.table);
         let step = load.step(ctx.now);
         let limit = limit.min(step.until);
-        let (mut sent, mut stopped, mut polls_at) = (0, None, None);
+        let mut sent = 0;
+        let mut stopped = None;
+        let mut polls_at = None;
         let tally = ctx.key_tallies.records_mut(load.keys.tally);
         while sent < left {
             let now = thread.next_at;

@@ -282,7 +282,8 @@ impl Rdkafka {
         exception: &Arc<Exception>,
     ) {
         let toppar = &self.toppars[place as usize];
-        let (topic, partition) = (toppar.topic, Some((toppar.partition, toppar.number)));
+        let topic = toppar.topic;
+        let partition = Some((toppar.partition, toppar.number));
         if let Some(own) = &mut self.transactions {
             own.count_failed(messages.len() as u64);
         }

@@ -220,7 +220,8 @@ impl Rdkafka {
         thread.start = if start + 1 < count { start + 1 } else { 0 };
         thread.lingered_at = lingered_at;
         let first = thread.toppars.get(start as usize).copied();
-        let (mut built, mut next) = (0, SimTime::NEVER);
+        let mut built = 0;
+        let mut next = SimTime::NEVER;
         for place in thread.active.rotated(first.unwrap_or(0)) {
             match self.visit(ctx, broker, place) {
                 Visit::Built => built += 1,
@@ -291,11 +292,10 @@ impl Rdkafka {
 
     /// When a partition will be ready to send, or `None` if it is now. Also sets its wake rule.
     fn look(&mut self, place: u32, now: SimTime) -> Option<SimTime> {
-        let (linger, settings) = (self.linger(), &self.settings);
-        let (count_max, size_max) = (
-            u64::from(settings.batch_messages_max),
-            u64::from(settings.batch_size_bytes),
-        );
+        let linger = self.linger();
+        let settings = &self.settings;
+        let count_max = u64::from(settings.batch_messages_max);
+        let size_max = u64::from(settings.batch_size_bytes);
         let when_empty = self.wake_rule_when_empty(now);
         let toppar = &mut self.toppars[place as usize];
         let Some((head, not_before)) = toppar.head() else {

@@ -144,7 +144,8 @@ impl Rdkafka {
         if known.len() <= count {
             return;
         }
-        let (from, to) = (known.len() as u32, count as u32);
+        let from = known.len() as u32;
+        let to = count as u32;
         self.log(ctx, RdkafkaEvent::PartitionCount { topic, from, to });
         for &place in &known[count..] {
             self.move_to(ctx, place, None);
@@ -169,7 +170,8 @@ impl Rdkafka {
     ) {
         let known = self.topics[topic.index()].toppars.len();
         if known > 0 && known < partitions.len() {
-            let (from, to) = (known as u32, partitions.len() as u32);
+            let from = known as u32;
+            let to = partitions.len() as u32;
             self.log(ctx, RdkafkaEvent::PartitionCount { topic, from, to });
             let fact = Fact::PartitionsLearned {
                 producer: self.me,

@@ -21,7 +21,8 @@ impl Context<'_> {
 
     /// Whether a new connection would reach the broker and complete its handshake.
     pub(crate) fn can_connect(&self, client: ClientIndex, broker: BrokerIndex) -> bool {
-        let (access, identity) = (&self.access, &self.access.clients[&client]);
+        let access = &self.access;
+        let identity = &self.access.clients[&client];
         self.address_fault(client, Address::Advertised(broker))
             .is_none()
             && access

@@ -92,7 +92,9 @@ impl Handshake {
         if let Some(rejection) = self.rejection {
             return self.reject(ctx, (client, broker), transport, rejection);
         }
-        let (access, listener, now) = (&*ctx.access, ctx.network.transport(broker), ctx.now);
+        let access = &*ctx.access;
+        let listener = ctx.network.transport(broker);
+        let now = ctx.now;
         let done = usize::from(self.steps_done);
         let step = if self.is_renewal {
             transport.authentication().nth(done)

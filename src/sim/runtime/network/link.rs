@@ -254,7 +254,8 @@ impl Link {
 
 /// TCP's first retransmission at or after `healed` of a message that was due at `due`.
 pub(super) fn resent(due: SimTime, healed: SimTime) -> SimTime {
-    let (mut at, mut timeout) = (due, RETRANSMISSION);
+    let mut at = due;
+    let mut timeout = RETRANSMISSION;
     while at < healed {
         at += timeout;
         timeout = timeout.times(2).min(RETRANSMISSION_MAX);

@@ -95,7 +95,9 @@ impl Stream {
     /// Sends `bytes` as the window allows. Returns when the last one leaves, and how long the
     /// window was closed.
     pub(super) fn send(&mut self, now: SimTime, bytes: u32, path: Path) -> (SimTime, SimSpan) {
-        let (mut at, mut left, mut waited) = (now.max(self.written), bytes, SimSpan::ZERO);
+        let mut at = now.max(self.written);
+        let mut left = bytes;
+        let mut waited = SimSpan::ZERO;
         while left > 0 {
             while let Some(freed) = self.free_oldest(at, path.window) {
                 waited += freed.since(at);

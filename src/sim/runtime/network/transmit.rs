@@ -101,7 +101,8 @@ impl Direction {
         let purpose = [Purpose::LinkForth, Purpose::LinkBack][way as usize];
         let draws = &mut self.rest.get_or_insert_default().draws;
         let draws = draws.get_or_insert_with(|| rng::Stream::new(seed, purpose, link, 0));
-        let (mut late, mut timeout) = (SimSpan::ZERO, RETRANSMISSION);
+        let mut late = SimSpan::ZERO;
+        let mut timeout = RETRANSMISSION;
         if config.jitter > SimSpan::ZERO {
             late += SimSpan::from_nanos(draws.below(config.jitter.as_nanos() + 1));
         }

@@ -60,7 +60,8 @@ impl<E: Copy> Wheel<E> {
     #[inline]
     pub(super) fn push(&mut self, entry: Entry<E>) {
         let slot = (slot_of(entry.at()) % SLOTS) as usize;
-        let (word, bit) = (&mut self.occupied[slot / 64], 1 << (slot % 64));
+        let word = &mut self.occupied[slot / 64];
+        let bit = 1 << (slot % 64);
         if *word & bit == 0 {
             *word |= bit;
             self.summary |= 1 << (slot / 64);
@@ -122,7 +123,8 @@ impl<E: Copy> Wheel<E> {
         if self.summary == 0 {
             return None;
         }
-        let (word, bit) = ((self.next % SLOTS / 64) as u32, self.next % 64);
+        let word = (self.next % SLOTS / 64) as u32;
+        let bit = self.next % 64;
         let rest = self.occupied[word as usize] >> bit;
         if rest != 0 {
             return Some(self.next + u64::from(rest.trailing_zeros()));

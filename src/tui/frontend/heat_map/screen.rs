@@ -28,7 +28,8 @@ pub(super) fn draw(
     (cursor, status): (&mut Cursor, &Status),
     theme: &Theme,
 ) {
-    let (area, layout) = (buffer.area, source.layout());
+    let area = buffer.area;
+    let layout = source.layout();
     let detail = source.detail(*cursor);
     if area.width < SIZE_MIN.0 || area.height < SIZE_MIN.1 {
         let tile = source.tile(cursor.cell, cursor.layer);
@@ -49,7 +50,8 @@ pub(super) fn draw(
         all => format!("{} of {all}", cursor.layer + 1),
     };
     draw_title(buffer, map, (&layer.name, &position), theme);
-    let (index, is_wide) = (cursor.layer, cursor.layer == 0 && layer.scale.is_some());
+    let index = cursor.layer;
+    let is_wide = cursor.layer == 0 && layer.scale.is_some();
     let tiles = Map {
         layout,
         layer: &layer,
@@ -75,7 +77,8 @@ fn draw_title(buffer: &mut Buffer, pane: Rect, (name, value): (&str, &str), them
 }
 
 fn draw_header(buffer: &mut Buffer, layout: &Layout, status: &Status, theme: &Theme) {
-    let (styles, glyphs) = (theme.styles.text, theme.glyphs);
+    let styles = theme.styles.text;
+    let glyphs = theme.glyphs;
     let area = Rect::new(1, 0, buffer.area.width - 2, HEADER_LINES);
     let heading = Line::from(vec![
         Span::styled("kdrill sweep  ", styles.dim),
@@ -101,7 +104,8 @@ fn draw_header(buffer: &mut Buffer, layout: &Layout, status: &Status, theme: &Th
 }
 
 fn draw_detail(buffer: &mut Buffer, pane: Rect, detail: &Detail, theme: &Theme) {
-    let (area, styles) = (inside(pane), theme.styles.text);
+    let area = inside(pane);
+    let styles = theme.styles.text;
     let mut lines = Vec::new();
     for (label, value) in &detail.lines {
         let label = text::fit(label, area.width * 3 / 4, theme.glyphs.ellipsis);

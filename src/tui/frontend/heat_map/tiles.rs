@@ -80,7 +80,8 @@ impl Map<'_> {
     }
 
     fn window(&self, area: Rect, scroll: &mut (usize, usize)) -> Window {
-        let (rows, columns) = (self.layout.rows(), self.layout.columns());
+        let rows = self.layout.rows();
+        let columns = self.layout.columns();
         let labels: u16 = self.layout.down.iter().map(axis_width).sum();
         let label_width = labels.min(area.width.saturating_sub(self.tile_width()));
         let available = (
@@ -129,7 +130,8 @@ impl Map<'_> {
         }
         let last = area.height.saturating_sub(1);
         text::put_line(buffer, area, last, &self.legend());
-        let (rows, columns) = (self.layout.rows(), self.layout.columns());
+        let rows = self.layout.rows();
+        let columns = self.layout.columns();
         let more = [
             (window.rows.start > 0, "↑"),
             (window.rows.end < rows, "↓"),
@@ -153,7 +155,8 @@ impl Map<'_> {
     }
 
     fn draw_headings(&self, buffer: &mut Buffer, area: Rect, window: &Window) {
-        let (heading, ellipsis) = (self.theme.styles.text.heading, self.theme.glyphs.ellipsis);
+        let heading = self.theme.styles.text.heading;
+        let ellipsis = self.theme.glyphs.ellipsis;
         let labels = Rect {
             width: window.label_width,
             ..area
@@ -184,7 +187,8 @@ impl Map<'_> {
         let is_selected = self
             .selected
             .is_some_and(|it| it / self.layout.columns() == row);
-        let (mut x, mut rows_per_value) = (0, self.layout.rows());
+        let mut x = 0;
+        let mut rows_per_value = self.layout.rows();
         for axis in &self.layout.down {
             rows_per_value /= axis.labels.len();
             if is_first || is_selected || row.is_multiple_of(rows_per_value) {
@@ -207,7 +211,8 @@ impl Map<'_> {
         }
         let label = format!("{glyph} {}", tile.text);
         let label = text::fit(label.trim(), area.width - 2, self.theme.glyphs.ellipsis);
-        let (x, y) = ((area.width - text::width(&label)) / 2, area.height / 2);
+        let x = (area.width - text::width(&label)) / 2;
+        let y = area.height / 2;
         let padded = if x > 1 {
             (x - 1, format!(" {label} "))
         } else {
@@ -257,7 +262,8 @@ fn fit_end(name: &str, cells: u16, ellipsis: &str) -> String {
 
 /// A tile's style, fill and glyph. Without colours, the fill tells tiles apart.
 fn appearance(heat: Heat, theme: &Theme) -> (Style, &'static str, &'static str) {
-    let (styles, glyphs) = (theme.styles, theme.glyphs);
+    let styles = theme.styles;
+    let glyphs = theme.glyphs;
     let shades = match theme.charset {
         Charset::Unicode => ["·", "░", "▒", "▓"],
         Charset::Ascii => [".", ":", "=", "#"],

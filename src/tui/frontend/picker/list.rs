@@ -105,8 +105,8 @@ fn draw_whole(buffer: &mut Buffer, area: Rect, picker: &Picker) -> Position {
 /// What the user has completed; `None` before the first.
 fn progress(picker: &Picker) -> Option<String> {
     let completed = picker.completed.as_ref()?;
-    let ([lessons, incidents], challenges) =
-        (completed.tallies(&picker.entries), completed.challenges);
+    let [lessons, incidents] = completed.tallies(&picker.entries);
+    let challenges = completed.challenges;
     (lessons.done + challenges.done + incidents.done > 0).then(|| {
         format!(
             "{lessons} lessons finished, {challenges} challenges solved, {incidents} rehearsals won"
@@ -187,7 +187,8 @@ fn draw_list(buffer: &mut Buffer, outline: Rect, picker: &Picker) {
 }
 
 fn draw_item(buffer: &mut Buffer, line: Rect, picker: &Picker, item: Item<'_>, is_chosen: bool) {
-    let (styles, glyphs) = (picker.theme.styles, picker.theme.glyphs);
+    let styles = picker.theme.styles;
+    let glyphs = picker.theme.glyphs;
     let mut style = styles.text.plain;
     if is_chosen {
         text::put(buffer, line, (0, 0), glyphs.selected, styles.text.accent);

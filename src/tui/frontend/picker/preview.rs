@@ -22,7 +22,8 @@ const COMMANDS_MAX: usize = 6;
 
 /// Draws the preview into its outline.
 pub(super) fn draw(buffer: &mut Buffer, outline: Rect, picker: &Picker) {
-    let (theme, inside) = (&picker.theme, inside(outline));
+    let theme = &picker.theme;
+    let inside = inside(outline);
     let (title, value, lines) = if let Some(scenario) = &picker.shown {
         let length = number::moment(SimTime::ZERO + scenario.config.duration);
         let level = scenario.level.map(|level| format!("{}, ", level.word()));
@@ -73,12 +74,14 @@ fn activity_paragraphs(picker: &Picker, activity: Activity) -> Vec<(String, Styl
 }
 
 fn scenario_lines(picker: &Picker, scenario: &Scenario, area: Rect) -> Vec<Line<'static>> {
-    let (theme, styles) = (&picker.theme, picker.theme.styles.text);
+    let theme = &picker.theme;
+    let styles = picker.theme.styles.text;
     let mut paragraphs = Vec::new();
     if let Some(variant) = picker.variant() {
         let set = variant.origin.overrides.set.iter();
         let set: Vec<_> = set.map(|it| shell_words::quote(it)).collect();
-        let (name, set) = (&variant.name, set.join(" --set "));
+        let name = &variant.name;
+        let set = set.join(" --set ");
         let text = format!("Produces this error as: kdrill {name} --set {set}");
         paragraphs.push((text, styles.accent));
     }
@@ -110,7 +113,8 @@ fn fitted(theme: &Theme, paragraphs: &[(String, Style)], area: Rect) -> Vec<Line
     };
     let written = paragraphs.iter().filter(|(text, _)| !text.is_empty());
     let wrapped: Vec<_> = written.map(wrap).collect();
-    let (spaced, height) = (wrapped.join(&Line::default()), usize::from(area.height));
+    let spaced = wrapped.join(&Line::default());
+    let height = usize::from(area.height);
     if spaced.len() <= height {
         return spaced;
     }

@@ -100,7 +100,8 @@ impl Changes {
                 lines.push((period.first, format!("warning: {}", period.text)));
             }
             if warning.standing == Standing::Past && (count, standing) != self.warnings[index] {
-                let (text, last) = (&warning.text, warning.last);
+                let text = &warning.text;
+                let last = warning.last;
                 lines.push((scene.now(), format!("cleared: {text} (as of {last})")));
             }
         }

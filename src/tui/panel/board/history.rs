@@ -34,7 +34,8 @@ impl BoardPane<'_> {
         if area.width < SPARKLINE_CELLS_MIN {
             return;
         }
-        let (theme, metric) = (self.theme, self.sorted_by.unwrap_or(self.spec.charted[0]));
+        let theme = self.theme;
+        let metric = self.sorted_by.unwrap_or(self.spec.charted[0]);
         let time_axis = TimeAxis {
             theme,
             window: self.window,

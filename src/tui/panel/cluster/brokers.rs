@@ -85,7 +85,8 @@ impl Cluster<'_> {
     }
 
     fn broker_cells(&self, index: usize, width: u16) -> Vec<Span<'static>> {
-        let (row, styles) = (&self.brokers[index], self.theme.styles);
+        let row = &self.brokers[index];
+        let styles = self.theme.styles;
         let (word, tone) = state(self.theme, row.state);
         let backlog = match row.backlog {
             SimSpan::ZERO => styles.text.dim,

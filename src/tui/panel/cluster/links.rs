@@ -86,7 +86,8 @@ impl Cluster<'_> {
 
     /// The state of a link or else of its connection, in at most 11 cells, or 7 if `is_short`.
     fn label(&self, cell: LinkCell, refusal: Option<Refusal>, is_short: bool) -> Span<'static> {
-        let (text, tone) = (self.theme.styles.text, self.theme.styles.tone);
+        let text = self.theme.styles.text;
+        let tone = self.theme.styles.tone;
         let (long, short, style) = match (cell.link, refusal, cell.connection) {
             (LinkState::Cut, ..) => ("link cut", "cut", tone.bad),
             (LinkState::Refusing, ..) => ("refused", "refused", tone.bad),
@@ -111,8 +112,10 @@ impl Cluster<'_> {
 
     /// The links of the producer in row `index`, as far as they fit into `width`.
     fn links_line(&self, index: usize, is_short: bool, width: u16) -> Line<'static> {
-        let (glyphs, styles) = (self.theme.glyphs, self.theme.styles);
-        let (cells, refusals) = (&self.producers[index].1, &self.refusals[index]);
+        let glyphs = self.theme.glyphs;
+        let styles = self.theme.styles;
+        let cells = &self.producers[index].1;
+        let refusals = &self.refusals[index];
         let link_cells = self.extra_digits()
             + if is_short {
                 LINK_SHORT_CELLS

@@ -114,7 +114,8 @@ pub(in crate::tui::panel) fn latest_exception(
 
 /// An exception's class and message, without the time and the context.
 fn brief(scene: &Scene<'_>, item: &Item<'_>, width: u16) -> Option<Vec<Line<'static>>> {
-    let (theme, exception) = (scene.theme(), item.exception()?);
+    let theme = scene.theme();
+    let exception = item.exception()?;
     let message = format!("{}: {}", exception.name(), exception.text);
     let mark = (theme.glyphs.failed, theme.styles.tone.bad);
     Some(text::marked(mark, &message, theme.styles.text.plain, width))
@@ -146,10 +147,8 @@ pub(in crate::tui::panel) fn truncated(
         if let Some(line) = lines.last_mut()
             && let Some(Span { content, style }) = line.spans.pop()
         {
-            let (ellipsis, free) = (
-                theme.glyphs.ellipsis,
-                width.saturating_sub(line.width() as u16),
-            );
+            let ellipsis = theme.glyphs.ellipsis;
+            let free = width.saturating_sub(line.width() as u16);
             let end = text::fit(&format!("{content} {ellipsis}"), free, ellipsis).into_owned();
             line.push_span(Span::styled(end, style));
         }

@@ -60,7 +60,8 @@ pub(super) fn of(scene: &Scene<'_>, pipeline: &Pipeline, height: usize) -> Vec<R
         share: queues.iter().map(|it| it.share).sum(),
         is_backed_up: queues.iter().any(|it| is_backed_up(it)),
     };
-    let (mut rows, mut hidden) = (Vec::new(), Vec::new());
+    let mut rows = Vec::new();
+    let mut hidden = Vec::new();
     for (index, (route, order)) in routes.iter().zip(&orders).enumerate() {
         let named = match lines[index] {
             0 => {
@@ -74,7 +75,8 @@ pub(super) fn of(scene: &Scene<'_>, pipeline: &Pipeline, height: usize) -> Vec<R
         shown.stable_sort();
         for queue in shown.into_iter().map(|it| &route.queues[it]) {
             let name = names::partition(scene.config(), queue.partition);
-            let (key, name) = (RowKey::Partition(queue.partition), text::visible(&name));
+            let key = RowKey::Partition(queue.partition);
+            let name = text::visible(&name);
             rows.push(sum(key, name.into_owned(), Some(index), &[queue]));
         }
         let rest: Vec<_> = order[named..]
@@ -135,7 +137,8 @@ pub(super) fn unit(longest: u64, cells: u16) -> u64 {
 
 /// The cells for each count. Cumulative ends are rounded, so a tiny count may get none.
 pub(super) fn cells(counts: [u64; 4], unit: u64) -> [usize; 4] {
-    let (mut sum, mut end) = (0, 0);
+    let mut sum = 0;
+    let mut end = 0;
     counts.map(|count| {
         sum += count;
         let start = std::mem::replace(&mut end, (sum + unit / 2) / unit);

@@ -37,7 +37,8 @@ struct Stall {
 }
 
 fn stall(scene: &Scene<'_>, pipeline: &Pipeline) -> Option<Stall> {
-    let (view, now) = (&pipeline.view, scene.now());
+    let view = &pipeline.view;
+    let now = scene.now();
     let call = if view.queue.is_some() {
         "produce()"
     } else {
@@ -93,7 +94,8 @@ fn error_rate(scene: &Scene<'_>, pipeline: &Pipeline) -> f64 {
 
 /// The application's rate, state and threads, the most important first.
 pub(super) fn application(scene: &Scene<'_>, pipeline: &Pipeline) -> Vec<Vec<Span<'static>>> {
-    let (theme, view) = (scene.theme(), &pipeline.view);
+    let theme = scene.theme();
+    let view = &pipeline.view;
     let rate = scene.last(Metric::own(view.index, OwnFigure::LoopRate));
     let rate = format!("{}/s", number::short(rate.unwrap_or(0.0)));
     let arrow = theme.dim(format!(" {}", theme.glyphs.arrow));
@@ -132,7 +134,8 @@ pub(super) fn lines(
     };
     let mut lines = events::truncated(theme, lines, height.into(), width);
     if error_rate(scene, pipeline) > 0.0 {
-        let (producer, spare) = (Some(pipeline.view.index), height - lines.len() as u16);
+        let producer = Some(pipeline.view.index);
+        let spare = height - lines.len() as u16;
         lines.extend(events::latest_exception(scene, producer, width, spare));
     }
     if let Some(reaction) = reaction(scene, pipeline).filter(|_| !lines.is_empty()) {
@@ -157,7 +160,8 @@ fn reaction(scene: &Scene<'_>, pipeline: &Pipeline) -> Option<String> {
         return None;
     };
     let throttle = load.throttle.map(|it| {
-        let (share, metric) = (f64::from(it.factor_ppm) / 1e4, it.metric.name());
+        let share = f64::from(it.factor_ppm) / 1e4;
+        let metric = it.metric.name();
         format!("slows to {share}% while {metric} > {}", it.above)
     });
     let refused = (totals.records_refused > 0).then(|| match load.on_refused {
@@ -178,7 +182,8 @@ fn reaction(scene: &Scene<'_>, pipeline: &Pipeline) -> Option<String> {
 
 /// A short description of an obstacle; `None` if the symptom already explains it.
 fn cause(scene: &Scene<'_>, pipeline: &Pipeline, bottleneck: &Bottleneck) -> Option<String> {
-    let (view, brokers) = (&pipeline.view, &bottleneck.brokers);
+    let view = &pipeline.view;
+    let brokers = &bottleneck.brokers;
     let (at, is, waits) = match brokers[..] {
         [it] => (
             format!("broker {}", names::broker(scene.config(), it)),

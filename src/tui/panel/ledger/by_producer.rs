@@ -29,10 +29,8 @@ pub(super) struct Application {
 impl Application {
     /// The latency is costly to read, and is left out unless `has_latency`.
     pub(super) fn read(scene: &Scene<'_>, producer: ProducerIndex, has_latency: bool) -> Self {
-        let (simulation, latency) = (
-            scene.session.simulation(),
-            scene.session.insight().latency(),
-        );
+        let simulation = scene.session.simulation();
+        let latency = scene.session.insight().latency();
         Self {
             unsent: simulation.records_unsent(producer).total(),
             clients: simulation.clients_created(producer),
@@ -92,7 +90,8 @@ impl Ledger<'_> {
 
     /// Draws the table from row `first` on.
     pub(super) fn draw_producers(&self, first: u16, area: Rect, buffer: &mut Buffer) {
-        let (theme, styles) = (self.theme, self.theme.styles);
+        let theme = self.theme;
+        let styles = self.theme.styles;
         let visible = self.producer_indices.iter().skip(first.into());
         let visible: Vec<usize> = visible.take(area.height.into()).copied().collect();
         let cells = |cell: &dyn Fn(usize) -> Span<'static>| -> Vec<_> {

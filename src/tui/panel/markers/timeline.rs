@@ -90,7 +90,8 @@ pub(crate) struct Timeline<'a> {
 
 impl<'a> Timeline<'a> {
     pub(crate) fn read(scene: &'a Scene<'a>, area: Rect) -> Self {
-        let (groups, transactions) = (row::groups(scene), super::transactions(scene));
+        let groups = row::groups(scene);
+        let transactions = super::transactions(scene);
         let lanes = groups.iter().map(Vec::len).sum::<usize>() as u16;
         let partitions = groups[2].len() as u16;
         let is_full = scene.session.insight().transaction_history().is_full();
@@ -107,7 +108,8 @@ impl<'a> Timeline<'a> {
         page += take(lanes.min(6) - page);
         legend_height += take((LEGEND_CELLS / area.width.max(1)).min(3));
         let mut footer = blocker::note(scene).map_or_else(Vec::new, |note| {
-            let (theme, blocked) = (scene.theme(), Symbol::Blocked.appearance(scene.theme()));
+            let theme = scene.theme();
+            let blocked = Symbol::Blocked.appearance(scene.theme());
             let mark = (blocked.glyph, blocked.style);
             text::marked(mark, &note, theme.styles.text.plain, area.width)
         });
@@ -124,7 +126,8 @@ impl<'a> Timeline<'a> {
         let has_lag_rows = take(partitions) == partitions;
         let mut rows = Vec::new();
         for row in row::arrange(groups, page.into()) {
-            let (subject, lane) = (row.subject, row.lane);
+            let subject = row.subject;
+            let lane = row.lane;
             rows.push(row);
             if has_lag_rows && let Subject::Partition(_) = subject {
                 rows.push(Row {
@@ -151,7 +154,8 @@ impl<'a> Timeline<'a> {
     /// The latest exception and the log view, as far as they fit. Only drawing needs them.
     fn details(&self) -> &[Line<'static>] {
         self.details.get_or_init(|| {
-            let (scene, Rect { width, height, .. }) = (self.scene, self.spare);
+            let scene = self.scene;
+            let Rect { width, height, .. } = self.spare;
             let mut lines = events::latest_exception(scene, None, width, height);
             let spare = height - lines.len() as u16;
             if spare >= OFFSETS_ROWS_MIN {
@@ -168,7 +172,8 @@ impl<'a> Timeline<'a> {
             return Line::default();
         };
         let theme = self.scene.theme();
-        let (levels, peak) = (theme.glyphs.levels, lag.total().max);
+        let levels = theme.glyphs.levels;
+        let peak = lag.total().max;
         let buckets = lag.columns(bins.window.from, bins.window.to, bins.count.into());
         let level = |offsets: f64| (offsets / peak * levels.len() as f64).ceil() as usize;
         let cells = strip::spread(&scale.columns, |bin| {
@@ -204,7 +209,8 @@ impl<'a> Timeline<'a> {
         area: Rect,
         buffer: &mut Buffer,
     ) {
-        let (scene, theme) = (self.scene, self.scene.theme());
+        let scene = self.scene;
+        let theme = self.scene.theme();
         let window = scene.window();
         let is_shown = |mark: &Mark| {
             mark.kind != MarkKind::Harm && (window.from..=window.to).contains(&mark.at)
@@ -324,9 +330,11 @@ impl Panel for Timeline<'_> {
     }
 
     fn draw(&self, area: Rect, buffer: &mut Buffer) {
-        let (scene, area) = (self.scene, area.intersection(buffer.area));
+        let scene = self.scene;
+        let area = area.intersection(buffer.area);
         let theme = scene.theme();
-        let (styles, ellipsis) = (theme.styles.text, theme.glyphs.ellipsis);
+        let styles = theme.styles.text;
+        let ellipsis = theme.glyphs.ellipsis;
         if self.rows.is_empty() || area.is_empty() {
             let note = match scene.filter(Pane::Markers) {
                 _ if !scene.config().is_transactional() => NONE,

@@ -59,7 +59,8 @@ impl Focus {
 
     /// Where the log's harm is, or else its end.
     pub(super) fn automatic(log: &Log<'_>) -> Self {
-        let (view, kept) = (&log.view, log.partition.log.oldest_remembered());
+        let view = &log.view;
+        let kept = log.partition.log.oldest_remembered();
         let tails = log
             .partition
             .replicas
@@ -144,7 +145,8 @@ pub(super) struct Axis {
 
 impl Axis {
     pub(super) fn new(log: &Log<'_>, focus: Focus, width: u16) -> Self {
-        let (bounds, cells) = (log.bounds(), width.saturating_sub(1));
+        let bounds = log.bounds();
+        let cells = width.saturating_sub(1);
         match focus.zoom {
             Zoom::Entries(grain) if !bounds.is_empty() => {
                 let offset = focus.offset.clamp(bounds.start, bounds.end - 1);
@@ -174,7 +176,8 @@ impl Axis {
         let first = Entry::at(log, grain, offset);
         let mut offsets = first.offsets.clone();
         let width = width_of(log, &first).min(cells);
-        let (mut entries, mut spare) = (VecDeque::from([(first, width)]), cells - width);
+        let mut entries = VecDeque::from([(first, width)]);
+        let mut spare = cells - width;
         let mut fitting = |offset: u64| {
             let entry = Entry::at(log, grain, offset);
             let width = width_of(log, &entry);
@@ -227,7 +230,8 @@ impl Axis {
 
     /// The cells of these offsets: at least one, unless none of them is on the axis.
     pub(super) fn cells(&self, offsets: &Range<u64>) -> Range<u16> {
-        let (start, end) = (self.x(offsets.start), self.x(offsets.end));
+        let start = self.x(offsets.start);
+        let end = self.x(offsets.end);
         let is_shown = offsets.start.max(self.offsets.start) < offsets.end.min(self.offsets.end);
         start..end.max(start + u16::from(is_shown))
     }

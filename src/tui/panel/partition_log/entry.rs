@@ -52,7 +52,8 @@ pub(super) struct Entry {
 impl Entry {
     /// The entry that has `offset`.
     pub(super) fn at(log: &Log<'_>, grain: Grain, offset: u64) -> Self {
-        let (start, end) = (log.view.log_start_offset, log.view.log_end_offset);
+        let start = log.view.log_start_offset;
+        let end = log.view.log_end_offset;
         let mut entry = Self {
             offsets: if offset < start {
                 0..start
@@ -130,7 +131,8 @@ impl Entry {
 
     fn appearance(&self, log: &Log<'_>) -> (String, Style) {
         let theme = log.scene.theme();
-        let (styles, count) = (theme.styles, length(&self.offsets));
+        let styles = theme.styles;
+        let count = length(&self.offsets);
         if let RunKind::Marker(_, result) = self.run {
             let tone = match result {
                 TransactionResult::Commit => styles.tone.good,

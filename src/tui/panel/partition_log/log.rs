@@ -50,7 +50,8 @@ pub(super) struct Cluster<'a> {
 
 impl<'a> Cluster<'a> {
     pub(super) fn read(scene: &'a Scene<'a>) -> Self {
-        let (simulation, insight) = (scene.session.simulation(), scene.session.insight());
+        let simulation = scene.session.simulation();
+        let insight = scene.session.insight();
         let config = scene.config();
         let (partitions, groups): (Cow<'_, [PartitionView]>, _) = if scene.is_fleet() {
             (insight.partitions().into(), insight.groups().into())
@@ -84,9 +85,11 @@ impl<'a> Cluster<'a> {
 
     /// In a fleet, this reads only the sampled view and the sites, and so does not see every harm.
     pub(super) fn interest(&self, view: &PartitionView) -> Interest {
-        let (simulation, index) = (self.scene.session.simulation(), view.index);
+        let simulation = self.scene.session.simulation();
+        let index = view.index;
         let ledger = self.scene.session.insight().ledger();
-        let (sites, is_small) = (ledger.sites_of(index), !self.scene.is_fleet());
+        let sites = ledger.sites_of(index);
+        let is_small = !self.scene.is_fleet();
         let tally = if is_small && (sites.is_some() || self.has_unlocated_harm) {
             ledger.of_partition(index)
         } else {
@@ -181,11 +184,10 @@ pub(super) struct Log<'a> {
 impl<'a> Log<'a> {
     pub(super) fn read(cluster: &'a Cluster<'a>, index: PartitionIndex) -> Self {
         let scene = cluster.scene;
-        let (simulation, ledger) = (scene.session.simulation(), scene.session.insight().ledger());
-        let (partition, view) = (
-            simulation.partition_log(index),
-            simulation.partition_state(index),
-        );
+        let simulation = scene.session.simulation();
+        let ledger = scene.session.insight().ledger();
+        let partition = simulation.partition_log(index);
+        let view = simulation.partition_state(index);
         let known = ledger.sites_of(index);
         let created = created(simulation, partition);
         let is_current = |offsets: &Range<u64>, at: SimTime| {
@@ -297,7 +299,8 @@ fn reader(
     view: &PartitionView,
     sites: Option<&PartitionSites>,
 ) -> Option<Reader> {
-    let (simulation, index) = (scene.session.simulation(), view.index);
+    let simulation = scene.session.simulation();
+    let index = view.index;
     let partitions = &group.partitions;
     let found = partitions.binary_search_by_key(&index.name(), |view| view.partition.name());
     let consumers = &scene.config().consumers;

@@ -206,8 +206,10 @@ impl<'a> Picture<'a> {
 
     /// A row's line. For a log with this `end`, it shows that, and where the log goes on.
     fn line(&self, name: Vec<Span<'static>>, strip: Strip, end: Option<u64>) -> Line<'static> {
-        let (ellipsis, shown) = (self.theme.glyphs.ellipsis, &self.axis.offsets);
-        let (mut line, mut spare) = (Line::default(), self.columns.name);
+        let ellipsis = self.theme.glyphs.ellipsis;
+        let shown = &self.axis.offsets;
+        let mut line = Line::default();
+        let mut spare = self.columns.name;
         for span in name {
             let fitted = text::fit(&span.content, spare, ellipsis).into_owned();
             spare -= text::width(&fitted);
@@ -244,7 +246,8 @@ impl<'a> Picture<'a> {
     }
 
     fn heading(&mut self, width: u16) {
-        let (log, Theme { styles, glyphs, .. }) = (self.log, self.theme);
+        let log = self.log;
+        let Theme { styles, glyphs, .. } = self.theme;
         let mut line = Line::from(if log.is_selected {
             Span::styled(
                 format!("{} {}", glyphs.selected, name(log)),
@@ -257,7 +260,8 @@ impl<'a> Picture<'a> {
         push_findings(&mut line, verdict::findings(log, false), width);
         let view = &log.view;
         let isr = format!("ISR {} of {}", view.isr.len(), view.replicas.len());
-        let (epoch, min) = (view.leader_epoch, view.min_isr);
+        let epoch = view.leader_epoch;
+        let min = view.min_isr;
         let texts = [
             format!("leader epoch {epoch}, {isr}, min.insync.replicas={min}"),
             format!("epoch {epoch}, {isr}, min {min}"),
@@ -267,7 +271,8 @@ impl<'a> Picture<'a> {
         if let Some(text) = texts.iter().find(|text| text.len() + 2 <= spare) {
             line.push_span(self.theme.dim(format!("{text:>spare$}")));
         }
-        let (need, lines) = (Need::Subject, vec![line]);
+        let need = Need::Subject;
+        let lines = vec![line];
         self.rows.push(Row { need, lines });
     }
 
@@ -326,10 +331,8 @@ impl<'a> Picture<'a> {
     }
 
     fn ruler(&mut self, name: &str) {
-        let (mut strip, dim) = (
-            Strip::new(self.columns.plot + self.columns.end + 1),
-            self.theme.styles.text.dim,
-        );
+        let mut strip = Strip::new(self.columns.plot + self.columns.end + 1);
+        let dim = self.theme.styles.text.dim;
         if self.columns.end > 0 {
             strip.put(strip.width() - 7, "log end", dim);
         }
@@ -339,7 +342,8 @@ impl<'a> Picture<'a> {
             ticks.insert(0, self.axis.offsets.start);
         }
         for offset in ticks {
-            let (x, mut label) = (self.axis.x(offset), count(offset));
+            let x = self.axis.x(offset);
+            let mut label = count(offset);
             if !self.is_close_up() {
                 label.insert_str(0, self.theme.glyphs.joints[0b0100]);
             }
@@ -369,7 +373,8 @@ impl<'a> Picture<'a> {
         {
             return;
         }
-        let (mut strip, mut next) = (self.strip(), 0);
+        let mut strip = self.strip();
+        let mut next = 0;
         for ((_, entry), (_, cells)) in sent.iter().zip(&self.axis.entries) {
             let x = cells.start.max(next);
             strip.put(x, &entry.text, self.theme.styles.text.plain);
@@ -380,8 +385,11 @@ impl<'a> Picture<'a> {
 
     /// The part of the partition's log that a replica has, as a bar or `with_entries`.
     fn log_of(&self, replica: &Replica, with_entries: bool, style: Style) -> Strip {
-        let (log, axis, glyphs) = (self.log, &self.axis, self.theme.glyphs);
-        let (start, end) = (log.view.log_start_offset, log.partition.shared_end(replica));
+        let log = self.log;
+        let axis = &self.axis;
+        let glyphs = self.theme.glyphs;
+        let start = log.view.log_start_offset;
+        let end = log.partition.shared_end(replica);
         if with_entries && self.is_close_up() {
             return self.words(|entry| {
                 (entry.offsets.start < end).then(|| (entry.text.clone(), entry.style))
@@ -427,7 +435,8 @@ impl<'a> Picture<'a> {
     }
 
     fn replica(&mut self, replica: &Replica, is_fullest: bool) {
-        let (log, Theme { styles, glyphs, .. }) = (self.log, self.theme);
+        let log = self.log;
+        let Theme { styles, glyphs, .. } = self.theme;
         let (role, role_style) = verdict::role(log, replica);
         let is_in_isr = log.view.isr.contains(&replica.broker);
         let bar = if is_fullest {
@@ -438,7 +447,8 @@ impl<'a> Picture<'a> {
             styles.text.dim
         };
         let mut strip = self.log_of(replica, is_fullest, bar);
-        let (tail, end) = (log.tail(replica), self.axis.x(replica.end_offset));
+        let tail = log.tail(replica);
+        let end = self.axis.x(replica.end_offset);
         let behind = log.view.log_end_offset.saturating_sub(replica.end_offset);
         let is_visibly_behind = end + 1 < self.axis.x(log.view.log_end_offset);
         if !tail.is_empty() {
@@ -509,7 +519,8 @@ impl<'a> Picture<'a> {
             if is_held || !overlap(&cut.offsets, &self.axis.offsets) {
                 continue;
             }
-            let (mut strip, cells) = (self.strip(), self.axis.cells(&cut.offsets));
+            let mut strip = self.strip();
+            let cells = self.axis.cells(&cut.offsets);
             let (texts, style) = verdict::truncation(log, &cut.offsets, "truncated");
             strip.fill(cells.clone(), self.theme.glyphs.failed, style);
             strip.label(cells, &texts, style);
@@ -526,7 +537,8 @@ impl<'a> Picture<'a> {
 
     /// Explains what the picture abbreviates or does not know.
     fn note(&mut self) {
-        let (log, theme) = (self.log, self.theme);
+        let log = self.log;
+        let theme = self.theme;
         let kept = log.partition.log.oldest_remembered();
         let cleaned = log.view.log_start_offset..log.cleaned_end();
         let mut positions = log.readers.iter().filter_map(|it| it.progress.position);

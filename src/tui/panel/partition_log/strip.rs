@@ -61,11 +61,14 @@ impl Strip {
     /// inside a run of one glyph, whose ends stay visible.
     pub(super) fn label(&mut self, cells: Range<u16>, texts: &[String], style: Style) {
         let found = texts.iter().find_map(|text| {
-            let (width, mut end) = (text::width(text), 0);
+            let width = text::width(text);
+            let mut end = 0;
             let places = self.0.chunk_by(PartialEq::eq).filter_map(|run| {
-                let (start, glyph) = (end, &run[0].0);
+                let start = end;
+                let glyph = &run[0].0;
                 end += run.len() as u16;
-                let (is_glyph, is_before) = (glyph != BLANK, start < cells.start);
+                let is_glyph = glyph != BLANK;
+                let is_before = start < cells.start;
                 let margin = if is_glyph { RUN_END_CELLS + 1 } else { 1 };
                 let margins = margin + margin * u16::from(is_glyph || end < self.width());
                 if glyph.is_empty() || end - start < width + margins {

@@ -31,8 +31,12 @@ const SITE_LABELS_MAX: usize = 4;
 /// What is wrong with a partition, the worst first. A sound one names the harm that only others
 /// have had.
 pub(super) fn findings(log: &Log<'_>, is_brief: bool) -> Vec<Span<'static>> {
-    let (tally, view, styles) = (&log.tally, &log.view, log.scene.theme().styles);
-    let (bad, warn, config) = (styles.tone.bad, styles.tone.warn, log.scene.config());
+    let tally = &log.tally;
+    let view = &log.view;
+    let styles = log.scene.theme().styles;
+    let bad = styles.tone.bad;
+    let warn = styles.tone.warn;
+    let config = log.scene.config();
     let mut all = Vec::new();
     if log.blocker.is_some_and(|open| open.is_hanging) {
         all.push(Span::styled("hanging transaction", bad));
@@ -115,8 +119,11 @@ fn largest_lag(log: &Log<'_>) -> Option<Span<'static>> {
 
 /// A replica's role. A rehearsal that hides its cause shows only what the controller knows.
 pub(super) fn role(log: &Log<'_>, replica: &Replica) -> (&'static str, Style) {
-    let (view, broker, styles) = (&log.view, replica.broker, log.scene.theme().styles);
-    let (simulation, is_known) = (log.simulation(), !log.scene.is_secret());
+    let view = &log.view;
+    let broker = replica.broker;
+    let styles = log.scene.theme().styles;
+    let simulation = log.simulation();
+    let is_known = !log.scene.is_secret();
     let is_in_isr = view.isr.contains(&broker);
     if is_known && simulation.is_broker_down(broker) {
         (
@@ -142,8 +149,10 @@ pub(super) fn role(log: &Log<'_>, replica: &Replica) -> (&'static str, Style) {
 
 /// The wordings for offsets that the log has lost. `state` says where their records are now.
 pub(super) fn truncation(log: &Log<'_>, offsets: &Range<u64>, state: &str) -> (Vec<String>, Style) {
-    let (tone, all) = (log.scene.theme().styles.tone, length(offsets));
-    let (records, number) = (message::count(all, "record"), count(all));
+    let tone = log.scene.theme().styles.tone;
+    let all = length(offsets);
+    let records = message::count(all, "record");
+    let number = count(all);
     match log.lost_in(offsets) {
         Some(0) => {
             let long = format!("{records} {state}; no acknowledged one lost");
@@ -283,7 +292,8 @@ fn remark<'a>(
     entry: &Entry,
     mut earlier: impl Iterator<Item = &'a Entry> + Clone,
 ) -> Option<(Vec<String>, Style)> {
-    let (styles, view) = (log.scene.theme().styles, &log.view);
+    let styles = log.scene.theme().styles;
+    let view = &log.view;
     if let Some(partition) = entry.newer_in(log) {
         let name = log.simulation().partition_name(partition);
         let long = format!("stale: a newer value is in {}", text::visible(&name));
@@ -327,7 +337,9 @@ fn repeats_key_after_restart<'a>(
 ) -> Option<bool> {
     // A scripted record has a value, which allows the stronger remark.
     let record = entry.record(log).filter(|record| record.value.is_none())?;
-    let (key, (producer, _), (id, _)) = (record.key?, entry.identity()?, entry.stamp?);
+    let key = record.key?;
+    let (producer, _) = entry.identity()?;
+    let (id, _) = entry.stamp?;
     let mut is_repeated = false;
     for other in earlier.filter(|other| other.identity().is_some_and(|it| it.0 == producer)) {
         if other.stamp?.0 == id {
@@ -356,7 +368,8 @@ fn blocked_texts(open: &Blocker, stable: &str) -> Vec<String> {
 
 /// Labels for the high watermark, the last stable offset, the log's start and its latest epochs.
 pub(super) fn offset_labels(log: &Log<'_>, axis: &Axis) -> Vec<Label> {
-    let (view, styles) = (&log.view, log.scene.theme().styles);
+    let view = &log.view;
+    let styles = log.scene.theme().styles;
     let mut labels = Vec::new();
     let mut add = |offset: u64, texts: Vec<String>, style: Style| {
         let target = match offset {
@@ -370,7 +383,8 @@ pub(super) fn offset_labels(log: &Log<'_>, axis: &Axis) -> Vec<Label> {
             style,
         });
     };
-    let (watermark, stable) = (count(view.high_watermark), count(view.last_stable_offset));
+    let watermark = count(view.high_watermark);
+    let stable = count(view.last_stable_offset);
     let mut texts = vec![
         format!("high watermark {watermark}"),
         format!("HW {watermark}"),
@@ -425,14 +439,16 @@ pub(super) fn offset_labels(log: &Log<'_>, axis: &Axis) -> Vec<Label> {
 /// partition's only producer, or of the only one that lost records. `None` after a deploy has
 /// changed them, since the harm may precede it.
 fn producer_settings(log: &Log<'_>) -> Option<Vec<String>> {
-    let (simulation, ledger) = (log.simulation(), log.scene.session.insight().ledger());
+    let simulation = log.simulation();
+    let ledger = log.scene.session.insight().ledger();
     let only = ledger.only_producer_of(log.view.index);
     let has_loss = log.tally.acknowledged_lost > 0;
     let producer = only.or_else(|| has_loss.then(|| ledger.only_loser_in(log.view.index))?)?;
     if log.scene.is_secret() || simulation.is_real(producer) {
         return None;
     }
-    let (client, total) = (simulation.client_settings(producer), ledger.total());
+    let client = simulation.client_settings(producer);
+    let total = ledger.total();
     let first = &log.scene.config().producers.get(producer.index())?.client;
     if (first.acks(), first.is_idempotent()) != (client.acks(), client.is_idempotent()) {
         return None;

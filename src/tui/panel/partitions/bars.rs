@@ -47,7 +47,8 @@ impl Fill {
     }
 
     pub(super) fn style(self, theme: &Theme) -> Style {
-        let (buffer, tone) = (theme.styles.buffer, theme.styles.tone);
+        let buffer = theme.styles.buffer;
+        let tone = theme.styles.tone;
         match self {
             Self::Whole | Self::Rest => buffer.ready,
             Self::Segment(index) => {
@@ -141,7 +142,8 @@ impl BarTable {
         if let Some((label, x)) =
             (self.mean_label.as_ref()).zip(self.rows.first().and_then(mean_cell))
         {
-            let (glyph, cells) = (mean_glyph(theme), text::width(label) + 1);
+            let glyph = mean_glyph(theme);
+            let cells = text::width(label) + 1;
             let (x, label) = if x + cells < area.width {
                 (x, format!("{glyph} {label}"))
             } else {
@@ -179,7 +181,9 @@ impl BarTable {
 
 impl BarRow {
     fn bar(&self, theme: &Theme, length: u16, rest: Fill) -> Line<'static> {
-        let (mut line, mut sum, mut start) = (Line::default(), 0.0, 0);
+        let mut line = Line::default();
+        let mut sum = 0.0;
+        let mut start = 0;
         for &(fill, share) in self.segments.iter().chain([&(rest, 1.0)]) {
             sum += share;
             let end = (f64::min(sum, 1.0) * f64::from(length)).round() as usize;

@@ -58,7 +58,8 @@ pub(in crate::tui::panel) fn read<'a>(
     scene: &'a Scene<'a>,
     area: Rect,
 ) -> (Topics<'a>, Vec<RowKey>) {
-    let (views, lags) = (scene.partitions(), &Lags::read(scene));
+    let views = scene.partitions();
+    let lags = &Lags::read(scene);
     let sort_keys: [SortKey<Row<'_>>; 6] = [
         ("records/s", |row| row.rate(|it| it.records)),
         ("queued", Row::queued),
@@ -104,7 +105,8 @@ fn build<'a>(scene: &'a Scene<'a>, visible: &[Visible<'_>], width: u16) -> BarTa
         .iter()
         .filter(|_| has_bytes_bar)
         .map(|(row, _)| row.rate(|it| it.bytes));
-    let (bytes_max, notes) = (bytes.fold(1.0, f64::max), Notes::new(scene));
+    let bytes_max = bytes.fold(1.0, f64::max);
+    let notes = Notes::new(scene);
     let bar_row = |((row, load), difference): (&Visible<'_>, Option<String>)| {
         let cells = fields.iter().zip(&columns);
         BarRow {
@@ -254,7 +256,8 @@ impl Row<'_> {
         let peak = |views: &[PartitionView]| {
             views.iter().map(|it| it.records_in).max().unwrap_or(0) as f64
         };
-        let (theme, top) = (self.scene.theme(), peak(self.views).max(1.0));
+        let theme = self.scene.theme();
+        let top = peak(self.views).max(1.0);
         bars::levels(theme, chunks.map(peak), top).replace(' ', theme.glyphs.free)
     }
 
@@ -264,7 +267,8 @@ impl Row<'_> {
         load: Option<&TopicLoad>,
         bytes_max: f64,
     ) -> Span<'static> {
-        let (theme, all) = (self.scene.theme(), self.views.len());
+        let theme = self.scene.theme();
+        let all = self.views.len();
         let value = |value: Option<f64>, show, is_flagged| {
             value.map_or_else(|| no_value(theme), |it| cell(theme, it, show, is_flagged))
         };

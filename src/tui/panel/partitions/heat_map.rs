@@ -132,7 +132,8 @@ impl Panel for HeatMap<'_> {
     }
 
     fn draw(&self, area: Rect, buffer: &mut Buffer) {
-        let (theme, window) = (self.scene.theme(), self.scene.window());
+        let theme = self.scene.theme();
+        let window = self.scene.window();
         let names = || self.visible.iter().map(|(_, name)| name.as_str());
         let name_cells = text::widest(names()).min(area.width / 3);
         let shortener = Shortener::of(names(), name_cells, theme.glyphs.ellipsis);

@@ -65,10 +65,8 @@ pub(in crate::tui::panel) fn read<'a>(scene: &'a Scene<'a>, area: Rect) -> Selec
     let mut rows = map.table(&all, area.width);
     let mut head = map.summary(area.width);
     head.extend(rows.drain(..rows.len().min(1)));
-    let (height, keys) = (
-        area.height.saturating_sub(head.len() as u16),
-        rows.len() as u16,
-    );
+    let height = area.height.saturating_sub(head.len() as u16);
+    let keys = rows.len() as u16;
     let least = keys.min(SHORT_ROWS as u16);
     let left = height.saturating_sub(least + 1);
     let (visible, bars) = if BARS_LINES_MIN.min(super::bar_lines(scene)) <= left {
@@ -173,7 +171,8 @@ impl<'a> KeyMap<'a> {
         if rows.is_empty() {
             return Vec::new();
         }
-        let (scene, theme) = (self.scene, self.scene.theme());
+        let scene = self.scene;
+        let theme = self.scene.theme();
         let has_others = rows.iter().any(|row| !row.others.is_empty());
         let texts = |row: &&Row<'_>| {
             let others = has_others.then(|| Cell {
@@ -243,12 +242,14 @@ pub(crate) fn finding(scene: &Scene<'_>) -> Option<String> {
 
 /// Whether the run has split keys, or is set up to get some. It reads only each load's first key.
 pub(super) fn may_split(scene: &Scene<'_>) -> bool {
-    let (config, simulation) = (scene.config(), scene.session.simulation());
+    let config = scene.config();
+    let simulation = scene.session.simulation();
     if scene.is_fleet() || scene.is_secret() {
         return false;
     }
     let rule = |load: Placer<'_>| {
-        let (key, placing) = (load.first_key(), load.current(simulation).placing);
+        let key = load.first_key();
+        let placing = load.current(simulation).placing;
         (placing.method(key), key.map(|key| deserialized(key).0))
     };
     let differ = |topics: &[TopicIndex]| {
@@ -261,7 +262,8 @@ pub(super) fn may_split(scene: &Scene<'_>) -> bool {
             .is_some_and(|first| rules.any(|other| other != first))
     };
     let scatters = |load: Placer<'_>| {
-        let (topic, now) = (load.load.topic, load.current(simulation).placing);
+        let topic = load.load.topic;
+        let now = load.current(simulation).placing;
         let count = config
             .partitions_planned(topic)
             .max(simulation.partitions_of(topic));

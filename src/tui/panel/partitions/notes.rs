@@ -136,7 +136,8 @@ impl<'a> Notes<'a> {
         partitions: &[PartitionView],
         hot: &[Hot],
     ) -> Option<Note> {
-        let (scene, theme) = (self.scene, self.scene.theme());
+        let scene = self.scene;
+        let theme = self.scene.theme();
         if view.leader.is_none() {
             return Some(Note::new(theme, Tone::Failure, "offline: no leader", None));
         }
@@ -155,7 +156,8 @@ impl<'a> Notes<'a> {
         }
         if let Some(rank) = hot.iter().position(|it| it.partition == view.index) {
             // The bar shows the last second, whose multiple can differ.
-            let (factor, window) = (hot[rank].factor, hot[rank].window_brief());
+            let factor = hot[rank].factor;
+            let window = hot[rank].window_brief();
             let headline = format!("{factor:.1}{} mean {window}", theme.glyphs.times);
             let is_explained = rank < CAUSES_MAX && !scene.is_secret();
             let cause = is_explained.then(|| self.cause(&hot[rank], view));
@@ -179,7 +181,8 @@ impl<'a> Notes<'a> {
     }
 
     fn backlog(&self, view: &PartitionView, partitions: &[PartitionView]) -> Option<Note> {
-        let (scene, simulation) = (self.scene, self.scene.session.simulation());
+        let scene = self.scene;
+        let simulation = self.scene.session.simulation();
         if view.queued_batches < QUEUE_BATCHES_MIN {
             return None;
         }
@@ -269,10 +272,8 @@ fn traits(scene: &Scene<'_>, load: Placer<'_>) -> Vec<String> {
         "transactional",
     ];
     let simulation = scene.session.simulation();
-    let (load, client) = (
-        load.current(simulation),
-        simulation.client_settings(load.producer),
-    );
+    let client = simulation.client_settings(load.producer);
+    let load = load.current(simulation);
     // Replayed records keep their keys, for which any key can stand.
     let key = load.load.replay.map_or(load.first_key(), |_| Some(b"key"));
     let keys = match key {

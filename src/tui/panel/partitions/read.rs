@@ -47,7 +47,8 @@ impl<'a> Partitions<'a> {
     pub(super) fn read_as(scene: &'a Scene<'a>, area: Rect, role: Role) -> (Self, Vec<RowKey>) {
         let all = scene.partitions();
         let views = scene.topic().map_or(&*all, |topic| of_topic(&all, topic));
-        let (lags, loads) = (Lags::read(scene), loads(scene, views));
+        let lags = Lags::read(scene);
+        let loads = loads(scene, views);
         let mut pane = Self::without_table(scene, views, &lags, &loads);
         let mut order = match role {
             Role::Main => scene.arranged(PANE, &pane.rows, &SORT_KEYS, |row| row.name.clone()),
@@ -205,7 +206,8 @@ fn group_by_topic(order: &mut [usize], views: &[PartitionView]) {
 
 /// What a load was measured over: its window, and its topic if `views` are of several.
 fn scope(scene: &Scene<'_>, views: &[PartitionView], load: &TopicLoad) -> String {
-    let (topic, window) = (load.spread.fullest.name().topic, load.window_text());
+    let topic = load.spread.fullest.name().topic;
+    let window = load.window_text();
     if of_topic(views, topic).len() == views.len() {
         return window;
     }

@@ -93,7 +93,8 @@ impl<'a> Segments<'a> {
 
     /// Decides how to divide the bars of the topic that has these partitions.
     pub(super) fn divide(&mut self, partitions: &[PartitionView]) -> Division {
-        let (scene, topic) = (self.scene, partitions[0].topic);
+        let scene = self.scene;
+        let topic = partitions[0].topic;
         let loads: Vec<_> = placers(scene.config(), topic).collect();
         let is_known = scene.session.simulation().focus().has_topic(topic);
         let Some(first) = loads.first().filter(|_| is_known) else {
@@ -140,7 +141,8 @@ impl<'a> Segments<'a> {
     }
 
     fn hot_keys(&mut self, load: Placer<'a>, partitions: &[PartitionView]) -> Vec<KeyShare> {
-        let (simulation, topic) = (self.scene.session.simulation(), load.load.topic);
+        let simulation = self.scene.session.simulation();
+        let topic = load.load.topic;
         let (keys, keyed) = simulation.keys_sent(topic);
         let total = keyed.max(partitions.iter().map(|it| it.records_in).sum()) as f64;
         let known = simulation.known_partitions(load.producer, topic);
@@ -156,7 +158,8 @@ impl<'a> Segments<'a> {
         }
         let mut shares = Vec::new();
         for (rank, key) in hottest.iter().enumerate() {
-            let (name, share) = (key_text(&key.key), key.records as f64 / total);
+            let name = key_text(&key.key);
+            let share = key.records as f64 / total;
             let name = text::fit(&name, KEY_CELLS_MAX, self.scene.theme().glyphs.ellipsis);
             let percent = number::percent(share);
             if share < least {
@@ -215,7 +218,8 @@ impl<'a> Segments<'a> {
                 here.map(|key| (key.fill, key.share / share)).collect()
             }
             Division::ByProducer => {
-                let (mut sums, mut total) = ([0.0; SEGMENTS_MAX], 0.0);
+                let mut sums = [0.0; SEGMENTS_MAX];
+                let mut total = 0.0;
                 let ledger = self.scene.session.insight().ledger();
                 for (producer, records) in ledger.stored_by_producer(view.index) {
                     let name = service(self.scene, producer);
@@ -238,7 +242,8 @@ impl<'a> Segments<'a> {
         if self.shows_totals {
             return 1.0;
         }
-        let (insight, index) = (self.scene.session.insight(), producer.index());
+        let insight = self.scene.session.insight();
+        let index = producer.index();
         let acked = self.scene.last(Metric::own(producer, OwnFigure::AckRate));
         let sent = || Some(insight.sampler().pressure().loads.get(index)?.send_rate);
         let rate = acked.filter(|rate| rate.is_finite()).or_else(sent);

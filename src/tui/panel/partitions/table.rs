@@ -84,9 +84,11 @@ pub(super) fn build<'a>(
     }
     let flagged = fields.last().copied().unwrap_or(Field::Rate);
     let format = Format::of(scene, rows, visible.indices, (columns[0].cells, flagged));
-    let (theme, notes) = (scene.theme(), Notes::new(scene));
+    let theme = scene.theme();
+    let notes = Notes::new(scene);
     let bar_row = |&index: &usize| {
-        let (row, view) = (&rows[index], &visible.views[index]);
+        let row = &rows[index];
+        let view = &visible.views[index];
         let topic = topics
             .iter_mut()
             .find(|it| it.partitions[0].topic == row.topic)?;
@@ -234,7 +236,8 @@ fn history(scene: &Scene<'_>, view: &PartitionView) -> Vec<Option<f64>> {
             CELLS,
         );
     }
-    let (traffic, window) = (scene.session.insight().sampler().traffic(), scene.window());
+    let traffic = scene.session.insight().sampler().traffic();
+    let window = scene.window();
     let interval = |x| traffic.between(window.start_of(x, CELLS), window.start_of(x + 1, CELLS));
     (0..CELLS)
         .map(|x| Some(interval(x)?.rates(view.index)?.records))
@@ -256,10 +259,8 @@ impl Format {
         let shown = || indices.iter().map(|&index| &rows[index]);
         let names = || shown().map(|row| topic_and_number(&row.name));
         let numbers = text::widest(names().map(|(_, number)| number));
-        let (topics, cells) = (
-            names().map(|(topic, _)| topic),
-            name_cells.saturating_sub(numbers + 1),
-        );
+        let topics = names().map(|(topic, _)| topic);
+        let cells = name_cells.saturating_sub(numbers + 1);
         let histories = shown().flat_map(|row| row.history.iter().flatten());
         Self {
             shortener: Shortener::of(topics, cells, scene.theme().glyphs.ellipsis),
@@ -285,7 +286,8 @@ impl Format {
         (row, view): (&Row, &PartitionView),
         topic: &Topic<'_>,
     ) -> Span<'static> {
-        let (theme, styles) = (scene.theme(), scene.theme().styles);
+        let theme = scene.theme();
+        let styles = scene.theme().styles;
         let value = |value: Option<f64>, show, is_flagged| {
             value.map_or_else(|| no_value(theme), |it| cell(theme, it, show, is_flagged))
         };

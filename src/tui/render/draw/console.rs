@@ -33,7 +33,8 @@ pub(super) fn draw(buffer: &mut Buffer, outline: Rect, model: &Model) {
 }
 
 fn title<'a>(model: &'a Model, console: &Console) -> Title<'a> {
-    let (theme, frame) = (&model.theme, model.theme.styles.frame);
+    let theme = &model.theme;
+    let frame = model.theme.styles.frame;
     let (above, below) = console.hidden();
     let mut hints = Vec::new();
     let style = if model.is_at_console() {

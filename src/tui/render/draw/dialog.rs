@@ -43,7 +43,8 @@ pub(super) fn draw(scene: &Scene<'_>, body: Rect, buffer: &mut Buffer) {
     } else {
         WIDTH.max(body.width * 2 / 5)
     };
-    let (theme, content) = (scene.theme(), Content::of(scene, dialog, width - 4));
+    let theme = scene.theme();
+    let content = Content::of(scene, dialog, width - 4);
     let wanted =
         (content.rows.len().max(1) + content.notes.len() + 2).min(usize::from(u16::MAX)) as u16;
     let height = wanted.min(body.height - body.height * UNCOVERED_PERCENT / 100);
@@ -141,7 +142,8 @@ impl Content {
     }
 
     fn controls(scene: &Scene<'_>, dialog: &Dialog, controls: &Controls, width: u16) -> Self {
-        let (theme, session) = (scene.theme(), scene.session);
+        let theme = scene.theme();
+        let session = scene.session;
         let all = controls::list(session, controls.producer, &dialog.search);
         let name = session.names().producer_name(controls.producer);
         // Cap the name column to leave room for descriptions, but keep names distinguishable.
@@ -212,7 +214,8 @@ fn notes(
     selected: Option<&Control>,
     width: u16,
 ) -> Vec<Line<'static>> {
-    let (theme, session) = (scene.theme(), scene.session);
+    let theme = scene.theme();
+    let session = scene.session;
     if let Some(error) = &controls.error {
         let undo = scene.model.settings.keymap.key_of(&Action::Undo.msg());
         let error = &format!("{error}. No change applies until all are valid; {undo} resets them.");
@@ -237,10 +240,8 @@ fn notes(
         .iter()
         .filter(|_| controls.has_replayed && is_settled);
     let overridden = replayed.find_map(|it| {
-        let (scale, now) = (
-            it.control.scale,
-            it.control.value(session, controls.producer),
-        );
+        let scale = it.control.scale;
+        let now = it.control.value(session, controls.producer);
         let text = format!(
             "{} is {} now: the run has changed it again",
             it.control.name,

@@ -77,7 +77,8 @@ impl Overlay {
     }
 
     pub(super) fn draw(&self, theme: &Theme, buffer: &mut Buffer) {
-        let (outline, extent) = (self.outline, self.extent());
+        let outline = self.outline;
+        let extent = self.extent();
         text::cut::clear(outline, buffer);
         Grid::new(theme, &[outline], Some(outline)).render(outline, buffer);
         let first = self.first.min(extent.scroll_max());
@@ -123,7 +124,8 @@ fn matching_lines(
 }
 
 fn sheet_lines(scene: &Scene<'_>, sheet: &Sheet, width_max: u16) -> (String, Vec<Line<'static>>) {
-    let (theme, width) = (scene.theme(), width_max.min(LINE_CELLS));
+    let theme = scene.theme();
+    let width = width_max.min(LINE_CELLS);
     let content = scene.content(scene.model.focus);
     if *sheet == Sheet::Card
         && let Some(pane) = board::read(scene, scene.model.focus, Rect::ZERO)

@@ -49,7 +49,8 @@ pub(super) fn draw_absent(buffer: &mut Buffer, slots: &[Slot], scene: &Scene<'_>
     let Some(outline) = corner.filter(|_| !scene.is_expanded() && !scene.model.is_on_call()) else {
         return;
     };
-    let (theme, mut line) = (scene.theme(), Line::from(" "));
+    let theme = scene.theme();
+    let mut line = Line::from(" ");
     for pane in &Pane::ALL[..Pane::Cluster.index()] {
         if !slots.iter().any(|slot| slot.panes.contains(pane)) {
             line.push_span(Span::styled(
@@ -76,7 +77,9 @@ fn draw_selection(
     let Some(selected) = scene.model.view().selected else {
         return;
     };
-    let (pane, theme, top) = (scene.model.focus, scene.theme(), selected.heading_lines());
+    let pane = scene.model.focus;
+    let theme = scene.theme();
+    let top = selected.heading_lines();
     let height = extent.visible.min(area.height.saturating_sub(top));
     let mut visible = scene.visible(pane, rows, height).to_vec();
     if pane == Pane::Events {
@@ -134,7 +137,8 @@ fn title<'a>(scene: &Scene<'a>, slot: &Slot, panel: &dyn Panel) -> Title<'a> {
 
 /// ` /orders by lag↓`: how the rows are filtered and sorted.
 fn arrangement(scene: &Scene<'_>, pane: Pane, panel: &dyn Panel) -> String {
-    let (order, glyphs) = (scene.model.orders[pane.index()], scene.theme().glyphs);
+    let order = scene.model.orders[pane.index()];
+    let glyphs = scene.theme().glyphs;
     let arrow = match order.direction {
         Direction::Falling => glyphs.more_below,
         Direction::Rising => glyphs.more_above,
@@ -212,7 +216,8 @@ fn producer_labels(scene: &Scene<'_>, pane: Pane) -> Vec<String> {
 fn scrolled(scene: &Scene<'_>, pane: Pane, extent: Extent) -> String {
     let glyphs = scene.theme().glyphs;
     let offset = scene.model.scroll_of(pane, extent);
-    let (back, on) = (offset > 0, offset < extent.scroll_max());
+    let back = offset > 0;
+    let on = offset < extent.scroll_max();
     let (above, below) = if pane == Pane::Events {
         (on, back)
     } else {

@@ -66,7 +66,8 @@ pub(in crate::tui) fn slots(body: Rect, preset: Preset, focus: Pane) -> Vec<Slot
 }
 
 fn divide(body: Rect, layout: &[Row]) -> Vec<Slot> {
-    let (mut slots, mut rest) = (Vec::new(), body);
+    let mut slots = Vec::new();
+    let mut rest = body;
     for (index, &(weight, cells)) in layout.iter().enumerate() {
         let total: u16 = layout[index..].iter().map(|it| it.0).sum();
         let lines = u32::from(rest.height.saturating_sub(1)) * u32::from(weight) / u32::from(total);

@@ -172,7 +172,8 @@ struct Claim {
 
 impl Demand {
     fn claim(self, pane: Pane, width: u16) -> Claim {
-        let (wants, is_idle) = (self.wants, self.usage.are_buffers_idle);
+        let wants = self.wants;
+        let is_idle = self.usage.are_buffers_idle;
         let queues = wants.partitions.saturating_add(2);
         let machines = wants.machines.saturating_add(1);
         let (weight, lines, stretch) = match pane {
@@ -244,7 +245,8 @@ impl Demand {
             let next = short.or_else(|| neediest(&|it| claims[it].stretch));
             heights[next.unwrap_or(0)] += 1;
         }
-        let (mut rest, mut slots) = (area, Vec::new());
+        let mut rest = area;
+        let mut slots = Vec::new();
         for ((panes, percent), height) in bands.iter().zip(heights) {
             let [band, below] = rows(rest, height + 2);
             rest = below;
@@ -276,7 +278,8 @@ impl Demand {
     }
 
     fn full(self) -> Vec<Band> {
-        let (wants, mut bands) = (self.wants, self.named());
+        let wants = self.wants;
+        let mut bands = self.named();
         let has_consumers = !self.is_fourth_wide() && wants.consumers > 0;
         let is_fourth_idle = !self.is_fourth_wide() && !has_consumers;
         // An idle pane 4 is the first tab of the shared slot.

@@ -121,7 +121,8 @@ fn a_wide_table_loses_its_padding_and_stays_aligned() {
 #[test]
 fn no_cut_splits_a_number() {
     for number in ["38663", "-1.5E-3", "1,2,3", "500ms", "1m30s", "12:30:05"] {
-        let (line, cells) = (format!("lag {number} now"), text::width(number));
+        let line = format!("lag {number} now");
+        let cells = text::width(number);
         for width in 4..4 + cells {
             assert_eq!(text::fit(&line, width, ""), "lag ");
         }
@@ -141,7 +142,8 @@ fn the_note_on_quiet_alerts_follows_the_alerts_of_a_wait() {
         alert = [{ name = "Down", metric = "broker.2.kdrill-up", equals = 0 }]
         victory = [{ name = "up", metric = "broker.2.kdrill-up", equals = 1, for = "100s" }]
     "#;
-    let (name, text) = ("t".to_owned(), text.to_owned());
+    let name = "t".to_owned();
+    let text = text.to_owned();
     let loaded = scenario::open(Source::Text { name, text }, &Overrides::default()).unwrap();
     let mut session = Session::open(loaded, Memory::Snapshots);
     assert!(session.go_on_call());

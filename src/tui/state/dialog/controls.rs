@@ -198,7 +198,8 @@ fn of_topic(session: &Session, producer: ProducerIndex) -> Option<[Control; 3]> 
         ..Control::new((name, meaning), scale, source)
     };
     let [partitions, replicas, min_isr] = TOPIC_KEYS;
-    let (count, brokers) = (Scale::PARTITIONS, Scale::Each(config.brokers.len() as u64));
+    let count = Scale::PARTITIONS;
+    let brokers = Scale::Each(config.brokers.len() as u64);
     Some([
         control(
             partitions,
@@ -267,7 +268,8 @@ impl Control {
 
     /// The value now, as it would be typed; empty if there is none.
     pub(crate) fn value(&self, session: &Session, producer: ProducerIndex) -> String {
-        let (simulation, config) = (session.simulation(), session.simulation().config());
+        let simulation = session.simulation();
+        let config = session.simulation().config();
         let loads = &config.producers[producer.index()].loads;
         let replicas = |topic: TopicIndex| {
             config.topics[topic.index()]
@@ -351,10 +353,8 @@ pub(crate) fn client_value(session: &Session, producer: ProducerIndex, name: &st
     let Some((client, given)) = session.names().client(producer) else {
         return String::new();
     };
-    let (component, settings) = (
-        client.component(),
-        session.simulation().client_settings(producer),
-    );
+    let component = client.component();
+    let settings = session.simulation().client_settings(producer);
     let default = component.find(name).map(|key| match client {
         ClientVersion::Java(version) => key.default(version),
         ClientVersion::Rdkafka(_) => key.default_of_newest(),

@@ -144,7 +144,8 @@ impl Builder<'_> {
     }
 
     fn targets(&mut self) {
-        let (config, followed) = (self.simulation.config(), self.followed);
+        let config = self.simulation.config();
+        let followed = self.followed;
         self.open(config.broker_indices().map(Target::Broker));
         self.open(followed.map(Target::producer));
         self.open(followed.map(|it| Target::Link(it, None)));
@@ -211,10 +212,8 @@ impl Builder<'_> {
     }
 
     fn topic(&mut self, topic: TopicIndex) {
-        let (simulation, name) = (
-            self.simulation,
-            names::topic(self.simulation.config(), topic),
-        );
+        let simulation = self.simulation;
+        let name = names::topic(self.simulation.config(), topic);
         let doubled = 2 * simulation.partitions_of(topic);
         let grow =
             format!("kafka-topics.sh {BOOTSTRAP} --alter --topic {{}} --partitions {doubled}");
@@ -226,10 +225,8 @@ impl Builder<'_> {
     }
 
     fn partition(&mut self, partition: PartitionIndex) {
-        let (config, view) = (
-            self.simulation.config(),
-            self.simulation.partition_state(partition),
-        );
+        let config = self.simulation.config();
+        let view = self.simulation.partition_state(partition);
         for &replica in &view.replicas {
             let id = names::broker(config, replica);
             let (label, command) = match self.simulation.check_answers(replica) {

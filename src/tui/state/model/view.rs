@@ -136,7 +136,8 @@ impl Model {
 
     /// Returns from a drill-down to the row that opened it, or else clears the selection.
     pub(in crate::tui::state) fn go_up(&mut self) {
-        let (pane, view) = (self.focus, self.view_mut());
+        let pane = self.focus;
+        let view = self.view_mut();
         let parent = match pane {
             Pane::Partitions => view
                 .topic

@@ -21,8 +21,10 @@ pub fn template() -> String {
     let mut lines =
         vec!["# kdrill dashboard settings. Command-line flags override this file.".to_owned()];
     for &setting in Setting::value_variants() {
-        let (help, values) = (setting.help(), setting.values().join(", "));
-        let (name, value) = (word(&setting), defaults.get(setting));
+        let help = setting.help();
+        let values = setting.values().join(", ");
+        let name = word(&setting);
+        let value = defaults.get(setting);
         lines.push(format!(
             "\n# {help}.\n# One of: {values}\n{name} = \"{value}\""
         ));

@@ -14,7 +14,8 @@ use crate::tui::state::view::selection::RowKey;
 use crate::tui::style::output::SIDEWAYS_CELLS;
 
 pub(super) fn update(model: &mut Model, action: Action, session: &Session) -> Option<Task> {
-    let (producer, is_pinned) = (model.producer, model.is_pinned());
+    let producer = model.producer;
+    let is_pinned = model.is_pinned();
     let view = model.view_mut();
     match action {
         Action::Runbook => checklist::toggle(model),

@@ -62,7 +62,8 @@ pub(super) fn copy_step(model: &mut Model) {
     let Some(command) = (checklist.copied).and_then(|it| checklist.entries()[it].command()) else {
         return refuse(model, NO_MORE);
     };
-    let (input, warning) = (command.input.clone(), warning(command));
+    let input = command.input.clone();
+    let warning = warning(command);
     model.prompt.clear();
     model.prompt.paste(&input);
     model.prompt.trouble = model.prompt.trouble.take().or(warning.map(Trouble::new));

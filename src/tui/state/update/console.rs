@@ -45,7 +45,8 @@ pub(crate) enum ConsoleMsg {
 
 /// The console's meaning of an input, if it differs from the dashboard's.
 pub(super) fn claim(model: &Model, message: &Message) -> Option<ConsoleMsg> {
-    let (console, prompt) = (model.console()?, &model.prompt);
+    let console = model.console()?;
+    let prompt = &model.prompt;
     let Message::Dashboard(msg) = message else {
         return None;
     };
@@ -71,7 +72,8 @@ pub(super) fn claim(model: &Model, message: &Message) -> Option<ConsoleMsg> {
 }
 
 pub(super) fn update(model: &mut Model, message: ConsoleMsg) {
-    let (is_at_console, has_dialog) = (model.is_at_console(), model.view().dialog.is_some());
+    let is_at_console = model.is_at_console();
+    let has_dialog = model.view().dialog.is_some();
     let console = model.settings.view.console.get_or_insert_default();
     match message {
         ConsoleMsg::Open(prompt) => {

@@ -63,7 +63,8 @@ pub(super) fn claim(model: &Model, message: &Message) -> Option<DialogMsg> {
         }
         _ => return None,
     };
-    let (is_searching, has_text) = (dialog.is_searching, !dialog.search.is_empty());
+    let is_searching = dialog.is_searching;
+    let has_text = !dialog.search.is_empty();
     Some(match msg {
         Msg::Scroll(by) => DialogMsg::Select(*by),
         Msg::OpenFilter => DialogMsg::BeginSearch,

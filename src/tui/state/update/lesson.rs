@@ -41,7 +41,8 @@ pub(crate) enum LessonMsg {
 /// The lesson's meaning of an input, if it differs from the dashboard's.
 pub(super) fn claim(model: &Model, message: &Message) -> Option<LessonMsg> {
     use Message::{Action as Key, Dashboard};
-    let (phase, has_page) = (model.lesson()?.phase, model.page().is_some());
+    let phase = model.lesson()?.phase;
+    let has_page = model.page().is_some();
     let has_dialog = model.dialog().is_some();
     Some(match (message, phase) {
         (Dashboard(Msg::Jump(number)), Phase::Predicting) => LessonMsg::Predict((*number).into()),

@@ -45,9 +45,11 @@ pub(super) fn cycle_source(model: &mut Model, session: &Session, steps: isize) {
 
 /// Freezes the pane while it is scrolled up. Rewinding to before the freeze releases it.
 pub(super) fn hold(model: &mut Model, session: &Session) {
-    let (now, index) = (session.now(), Pane::Events.index());
+    let now = session.now();
+    let index = Pane::Events.index();
     let view = model.view();
-    let (held_at, is_shown) = (view.logs.held_at, model.shows_logs());
+    let held_at = view.logs.held_at;
+    let is_shown = model.shows_logs();
     if is_shown && held_at.is_some_and(|at| now < at) {
         model.scroll[index] = 0;
     }

@@ -83,7 +83,8 @@ fn open(model: &mut Model, session: &Session) {
     if session.is_on_call() {
         return model.focus_on(Pane::Expectations);
     }
-    let (view, config) = (session.view(), &session.scenario().config);
+    let view = session.view();
+    let config = &session.scenario().config;
     if let Some(preset) = view.preset.as_deref().and_then(meant) {
         model.change(|settings| settings.suggest_preset(preset));
     }

@@ -32,7 +32,8 @@ pub(crate) fn number_at(text: &str, column: u16) -> Option<Range<u16>> {
         let before = bytes[..cut].iter().rev().take_while(is_digit).count();
         number = cut - before..cut + bytes[cut..].iter().take_while(is_digit).count();
     }
-    let (before, after) = ((cut - number.start) as u16, (number.end - cut) as u16);
+    let before = (cut - number.start) as u16;
+    let after = (number.end - cut) as u16;
     (before > 0 && after > 0).then(|| column.saturating_sub(before)..column.saturating_add(after))
 }
 
@@ -68,7 +69,8 @@ pub(super) fn shown(text: &str, width: u16) -> u16 {
 
 /// The longest beginning of `text` that fits into `width` columns and splits no number.
 pub(super) fn beginning(text: &str, width: u16) -> &str {
-    let (width, mut used) = (shown(text, width), 0_u16);
+    let width = shown(text, width);
+    let mut used = 0_u16;
     let end = text.char_indices().find(|&(_, c)| {
         used = used.saturating_add(char_width(c));
         used > width

@@ -55,7 +55,8 @@ impl Chart<'_> {
         for curve in curves {
             let dots = self.trace(curve, plot);
             for at in plot.positions() {
-                let (x, y) = (usize::from(at.x - plot.x), usize::from(at.y - plot.y));
+                let x = usize::from(at.x - plot.x);
+                let y = usize::from(at.y - plot.y);
                 if dots.bits(x, y) != 0 {
                     let bits = all.add_bits(x, y, dots.bits(x, y));
                     let glyph = curve.stroke.glyph(self.theme.marker, bits);
@@ -118,7 +119,8 @@ impl Chart<'_> {
         plot: Rect,
         buffer: &mut Buffer,
     ) {
-        let (glyphs, width) = (self.theme.glyphs, text::width(curve.name));
+        let glyphs = self.theme.glyphs;
+        let width = text::width(curve.name);
         let points = self.points(curve, plot);
         let others = all.iter().filter(|it| it.name != curve.name);
         let others: Vec<_> = others.flat_map(|it| self.points(it, plot)).collect();

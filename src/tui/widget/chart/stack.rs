@@ -59,7 +59,8 @@ pub(crate) fn keep_peaks(bands: &mut [Vec<Option<Sample>>]) {
     let columns = bands.iter().map(Vec::len).min().unwrap_or(0);
     for start in (0..columns).step_by(DOTS_X) {
         let cell = start..columns.min(start + DOTS_X);
-        let (mut sum, mut highest) = (0.0, (0.0, 0));
+        let mut sum = 0.0;
+        let mut highest = (0.0, 0);
         for (index, band) in bands.iter_mut().enumerate() {
             let samples = band[cell.clone()].iter().flatten();
             let max = samples.clone().map(|it| it.max).fold(0.0, f64::max);
@@ -85,7 +86,8 @@ impl Chart<'_> {
         let eighths_per_unit = 8.0 * f64::from(plot.height) / self.top;
         let mut column: Vec<Extent<'_>> = Vec::new();
         for x in 0..plot.width {
-            let (mut sum, mut end) = (0.0, 0);
+            let mut sum = 0.0;
+            let mut end = 0;
             column.clear();
             for band in bands {
                 sum += band.value(x).max(0.0) * eighths_per_unit;

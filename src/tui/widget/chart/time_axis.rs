@@ -52,7 +52,8 @@ impl TimeAxis<'_> {
     /// In two rows, draws a line with marks above the labels; in one row, both are on it.
     /// `clock` is the epoch milliseconds of time zero, for labels in UTC.
     pub(crate) fn draw_by(&self, clock: Option<u64>, area: Rect, buffer: &mut Buffer) {
-        let (glyphs, style) = (self.theme.glyphs, self.theme.styles.chart.axis);
+        let glyphs = self.theme.glyphs;
+        let style = self.theme.styles.chart.axis;
         text::put(
             buffer,
             area,

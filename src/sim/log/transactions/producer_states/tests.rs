@@ -101,7 +101,8 @@ fn a_batch_that_nobody_vouches_for_is_not_part_of_a_transaction() {
 #[test]
 fn a_marker_in_between_takes_the_coordinators_word_back_in_version_1() {
     let mut states = ProducerStates::default();
-    let (first, version) = (part((P, 0), 0), TransactionVersion::One);
+    let first = part((P, 0), 0);
+    let version = TransactionVersion::One;
     let Need::Verification(guard) = states.begin_verification(&first, version) else {
         panic!("a new transaction needs the coordinator's word");
     };

@@ -77,7 +77,8 @@ impl TransactionManager {
     /// Changes state. On the application's thread an invalid transition throws, and is not fatal.
     pub(super) fn move_to(&mut self, target: State) -> Result<(), Arc<Exception>> {
         if !target.may_follow(self.state) {
-            let (from, to) = (self.state.name(), target.name());
+            let from = self.state.name();
+            let to = target.name();
             let text = message::invalid_transition(&self.transactional_id, from, to);
             return Err(Exception::shared(ExceptionClass::IllegalState, text));
         }

@@ -93,8 +93,8 @@ impl Rdkafka {
         slot: Slot,
         now: SimTime,
     ) {
-        let (broker, is_coordinator) =
-            (self.connections.broker_of(slot), self.is_coordinator(slot));
+        let broker = self.connections.broker_of(slot);
+        let is_coordinator = self.is_coordinator(slot);
         let Some(own) = &mut self.transactions else {
             return;
         };

@@ -39,10 +39,8 @@ pub(super) struct Row<'a> {
 
 /// The producers, coordinators and partitions that pass the filter.
 pub(super) fn groups<'a>(scene: &Scene<'a>) -> [Vec<Row<'a>>; 3] {
-    let (history, config) = (
-        scene.session.insight().transaction_history(),
-        scene.config(),
-    );
+    let history = scene.session.insight().transaction_history();
+    let config = scene.config();
     let row = |subject, name: &str, id: &str, lane| {
         let name = text::visible(name).into_owned();
         let is_shown = scene.shows(Pane::Markers, || format!("{name} {id}"));
@@ -150,7 +148,8 @@ impl Row<'_> {
         ids: &[TransactionView],
         width: u16,
     ) -> Vec<Span<'static>> {
-        let (theme, simulation) = (scene.theme(), scene.session.simulation());
+        let theme = scene.theme();
+        let simulation = scene.session.simulation();
         let timeout = self.timeouts(scene, ids).into_iter().max();
         let mut status = match self.subject {
             Subject::Producer(producer) => self.producer_status(scene, producer, timeout, width),
@@ -167,7 +166,8 @@ impl Row<'_> {
                     return vec![theme.dim("deleted")];
                 };
                 let view = simulation.partition_state(index);
-                let (stable, high) = (view.last_stable_offset, view.high_watermark);
+                let stable = view.last_stable_offset;
+                let high = view.high_watermark;
                 let lag = count(high.saturating_sub(stable), "offset");
                 if stable >= high {
                     vec![theme.plain("not blocked")]
@@ -198,8 +198,11 @@ impl Row<'_> {
         timeout: Option<SimTime>,
         width: u16,
     ) -> Vec<Span<'static>> {
-        let (theme, lane, view) = (scene.theme(), self.lane, scene.view(producer));
-        let (text, tone) = (theme.styles.text, theme.styles.tone);
+        let theme = scene.theme();
+        let lane = self.lane;
+        let view = scene.view(producer);
+        let text = theme.styles.text;
+        let tone = theme.styles.tone;
         let initialized = lane.last(Activity::Init);
         let progress = initialized
             .max(lane.last(Activity::Begin))
@@ -248,7 +251,8 @@ fn coordinator_status(
     view: &TransactionView,
     timeout: Option<SimTime>,
 ) -> Vec<Span<'static>> {
-    let (theme, tone) = (scene.theme(), scene.theme().styles.tone);
+    let theme = scene.theme();
+    let tone = scene.theme().styles.tone;
     let limit = number::seconds(view.timeout_ms as f64 / 1e3);
     let has_begun = |(producer, lane): (&ProducerIndex, &Lane)| {
         let config = scene.config().producers.get(producer.index());

@@ -90,14 +90,16 @@ impl Scale {
             }
             .draw(area, buffer);
         }
-        let (glyphs, style) = (theme.glyphs, theme.styles.chart.axis);
+        let glyphs = theme.glyphs;
+        let style = theme.styles.chart.axis;
         let line = glyphs.axis_x.repeat(area.width.into());
         text::put(buffer, area, (0, 0), &line, style);
         let row = u16::from(area.height > 1);
         let marks: Vec<_> = (marks.iter())
             .filter_map(|mark| Some((self.column(mark.at)?, mark.kind)))
             .collect();
-        let (mut free, mut previous) = (0, String::new());
+        let mut free = 0;
+        let mut previous = String::new();
         for &at in self.event_times.iter().chain([&self.bins.now]) {
             let label = number::moment(SimTime::from_millis(at.as_millis() / 100 * 100));
             let width = text::width(&label);
@@ -129,7 +131,8 @@ fn needs(strips: &[Strip], detail: Detail) -> Vec<Need> {
         let events = strip.events(detail);
         let mut bins = events.chunk_by(|a, b| a.bin == b.bin).peekable();
         while let Some(events) = bins.next() {
-            let (bin, at) = (events[0].bin, events[0].at);
+            let bin = events[0].bin;
+            let at = events[0].at;
             let mut width = events.iter().map(|event| event.width(detail)).sum();
             if let Some(next) = bins.peek().filter(|_| detail < Detail::Failures) {
                 width += strip.pause_width(bin, next[0].bin);
@@ -149,7 +152,9 @@ fn needs(strips: &[Strip], detail: Detail) -> Vec<Need> {
 /// The columns of `count` bins, if they fit into as many cells. A bin without events is `quiet`
 /// wide. One with events starts after the words that their lanes already have.
 fn layout(mut needs: &[Need], lanes: usize, count: usize, quiet: usize) -> Option<Vec<usize>> {
-    let (mut free, mut columns, mut x) = (vec![0; lanes], Vec::with_capacity(count + 1), 0);
+    let mut free = vec![0; lanes];
+    let mut columns = Vec::with_capacity(count + 1);
+    let mut x = 0;
     for bin in 0..count {
         let here;
         (here, needs) = needs.split_at(needs.iter().take_while(|need| need.bin == bin).count());

@@ -65,7 +65,8 @@ pub(super) struct Bins {
 impl Bins {
     fn of(self, run: &Run) -> Range<usize> {
         let bin = |at| self.window.column(at, self.count).map(usize::from);
-        let (from, to) = (run.from.max(self.window.from), run.to.min(self.now));
+        let from = run.from.max(self.window.from);
+        let to = run.to.min(self.now);
         let first = (from <= to).then(|| bin(from)).flatten();
         let last = if from < to { bin(to) } else { first };
         first
@@ -134,7 +135,8 @@ impl Strip {
     /// neither pauses nor crashes, since either may be the fault that a rehearsal asks for.
     pub(super) fn read(lane: &Lane, bins: Bins, timeouts: &[SimTime], is_secret: bool) -> Self {
         let count = usize::from(bins.count);
-        let (mut states, mut lasting) = (vec![None; count], vec![None; count]);
+        let mut states = vec![None; count];
+        let mut lasting = vec![None; count];
         let mut is_stalled = vec![false; count];
         for (activity, symbol) in STATES {
             if is_secret && activity == Activity::Paused {
@@ -150,7 +152,8 @@ impl Strip {
                 is_stalled[covered].fill(activity == Activity::Stalled);
             }
         }
-        let (mut frequent, mut events) = (vec![None; count], Vec::new());
+        let mut frequent = vec![None; count];
+        let mut events = Vec::new();
         for (activity, symbol) in EVENTS {
             let mut found = Vec::new();
             for run in lane.runs(activity) {
@@ -245,7 +248,8 @@ impl Strip {
             (start, event)
         };
         let placed: Vec<_> = self.events(detail).into_iter().map(place).collect();
-        let (mut line, mut end) = (Line::default(), 0);
+        let mut line = Line::default();
+        let mut end = 0;
         for (index, &(start, event)) in placed.iter().enumerate() {
             let before = cells.get(end..start).unwrap_or_default();
             push_background(&mut line, before, theme, legend);
@@ -321,7 +325,8 @@ fn push_background(
         let text = match labels.find(|label| label.len() + LABEL_MARGINS <= run.len()) {
             Some(label) => {
                 let around = run.len() - label.len() - 2;
-                let (left, right) = (glyphs(around / 2), glyphs(around.div_ceil(2)));
+                let left = glyphs(around / 2);
+                let right = glyphs(around.div_ceil(2));
                 format!("{left} {label} {right}")
             }
             None => glyphs(run.len()),

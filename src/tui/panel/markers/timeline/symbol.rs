@@ -35,7 +35,9 @@ pub(super) struct Appearance {
 
 impl Symbol {
     pub(super) fn appearance(self, theme: &Theme) -> Appearance {
-        let (glyphs, text, tone) = (theme.glyphs, theme.styles.text, theme.styles.tone);
+        let glyphs = theme.glyphs;
+        let text = theme.styles.text;
+        let tone = theme.styles.tone;
         let either = |unicode, ascii| match theme.charset {
             Charset::Unicode => unicode,
             Charset::Ascii => ascii,

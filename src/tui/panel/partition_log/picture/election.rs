@@ -12,7 +12,8 @@ use crate::tui::style::text;
 
 impl Picture<'_> {
     pub(super) fn election(&mut self, width: u16) {
-        let (log, view) = (self.log, &self.log.view);
+        let log = self.log;
+        let view = &self.log.view;
         let mut clauses = clauses(log).unwrap_or_default();
         if view.leader.is_none() && !log.scene.is_secret() {
             let eligible = view
@@ -37,7 +38,8 @@ impl Picture<'_> {
 /// In time order, for the latest unclean election or else the latest leader change. `None` unless
 /// the event log still has it, and it followed an ISR of one replica.
 fn clauses(log: &Log<'_>) -> Option<Vec<String>> {
-    let (scene, view) = (log.scene, &log.view);
+    let scene = log.scene;
+    let view = &log.view;
     if scene.is_secret() || scene.is_fleet() || view.leader_epoch == 0 || view.replicas.len() < 2 {
         return None;
     }
@@ -54,7 +56,8 @@ fn clauses(log: &Log<'_>) -> Option<Vec<String>> {
         } if (partition, epoch) == wanted => Some((event.at, leader, unclean)),
         _ => None,
     })?;
-    let (mut clauses, mut was_empty) = (Vec::new(), false);
+    let mut clauses = Vec::new();
+    let mut was_empty = false;
     for event in events.filter(|event| event.at < elected_at) {
         let at = event.at;
         match &event.fact {
@@ -63,14 +66,16 @@ fn clauses(log: &Log<'_>) -> Option<Vec<String>> {
                     && lose_tail_records > 0
                     && view.replicas.contains(&broker)
                 {
-                    let (broker, at) = (name(broker), moment(at));
+                    let broker = name(broker);
+                    let at = moment(at);
                     clauses.push(format!("broker {broker} lost its tail in a crash at {at}"));
                 }
             }
             Fact::IsrChanged { partition, isr } if *partition == view.index => match isr[..] {
                 [] => was_empty = true,
                 [alone] => {
-                    let (alone, at) = (name(alone), moment(at));
+                    let alone = name(alone);
+                    let at = moment(at);
                     clauses.push(format!("the ISR was broker {alone} alone from {at}"));
                     clauses.reverse();
                     if let Some(leader) = leader.filter(|_| was_empty && !is_unclean) {

@@ -14,7 +14,8 @@ use crate::tui::style::theme::Theme;
 impl Picture<'_> {
     /// What a consumer of this isolation level gets of each entry.
     pub(super) fn visibility(&mut self, isolation: IsolationLevel) {
-        let (view, styles) = (&self.log.view, self.theme.styles);
+        let view = &self.log.view;
+        let styles = self.theme.styles;
         if self.log.partition.transactions().is_none() || !self.is_close_up() {
             return;
         }
@@ -42,15 +43,19 @@ impl Picture<'_> {
 
     /// A group's position, what it has skipped and what it has yet to read.
     pub(super) fn reader(&mut self, reader: &Reader) {
-        let (log, axis, Theme { styles, glyphs, .. }) = (self.log, &self.axis, self.theme);
-        let (config, progress) = (log.scene.config(), reader.progress);
+        let log = self.log;
+        let axis = &self.axis;
+        let Theme { styles, glyphs, .. } = self.theme;
+        let config = log.scene.config();
+        let progress = reader.progress;
         let name = text::visible(names::group(config, reader.group));
         let mut strip = self.strip();
         let Some(offset) = progress.position.or(progress.committed) else {
             strip.put(0, "has no offset here", styles.text.dim);
             return self.push(Need::Context, &name, strip);
         };
-        let (x, watermark) = (axis.x(offset), axis.x(log.view.high_watermark));
+        let x = axis.x(offset);
+        let watermark = axis.x(log.view.high_watermark);
         strip.fill(axis.x(reader.first)..x, glyphs.ahead, styles.text.dim);
         strip.fill(x..watermark, glyphs.free, styles.text.dim);
         for gap in &reader.skipped {
@@ -98,7 +103,8 @@ impl Picture<'_> {
         match reader.skipped.last() {
             Some(gap) => {
                 // Beside the gap, the label would cover the position.
-                let (cells, short) = (axis.cells(gap), format!("skipped {}", count(skipped)));
+                let cells = axis.cells(gap);
+                let short = format!("skipped {}", count(skipped));
                 let fits = |text: &String| cells.start + text::width(text) + 6 <= cells.end;
                 let text = texts.into_iter().rfind(fits).unwrap_or(short);
                 strip.label(cells, &[text], style);

@@ -14,7 +14,8 @@ const RUNS_PER_CELL_MAX: usize = 8;
 impl Picture<'_> {
     /// Who wrote the entries, if several producers did or the log has transactions.
     pub(super) fn producers(&mut self) {
-        let (config, dim) = (self.log.scene.config(), self.theme.styles.text.dim);
+        let config = self.log.scene.config();
+        let dim = self.theme.styles.text.dim;
         let writers = self.entries().filter_map(|entry| Some(entry.identity()?.0));
         let writers: Vec<_> = writers.collect();
         if writers.iter().any(|writer| *writer != writers[0]) {
@@ -39,7 +40,8 @@ impl Picture<'_> {
     /// On an axis to scale: each cell of the log, with the outcome of its transactions that most
     /// needs attention.
     fn fates(&self) -> impl Iterator<Item = (u16, Option<Fate>)> {
-        let (partition, view) = (self.log.partition, &self.log.view);
+        let partition = self.log.partition;
+        let view = &self.log.view;
         let columns = self.axis.columns();
         let columns = columns.filter(|(_, offsets)| {
             (view.log_start_offset..view.log_end_offset).contains(&offsets.start)
@@ -60,7 +62,8 @@ impl Picture<'_> {
     }
 
     pub(super) fn outcomes(&mut self) {
-        let (theme, log) = (self.theme, self.log);
+        let theme = self.theme;
+        let log = self.log;
         if log.partition.transactions().is_none() {
             return;
         }

@@ -124,7 +124,8 @@ pub(super) fn join(config: &Config) -> Option<(GroupIndex, [TopicIndex; 2])> {
 impl<'a> Placements<'a> {
     /// Reads the keys that pass `filter`.
     pub(super) fn read(scene: &'a Scene<'a>, filter: Option<&LineEdit>) -> Self {
-        let (config, simulation) = (scene.config(), scene.session.simulation());
+        let config = scene.config();
+        let simulation = scene.session.simulation();
         let join = join(config).filter(|_| scene.topic().is_none());
         let has_keys = |&topic: &TopicIndex| {
             simulation.focus().has_topic(topic)
@@ -236,7 +237,8 @@ impl<'a> Placements<'a> {
         let is_tracked = simulation.remembers_records(topic);
         // Each serialized key with each of its partitions.
         let mut found: Vec<(&[u8], u32)> = Vec::new();
-        let (mut accounted, mut is_any) = (Vec::new(), false);
+        let mut accounted = Vec::new();
+        let mut is_any = false;
         for &(index, key) in &row.keys {
             if index.is_some_and(|index| self.routes[index].topic != topic) {
                 continue;
@@ -250,7 +252,8 @@ impl<'a> Placements<'a> {
             let Some(index) = index.filter(|_| !is_tracked || history.is_some()) else {
                 continue;
             };
-            let (route, cell) = (&self.routes[index], &mut row.cells[index]);
+            let route = &self.routes[index];
+            let cell = &mut row.cells[index];
             let computed = route.placing.destinations(key, route.rule.partitions);
             cell.is_any |= computed.is_none();
             is_any |= cell.is_any && !is_tracked && route.rule.partitions > 1;
@@ -342,13 +345,15 @@ fn heaviest(keys: &KeyConfig) -> Option<Family<'_>> {
 
 /// The routes of the producers that have a topic's metadata, those of the past first.
 fn routes<'a>(scene: &'a Scene<'a>, topic: TopicIndex) -> Vec<Route<'a>> {
-    let (simulation, original) = (scene.session.simulation(), &scene.session.scenario().config);
+    let simulation = scene.session.simulation();
+    let original = &scene.session.scenario().config;
     let mut all: Vec<Route<'a>> = Vec::new();
     for load in keyed_loads(scene.config(), topic) {
         let Some(partitions) = simulation.known_partitions(load.producer, topic) else {
             continue;
         };
-        let (key, client) = (load.first_key(), simulation.client_settings(load.producer));
+        let key = load.first_key();
+        let client = simulation.client_settings(load.producer);
         let route = |era, placing: Placing<'a>, partitions| Route {
             topic,
             era,

@@ -77,7 +77,8 @@ pub(super) fn headings(
     let by_serializer = differ(routes, |rule| rule.serializer);
     let by_method = differ(routes, |rule| rule.method) || !(by_count || by_serializer);
     let heading = |route: &Route<'_>, is_long: bool| {
-        let (rule, topic) = (route.rule, names::topic(scene.config(), route.topic));
+        let rule = route.rule;
+        let topic = names::topic(scene.config(), route.topic);
         let has_peers = routes.iter().filter(|it| it.topic == route.topic).count() > 1;
         let subject = match route.era {
             Era::Before if by_count => "before".to_owned(),
@@ -128,7 +129,8 @@ pub(super) fn note(scene: &Scene<'_>, all: &Placements<'_>, row: &Row<'_>) -> Op
     let (headline, detail) = match row.finding {
         Finding::Whole => {
             let mut used = row.cells.iter().filter(|cell| **cell != Cell::default());
-            let (first, second) = (used.next()?, used.next()?);
+            let first = used.next()?;
+            let second = used.next()?;
             (first == second && used.all(|other| other == first)).then_some(())?;
             ("same".to_owned(), None)
         }
@@ -163,7 +165,8 @@ pub(super) fn note(scene: &Scene<'_>, all: &Placements<'_>, row: &Row<'_>) -> Op
 
 /// The most important finding of the map, with its cause.
 pub(super) fn summary(scene: &Scene<'_>, all: &Placements<'_>) -> (Tone, String) {
-    let (config, simulation) = (scene.config(), scene.session.simulation());
+    let config = scene.config();
+    let simulation = scene.session.simulation();
     let Some(worst) = all.rows.iter().max_by_key(|row| row.finding) else {
         return (Tone::Remark, empty_text(scene, all).to_owned());
     };
@@ -173,7 +176,8 @@ pub(super) fn summary(scene: &Scene<'_>, all: &Placements<'_>) -> (Tone, String)
     };
     let alike = all.rows.iter().filter(is_alike).count() as u64;
     let share = |part: u64, keys: u64, qualifier: &str| {
-        let (noun, verb) = (plural(keys, "key", "keys"), plural(part, "is", "are"));
+        let noun = plural(keys, "key", "keys");
+        let verb = plural(part, "is", "are");
         let [part, keys] = [part, keys].map(number::count);
         format!("{part} of {keys} {qualifier}{noun} {verb}")
     };
@@ -256,7 +260,8 @@ fn split_text(scene: &Scene<'_>, all: &Placements<'_>, some: &str, topic: TopicI
         (all.routes.iter().enumerate()).filter(|(index, it)| it.topic == topic && scatters(*index));
     let cause = match (scattering.next_back(), before) {
         (Some((_, route)), _) => {
-            let (name, method) = (route.service, route.rule.method);
+            let name = route.service;
+            let method = route.rule.method;
             let verb = if route.era == Era::Now { "does" } else { "did" };
             format!(": the partitioner of {name} ({method}) {verb} not keep a key in place")
         }

@@ -72,7 +72,8 @@ pub(super) fn update(model: &mut Model, msg: &Msg) {
         Msg::ValuePrevious => cycle_selected(model, -1),
         Msg::Turn(setting) => {
             model.change(|settings| settings.turn(setting, 1));
-            let (name, value) = (word(&setting), model.settings.get(setting));
+            let name = word(&setting);
+            let value = model.settings.get(setting);
             model.notice = Some(Notice::Done(format!("{name} {value}")));
         }
         Msg::Tour => tour::begin(model),
