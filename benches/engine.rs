@@ -93,7 +93,8 @@ fn bare_loop(records: u64) -> u64 {
         let place = partition as usize;
         let bytes = size.at(counts[place], 3);
         if written[place] + bytes > 16_384 {
-            (written[place], counts[place]) = (61, 0);
+            written[place] = 61;
+            counts[place] = 0;
             batches += 1;
         }
         written[place] += bytes;

@@ -97,7 +97,8 @@ fn seeks(session: &mut Session) {
         });
         all += took;
         if worst < took {
-            (worst, farthest) = (took, at);
+            worst = took;
+            farthest = at;
         }
     }
     let mean = all / SEEKS as u32;

@@ -54,7 +54,8 @@ pub(super) fn show(
         if activity.is_none() || is_ending() || !has_terminal() {
             return Ok(code);
         }
-        (start, previous) = (Start::Picker, activity);
+        start = Start::Picker;
+        previous = activity;
     }
 }
 

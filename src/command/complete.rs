@@ -80,7 +80,8 @@ fn offers(done: &[&str], begun: &str, names: &Names) -> Vec<(String, String)> {
         let Some(inner) = definition.find_subcommand(first).cloned() else {
             return Vec::new();
         };
-        (definition, rest) = (inner, after);
+        definition = inner;
+        rest = after;
     }
     let flag = |word: &str| {
         let name = word.strip_prefix("--")?;

@@ -137,7 +137,8 @@ pub(crate) fn findings(text: &str) -> Vec<Finding> {
                     finding.context = Passage::new(&both);
                 }
                 finding.lines += usize::from(*line != hit.line);
-                (*line, *depth) = (hit.line, hit.depth.max(*depth));
+                *line = hit.line;
+                *depth = hit.depth.max(*depth);
             }
             None => found.push((hit.finding(&text), hit.line, hit.depth)),
         }
@@ -202,7 +203,8 @@ fn hits_in(text: &str, is_all_kafka: bool) -> Vec<Hit> {
     let mut entry_line = 1;
     for (line, content) in (1..).zip(text.split_inclusive('\n')) {
         if is_log_entry(content) {
-            (depth, entry_line) = (0, line);
+            depth = 0;
+            entry_line = line;
         }
         // Java prints an exception on the line after the log entry that it belongs to.
         let first = if content.starts_with("java") {
@@ -234,7 +236,8 @@ fn hits_in(text: &str, is_all_kafka: bool) -> Vec<Hit> {
             let covered = hits.last().map_or(0, |it| it.bytes.end);
             hits.extend(hit.filter(|it| it.bytes.end > covered));
         }
-        (previous, offset) = (offset, offset + content.len());
+        previous = offset;
+        offset = offset + content.len();
     }
     hits
 }

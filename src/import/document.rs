@@ -185,7 +185,8 @@ pub(super) fn unwrap_manifests(entries: Vec<Entry>) -> Result<Vec<Entry>, String
     for entry in entries {
         let mut key = entry.key.as_str();
         let mut value = entry.value.as_str();
-        (out.document, out.group) = (entry.document, String::new());
+        out.document = entry.document;
+        out.group = String::new();
         if let Some(found) =
             pattern!(r"^(?:services\.)?(?:(.+)\.)?environment\.([A-Z0-9][^.]*)$").captures(key)
         {

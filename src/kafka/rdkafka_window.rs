@@ -93,7 +93,10 @@ impl RdkafkaWindow {
 
     /// Empties the window.
     pub fn reset(&mut self) {
-        (self.min, self.max, self.sum, self.count) = (0, 0, 0, 0);
+        self.min = 0;
+        self.max = 0;
+        self.sum = 0;
+        self.count = 0;
         self.listed.clear();
         self.buckets.clear();
     }

@@ -105,7 +105,8 @@ impl Processes {
         match exit {
             None if is_replaced => life = Life::new(at),
             None => {
-                (life.previous_start, life.started) = (life.started, at);
+                life.previous_start = life.started;
+                life.started = at;
                 life.restarts += 1;
             }
             Some(exit) => life.last_exit = life.last_exit.max(Some((at, exit))),

@@ -98,7 +98,8 @@ impl Recorded {
                 "the rules exceed the limit of {limit} MiB of recorded series"
             ));
         }
-        (*before, self.total) = (after, total);
+        *before = after;
+        self.total = total;
         Ok(())
     }
 }
@@ -305,7 +306,9 @@ impl Run<'_> {
         for ((labels, value), (source, _)) in labelled.into_iter().zip(result) {
             if let Some(at) = known.get(labels.id()) {
                 let alert = &mut alerts[at];
-                (alert.value, alert.source, alert.cleared_ms) = (value, source, None);
+                alert.value = value;
+                alert.source = source;
+                alert.cleared_ms = None;
                 holds[at] = true;
                 continue;
             }
@@ -372,7 +375,8 @@ impl Run<'_> {
             "pending"
         };
         alert.series = alert.labels.with([(NAME, "ALERTS"), ("alertstate", name)]);
-        (alert.state, alert.since_ms) = (state, self.at_ms);
+        alert.state = state;
+        alert.since_ms = self.at_ms;
         self.announce(alert, state);
     }
 

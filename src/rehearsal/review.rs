@@ -293,7 +293,8 @@ impl Review {
     /// The Markdown of the basic debrief, with the inputs, faults and failures of the review.
     pub(crate) fn basic_markdown(self) -> String {
         let mut debrief = self.debrief;
-        (debrief.deeds, debrief.faults) = (self.inputs, self.wording.faults);
+        debrief.deeds = self.inputs;
+        debrief.faults = self.wording.faults;
         let mut page = debrief::page::Page::of(&debrief, None);
         page.failures(&self.failures);
         page.markdown()

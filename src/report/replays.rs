@@ -348,7 +348,8 @@ impl Replays<'_> {
         };
         let tested = |&(index, amount): &Tested, has_effect: bool| {
             let mut value = fault(index);
-            (value["amount"], value["has_effect"]) = (json!(amount), json!(has_effect));
+            value["amount"] = json!(amount);
+            value["has_effect"] = json!(has_effect);
             value
         };
         let effects = causes.effects.iter().map(|it| tested(it, true));

@@ -219,7 +219,8 @@ impl Loaded {
         host.or_default().principal = principal;
         give_way(Arc::make_mut(&mut self.setup.config), producer);
         let scenario = Arc::make_mut(&mut self.scenario);
-        (scenario.config, scenario.plan) = (Arc::clone(&self.setup.config), None);
+        scenario.config = Arc::clone(&self.setup.config);
+        scenario.plan = None;
         // The settings of its table still hold for a service's other instances.
         let own = Service {
             name: name.to_owned(),

@@ -158,7 +158,10 @@ impl<'a> Scan<'a> {
                 ('|' | '&' | ';', None) => start = index + 1,
                 ('|' | '&' | ';', Some(_)) => quoted_start = Some(index + 1),
                 ('"' | '\'', None) => open = Some(c),
-                _ if open == Some(c) => (quoted_start, open) = (None, None),
+                _ if open == Some(c) => {
+                    quoted_start = None;
+                    open = None;
+                }
                 _ => {}
             }
         }
@@ -397,7 +400,8 @@ impl<'a> Scan<'a> {
             .find_iter(self.text)
             .map(|it| it.range())
             .collect();
-        (self.quote, self.covered) = ((0, None), 0);
+        self.quote = (0, None);
+        self.covered = 0;
         for (index, field) in fields.iter().enumerate() {
             // A list item or an object begins or ends between the fields of two pairs.
             let is_apart = |gap: &str| {
@@ -436,7 +440,8 @@ impl<'a> Scan<'a> {
             if !is_continued && !is_comment && !key.is_some_and(is_plausible_key) {
                 self.push(start, start..start + line.trim_end().len(), true);
             }
-            (start, is_continued) = (start + line.len(), line.trim_end().ends_with('\\'));
+            start = start + line.len();
+            is_continued = line.trim_end().ends_with('\\');
         }
     }
 }

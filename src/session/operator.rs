@@ -294,7 +294,8 @@ impl Session {
         let is_repeated = self.in_progress().any(|it| it.line == entry.line);
         let Some(done) = (entry.scheduled.iter().map(|it| it.at).max()).filter(|_| !is_repeated)
         else {
-            (entry.meanings, entry.scheduled) = (Vec::new(), Vec::new());
+            entry.meanings = Vec::new();
+            entry.scheduled = Vec::new();
             self.record(entry);
             let why = if is_repeated {
                 "already in progress"
@@ -340,7 +341,8 @@ impl Session {
                 let mut fault = BrokerFault::Stop;
                 if !self.simulation.is_serving(broker) {
                     let lose_tail_records = 0;
-                    (stopped, fault) = (STOP_TIMEOUT, BrokerFault::Kill { lose_tail_records });
+                    stopped = STOP_TIMEOUT;
+                    fault = BrokerFault::Kill { lose_tail_records };
                 }
                 scheduled.push(self.after(stopped, Command::Broker(broker, fault).into()));
             }

@@ -227,7 +227,8 @@ impl Commands {
                 self.skipped += 1;
                 return false;
             }
-            (line, self.extent) = (without_prompt(line), Extent::default());
+            line = without_prompt(line);
+            self.extent = Extent::default();
         }
         // Copying from a page often leaves spaces after the backslash.
         if is_continued(line.trim_end()) {

@@ -295,7 +295,8 @@ impl Nesting {
             (")", Some(Open::Substitution)) => {
                 self.open.pop();
                 // The word goes on, and is not a reserved one.
-                (self.word, self.place) = ("$".to_owned(), Place::Argument);
+                self.word = "$".to_owned();
+                self.place = Place::Argument;
             }
             (")", top) => {
                 if top == Some(Open::Parentheses) {

@@ -151,7 +151,8 @@ impl Producer {
 
     /// Hands this producer over to real clients: it runs with no simulated application or client.
     pub(crate) fn give_way(&mut self, settings: ClientConfig) {
-        (self.state, self.settings) = (ProcessState::Running, settings);
+        self.state = ProcessState::Running;
+        self.settings = settings;
     }
 
     /// Counts the records of real clients.

@@ -158,7 +158,8 @@ pub(super) fn create_topics(
                 return result;
             };
             let (partitions, factor) = context.simulation().layout_counts(&new.layout);
-            (result.num_partitions, result.replication_factor) = (partitions as i32, factor as i16);
+            result.num_partitions = partitions as i32;
+            result.replication_factor = factor as i16;
             result.configs = Some(configs::of_new_topic(context, &new.given));
             if !request.validate_only {
                 let index = new.topic;

@@ -158,7 +158,8 @@ pub(super) fn accept(
     let (api, mut header, lengths) = read_header(&mut frame)?;
     let key = api.key;
     let version = header.request_api_version;
-    (context.version, context.client_id) = (version, header.client_id.clone().unwrap_or_default());
+    context.version = version;
+    context.client_id = header.client_id.clone().unwrap_or_default();
     let plan = if api.versions.contains(&version) {
         (api.handler)(Some(context), frame, version, lengths)
             .ok_or_else(|| format!("a {key:?} v{version} request is malformed"))?

@@ -86,7 +86,8 @@ impl Buf for Guard {
     }
 
     fn advance(&mut self, count: usize) {
-        (self.fields_left, self.excess) = (self.fields_left.saturating_sub(1), 0);
+        self.fields_left = self.fields_left.saturating_sub(1);
+        self.excess = 0;
         self.bytes.advance(count);
     }
 

@@ -339,7 +339,8 @@ fn list_offset(
     let index = context.partition(topic, wanted.partition_index)?;
     let led = Led::new(context, index, wanted.current_leader_epoch)?;
     if let Some((offset, timestamp)) = led.offset_at(wanted.timestamp, isolation) {
-        (response.offset, response.timestamp) = (offset as i64, timestamp);
+        response.offset = offset as i64;
+        response.timestamp = timestamp;
         if context.version >= 4 {
             let epoch = led.partition.epochs.before(offset + 1).next_back();
             response.leader_epoch = epoch.map_or(-1, |it| it.epoch as i32);

@@ -206,7 +206,8 @@ impl Traffic {
         if !fires {
             return None;
         }
-        (self.longest_stall, self.last_ack) = (SimSpan::ZERO, Some(now));
+        self.longest_stall = SimSpan::ZERO;
+        self.last_ack = Some(now);
         Some(self.victims.insert(Victims {
             topic: arrival.topic.to_owned(),
             partition: arrival.partition,

@@ -95,7 +95,8 @@ static PATTERNS: std::sync::LazyLock<[[Regex; 3]; 16]> = std::sync::LazyLock::ne
 pub fn inspect(run: &mut Run, pane: Pane) -> Option<(Vec<String>, Vec<Chain>)> {
     let area = Rect::new(0, 0, 200, 50);
     let before = run.model.clone();
-    (run.model.focus, run.model.detail) = (pane, Detail::Expanded);
+    run.model.focus = pane;
+    run.model.detail = Detail::Expanded;
     run.measure(area);
     let mut buffer = Buffer::empty(area);
     let _cursor = run.draw(&mut buffer);

@@ -119,7 +119,8 @@ fn a_setting_takes_effect_while_it_is_changed() {
 #[test]
 fn a_presenter_pauses_at_each_mark_at_any_speed() {
     let mut stage = Stage::new("full-buffer", MEDIUM).type_in("P");
-    (stage.run.model.pace.speed, stage.run.patience) = (Speed::Max, Patience::Whole);
+    stage.run.model.pace.speed = Speed::Max;
+    stage.run.patience = Patience::Whole;
     for mark in [7.6, 60.0] {
         stage
             .run

@@ -95,7 +95,10 @@ impl Coverage {
                 let Some(key) = key(run, id) else { continue };
                 let rule = rules.entry(key).or_default();
                 match firing_doubt(run, id) {
-                    Some(doubt) => (rule.undecided, rule.may_be_noisy) = (Some(doubt), true),
+                    Some(doubt) => {
+                        rule.undecided = Some(doubt);
+                        rule.may_be_noisy = true;
+                    }
                     None => rule.fires_when_healthy.push(run.name.clone()),
                 }
             }
@@ -221,14 +224,16 @@ fn rules(outcomes: &[Outcome]) -> SortedMap<Key<'_>, RuleResult> {
             let result = rules
                 .entry((&skipped.name, usize::MAX - index))
                 .or_default();
-            (result.name, result.problem) = (skipped.name.clone(), Some(skipped.reason.clone()));
+            result.name = skipped.name.clone();
+            result.problem = Some(skipped.reason.clone());
             result.lacks_series = skipped.lacks_series;
             result.undecided = (skipped.kind == Kind::Alert).then(|| skipped.reason.clone());
         }
         for (id, rule) in setup.rules() {
             let Some(key) = key(run, id) else { continue };
             let result = rules.entry(key).or_default();
-            (result.name, result.is_evaluated) = (rule.name.clone(), true);
+            result.name = rule.name.clone();
+            result.is_evaluated = true;
             match (monitor.error(id), monitor.unmatched(id)) {
                 (Some(error), _) => {
                     matched.insert(key);

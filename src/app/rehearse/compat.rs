@@ -18,7 +18,8 @@ pub fn run_with(request: &Request, set: &[String]) -> Exit {
 /// [`run_with`] in a chosen mode, which adds a [`Review`](super::Review) to the debrief.
 pub fn run_in(request: &Request, set: &[String], mode: Option<Mode>) -> Exit {
     let mut options = Options::default();
-    (options.mode, options.set) = (mode, set.to_vec());
+    options.mode = mode;
+    options.set = set.to_vec();
     execute(request, &options, None, None).unwrap_or_else(|exit| exit)
 }
 

@@ -242,7 +242,8 @@ impl Player {
                 && line.at_seconds.is_none()
                 && let Some(message) = unsupported(&self.session, command)
             {
-                (line.status, line.message) = (Status::Unsupported, Some(message));
+                line.status = Status::Unsupported;
+                line.message = Some(message);
             }
             lines.push(line);
         }

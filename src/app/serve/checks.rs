@@ -70,7 +70,8 @@ pub(super) fn add(
 ) {
     let has_started = session.simulation().timeline_start().is_some();
     for expected in all.iter_mut().filter(|_| !has_started) {
-        (expected.held, expected.observed) = (None, never_started(session));
+        expected.held = None;
+        expected.observed = never_started(session);
     }
     all.extend(status.map(|status| Expected {
         name: COMMAND_SUCCEEDS.to_owned(),

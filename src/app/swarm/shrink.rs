@@ -74,7 +74,10 @@ impl Shrunk {
                 let smaller = self.plan.only(|candidate| !gone(candidate));
                 self.runs += 1;
                 match still(&smaller, self.broken.invariant) {
-                    Some(broken) => (self.plan, self.broken) = (smaller, broken),
+                    Some(broken) => {
+                        self.plan = smaller;
+                        self.broken = broken;
+                    }
                     None => from += chunk,
                 }
             }

@@ -89,7 +89,8 @@ fn record(run: &mut Observed, producer: ProducerIndex, ordinal: usize) -> &mut a
 /// Makes an acknowledged record one that no leader ever appended.
 fn drop_record(run: &mut Observed, producer: ProducerIndex, ordinal: usize) {
     let record = record(run, producer, ordinal);
-    (record.copies, record.was_appended) = (0, false);
+    record.copies = 0;
+    record.was_appended = false;
 }
 
 /// Turns the producer's last batch into a duplicate of its first record.
@@ -201,7 +202,8 @@ fn a_failed_but_written_record_exempts_one_loss_in_version_1_only() {
     for (version, exempted) in [("1", 1), ("2", 0)] {
         let run = &mut healthy(version).1;
         let first = record(run, JAVA, 0);
-        (first.acknowledged, first.failed) = (0, 1);
+        first.acknowledged = 0;
+        first.failed = 1;
         drop_record(run, JAVA, 1);
         assert_eq!(loss(run), (exempted == 0, exempted));
         drop_record(run, JAVA, 2);

@@ -134,7 +134,8 @@ impl Results {
             .filter(|(_, it)| !it.is_nan())
         {
             let (min, max) = self.extremes.entry(metric).or_insert((value, value));
-            (*min, *max) = (min.min(value), max.max(value));
+            *min = min.min(value);
+            *max = max.max(value);
         }
         self.runs += 1;
         Ok(())

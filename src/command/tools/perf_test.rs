@@ -213,7 +213,8 @@ pub(super) fn report(tool: &ToolProducer, trial: &Trial, interval: SimSpan) -> R
                 "{count} records sent, {records:.1} records/sec ({megabytes:.2} MB/sec), \
                      {mean:.1} ms avg latency, {max:.1} ms max latency.\n"
             ));
-            (window, since) = (Latencies::default(), batch.at);
+            window = Latencies::default();
+            since = batch.at;
         }
     }
     if trial.has_exited {

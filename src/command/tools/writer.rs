@@ -253,7 +253,8 @@ impl Trial {
         for stamped in output.facts() {
             let (records, exception, batch) = match &stamped.fact {
                 Fact::ApplicationExited { producer, .. } if *producer == me => {
-                    (self.has_exited, self.ended) = (true, stamped.at);
+                    self.has_exited = true;
+                    self.ended = stamped.at;
                     continue;
                 }
                 Fact::CallReturned {

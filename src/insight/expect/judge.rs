@@ -324,7 +324,8 @@ impl Judge {
             }
         }
         self.withdraw_unfounded(simulation, monitor, &mut plain);
-        (self.diffs, self.plain) = (diffs, plain);
+        self.diffs = diffs;
+        self.plain = plain;
     }
 
     /// Makes an outcome inconclusive if it may be due to a limit of kdrill.

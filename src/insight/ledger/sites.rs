@@ -117,7 +117,10 @@ impl Sites {
                     .rfind(|cut| cut.offsets.contains(&from_offset))
                 {
                     // A stale leader kept appending after the election.
-                    Some(cut) if cut.offsets.end < end => (cut.offsets.end, cut.at) = (end, at),
+                    Some(cut) if cut.offsets.end < end => {
+                        cut.offsets.end = end;
+                        cut.at = at;
+                    }
                     Some(_) => {}
                     None => log.cut(from_offset..end, from_offset, at),
                 }

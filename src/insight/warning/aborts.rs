@@ -47,7 +47,8 @@ impl AbortEvidence {
         } else if *state == TransactionState::PrepareCommit
             && let Some(aborts) = self.ids.get_mut(id)
         {
-            (aborts.last_commit, aborts.in_a_row) = (Some(stamped.at), 0);
+            aborts.last_commit = Some(stamped.at);
+            aborts.in_a_row = 0;
         }
     }
 

@@ -61,7 +61,8 @@ impl Diagnosis {
     /// Adds the records of another diagnosis of the same harm.
     pub(crate) fn absorb(&mut self, other: &Self) {
         self.records += other.records;
-        (self.first, self.last) = (self.first.min(other.first), self.last.max(other.last));
+        self.first = self.first.min(other.first);
+        self.last = self.last.max(other.last);
         self.producers.extend(other.producers.iter().copied());
     }
 

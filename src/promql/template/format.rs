@@ -53,7 +53,8 @@ fn scale_down(mut number: f64, base: f64, suffix: &str) -> String {
     let mut unit = String::new();
     for prefix in "kMGTPEZY".chars() {
         if number.is_finite() && number.abs() >= base {
-            (number, unit) = (number / base, format!("{prefix}{suffix}"));
+            number = number / base;
+            unit = format!("{prefix}{suffix}");
         }
     }
     short(number, &unit)
@@ -64,7 +65,8 @@ fn scale_up(mut number: f64) -> String {
     let mut unit = String::new();
     for prefix in "munpfazy".chars() {
         if number != 0.0 && number.abs() < 1.0 {
-            (number, unit) = (number * 1000.0, prefix.to_string());
+            number = number * 1000.0;
+            unit = prefix.to_string();
         }
     }
     short(number, &unit)

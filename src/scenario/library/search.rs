@@ -57,7 +57,8 @@ impl Query {
         let is_name = term.contains('-') && entries.iter().any(|it| it.name.starts_with(term));
         let found = explain::recognize(term, usize::from(!is_name));
         let diagnoses = Diagnosis::all(&found.findings, &[]);
-        (query.runs, query.symptom) = (explain::runs(&diagnoses), found.symptom);
+        query.runs = explain::runs(&diagnoses);
+        query.symptom = found.symptom;
         (query, diagnoses)
     }
 

@@ -149,7 +149,8 @@ impl Findings {
         findings
             .diagnoses
             .stable_sort_by_key(|it| (it.harm.first, it.harm.harm));
-        (findings.replays, findings.events) = (replayer.outcomes.len() - 1, replayer.spent);
+        findings.replays = replayer.outcomes.len() - 1;
+        findings.events = replayer.spent;
         findings.faults = replayer.faults;
         findings
     }

@@ -328,7 +328,8 @@ impl Pattern {
                 };
                 fill(group, replacement, &mut out)?;
                 work::spend(replacement.len() + out.len() - length, work::BYTE)?;
-                (done, count) = (found.range.end, count + 1);
+                done = found.range.end;
+                count = count + 1;
             }
         }
         Ok((out + &text[done..], count))

@@ -34,7 +34,8 @@ fn size(bytes: u64, options: &Options) -> String {
     let mut unit = "";
     for next in ["K", "M", "G", "T", "P", "E"] {
         if value >= base {
-            (value, unit) = (value / base, next);
+            value = value / base;
+            unit = next;
         }
     }
     if value <= 9.9 && !unit.is_empty() {

@@ -290,7 +290,8 @@ impl Machine<'_> {
                     let text = format!("previous terminated container in pod \"{pod}\" not found");
                     Stop::Failed(problem(&text))
                 })?;
-                (start, selection.until) = (life.previous_start, epoch(ended));
+                start = life.previous_start;
+                selection.until = epoch(ended);
             }
             selection.since = selection.since.max(epoch(start));
             selection.is_one_process = true;

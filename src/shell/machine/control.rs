@@ -53,7 +53,8 @@ impl Machine<'_> {
         // The outermost pipeline is the last to set this.
         if let Some(followed) = &mut self.followed {
             let stages: Vec<_> = pipeline.seq.iter().map(ToString::to_string).collect();
-            (followed.text, followed.host) = (stages.join(" | "), host);
+            followed.text = stages.join(" | ");
+            followed.host = host;
             if self.depth == 0 {
                 self.state.watch = self.followed.take().filter(|_| result.is_ok());
             }

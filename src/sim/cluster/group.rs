@@ -147,7 +147,8 @@ impl Group {
     ) {
         let pending = self.pending_offsets.entry(producer_id).or_default();
         if pending.epoch != epoch {
-            (pending.epoch, pending.offsets) = (epoch, Vec::new());
+            pending.epoch = epoch;
+            pending.offsets = Vec::new();
         }
         let write = self.committed.next_write();
         let numbered = offsets.into_iter().map(|it| (it.0, it.1, write));

@@ -298,7 +298,8 @@ fn add_dependencies(
             _ => None,
         });
         for topic in service.topics(config).chain(scripted) {
-            (is_written[topic.index()], is_used[topic.index()]) = (true, true);
+            is_written[topic.index()] = true;
+            is_used[topic.index()] = true;
         }
         for topic in producer.loads.iter().filter_map(|it| it.replay) {
             is_used[topic.index()] = true;

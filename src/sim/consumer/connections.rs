@@ -101,8 +101,8 @@ impl Consumer {
                 let timeout = self.settings.connection_setup_timeout;
                 let wait_ms = timeout.backoff_ms(failed, self.draws.bits32());
                 let deadline = ctx.now + SimSpan::from_millis(wait_ms);
-                (connection.setup_deadline, connection.handshake) =
-                    (deadline, Handshake::default());
+                connection.setup_deadline = deadline;
+                connection.handshake = Handshake::default();
                 self.connect(ctx, broker, lane);
             }
         }
@@ -229,7 +229,8 @@ impl Consumer {
                 self.emit(ctx, (broker, lane), (Message::Call(id), bytes), delay);
             }
             Progress::Ready => {
-                (connection.state, connection.failed_attempts) = (ConnectionState::Ready, 0);
+                connection.state = ConnectionState::Ready;
+                connection.failed_attempts = 0;
             }
             Progress::Closed(disagreement) => {
                 let to = self.endpoint(broker, lane);

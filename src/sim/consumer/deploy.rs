@@ -54,7 +54,8 @@ impl Consumer {
         rate: Option<u64>,
     ) {
         let fresh = Self::new(config, self.me);
-        (self.settings, self.client_id) = (fresh.settings, fresh.client_id);
+        self.settings = fresh.settings;
+        self.client_id = fresh.client_id;
         self.micro_records_per_second = rate;
         self.instance = None;
         if let Some(instance) = instance {

@@ -158,7 +158,8 @@ impl Consumer {
                 open.records += range.to - range.from;
                 open.offsets.insert(range.partition.name(), range.to);
             }
-            (open.last_read, identity) = (ctx.now, open.identity);
+            open.last_read = ctx.now;
+            identity = open.identity;
             if ranges.is_empty() || source.commit_at() <= ctx.now {
                 let ended = source.transaction.take();
                 offsets = ended.map(|it| it.offsets.into_iter().collect());

@@ -160,7 +160,8 @@ fn reach(batches: impl Iterator<Item = LogBatch>, from: u64, limit_bytes: u64) -
         if bytes > 0 && bytes + u64::from(batch.bytes) > limit_bytes {
             break;
         }
-        (end, bytes) = (batch.end_offset(), bytes + u64::from(batch.bytes));
+        end = batch.end_offset();
+        bytes = bytes + u64::from(batch.bytes);
     }
     (end, bytes)
 }
@@ -362,7 +363,8 @@ impl Log {
         };
         if end > to {
             let before = self.sums.bytes_before(from);
-            (end, bytes) = (to, self.sums.bytes_before(to).saturating_sub(before));
+            end = to;
+            bytes = self.sums.bytes_before(to).saturating_sub(before);
         }
         match least {
             FetchMinimum::Nothing if bytes > limit_bytes => (from, 0),

@@ -53,7 +53,8 @@ impl Producer {
         changes: ApplicationChanges,
     ) {
         let config = &ctx.config.producers[self.me.index()];
-        (self.settings, self.given) = (config.client.clone(), config.given.clone());
+        self.settings = config.client.clone();
+        self.given = config.given.clone();
         self.work = work;
         if changes.record_size.is_some() {
             for (keys, load) in self.keys.iter_mut().zip(&config.loads) {

@@ -44,7 +44,9 @@ impl Connections {
         connection.attempted = ctx.now;
         connection.used_ms = ctx.now.as_millis();
         connection.writable_at = SimTime::ZERO;
-        (connection.written, connection.read, connection.capacity) = (0, 0, capacity);
+        connection.written = 0;
+        connection.read = 0;
+        connection.capacity = capacity;
         connection.handshake = Handshake::default();
         connection.syn = (address, 0);
         self.send_syn(ctx, slot);
@@ -142,7 +144,9 @@ impl Connections {
         connection.written += u64::from(bytes);
         connection.writable_at = transit.written;
         connection.used_ms = ctx.now.as_millis();
-        (request.bytes, request.sent, request.stream_end) = (bytes, ctx.now, connection.written);
+        request.bytes = bytes;
+        request.sent = ctx.now;
+        request.stream_end = connection.written;
         connection.in_flight.push_back(InFlight {
             request: id,
             api: request.api,

@@ -200,11 +200,19 @@ impl Requests {
         request.parts.clear();
         request.topics.clear();
         request.denied_topics.clear();
-        (request.image, request.transaction, request.external) = (None, None, None);
-        (request.channel, request.broker, request.api) = (channel, broker, api);
-        (request.sent, request.waiting, request.holders) = (now, 0, 2);
+        request.image = None;
+        request.transaction = None;
+        request.external = None;
+        request.channel = channel;
+        request.broker = broker;
+        request.api = api;
+        request.sent = now;
+        request.waiting = 0;
+        request.holders = 2;
         let not_yet = SimTime::ZERO;
-        (request.arrived, request.appended, request.answered) = (not_yet, not_yet, not_yet);
+        request.arrived = not_yet;
+        request.appended = not_yet;
+        request.answered = not_yet;
         request.throttle_ms = 0;
         request.uses += 1;
         RequestId {

@@ -504,7 +504,10 @@ impl Network {
         match change {
             Apply(LinkFault::Cut) => link.passing = Passing::Cut,
             Apply(LinkFault::Refuse) => link.passing = Passing::Refusing,
-            Apply(LinkFault::Heal) => (link.passing, link.now) = (Passing::Open, link.configured),
+            Apply(LinkFault::Heal) => {
+                link.passing = Passing::Open;
+                link.now = link.configured;
+            }
             Apply(LinkFault::Delay(extra)) => link.now.latency = link.configured.latency + extra,
             Apply(LinkFault::Limit(bandwidth)) => link.now.bandwidth = bandwidth,
             Apply(LinkFault::Loss(ppm)) => link.now.loss_ppm = ppm,

@@ -81,7 +81,8 @@ impl Simulation {
             .collect();
         self.releases.extend(release.map(Arc::new));
         let environment = Arc::new(environment);
-        (self.config, self.environment) = (Arc::new(config), Arc::clone(&environment));
+        self.config = Arc::new(config);
+        self.environment = Arc::clone(&environment);
         self.reconfigurations += 1;
         let mut component = Component::Consumer;
         match deploy.target {

@@ -275,11 +275,14 @@ impl Simulation {
         let mut details = Details::None;
         let mut call = None;
         let request = self.requests.get_mut(id);
-        (request.bytes, request.response_bytes, request.acks) = (bytes, SEGMENT_BYTES, 1);
+        request.bytes = bytes;
+        request.response_bytes = SEGMENT_BYTES;
+        request.acks = 1;
         match external {
             ExternalRequest::Other => {}
             ExternalRequest::Metadata(topics) => {
-                (request.api, request.topics) = (ApiKey::Metadata, topics);
+                request.api = ApiKey::Metadata;
+                request.topics = topics;
             }
             ExternalRequest::InitProducerId => request.api = ApiKey::InitProducerId,
             ExternalRequest::Produce {
@@ -290,18 +293,21 @@ impl Simulation {
                 known,
                 transaction,
             } => {
-                (request.api, request.acks, request.timeout_ms) =
-                    (ApiKey::Produce, acks, timeout_ms);
+                request.api = ApiKey::Produce;
+                request.acks = acks;
+                request.timeout_ms = timeout_ms;
                 request.transaction = transaction.map(|it| Box::new(Transact::asking(it)));
                 for part in &parts {
                     self.cluster.keep_batches(part.partition, channel.producer);
                 }
                 let is_idempotent = parts.iter().all(|it| it.producer_id >= 0);
-                (request.parts, details) = (parts, Details::Produce(invalid, known));
+                request.parts = parts;
+                details = Details::Produce(invalid, known);
                 self.note_guarantees(channel.producer, acks, is_idempotent);
             }
             ExternalRequest::Transactional(ask, given) => {
-                (request.api, details) = (ApiKey::Transactional, given);
+                request.api = ApiKey::Transactional;
+                details = given;
                 request.transaction = Some(Box::new(Transact::asking(ask)));
             }
             ExternalRequest::Consumer(ask, given) => {
@@ -311,7 +317,8 @@ impl Simulation {
                     }
                     _ => ConsumerIndex(u16::MAX),
                 };
-                (call, details) = (Some((slot, ask)), given);
+                call = Some((slot, ask));
+                details = given;
             }
         }
         self.requests.get_mut(id).external = Some(Box::new(Exchange {

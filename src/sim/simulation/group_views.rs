@@ -104,7 +104,8 @@ impl Simulation {
             } in assigned
             {
                 if let Some(index) = find(views, partition, &mut hint) {
-                    (views[index].owner, views[index].position) = (Some(member), position);
+                    views[index].owner = Some(member);
+                    views[index].position = position;
                 }
             }
         }

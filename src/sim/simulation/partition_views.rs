@@ -162,7 +162,8 @@ impl Simulation {
     /// Updates the fields that come from the controller's metadata.
     pub(super) fn update_assignment(&self, view: &mut PartitionView) {
         let state = self.cluster.controller().image().partition(view.index);
-        (view.leader, view.leader_epoch) = (state.leader, state.epoch);
+        view.leader = state.leader;
+        view.leader_epoch = state.epoch;
         view.isr.clone_from(&state.isr);
         view.elr.clone_from(&state.elr);
         view.last_known_leader = state.last_known_leader;
@@ -171,12 +172,14 @@ impl Simulation {
     /// Updates the fields that come from the partition's log and leader.
     pub(super) fn update_partition(&self, view: &mut PartitionView) {
         let partition = self.cluster.partition(view.index);
-        (view.topic, view.number) = (partition.topic, partition.number);
+        view.topic = partition.topic;
+        view.number = partition.number;
         view.office = partition.serving;
         view.min_isr = partition.effective_min_isr();
         view.replicas.clear();
         view.replicas.extend(partition.assignment());
-        (view.adding, view.removing) = (partition.adding().into(), partition.removing().into());
+        view.adding = partition.adding().into();
+        view.removing = partition.removing().into();
         view.log_start_offset = partition.log.start_offset();
         view.log_end_offset = partition.log.end_offset();
         view.high_watermark = partition.high_watermark;

@@ -87,7 +87,8 @@ impl Views {
     fn update_queued(&mut self, simulation: &Simulation) {
         for position in self.queued.drain(..) {
             let view = &mut self.partitions[position as usize];
-            (view.queued_batches, view.queued_bytes) = (0, 0);
+            view.queued_batches = 0;
+            view.queued_bytes = 0;
         }
         simulation.for_each_queued(|partition: PartitionIndex, bytes| {
             if let Some(position) = self.positions[partition.index()] {

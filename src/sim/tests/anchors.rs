@@ -28,7 +28,8 @@ fn queue() -> Config {
     config.producers = (0..PRODUCERS)
         .map(|n| {
             let mut load = keyless(load(RATE));
-            (load.pacing, load.arrival) = (Pacing::Open, Arrival::Poisson);
+            load.pacing = Pacing::Open;
+            load.arrival = Arrival::Poisson;
             load.values = ValueConfig::Fixed(1000);
             let mut client = producer(&format!("p{n}"), &[("linger.ms", "0")]);
             client.loads.push(load);

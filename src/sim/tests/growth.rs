@@ -322,7 +322,9 @@ fn copied() -> Config {
     let mut copy = producer("copy", &[]);
     copy.start = SimTime::from_seconds(4);
     let mut load = keyless(load(3_000));
-    (load.topic, load.replay, load.on_refused) = (TopicIndex(1), Some(EVENTS), OnRefused::Retry);
+    load.topic = TopicIndex(1);
+    load.replay = Some(EVENTS);
+    load.on_refused = OnRefused::Retry;
     copy.loads.push(load);
     config.producers.push(copy);
     config

@@ -282,7 +282,8 @@ fn brokers_create_a_missing_topic_unless_they_are_told_not_to() {
 #[test]
 fn a_process_that_exits_without_flush_loses_what_it_buffered() {
     let mut short = load(10_000);
-    (short.records_max, short.at_end) = (Some(1_000), AtEnd::Exit);
+    short.records_max = Some(1_000);
+    short.at_end = AtEnd::Exit;
     let run = Run::until(client(loaded(short), &[("linger.ms", "1000")]), 5_000);
     let totals = run.simulation.producer(TRIPS).totals;
     assert_eq!(
@@ -295,7 +296,8 @@ fn a_process_that_exits_without_flush_loses_what_it_buffered() {
 #[test]
 fn close_sends_what_is_left_before_it_returns() {
     let mut short = load(10_000);
-    (short.records_max, short.at_end) = (Some(1_000), AtEnd::Close);
+    short.records_max = Some(1_000);
+    short.at_end = AtEnd::Close;
     let run = Run::until(client(loaded(short), &[("linger.ms", "1000")]), 5_000);
     assert_eq!(run.simulation.producer(TRIPS).totals.records_acked, 1_000);
     assert!(run.saw(|f| matches!(f, Fact::ClientClosed { .. })));
@@ -436,9 +438,12 @@ fn a_new_linger_restarts_the_client_gracefully() {
 /// A configuration that exercises everything: faults, replicas, threads, blocking and refusals.
 fn eventful(seed: u64) -> Config {
     let mut first = load(8_000);
-    (first.threads, first.on_refused) = (3, OnRefused::Retry);
+    first.threads = 3;
+    first.on_refused = OnRefused::Retry;
     let mut second = load(900);
-    (second.topic, second.pacing, second.arrival) = (TopicIndex(1), Pacing::Open, Arrival::Poisson);
+    second.topic = TopicIndex(1);
+    second.pacing = Pacing::Open;
+    second.arrival = Arrival::Poisson;
     second.values = ValueConfig::Uniform(10, 3000);
     second.on_failed = OnFailed::Resend;
     second = keyless(second);

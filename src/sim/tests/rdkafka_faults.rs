@@ -83,7 +83,8 @@ fn a_retried_batch_is_overtaken_without_idempotence_and_not_with_it() {
             configured(|client| {
                 client.idempotence = idempotence;
                 client.max_in_flight = 5;
-                (client.linger_us, client.batch_messages_max) = (0, 1);
+                client.linger_us = 0;
+                client.batch_messages_max = 1;
             }),
             1_000,
             3,
@@ -125,7 +126,8 @@ fn the_idempotent_gate_counts_messages() {
         let mut config = at_once(
             configured(|client| {
                 client.idempotence = RdkafkaIdempotence::On;
-                (client.max_in_flight, client.batch_messages_max) = (5, messages);
+                client.max_in_flight = 5;
+                client.batch_messages_max = messages;
             }),
             1_000,
             2_000,

@@ -108,7 +108,8 @@ impl Shape {
             }
             // A back reference, for one, can pass any text.
             _ => {
-                (self.backtracks, degree) = (true, 1);
+                self.backtracks = true;
+                degree = 1;
                 self.loops = self.loops.saturating_add(1);
                 self.looped.push_str("(?s:.)|");
             }

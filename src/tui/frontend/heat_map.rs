@@ -127,8 +127,14 @@ impl Cursor {
             KeyCode::Right | KeyCode::Char('l') => column += 1,
             KeyCode::PageUp => row = row.saturating_sub(PAGE),
             KeyCode::PageDown => row += PAGE,
-            KeyCode::Home => (row, column) = (0, 0),
-            KeyCode::End => (row, column) = (rows, columns),
+            KeyCode::Home => {
+                row = 0;
+                column = 0;
+            }
+            KeyCode::End => {
+                row = rows;
+                column = columns;
+            }
             KeyCode::Tab | KeyCode::Char('m') => self.layer = (self.layer + 1) % layout.layers,
             KeyCode::BackTab => self.layer = (self.layer + layout.layers - 1) % layout.layers,
             KeyCode::Char('s') => self.seed = self.seed.wrapping_add(1),
@@ -136,7 +142,8 @@ impl Cursor {
         }
         let cell = row.min(rows - 1) * columns + column.min(columns - 1);
         if cell != self.cell {
-            (self.cell, self.seed) = (cell, 0);
+            self.cell = cell;
+            self.seed = 0;
         }
     }
 }

@@ -76,7 +76,8 @@ impl FromStr for Key {
             if let Some((head, tail)) = rest.split_at_checked(prefix.len())
                 && head.eq_ignore_ascii_case(prefix)
             {
-                (modifiers, rest) = (modifiers | modifier, tail);
+                modifiers = modifiers | modifier;
+                rest = tail;
             }
         }
         let code = code(rest).ok_or_else(|| format!("unknown key `{}`", name.escape_debug()))?;

@@ -66,7 +66,10 @@ pub(super) fn execute(run: &mut Run, input: &str) -> Message {
     let mut input = input.to_owned();
     if let Line::Runbook(command) = line {
         match run.runbook_command(command) {
-            Ok(Outcome::Step(step)) => (line, input) = (run.parse(&step), step),
+            Ok(Outcome::Step(step)) => {
+                line = run.parse(&step);
+                input = step;
+            }
             Ok(Outcome::Reply(text)) => return Msg::Answered(Ok(text)).into(),
             Err(text) => return Msg::Answered(Err(Trouble::new(text))).into(),
         }

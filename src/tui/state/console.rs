@@ -70,7 +70,8 @@ impl Console {
     /// Replaces the last command's output.
     pub(crate) fn renew(&mut self, text: String) {
         if let Some(block) = self.blocks.iter_mut().rfind(|it| it.kind == Kind::Output) {
-            (block.text, block.rows) = (text, Vec::new());
+            block.text = text;
+            block.rows = Vec::new();
             self.trim();
         }
     }
@@ -162,6 +163,8 @@ impl Console {
 
     /// Scrolls to the start of the last row, and ends a watch.
     pub(crate) fn return_to_end(&mut self) {
-        (self.top, self.left, self.watch) = (None, 0, None);
+        self.top = None;
+        self.left = 0;
+        self.watch = None;
     }
 }

@@ -112,7 +112,8 @@ impl Prompt {
         let is_open = input::is_incomplete(&self.whole());
         if is_open {
             self.earlier.push(self.line.take());
-            (self.offer, self.trouble) = (None, None);
+            self.offer = None;
+            self.trouble = None;
         }
         is_open
     }

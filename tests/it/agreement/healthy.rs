@@ -42,7 +42,8 @@ fn flags(run: &mut Run) -> Vec<String> {
     let mut found: Vec<_> = warnings.map(|warning| warning.text.clone()).collect();
     let is_transactional = run.session.simulation().config().is_transactional();
     for pane in PANES {
-        (run.model.focus, run.model.detail) = (pane, Detail::Expanded);
+        run.model.focus = pane;
+        run.model.detail = Detail::Expanded;
         run.measure(area);
         let mut buffer = Buffer::empty(area);
         let _cursor = run.draw(&mut buffer);

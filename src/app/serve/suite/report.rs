@@ -110,7 +110,8 @@ impl Row {
         let shown = |command: &str| escaped(&secrets.mask_command(command));
         let step =
             |(at, line): &(SimSpan, String)| format!("{}: {}", show_duration(*at), shown(line));
-        (self.commands, self.repeat) = (steps.iter().map(step).collect(), Some(shown(repeat)));
+        self.commands = steps.iter().map(step).collect();
+        self.repeat = Some(shown(repeat));
         self
     }
 

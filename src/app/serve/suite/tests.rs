@@ -198,7 +198,8 @@ fn each_flag_allows_only_its_own_harm() {
     let healthy = repeatable();
     let mut retried = run((0..30).chain([1]));
     let tally = tally(&mut retried, "orders");
-    (tally.duplicated, tally.reordered) = (2, 3);
+    tally.duplicated = 2;
+    tally.reordered = 3;
     let kinds = |allowed| {
         let findings = judge(&retried, &Baseline::of(&healthy), allowed).findings;
         findings.iter().map(|it| it.kind).collect::<Vec<_>>()

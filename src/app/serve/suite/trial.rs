@@ -263,7 +263,8 @@ fn topics_of(session: &Session, traffic: &Traffic) -> SortedMap<String, Topic> {
             let state = simulation.partition_state(partition);
             topic.partitions += 1;
             topic.leaders.extend(state.leader);
-            (topic.replicas, topic.min_isr) = (state.replicas.len(), state.min_isr);
+            topic.replicas = state.replicas.len();
+            topic.min_isr = state.min_isr;
         }
     }
     let used = session

@@ -190,7 +190,9 @@ impl MetricState {
     pub(super) fn close_if_open(&mut self, sampler: &Sampler, now: SimTime) -> Option<Decision> {
         if let Some(traffic) = self.traffic.take().filter(|it| !it.tracks.is_empty()) {
             let (Window::At(end) | Window::Reduced { to: end, .. }) = &mut self.window;
-            (*end, self.tracks, self.is_closed) = (traffic.until, traffic.tracks, true);
+            *end = traffic.until;
+            self.tracks = traffic.tracks;
+            self.is_closed = true;
             return Some(self.outcome().with(self.observed(Some(traffic.until))));
         }
         match &mut self.window {
@@ -199,7 +201,8 @@ impl MetricState {
                 self.sample(sampler, now)
             }
             Window::Reduced { from, to, .. } if *to == SimTime::NEVER && *from <= now => {
-                (*to, self.is_closed) = (now, true);
+                *to = now;
+                self.is_closed = true;
                 Some(self.outcome().with(self.observed(Some(now))))
             }
             _ => None,

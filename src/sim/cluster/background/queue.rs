@@ -82,14 +82,16 @@ impl Queue {
 
     /// Marks all waiting records as unsent, after a lost connection or a leader change.
     pub(super) const fn disconnect(&mut self) {
-        (self.unsent, self.refusals) = (self.waiting, 0);
+        self.unsent = self.waiting;
+        self.refusals = 0;
     }
 
     /// Requeues the records of a rejected bulk, and returns the time of their retry.
     pub(super) fn refuse(&mut self, bulk: &Bulk, workload: &Workload, now: SimTime) -> SimTime {
         let retry = now + workload.retry_backoff(self.refusals);
         self.waiting += bulk.records as f64;
-        (self.refusals, self.stage) = (self.refusals.saturating_add(1), Stage::Refused(retry));
+        self.refusals = self.refusals.saturating_add(1);
+        self.stage = Stage::Refused(retry);
         retry
     }
 

@@ -166,7 +166,8 @@ impl Cluster {
                 ..LogBatch::of_broker((bytes / left) as u32, Stamp::NONE)
             };
             partition.extend_log(batch, ctx.now);
-            (records, bytes) = (records - records / left, bytes - bytes / left);
+            records = records - records / left;
+            bytes = bytes - bytes / left;
         }
         traffic.messages_in += bulk.records;
         traffic.bytes_in += bulk.bytes;

@@ -250,7 +250,8 @@ fn transmit(ctx: &mut Context<'_>, id: CallId, answer: ConsumerResponse, bytes: 
     let Some(call) = ctx.calls.get_mut(id) else {
         return;
     };
-    (call.answer, call.response_bytes) = (answer, bytes);
+    call.answer = answer;
+    call.response_bytes = bytes;
     let wire = call.wire;
     deliver(ctx, wire, Message::ConsumerResponse(id), bytes);
 }

@@ -76,7 +76,8 @@ impl Disk {
             return ready;
         };
         if self.free_at < ready {
-            (self.free_at, self.busy_from) = (ready, ready);
+            self.free_at = ready;
+            self.busy_from = ready;
         }
         let took = transfer_time(bytes, rate);
         self.busy += took;
@@ -91,11 +92,13 @@ impl Disk {
     }
 
     pub(super) fn drop_queued_writes(&mut self, now: SimTime) {
-        (self.busy, self.free_at) = (self.busy_time(now), now);
+        self.busy = self.busy_time(now);
+        self.free_at = now;
     }
 
     pub(super) fn free(&mut self) {
-        (self.space, self.filler) = (Space::Free, None);
+        self.space = Space::Free;
+        self.filler = None;
     }
 }
 
@@ -170,7 +173,8 @@ impl Cluster {
                 at,
                 BrokerEvent::DiskFull(broker.replica_of.first().copied()),
             );
-            (broker.is_halting, self.has_exit_causes) = (true, true);
+            broker.is_halting = true;
+            self.has_exit_causes = true;
             let event = Event::LogDirectoryFailed {
                 broker: at,
                 incarnation: broker.incarnation,
@@ -208,7 +212,9 @@ impl Cluster {
         let disk = &mut self.brokers[at.index()].disk;
         // If the filler file would fill the new size, assume a new volume with only Kafka's data.
         disk.filler = filler.filter(|&it| disk.capacity.size.is_some() && used + it < size);
-        (disk.capacity.size, disk.headroom, disk.space) = (Some(size), 0, Space::Free);
+        disk.capacity.size = Some(size);
+        disk.headroom = 0;
+        disk.space = Space::Free;
         self.has_exit_causes = true;
         if size <= used {
             self.fill_disk(ctx, at);
@@ -236,7 +242,8 @@ impl Cluster {
                 .active_segment_bytes()
                 .min(partition.replica_bytes(at))
                 + earlier.min(half);
-            (total, largest) = (total + bytes, largest.max(bytes));
+            total = total + bytes;
+            largest = largest.max(bytes);
         }
         let given = &ctx.config.brokers[at.index()].given;
         let key = "num.recovery.threads.per.data.dir";

@@ -166,7 +166,8 @@ fn read_part(
     let leader_epoch = partition.serving.map(|it| it.1 as i32);
     let is_current = leader_epoch == Some(part.epoch);
     if !is_current && let Some(end) = truncation(partition, at, part) {
-        (part.to, part.epoch) = (end.end_offset, end.epoch as i32);
+        part.to = end.end_offset;
+        part.epoch = end.epoch as i32;
         part.error = Some(ErrorCode::OffsetOutOfRange);
         return 0;
     }

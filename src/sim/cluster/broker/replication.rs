@@ -258,7 +258,8 @@ impl Cluster {
             self.admit(ctx, fetcher, index);
         }
         let state = &mut self.fetchers[place];
-        (state.state, state.changed) = (Fetching::Parked, ctx.now);
+        state.state = Fetching::Parked;
+        state.changed = ctx.now;
         self.serve(ctx, follower, leader);
         let state = &self.fetchers[place];
         if state.state == Fetching::Parked && !state.joining.is_empty() {
@@ -412,7 +413,8 @@ impl Cluster {
             self.brokers[leader.index()].lagging &= !(1 << follower.0);
         }
         dirty.truncate(left);
-        (state.dirty, state.taking) = (dirty, taking);
+        state.dirty = dirty;
+        state.taking = taking;
         if state.taking.is_empty() && state.diverging.is_empty() {
             return;
         }
@@ -425,7 +427,8 @@ impl Cluster {
         let place = self.fetcher_place(follower, leader);
         let fetcher = self.fetcher(follower, leader);
         let state = &mut self.fetchers[place];
-        (state.state, state.changed) = (Fetching::UnderWay, ctx.now);
+        state.state = Fetching::UnderWay;
+        state.changed = ctx.now;
         let send_window = ctx.network.transport(leader).listener.send_window;
         let window = send_window.min(ctx.network.transport(follower).fetcher_window);
         let stream = (

@@ -166,7 +166,8 @@ impl<K: Key, R> Sockets<K, R> {
     pub fn read_next(&mut self, key: K, now: SimTime) -> Option<R> {
         let socket = self.get_mut(key)?;
         let next = socket.pending.pop_front();
-        (socket.is_muted, socket.last_used) = (next.is_some(), now);
+        socket.is_muted = next.is_some();
+        socket.last_used = now;
         if next.is_none() && socket.peer != PeerState::Open {
             self.close(key);
         }

@@ -61,7 +61,8 @@ impl Quota {
     fn record(&mut self, now: SimTime, bytes: u64) {
         match self.samples.back_mut() {
             Some(it) if now.since(it.start) < SAMPLE => {
-                (it.last, it.bytes) = (now, it.bytes + bytes);
+                it.last = now;
+                it.bytes = it.bytes + bytes;
             }
             _ => {
                 self.samples.retain(|it| now.since(it.last) < WINDOW);
@@ -108,7 +109,8 @@ impl Cluster {
         }
         for (index, masks) in partitions.into_iter().zip(masks) {
             let partition = self.partitions.untracked(index.index());
-            (partition.throttled, partition.is_throttled) = (masks, masks != [0; 2]);
+            partition.throttled = masks;
+            partition.is_throttled = masks != [0; 2];
         }
     }
 

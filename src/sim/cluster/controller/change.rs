@@ -61,7 +61,8 @@ fn complete_reassignment(assignment: &mut Assignment, isr: &mut Vec<BrokerIndex>
         && are_in_sync(&assignment.adding)
         && (!is_shrinking || are_in_sync(&target))
     {
-        (*assignment, *isr) = (target.into(), target_isr);
+        *assignment = target.into();
+        *isr = target_isr;
     }
 }
 
@@ -178,7 +179,8 @@ impl Cluster {
         let mut candidates = last_known.iter().chain(any).copied();
         state.leader = candidates.find(|it| replicas.contains(it) && is_active(it));
         if let Some(leader) = state.leader {
-            (state.isr, state.recovery) = (vec![leader], Recovery::Recovering);
+            state.isr = vec![leader];
+            state.recovery = Recovery::Recovering;
             state.elr.clear();
         }
     }

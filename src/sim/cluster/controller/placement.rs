@@ -124,7 +124,8 @@ impl BrokerList {
     fn next(&mut self, epoch: u32) -> Option<BrokerIndex> {
         let count = self.brokers.len();
         if self.epoch != epoch && count > 0 {
-            (self.epoch, self.index) = (epoch, 0);
+            self.epoch = epoch;
+            self.index = 0;
             self.offset = (self.offset + 1) % count;
         }
         if self.index >= count {

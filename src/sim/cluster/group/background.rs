@@ -43,7 +43,8 @@ impl Cluster {
         };
         group.members = (1..).zip(members).map(member).collect();
         group.assignor = Some(group.choose_assignor());
-        (group.state, group.generation) = (GroupState::Stable, group.generation + 1);
+        group.state = GroupState::Stable;
+        group.generation = group.generation + 1;
     }
 
     /// Each assigned partition of a group, with its owner.

@@ -337,7 +337,8 @@ impl Cluster {
         group.first_join = FirstJoin::No;
         if group.members.is_empty() {
             group.state = GroupState::Empty;
-            (group.leader, group.assignor) = (None, None);
+            group.leader = None;
+            group.assignor = None;
             let rank = group.host.map_or(Rank::CONTROLLER, Rank::broker);
             ctx.fact(rank, Fact::GroupEmpty { group: index });
             return;
@@ -355,7 +356,8 @@ impl Cluster {
         ctx.queue.push(deadline, rank, event);
         let mut joined = Vec::new();
         for member in &mut group.members {
-            (member.last_seen, member.sync_deadline) = (ctx.now, Some(deadline));
+            member.last_seen = ctx.now;
+            member.sync_deadline = Some(deadline);
             if let Some(id) = member.joining.take() {
                 joined.push((id, member.id));
             }
@@ -388,7 +390,8 @@ impl Cluster {
         let Some(member) = group.member_mut(identity.member) else {
             return;
         };
-        (member.last_seen, member.sync_deadline) = (ctx.now, None);
+        member.last_seen = ctx.now;
+        member.sync_deadline = None;
         match state {
             GroupState::Empty | GroupState::PreparingRebalance => {
                 self.refuse(ctx, id, ErrorCode::RebalanceInProgress);

@@ -135,7 +135,8 @@ impl Cluster {
         group.abandon_requests();
         group.pending.clear();
         for member in &mut group.members {
-            (member.last_seen, member.sync_deadline) = (ctx.now, None);
+            member.last_seen = ctx.now;
+            member.sync_deadline = None;
         }
         if group.state == GroupState::PreparingRebalance {
             // Kafka has not stored the members of a first rebalance, so it begins again.

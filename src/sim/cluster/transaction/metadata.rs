@@ -150,9 +150,13 @@ impl TransactionMetadata {
             return Decision::write(next);
         }
         match given {
-            None => (next.epoch, next.last_epoch) = (self.epoch + 1, NO_PRODUCER_EPOCH),
+            None => {
+                next.epoch = self.epoch + 1;
+                next.last_epoch = NO_PRODUCER_EPOCH;
+            }
             Some(epoch) if self.epoch == NO_PRODUCER_EPOCH || epoch == self.epoch => {
-                (next.epoch, next.last_epoch) = (self.epoch + 1, self.epoch);
+                next.epoch = self.epoch + 1;
+                next.last_epoch = self.epoch;
             }
             // A retry: the response was lost.
             Some(epoch) if epoch == self.last_epoch => {}

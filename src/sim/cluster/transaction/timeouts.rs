@@ -64,7 +64,8 @@ impl Cluster {
     /// instead of hourly.
     fn forget_id(&mut self, place: IdPlace) {
         let id = self.transactions.id_mut(place);
-        (id.loaded, id.written) = (None, Vec::new());
+        id.loaded = None;
+        id.written = Vec::new();
     }
 }
 

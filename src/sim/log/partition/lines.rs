@@ -104,7 +104,9 @@ impl Partition {
                 .filter(|start| start.start_offset < line.fork)
                 .collect();
             starts.append(&mut line.epochs);
-            (line.batches, line.epochs, line.fork) = (batches, starts, fork);
+            line.batches = batches;
+            line.epochs = starts;
+            line.fork = fork;
         }
         let is_beyond = |replica: &Replica| replica.line.is_none() && replica.end_offset > fork;
         let beyond = self.replicas.iter().filter(|replica| is_beyond(replica));
@@ -134,7 +136,8 @@ impl Partition {
         let (taken, kept): (Vec<_>, Vec<_>) = starts
             .into_iter()
             .partition(|start| start.start_offset < end);
-        (line.epochs, line.fork) = (kept, end);
+        line.epochs = kept;
+        line.fork = end;
         self.log.restore(&back);
         self.epochs.extend(taken);
         for replica in &mut self.replicas {
@@ -156,7 +159,8 @@ impl Partition {
             line.batches.push_back(batch);
         }
         if let Some(replica) = self.replica_mut(broker) {
-            (replica.line, replica.end_offset) = (Some(id), batch.end_offset());
+            replica.line = Some(id);
+            replica.end_offset = batch.end_offset();
         }
         batch.base_offset
     }
@@ -176,7 +180,8 @@ impl Partition {
         };
         let id = self.new_line(fork);
         if let Some(line) = self.lines.last_mut() {
-            (line.batches, line.epochs) = (batches, epochs);
+            line.batches = batches;
+            line.epochs = epochs;
         }
         id
     }
@@ -205,7 +210,8 @@ impl Partition {
             if bytes > 0 && bytes + u64::from(batch.bytes) > limit_bytes {
                 break;
             }
-            (end, bytes) = (batch.end_offset(), bytes + u64::from(batch.bytes));
+            end = batch.end_offset();
+            bytes = bytes + u64::from(batch.bytes);
         }
         (end.min(replica.end_offset.max(offset)), bytes)
     }

@@ -115,7 +115,8 @@ impl ProducerState {
     /// Switches to `epoch`. If it differs, the retained batches are dropped.
     pub fn move_to(&mut self, epoch: i16) {
         if self.epoch != epoch {
-            (self.epoch, self.count) = (epoch, 0);
+            self.epoch = epoch;
+            self.count = 0;
         }
     }
 

@@ -59,7 +59,8 @@ impl Marks {
                 differences.push(value as u8 & 0x7f);
             }
         }
-        (self.last, self.len) = (mark, self.len + 1);
+        self.last = mark;
+        self.len = self.len + 1;
         if self.len.is_multiple_of(ANCHOR_SPACING) {
             self.anchors.push((mark, differences.len()));
         }

@@ -75,7 +75,8 @@ impl Application {
         if thread.backlog_open
             && let Some(record) = thread.backlog.pop_front()
         {
-            (thread.in_hand, thread.from_backlog) = (Some(record), true);
+            thread.in_hand = Some(record);
+            thread.from_backlog = true;
         } else if load.waits_for_replay() {
             // Woken when the next fetch returns records.
             thread.next_at = SimTime::NEVER;

@@ -55,7 +55,8 @@ impl Load {
     #[inline]
     pub(super) fn note_accepted(&mut self, now: SimTime) {
         if self.is_starting(now) && self.config.pacing == Pacing::Closed {
-            (self.demand.records, self.demand.at) = (self.due(now).min(self.begun as f64), now);
+            self.demand.records = self.due(now).min(self.begun as f64);
+            self.demand.at = now;
         }
     }
 }

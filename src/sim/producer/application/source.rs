@@ -140,7 +140,8 @@ impl Application {
             return false;
         };
         source.next = Step::Report(Completion::Delivered);
-        (self.threads[0].waiting, self.threads[0].next_at) = (Waiting::Working, now);
+        self.threads[0].waiting = Waiting::Working;
+        self.threads[0].next_at = now;
         true
     }
 

@@ -95,7 +95,8 @@ impl Load {
     pub(super) fn note_client_closed(&mut self) -> bool {
         let is_spent = self.is_client_spent();
         if let Some(churn) = self.churn.as_mut().filter(|_| is_spent) {
-            (churn.records, churn.is_closed) = (0, true);
+            churn.records = 0;
+            churn.is_closed = true;
         }
         is_spent
     }

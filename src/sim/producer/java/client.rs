@@ -275,7 +275,8 @@ impl Client {
     pub(crate) fn follow_deletions(&mut self, topic: TopicIndex, deletions: u32) -> bool {
         let state = self.metadata.topic_mut(topic);
         if state.deletions < deletions {
-            (state.deletions, state.is_known) = (deletions, false);
+            state.deletions = deletions;
+            state.is_known = false;
             for place in std::mem::take(&mut state.queues) {
                 self.accumulator.front_mut(place).leader = None;
             }

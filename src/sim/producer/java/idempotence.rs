@@ -120,7 +120,8 @@ impl Idempotence {
             *sequences = Sequences::starting((producer_id, epoch), 0);
         }
         batch.base_sequence = sequences.next;
-        (batch.producer_id, batch.epoch) = (producer_id, epoch);
+        batch.producer_id = producer_id;
+        batch.epoch = epoch;
         sequences.next = next_sequence(sequences.next, batch.records as i32);
     }
 

@@ -53,7 +53,8 @@ impl Client {
                 if self.is_measured(slot) {
                     // From the ApiVersions request on, the request timeout applies.
                     let connection = self.connections.get_mut(slot);
-                    (connection.setup_deadline_ms, connection.setup_failures) = (u64::MAX, 0);
+                    connection.setup_deadline_ms = u64::MAX;
+                    connection.setup_failures = 0;
                     self.metrics
                         .request_sent(slot as usize, bytes, ctx.now.as_millis());
                 }

@@ -176,7 +176,8 @@ impl ClientMetadata {
         if is_first && !state.is_known {
             state.is_new = true;
             self.equivalent_responses = 0;
-            (self.not_before_ms, self.backoff) = (0, None);
+            self.not_before_ms = 0;
+            self.backoff = None;
             if self.pending == Pending::Nothing {
                 self.pending = Pending::NewTopics;
             }

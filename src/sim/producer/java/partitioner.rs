@@ -102,14 +102,16 @@ impl Sticky {
         let mut loads: Vec<_> = (0..).zip(partitions).map(idle).collect();
         for backlog in backlogs {
             let load = &mut loads[backlog.number as usize];
-            (load.queue_size, load.is_late) = (backlog.batches, backlog.is_late);
+            load.queue_size = backlog.batches;
+            load.is_late = backlog.is_late;
         }
         self.load = LoadTable::new(&loads);
     }
 
     /// Forgets the weights: adaptive partitioning is off, or a partition was never produced to.
     pub fn forget_weights(&mut self) {
-        (self.load, self.backlogs) = (None, None);
+        self.load = None;
+        self.backlogs = None;
     }
 
     fn switch(&mut self, partitions: impl Iterator<Item = Leadership> + Clone) -> u32 {

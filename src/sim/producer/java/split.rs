@@ -89,7 +89,8 @@ fn parts_of(whole: &Batch, target: u32) -> Vec<Batch> {
         if let (Some(filling), Some(part)) = (&mut open, parts.last_mut())
             && filling.append(0, RecordSize::new(payload))
         {
-            (part.records, part.plain) = (filling.records(), filling.bytes());
+            part.records = filling.records();
+            part.plain = filling.bytes();
             part.payload_max = part.payload_max.max(payload);
             continue;
         }

@@ -185,8 +185,10 @@ impl Rdkafka {
             self.lose_connection(ctx, self.connections.slot_of(broker), Disconnect::Local);
         }
         let thread = &mut self.threads[broker.index()];
-        (thread.health, thread.want) = (Health::Fine, Want::No);
-        (thread.reconnect_at, thread.is_bootstrap_only) = (None, false);
+        thread.health = Health::Fine;
+        thread.want = Want::No;
+        thread.reconnect_at = None;
+        thread.is_bootstrap_only = false;
     }
 
     /// Removes a broker from the list. Its partitions have no leader until the next metadata.
@@ -249,10 +251,12 @@ impl Rdkafka {
             }
             // The bootstrap brokers are new objects, whose backoff starts over.
             let thread = &mut self.threads[broker.index()];
-            (thread.health, thread.backoff_ms) = (Health::Fine, first_ms);
+            thread.health = Health::Fine;
+            thread.backoff_ms = first_ms;
             thread.reconnect_at = thread.reconnect_at.map(|at| at.min(latest));
         }
-        (self.bootstrap.is_active, self.bootstrap.restart_at) = (true, SimTime::NEVER);
+        self.bootstrap.is_active = true;
+        self.bootstrap.restart_at = SimTime::NEVER;
         self.bootstrap.has_restarted = drops_learned;
         ctx.fact(self.rank, Fact::Rebootstrapped { producer: self.me });
     }

@@ -257,7 +257,8 @@ impl Rdkafka {
             self.refresh(ctx, self.used_topics());
         }
         let thread = self.thread_mut(slot);
-        (thread.want, thread.timed_out) = (Want::No, 0);
+        thread.want = Want::No;
+        thread.timed_out = 0;
         thread.scan_at = ctx.now + SCAN_INTERVAL;
         self.interrupt_slot(slot, ctx.now);
         self.is_main_due = true;

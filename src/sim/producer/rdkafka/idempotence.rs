@@ -106,7 +106,8 @@ impl ProducerIds {
 
     /// Enters a state at `now`.
     pub fn set(&mut self, state: State, now: SimTime) {
-        (self.state, self.since) = (state, now);
+        self.state = state;
+        self.since = now;
     }
 }
 
@@ -236,7 +237,8 @@ impl Rdkafka {
         let sequences = &mut toppar.sequences;
         sequences.producer_id = (producer_id, epoch);
         sequences.base = first.unwrap_or(toppar.next_ordinal - toppar.fresh.len() as u64);
-        (sequences.next_ack, sequences.next_err) = (0, 0);
+        sequences.next_ack = 0;
+        sequences.next_err = 0;
         true
     }
 
@@ -248,7 +250,8 @@ impl Rdkafka {
         let toppar = &mut self.toppars[batch.toppar as usize];
         if toppar.sequences.producer_id == batch.producer_id {
             let next = next_sequence(batch.base_sequence, batch.len() as i32);
-            (toppar.sequences.next_ack, toppar.sequences.next_err) = (next, next);
+            toppar.sequences.next_ack = next;
+            toppar.sequences.next_err = next;
         }
         toppar.sequences.acked = Some(run.first + batch.len() - 1);
         let mut written = Vec::new();

@@ -93,7 +93,8 @@ impl Rdkafka {
             quiet_until: SimTime::ZERO,
         });
         if last.why != why {
-            (last.why, last.count) = (why.clone(), 0);
+            last.why = why.clone();
+            last.count = 0;
         }
         if last.count > 0 {
             if ctx.now < last.quiet_until {

@@ -150,7 +150,8 @@ impl Rdkafka {
 
     /// Starts the fast leader query again, with its shortest interval.
     pub(super) fn restart_leader_query(&mut self, now: SimTime) {
-        (self.metadata.query_at, self.metadata.query_interval_ms) = (now, 0);
+        self.metadata.query_at = now;
+        self.metadata.query_interval_ms = 0;
         self.wake_by(now);
     }
 

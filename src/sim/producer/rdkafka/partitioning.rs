@@ -89,7 +89,8 @@ struct Sticky {
 impl Topic {
     pub(super) fn set_knowledge(&mut self, knowledge: Knowledge, now: SimTime) {
         if self.knowledge != knowledge {
-            (self.knowledge, self.since) = (knowledge, now);
+            self.knowledge = knowledge;
+            self.since = now;
         }
     }
 }

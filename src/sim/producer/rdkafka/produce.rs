@@ -60,7 +60,8 @@ impl Rdkafka {
         }
         let topic = &mut self.topics[call.topic.index()];
         if topic.first_used.is_none() {
-            (topic.first_used, topic.since) = (Some(ctx.now), ctx.now);
+            topic.first_used = Some(ctx.now);
+            topic.since = ctx.now;
             self.restart_leader_query(ctx.now);
         }
         match self.topics[call.topic.index()].knowledge {

@@ -153,8 +153,10 @@ impl Rdkafka {
             self.active.remove(place);
             // A successor inherits only the producer id and the message numbers.
             let toppar = &mut self.toppars[place as usize];
-            (toppar.is_active, toppar.leader_epoch) = (false, 0);
-            (toppar.sequences.next_ack, toppar.sequences.next_err) = (0, 0);
+            toppar.is_active = false;
+            toppar.leader_epoch = 0;
+            toppar.sequences.next_ack = 0;
+            toppar.sequences.next_err = 0;
             if let Some(own) = &mut self.transactions {
                 own.leave(place);
             }
@@ -216,7 +218,8 @@ impl Rdkafka {
             }
         }
         let toppar = &mut self.toppars[place as usize];
-        (toppar.thread, toppar.is_active) = (leader, false);
+        toppar.thread = leader;
+        toppar.is_active = false;
         if self.settings.idempotence.is_on() && toppar.in_flight > 0 {
             toppar.sequences.drain = Drain::Until;
         }

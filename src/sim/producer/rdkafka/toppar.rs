@@ -323,7 +323,8 @@ mod tests {
     fn a_full_batch_wakes_a_thread_that_waits_for_the_linger() {
         let mut toppar = toppar();
         toppar.wake.first = First::Waits;
-        (toppar.wake.messages, toppar.wake.bytes) = (3, 1_000);
+        toppar.wake.messages = 3;
+        toppar.wake.bytes = 1_000;
         toppar.wake.at = SimTime::from_millis(100);
         let signals = [1, 2, 3].map(|millis| toppar.push(message(millis)));
         assert_eq!(signals, [Signal::Off, Signal::Off, Signal::On]);

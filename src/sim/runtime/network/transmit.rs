@@ -172,7 +172,8 @@ impl Network {
                 bandwidth: config.bandwidth,
             };
             let sent = stream.send(now, bytes, path);
-            (written, waited) = (written.max(sent.0), sent.1);
+            written = written.max(sent.0);
+            waited = sent.1;
         }
         stream.written = stream.written.max(written);
         stream.last_arrival = stream.last_arrival.max(written + delay);

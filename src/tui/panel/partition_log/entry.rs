@@ -74,7 +74,8 @@ impl Entry {
             return entry;
         }
         let run = log.partition.run_at(offset);
-        (entry.offsets, entry.run) = (run.offset..run.end_offset(), run.what);
+        entry.offsets = run.offset..run.end_offset();
+        entry.run = run.what;
         if offset < log.cleaned_end() {
             entry.read_cleaned(log, offset);
         } else {
@@ -99,7 +100,8 @@ impl Entry {
                 let start =
                     (before.last()).map_or(log.view.log_start_offset, |kept| kept.offset + 1);
                 self.offsets = start..next.map_or(log.cleaned_end(), |kept| kept.offset);
-                (self.content, self.run) = (Content::Gap, RunKind::Plain);
+                self.content = Content::Gap;
+                self.run = RunKind::Plain;
             }
         }
     }

@@ -90,7 +90,10 @@ pub(super) fn update(model: &mut Model, message: ConsoleMsg) {
             model.prompt.clear();
         }
         ConsoleMsg::Leave => model.layer = Layer::None,
-        ConsoleMsg::Resume => (console.resumes_prompt, model.layer) = (false, Layer::Prompt),
+        ConsoleMsg::Resume => {
+            console.resumes_prompt = false;
+            model.layer = Layer::Prompt;
+        }
         ConsoleMsg::Ignore => {}
         ConsoleMsg::Clear => console.clear(),
         ConsoleMsg::Echo {

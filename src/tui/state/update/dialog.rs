@@ -130,7 +130,8 @@ pub(super) fn update(model: &mut Model, message: DialogMsg, session: &Session) -
             // The controls show the result, instead of the replay's notice.
             model.notice = None;
             if let Kind::Controls(controls) = &mut model.view_mut().dialog.as_mut()?.kind {
-                (controls.has_replayed, controls.error) = (has_replayed, error);
+                controls.has_replayed = has_replayed;
+                controls.error = error;
             }
             Ok(None)
         }
@@ -316,7 +317,8 @@ fn in_controls(
         }
     };
     if let Some(dialog) = &mut model.view_mut().dialog {
-        (dialog.kind, dialog.is_searching) = (Kind::Controls(controls), false);
+        dialog.kind = Kind::Controls(controls);
+        dialog.is_searching = false;
     }
     Ok(has_changed.then_some(Task::TryEdits))
 }

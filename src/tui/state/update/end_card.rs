@@ -107,7 +107,8 @@ pub(super) fn update(model: &mut Model, message: CardMsg, session: &Session) -> 
         }
         CardMsg::Trying => {
             let card = open(model)?;
-            (card.is_trying, card.comparison) = (true, None);
+            card.is_trying = true;
+            card.comparison = None;
         }
         CardMsg::Compared(comparison) => {
             model.notice = None;
@@ -115,7 +116,8 @@ pub(super) fn update(model: &mut Model, message: CardMsg, session: &Session) -> 
             if let Some(tried) = comparison.as_ref().and_then(|it| it.choice) {
                 card.selected = (tried + 1).min(card.choices.len() - 1);
             }
-            (card.is_trying, card.comparison) = (false, comparison);
+            card.is_trying = false;
+            card.comparison = comparison;
         }
         CardMsg::Replay => {
             model.view_mut().end_card = CardState::Closed;

@@ -39,7 +39,10 @@ pub(crate) enum FrontEndMsg {
 
 pub(super) fn update(model: &mut Model, message: FrontEndMsg) {
     match message {
-        FrontEndMsg::NoticePrinted => (model.notice, model.prompt.trouble) = (None, None),
+        FrontEndMsg::NoticePrinted => {
+            model.notice = None;
+            model.prompt.trouble = None;
+        }
         FrontEndMsg::Notice(notice) => model.notice = Some(notice),
         FrontEndMsg::Caption(text) => model.caption = Some(text),
         FrontEndMsg::Prompt(prompt) => model.prompt = *prompt,

@@ -37,7 +37,8 @@ pub(super) fn update(model: &mut Model, message: LayoutMsg) {
             focused,
         } => {
             let view = model.view_mut();
-            (view.axis_span, view.views) = (Some(axis_span), views);
+            view.axis_span = Some(axis_span);
+            view.views = views;
             view.sheet_left_max = overlay_left_max;
             if let Some((console, size)) = view.console.as_mut().zip(console) {
                 console.measure(size);

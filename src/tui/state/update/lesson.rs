@@ -99,14 +99,16 @@ pub(super) fn update(model: &mut Model, message: LessonMsg, session: &Session) -
         LessonMsg::Ended => (phase == Phase::Watching && model.layer == Layer::None)
             .then_some(Task::JudgePrediction),
         LessonMsg::Judged(choices) => {
-            (lesson.choices, lesson.phase) = (choices, Phase::Solving);
+            lesson.choices = choices;
+            lesson.phase = Phase::Solving;
             // The captions describe the unchanged run.
             model.view_mut().hides_captions = true;
             show(model, Page::Goals)
         }
         LessonMsg::Assessed(assessment, warning) => {
             if assessment.is_solved() {
-                (lesson.phase, lesson.warning) = (Phase::Solved, warning);
+                lesson.phase = Phase::Solved;
+                lesson.warning = warning;
                 lesson.entries[lesson.current].is_solved = true;
             }
             lesson.assessment = assessment;
@@ -129,7 +131,8 @@ fn predict(model: &mut Model, number: usize, session: &Session) -> Option<Task> 
         return refuse(model, &format!("predict first: choose 1 to {count}"));
     }
     let lesson = model.settings.lesson.as_mut()?;
-    (lesson.prediction, lesson.phase) = (number - 1, Phase::Watching);
+    lesson.prediction = number - 1;
+    lesson.phase = Phase::Watching;
     model.view_mut().hides_captions = false;
     model.pace.motion = Motion::Running;
     if std::mem::replace(&mut model.layer, Layer::None) == Layer::Prompt {

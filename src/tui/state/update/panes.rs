@@ -61,7 +61,8 @@ pub(super) fn update(model: &mut Model, message: PanesMsg, session: &Session) {
             if let Some(view) = view {
                 model.show(pane, view);
             }
-            (model.focus, model.detail) = (pane, Detail::Expanded);
+            model.focus = pane;
+            model.detail = Detail::Expanded;
         }
         PanesMsg::Table(table, filter) => open_table(model, table, &filter),
         PanesMsg::Chart(metrics) if is_laid_out_chart(model) => model.view_mut().charted = metrics,

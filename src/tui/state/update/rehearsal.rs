@@ -73,7 +73,8 @@ pub(super) fn update(model: &mut Model, message: RehearsalMsg, session: &Session
             model.view_mut().shift.review = review.map(|it| *it);
             model.view_mut().shift.is_on_call = session.is_on_call();
             if let Some(console) = model.console_mut() {
-                (console.is_enlarged, console.resumes_prompt) = (false, false);
+                console.is_enlarged = false;
+                console.resumes_prompt = false;
             }
             dashboard::update(model, Msg::Decided);
         }
@@ -95,6 +96,7 @@ fn prompt_for_diagnosis(model: &mut Model, session: &Session) {
     console.return_to_end();
     console.push(Kind::Output, causes);
     console.push(Kind::Page, format!("{question} Type `diagnose CAUSE`."));
-    (console.is_enlarged, console.resumes_prompt) = (true, false);
+    console.is_enlarged = true;
+    console.resumes_prompt = false;
     model.layer = Layer::Prompt;
 }

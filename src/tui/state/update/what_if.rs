@@ -48,7 +48,8 @@ pub(super) fn update(model: &mut Model, message: WhatIfMsg, session: &Session) {
         WhatIfMsg::Undone => {
             view.selected = None;
             if let Some(replay) = view.what_if.take().and_then(|it| it.replay) {
-                (model.pace.motion, model.seek) = (Motion::Paused, None);
+                model.pace.motion = Motion::Paused;
+                model.seek = None;
                 resume(model, replay);
             }
         }

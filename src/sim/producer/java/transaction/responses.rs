@@ -111,7 +111,8 @@ impl Client {
             },
             (TxnRequestKind::InitProducerId(current), TxnAnswer::Producer(producer)) => {
                 self.adopt(ctx, manager, producer);
-                (manager.state, manager.last_error) = (State::Ready, None);
+                manager.state = State::Ready;
+                manager.last_error = None;
                 if current.is_some() {
                     self.idempotence.reset_sequences(&mut self.accumulator);
                 }

@@ -82,7 +82,8 @@ impl TransactionManager {
             let text = message::invalid_transition(&self.transactional_id, from, to);
             return Err(Exception::shared(ExceptionClass::IllegalState, text));
         }
-        (self.state, self.last_error) = (target, None);
+        self.state = target;
+        self.last_error = None;
         Ok(())
     }
 
@@ -95,14 +96,16 @@ impl TransactionManager {
             if self.state != State::AbortableError {
                 self.unlogged = Some(ProducerEvent::Abortable(Arc::clone(&error)));
             }
-            (self.state, self.last_error) = (State::AbortableError, Some(error));
+            self.state = State::AbortableError;
+            self.last_error = Some(error);
         }
     }
 
     /// `transitionToFatalError`. The blocked call fails with the error.
     pub(super) fn fatal(&mut self, error: Arc<Exception>) {
         self.unlogged = Some(ProducerEvent::Fatal(Arc::clone(&error)));
-        (self.state, self.last_error) = (State::FatalError, Some(Arc::clone(&error)));
+        self.state = State::FatalError;
+        self.last_error = Some(Arc::clone(&error));
         self.finish(Err(error));
     }
 

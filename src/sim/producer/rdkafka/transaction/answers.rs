@@ -277,7 +277,8 @@ impl Rdkafka {
                 return self.ended(ctx, result);
             }
             QuestionKind::CommitOffsets => {
-                (own.question, own.offsets) = (None, None);
+                own.question = None;
+                own.offsets = None;
                 return self.end_call(Ok(()));
             }
             QuestionKind::AddOffsets => QuestionKind::CommitOffsets,

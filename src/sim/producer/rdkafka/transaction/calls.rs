@@ -140,7 +140,8 @@ impl Rdkafka {
         };
         own.require(&[State::Ready])?;
         own.state = State::InTransaction;
-        (own.error, own.failed) = (None, 0);
+        own.error = None;
+        own.failed = 0;
         self.wake_all_threads(ctx.now);
         Ok(())
     }

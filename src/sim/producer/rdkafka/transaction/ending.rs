@@ -209,7 +209,9 @@ impl Transactions {
     pub(super) fn complete(&mut self) {
         self.state = State::Ready;
         self.memberships.clear();
-        (self.known, self.bump) = (0, Bump::No);
-        (self.question, self.error) = (None, None);
+        self.known = 0;
+        self.bump = Bump::No;
+        self.question = None;
+        self.error = None;
     }
 }

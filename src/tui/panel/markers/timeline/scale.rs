@@ -63,7 +63,8 @@ impl Scale {
                     needs.dedup_by_key(|need| need.bin);
                     scale.event_times = needs.iter().map(|need| need.at).collect();
                 }
-                (scale.detail, scale.columns) = (detail, columns);
+                scale.detail = detail;
+                scale.columns = columns;
                 break;
             }
         }

@@ -196,7 +196,8 @@ impl Strip {
         events.dedup_by_key(|event| (event.bin, event.symbol));
         // A stall matters more than the traffic behind it.
         for bin in (0..count).filter(|&bin| frequent[bin].is_some() && !is_stalled[bin]) {
-            (states[bin], lasting[bin]) = (frequent[bin], frequent[bin]);
+            states[bin] = frequent[bin];
+            lasting[bin] = frequent[bin];
         }
         Self {
             background: states,

@@ -286,7 +286,8 @@ impl<'a> Placements<'a> {
             judge(scene, topic, row.form, &found)
         };
         if row.finding < finding {
-            (row.finding, row.topic) = (finding, Some(topic));
+            row.finding = finding;
+            row.topic = Some(topic);
         }
     }
 
@@ -307,7 +308,8 @@ impl<'a> Placements<'a> {
                 .is_some_and(|(one, other)| one != other)
             && row.finding < Finding::Unaligned
         {
-            (row.finding, row.topic) = (Finding::Unaligned, None);
+            row.finding = Finding::Unaligned;
+            row.topic = None;
         }
     }
 }
