@@ -268,7 +268,9 @@ impl Insight {
             self.sampler.sample(&reading);
             self.transaction_history.sample(
                 now,
-                (simulation.exact_producers()).map(|it| &self.views.producers[it.index()]),
+                simulation
+                    .exact_producers()
+                    .map(|it| &self.views.producers[it.index()]),
                 &self.views.partitions,
                 &self.config,
             );
@@ -315,7 +317,8 @@ impl Insight {
         self.diagnose(simulation);
         self.read_end(simulation);
         if simulation.next_timeline_command().is_none() {
-            (self.judge).close_open_windows(&self.sampler, simulation.now());
+            self.judge
+                .close_open_windows(&self.sampler, simulation.now());
         }
         self.audit = self.ledger.audit(simulation);
         let records = Records {

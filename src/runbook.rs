@@ -79,7 +79,11 @@ impl Command {
         const ANY: &str = "\0";
         let own = code::words(&placeholder::replaced(&self.input, ANY));
         let typed = code::words(typed);
-        own.len() == typed.len() && (own.iter().zip(&typed)).all(|(a, b)| a == b || a.contains(ANY))
+        own.len() == typed.len()
+            && own
+                .iter()
+                .zip(&typed)
+                .all(|(a, b)| a == b || a.contains(ANY))
     }
 }
 
@@ -181,7 +185,9 @@ impl Runbook {
     }
 
     pub(crate) fn commands(&self) -> impl Iterator<Item = (&Entry, &Command)> + Clone {
-        (self.entries.iter()).filter_map(|it| Some((it, it.command()?)))
+        self.entries
+            .iter()
+            .filter_map(|it| Some((it, it.command()?)))
     }
 }
 
@@ -193,7 +199,9 @@ fn select(mut entries: Vec<Entry>, sections: &[String]) -> Result<Vec<Entry>, St
     };
     let is_absent = |wanted: &&String| !entries.iter().any(|it| has(it, wanted));
     if let Some(wanted) = sections.iter().find(is_absent) {
-        let headings = (entries.iter()).filter(|it| matches!(it.kind, Kind::Heading(_)));
+        let headings = entries
+            .iter()
+            .filter(|it| matches!(it.kind, Kind::Heading(_)));
         let hint = nearest(wanted, headings.map(|it| it.text.as_str()))
             .map_or_else(String::new, |it| format!("; did you mean `{it}`?"));
         return Err(format!("no heading contains `{wanted}`{hint}"));

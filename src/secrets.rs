@@ -414,7 +414,8 @@ impl Secrets {
         for at in (0..bytes.len()).filter(|at| is_first[usize::from(bytes[*at])]) {
             let mut rest = &bytes[at..bytes.len().min(at + PART_BYTES)];
             // The greatest key up to `rest` shares the longest prefix with it.
-            while let Some((key, known)) = (self.known)
+            while let Some((key, known)) = self
+                .known
                 .range::<[u8], _>((Bound::Unbounded, Bound::Included(rest)))
                 .next_back()
             {

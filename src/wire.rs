@@ -308,7 +308,10 @@ impl Server {
         if let Some(pending) = connection.pending.iter_mut().find(|it| it.id == id) {
             pending.response = Some(request);
         }
-        while let Some(request) = (connection.pending.front_mut()).and_then(|it| it.response.take())
+        while let Some(request) = connection
+            .pending
+            .front_mut()
+            .and_then(|it| it.response.take())
             && let Some(pending) = connection.pending.pop_front()
         {
             let mut context = Context::new(session, &mut self.shared, connection.broker, number);

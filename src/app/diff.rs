@@ -84,7 +84,9 @@ pub(crate) fn execute(request: &Request, options: &Options) -> Result<Exit, Exit
         Session::open(a, Memory::Snapshots),
         Session::open(b, Memory::Snapshots),
     );
-    let until = (request.until).map_or(SimTime::NEVER, |until| SimTime::ZERO + until);
+    let until = request
+        .until
+        .map_or(SimTime::NEVER, |until| SimTime::ZERO + until);
     let mut progress = ProgressLine::new(&pair.a.scenario().name, until.min(pair.a.end()));
     pair.advance_while(until, move |now| progress.continues(now, &interrupted))?;
     pair.finish();

@@ -165,7 +165,9 @@ fn given(imported: &Imported) -> Settings {
     Settings {
         component: imported.component,
         version: imported.version.unwrap_or(KafkaVersion::DEFAULT),
-        pairs: (settings.map(|it| (it.key.clone(), secrets::masked(&it.value)))).collect(),
+        pairs: settings
+            .map(|it| (it.key.clone(), secrets::masked(&it.value)))
+            .collect(),
     }
 }
 

@@ -42,7 +42,9 @@ impl ClientFileArgs {
             format: self.config_format.clone(),
             profile: self.profile.clone(),
             section: self.section.clone(),
-            release: (self.version.as_ref())
+            release: self
+                .version
+                .as_ref()
                 .filter(|_| self.client.is_none())
                 .and_then(|it| it.parse().ok()),
             ..Selection::of(Component::Producer)

@@ -178,7 +178,8 @@ fn files_in(folder: &Path) -> std::io::Result<Vec<(String, Source)>> {
         };
         let is_base = numbered(&stem).is_none()
             && input::read(&path, FileKind::Scenario).is_ok_and(|text| {
-                (text.parse::<toml::Table>()).is_ok_and(|it| !it.contains_key("challenge"))
+                text.parse::<toml::Table>()
+                    .is_ok_and(|it| !it.contains_key("challenge"))
             });
         if !is_base {
             files.push((stem, Source::Path(path)));

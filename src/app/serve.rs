@@ -98,7 +98,10 @@ impl ServerOptions {
         Ok(Listen {
             address,
             port: self.port,
-            advertised: (self.advertise.clone()).unwrap_or_else(|| address.to_string()),
+            advertised: self
+                .advertise
+                .clone()
+                .unwrap_or_else(|| address.to_string()),
         })
     }
 
@@ -111,9 +114,9 @@ impl ServerOptions {
             ("--listen", listen),
             ("--advertise", self.advertise.clone()),
         ];
-        (all.into_iter()
-            .filter_map(|(flag, value)| Some((flag, value?))))
-        .collect()
+        all.into_iter()
+            .filter_map(|(flag, value)| Some((flag, value?)))
+            .collect()
     }
 
     /// Loads the scenario and opens the brokers' ports.
@@ -237,7 +240,9 @@ impl Headless<'_> {
             _ => Report::of(&session),
         };
         checks::add(&mut report.expectations, &session, status, unplayed);
-        (report.expectations).extend(is_left_running.then(checks::left_running));
+        report
+            .expectations
+            .extend(is_left_running.then(checks::left_running));
         // Without a command, a signal is the usual way to end the run.
         let exit = if has_command && termination.flag.load(Ordering::Relaxed) {
             Exit::Interrupted

@@ -137,7 +137,9 @@ impl Rehearse {
         let variant = drawn.unwrap_or(own.setting(None, set).variant);
         // A variant that is given must select the same game for everyone.
         let record = drawn.map_or_else(Record::default, |_| Record::read());
-        let twist = (own.twist).or_else(|| drawn.map(|_| default_twist(named.as_ref(), &record)));
+        let twist = own
+            .twist
+            .or_else(|| drawn.map(|_| default_twist(named.as_ref(), &record)));
         // Without a name or variant, each invocation gets a new random seed.
         let is_drawn = named.is_none() && variant == 0;
         let seed = args.seed.or_else(|| is_drawn.then(fresh_seed));
@@ -266,7 +268,7 @@ impl Rehearse {
             ..Extras::default()
         };
         let outcome = dashboard::show(Start::Run(Box::new(session)), screen, extras)?;
-        let is_decided = (outcome.run.as_ref()).is_some_and(|run| run.is_decided());
+        let is_decided = outcome.run.as_ref().is_some_and(|run| run.is_decided());
         let reviewed = outcome.run.and_then(|mut run| Some((run.review()?, run)));
         let Some((review, run)) = reviewed else {
             return Ok(outcome.exit.code().into());

@@ -152,7 +152,8 @@ impl Serve {
             return suite.run(format, self.output.as_deref()).map(Into::into);
         };
         let (session, mut server) =
-            (self.server).open(scenario, &overrides, is_shown || has_command)?;
+            self.server
+                .open(scenario, &overrides, is_shown || has_command)?;
         let exporter = dashboard::serve(self.metrics_address)?;
         if is_shown {
             let serve = &mut |session: &mut Session, span| server.serve_frame(session, span);

@@ -50,7 +50,9 @@ impl Resolver<'_> {
 pub(crate) fn parse_served_action(line: &str, names: &Names) -> Result<Operation, CommandProblem> {
     let known = parse_action(line, names);
     let mentions = mentions::in_command(line, 0..line.len());
-    let is_complete = (known.as_ref()).is_ok_and(|it| unknown_fenced_id(it, names).is_none());
+    let is_complete = known
+        .as_ref()
+        .is_ok_and(|it| unknown_fenced_id(it, names).is_none());
     let Some(mentions) = mentions.filter(|_| !is_complete) else {
         return known;
     };

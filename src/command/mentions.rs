@@ -166,7 +166,9 @@ pub(crate) fn in_prose(text: &str) -> Vec<Mention> {
             .take(1)
             .flat_map(|it| pattern!("[^ \n]+").find_iter(it));
         let ends: Vec<_> = words.take(QUOTED_WORDS_MAX).map(|it| it.end()).collect();
-        (ends.iter().rev()).find_map(|end| in_command(text, start..start + end))
+        ends.iter()
+            .rev()
+            .find_map(|end| in_command(text, start..start + end))
     };
     let starts = verbs.filter(|it| is_verb(it.as_str())).map(|it| it.start());
     let mut found: Vec<_> = starts.filter_map(longest).flatten().collect();

@@ -502,7 +502,9 @@ impl Resolver<'_> {
                 let message = format!("`{id}` is {count} brokers, but this command takes one");
                 Err(Problem::new(message, self.place.of(id)))
             }
-            None => (self.names.broker(id))
+            None => self
+                .names
+                .broker(id)
                 .ok_or_else(|| self.unknown("broker", id, self.names.brokers())),
         }
     }

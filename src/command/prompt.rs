@@ -135,7 +135,9 @@ impl Word {
 /// The word that a line starts with, whichever modes have it.
 pub(crate) fn word(line: &str) -> Option<&'static Word> {
     let first = line.split_whitespace().next()?;
-    (WORDS.iter()).find(|word| word.name() == first || word.alias == Some(first))
+    WORDS
+        .iter()
+        .find(|word| word.name() == first || word.alias == Some(first))
 }
 
 /// Parses an input of the prompt or of a script.
@@ -170,7 +172,10 @@ pub(crate) fn parse_session_command(
     let Parser::Session(parse) = word.parser else {
         return None;
     };
-    Some((word.unavailable(line, active)).map_or_else(|| parse(line, names), Err))
+    Some(
+        word.unavailable(line, active)
+            .map_or_else(|| parse(line, names), Err),
+    )
 }
 
 /// The names of the words that exist in the `active` modes.

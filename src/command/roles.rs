@@ -30,7 +30,8 @@ pub(crate) enum Role<'a> {
 impl<'a> Role<'a> {
     fn parse(word: &'a str) -> Option<Self> {
         let after = |prefix| word.strip_prefix(prefix);
-        (after(LEADER).map(Self::Leader))
+        after(LEADER)
+            .map(Self::Leader)
             .or(after(FOLLOWERS).map(Self::Followers))
             .or(after(COORDINATOR).map(Self::Coordinator))
             .or(after(TXN_COORDINATOR).map(Self::TransactionCoordinator))
@@ -154,7 +155,9 @@ impl Resolver<'_> {
             let problem = Problem::new(format!("`{name}` is not a partition"), 0..0);
             return Err(problem.hint("write TOPIC-N, as in leader:orders-0"));
         };
-        (self.names.admin_partition(topic, number)).map_or_else(|| self.partition(name), Ok)
+        self.names
+            .admin_partition(topic, number)
+            .map_or_else(|| self.partition(name), Ok)
     }
 
     fn pointing_at(&self, word: &str, mut problem: Problem) -> Problem {

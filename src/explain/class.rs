@@ -19,7 +19,8 @@ pub(super) fn finding(text: &str) -> Option<Finding> {
     let prose = search::prose(text);
     // A symptom whose phrasing occurs without being recognized is denied.
     let symptoms = search::without_phrasing_in(&prose);
-    let all = (errors.map(|it| (it, it.keywords_in(&said))))
+    let all = errors
+        .map(|it| (it, it.keywords_in(&said)))
         .chain(symptoms.map(|it| (it, it.keywords_in(&prose))));
     let order = |it: &(&Error, Vec<_>)| (Reverse(it.1.len()), it.0.rank == Rank::Wrapper);
     let (entry, found) = all.filter(|it| !it.1.is_empty()).min_by_key(order)?;

@@ -150,24 +150,36 @@ impl Diagnosis {
             error.causes.iter().all(|it| it.id != link.id)
                 && evidence.cue(catalog::cause(&link.id)).is_some()
         };
-        let links = (error.causes.iter()).chain(catalog::cued().iter().filter(is_added));
+        let links = error
+            .causes
+            .iter()
+            .chain(catalog::cued().iter().filter(is_added));
         let mut causes: Vec<_> = links.filter_map(suspect).collect();
         // Another error in the same input is stronger evidence than a rule.
         let has_lead = |it: &Suspect| leads.iter().any(|lead| lead.cause == it.id);
         causes.stable_sort_by_key(|it| (it.verdict, !has_lead(it), Reverse(it.support)));
         let is_ruled_out = |it: &Suspect| it.verdict == Verdict::Impossible;
         let (ruled_out, causes) = causes.into_iter().partition(is_ruled_out);
-        let stored = (cases.iter().find_map(|it| it.0.stored.as_ref())).or(error.stored.as_ref());
+        let stored = cases
+            .iter()
+            .find_map(|it| it.0.stored.as_ref())
+            .or(error.stored.as_ref());
         Self {
             id: &error.id,
-            title: (cases.iter().find_map(|it| it.0.title.as_ref())).unwrap_or(&error.title),
+            title: cases
+                .iter()
+                .find_map(|it| it.0.title.as_ref())
+                .unwrap_or(&error.title),
             matched: finding.matched.clone(),
             by_class: finding.is_by_class,
             assumes_kafka: finding.assumes_kafka,
             line: finding.line,
             count: finding.lines,
             file: None,
-            meaning: (cases.iter().find_map(|it| it.0.meaning.as_ref())).unwrap_or(&error.meaning),
+            meaning: cases
+                .iter()
+                .find_map(|it| it.0.meaning.as_ref())
+                .unwrap_or(&error.meaning),
             // A guess at the error must not tell the user that a resend is safe.
             stored: stored.filter(|_| !finding.is_by_class && finding.client() != Client::Consumer),
             settings: revealed,
@@ -255,14 +267,19 @@ impl Suspect {
             (Verdict::Likely, reason)
         });
         let by_rules = link.rules.iter().chain(&cause.rules).filter_map(applied);
-        let by_cue = (evidence.cue(cause)).map(|why| (Verdict::Common, why.to_owned()));
+        let by_cue = evidence
+            .cue(cause)
+            .map(|why| (Verdict::Common, why.to_owned()));
         let reasons: Vec<_> = by_cue.into_iter().chain(by_rules).chain(by_leads).collect();
         let is_for = |it: &&(Verdict, String)| matches!(it.0, Verdict::Likely | Verdict::Common);
         let support = reasons.iter().filter(is_for).count();
         (support > 0 || !cause.specific).then_some(())?;
         // Of two reasons with one verdict, the first is shown.
         let (verdict, reason) = reasons.into_iter().min_by_key(|it| it.0).unzip();
-        let own_fix = (stack.0.iter()).find_map(|it| cause.fixes.get(&it.id)?.as_str());
+        let own_fix = stack
+            .0
+            .iter()
+            .find_map(|it| cause.fixes.get(&it.id)?.as_str());
         let mut set = cause.set.clone();
         if is_shared && client == Client::Consumer {
             set.retain(|it| Component::Consumer.accepts(it.split('=').next().unwrap_or(it)));

@@ -23,9 +23,13 @@ pub(crate) struct Settings {
 impl Settings {
     /// The given or default value; `None` if the file has none and the client has no default.
     pub(super) fn get(&self, name: &str) -> Option<&str> {
-        let given = (self.component.given(&self.pairs, name))
+        let given = self
+            .component
+            .given(&self.pairs, name)
             .or_else(|| self.pairs.iter().rfind(|it| it.0 == name));
-        (given.map(|it| it.1.trim())).or_else(|| default(self.component, self.version, name))
+        given
+            .map(|it| it.1.trim())
+            .or_else(|| default(self.component, self.version, name))
     }
 }
 
@@ -66,10 +70,10 @@ impl<'a> Evidence<'a> {
     /// If the condition holds, the `name=value` settings that it rests on.
     pub(super) fn test(&self, condition: &Condition) -> Option<Vec<String>> {
         (condition.using.is_empty() || self.stack.has_any(&condition.using)).then_some(())?;
-        (condition
+        condition
             .client
-            .is_none_or(|it| it == self.finding.client()))
-        .then_some(())?;
+            .is_none_or(|it| it == self.finding.client())
+            .then_some(())?;
         let mut values = Vec::new();
         for (name, pattern) in &condition.settings {
             let value = self.setting(name)?;
@@ -91,8 +95,14 @@ impl<'a> Evidence<'a> {
 
     /// Why the reporter's words point to this cause, if they do.
     pub(super) fn cue(&self, cause: &'static Cause) -> Option<&'static str> {
-        let cue = (cause.cue.as_ref()).filter(|_| self.finding.error.unspecific)?;
-        (self.finding.report.affirms(&regex(&cue.pattern))).then_some(&cue.why)
+        let cue = cause
+            .cue
+            .as_ref()
+            .filter(|_| self.finding.error.unspecific)?;
+        self.finding
+            .report
+            .affirms(&regex(&cue.pattern))
+            .then_some(&cue.why)
     }
 
     fn setting(&self, name: &str) -> Option<&'a str> {

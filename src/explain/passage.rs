@@ -41,8 +41,11 @@ impl Passage {
     /// count: in "we don't use a key", `key` is no evidence, but `n't use a key` is.
     pub(super) fn affirms(&self, pattern: &Regex) -> bool {
         let is_denied = |at: usize| self.denied.iter().any(|part| part.contains(&at));
-        let needs_negation =
-            |start| (pattern.find_at(&self.masked, start)).is_none_or(|it| it.start() != start);
+        let needs_negation = |start| {
+            pattern
+                .find_at(&self.masked, start)
+                .is_none_or(|it| it.start() != start)
+        };
         pattern.find_iter(&self.text).any(|it| {
             let ends = [it.start(), it.end().saturating_sub(1)];
             !ends.into_iter().any(is_denied) || needs_negation(it.start())

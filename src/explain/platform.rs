@@ -103,7 +103,9 @@ pub(super) fn found_in(head: &str) -> Vec<&'static Platform> {
 /// Whether the clients and frameworks cannot all belong to one application.
 pub(super) fn are_unrelated(platforms: &[&'static Platform]) -> bool {
     let stack = Stack::of(platforms);
-    (platforms.iter()).any(|it| stack.0.iter().all(|chosen| chosen.id != it.id))
+    platforms
+        .iter()
+        .any(|it| stack.0.iter().all(|chosen| chosen.id != it.id))
 }
 
 /// Only the services, if there are unrelated clients and no framework that decides between them.
@@ -134,7 +136,9 @@ pub(crate) fn spell_for_client(names: &str, set: &[&str]) -> String {
     let spelled = stack.spell(&set, |_| "producer");
     let settings = (!spelled.set.is_empty()).then(|| format!("Set: {}.", spelled.set.join("; ")));
     let java_names = || "These names are the Java client's.".to_owned();
-    let note = (spelled.set_note).map(|it| if stack.has_client() { it } else { java_names() });
+    let note = spelled
+        .set_note
+        .map(|it| if stack.has_client() { it } else { java_names() });
     settings
         .into_iter()
         .chain(note)
@@ -193,7 +197,10 @@ impl Stack {
     pub(crate) fn unspelled(&self) -> Option<&'static str> {
         let is_empty = |it: &Spelling| it.names.is_empty() && it.template.is_none();
         let last = self.0.last()?;
-        (last.spelling.as_ref().is_some_and(is_empty)).then_some(&last.name)
+        last.spelling
+            .as_ref()
+            .is_some_and(is_empty)
+            .then_some(&last.name)
     }
 
     pub(super) fn has_any(&self, ids: &[String]) -> bool {
@@ -219,7 +226,8 @@ impl Stack {
                 unknown.push(setting.as_str());
                 continue;
             };
-            let named = (template.replace("{role}", role_of(name)))
+            let named = template
+                .replace("{role}", role_of(name))
                 .replace("{name}", name)
                 .replace("{snake_name}", &name.replace('.', "_"));
             lines.push(named.replace("{value}", value));
@@ -243,8 +251,10 @@ impl Spelling {
         let keys = [setting, &format!("{role}:{name}"), name];
         let own = keys.iter().find_map(|it| self.names.get(*it));
         let is_listed = |keys: &Vec<String>| keys.iter().any(|it| it == name);
-        let general =
-            (self.template.as_deref()).filter(|_| self.keys.as_ref().is_none_or(is_listed));
+        let general = self
+            .template
+            .as_deref()
+            .filter(|_| self.keys.as_ref().is_none_or(is_listed));
         own.and_then(toml::Value::as_str).or(general)
     }
 }

@@ -276,7 +276,10 @@ pub(super) fn names_kafka(text: &str) -> bool {
 
 impl Hit {
     fn refines(&self, other: &Self) -> bool {
-        let gap = (self.bytes.start.max(other.bytes.start))
+        let gap = self
+            .bytes
+            .start
+            .max(other.bytes.start)
             .saturating_sub(self.bytes.end.min(other.bytes.end));
         let wraps = self.entry_line == other.entry_line && self.depth < other.depth;
         (self.line == other.line || gap <= WRAP_BYTES || wraps)

@@ -141,7 +141,9 @@ struct Word {
 impl Word {
     fn is(&self, stems: &Stems) -> bool {
         let is_number = self.text.len() <= 6 && self.text.bytes().all(|it| it.is_ascii_digit());
-        (stems.iter()).any(|it| *it == self.stem || is_number && it == NUMBER)
+        stems
+            .iter()
+            .any(|it| *it == self.stem || is_number && it == NUMBER)
     }
 }
 
@@ -416,7 +418,8 @@ pub(crate) fn has_words(text: &str, term: &str) -> bool {
         let starts_word = |at| !text[..at].ends_with(char::is_alphanumeric);
         let stemmed = stem(word);
         let is_form = |it: &str| it.chars().next() == word.chars().next() && stem(it) == stemmed;
-        (text.match_indices(word)).any(|(at, _)| starts_word(at) || word.starts_with(is_separator))
+        text.match_indices(word)
+            .any(|(at, _)| starts_word(at) || word.starts_with(is_separator))
             || text.split(is_separator).any(is_form)
     };
     let mut words = term.split_whitespace();

@@ -307,8 +307,10 @@ fn client_of(section: &Section<'_>, syntax: Syntax, role: Component) -> Componen
         Syntax::Properties => false,
         _ => is_dotnet || (syntax == Syntax::Json && keys.contains("sasl.password")),
     };
-    let names_rdkafka =
-        (section.bindings.iter()).any(|it| pattern!(r"(?i)rdkafka").is_match(&it.entry.key));
+    let names_rdkafka = section
+        .bindings
+        .iter()
+        .any(|it| pattern!(r"(?i)rdkafka").is_match(&it.entry.key));
     if rdkafka > java || (rdkafka == java && (leans_to_rdkafka || names_rdkafka)) {
         Librdkafka
     } else {
@@ -463,7 +465,7 @@ impl Imported {
             };
             let key = found[1].to_owned();
             let line = entry.line;
-            (self.notes).push(format!(
+            self.notes.push(format!(
                 "line {line}: {key} configures the topic, not the client"
             ));
             let entry = Some((*entry).clone());

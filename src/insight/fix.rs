@@ -112,8 +112,10 @@ pub(crate) fn for_harm<'a>(
         };
         by_harm.entry(harm).or_default().push(diagnosis);
     }
-    let has_timed_out =
-        (warnings.all().iter()).any(|it| it.kind() == Some(WarningKind::TransactionTimedOut));
+    let has_timed_out = warnings
+        .all()
+        .iter()
+        .any(|it| it.kind() == Some(WarningKind::TransactionTimedOut));
     let mut fixes = Vec::new();
     for (&harm, diagnoses) in &by_harm {
         let producers = diagnoses.iter().flat_map(|it| it.producers.iter().copied());
@@ -287,7 +289,9 @@ impl<'a> Draft<'a> {
         };
         let services = producers.filter_map(|producer| setup.focus.service_of(original(producer)));
         let services: SortedSet<_> = services.map(|it| (it.first(), it.name.as_str())).collect();
-        let services: Vec<_> = (services.iter().take(SUBJECTS_MAX))
+        let services: Vec<_> = services
+            .iter()
+            .take(SUBJECTS_MAX)
             .map(|&(first, name)| (name, &config.producers[first.index()]))
             .collect();
         let written = services.iter().flat_map(|(_, producer)| topics(producer));
@@ -349,7 +353,8 @@ impl<'a> Draft<'a> {
             "topic" => (format!("topic.{name}"), config.first_topics().len()),
             _ => (kind.to_owned(), 1),
         };
-        let key = (path.strip_prefix("config."))
+        let key = path
+            .strip_prefix("config.")
             .or_else(|| Some(path.strip_prefix("load.")?.split_once('.')?.1))
             .unwrap_or(path);
         push_new(&mut self.fix.settings, (key.to_owned(), value.clone()));

@@ -336,7 +336,9 @@ impl Ledger {
                 self.account_of(producer, simulation.producer_totals(producer).records_sent);
             sum.tally = sum.tally.plus(account.tally);
             sum.sent += account.sent;
-            sum.under_way += (simulation.records_pending(producer)).unwrap_or(account.under_way);
+            sum.under_way += simulation
+                .records_pending(producer)
+                .unwrap_or(account.under_way);
         }
         sum
     }
@@ -377,7 +379,8 @@ impl Ledger {
         if self.resent.touch(index, range.0, range.1) {
             let kind = SiteKind::Duplicate(DuplicateCause::Application);
             for ordinal in self.resent.copies(&self.entries, index, range) {
-                (self.sites).note_appended(appended, ordinal..ordinal + 1, kind);
+                self.sites
+                    .note_appended(appended, ordinal..ordinal + 1, kind);
             }
         }
         let entry = &mut self.entries[index as usize];
@@ -411,7 +414,8 @@ impl Ledger {
             TraceStep::Truncated { from_offset } => self.sites.note_truncated(trace, from_offset),
             TraceStep::Recognised { base_offset, .. } => {
                 let offsets = base_offset..base_offset + u64::from(trace.records);
-                (self.sites).note(trace.partition, offsets, SiteKind::Deduplicated, trace.at);
+                self.sites
+                    .note(trace.partition, offsets, SiteKind::Deduplicated, trace.at);
             }
             _ => {}
         }

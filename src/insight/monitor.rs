@@ -185,7 +185,10 @@ impl Monitor {
                 *matched = *matched || series.iter().any(|(labels, _)| selector.matches(labels));
             }
         }
-        let complete: Vec<_> = (self.unmatched.keys().copied())
+        let complete: Vec<_> = self
+            .unmatched
+            .keys()
+            .copied()
             .filter(|&rule| self.unmatched(rule).is_none())
             .collect();
         self.unmatched.retain(|rule, _| !complete.contains(rule));

@@ -234,7 +234,10 @@ pub(super) fn ranked(
     }
     let mut of_routes: Vec<Bottleneck> = Vec::new();
     for (route, obstacle) in order.iter().filter_map(|it| Some((it, it.obstacle?))) {
-        match (of_routes.iter_mut()).find(|it| it.obstacle.is_like(obstacle)) {
+        match of_routes
+            .iter_mut()
+            .find(|it| it.obstacle.is_like(obstacle))
+        {
             Some(known) => known.brokers.extend(route.leader),
             None => of_routes.push(Bottleneck {
                 is_flagged: route.urgency != Urgency::Unflagged,
@@ -256,7 +259,9 @@ fn of_client(view: &ProducerView, simulation: &Simulation) -> Option<Bottleneck>
     let queue = view.queue.unwrap_or_default();
     let wait = longest_wait(view);
     let overdue = overdue(view.index, simulation);
-    let is_old = (view.oldest_age()).is_some_and(|age| simulation.now() - age < overdue);
+    let is_old = view
+        .oldest_age()
+        .is_some_and(|age| simulation.now() - age < overdue);
     let (bottleneck, is_flagged) = match wait {
         Some((BlockedOn::Metadata { .. }, since)) => {
             (of_metadata(view.index, simulation), since < overdue)
@@ -290,7 +295,8 @@ pub(super) fn of_metadata(producer: ProducerIndex, simulation: &Simulation) -> B
     let missing =
         topics.find(|&it| simulation.partitions_of(it) == 0 && writes_to(producer, it, config));
     let outage = |broker| unreachable(Peer::Producer(producer), broker, simulation);
-    let first = (missing.map(Obstacle::NoTopic))
+    let first = missing
+        .map(Obstacle::NoTopic)
         .or_else(|| config.broker_indices().find_map(outage))
         .unwrap_or(Obstacle::NoMetadata);
     let is_similar = |&broker: &BrokerIndex| outage(broker).is_some_and(|it| it.is_like(first));
@@ -350,7 +356,8 @@ pub(super) fn indirect(view: &ProducerView, simulation: &Simulation) -> Option<B
         Some((Obstacle::Withheld, hold.symptom.broker))
     };
     let found = stuck.or_else(held);
-    (found.map(|(obstacle, broker)| Bottleneck::new(obstacle, Some(broker), Awaited::Produce)))
+    found
+        .map(|(obstacle, broker)| Bottleneck::new(obstacle, Some(broker), Awaited::Produce))
         .or_else(|| of_coordinator(view.index, simulation))
 }
 
@@ -365,7 +372,9 @@ pub(super) fn at_leader(
     let broker = simulation.broker(leader);
     let awaits_replicas = simulation.client_settings(producer).acks() == Some(Acks::All);
     let replicated = partitions.iter().filter(|_| awaits_replicas);
-    let replicated: Vec<_> = (replicated.map(|&it| simulation.partition_state(it))).collect();
+    let replicated: Vec<_> = replicated
+        .map(|&it| simulation.partition_state(it))
+        .collect();
     let is_withheld = || {
         simulation.swallows(leader, producer)
             || held_request(producer, Some(leader), simulation).is_some()
@@ -422,7 +431,7 @@ fn sign_of_load(
 /// The obstacle that keeps a peer from reaching a broker at all.
 fn unreachable(peer: Peer, broker: BrokerIndex, simulation: &Simulation) -> Option<Obstacle> {
     let state = simulation.broker(broker).state;
-    (link(peer, broker, simulation))
+    link(peer, broker, simulation)
         .filter(|it| !matches!(it, Obstacle::Link(LinkState::Degraded, _)))
         .or_else(|| (state != BrokerState::Running).then_some(Obstacle::Broker(state)))
 }
@@ -447,7 +456,8 @@ pub(super) fn slow_broker(broker: BrokerIndex, simulation: &Simulation) -> Optio
     {
         return Some(Obstacle::Handlers);
     }
-    (is_disk_behind.then_some(Obstacle::Disk))
+    is_disk_behind
+        .then_some(Obstacle::Disk)
         .or_else(|| finding::overloading(broker, simulation).map(|_| Obstacle::Overloaded))
 }
 
@@ -463,7 +473,8 @@ pub(super) fn of_follower(
     simulation: &Simulation,
 ) -> Option<Obstacle> {
     let state = simulation.broker(follower).state;
-    ((state != BrokerState::Running).then_some(Obstacle::Broker(state)))
+    (state != BrokerState::Running)
+        .then_some(Obstacle::Broker(state))
         .or_else(|| link(Peer::Broker(leader), follower, simulation))
         .or_else(|| link(Peer::Controller, follower, simulation))
         .or_else(|| slow_broker(follower, simulation))

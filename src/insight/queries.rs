@@ -129,7 +129,8 @@ impl Insight {
 
     /// The current outcome counts of all records sent.
     pub fn account(&self, simulation: &Simulation) -> Account {
-        (self.ledger).checked_account(simulation, self.config.producer_indices())
+        self.ledger
+            .checked_account(simulation, self.config.producer_indices())
     }
 
     /// The latest events, and the markers for the time axis.

@@ -85,7 +85,7 @@ impl Usage {
 
     /// A fault may have prevented the next record, so activity lasts two pauses beyond the last.
     pub(crate) fn is_active_at(&self, at: SimTime) -> bool {
-        let grace = (self.longest_pause.times(2)).clamp(GRACE_MIN, GRACE_MAX);
+        let grace = self.longest_pause.times(2).clamp(GRACE_MIN, GRACE_MAX);
         self.last_record.is_some_and(|it| at <= it + grace)
     }
 }

@@ -104,7 +104,8 @@ impl Skew {
 
     /// [`Cause::words`], as far as the cause is known.
     pub(crate) fn text(&self, simulation: &Simulation) -> String {
-        (self.cause).text_for(self.spread.fullest.name().topic, simulation)
+        self.cause
+            .text_for(self.spread.fullest.name().topic, simulation)
     }
 
     /// [`Cause::name`], as far as the cause is known.

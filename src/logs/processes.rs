@@ -97,7 +97,9 @@ impl Processes {
         if exit.is_none() && !life.is_down {
             return;
         }
-        let is_replaced = (self.audit).replaces(process, (life.started, at), simulation.config());
+        let is_replaced = self
+            .audit
+            .replaces(process, (life.started, at), simulation.config());
         let exit = exit.map(|it| if is_replaced { Exit::Stopped } else { it });
         if exit.is_none() || !life.is_down {
             audit::push(&mut self.audit.processes, at, (process, exit));

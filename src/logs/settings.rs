@@ -25,7 +25,9 @@ pub(super) fn of_rdkafka(template: &Template) -> String {
         let servers = given.entry("bootstrap.servers".to_owned());
         servers.or_insert_with(|| BOOTSTRAP.to_owned());
     }
-    let real = (given.iter()).filter(|it| Component::Librdkafka.accepts(it.0));
+    let real = given
+        .iter()
+        .filter(|it| Component::Librdkafka.accepts(it.0));
     let pairs: Vec<_> = real.map(|(key, value)| format!("{key}={value}")).collect();
     format!("{{{}}}", pairs.join(", "))
 }
@@ -40,7 +42,9 @@ pub(super) fn of_java(entry: &LogEntry, simulation: &Simulation) -> Option<Vec<S
         (Client::Producer(producer), _) => {
             let settings = producer.client.java()?;
             let context = entry.client.as_deref()?;
-            let id = (settings.transactional_id.as_ref())
+            let id = settings
+                .transactional_id
+                .as_ref()
                 .and_then(|it| context.strip_suffix(&format!(", transactionalId={it}")));
             set("client.id", id.unwrap_or(context));
             set("acks", &settings.acks.code().to_string());

@@ -57,9 +57,9 @@ impl Node {
                 is_present(*index).then_some(true).ok_or(*index)
             }
             Self::Subquery(inner, ..) | Self::Negate(inner) => inner.inputs(is_present),
-            Self::Call(_, arguments) => {
-                (arguments.iter()).try_fold(false, |any, it| Ok(any | it.inputs(is_present)?))
-            }
+            Self::Call(_, arguments) => arguments
+                .iter()
+                .try_fold(false, |any, it| Ok(any | it.inputs(is_present)?)),
             Self::Relabel(it) => it.0.inputs(is_present),
             Self::Aggregate(it) => it.input.inputs(is_present),
             Self::Binary(it) => match it.sides.each_ref().map(|side| side.inputs(is_present)) {
@@ -209,7 +209,8 @@ impl Context<'_> {
     }
 
     fn instant(&self, selector: usize, at_ms: i64, map: fn(Point) -> f64) -> Vector {
-        (self.store).instant(&self.selectors[selector], at_ms, map, self.work)
+        self.store
+            .instant(&self.selectors[selector], at_ms, map, self.work)
     }
 
     /// Visits the series of a range vector. Each has at least one point.
@@ -222,7 +223,8 @@ impl Context<'_> {
         match node {
             Node::Range(selector, window) => {
                 let selector = &self.selectors[*selector];
-                (self.store).range(selector, window.bounds(at_ms), self.work, visit);
+                self.store
+                    .range(selector, window.bounds(at_ms), self.work, visit);
                 self.work.check()
             }
             Node::Subquery(inner, window, step_ms) => {

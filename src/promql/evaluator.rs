@@ -334,7 +334,11 @@ impl Run<'_> {
 
     /// The labels of the alert for each sample. Known ones are reused if they cannot change.
     fn label(&self, alerts: &[Alert], result: &Vector) -> Result<Vector, String> {
-        let varies = (self.rule.labels.iter()).any(|(_, text)| template::uses_value(text));
+        let varies = self
+            .rule
+            .labels
+            .iter()
+            .any(|(_, text)| template::uses_value(text));
         let sources = alerts.iter().filter(|_| !varies).map(|it| it.source.id());
         let sources: Index = sources.collect();
         let label = |(source, value): &(Labels, f64)| {

@@ -288,7 +288,9 @@ impl Query {
         };
         // The parser lets `ln(0)` and the like through.
         if call.func.arg_types.first() == Some(&ValueType::Vector)
-            && (arguments.first()).is_some_and(|it| it.value_type() != ValueType::Vector)
+            && arguments
+                .first()
+                .is_some_and(|it| it.value_type() != ValueType::Vector)
         {
             return Err(QueryError::Syntax(format!("`{name}` takes a vector")));
         }

@@ -191,9 +191,10 @@ fn resource(node: &Node, implied: &str, work: &Work, out: &mut Vec<Node>) -> Par
             node.get("spec").map_or(Ok(()), |it| rule_file(it, out))
         }
         kind => match kind.strip_suffix("List") {
-            Some(implied) => {
-                (node.list("items")?.iter()).try_for_each(|it| resource(it, implied, work, out))
-            }
+            Some(implied) => node
+                .list("items")?
+                .iter()
+                .try_for_each(|it| resource(it, implied, work, out)),
             None => Ok(()),
         },
     }
@@ -256,7 +257,9 @@ fn group(node: &Node) -> Parsed<Group> {
     };
     let limit = match node.get("limit") {
         None => 0,
-        Some(it) => (it.text()?.parse::<i64>())
+        Some(it) => it
+            .text()?
+            .parse::<i64>()
             .or_else(|_| fail(it.line, "`limit` must be a whole number"))?,
     };
     let labels = pairs(node, "labels")?;

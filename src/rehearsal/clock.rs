@@ -18,11 +18,12 @@ impl Clock {
 
     /// `HH:MM:SS` in UTC, or `12.500s`.
     pub(crate) fn time(self, at: SimTime) -> String {
-        (self.0).map_or_else(|| at.to_string(), |_| self.show(at.as_seconds()))
+        self.0
+            .map_or_else(|| at.to_string(), |_| self.show(at.as_seconds()))
     }
 
     /// `HH:MM:SS` in UTC, or `12.5s`.
     pub(crate) fn short_time(self, at: SimTime) -> String {
-        (self.0).map_or_else(|| number::moment(at), |_| self.time(at))
+        self.0.map_or_else(|| number::moment(at), |_| self.time(at))
     }
 }

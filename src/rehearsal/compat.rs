@@ -160,7 +160,9 @@ impl Plan {
             };
             trigger.into_iter().chain(state)
         });
-        (self.alerts.iter().map(|it| &it.sustained))
+        self.alerts
+            .iter()
+            .map(|it| &it.sustained)
             .chain(self.victory.iter().map(|it| &it.sustained))
             .chain(of_steps)
             .any(|it| it.condition == Condition::NEVER)

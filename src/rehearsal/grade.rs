@@ -89,8 +89,12 @@ pub(crate) fn is_diagnosed(playbook: &Playbook, attempt: &Attempt) -> Option<boo
 
 /// Whether the diagnosis is wrong, but related to a correct one.
 pub(super) fn is_near(playbook: &Playbook, attempt: &Attempt) -> bool {
-    let is_related =
-        |named: &String| (playbook.diagnoses.iter()).any(|it| operator::is_near(named, it));
+    let is_related = |named: &String| {
+        playbook
+            .diagnoses
+            .iter()
+            .any(|it| operator::is_near(named, it))
+    };
     is_diagnosed(playbook, attempt) == Some(false)
         && attempt.diagnosis.as_ref().is_some_and(is_related)
 }
@@ -183,7 +187,8 @@ fn needless<'a>(rehearsal: &Rehearsal, acts: &[Act<'a>]) -> Vec<Act<'a>> {
     };
     if let Verdict::Won { since, .. } = rehearsal.verdict
         && !acts.iter().any(is_listed_fix)
-        && let Some(fix) = (needless.iter())
+        && let Some(fix) = needless
+            .iter()
             .rposition(|it| it.meaning.verb != Verb::Escalate && it.entry.at <= since)
     {
         needless.remove(fix);
@@ -208,12 +213,15 @@ fn needless<'a>(rehearsal: &Rehearsal, acts: &[Act<'a>]) -> Vec<Act<'a>> {
 /// throttling and rolling back are all deploys.
 fn contains(change: &Meaning, fixed_hosts: &[Peer]) -> bool {
     matches!(change.verb, Verb::StopClient | Verb::Deploy)
-        && (change.hosts()).all(|host| fixed_hosts.iter().any(|it| it.includes(host)))
+        && change
+            .hosts()
+            .all(|host| fixed_hosts.iter().any(|it| it.includes(host)))
 }
 
 /// Inspections that the playbook asks for and that were never made.
 fn skipped(rehearsal: &Rehearsal) -> impl Iterator<Item = Item> {
-    (rehearsal.step_states())
+    rehearsal
+        .step_states()
         .filter(|(step, state)| state.opened.is_some() || step.opens_at_page())
         .filter(|(_, state)| state.done.is_none() && state.missed.is_none())
         .filter(|(step, _)| !step.is_optional && step.needs_command())

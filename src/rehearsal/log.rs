@@ -154,7 +154,10 @@ impl CommandLog {
     /// The entries, grouped by shell input or key press.
     pub(crate) fn inputs(&self) -> impl Iterator<Item = &[Entry]> {
         self.entries.chunk_by(|a, b| {
-            (a.input.as_ref().zip(b.input.as_ref())).is_some_and(|(a, b)| Arc::ptr_eq(a, b))
+            a.input
+                .as_ref()
+                .zip(b.input.as_ref())
+                .is_some_and(|(a, b)| Arc::ptr_eq(a, b))
         })
     }
 

@@ -98,7 +98,9 @@ const RELATED: [(&str, &str); 21] = [
 
 /// Whether a wrong diagnosis earns partial credit.
 pub(super) fn is_near(named: &str, cause: &str) -> bool {
-    (RELATED.iter()).any(|it| it.0 == cause && crate::text::pattern::is_in(named, it.1))
+    RELATED
+        .iter()
+        .any(|it| it.0 == cause && crate::text::pattern::is_in(named, it.1))
 }
 
 /// Looks up a team by name. `line` is the command, for the error's span.

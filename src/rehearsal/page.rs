@@ -50,12 +50,20 @@ fn subject<'a>(label: &dyn Fn(&str) -> Option<&'a str>, config: &Config) -> Subj
     let topic = label("topic");
     let group = label("consumergroup").or_else(|| label("group"));
     let broker = label("broker");
-    let producer =
-        (config.producer_indices()).find(|&it| producer == Some(names::producer(config, it)));
-    let group = (config.group_indices()).find(|&it| group == Some(names::group(config, it)));
-    let topic = (config.topic_indices()).find(|&it| topic == Some(names::topic(config, it)));
-    let broker = (config.broker_indices()).find(|&it| broker == Some(&names::broker(config, it)));
-    (producer.map(Subject::Producer))
+    let producer = config
+        .producer_indices()
+        .find(|&it| producer == Some(names::producer(config, it)));
+    let group = config
+        .group_indices()
+        .find(|&it| group == Some(names::group(config, it)));
+    let topic = config
+        .topic_indices()
+        .find(|&it| topic == Some(names::topic(config, it)));
+    let broker = config
+        .broker_indices()
+        .find(|&it| broker == Some(&names::broker(config, it)));
+    producer
+        .map(Subject::Producer)
         .or(group.map(Subject::Group))
         .or(topic.map(Subject::Topic))
         .or(broker.map(Subject::Broker))

@@ -264,7 +264,10 @@ impl Review {
             focus: None,
             transcript: attempt.log.transcript.clone(),
             wording: Wording {
-                ended_before_twist: (rehearsal.playbook.twist.as_ref())
+                ended_before_twist: rehearsal
+                    .playbook
+                    .twist
+                    .as_ref()
                     .is_some_and(|it| rehearsal.now < it.until),
                 clock,
                 verdict: debrief::verdict_text(
@@ -277,7 +280,11 @@ impl Review {
                     .iter()
                     .map(|it| debrief::chain_lines(it, clock))
                     .collect(),
-                conditions: (rehearsal.playbook.victory.iter().enumerate())
+                conditions: rehearsal
+                    .playbook
+                    .victory
+                    .iter()
+                    .enumerate()
                     .map(|(index, victory)| condition(&victory.check, rehearsal.goal(index)?))
                     .collect(),
             },

@@ -42,7 +42,9 @@ impl Directory<'_> {
         line: &str,
     ) -> Result<Option<Subject>, CommandProblem> {
         let problem = |text: String| CommandProblem::new(text, 0..line.len()).hint(EXAMPLES);
-        let mut words = (words.iter()).map(|it| it.trim_matches(['"', '\'', '`', '.', ',', ':']));
+        let mut words = words
+            .iter()
+            .map(|it| it.trim_matches(['"', '\'', '`', '.', ',', ':']));
         let mut found = Vec::new();
         let mut fallback = None;
         while let Some(word) = words.next() {

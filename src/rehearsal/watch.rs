@@ -113,7 +113,10 @@ impl Watch {
                 ..
             } => {
                 for (track, ids) in self.tracks.iter_mut().zip(across.groups(metrics)) {
-                    let values = (track.metrics.iter().zip(ids))
+                    let values = track
+                        .metrics
+                        .iter()
+                        .zip(ids)
                         .map(|(&it, &id)| correct(id, insight.sampler().watched(it)?));
                     let value = across.combine(values);
                     track.seen = value.map(|value| track.increase(value, self.lookback));

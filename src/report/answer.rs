@@ -312,7 +312,8 @@ fn fix(main: &Problem, details: &Details) -> Option<String> {
         // For a warning, also name one measure that improves.
         Some(details.replays(problem).trial(trial, usize::from(!is_harm)))
     };
-    let found = (text(Verdict::Helps).or_else(|| details.replays(main).undo()))
+    let found = text(Verdict::Helps)
+        .or_else(|| details.replays(main).undo())
         .or_else(|| text(Verdict::Inconclusive))
         .or_else(|| text(Verdict::Untested));
     if found.is_some() {

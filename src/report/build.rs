@@ -61,7 +61,9 @@ impl Report {
             ended: session.is_over(),
             digest: format!("{:016x}", session.digest()),
             totals: totals(session),
-            producers: (session.simulation().exact_producers())
+            producers: session
+                .simulation()
+                .exact_producers()
                 .map(|producer| {
                     (
                         names::producer(config, producer).to_owned(),

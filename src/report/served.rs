@@ -75,7 +75,9 @@ impl RealClients {
             let name = ErrorCode::from_code(code).map(|it| it.name().to_owned());
             (name.unwrap_or_else(|| format!("error {code}")), count)
         });
-        let groups = (simulation.config().group_indices())
+        let groups = simulation
+            .config()
+            .group_indices()
             .filter(|&it| simulation.has_real_members(it) && !simulation.is_only_named(it))
             .map(|it| simulation.config().groups[it.index()].name.clone());
         Some(Self {

@@ -132,7 +132,9 @@ pub(super) fn inline(code: &str) -> Option<&str> {
     let code = code.trim();
     let is_whole = !code.contains(" ...") && !code.contains('…');
     let command = code.strip_prefix("$ ");
-    (command.or(is_command(code).then_some(code))).filter(|_| is_whole)
+    command
+        .or(is_command(code).then_some(code))
+        .filter(|_| is_whole)
 }
 
 /// Whether a line of a paragraph looks like a command, and not like a sentence.

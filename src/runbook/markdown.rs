@@ -291,7 +291,9 @@ impl Reader {
             });
         }
         // Inline code that only names a command of the block is not played as well.
-        let inline = (self.entries).split_off(lead.map_or(self.entries.len(), |it| it + 1));
+        let inline = self
+            .entries
+            .split_off(lead.map_or(self.entries.len(), |it| it + 1));
         let words = |input: &str| code::words(input).into_iter().collect::<SortedSet<_>>();
         let spelled = parts.iter().filter_map(|part| match part {
             Part::Command(_, input) if !inline.is_empty() => Some(words(input)),

@@ -38,7 +38,8 @@ impl FromStr for Variable {
     type Err = &'static str;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
-        let (name, value) = (text.split_once('='))
+        let (name, value) = text
+            .split_once('=')
             .filter(|(name, _)| !key(name).is_empty())
             .ok_or("expected NAME=VALUE, such as topic=orders")?;
         Ok(Self {

@@ -70,7 +70,10 @@ impl Loaded {
     /// Undoes [`Loaded::into_scenario`] for a value that came through a released callback.
     pub(crate) fn restore(scenario: Scenario) -> Self {
         // A pipe cannot be read twice.
-        let reopened = (scenario.path.as_deref().is_none_or(Path::is_file))
+        let reopened = scenario
+            .path
+            .as_deref()
+            .is_none_or(Path::is_file)
             .then(|| open(scenario.origin.source.clone(), &scenario.origin.overrides));
         match reopened {
             Some(Ok(loaded)) if scenario.notes.iter().any(|note| note.text == INCOMPLETE) => loaded,

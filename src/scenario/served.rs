@@ -29,7 +29,9 @@ pub(crate) const ADDED_PRODUCER: &str = "real-app";
 /// The overrides that also add the producer for real clients.
 pub(crate) fn with_added_producer(overrides: &Overrides) -> Overrides {
     let mut with_added = overrides.clone();
-    (with_added.set).insert(0, format!("producer.{ADDED_PRODUCER}={{}}"));
+    with_added
+        .set
+        .insert(0, format!("producer.{ADDED_PRODUCER}={{}}"));
     with_added
 }
 
@@ -228,7 +230,9 @@ impl Loaded {
         };
         if self.setup.focus.services().contains(&own) {
             let mut about = std::mem::take(&mut self.note_producers).into_iter();
-            (scenario.notes).retain(|_| about.next().flatten() != Some(producer));
+            scenario
+                .notes
+                .retain(|_| about.next().flatten() != Some(producer));
         }
         // A rehearsal, captions and a challenge are written for the simulated producer.
         (self.playbook, self.narration, self.challenge) = Default::default();
@@ -238,7 +242,10 @@ impl Loaded {
     /// Makes the `no` lists of a served scenario count only the real clients' records.
     pub(crate) fn judging_only_real_clients(mut self) -> Self {
         let real = self.setup.external;
-        let specs = (self.served.iter_mut()).flat_map(|served| &mut Arc::make_mut(served).specs);
+        let specs = self
+            .served
+            .iter_mut()
+            .flat_map(|served| &mut Arc::make_mut(served).specs);
         specs
             .filter(|spec| !spec.forbidden.is_empty())
             .for_each(|spec| spec.only = real);

@@ -76,7 +76,8 @@ pub(super) fn find(text: &str, syntax: Syntax, is_public: &dyn Fn(&str) -> bool)
         syntax,
         is_public,
         data_from: match syntax {
-            Syntax::Command => (text.find("<<"))
+            Syntax::Command => text
+                .find("<<")
                 .and_then(|at| Some(at + text[at..].find('\n')?))
                 .unwrap_or(text.len()),
             Syntax::Output | Syntax::Data | Syntax::Properties => 0,

@@ -89,7 +89,7 @@ impl Session {
                 }
                 Line::Invalid(problem) => return Err(refused(problem.message)),
                 _ => {
-                    (self.run_to("playing", *at)).map_err(|it| it.to_string())?;
+                    self.run_to("playing", *at).map_err(|it| it.to_string())?;
                     self.command(line).map_err(|it| refused(it.message))?;
                 }
             }
@@ -136,8 +136,10 @@ impl Session {
     fn fairness(&self, challenge: &Challenge) -> Check {
         let origin = &self.scenario.origin;
         let all = &origin.overrides.set;
-        let (set, mut forbidden): (Vec<_>, Vec<_>) =
-            (all.iter().cloned()).partition(|it| challenge.allows_override(it, all, &self.names));
+        let (set, mut forbidden): (Vec<_>, Vec<_>) = all
+            .iter()
+            .cloned()
+            .partition(|it| challenge.allows_override(it, all, &self.names));
         let allowed = Overrides {
             set,
             ..Overrides::default()

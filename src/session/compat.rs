@@ -46,14 +46,18 @@ impl Session {
             })
         };
         let schedule = self.command_log().schedule().iter();
-        (self.views.journal).get_or_init(|| schedule.filter_map(entry).collect())
+        self.views
+            .journal
+            .get_or_init(|| schedule.filter_map(entry).collect())
     }
 
     /// The operator's actions in a rehearsal, in order. After a rewind, this includes later ones.
     pub fn deeds(&self) -> &[Deed] {
         let entries = self.command_log().entries().iter();
         let entries = entries.filter(|_| self.rehearsal.is_some());
-        (self.views.deeds).get_or_init(|| entries.flat_map(actions_of).collect())
+        self.views
+            .deeds
+            .get_or_init(|| entries.flat_map(actions_of).collect())
     }
 }
 

@@ -183,7 +183,8 @@ impl Session {
 
     /// [`Session::start_timeline`], with these names for the placeholders in its commands.
     pub(crate) fn start_timeline_with(&mut self, names: &[(&str, String)]) {
-        (self.simulation).rewrite_deferred(|line| placeholders::replaced(line, names));
+        self.simulation
+            .rewrite_deferred(|line| placeholders::replaced(line, names));
         self.start_timeline();
     }
 

@@ -292,7 +292,12 @@ impl Session {
             None => vec![self.after(expected, Operation::clone(operation))],
         };
         let is_repeated = self.in_progress().any(|it| it.line == entry.line);
-        let Some(done) = (entry.scheduled.iter().map(|it| it.at).max()).filter(|_| !is_repeated)
+        let Some(done) = entry
+            .scheduled
+            .iter()
+            .map(|it| it.at)
+            .max()
+            .filter(|_| !is_repeated)
         else {
             entry.meanings = Vec::new();
             entry.scheduled = Vec::new();
@@ -369,10 +374,11 @@ impl Session {
             Peer::Producer(it) => {
                 runs(simulation.producer(it).state) && !simulation.is_client_unusable(it)
             }
-            Peer::Group(it) => (simulation.members_of(it))
+            Peer::Group(it) => simulation
+                .members_of(it)
                 .skip(meaning.scales_to.unwrap_or(0).into())
                 .any(member_runs),
-            Peer::Member(group, number) => (simulation.members_of(group)).any(|it| {
+            Peer::Member(group, number) => simulation.members_of(group).any(|it| {
                 simulation.config().consumers[it.index()].number == number && member_runs(it)
             }),
             Peer::Controller | Peer::Any => false,

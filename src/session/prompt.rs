@@ -14,7 +14,11 @@ impl Session {
     pub(super) fn session_command(&mut self, line: &str) -> Option<Result<String, Problem>> {
         let mode = self.rehearsal.as_ref().map(|_| Mode::Rehearsal);
         let command = prompt::parse_session_command(line, &self.names, mode.as_slice())?;
-        Some((command.map_err(Problem::from)).and_then(|command| self.run_command(command, line)))
+        Some(
+            command
+                .map_err(Problem::from)
+                .and_then(|command| self.run_command(command, line)),
+        )
     }
 
     fn run_command(&mut self, command: SessionCommand, line: &str) -> Result<String, Problem> {

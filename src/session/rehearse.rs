@@ -55,8 +55,12 @@ impl Session {
         let Some(input) = log.input.take() else {
             return;
         };
-        let is_of_input =
-            |entry: &&Entry| (entry.input.as_ref()).is_some_and(|it| Arc::ptr_eq(it, &input));
+        let is_of_input = |entry: &&Entry| {
+            entry
+                .input
+                .as_ref()
+                .is_some_and(|it| Arc::ptr_eq(it, &input))
+        };
         let mut entries = log.entries().iter().rev().filter(is_of_input);
         // The times of a script replace its waits.
         let line = prompt::parse(text, &self.names, &[]);
@@ -192,7 +196,10 @@ impl Session {
     /// The clients that the scenario starts after time zero, with one line for each time.
     fn late_starts(&self) -> Vec<(SimTime, String)> {
         let config = &self.scenario.config;
-        let producers = (config.producers.iter()).map(|it| (it.start, "producer", &it.name));
+        let producers = config
+            .producers
+            .iter()
+            .map(|it| (it.start, "producer", &it.name));
         let members = config.first_consumers().iter();
         let groups = members.map(|it| (it.start, "group", &config.groups[it.group.index()].name));
         let mut all: Vec<_> = producers.chain(groups).collect();

@@ -90,7 +90,10 @@ impl Session {
         let mut typed = self.command_log().schedule().to_vec();
         typed.retain(|command| !self.omitted.contains(command));
         let bases = [scenario.clone(), continued::with_fixed_history(&scenario)];
-        for text in (bases.iter()).flat_map(|base| continued::candidates(base, &typed, path)) {
+        for text in bases
+            .iter()
+            .flat_map(|base| continued::candidates(base, &typed, path))
+        {
             let written = write_temporary(path, &text);
             let file = written.map_err(|cause| SaveError::Unwritten(path.to_owned(), cause))?;
             let source = Source::Path(file.path().to_owned());

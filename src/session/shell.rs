@@ -75,7 +75,9 @@ impl Session {
 
     /// Whether the first word of `line` is an alias or a function of the user.
     pub(crate) fn is_user_defined(&self, line: &str) -> bool {
-        (line.split_whitespace().next()).is_some_and(|name| self.shell.defines(name))
+        line.split_whitespace()
+            .next()
+            .is_some_and(|name| self.shell.defines(name))
     }
 
     pub(crate) const fn watch(&self) -> Option<&Watch> {
@@ -116,7 +118,9 @@ impl Session {
     pub(crate) fn secrets(&mut self) -> &mut Secrets {
         self.shell.secrets.set_public(&self.names.all());
         let controls = self.scenario.challenge.iter().flat_map(|it| &it.controls);
-        (self.shell.secrets).set_controls(controls.map(|it| it.name.clone()));
+        self.shell
+            .secrets
+            .set_controls(controls.map(|it| it.name.clone()));
         &mut self.shell.secrets
     }
 }

@@ -57,7 +57,8 @@ impl Effort {
     /// The effort from time zero to the current state.
     pub(super) fn of(simulation: &Simulation) -> Self {
         let config = simulation.config();
-        let records: u64 = (simulation.exact_producers())
+        let records: u64 = simulation
+            .exact_producers()
             .map(|producer| simulation.producer_totals(producer).records_sent)
             .sum();
         let samples = simulation.now().as_nanos() / config.sample.as_nanos().max(1);

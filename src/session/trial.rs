@@ -46,7 +46,10 @@ impl Session {
     /// Continues a trial without any command. Later pages are left out, unless they could matter.
     pub(crate) fn play_idle(&mut self) -> Result<(), ScriptProblem> {
         let is_metric = |predicate: &Predicate| matches!(predicate, Predicate::Metric { .. });
-        if (self.playbook().judged_checks()).all(|it| is_metric(&it.predicate))
+        if self
+            .playbook()
+            .judged_checks()
+            .all(|it| is_metric(&it.predicate))
             && self.skip_to_page()
         {
             let epoch_ms = self.scenario.config.start_epoch_ms;
@@ -79,7 +82,11 @@ impl Session {
 fn needs_full_analysis(playbook: &Playbook) -> bool {
     let alerts = playbook.alerts.iter().map(|it| &it.check);
     let mut checks = alerts.chain(playbook.judged_checks());
-    let mut operations = (playbook.solution.operations.iter()).chain(&playbook.trap.operations);
+    let mut operations = playbook
+        .solution
+        .operations
+        .iter()
+        .chain(&playbook.trap.operations);
     checks.any(|it| matches!(it.predicate, Predicate::Warning(_)))
         || operations.any(|it| matches!(it.command(), Some(Command::Follow { .. })))
 }

@@ -49,7 +49,9 @@ impl Machine<'_> {
         work::spend(self.source.len(), 1)?;
         let values = names.filter_map(|name| self.state.variables.get(name));
         let values: Vec<&str> = values.take(REFERENCES_MAX).map(AsRef::as_ref).collect();
-        (self.state.secrets).learn_expanded(&tool::join(words), &values)?;
+        self.state
+            .secrets
+            .learn_expanded(&tool::join(words), &values)?;
         if let Some(status) = self.declared(words) {
             return status;
         }

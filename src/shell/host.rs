@@ -156,7 +156,8 @@ impl Machine<'_> {
         self.backend.settle();
         let broker = self.current_broker()?;
         let host = Some(Peer::Broker(broker));
-        (self.backend).inspected("cat server.properties", Verb::DescribeConfigs, host);
+        self.backend
+            .inspected("cat server.properties", Verb::DescribeConfigs, host);
         let all = crate::command::tools::properties::of(self.backend.simulation(), broker);
         let lines = all.iter().map(|(key, value)| format!("{key}={value}"));
         Ok(super::filters::unlines(lines))

@@ -154,7 +154,11 @@ pub(super) fn check_word(word: &str) -> Result<(), Stop> {
         pattern!(r"^(?:[A-Za-z_][A-Za-z0-9_]*(?:\[[@*]\])?|[1-9][0-9]?|[0@*?])(?:\}|:?[-=+?])");
     work::spend(word.len(), BYTE_COST)?;
     let found = nesting::expansions(word);
-    if !(found.parameters.iter()).all(|at| parameter.is_match(&word[*at..])) {
+    if !found
+        .parameters
+        .iter()
+        .all(|at| parameter.is_match(&word[*at..]))
+    {
         return Err(unsupported(UNSUPPORTED_PARAMETER));
     }
     check_depth(found.deepest, PARENTHESES_MAX)?;

@@ -220,7 +220,10 @@ impl Nesting {
         let operator = match c {
             ' ' | '\t' => return 1,
             '\n' => "\n",
-            _ => (OPERATORS.into_iter().find(|it| rest.starts_with(it))).unwrap_or(";"),
+            _ => OPERATORS
+                .into_iter()
+                .find(|it| rest.starts_with(it))
+                .unwrap_or(";"),
         };
         self.take_operator(operator);
         if rest.starts_with("((") && self.top() == Some(Open::Subshell) {

@@ -210,7 +210,9 @@ fn delete(context: &mut Context<'_>, name: &str) -> Result<(), Refusal> {
     let checked = context.simulation().check_admin(&command);
     checked.map_err(|why| refusal(ResponseError::TopicDeletionDisabled, why))?;
     let shared = &mut *context.shared;
-    (shared.deleted).add_logs(context.session, &shared.store, Some(topic));
+    shared
+        .deleted
+        .add_logs(context.session, &shared.store, Some(topic));
     context.session.apply_live(command);
     Ok(())
 }

@@ -165,7 +165,10 @@ pub(super) fn replace(
         let results = request.resources.into_iter().map(|wanted| {
             let resource = Resource::find(context, wanted.resource_type, &wanted.resource_name);
             let command = resource.and_then(|resource| {
-                let set = (wanted.configs.iter()).map(|it| (&*it.name, SET, it.value.as_deref()));
+                let set = wanted
+                    .configs
+                    .iter()
+                    .map(|it| (&*it.name, SET, it.value.as_deref()));
                 let known = resource.overrides(context).keys().map(String::as_str);
                 let unlisted = known.filter(|name| set.clone().all(|it| it.0 != *name));
                 let edits = set.clone().chain(unlisted.map(|name| (name, DELETE, None)));

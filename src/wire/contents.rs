@@ -69,7 +69,9 @@ pub(super) fn compare(session: &Session, shared: &Shared, is_connected: bool) ->
         .for_each(|records| records.stable_sort());
     let gap = |is_lacking: bool| is_lacking.then(|| NOT_KEPT.to_owned());
     let count = |records: &[ContentId], is_lacking| {
-        (census.without_copy(records, is_connected)).plus(Count::new(0, gap(is_lacking)))
+        census
+            .without_copy(records, is_connected)
+            .plus(Count::new(0, gap(is_lacking)))
     };
     let unwritten = count(&census.unwritten, census.lacks_unwritten);
     let codes = real.batches_rejected.keys().filter(|_| unwritten.found > 0);
@@ -139,7 +141,10 @@ impl Census {
             take_new(list, records, entry.first_ordinal, &mut seen);
         }
         if let Some(by_topic) = &mut self.by_topic {
-            (by_topic.entry(topic.to_owned()).or_default()).extend(&self.readable[first..]);
+            by_topic
+                .entry(topic.to_owned())
+                .or_default()
+                .extend(&self.readable[first..]);
         }
     }
 

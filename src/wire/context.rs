@@ -65,7 +65,9 @@ pub(super) fn repeated<T: Ord>(items: impl Iterator<Item = T>) -> BTreeSet<T> {
 
 /// The real time since the Unix epoch, which real records use instead of the scenario's clock.
 pub(super) fn unix_time() -> Duration {
-    (SystemTime::now().duration_since(UNIX_EPOCH)).unwrap_or_default()
+    SystemTime::now()
+        .duration_since(UNIX_EPOCH)
+        .unwrap_or_default()
 }
 
 /// Builds a response from the request that the engine has completed.
@@ -257,7 +259,10 @@ impl<'a> Context<'a> {
         match self.topic(name) {
             Some(topic) => Ok(topic),
             None if flaw(name).is_some() => Err(ErrorCode::InvalidTopicException.into()),
-            None => (self.session.live().add_topic_name(name))
+            None => self
+                .session
+                .live()
+                .add_topic_name(name)
                 .ok_or(ResponseError::PolicyViolation.into()),
         }
     }

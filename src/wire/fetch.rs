@@ -90,7 +90,8 @@ impl<'a> Led<'a> {
         let log = &self.partition.log;
         let store = &self.context.shared.store;
         let real = log.batches().take_while(|_| store.has_dropped(self.index));
-        let dropped = (real.filter(|it| self.is_real(it)))
+        let dropped = real
+            .filter(|it| self.is_real(it))
             .take_while(|it| store.get(self.index, it).is_none());
         let dropped_end = dropped.last().map_or(0, |it| it.end_offset());
         dropped_end.max(log.first_fetchable())
@@ -158,7 +159,10 @@ impl<'a> Led<'a> {
     /// Where the epoch of a client's last fetched record ends, if its log differs from this one.
     fn divergence(&self, wanted: &FetchPartition) -> Option<PartitionData> {
         let last = u32::try_from(wanted.last_fetched_epoch).ok()?;
-        let end = (self.partition.epochs).end_of(last, self.partition.log.end_offset())?;
+        let end = self
+            .partition
+            .epochs
+            .end_of(last, self.partition.log.end_offset())?;
         let diverging = fetch_response::EpochEndOffset::default()
             .with_epoch(end.epoch as i32)
             .with_end_offset(end.end_offset as i64);
@@ -224,7 +228,9 @@ impl<'a> Led<'a> {
 /// Whether this is a partition of an internal topic, which clients see as empty.
 fn is_internal(context: &Context<'_>, topic: &str, number: i32) -> bool {
     let number = number as u32;
-    let name = (context.internal_topic(topic)).map(|topic| TopicPartition { topic, number });
+    let name = context
+        .internal_topic(topic)
+        .map(|topic| TopicPartition { topic, number });
     name.is_some_and(|it| context.simulation().described_partition(it).is_some())
 }
 
@@ -303,7 +309,7 @@ pub(super) fn fetch(context: &mut Context<'_>, request: FetchRequest) -> Plan<Fe
                             .fetched(wanted, part, isolation)
                     });
                     let error = code(&data);
-                    (data.unwrap_or_else(|_| PartitionData::default().with_high_watermark(-1)))
+                    data.unwrap_or_else(|_| PartitionData::default().with_high_watermark(-1))
                         .with_partition_index(wanted.partition)
                         .with_error_code(error)
                 });

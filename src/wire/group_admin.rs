@@ -60,7 +60,9 @@ pub(super) fn list(_: &mut Context<'_>, request: ListGroupsRequest) -> Plan<List
 
 /// An existing group that this broker coordinates.
 fn coordinated(context: &mut Context<'_>, name: &str) -> Result<GroupIndex, Code> {
-    let group = (context.group(name)).map_err(|_| ResponseError::GroupIdNotFound)?;
+    let group = context
+        .group(name)
+        .map_err(|_| ResponseError::GroupIdNotFound)?;
     let simulation = context.simulation();
     if simulation.group_coordinator(group) != Some(context.broker) {
         Err(ErrorCode::NotCoordinator.into())
@@ -104,7 +106,9 @@ fn protocol_bytes(context: &Context<'_>, member: &MemberDescription) -> (Bytes, 
 fn described(context: &mut Context<'_>, name: &str) -> Result<DescribedGroup, Code> {
     let index = coordinated(context, name)?;
     let simulation = context.simulation();
-    let group = (simulation.describe_group(index)).ok_or(ResponseError::GroupIdNotFound)?;
+    let group = simulation
+        .describe_group(index)
+        .ok_or(ResponseError::GroupIdNotFound)?;
     let members = group.members.iter().map(|member| {
         let bytes = group
             .protocol
@@ -194,7 +198,9 @@ fn unsubscribed(
     (topic, number): (&str, i32),
 ) -> Result<PartitionIndex, Code> {
     let partition = context.partition(topic, number)?;
-    let checked = (context.simulation()).check_delete_offsets(group, partition.name().topic);
+    let checked = context
+        .simulation()
+        .check_delete_offsets(group, partition.name().topic);
     checked.map_err(|_| ResponseError::GroupSubscribedToTopic)?;
     Ok(partition)
 }
@@ -224,7 +230,9 @@ pub(super) fn delete_offsets(
         let response = OffsetDeleteResponse::default().with_topics(topics.collect());
         if !deleted.is_empty() {
             let scope = GroupScope::Partitions(deleted);
-            (context.session).apply_live(Command::DeleteOffsets { group, scope });
+            context
+                .session
+                .apply_live(Command::DeleteOffsets { group, scope });
         }
         response
     })

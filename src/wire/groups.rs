@@ -72,7 +72,9 @@ pub(super) fn exchange(done: Result<Request, Code>) -> Result<Box<Exchange>, Cod
 /// The fields that all versions of a consumer's subscription or assignment begin with.
 fn consumer_protocol<T: Decodable + Default>(mut bytes: Bytes) -> T {
     let version = bytes.try_get_i16().ok();
-    (version.and_then(|_| decode(&mut bytes, 0, Lengths::Int32))).unwrap_or_default()
+    version
+        .and_then(|_| decode(&mut bytes, 0, Lengths::Int32))
+        .unwrap_or_default()
 }
 
 fn assignor(protocol: &str) -> Option<Assignor> {
@@ -93,20 +95,20 @@ fn join_of(context: &mut Context<'_>, request: &JoinGroupRequest) -> Result<Join
     let offers = request.protocols.iter();
     let protocols = Protocols {
         kind: request.protocol_type.as_str().into(),
-        offers: (offers
+        offers: offers
             .clone()
-            .map(|it| (it.name.as_str().into(), (*it.metadata).into())))
-        .collect(),
+            .map(|it| (it.name.as_str().into(), (*it.metadata).into()))
+            .collect(),
     };
     let join = Join {
         group,
         member: member_id(&request.member_id),
         instance: request.group_instance_id.as_deref().map(Arc::from),
-        topics: (subscription
+        topics: subscription
             .topics
             .iter()
-            .filter_map(|it| context.topic(it)))
-        .collect(),
+            .filter_map(|it| context.topic(it))
+            .collect(),
         assignors: offers.filter_map(|it| assignor(&it.name)).collect(),
         owned: Vec::new(),
         session: millis(request.session_timeout_ms),

@@ -105,7 +105,9 @@ fn find(
             name if flaw(name).is_some() => Err(ErrorCode::InvalidTopicException.into()),
             name => context.existing_topic(name),
         },
-        _ => (context.topic_with_id(topic.topic_id)).ok_or(ResponseError::UnknownTopicId.into()),
+        _ => context
+            .topic_with_id(topic.topic_id)
+            .ok_or(ResponseError::UnknownTopicId.into()),
     }
 }
 

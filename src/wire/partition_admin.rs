@@ -35,7 +35,9 @@ fn delete_before(
     }
     let index = context.partition(topic, wanted.partition_index)?;
     let partition = context.simulation().partition_log(index);
-    (partition.leadership_of(context.broker)).ok_or(ErrorCode::NotLeaderOrFollower)?;
+    partition
+        .leadership_of(context.broker)
+        .ok_or(ErrorCode::NotLeaderOrFollower)?;
     // The cleaner of simulated records cannot follow a change of the log start offset.
     let is_cleaned = partition.compaction.is_some() && partition.log.records_in() > 0;
     if is_cleaned || partition.settings.cleanup_policy == CleanupPolicy::Compact {

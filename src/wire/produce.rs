@@ -192,13 +192,21 @@ fn store(
         connection: context.connection,
         at: context.session.now(),
     };
-    let pieces = (context.shared.store).insert(partition, batch.clone(), origin);
+    let pieces = context
+        .shared
+        .store
+        .insert(partition, batch.clone(), origin);
     super::telemetry::estimate_queue_time(context, batch.first_timestamp);
-    (context.session).note_batch(partition, batch.producer_id >= 0);
+    context
+        .session
+        .note_batch(partition, batch.producer_id >= 0);
     let new_records = pieces.iter().map(|it| it.new_records).sum();
     *total_new += new_records;
     observe(context, arrival, new_records);
-    (context.session.live()).count_sent(&context.client_id, new_records);
+    context
+        .session
+        .live()
+        .count_sent(&context.client_id, new_records);
     let part = |stored: Stored| {
         let share = batch.bytes.len() as u64 * u64::from(stored.records);
         let bytes = share.div_ceil(batch.records.into()) as u32;
@@ -245,7 +253,10 @@ fn outcome(
     for (part, fingerprint) in parts.iter().zip(fingerprints) {
         context.shared.store.settle(part, fingerprint);
     }
-    let part = (parts.iter().find(|it| it.error.is_some())).unwrap_or(&parts[0]);
+    let part = parts
+        .iter()
+        .find(|it| it.error.is_some())
+        .unwrap_or(&parts[0]);
     let log = &context.simulation().partition_log(part.partition).log;
     response.log_start_offset = log.start_offset() as i64;
     let Some(error) = part.error else {

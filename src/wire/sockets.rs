@@ -106,7 +106,8 @@ impl Sockets {
             let port = port.ok_or_else(|| io::Error::other("ports above 65535: lower --port"))?;
             let wanted = SocketAddr::new(listen.address, port);
             let _entered = runtime.enter();
-            let listener = (reserve(wanted, window).and_then(start_listening))
+            let listener = reserve(wanted, window)
+                .and_then(start_listening)
                 .map_err(|it| io::Error::new(it.kind(), format!("{wanted}: {it}")))?;
             let (switch, is_listening) = watch::channel(true);
             let port = Port {

@@ -138,7 +138,8 @@ impl Store {
     ) -> Vec<Stored> {
         let partition = partition.index();
         if self.partitions.len() <= partition {
-            (self.partitions).resize_with(partition + 1, Partition::default);
+            self.partitions
+                .resize_with(partition + 1, Partition::default);
         }
         let own = &self.partitions[partition];
         let fingerprint = Fingerprint::of(partition, &batch);
@@ -153,7 +154,7 @@ impl Store {
         } else if let Some(earlier) = self.restamped(fingerprint, &batch, origin) {
             ordinal = earlier;
         } else if !batch.is_transactional
-            && let Some(runs) = (own.unacknowledged).find(&batch, origin, own.next_ordinal)
+            && let Some(runs) = own.unacknowledged.find(&batch, origin, own.next_ordinal)
         {
             if let [(first, _)] = runs[..] {
                 ordinal = first;

@@ -58,7 +58,9 @@ pub(super) fn push(
             (Gauge::WaitRatio, value(WAIT_RATIO)),
         ] {
             let value = value.unwrap_or(f64::NAN);
-            (context.session).record_gauge(gauge, context.connection, value);
+            context
+                .session
+                .record_gauge(gauge, context.connection, value);
         }
         PushTelemetryResponse::default()
     })
@@ -68,7 +70,9 @@ pub(super) fn push(
 pub(super) fn estimate_queue_time(context: &mut Context<'_>, timestamp_ms: i64) {
     let age = unix_time().as_secs_f64() - timestamp_ms as f64 / 1e3;
     if age < QUEUE_SECONDS_MAX {
-        (context.session).record_gauge(Gauge::EstimatedQueueTime, context.connection, age);
+        context
+            .session
+            .record_gauge(Gauge::EstimatedQueueTime, context.connection, age);
     }
 }
 

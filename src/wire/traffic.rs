@@ -123,10 +123,10 @@ impl Victims {
                 self.transactional_id.clone(),
             ),
         ];
-        (names
+        names
             .into_iter()
-            .filter_map(|(placeholder, name)| Some((placeholder, name?))))
-        .collect()
+            .filter_map(|(placeholder, name)| Some((placeholder, name?)))
+            .collect()
     }
 }
 

@@ -176,7 +176,11 @@ pub(super) fn end(context: &mut Context<'_>, request: EndTxnRequest) -> Plan<End
     context.note_records();
     if !request.committed {
         let producer = (request.producer_id.0, request.producer_epoch);
-        (context.shared.store.aborts).insert(producer, context.session.now());
+        context
+            .shared
+            .store
+            .aborts
+            .insert(producer, context.session.now());
     }
     let ask = TxnAsk::EndTxn {
         owner: owner(
@@ -231,7 +235,8 @@ pub(super) fn commit_offsets(
                 request.producer_epoch,
             ),
             group,
-            offsets: (commits.iter())
+            offsets: commits
+                .iter()
                 .map(|(index, commit)| (index.name(), commit.offset))
                 .collect(),
             version: context.transaction_version(TRANSACTIONS_V2),

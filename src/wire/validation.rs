@@ -91,8 +91,13 @@ impl Validator {
         match settings.timestamp_type {
             TimestampType::LogAppendTime => i64::MIN..=i64::MAX,
             TimestampType::CreateTime => {
-                let earliest = (self.now).saturating_sub_unsigned(settings.timestamp_before_max_ms);
-                earliest..=(self.now).saturating_add_unsigned(settings.timestamp_after_max_ms)
+                let earliest = self
+                    .now
+                    .saturating_sub_unsigned(settings.timestamp_before_max_ms);
+                earliest
+                    ..=self
+                        .now
+                        .saturating_add_unsigned(settings.timestamp_after_max_ms)
             }
         }
     }

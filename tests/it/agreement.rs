@@ -161,7 +161,9 @@ fn of_producer(run: &mut Run, producer: ProducerIndex) -> Option<String> {
     let mut agree = PATTERNS.iter().all(|[in_flow, in_warning, in_why]| {
         let is_shown = in_flow.is_match(flow);
         (!is_shown || in_why.is_match(&why))
-            && (warnings.iter()).all(|text| in_warning.is_match(text) == is_shown)
+            && warnings
+                .iter()
+                .all(|text| in_warning.is_match(text) == is_shown)
     });
     if let Some((_, rest)) = flow
         .split_once("broker ")
@@ -169,7 +171,11 @@ fn of_producer(run: &mut Run, producer: ProducerIndex) -> Option<String> {
     {
         let id: String = rest.chars().take_while(char::is_ascii_digit).collect();
         let broker = Regex::new(&format!(r"broker {id}\b")).expect("a pattern");
-        agree &= id.is_empty() || (warnings.iter().chain([&&*why])).all(|it| broker.is_match(it));
+        agree &= id.is_empty()
+            || warnings
+                .iter()
+                .chain([&&*why])
+                .all(|it| broker.is_match(it));
     }
     (!agree).then(|| format!("flow `{flow}`, warnings {warnings:?}, why `{why}`"))
 }
@@ -182,7 +188,9 @@ fn unexplained(run: &mut Run, pane: Pane) -> Option<String> {
     };
     let (lines, chains) = inspect(run, pane)?;
     let is_warned = run.session.insight().warnings().active().next().is_some();
-    let mut flagged = (lines.iter()).filter(|line| flags.iter().any(|flag| line.contains(flag)));
+    let mut flagged = lines
+        .iter()
+        .filter(|line| flags.iter().any(|flag| line.contains(flag)));
     if chains.is_empty() {
         let flag = flagged.next().filter(|_| pane != Pane::Warnings);
         return (is_warned || flag.is_some()).then(|| format!("{pane:?}: `w` ignores {flag:?}"));

@@ -268,7 +268,9 @@ fn a_trace_has_each_rule_event_once_and_in_order() {
     let sandbox = sandbox();
     sandbox.write("down.toml", with_alert("up == 0"));
     let trace = sandbox.run("run down.toml down.toml --until 60s --trace -", 0);
-    let events: Vec<serde_json::Value> = (trace.out.lines())
+    let events: Vec<serde_json::Value> = trace
+        .out
+        .lines()
         .map(|it| serde_json::from_str(it).unwrap())
         .collect();
     // The alert fires at 60 s, the last moment of each run.

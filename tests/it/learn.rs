@@ -210,14 +210,17 @@ fn a_limit_on_one_of_several_producers_names_it_and_binds_only_it() {
     let other = "[[producer]]\nname = 'q'\nload = [{ topic = 't', rate = 1 }]";
     sandbox.write("course/2-outage.toml", format!("{OUTAGE}\n{other}"));
     let input = "2\nwhat-if p max.block.ms=30000\nwhat-if q buffer.memory=100000\ncheck\n";
-    (learn(&sandbox, input).has("buffer.memory of p at most 64 KiB")).has("Solved.");
+    learn(&sandbox, input)
+        .has("buffer.memory of p at most 64 KiB")
+        .has("Solved.");
 }
 
 #[test]
 fn progress_is_kept_for_each_course() {
     let sandbox = course();
     learn(&sandbox, &format!("2\n{FIX}\ncheck\n"));
-    (sandbox.run("learn --list --course ./course/", 0))
+    sandbox
+        .run("learn --list --course ./course/", 0)
         .has("1 solved outage An outage 2 next again Again 1 of 2 solved.");
     sandbox.run("learn --list", 0).has(" 0 of ");
     learn(&sandbox, &format!("2\n{FIX}\ncheck\n")).has("Challenge 2 of 2");
@@ -226,7 +229,9 @@ fn progress_is_kept_for_each_course() {
         let line = format!("learn {name} --course course");
         sandbox.run(&line, 0).has("Challenge 1 of 2");
     }
-    (sandbox.run("learn outag --course course", 2)).has("did you mean `outage`?");
+    sandbox
+        .run("learn outag --course course", 2)
+        .has("did you mean `outage`?");
     sandbox.run("learn 3 --course course", 2);
     sandbox.run("learn --course missing", 2);
 }
@@ -268,7 +273,9 @@ fn verify_finds_each_kind_of_unsound_challenge() {
         ("rate=90", "rat=90", "every option loads"),
     ] {
         sandbox.write("course/2-outage.toml", OUTAGE.replace(old, new));
-        (sandbox.run("learn --course course --verify 1", 1)).has(&format!("FAILED {failure}"));
+        sandbox
+            .run("learn --course course --verify 1", 1)
+            .has(&format!("FAILED {failure}"));
     }
 }
 

@@ -230,7 +230,8 @@ fn the_panes_follow_the_harmed_producer_and_the_ledger_compares() {
     let stage = refusals();
     assert_eq!(stage.run.scene().producer().unwrap().index(), 1);
     let screen = pane(&stage, Pane::Ledger, (56, 4));
-    let rows: Vec<Vec<_>> = (screen.lines())
+    let rows: Vec<Vec<_>> = screen
+        .lines()
         .map(|line| line.split_whitespace().take(2).collect())
         .collect();
     let expected = [

@@ -193,7 +193,9 @@ fn a_divergent_tail_becomes_a_truncation_and_goes_with_a_rewind() {
         tail.contains(&format!("✗ {lost} records not on the leader, all")),
         "{tail}"
     );
-    let stage = (stage.lacks("removed at").at(45.0))
+    let stage = stage
+        .lacks("removed at")
+        .at(45.0)
         .shows(&format!("✗ {lost} records truncated, all acknowledged"))
         .lacks("not on the leader");
     let pane = drawn(&stage.press(&[KeyCode::Home]).at(5.0), 216, 80);
@@ -294,7 +296,10 @@ fn the_key_map_and_the_log_agree_on_stale_values() {
     panel::read(&scene, Pane::Partitions, area).draw(area, &mut buffer);
     let keys = |pattern: &str, pane: &str| -> BTreeSet<String> {
         let pattern = Regex::new(pattern).expect("a pattern");
-        (pattern.captures_iter(pane).map(|found| found[1].to_owned())).collect()
+        pattern
+            .captures_iter(pane)
+            .map(|found| found[1].to_owned())
+            .collect()
     };
     let in_map = keys(r"(?m)^(\S+) .*stale value on", &text::of_buffer(&buffer));
     assert!(!in_map.is_empty());

@@ -32,7 +32,10 @@ const SCRIPT: &str = "echo $KAFKA_BOOTSTRAP_SERVERS > address.new; mv address.ne
 fn call<Q: Request>(address: &str, request: &Q) -> Option<Q::Response> {
     let header = RequestHeader::default().with_request_api_key(Q::KEY);
     let mut body = Vec::new();
-    (header.with_request_api_version(3).encode(&mut body, 1)).expect("it fits");
+    header
+        .with_request_api_version(3)
+        .encode(&mut body, 1)
+        .expect("it fits");
     request.encode(&mut body, 3).expect("it fits");
     let mut stream = TcpStream::connect(address).ok()?;
     let frame = [&(body.len() as u32).to_be_bytes()[..], &body].concat();

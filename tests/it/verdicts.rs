@@ -257,7 +257,10 @@ fn a_topic_that_ignores_the_brokers_defaults_gets_a_note() {
         scenario("", "", &[], "").replace("brokers = 3", "brokers = 3, config.num.partitions = 6");
     let notes = |text: &str| {
         let session = open_text(text, Memory::ForwardsOnly);
-        (session.scenario().notes.iter())
+        session
+            .scenario()
+            .notes
+            .iter()
             .filter(|it| it.rendered.contains("num.partitions"))
             .count()
     };

@@ -170,7 +170,8 @@ pub(super) fn graph(folder: &str, depth: usize) -> Graph {
     let mut modules = Modules(BTreeMap::new());
     for path in paths {
         let relative = path.strip_prefix(&source).unwrap().with_extension("");
-        let name: Segments = (relative.iter())
+        let name: Segments = relative
+            .iter()
             .map(|segment| segment.to_str().unwrap().to_owned())
             .collect();
         modules.add(&name, &fs::read_to_string(&path).unwrap());

@@ -138,7 +138,8 @@ impl Coverage {
             naming: setup.map_or_else(String::new, |setup| setup.naming.profile.to_string()),
             missed: names(|incident| incident.alerts.is_empty() && incident.undecided.is_empty()),
             undecided: names(|incident| !incident.undecided.is_empty()),
-            notes: (respelled.map(|(rule, note)| format!("{rule} {note}")))
+            notes: respelled
+                .map(|(rule, note)| format!("{rule} {note}"))
                 .chain(notes.iter().cloned())
                 .collect(),
             incidents,

@@ -97,7 +97,9 @@ impl Drill {
     fn is_undecided(&self, monitor: &Monitor, now: SimTime) -> bool {
         let has_fired = |rule| monitor.firings().any(|firing| firing.rule == rule);
         let is_filling = |(id, rule)| is_firing(monitor, id) && now < filled_at(rule);
-        (monitor.pending()).any(|(rule, _, due)| due <= self.latest && !has_fired(rule))
+        monitor
+            .pending()
+            .any(|(rule, _, due)| due <= self.latest && !has_fired(rule))
             || (self.fault.is_none() && monitor.setup().alerts().any(is_filling))
     }
 
@@ -114,14 +116,18 @@ impl Drill {
                 format!("its {what} of {span} reaches back before the start of the run")
             };
             if (self.fault.unwrap_or(end).as_millis() as i64) < spans.offset_ms {
-                (doubt.silence).get_or_insert_with(|| reason("offset", spans.offset_ms));
+                doubt
+                    .silence
+                    .get_or_insert_with(|| reason("offset", spans.offset_ms));
             }
             let mut firings = monitor.firings().filter(|it| it.rule == id).peekable();
             let is_transient = firings.peek().is_some()
                 && firings.all(|it| it.at < filled_at(rule))
                 && (!is_firing(monitor, id) || end < filled_at(rule));
             if is_transient && self.fault.is_none() {
-                (doubt.firing).get_or_insert_with(|| reason("range", spans.range_ms));
+                doubt
+                    .firing
+                    .get_or_insert_with(|| reason("range", spans.range_ms));
             }
         }
         doubts

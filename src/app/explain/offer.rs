@@ -38,7 +38,9 @@ impl Offer {
         let causes = causes.filter_map(|(key, it)| Some((key, it.title, it.run.or(it.related)?)));
         let offer = Self {
             causes: causes.collect(),
-            settings: (files.into_iter()).find(|it| it.component != Component::Consumer),
+            settings: files
+                .into_iter()
+                .find(|it| it.component != Component::Consumer),
         };
         (!offer.causes.is_empty()).then_some(offer)
     }
@@ -60,7 +62,9 @@ impl Offer {
     /// Opens `run` with those of the user's settings that leave its problems in place.
     pub(crate) fn open(&self, run: &str) -> Option<Opening> {
         let plain = Trial::new(run, &[], self.settings.is_some())?;
-        let (own, mut pending): (Vec<_>, Vec<_>) = (self.settings.iter())
+        let (own, mut pending): (Vec<_>, Vec<_>) = self
+            .settings
+            .iter()
             .flat_map(|it| transfers(it, &plain.scenario))
             .partition(|it| it.is_scenarios_own);
         let shows = |transfers: &[Transfer]| {
@@ -191,7 +195,9 @@ impl Trial {
             set: explain::overrides_of(run),
             ..Overrides::default()
         };
-        (overrides.set).extend(transfers.iter().flat_map(|it| it.overrides.clone()));
+        overrides
+            .set
+            .extend(transfers.iter().flat_map(|it| it.overrides.clone()));
         let source = Source::Embedded(explain::scenario_of(run).to_owned());
         let scenario = scenario::open(source, &overrides).ok()?;
         let mut session = Session::open(scenario.clone(), Memory::ForwardsOnly);

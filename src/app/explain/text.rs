@@ -68,7 +68,12 @@ fn diagnosis(error: &Diagnosis, is_complete: bool, text: &mut String) {
     for conflict in &error.conflicts {
         labelled(text, "Conflict", MARGIN..COLUMNS, conflict);
     }
-    let platforms: Vec<_> = (error.platforms.0.iter().map(|it| it.name.as_str())).collect();
+    let platforms: Vec<_> = error
+        .platforms
+        .0
+        .iter()
+        .map(|it| it.name.as_str())
+        .collect();
     labelled(text, "Using", MARGIN..COLUMNS, &platforms.join(", "));
     if let Some(client) = error.platforms.unspelled() {
         let names = format!("Client settings with dots are the Java client's, not {client}'s.");

@@ -74,7 +74,10 @@ impl<'a> Outputs<'a> {
     ) -> Result<Advance, Exit> {
         let mut written = Ok(());
         let mut logged = Ok(());
-        let target = (self.backfill.as_ref()).map_or(target, |it| target.min(it.next_scrape()));
+        let target = self
+            .backfill
+            .as_ref()
+            .map_or(target, |it| target.min(it.next_scrape()));
         let advance = session.advance_observing(target, events_max, &mut |session, batch| {
             if let (Some((_, trace)), Ok(())) = (&mut self.trace, &written) {
                 written = trace.observe(batch, session);

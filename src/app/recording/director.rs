@@ -179,7 +179,10 @@ impl Director {
             to: request.to.map_or(end, moment).min(end),
             has_left: false,
             style: Style::Scripted,
-            scripted: (request.script.actions().next())
+            scripted: request
+                .script
+                .actions()
+                .next()
                 .filter(|_| request.to.is_none())
                 .map(|_| Reached {
                     micros: 0,

@@ -107,7 +107,8 @@ impl<'a> Trial<'a> {
     pub(super) fn fit(&self, incident: Loaded, record: &Record) -> Result<Arranged, String> {
         match self.setting.twist {
             None => self.fit_victims(incident, None),
-            Some(Twists::Named(twist)) => (self.fit_victims(incident, Some(twist)))
+            Some(Twists::Named(twist)) => self
+                .fit_victims(incident, Some(twist))
                 .map_err(|why| format!("with the twist `{}`, {why}", twist.name)),
             Some(Twists::Any) => {
                 let mut reason = String::new();
@@ -282,7 +283,12 @@ fn solve(scenario: &Loaded, paged: Option<Session>) -> Result<Session, String> {
     };
     let solved = played(paged.map_or_else(|| until_page(scenario, Mode::Operator), Ok)?)?;
     // The solution may need a practice-mode command, such as `link heal`.
-    if (solved.command_log().entries().iter()).any(|it| matches!(it.kind, Kind::Refused(_))) {
+    if solved
+        .command_log()
+        .entries()
+        .iter()
+        .any(|it| matches!(it.kind, Kind::Refused(_)))
+    {
         return played(until_page(scenario, Mode::Practice)?);
     }
     Ok(solved)

@@ -52,17 +52,22 @@ pub(crate) fn jobs<'a>(
     can_vary: bool,
 ) -> Vec<Job<'a>> {
     let seeds = SEEDS.map(Some).map(|seed| Setting { seed, ..chosen });
-    let seeds = (seeds.into_iter()).filter(|_| chosen.seed.is_none() && chosen.variant == 0);
+    let seeds = seeds
+        .into_iter()
+        .filter(|_| chosen.seed.is_none() && chosen.variant == 0);
     let variants = VARIANTS.map(|variant| Setting { variant, ..chosen });
     let others = seeds.chain(variants.into_iter().filter(|_| can_vary));
     let settings: Vec<_> = std::iter::once(chosen).chain(others).collect();
     let jobs = incidents.iter().flat_map(|(name, incident)| {
-        (settings.iter().enumerate()).map(move |(index, &setting)| Job {
-            name,
-            incident,
-            setting,
-            is_detailed: index == 0 && incidents.len() == 1,
-        })
+        settings
+            .iter()
+            .enumerate()
+            .map(move |(index, &setting)| Job {
+                name,
+                incident,
+                setting,
+                is_detailed: index == 0 && incidents.len() == 1,
+            })
     });
     jobs.collect()
 }

@@ -194,7 +194,9 @@ fn page(session: &Session) -> Option<String> {
 
 impl Player {
     fn is_judged(&self) -> bool {
-        (self.session.rehearsal()).is_some_and(|it| !it.playbook().victory.is_empty())
+        self.session
+            .rehearsal()
+            .is_some_and(|it| !it.playbook().victory.is_empty())
     }
 
     fn wait(&mut self, span: SimSpan) -> Result<(), Interrupted> {
@@ -261,7 +263,10 @@ impl Player {
                 let status = (status != 0).then(|| format!("exit status {status}"));
                 let notes = status.into_iter().chain(caveats.unknown_host.clone());
                 let note = notes.reduce(|first, second| format!("{first}\n{second}"));
-                (caveats.untested.as_ref()).map_or((Status::Worked, note), explained)
+                caveats
+                    .untested
+                    .as_ref()
+                    .map_or((Status::Worked, note), explained)
             }
             Err(problem) => {
                 let output = self.session.partial_output().unwrap_or_default();
@@ -319,7 +324,8 @@ impl Player {
             _ => (None, format!("not resolved by the deadline of {deadline}")),
         };
         let unsupported = lines.iter().find(|line| line.status == Status::Unsupported);
-        let undecided = (unsupported.filter(|_| since.is_none()))
+        let undecided = unsupported
+            .filter(|_| since.is_none())
             .map(|line| format!("line {} is unsupported, and might resolve it", line.line));
         Ok(Incident {
             undecided,

@@ -65,7 +65,7 @@ pub(super) fn text(report: &Report, shows_output: bool) -> String {
         let lines = needless.join(", ");
         paragraph(&mut text, 0, &format!("Needless disruptions: {lines}."));
     }
-    let verdict = (report.incident.as_ref()).map_or_else(
+    let verdict = report.incident.as_ref().map_or_else(
         || "not judged, because the scenario has no [[victory]]".to_owned(),
         verdict,
     );

@@ -23,7 +23,9 @@ fn inconclusive(name: &str, observed: String) -> Expected {
 }
 
 fn start_of(session: &Session) -> TimelineStart {
-    (session.real_clients()).map_or_else(TimelineStart::default, |real| real.timeline_start)
+    session
+        .real_clients()
+        .map_or_else(TimelineStart::default, |real| real.timeline_start)
 }
 
 /// Why the timeline has not started.

@@ -69,7 +69,9 @@ impl Control {
                 ))
             })?),
         };
-        (token.and_then(Self::listen).map(Some))
+        token
+            .and_then(Self::listen)
+            .map(Some)
             .map_err(|error| refuse(format!("error: cannot open the control endpoint: {error}")))
     }
 

@@ -27,7 +27,8 @@ pub(super) fn ignores_hangup() -> bool {
     let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
     let mask = status.lines().find_map(|it| it.strip_prefix("SigIgn:"));
     // SIGHUP is signal 1, and so the lowest bit.
-    (mask.and_then(|it| u64::from_str_radix(it.trim(), 16).ok())).is_none_or(|it| it & 1 == 1)
+    mask.and_then(|it| u64::from_str_radix(it.trim(), 16).ok())
+        .is_none_or(|it| it & 1 == 1)
 }
 
 /// The running descendants of kdrill, parents first. Also reaps the orphans that have ended, but

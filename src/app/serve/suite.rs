@@ -414,7 +414,9 @@ impl Checked<'_> {
         if job.is_one_of_several {
             judgement.summary = format!("in {topic}: {}", judgement.summary);
         }
-        let repeat = (self.suite).repeat_command(Some(job.fault), job.needs_topic.then_some(topic));
+        let repeat = self
+            .suite
+            .repeat_command(Some(job.fault), job.needs_topic.then_some(topic));
         match run.traffic.victims.as_ref().map(Victims::names) {
             Some(names) => {
                 for (_, line) in &mut steps {

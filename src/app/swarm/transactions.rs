@@ -269,7 +269,10 @@ fn is_open_by_skip(run: &Observed, view: &PartitionView) -> bool {
     let skipped = &run.watch.partition(view.index).skipped_markers;
     let mut open = outcomes(run, view.index);
     open.retain(|(_, outcome)| *outcome == Outcome::Open);
-    !open.is_empty() && (open.iter()).all(|(it, _)| skipped.contains(&it.stamp.producer_id))
+    !open.is_empty()
+        && open
+            .iter()
+            .all(|(it, _)| skipped.contains(&it.stamp.producer_id))
 }
 
 /// The records of a partition that a skipped marker can hide or reveal: those of its producer id,

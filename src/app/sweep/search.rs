@@ -103,7 +103,10 @@ impl Search {
             .samples
             .iter()
             .rfind(|(_, it)| **it != Outcome::Invalid);
-        let undecided = (self.samples.iter()).rfind(|(_, it)| **it == Outcome::Inconclusive);
+        let undecided = self
+            .samples
+            .iter()
+            .rfind(|(_, it)| **it == Outcome::Inconclusive);
         let valid = undecided.or(valid);
         match self.finding {
             Finding::Boundary { holds, .. } => holds,

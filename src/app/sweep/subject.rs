@@ -287,7 +287,8 @@ impl Subject {
 fn verdict(session: &Session) -> Verdict {
     let names = |outcome| {
         let judgements = session.insight().judgements().iter();
-        let mut names: Vec<_> = (judgements.filter(|it| it.outcome == outcome))
+        let mut names: Vec<_> = judgements
+            .filter(|it| it.outcome == outcome)
             .map(|it| match outcome {
                 judge::Outcome::Failed => escaped(&it.name),
                 _ => escaped(&format!("{} ({})", it.name, it.observed)),

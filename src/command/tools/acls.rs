@@ -238,7 +238,12 @@ impl Resolver<'_> {
         if let Some(error) = flags.usage_error() {
             return Err(self.end(error, USAGE));
         }
-        if (flags.allow_host.iter().chain(&flags.deny_host)).any(|host| host != "*") {
+        if flags
+            .allow_host
+            .iter()
+            .chain(&flags.deny_host)
+            .any(|host| host != "*")
+        {
             let message = "ACLs for single hosts are not simulated; use `*`";
             return Err(self.end(message, USAGE).of_kind(Kind::Unsupported));
         }

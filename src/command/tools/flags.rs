@@ -141,7 +141,8 @@ impl Scan<'_> {
             let takes_text = argument.get_action().takes_values() && !is_list;
             let long = argument.get_long().map(|it| format!("--{it}"));
             let aliases = argument.get_all_aliases().into_iter().flatten();
-            let names = (long.into_iter())
+            let names = long
+                .into_iter()
                 .chain(aliases.map(|it| format!("--{it}")))
                 .chain(argument.get_short().map(|it| format!("-{it}")));
             for name in names {

@@ -95,7 +95,8 @@ impl Resolver<'_> {
         }
         let mut properties = self.properties(&tool.property)?;
         // `topic.` selects librdkafka's topic configuration, except in the names that start so.
-        properties = (properties.into_iter())
+        properties = properties
+            .into_iter()
             .map(|(key, value)| match key.strip_prefix("topic.") {
                 Some(rest) if !rest.starts_with("metadata.") => (rest.to_owned(), value),
                 _ => (key, value),

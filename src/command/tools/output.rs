@@ -62,7 +62,9 @@ pub(crate) fn fails_midway(operation: &Operation, simulation: &Simulation) -> bo
     };
     check_reachable(Bootstrap::Broker, simulation).is_ok()
         && reassign_partitions::check(reassign, simulation).is_ok()
-        && (simulation.reassign_failure(reassign)).is_some_and(|it| it.is_partial)
+        && simulation
+            .reassign_failure(reassign)
+            .is_some_and(|it| it.is_partial)
 }
 
 /// The output of a read-only invocation, or its error message.

@@ -250,8 +250,11 @@ fn partition_json(
 
 /// A partition's current assignment, as an entry of a printed plan.
 fn current_json(view: &PartitionView, simulation: &Simulation) -> String {
-    let folder =
-        |it| (simulation.is_listed(it)).then(|| format!("{LOG_DIR}{}", broker_id(simulation, it)));
+    let folder = |it| {
+        simulation
+            .is_listed(it)
+            .then(|| format!("{LOG_DIR}{}", broker_id(simulation, it)))
+    };
     partition_json(view, &view.replicas, folder, simulation)
 }
 

@@ -24,7 +24,10 @@ pub(super) fn read(
     cluster: &mut Cluster,
     entries: &[Entry],
 ) -> Result<SortedSet<&'static str>, String> {
-    let fields: Vec<_> = (entries.iter().map(|it| (it.clone(), Cell::new(false)))).collect();
+    let fields: Vec<_> = entries
+        .iter()
+        .map(|it| (it.clone(), Cell::new(false)))
+        .collect();
     let mut formats = SortedSet::new();
     let mut skipped = SortedSet::new();
     for document in fields.chunk_by(|a, b| a.0.document == b.0.document) {

@@ -126,7 +126,10 @@ impl Cluster {
         strimzi::deploy(self)?;
         topics::declare(self)?;
         let inventory = std::mem::take(&mut self.inventory);
-        let (dedicated, mut nodes): (Vec<_>, Vec<_>) = (inventory.deployed.values().flatten())
+        let (dedicated, mut nodes): (Vec<_>, Vec<_>) = inventory
+            .deployed
+            .values()
+            .flatten()
             .cloned()
             .partition(|it| it.role == Role::Controller);
         let deployed = nodes.len();

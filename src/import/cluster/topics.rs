@@ -15,7 +15,8 @@ fn merge(topic: &mut Topic, other: &Topic) -> Option<String> {
         ("partitions", &mut topic.count, other.count),
         ("replication factor", &mut topic.factor, other.factor),
     ];
-    let mut keys: Vec<_> = (counts.into_iter())
+    let mut keys: Vec<_> = counts
+        .into_iter()
         .filter_map(|(key, own, other)| (*own.get_or_insert(other?) != other?).then_some(key))
         .collect();
     if !topic.lists_configs {
@@ -24,10 +25,14 @@ fn merge(topic: &mut Topic, other: &Topic) -> Option<String> {
     }
     topic.lists_configs |= other.lists_configs;
     topic.is_declared |= other.is_declared;
-    let omitted =
-        (topic.configs.keys()).filter(|it| other.lists_configs && !other.configs.contains_key(*it));
-    let changed =
-        (other.configs.keys()).filter(|it| topic.configs.get(*it) != other.configs.get(*it));
+    let omitted = topic
+        .configs
+        .keys()
+        .filter(|it| other.lists_configs && !other.configs.contains_key(*it));
+    let changed = other
+        .configs
+        .keys()
+        .filter(|it| topic.configs.get(*it) != other.configs.get(*it));
     keys.extend(changed.chain(omitted).map(String::as_str));
     (!keys.is_empty()).then(|| keys.join(", "))
 }

@@ -151,7 +151,11 @@ impl Imported {
             self.remove("buffer.memory");
             self.warn(format!("`buffer_memory` has no effect in {client}"));
         }
-        for servers in (self.settings.iter_mut()).filter(|it| it.key == "bootstrap.servers") {
+        for servers in self
+            .settings
+            .iter_mut()
+            .filter(|it| it.key == "bootstrap.servers")
+        {
             let addresses = servers.value.split(',');
             let host = pattern!(r"^\s*([^:\s]+|\[.*\])\s*$");
             servers.value = addresses

@@ -92,7 +92,7 @@ pub(super) fn clients<'a, 'b>(
     sections: &'a [Section<'b>],
     role: Component,
 ) -> Vec<&'a Section<'b>> {
-    let (producers, mut others): (Vec<_>, Vec<_>) = (sections.iter()).partition(|it| {
+    let (producers, mut others): (Vec<_>, Vec<_>) = sections.iter().partition(|it| {
         role != Component::Producer || it.layout != Layout::Prefixed || it.is_producer()
     });
     others.retain(|other| {

@@ -76,7 +76,9 @@ impl Summary {
         if values.len() == 0 {
             return Some(0.0);
         }
-        (values.filter_map(|(_, value)| *value)).reduce(|one, other| measure.combine(one, other))
+        values
+            .filter_map(|(_, value)| *value)
+            .reduce(|one, other| measure.combine(one, other))
     }
 
     /// The subjects of both runs with their values; empty if each run has only one.
@@ -88,10 +90,13 @@ impl Summary {
         }
         if self.has_subjects_of(after, measure) {
             let pairs = old.zip(new);
-            return (pairs.map(|((name, old), (_, new))| (name, [old, new]))).collect();
+            return pairs
+                .map(|((name, old), (_, new))| (name, [old, new]))
+                .collect();
         }
         let new: SortedMap<_, _> = new.collect();
-        (old.filter_map(|(name, old)| Some((name, [old, *new.get(&name)?])))).collect()
+        old.filter_map(|(name, old)| Some((name, [old, *new.get(&name)?])))
+            .collect()
     }
 
     pub(super) fn has_subjects_of(&self, other: &Self, measure: Measure) -> bool {

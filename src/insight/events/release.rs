@@ -26,7 +26,9 @@ pub(crate) fn words(step: &Step, config: &Config) -> Option<String> {
             count(it.into(), "record")
         ),
     });
-    let callback = (rest.callback_time.take())
+    let callback = rest
+        .callback_time
+        .take()
         .map(|it| format!("spends {} in each delivery callback", number::span(it)));
     let changes: Vec<_> = lifetime.into_iter().chain(callback).collect();
     let is_complete = rest == ApplicationChanges::default() && deploy.settings.is_empty();

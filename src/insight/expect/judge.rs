@@ -143,7 +143,8 @@ impl Judge {
             judgements: Vec::with_capacity(expectations.len()),
             diffs: SortedMap::new(),
             plain: SortedMap::new(),
-            key_topics: (expectations.iter())
+            key_topics: expectations
+                .iter()
                 .map(|spec| keys::topics(&spec.expectation.check, config))
                 .collect(),
             limit: None,

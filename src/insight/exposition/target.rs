@@ -325,7 +325,8 @@ fn of_producer(it: ProducerIndex, scope: Scope, simulation: &Simulation) -> Vec<
 fn of_groups(scope: Scope, run: &Reading<'_>) -> Vec<Subject> {
     let mut subjects = Vec::new();
     for group in run.groups {
-        let topics = (group.partitions)
+        let topics = group
+            .partitions
             .chunk_by(|a, b| a.partition.name().topic == b.partition.name().topic);
         for partitions in topics.filter(|all| all.iter().any(|it| it.committed.is_some())) {
             let names = partitions.iter().map(|it| it.partition.name());

@@ -143,7 +143,9 @@ pub(super) fn flush(draft: &mut Draft<'_>) {
 
 /// Enables idempotence, with the settings that it requires.
 pub(super) fn idempotence(draft: &mut Draft<'_>) {
-    (draft.services).retain(|(_, producer)| !producer.client.is_idempotent());
+    draft
+        .services
+        .retain(|(_, producer)| !producer.client.is_idempotent());
     acks_all(draft);
     draft.clients(|_| setting(true, "enable.idempotence", true));
     draft.clients(|client| setting(retries(client) == 0, "retries", RETRIES));
@@ -290,7 +292,9 @@ pub(super) fn compress(draft: &mut Draft<'_>) {
     let is_compressible = |load: &LoadConfig| {
         load.compresses_to_ppm.is_some() || matches!(load.values, ValueConfig::Sample(_))
     };
-    (draft.services).retain(|(_, producer)| producer.loads.iter().any(is_compressible));
+    draft
+        .services
+        .retain(|(_, producer)| producer.loads.iter().any(is_compressible));
     draft.clients(|client| {
         let is_other = client.codec().compression.codec != CompressionType::Lz4;
         setting(is_other, "compression.type", "lz4")
@@ -418,7 +422,8 @@ pub(super) fn salt(draft: &mut Draft<'_>) {
     draft.loads(|client, load| {
         let keys = &load.keys;
         let is_routed = keys.explicit_partition.is_some()
-            || (client.java())
+            || client
+                .java()
                 .is_some_and(|it| matches!(it.partitioner.class, PartitionerClass::Custom(_)));
         let salt = format!("{{hottest={},over=8}}", keys.keys.len().min(HOTTEST));
         if matches!(keys.choice, KeyChoice::Weighted(_)) {
@@ -433,7 +438,9 @@ pub(super) fn salt(draft: &mut Draft<'_>) {
 /// Lets the partitioner spread the records that have an empty key, or none.
 pub(super) fn spread_keyless(draft: &mut Draft<'_>) {
     let is_empty = |load: &LoadConfig| load.keys.keys.iter().all(Vec::is_empty);
-    (draft.services).retain(|(_, producer)| producer.loads.iter().any(is_empty));
+    draft
+        .services
+        .retain(|(_, producer)| producer.loads.iter().any(is_empty));
     draft.loads(|_, load| setting(is_empty(load) && !load.keys.keys.is_empty(), "key", "none"));
     draft.clients(|client| {
         let partitioner = client.rdkafka()?.partitioner;

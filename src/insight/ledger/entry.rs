@@ -125,7 +125,8 @@ impl Entry {
     /// Whether any of these records failed or was abandoned.
     pub(super) fn has_failed_within(&self, ordinals: &Range<u64>) -> bool {
         let sets = [&self.failed, &self.abandoned];
-        (sets.iter()).any(|set| set.count_within(ordinals.start, ordinals.end) > 0)
+        sets.iter()
+            .any(|set| set.count_within(ordinals.start, ordinals.end) > 0)
     }
 
     /// Whether a log holds a record that is not settled.

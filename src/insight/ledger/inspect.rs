@@ -15,7 +15,11 @@ impl Ledger {
     /// A copy of the entry, also for records that are in order and have none.
     fn entry_of(&self, producer: ProducerIndex, partition: PartitionIndex) -> Entry {
         let records = self.records.get(partition.index());
-        match (records.and_then(|it| it.get(producer.index())).copied()).unwrap_or_default() {
+        match records
+            .and_then(|it| it.get(producer.index()))
+            .copied()
+            .unwrap_or_default()
+        {
             Records::Entered(index) => self.entries[index as usize].clone(),
             Records::InOrder(prefix) => {
                 let mut entry = Entry::new(producer, self.confirmation_of(producer));

@@ -152,7 +152,9 @@ impl Sites {
         let mut runs = cut.ordinals.iter_mut();
         match runs.rfind(|(producer, _)| *producer == trace.producer) {
             Some((_, run)) if run.end == trace.first_ordinal => run.end = end,
-            _ => (cut.ordinals).push((trace.producer, trace.first_ordinal..end)),
+            _ => cut
+                .ordinals
+                .push((trace.producer, trace.first_ordinal..end)),
         }
     }
 

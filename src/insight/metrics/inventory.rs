@@ -89,7 +89,9 @@ pub(crate) fn subjects(scope: Scope, config: &Config) -> Box<dyn Iterator<Item =
                 .map(move |topic| Subject::BrokerTopic(it, topic))
         })),
         Scope::Quota => Box::new(config.broker_indices().flat_map(move |it| {
-            (producers.clone()).map(move |producer| Subject::Quota(it, producer))
+            producers
+                .clone()
+                .map(move |producer| Subject::Quota(it, producer))
         })),
         Scope::GroupTopic => {
             Box::new(subscriptions(config).map(|(it, topic)| Subject::GroupTopic(it, topic)))

@@ -74,7 +74,9 @@ impl Subject {
     /// The background service or group that leaves this subject without values, if any.
     pub(crate) fn background(self, simulation: &Simulation) -> Option<&str> {
         let config = simulation.config();
-        (simulation.focus()).background_name(self.client(config)?, config)
+        simulation
+            .focus()
+            .background_name(self.client(config)?, config)
     }
 
     /// The parts of a path before the metric name. A part may contain dots.

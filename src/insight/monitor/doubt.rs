@@ -51,7 +51,9 @@ impl Monitor {
             .filter(|it| it.kind == Kind::Alert);
         let skipped = skipped.map(|rule| (rule.name.as_str(), rule.reason.clone()));
         let doubts = self.doubts();
-        let doubted = (self.setup.alerts())
+        let doubted = self
+            .setup
+            .alerts()
             .filter_map(|(id, rule)| Some((rule.name.as_str(), doubts[&id].silence.clone()?)));
         skipped.chain(doubted).collect()
     }
@@ -81,8 +83,13 @@ impl Monitor {
         let negated = query.negated(&|_, selector| lack(selector).is_none());
         let mut inputs = query.selectors().filter_map(inherited);
         Doubt {
-            silence: (query.selectors().find_map(gap)).or_else(|| self.setup.short_range(rule)),
-            firing: (negated.and_then(lack)).or_else(|| inputs.find_map(|it| it.firing.clone())),
+            silence: query
+                .selectors()
+                .find_map(gap)
+                .or_else(|| self.setup.short_range(rule)),
+            firing: negated
+                .and_then(lack)
+                .or_else(|| inputs.find_map(|it| it.firing.clone())),
         }
     }
 

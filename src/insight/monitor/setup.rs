@@ -258,7 +258,9 @@ pub(super) fn is_known(selector: &Selector, known: &SortedSet<String>) -> bool {
 }
 
 fn written(selector: &Selector) -> String {
-    (selector.name()).map_or_else(|| selector.to_string(), str::to_owned)
+    selector
+        .name()
+        .map_or_else(|| selector.to_string(), str::to_owned)
 }
 
 /// Suggests the nearest of the `known` names.

@@ -34,7 +34,10 @@ impl Obstacle {
     ) -> String {
         let config = simulation.config();
         let client = simulation.client_settings(producer);
-        let mut ids: Vec<_> = (brokers.iter().map(|it| config.brokers[it.index()].id)).collect();
+        let mut ids: Vec<_> = brokers
+            .iter()
+            .map(|it| config.brokers[it.index()].id)
+            .collect();
         ids.stable_sort();
         let (at, s, is, verb_s) = match ids.len() {
             1 => (format!("broker {}", ids[0]), "", "is", "s"),
@@ -67,9 +70,11 @@ impl Obstacle {
             Self::Replicas(..) => format!("{at} wait{verb_s} for followers (acks=all)"),
             Self::Handlers => format!("{at} {is} slow to handle requests"),
             Self::Disk => format!("the disk{s} of {at} {is} the bottleneck"),
-            Self::Overloaded => {
-                observed((brokers.first()).and_then(|&it| finding::overloading(it, simulation)))
-            }
+            Self::Overloaded => observed(
+                brokers
+                    .first()
+                    .and_then(|&it| finding::overloading(it, simulation)),
+            ),
             Self::Disconnected => format!("it is not connected to {at}"),
             Self::Retries => format!("it keeps retrying requests to {at}"),
             Self::InFlightLimit => format!(

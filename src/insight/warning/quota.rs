@@ -40,14 +40,18 @@ fn exceeded(producer: ProducerIndex, checkup: &Checkup<'_>) -> Option<u64> {
     // Earlier throttle times in the window are due to the previous quota.
     let is_new = since.is_some_and(|at| checkup.now().since(at) < QUOTA_WINDOW);
     let now_ms = checkup.now().as_millis();
-    let mut sensors = (checkup.config().broker_indices())
+    let mut sensors = checkup
+        .config()
+        .broker_indices()
         .filter_map(|broker| checkup.simulation.quota_sensor((broker, producer)));
     let is_measured = sensors.any(|sensor| {
         0 < sensor.throttle_ms(quota, now_ms) || (!is_new && 0.0 < sensor.throttle_time_ms(now_ms))
     });
     // One throttle time can outlast the window.
     let is_muted = || {
-        (checkup.config().broker_indices())
+        checkup
+            .config()
+            .broker_indices()
             .any(|broker| obstacle::is_throttled(view, broker, checkup.simulation))
     };
     (is_measured || (!is_new && is_muted())).then_some(quota)

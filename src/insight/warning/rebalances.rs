@@ -55,9 +55,13 @@ fn within<T: Copy>(recent: &VecDeque<(SimTime, T)>, now: SimTime) -> impl Iterat
 /// Why restarts rebalance a group: one of its members is dynamic, or returns too late.
 pub(in crate::insight) fn reason(simulation: &Simulation, group: GroupIndex) -> String {
     let consumers = &simulation.config().consumers;
-    let timeouts =
-        (simulation.members_of(group)).map(|it| consumers[it.index()].settings.session_timeout_ms);
-    if (simulation.members_of(group)).any(|it| simulation.instance_id(it).is_none()) {
+    let timeouts = simulation
+        .members_of(group)
+        .map(|it| consumers[it.index()].settings.session_timeout_ms);
+    if simulation
+        .members_of(group)
+        .any(|it| simulation.instance_id(it).is_none())
+    {
         return "a member without group.instance.id rebalances the group when it leaves and when \
                 it returns"
             .to_owned();

@@ -40,8 +40,9 @@ pub(super) fn buffer_bound(producer: ProducerIndex, checkup: &Checkup<'_>) -> Op
         Some(_) => "buffer.memory",
         None => view.queue.unwrap_or_default().fill().1,
     };
-    let mut since_last_wait =
-        (evidence.last(SECONDS)).filter(|it| it.true_wait == latest.true_wait);
+    let mut since_last_wait = evidence
+        .last(SECONDS)
+        .filter(|it| it.true_wait == latest.true_wait);
     let state = match since_last_wait.next().filter(|it| it.at < latest.at) {
         Some(end) => format!("was buffer-bound until {}", moment(end.at)),
         None => "is buffer-bound".to_owned(),
@@ -65,7 +66,9 @@ pub(super) fn buffer_filling(producer: ProducerIndex, checkup: &Checkup<'_>) -> 
     let is_growing = used.is_sorted_by(|earlier, later| earlier < later);
     let is_low = (latest.used_bytes as f64) < FILLING_SHARE * total as f64;
     // A full buffer fluctuates, and has no waiting thread at some instants.
-    let has_waited = (evidence.over(1)).is_some_and(|(last, _)| last.true_wait < latest.true_wait);
+    let has_waited = evidence
+        .over(1)
+        .is_some_and(|(last, _)| last.true_wait < latest.true_wait);
     if !is_growing || is_low || has_waited || 0 < view.buffer.waiting_threads {
         return None;
     }

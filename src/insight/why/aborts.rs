@@ -26,14 +26,18 @@ impl Context<'_> {
         };
         let failure = || {
             let failed = evidence.failed.clone().filter(|it| abort.started <= it.1);
-            (failed.map(|it| it.0)).or_else(|| evidence.longest_delay(abort.started))
+            failed
+                .map(|it| it.0)
+                .or_else(|| evidence.longest_delay(abort.started))
         };
         let (text, cause) = match abort.by {
             Some(EndedBy::Timeout) => return self.timed_out(producer, abort, evidence),
             Some(EndedBy::NewOwner) => {
                 let replaced = self.fault(self.process_change(producer, abort.started));
                 let terminated = || self.fault(self.termination(producer, abort.started));
-                let cause = (self.fencing_producer(producer).map(|it| it.0))
+                let cause = self
+                    .fencing_producer(producer)
+                    .map(|it| it.0)
                     .or(replaced)
                     .or_else(terminated)
                     .or_else(failure)
@@ -50,7 +54,8 @@ impl Context<'_> {
                     .or_else(|| self.rebalance(producer, abort.started)),
             ),
         };
-        (cause.unwrap_or_else(|| self.follow(Cause::Unknown)))
+        cause
+            .unwrap_or_else(|| self.follow(Cause::Unknown))
             .after(Link::since(abort.at, text.to_owned()))
     }
 
@@ -80,7 +85,8 @@ impl Context<'_> {
         );
         let stopped = || self.fault(self.process_change(producer, abort.started));
         let setting = "the application had neither committed nor aborted it".to_owned();
-        (evidence.longest_delay(abort.started))
+        evidence
+            .longest_delay(abort.started)
             .or_else(stopped)
             .or_else(|| self.fault(self.delay_cause(producer)))
             .or_else(|| self.earlier_fault(producer, evidence))
@@ -108,7 +114,8 @@ impl Context<'_> {
     fn fencing_producer(self, producer: ProducerIndex) -> Option<(Explanation, SimTime)> {
         let config = self.config();
         let id = transactional_id(config, producer)?;
-        let others = (config.producer_indices())
+        let others = config
+            .producer_indices()
             .filter(|&it| it != producer && transactional_id(config, it) == Some(id));
         let initialized_at = self.initialized(producer)?;
         let is_starting = |&it: &ProducerIndex| {
@@ -116,7 +123,8 @@ impl Context<'_> {
             Some((it, self.initialized(it).max(Some(started))?))
         };
         let later = |it| Some((it, self.initialized(it).filter(|&at| initialized_at < at)?));
-        let (fencer, at) = (others.filter_map(|it| later(it).or_else(|| is_starting(&it))))
+        let (fencer, at) = others
+            .filter_map(|it| later(it).or_else(|| is_starting(&it)))
             .max_by_key(|it| it.1)?;
         let text = format!(
             "{} initialized the same transactional.id, {}",

@@ -208,11 +208,18 @@ impl<'a> Context<'a> {
         producer: ProducerIndex,
         is_set: fn(&ApplicationChanges) -> Option<bool>,
     ) -> Cause {
-        attribute_to(self.last_change(|it| match &it.step {
-            Step::Deploy(deploy) if deploy.target.hosts().contains(&Peer::Producer(producer)) => {
-                (deploy.rollback.map(|_| false)).or_else(|| is_set(&deploy.application))
+        attribute_to(self.last_change(|it| {
+            match &it.step {
+                Step::Deploy(deploy)
+                    if deploy.target.hosts().contains(&Peer::Producer(producer)) =>
+                {
+                    deploy
+                        .rollback
+                        .map(|_| false)
+                        .or_else(|| is_set(&deploy.application))
+                }
+                _ => None,
             }
-            _ => None,
         }))
     }
 

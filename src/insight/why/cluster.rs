@@ -178,10 +178,10 @@ impl Context<'_> {
             leader.map_or(Peer::Controller, Peer::Broker),
         ];
         let change = self.last_change(|it| match it.step {
-            Step::Command(Command::Link(a, b, LinkFault::Cut | LinkFault::Refuse)) => (peers
+            Step::Command(Command::Link(a, b, LinkFault::Cut | LinkFault::Refuse)) => peers
                 .iter()
-                .any(|&peer| joins((a, b), (Peer::Broker(broker), peer))))
-            .then_some(true),
+                .any(|&peer| joins((a, b), (Peer::Broker(broker), peer)))
+                .then_some(true),
             Step::Command(
                 Command::ElectLeaders { .. } | Command::Reassign(Reassign::Execute { .. }),
             ) => Some(true),
@@ -377,7 +377,8 @@ impl Context<'_> {
         let draining = producers
             .clone()
             .filter(|view| self.backlog_origin(view.index).is_some());
-        let heaviest = (draining.max_by(|a, b| a.fill().0.total_cmp(&b.fill().0)))
+        let heaviest = draining
+            .max_by(|a, b| a.fill().0.total_cmp(&b.fill().0))
             .or_else(|| producers.max_by(|a, b| a.rate_asked.total_cmp(&b.rate_asked)));
         heaviest.map_or(Cause::Unknown, |view| {
             Cause::Effect(Effect::Load(view.index))

@@ -164,9 +164,9 @@ impl<'a> Context<'a> {
         let text = "its consumers process fewer records than are produced".to_owned();
         let partitions = self.simulation.group(group).partitions;
         let cause = self.rate_change(|peer| match peer {
-            Peer::Producer(producer) => {
-                (partitions.iter()).any(|it| self.writes_to(producer, it.partition.name().topic))
-            }
+            Peer::Producer(producer) => partitions
+                .iter()
+                .any(|it| self.writes_to(producer, it.partition.name().topic)),
             _ => peer == Peer::Group(group),
         });
         (Link::now(text), cause)
@@ -206,7 +206,10 @@ impl<'a> Context<'a> {
                 );
             }
             // A coordinator that is down lists none of its transactions.
-            let unavailable = (self.config().broker_indices()).find(|&it| self.is_unavailable(it));
+            let unavailable = self
+                .config()
+                .broker_indices()
+                .find(|&it| self.is_unavailable(it));
             let unavailable = unavailable.filter(|_| self.simulation.hanging_transactions() == 0);
             let cause = unavailable.map_or(Effect::Hanging(partition), Effect::Unavailable);
             return (Link::now(text), Cause::Effect(cause));
@@ -223,7 +226,9 @@ impl<'a> Context<'a> {
     /// A hanging transaction, and the delay that let its batch arrive after its marker.
     pub(super) fn hanging(self, partition: PartitionIndex) -> (Link, Cause) {
         let view = self.simulation.partition_state(partition);
-        let appended = (self.simulation).appended_at(partition, view.last_stable_offset);
+        let appended = self
+            .simulation
+            .appended_at(partition, view.last_stable_offset);
         let is_writer = |&producer: &ProducerIndex| {
             transactional_id(self.config(), producer).is_some()
                 && self.writes_to(producer, view.topic)
@@ -306,8 +311,9 @@ impl<'a> Context<'a> {
         });
         let Some((view, coordinator)) = known.and_then(|id| Some((id, id.coordinator?))) else {
             let text = format!("the coordinator of {shown} is unavailable");
-            let cause =
-                (obstacle.unwrap_or_else(|| self.held_request(producer, None))).or_else(|| {
+            let cause = obstacle
+                .unwrap_or_else(|| self.held_request(producer, None))
+                .or_else(|| {
                     self.obstacle_cause(producer, &obstacle::of_metadata(producer, self.simulation))
                 });
             return (Link::now(text), cause.or_else(|| self.aftermath(producer)));

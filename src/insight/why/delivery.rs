@@ -121,7 +121,9 @@ impl Context<'_> {
     ) -> Option<Cause> {
         let view = self.simulation.producer(producer);
         let obstacle = obstacle::at_leader(&view, leader, partitions, self.simulation)?;
-        (obstacle.is_outage()).then(|| self.at_broker(Some(producer), leader, obstacle))
+        obstacle
+            .is_outage()
+            .then(|| self.at_broker(Some(producer), leader, obstacle))
     }
 
     pub(super) fn no_response(

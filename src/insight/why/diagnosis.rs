@@ -133,7 +133,10 @@ impl Counts {
     fn harms(self) -> impl Iterator<Item = (Harm, u64)> {
         let harms = [Harm::Abandoned, Harm::Lost, Harm::Aborted, Harm::Reordered];
         let duplicates = DuplicateCause::ALL.map(Harm::Duplicated);
-        (harms.into_iter().zip(self.0)).chain(duplicates.into_iter().zip(self.1))
+        harms
+            .into_iter()
+            .zip(self.0)
+            .chain(duplicates.into_iter().zip(self.1))
     }
 }
 

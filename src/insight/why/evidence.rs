@@ -73,7 +73,9 @@ impl Evidence {
         since: SimTime,
     ) {
         let now = context.simulation.now();
-        let is_new = (self.delayed.replace((now, since)))
+        let is_new = self
+            .delayed
+            .replace((now, since))
             .is_none_or(|(at, _)| at < since && AFTERMATH < now.since(at));
         self.origin.take_if(|_| is_new);
         let Some(cause) = context.fault(context.delay_cause(producer)) else {
@@ -122,7 +124,8 @@ impl Evidence {
             match context.interruption(producer, interruption, self) {
                 Some(cause) => drop(self.interrupted.insert(kind, (cause.dated(now), now))),
                 // Retries can outlast their fault, but not by much.
-                None => (self.interrupted)
+                None => self
+                    .interrupted
                     .retain(|it, (_, at)| *it != kind || now.since(*at) <= RETRIES),
             }
         }
@@ -142,7 +145,10 @@ impl Evidence {
     /// The fault that last delayed or interrupted the producer, and when.
     pub(super) fn latest(&self) -> Option<(Explanation, SimTime)> {
         let delay = self.delays.last().map(|it| (it.cause.clone(), it.last));
-        (delay.into_iter().chain(self.interrupted(None))).max_by_key(|(_, at)| *at)
+        delay
+            .into_iter()
+            .chain(self.interrupted(None))
+            .max_by_key(|(_, at)| *at)
     }
 
     /// The fault that delayed the producer for the longest part of the time since `since`.
@@ -226,7 +232,8 @@ impl Context<'_> {
         let delay = || evidence.recent_delay(now);
         let slow = || self.fault(self.obstacle(producer, broker?, partitions));
         let is_timeout = error == Some(ErrorCode::RequestTimedOut);
-        (injected().filter(|it| it.is_recent(now)))
+        injected()
+            .filter(|it| it.is_recent(now))
             .or_else(|| delay().filter(|_| is_timeout))
             .or_else(outage)
             .or_else(finding)

@@ -239,13 +239,17 @@ impl Context<'_> {
                 .or_else(|| self.fencing(producer, evidence)),
             Family::Rebalanced => self.rebalance(producer, SimTime::ZERO),
             Family::Invalid => self.missing_key(incident),
-            Family::UnknownId => (self.producer_finding(producer).map(|it| self.follow(it)))
+            Family::UnknownId => self
+                .producer_finding(producer)
+                .map(|it| self.follow(it))
                 .or_else(|| self.earlier_fault(producer, evidence)),
             Family::Other => None,
         });
         match found {
             Some(found) if found.is_fault => found,
-            found => (injected().or(found)).unwrap_or_else(|| self.follow(Cause::Unknown)),
+            found => injected()
+                .or(found)
+                .unwrap_or_else(|| self.follow(Cause::Unknown)),
         }
     }
 
@@ -426,7 +430,8 @@ impl Context<'_> {
             evidence.failed.clone(),
         ];
         let latest = known.into_iter().flatten().max_by_key(|it| it.1);
-        (self.denial(producer).and_then(|it| self.fault(it)))
+        self.denial(producer)
+            .and_then(|it| self.fault(it))
             .or(latest.map(|it| it.0))
             .or_else(|| evidence.longest_delay(SimTime::ZERO))
             .or_else(|| self.fault(self.any_injected(producer)))
@@ -467,7 +472,8 @@ impl Context<'_> {
                 view.min_isr
             ),
         };
-        (self.follow(Cause::Effect(Effect::Truncated(partition)))).after(Link::now(text))
+        self.follow(Cause::Effect(Effect::Truncated(partition)))
+            .after(Link::now(text))
     }
 
     fn abandonment(self, producer: ProducerIndex, evidence: &Evidence) -> Explanation {
@@ -475,12 +481,14 @@ impl Context<'_> {
         let ended = self.process_change(producer, now - self.config().sample);
         let is_fenced = || self.fencing(producer, evidence);
         let failed = || evidence.failed.clone().map(|it| it.0);
-        let cause = (self.fault(ended))
+        let cause = self
+            .fault(ended)
             .or_else(|| evidence.recent_delay(now))
             .or_else(failed)
             .or_else(is_fenced);
         let text = "the process ended before an acknowledgement came";
-        (cause.unwrap_or_else(|| self.follow(self.exit_reason(producer))))
+        cause
+            .unwrap_or_else(|| self.follow(self.exit_reason(producer)))
             .after(Link::now(text.to_owned()))
     }
 
@@ -537,7 +545,8 @@ impl Context<'_> {
             .failed
             .clone()
             .filter(|_| how == DuplicateCause::Application);
-        (failed.map_or_else(|| self.retry(producer, Some(how), evidence), |it| it.0))
+        failed
+            .map_or_else(|| self.retry(producer, Some(how), evidence), |it| it.0)
             .after(Link::now(text))
     }
 
@@ -560,7 +569,9 @@ impl Context<'_> {
         kind: Option<DuplicateCause>,
         evidence: &Evidence,
     ) -> Explanation {
-        (evidence.interrupted(kind).map(|it| it.0))
+        evidence
+            .interrupted(kind)
+            .map(|it| it.0)
             .or_else(|| self.earlier_fault(producer, evidence))
             .unwrap_or_else(|| self.current_delay_cause(producer))
     }

@@ -166,8 +166,11 @@ impl Context<'_> {
             is_added |= skipped.at_start > 0;
             offsets += skipped.total();
             let log_start = || simulation.partition_state(partition).log_start_offset;
-            is_deleted =
-                is_deleted || (skipped.gaps.last()).is_some_and(|gap| gap.start < log_start());
+            is_deleted = is_deleted
+                || skipped
+                    .gaps
+                    .last()
+                    .is_some_and(|gap| gap.start < log_start());
         }
         if offsets == 0 {
             return None;

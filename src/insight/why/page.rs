@@ -56,10 +56,14 @@ pub(crate) fn of_page(
     // A command comes before a setting, and one that preceded the condition before a later one.
     let (subject, found) = all
         .filter(|(_, it)| {
-            (it.command.as_deref()).is_none_or(|command| is_fault(command, &it.chain))
+            it.command
+                .as_deref()
+                .is_none_or(|command| is_fault(command, &it.chain))
         })
         .min_by_key(|(_, it)| {
-            (it.command.as_ref()).map_or((true, true), |it| (false, page.since < it.at))
+            it.command
+                .as_ref()
+                .map_or((true, true), |it| (false, page.since < it.at))
         })?;
     let config = simulation.config();
     let about = match subject {
@@ -73,7 +77,10 @@ pub(crate) fn of_page(
         simulation.now(),
         format!("{} fired for {about}", page.alert),
     );
-    let release = (found.command.as_ref()).and_then(|it| release::words(&it.step, config));
+    let release = found
+        .command
+        .as_ref()
+        .and_then(|it| release::words(&it.step, config));
     let mut chain = found.after(link).chain.to_vec();
     let (root, links) = chain.split_last_mut()?;
     root.text = release.unwrap_or_else(|| root.text.clone());
@@ -106,8 +113,10 @@ impl Context<'_> {
         };
         // These are one per broker, so the limit keeps them however many partitions are affected.
         effects.stable_sort_by_key(|it| !matches!(it, Effect::OutOfSync(..)));
-        let traced =
-            (effects.into_iter().take(CANDIDATES_MAX)).map(|it| self.trace(Cause::Effect(it)));
+        let traced = effects
+            .into_iter()
+            .take(CANDIDATES_MAX)
+            .map(|it| self.trace(Cause::Effect(it)));
         let rooted = traced.filter(|(found, is_setting)| found.command.is_some() || *is_setting);
         let mut all: Vec<_> = rooted.map(|(found, _)| found).collect();
         if let Subject::Producer(producer) = subject {
@@ -123,7 +132,10 @@ impl Context<'_> {
             let recent = evidence
                 .flatten()
                 .filter(|(_, at)| since <= *at + METRIC_WINDOW);
-            all.extend((harm.chain(recent.map(|(it, _)| it))).filter(|it| it.is_fault));
+            all.extend(
+                harm.chain(recent.map(|(it, _)| it))
+                    .filter(|it| it.is_fault),
+            );
         }
         all
     }
@@ -160,8 +172,11 @@ impl Context<'_> {
     pub(super) fn id_shared_with(self, producer: ProducerIndex) -> Option<ProducerIndex> {
         let id = transactional_id(self.config(), producer)?;
         let lanes = &self.insight.transaction_history().producers;
-        let was_fenced =
-            |it| (lanes.get(&it)).is_some_and(|lane| lane.last(Activity::Fenced).is_some());
+        let was_fenced = |it| {
+            lanes
+                .get(&it)
+                .is_some_and(|lane| lane.last(Activity::Fenced).is_some())
+        };
         self.config().producer_indices().find(|&other| {
             other != producer
                 && transactional_id(self.config(), other) == Some(id)

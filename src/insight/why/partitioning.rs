@@ -39,7 +39,9 @@ impl Context<'_> {
 
     pub(super) fn skewed(self, partition: PartitionIndex) -> (Link, Cause) {
         let name = names::partition(self.config(), partition);
-        let load = (self.insight).topic_load(self.simulation, partition.name().topic);
+        let load = self
+            .insight
+            .topic_load(self.simulation, partition.name().topic);
         let text = load.and_then(|load| {
             let factor = load.hot(partition)?.factor;
             let window = load.window_text();

@@ -153,8 +153,10 @@ impl<'a> Context<'a> {
         let name = names::producer(self.config(), producer);
         for load in &self.config().producers[producer.index()].loads {
             let count = self.simulation.partitions_of(load.topic);
-            if let Some(number) =
-                (load.keys.explicit_partition).filter(|it| (1..=*it).contains(&count))
+            if let Some(number) = load
+                .keys
+                .explicit_partition
+                .filter(|it| (1..=*it).contains(&count))
             {
                 let topic = names::topic(self.config(), load.topic);
                 let text =
@@ -172,7 +174,7 @@ impl<'a> Context<'a> {
             None => format!("{name} has no metadata for its topics"),
         };
         let at = forgot.or_else(|| longest_wait(&view).map(|(_, since)| since));
-        let cause = (self.producer_finding(producer)).unwrap_or_else(|| {
+        let cause = self.producer_finding(producer).unwrap_or_else(|| {
             self.obstacle_cause(producer, &obstacle::of_metadata(producer, self.simulation))
         });
         (

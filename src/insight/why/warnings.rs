@@ -117,7 +117,8 @@ impl<'a> Context<'a> {
                     .diagnoses()
                     .evidence(it)
                     .and_then(Evidence::latest);
-                (fault.and_then(|(it, _)| it.command))
+                fault
+                    .and_then(|(it, _)| it.command)
                     .map_or(Cause::Unknown, |it| Cause::Command((*it).clone()))
             }
             _ => Cause::Unknown,

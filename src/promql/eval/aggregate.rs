@@ -62,7 +62,9 @@ impl Aggregation {
             if !is_label_name(label) {
                 return Err(QueryError::Syntax(format!("invalid label name {label:?}")));
             }
-            (grouping.keys).extend(grouping.keeps_listed.then(|| key(label)));
+            grouping
+                .keys
+                .extend(grouping.keeps_listed.then(|| key(label)));
         }
         Ok(Self {
             kind,

@@ -133,8 +133,11 @@ impl Function {
         at_ms: i64,
     ) -> Result<Value, String> {
         let vector = |at: usize| context.vector(&arguments[at], at_ms);
-        let scalar =
-            |at: usize| (arguments.get(at)).map_or(Ok(1.0), |it| context.scalar(it, at_ms));
+        let scalar = |at: usize| {
+            arguments
+                .get(at)
+                .map_or(Ok(1.0), |it| context.scalar(it, at_ms))
+        };
         let single = |value| vec![(Labels::new([]), value)];
         let result = match (self, arguments) {
             (Self::Time, _) => return Ok(Value::Scalar(seconds(at_ms))),

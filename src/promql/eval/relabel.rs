@@ -70,7 +70,9 @@ impl Relabel {
             return Some(sources.collect::<Vec<_>>().join(&self.text));
         };
         let mut value = String::new();
-        (pattern.captures(sources.next()?)?).expand(&self.text, &mut value);
+        pattern
+            .captures(sources.next()?)?
+            .expand(&self.text, &mut value);
         Some(value)
     }
 }

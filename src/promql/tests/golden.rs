@@ -222,7 +222,9 @@ fn rules_that_fire_cover_every_function_and_operator() {
         }
     }
     let modifiers = "by without on ignoring group_left group_right bool offset = =~ !~".split(' ');
-    let supported = (FUNCTIONS.iter().map(|it| it.0))
+    let supported = FUNCTIONS
+        .iter()
+        .map(|it| it.0)
         .chain(AGGREGATIONS.iter().map(|it| it.0))
         .chain(OPERATORS.iter().map(|it| it.0))
         .chain(modifiers);

@@ -57,7 +57,11 @@ impl Page {
 
     /// Ends a block with one empty line.
     pub(super) fn space(&mut self) {
-        if (self.0.last()).is_some_and(|it| it.0 != Role::Text || !it.1.is_empty()) {
+        if self
+            .0
+            .last()
+            .is_some_and(|it| it.0 != Role::Text || !it.1.is_empty())
+        {
             self.push(Role::Text, "");
         }
     }

@@ -118,7 +118,10 @@ fn limit(world: &mut World<'_>, fields: &Fields<'_>, config: &Config) -> Option<
     };
     let at_least = fields.number("at-least");
     let at_most = fields.number("at-most");
-    let is_word = (limit.subjects.iter()).any(|it| matches!(it.1, Reading::Word(_)));
+    let is_word = limit
+        .subjects
+        .iter()
+        .any(|it| matches!(it.1, Reading::Word(_)));
     if is_word && at_least.or(at_most).is_some() {
         let problem = Problem::new("this setting is not a number").at(place, "");
         world.problem(problem.hint("without `at-least` and `at-most`, it must stay as it is"));

@@ -277,7 +277,9 @@ pub(crate) fn open_producer_file(
         imported,
         client,
         warnings: notes.len(),
-        notes: (notes.iter().chain(&remarks))
+        notes: notes
+            .iter()
+            .chain(&remarks)
             .map(|note| render::note(note, &sources, Paint::Plain))
             .collect(),
     })

@@ -319,7 +319,9 @@ fn never_matches(
         EventKind::Exception(class) => {
             let is_java = matches!(class, ErrorClass::Java(_));
             let is_candidate = |it: &ProducerIndex| check.producer.is_none_or(|only| only == *it);
-            let can_raise = (config.producer_indices().filter(is_candidate))
+            let can_raise = config
+                .producer_indices()
+                .filter(is_candidate)
                 .any(|it| config.producers[it.index()].client.java().is_some() == is_java)
                 || (!has_producer && !config.consumers.is_empty());
             (!can_raise).then_some(("event", "only the other client library reports this error"))

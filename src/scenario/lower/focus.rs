@@ -65,7 +65,9 @@ fn resolve(name: &str, key: &str, setup: &Setup) -> Result<String, Problem> {
     if known.clone().any(|it| it == name) {
         return Ok(name.to_owned());
     }
-    let producer = (config.producer_indices()).find(|it| config.producers[it.index()].name == name);
+    let producer = config
+        .producer_indices()
+        .find(|it| config.producers[it.index()].name == name);
     let service = producer.and_then(|it| focus.service_of(it));
     service.map(|it| it.name.clone()).ok_or_else(|| {
         let problem = Problem::new(format!(

@@ -43,7 +43,9 @@ pub(super) fn script(
             parse_into(&mut script, it, &names, config)
         });
         let change = script.meanings[known..].iter().find(|it| it.is_change());
-        (script.changes).extend(change.map(|it| (script.lines.len(), it.team())));
+        script
+            .changes
+            .extend(change.map(|it| (script.lines.len(), it.team())));
         line.command = crate::secrets::masked(&line.command);
         script.lines.push(line);
     }
@@ -123,11 +125,14 @@ pub(super) fn steps(
             let lines = nodes.iter().filter_map(Node::as_text);
             parsed.meanings.extend(lines.flat_map(inspection::of_query));
             let exact = parsed.operations.iter().filter_map(Operation::command);
-            (nodes.iter().find_map(Node::as_text)).map(|line| Task::Commands {
-                text: crate::secrets::masked(line),
-                meanings: parsed.meanings,
-                exact: exact.cloned().collect(),
-            })
+            nodes
+                .iter()
+                .find_map(Node::as_text)
+                .map(|line| Task::Commands {
+                    text: crate::secrets::masked(line),
+                    meanings: parsed.meanings,
+                    exact: exact.cloned().collect(),
+                })
         };
         check_step(world, &fields, &step_names);
         let Some(opens) = opens else {
@@ -241,7 +246,9 @@ fn team_operation(
             Err("a team cannot clone a producer or create a topic".into())
         }
         Some(_) => Ok(()),
-        None => (operation.steps.iter())
+        None => operation
+            .steps
+            .iter()
             .try_for_each(|step| environment::check_step(world, config, step)),
     };
     if let Err(why) = checked {

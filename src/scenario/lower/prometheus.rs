@@ -37,7 +37,9 @@ impl RuleSet {
     fn read(world: &mut World<'_>, root: Fields<'_>) -> Self {
         let table = root.table("prometheus");
         let work = Work::default();
-        let files = (table.iter()).flat_map(|it| [it.items("rules"), it.items("extra-rules")]);
+        let files = table
+            .iter()
+            .flat_map(|it| [it.items("rules"), it.items("extra-rules")]);
         let files = files.flatten().take_while(|_| work.check().is_ok());
         let mut groups: Vec<_> = files.flat_map(|it| read(world, it, &work)).collect();
         let files = groups.len();
@@ -92,7 +94,10 @@ impl RuleSet {
             }
             Value::Array(items) => items.iter_mut().for_each(|it| self.rename(it, except)),
             Value::Table(table) => {
-                (table.entries.iter_mut()).for_each(|it| self.rename(&mut it.node, except));
+                table
+                    .entries
+                    .iter_mut()
+                    .for_each(|it| self.rename(&mut it.node, except));
             }
             _ => {}
         }

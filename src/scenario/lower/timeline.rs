@@ -87,7 +87,9 @@ fn check(
             Err(problem.at(place, "").hint("type it at the prompt"))
         }
         Some(_) => Ok(()),
-        None => (operation.steps.iter())
+        None => operation
+            .steps
+            .iter()
             .try_for_each(|step| environment::check_step(world, config, step))
             .map_err(|why| Problem::new(why).at(place, "")),
     }

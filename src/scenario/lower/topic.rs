@@ -66,7 +66,9 @@ fn note_broker_defaults(world: &mut World<'_>, fields: &Fields<'_>) {
             let note = Problem::new(format!("this topic has `{key} = 1`, not {value}"));
             let label = format!("`{property}` applies only to topics that are created in the run");
             let hint = format!("add `{key} = {value}`");
-            (world.findings).note(note.at(fields.place_of("name"), label).hint(hint));
+            world
+                .findings
+                .note(note.at(fields.place_of("name"), label).hint(hint));
         }
     }
 }
@@ -303,8 +305,10 @@ fn key_patterns(root: Fields<'_>) -> Vec<&str> {
     for fields in checks.chain(predictions) {
         let no = fields.spec.field("no").map(|_| fields.texts("no"));
         let mut words = no.into_iter().flatten().chain(fields.text("event"));
-        let (subject, metric) =
-            (fields.text("metric").and_then(|it| it.rsplit_once('.'))).unwrap_or_default();
+        let (subject, metric) = fields
+            .text("metric")
+            .and_then(|it| it.rsplit_once('.'))
+            .unwrap_or_default();
         if let Some(TopicFigure::SplitKeys | TopicFigure::KeysKeptSplit) =
             TopicFigure::from_name(metric)
         {

@@ -104,7 +104,10 @@ pub(crate) fn example_of(path: &Path) -> Option<Source> {
     let has = |key| fault.document.contains_key(key);
     let is_aimed = placeholders::ALL.iter().any(|word| fault.names(word));
     let is_fault = is_aimed || !(has("topic") || has("producer"));
-    let count = (fault.document.get("cluster")).and_then(|cluster| cluster.get("brokers"));
+    let count = fault
+        .document
+        .get("cluster")
+        .and_then(|cluster| cluster.get("brokers"));
     let has_brokers = count.is_some() || has("broker");
     let mut cluster = Cluster::new(None, None).ok()?;
     cluster.brokers = vec![1];
@@ -216,7 +219,10 @@ impl Fault {
             (ADDED_PRODUCER, cluster.producer.clone()),
         ];
         let mut timeline = Vec::new();
-        for step in (self.steps.iter()).filter(|step| sizes.replicas > 1 || !step.needs_followers())
+        for step in self
+            .steps
+            .iter()
+            .filter(|step| sizes.replicas > 1 || !step.needs_followers())
         {
             let command = placeholders::replaced(&step.command, &values);
             if !placeholders::is_in(EACH_BROKER, &command) {

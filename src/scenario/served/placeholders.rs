@@ -21,7 +21,9 @@ fn words() -> &'static regex::Regex {
 
 /// Whether `placeholder` is a whole word of a command.
 pub(crate) fn is_in(placeholder: &str, command: &str) -> bool {
-    (words().find_iter(command)).any(|word| word.as_str() == placeholder)
+    words()
+        .find_iter(command)
+        .any(|word| word.as_str() == placeholder)
 }
 
 /// Replaces whole words by their values, quoted as the prompt needs.

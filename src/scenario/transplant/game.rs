@@ -249,7 +249,9 @@ impl Game {
     /// Moves each team's fix to another team. Returns the solution, which asks both.
     fn hand_over(&self, root: &mut Table) -> Vec<String> {
         let solution = &self.playbook().solution;
-        let requests: Vec<_> = (solution.changes.iter())
+        let requests: Vec<_> = solution
+            .changes
+            .iter()
             .filter_map(|&(index, team)| Some((index, team?)))
             .collect();
         let wait = HANDOVER + SimSpan::from_seconds(5);
@@ -259,8 +261,7 @@ impl Game {
         });
         let mut moved = Vec::new();
         for escalation in tables_mut(root, "escalation") {
-            let Some(&(index, team)) = (requests.iter()).find(|it| is_team(escalation, it.1))
-            else {
+            let Some(&(index, team)) = requests.iter().find(|it| is_team(escalation, it.1)) else {
                 continue;
             };
             let deputy = if team == "platform" {
@@ -370,7 +371,10 @@ impl Game {
         let topics = self.variant.config.topics.iter();
         let topics = topics.filter(|it| it.existing.is_some());
         let changes = topics.flat_map(|topic| {
-            (RULES.unsafe_settings.iter()).map(|it| format!("topic config {} {it}", topic.name))
+            RULES
+                .unsafe_settings
+                .iter()
+                .map(|it| format!("topic config {} {it}", topic.name))
         });
         let changes: Vec<_> = changes.filter(|it| !own.contains(it)).collect();
         let say = "Do not trade durability for availability.";

@@ -172,7 +172,9 @@ pub(super) fn join(mut cluster: Table, mut incident: Table, topic: &str) -> Tabl
             .unwrap_or(topic);
         let own: Table = producer(name, topic, "").parse().unwrap_or_default();
         acls.extend_from_slice(items(&own, "acl"));
-        let mut joined = (items(&own, "producer").first().and_then(Value::as_table))
+        let mut joined = items(&own, "producer")
+            .first()
+            .and_then(Value::as_table)
             .cloned()
             .unwrap_or_default();
         overlay(&mut joined, brought.clone());

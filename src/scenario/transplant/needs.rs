@@ -80,7 +80,9 @@ impl Need {
             Self::Transactional => client.transactional_id().is_some(),
             Self::NotTransactional => client.transactional_id().is_none(),
             Self::AcksAll => client.acks() == Some(Acks::All),
-            Self::Sasl => (ClientTransport::of(client.component(), &producer.given).sasl).is_some(),
+            Self::Sasl => ClientTransport::of(client.component(), &producer.given)
+                .sasl
+                .is_some(),
             Self::Authorizer => host.loaded.setup.environment.acls.is_some(),
             Self::Replicated => at.replicas.len() > 1,
             Self::SpareReplica => at.replicas.len() > at.min_isr,

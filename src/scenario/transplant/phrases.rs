@@ -134,7 +134,8 @@ impl<'a> Rewriter<'a> {
             _ => {
                 let merged = self.roles.merged.iter().find(|it| it.0 == name);
                 let role = merged.map_or(name, |it| &it.1);
-                (find(kind, name).or_else(|| find(kind, role)))
+                find(kind, name)
+                    .or_else(|| find(kind, role))
                     .or_else(|| find(NameKind::Client, role))
             }
         };
@@ -253,7 +254,9 @@ pub(super) fn each_text(value: &mut Value, key: &str, change: &dyn Fn(&str, &str
     match value {
         Value::String(text) => *text = change(key, text),
         Value::Array(items) => items.iter_mut().for_each(|it| each_text(it, key, change)),
-        Value::Table(table) => (table.iter_mut()).for_each(|(key, it)| each_text(it, key, change)),
+        Value::Table(table) => table
+            .iter_mut()
+            .for_each(|(key, it)| each_text(it, key, change)),
         _ => {}
     }
 }

@@ -83,7 +83,10 @@ impl Roles {
             other_clients: Vec::new(),
             merged: Vec::new(),
             producer_rate: producer.loads.iter().map(first_rate).sum(),
-            topic_rate: (loads.filter(|it| it.topic.index() == topic).map(first_rate)).sum(),
+            topic_rate: loads
+                .filter(|it| it.topic.index() == topic)
+                .map(first_rate)
+                .sum(),
         };
         roles.other_clients = roles.clients_without_role()?;
         roles.brokers = roles.named_brokers(document);
@@ -198,9 +201,9 @@ fn group(incident: &Loaded, document: &Table, needs: &[Need]) -> Result<Option<S
 
 pub(crate) fn first_rate(load: &LoadConfig) -> f64 {
     match &load.rate {
-        Rate::Steps(steps) => {
-            (steps.first()).map_or(0.0, |it| it.micro_records_per_second as f64 / 1e6)
-        }
+        Rate::Steps(steps) => steps
+            .first()
+            .map_or(0.0, |it| it.micro_records_per_second as f64 / 1e6),
         Rate::Max => 0.0,
     }
 }

@@ -39,7 +39,9 @@ impl Incident {
         let is_named = |kind, name: &str| names.contains(&(kind, name));
         let producers = config.producers.iter().map(|it| it.name.clone());
         let producers = producers.filter(|it| !roles.brings.contains(it));
-        (roles.merged).extend(producers.map(|it| (it, roles.producer.name.clone())));
+        roles
+            .merged
+            .extend(producers.map(|it| (it, roles.producer.name.clone())));
         for group in config.groups.iter().filter(|it| is_named(Client, &it.name)) {
             let role = roles.group.get_or_insert_with(|| group.name.clone());
             roles.merged.push((group.name.clone(), role.clone()));
@@ -94,7 +96,11 @@ impl Incident {
         scenario.insert("blind".to_owned(), false.into());
         root.insert("scenario".to_owned(), scenario.into());
         focus::apply(&mut root, host, victims);
-        root.extend((host.reference.clone()).map(|it| ("extends".to_owned(), it.into())));
+        root.extend(
+            host.reference
+                .clone()
+                .map(|it| ("extends".to_owned(), it.into())),
+        );
         Source::Text {
             name: format!("{name}-on-{cluster}"),
             text: format!("# What do these faults do to your cluster?\n\n{root}"),

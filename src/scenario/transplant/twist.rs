@@ -102,7 +102,9 @@ impl Twist {
         host: &Host,
         victims: &Victims,
     ) -> Result<Self, String> {
-        let table = (TABLES.iter()).find(|it| it["name"].as_str() == Some(&self.name));
+        let table = TABLES
+            .iter()
+            .find(|it| it["name"].as_str() == Some(&self.name));
         let mut table = table.expect("a twist of the file").clone();
         for (placeholder, need, value) in subjects(incident, host, victims) {
             let placeholder = format!("{{{placeholder}}}");
@@ -134,7 +136,8 @@ fn subjects(
     let brokers = victims.brokers.get(incident.roles.brokers.len().max(1)..);
     let broker = brokers.and_then(|it| it.get(draw(it.len())));
     let is_other = |it: &ProducerConfig| it.client.client_id() != victim.client.client_id();
-    let others: Vec<_> = (host.suitable(&[Need::Java, Need::NotTransactional]))
+    let others: Vec<_> = host
+        .suitable(&[Need::Java, Need::NotTransactional])
         .filter(|(it, partition)| partition.topic != victims.topic && is_other(producer(*it)))
         .collect();
     let other = others.get(draw(others.len()));
@@ -143,7 +146,9 @@ fn subjects(
         (QUOTA_SHARE * bytes / config.brokers.len() as f64).ceil()
     });
     let other = other.map(|it| producer(it.0));
-    let groups: Vec<_> = (host.partitions.iter())
+    let groups: Vec<_> = host
+        .partitions
+        .iter()
         .filter(|it| it.topic != victims.topic && it.records > 0.0)
         .flat_map(|it| needs::groups(host, it, &[]))
         .filter(|it| Some(*it) != victims.group)

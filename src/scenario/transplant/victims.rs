@@ -128,7 +128,9 @@ impl Host {
             busiest * self.of_topic(topic).count().div_ceil(members.len()) as f64
         });
         let assumed = ASSUMED_HEADROOM * needed.sum::<f64>();
-        let rate = (member.micro_records_per_second).map_or(assumed, |it| it as f64 / 1e6);
+        let rate = member
+            .micro_records_per_second
+            .map_or(assumed, |it| it as f64 / 1e6);
         let active = members.len().min(self.of_topic(victims.topic).count());
         Some((rate, active as f64))
     }
@@ -192,7 +194,11 @@ pub(super) fn choose(
         let found = config.brokers.len();
         return Err(format!("it needs {wanted} brokers; {shown} has {found}"));
     }
-    if let Some(it) = (config.producers.iter()).find(|it| roles.brings.contains(&it.name)) {
+    if let Some(it) = config
+        .producers
+        .iter()
+        .find(|it| roles.brings.contains(&it.name))
+    {
         let name = &it.name;
         return Err(format!(
             "it adds a producer named `{name}`; {shown} already has one"

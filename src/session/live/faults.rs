@@ -34,7 +34,10 @@ impl Session {
         let resolved = self.simulation.resolved_operations();
         let all = timeline.chain(resolved.map(|(at, operation)| (*at, operation)));
         all.filter(|(_, operation)| {
-            (operation.meanings(self.simulation.config()).iter()).any(Meaning::is_change)
+            operation
+                .meanings(self.simulation.config())
+                .iter()
+                .any(Meaning::is_change)
         })
     }
 
@@ -91,7 +94,11 @@ impl Session {
         let mut late = None;
         for (at, operation) in self.faults() {
             let is_simulated = simulation.check_operation_is_simulated(operation).is_ok();
-            for step in (operation.steps.iter()).filter(|it| is_simulated && reach.of_step(it)) {
+            for step in operation
+                .steps
+                .iter()
+                .filter(|it| is_simulated && reach.of_step(it))
+            {
                 if usage.is_active_at(at) || matches!(step, Step::Command(Command::Producer(..))) {
                     has_hit = true;
                 } else if !real.is_command_down {
@@ -143,7 +150,10 @@ impl Reach<'_> {
             Step::DelayRequest(delay) if self.simulation.is_delay_waiting(delay) => false,
             // A client that stays connected never resolves an address again.
             Step::Address(..) if !self.usage.was_refused => false,
-            _ => (step.meanings(self.simulation.config()).iter()).any(|it| self.of_meaning(it)),
+            _ => step
+                .meanings(self.simulation.config())
+                .iter()
+                .any(|it| self.of_meaning(it)),
         }
     }
 
@@ -155,7 +165,9 @@ impl Reach<'_> {
             used.any(|it| it.name().topic == partition.name().topic)
         };
         self.usage.brokers.contains(&broker)
-            || (simulation.partitions().filter(is_used))
+            || simulation
+                .partitions()
+                .filter(is_used)
                 .any(|it| simulation.partition_state(it).leader == Some(broker))
     }
 

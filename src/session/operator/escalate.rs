@@ -98,7 +98,10 @@ impl Session {
         if self.playbook().variant == 0 {
             return Ok(None);
         }
-        if (self.escalation_to(team)).is_some_and(|it| it.is_in_progress(self.now())) {
+        if self
+            .escalation_to(team)
+            .is_some_and(|it| it.is_in_progress(self.now()))
+        {
             let text = format!("the {team} team is still investigating; wait for its reply");
             return Err(CommandProblem::on_line(&text, typed));
         }

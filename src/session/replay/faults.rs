@@ -64,7 +64,9 @@ pub(super) fn find(faults: &[Fault], (at, step): (SimTime, &Step)) -> Option<usi
         };
         fault.at == at && fault.steps().iter().any(is_indirect)
     };
-    (faults.iter().position(is_exact))
+    faults
+        .iter()
+        .position(is_exact)
         .or_else(|| faults.iter().position(is_rewritten))
         .or_else(|| faults.iter().position(|fault| fault.acts_at(at)))
 }

@@ -141,7 +141,8 @@ impl Findings {
             });
         }
         warnings.stable_sort_by_key(|&(index, _)| index);
-        findings.warnings = (warnings.into_iter())
+        findings.warnings = warnings
+            .into_iter()
             .filter_map(|(index, attribution)| {
                 Some(replayer.explain(run.insight().diagnoses().of_warning(index)?, attribution))
             })
@@ -256,7 +257,8 @@ impl<'a> Replayer<'a> {
             fault: cause.and_then(|cause| self.fault_of(cause)),
         };
         match symptom {
-            Symptom::Records(_) => (self.diagnoses(symptom))
+            Symptom::Records(_) => self
+                .diagnoses(symptom)
                 .map(|it| claim(it.records, it.last, Some(&it.cause)))
                 .collect(),
             Symptom::Unsent | Symptom::Stuck | Symptom::Expectations => {
@@ -267,7 +269,8 @@ impl<'a> Replayer<'a> {
                     cause.as_ref(),
                 )]
             }
-            Symptom::Warning(kind) => (self.warnings(kind))
+            Symptom::Warning(kind) => self
+                .warnings(kind)
                 .map(|index| {
                     let amount = original.warnings[index].1;
                     let last = insight.warnings().all()[index].last;
@@ -321,7 +324,8 @@ impl<'a> Replayer<'a> {
             harm: harm.clone(),
             explained: Explained { links, attribution },
         };
-        let mut result: Vec<_> = (kept.into_iter())
+        let mut result: Vec<_> = kept
+            .into_iter()
             .map(|(harm, to)| revised(harm, harm.cause.links().to_vec(), to))
             .collect();
         for (harm, to) in moved {

@@ -38,7 +38,8 @@ impl Session {
         let warnings = self.insight.warnings();
         let for_harm = fix::for_harm(diagnoses.into_iter(), warnings, setup).into_iter();
         let active = warnings.active().filter(is_concerned);
-        let proposals = (for_harm.map(|(fix, _)| fix))
+        let proposals = for_harm
+            .map(|(fix, _)| fix)
             .chain(active.flat_map(|it| fix::for_warnings(&[it], setup)));
         let mut fixes = Vec::new();
         for fix in proposals.map(Offer::Try).take(4 * OFFERS_MAX) {

@@ -47,7 +47,8 @@ impl Session {
 
     /// The value of `key` that a producer has.
     pub(crate) fn key_form(&self, producer: ProducerIndex) -> &'static str {
-        (self.replaced_form(producer)).unwrap_or_else(|| form(self.loads_of(producer)))
+        self.replaced_form(producer)
+            .unwrap_or_else(|| form(self.loads_of(producer)))
     }
 
     fn loads_of(&self, producer: ProducerIndex) -> &[LoadConfig] {

@@ -78,7 +78,8 @@ impl Machine<'_> {
     /// Applies `SERVICE=REPLICAS`, and returns the processes that the service had before.
     fn scale_service(&mut self, operand: &str) -> Result<Vec<Process>, Stop> {
         expand::check_set(&[operand])?;
-        let (name, replicas) = (operand.rsplit_once('='))
+        let (name, replicas) = operand
+            .rsplit_once('=')
             .and_then(|(name, count)| Some((name, count.parse().ok()?)))
             .ok_or_else(|| format!("`{operand}` is not SERVICE=REPLICAS"))?;
         let processes = self.find_service(name)?;

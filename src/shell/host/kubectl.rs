@@ -166,7 +166,9 @@ impl Machine<'_> {
     /// The ready and the desired replicas of a workload.
     fn replicas(&self, processes: &[Process]) -> (usize, usize) {
         let pods = self.pods(processes);
-        let ready = (pods.iter()).filter(|it| self.see(**it).phase == Phase::Running);
+        let ready = pods
+            .iter()
+            .filter(|it| self.see(**it).phase == Phase::Running);
         (ready.count(), pods.len())
     }
 

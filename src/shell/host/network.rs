@@ -93,7 +93,8 @@ impl Machine<'_> {
         };
         let from = from.or(config.producer_indices().next().map(Peer::Producer));
         let host = brokers.first().filter(|_| !is_bootstrap).copied();
-        (self.backend).inspected(tool, Verb::Status, host.map(Peer::Broker));
+        self.backend
+            .inspected(tool, Verb::Status, host.map(Peer::Broker));
         Ok(Destination {
             from,
             brokers,

@@ -137,7 +137,9 @@ impl Machine<'_> {
             let now = self.now();
             let removed = self.pods(&pods[replicas..]);
             self.delete_pods(&removed, Control::Stop)?;
-            (self.state.scaled_down).extend(removed.into_iter().map(|it| (it, now)));
+            self.state
+                .scaled_down
+                .extend(removed.into_iter().map(|it| (it, now)));
             return self.control(&pods[..replicas], Control::Start).map(drop);
         };
         let name = self.service_name(first);

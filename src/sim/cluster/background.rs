@@ -77,7 +77,8 @@ impl Background {
             return Self::default();
         }
         queue.push(SimTime::ZERO, Rank::CONTROLLER, Event::BackgroundTick);
-        let workloads: Vec<_> = (focus.background_services())
+        let workloads: Vec<_> = focus
+            .background_services()
             .flat_map(|it| Workload::of(it, config))
             .collect();
         let total: f64 = workloads.iter().map(|it| it.peak_bytes_per_second).sum();
@@ -96,7 +97,9 @@ impl Background {
         let groups = config.group_indices().filter(|it| !focus.has_group(*it));
         Self {
             services,
-            groups: (groups.filter_map(|it| GroupFlow::new(it, config, &strides))).collect(),
+            groups: groups
+                .filter_map(|it| GroupFlow::new(it, config, &strides))
+                .collect(),
             wakeups: BinaryHeap::new(),
         }
     }

@@ -329,7 +329,8 @@ impl Step {
             Self::FailScrapes(it) => Meaning::fault(Verb::FailScrapes).on([*it]),
             Self::HealScrapes(it) => Meaning::fault(Verb::HealScrapes).on([*it]),
             Self::Credential(credential, validity) => of_credential(credential, *validity),
-            Self::AddAcls(acls) => (acls.iter())
+            Self::AddAcls(acls) => acls
+                .iter()
                 .flat_map(|acl| {
                     let resource =
                         Subject::Resource(acl.pattern.resource, acl.pattern.name.clone());
@@ -339,7 +340,9 @@ impl Step {
                     ]
                 })
                 .fold(Meaning::change(Verb::AddAcls), Meaning::with),
-            Self::RemoveAcls(filter) => (filter.patterns.iter())
+            Self::RemoveAcls(filter) => filter
+                .patterns
+                .iter()
                 .flat_map(|pattern| {
                     let entries = pattern.entries.iter();
                     let grantees = entries.map(|it| Subject::Grantee(it.0.clone(), it.2));

@@ -79,7 +79,8 @@ impl Config {
         let tool = action.tool_producer();
         tool.is_some_and(|it| it.index.index() == self.producers.len())
             || action.command().is_some_and(|it| self.lacks_place_for(it))
-            || (action.member_count())
+            || action
+                .member_count()
                 .is_some_and(|it| self.missing_members(it).is_ok_and(|it| it > 0))
     }
 

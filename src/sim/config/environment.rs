@@ -94,7 +94,10 @@ impl Environment {
             }
         };
         let logs_in = self.transport(config, client).is_authenticated();
-        let name = (self.client(client).principal).or_else(|| logs_in.then(|| own.clone()))?;
+        let name = self
+            .client(client)
+            .principal
+            .or_else(|| logs_in.then(|| own.clone()))?;
         Some(name.strip_prefix("User:").unwrap_or(&name).to_owned())
     }
 

@@ -88,7 +88,8 @@ impl Focus {
     }
 
     fn position_of(&self, producer: ProducerIndex) -> usize {
-        (self.services).partition_point(|it| it.producers.end <= producer.0)
+        self.services
+            .partition_point(|it| it.producers.end <= producer.0)
     }
 
     #[inline]
@@ -130,7 +131,8 @@ impl Focus {
         let exact = self.services.iter();
         let exact = exact.filter(|it| self.has_producer(it.first()));
         let added = self.services.last().map_or(0, |it| it.producers.end);
-        (exact.flat_map(|it| it.producers.clone()))
+        exact
+            .flat_map(|it| it.producers.clone())
             .chain(added..config.producers.len() as u16)
             .map(ProducerIndex)
     }
@@ -176,7 +178,9 @@ impl Setup {
         let config = &*self.config;
         let focus = &self.focus;
         let is_named = |name: &String| named.contains(name);
-        let mut services: Vec<_> = (focus.services.iter())
+        let mut services: Vec<_> = focus
+            .services
+            .iter()
             .map(|it| is_named(&it.name) || needs_client(&config.producers[it.first().index()]))
             .collect();
         let mut groups: Vec<_> = config.groups.iter().map(|it| is_named(&it.name)).collect();

@@ -255,7 +255,10 @@ impl Partition {
         if part.base_sequence < 0 {
             return Verdict::Append;
         }
-        if (self.transactions()).is_some_and(|it| it.has_open(part.producer_id)) {
+        if self
+            .transactions()
+            .is_some_and(|it| it.has_open(part.producer_id))
+        {
             return Verdict::Refuse(ErrorCode::InvalidTxnState);
         }
         let latest = producers.get(producer.index());

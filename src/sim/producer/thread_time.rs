@@ -39,7 +39,8 @@ impl ThreadTime {
 
     /// The client's age, less the time spent in callbacks.
     pub(super) fn outside_callbacks(&self, now: SimTime) -> SimSpan {
-        (now.max(self.callbacks_until)).since(self.created + self.callback_total)
+        now.max(self.callbacks_until)
+            .since(self.created + self.callback_total)
     }
 
     /// The recent share of time outside callbacks.

@@ -72,8 +72,9 @@ impl Simulation {
     pub(super) fn deploy(&mut self, at: SimTime, deploy: &Deploy) -> Result<(), String> {
         let (config, environment) = self.deployed(deploy)?;
         let undo = self.undo(deploy)?;
-        let (deploy, undid) =
-            (undo.as_ref()).map_or((deploy, None), |it| (&it.deploy, Some(it.from)));
+        let (deploy, undid) = undo
+            .as_ref()
+            .map_or((deploy, None), |it| (&it.deploy, Some(it.from)));
         let release = (!deploy.only_scales()).then(|| self.release(at, deploy, undid));
         let clients = self.clients_of(&deploy.target).into_iter();
         let restored: Vec<_> = clients
@@ -130,7 +131,9 @@ impl Simulation {
             let client = ClientIndex::Consumer(index);
             let consumer = &mut consumers[index.index()];
             let restored = restored.get(usize::from(number) - 1);
-            let is_wanted = (deploy.application.members)
+            let is_wanted = deploy
+                .application
+                .members
                 .map(|count| restored.map_or(number <= count, |it| it.is_deployed));
             let rate = match deploy.application.rate {
                 Some(rate) => restored.map_or(Some(rate), |it| it.rate),

@@ -153,7 +153,9 @@ impl Simulation {
 
     /// The first of those times that is still to come.
     pub(crate) fn next_timeline_command(&self) -> Option<SimTime> {
-        let elapsed = (self.timeline_start()).map(|it| SimTime::ZERO + self.now.since(it));
+        let elapsed = self
+            .timeline_start()
+            .map(|it| SimTime::ZERO + self.now.since(it));
         let times = self.timeline_times();
         times.filter(|at| elapsed.is_none_or(|it| it < *at)).min()
     }
@@ -182,7 +184,9 @@ impl Simulation {
 
     /// The transactional ids that coordinators know, in a run with real clients.
     pub(crate) fn real_transactional_ids(&self) -> impl Iterator<Item = &str> {
-        (self.external.iter()).flat_map(|_| self.cluster.transactional_ids())
+        self.external
+            .iter()
+            .flat_map(|_| self.cluster.transactional_ids())
     }
 
     /// When the timeline of a run with real clients started.
@@ -213,7 +217,9 @@ impl Simulation {
 
     /// Whether a connection attempt would get past the broker's port.
     pub(crate) fn is_listening(&self, broker: BrokerIndex) -> bool {
-        let link = (self.external_producer()).map(|it| self.network.client(it, broker));
+        let link = self
+            .external_producer()
+            .map(|it| self.network.client(it, broker));
         let fencing = self.cluster.controller().fencing(broker);
         let state = self.cluster.broker(broker).state(fencing);
         !matches!(state, BrokerState::Dead | BrokerState::Starting)
@@ -250,7 +256,9 @@ impl Simulation {
         };
         let broker = channel.broker(self.config.brokers.len());
         let window = Some(self.receive_window(broker));
-        let transit = (self.network).transmit_within(window, (socket, Way::Forth), self.now, bytes);
+        let transit = self
+            .network
+            .transmit_within(window, (socket, Way::Forth), self.now, bytes);
         let rank = Rank::producer(&self.config, channel.producer);
         self.queue
             .push(transit.arrives, rank, Event::Deliver(message));
@@ -269,7 +277,9 @@ impl Simulation {
         bytes: u32,
     ) -> RequestId {
         let broker = channel.broker(self.config.brokers.len());
-        let id = (self.requests).open(channel, broker, ApiKey::ApiVersions, self.now);
+        let id = self
+            .requests
+            .open(channel, broker, ApiKey::ApiVersions, self.now);
         // Only the network and the broker hold it.
         self.requests.release(id);
         let mut details = Details::None;

@@ -27,7 +27,8 @@ const RELEASED_LOG_DIR: &str = "/tmp/kafka-logs-";
 
 /// The rest of a path in a broker's log directory, beginning with the broker's id.
 pub(crate) fn in_log_dir(path: &str) -> Option<&str> {
-    (path.strip_prefix(LOG_DIR)).or_else(|| path.strip_prefix(RELEASED_LOG_DIR))
+    path.strip_prefix(LOG_DIR)
+        .or_else(|| path.strip_prefix(RELEASED_LOG_DIR))
 }
 
 /// Shares of recent time, from 0 to about 1.

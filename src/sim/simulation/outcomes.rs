@@ -53,7 +53,9 @@ impl Simulation {
     /// Simulated producers' records in open transactions that no running client will complete.
     pub(crate) fn records_left_open(&self) -> u64 {
         let transactions = self.transactions();
-        let running: Vec<_> = (self.exact_producers().map(|it| self.producer(it)))
+        let running: Vec<_> = self
+            .exact_producers()
+            .map(|it| self.producer(it))
             .filter(|view| view.state == ProcessState::Running)
             .filter_map(|view| Some(view.producer_id?.0))
             .collect();

@@ -117,7 +117,9 @@ impl Simulation {
                 .record_moments(index)
                 .find(|(_, at)| *at >= since)
                 .map(|(offset, _)| (offset, OffsetSource::Exact)),
-            None => (partition.log.batches())
+            None => partition
+                .log
+                .batches()
                 .find(|batch| batch.appended >= since)
                 .map(|batch| (batch.base_offset, OffsetSource::Exact)),
         };

@@ -73,7 +73,10 @@ impl Template {
             Client::Consumer(_) => &self.host.given,
         };
         let given = given.iter().filter(|it| it.0 != INSTANCE_ID);
-        let instance = (self.instance.iter()).map(|it| (INSTANCE_ID.to_owned(), it.to_string()));
+        let instance = self
+            .instance
+            .iter()
+            .map(|it| (INSTANCE_ID.to_owned(), it.to_string()));
         let given = given.map(|(key, value)| (key.clone(), shown(key, value).to_owned()));
         given.chain(instance).collect()
     }
@@ -209,7 +212,9 @@ impl Simulation {
                 continue;
             };
             all.push(Revision { end, ..last });
-            let restored = (release.undid).and_then(|from| all.iter().find(|it| from <= it.end));
+            let restored = release
+                .undid
+                .and_then(|from| all.iter().find(|it| from <= it.end));
             last = Revision {
                 number: last.number + 1,
                 at: release.at,

@@ -44,7 +44,10 @@ impl Simulation {
         };
         let mut brokers = self.config.broker_indices();
         let mut groups = self.config.group_indices();
-        (self.barriers.front().copied().map(Unsettled::Scheduled))
+        self.barriers
+            .front()
+            .copied()
+            .map(Unsettled::Scheduled)
             .or_else(|| brokers.find_map(|broker| self.unsettled_broker(broker)))
             .or_else(|| {
                 self.partitions()
@@ -59,7 +62,10 @@ impl Simulation {
         &self,
         is_wanted: impl Fn(&str) -> bool,
     ) -> Option<Unsettled> {
-        let id = (self.cluster.terminating_ids(self.now)).find(|id| is_wanted(id))?;
+        let id = self
+            .cluster
+            .terminating_ids(self.now)
+            .find(|id| is_wanted(id))?;
         Some(Unsettled::Terminating(Arc::clone(id)))
     }
 

@@ -103,7 +103,10 @@ impl Simulation {
         let producer = &mut producers[index.index()];
         let consumer = &mut consumers[consumer];
         producer.catch_up(&mut ctx);
-        if (consumer.failed_process()).is_some_and(|it| producer.is_process(it)) {
+        if consumer
+            .failed_process()
+            .is_some_and(|it| producer.is_process(it))
+        {
             return producer.on_poll_failed(&mut ctx);
         }
         let work = consumer.take_work();

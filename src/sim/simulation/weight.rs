@@ -42,10 +42,12 @@ impl Simulation {
             .sum();
         let brokers = self.config.brokers.len();
         let actors = |count, (fixed, each): (usize, usize)| count * (fixed + each * brokers);
-        let loads =
-            (self.exact_producers()).flat_map(|it| &self.config.producers[it.index()].loads);
+        let loads = self
+            .exact_producers()
+            .flat_map(|it| &self.config.producers[it.index()].loads);
         let queues: usize = loads.map(|it| self.partitions_of(it.topic) as usize).sum();
-        let buffered: usize = (self.exact_producers())
+        let buffered: usize = self
+            .exact_producers()
             .map(|producer| {
                 let view = self.producer(producer);
                 let messages = view.queue.map_or(0, |queue| queue.messages as usize);

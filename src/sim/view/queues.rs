@@ -9,21 +9,26 @@ use super::{ProducerView, QueueView};
 impl ProducerView {
     /// The age of the oldest record without an outcome.
     pub(crate) fn oldest_age(&self) -> Option<SimSpan> {
-        (self.queue).map_or(self.buffer.oldest_batch_age, |queue| queue.oldest_age)
+        self.queue
+            .map_or(self.buffer.oldest_batch_age, |queue| queue.oldest_age)
     }
 
     /// The share in use of the buffer or queue, and the setting that limits it.
     pub(crate) fn fill(&self) -> (f64, &'static str) {
         let total = self.buffer.total_bytes;
         let used = total.saturating_sub(self.buffer.available_bytes) as f64 / total.max(1) as f64;
-        (self.queue.as_ref()).map_or((used, "buffer.memory"), QueueView::fill)
+        self.queue
+            .as_ref()
+            .map_or((used, "buffer.memory"), QueueView::fill)
     }
 }
 
 impl QueueView {
     /// The share in use of the limit that the queue is closest to, and that limit's name.
     pub(crate) fn fill(&self) -> (f64, &'static str) {
-        let by_count = (self.messages_max).map_or(0.0, |it| self.messages as f64 / f64::from(it));
+        let by_count = self
+            .messages_max
+            .map_or(0.0, |it| self.messages as f64 / f64::from(it));
         let by_bytes = self.value_bytes as f64 / self.value_bytes_max.max(1) as f64;
         if by_bytes <= by_count {
             (by_count, "queue.buffering.max.messages")

@@ -55,7 +55,9 @@ pub(crate) fn dashboard(start: Start, launch: Launch<'_>) -> io::Result<Outcome>
 
 /// Whether a signal has asked the program to end since the last dashboard was opened.
 pub(crate) fn is_ending() -> bool {
-    (signals::ENDING_FLAG.get()).is_some_and(|flag| flag.load(Ordering::Relaxed))
+    signals::ENDING_FLAG
+        .get()
+        .is_some_and(|flag| flag.load(Ordering::Relaxed))
 }
 
 /// Shows the dashboard until the user quits, or chooses an activity for the caller to start.

@@ -144,7 +144,9 @@ impl Picker {
     }
 
     fn has_completed(&self, name: &str) -> bool {
-        (self.completed.as_ref()).is_some_and(|completed| completed.has(name))
+        self.completed
+            .as_ref()
+            .is_some_and(|completed| completed.has(name))
     }
 
     /// Selects the scenario of this name, if there is one.

@@ -206,7 +206,9 @@ impl PlainFrontEnd<'_> {
                 .iter()
                 .map(|it| format!("Next lesson: kdrill {it}")),
         );
-        (lines.iter()).try_for_each(|line| writeln!(self.out, "{}", escaped(line)))
+        lines
+            .iter()
+            .try_for_each(|line| writeln!(self.out, "{}", escaped(line)))
     }
 
     fn print_changes(&mut self) -> io::Result<()> {

@@ -27,7 +27,10 @@ impl<'a> NotSimulated<'a> {
         let producer = Peer::Producer(scene.producer().filter(|_| is_of_one)?);
         Some(Self {
             theme: scene.theme(),
-            service: (scene.session.simulation().focus())
+            service: scene
+                .session
+                .simulation()
+                .focus()
                 .background_name(producer, scene.config())?,
         })
     }

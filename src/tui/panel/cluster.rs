@@ -176,8 +176,9 @@ impl<'a> Cluster<'a> {
             ..area
         };
         let rest = below(area, rows.height);
-        let latencies =
-            (self.beside_rows(area)).unwrap_or_else(|| below(rest, lines.len() as u16 + 1));
+        let latencies = self
+            .beside_rows(area)
+            .unwrap_or_else(|| below(rest, lines.len() as u16 + 1));
         ([rows, Rect { width, ..rest }, latencies], lines)
     }
 }

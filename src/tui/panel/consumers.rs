@@ -216,7 +216,10 @@ fn details(scene: &Scene<'_>, group: &GroupView) -> Vec<String> {
         0 => {}
         rebalances => details.push(count(rebalances, "rebalance")),
     }
-    if (simulation.members_of(group.index)).any(|it| simulation.instance_id(it).is_some()) {
+    if simulation
+        .members_of(group.index)
+        .any(|it| simulation.instance_id(it).is_some())
+    {
         details.push("static members".to_owned());
     }
     // One poll() can return many seconds of work, so a shorter window would mislead.

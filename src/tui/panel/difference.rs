@@ -105,7 +105,9 @@ impl<'a> Difference<'a> {
                 (b, styles.text.plain),
                 (change.difference(), styles.text.strong),
             ];
-            let width = (cells.iter()).fold(0, |most, (cell, _)| most.max(text::width(cell)));
+            let width = cells
+                .iter()
+                .fold(0, |most, (cell, _)| most.max(text::width(cell)));
             let width = width.saturating_add(GAP);
             if width >= area.right().saturating_sub(x) {
                 break;

@@ -44,7 +44,9 @@ impl<'a> Expectations<'a> {
             Outcome::Pending => false,
         };
         let mut judgements: Vec<&Judgement> = insight.judgements().iter().collect();
-        let explained = (judgements.iter().enumerate())
+        let explained = judgements
+            .iter()
+            .enumerate()
             .filter_map(|(index, &it)| needs_reason(index, it).then_some(it))
             .collect();
         judgements.retain(|one| {

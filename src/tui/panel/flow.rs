@@ -128,7 +128,9 @@ fn pipeline(scene: &Scene<'_>) -> Option<Pipeline> {
     let is_visible = |it: &Obstacle| {
         !scene.is_secret() || matches!(it, NoLeader(_) | Broker(_) | Linger | NoMetadata | Unpolled)
     };
-    (pipeline.bottlenecks).retain(|it| it.is_flagged && is_visible(&it.obstacle));
+    pipeline
+        .bottlenecks
+        .retain(|it| it.is_flagged && is_visible(&it.obstacle));
     for route in &mut pipeline.routes {
         route.obstacle = route.obstacle.filter(is_visible);
     }

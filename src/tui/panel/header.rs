@@ -117,7 +117,9 @@ fn alterations(scene: &Scene<'_>) -> Option<Line<'static>> {
     let serving = session
         .real_clients()
         .and_then(|it| it.bootstrap.split(',').next());
-    let labels: Vec<_> = (serving.map(|it| format!("serving {it}")).into_iter())
+    let labels: Vec<_> = serving
+        .map(|it| format!("serving {it}"))
+        .into_iter()
         .chain(session.what_if_label(None))
         .chain(focus)
         .collect();

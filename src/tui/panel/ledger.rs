@@ -96,7 +96,8 @@ impl<'a> Ledger<'a> {
         let count = simulation.exact_producers().count();
         let is_compared = (2..=COMPARED_MAX).contains(&count) && count < height.into();
         let producers: Vec<_> = if scene.is_expanded() || is_compared {
-            (simulation.exact_producers())
+            simulation
+                .exact_producers()
                 .map(|producer| {
                     (
                         names::producer(scene.config(), producer).to_owned(),
@@ -146,7 +147,9 @@ impl<'a> Ledger<'a> {
             is_expanded: scene.is_expanded(),
             producer_indices,
             first,
-            real: (simulation.external_producer()).map(|it| names::producer(scene.config(), it)),
+            real: simulation
+                .external_producer()
+                .map(|it| names::producer(scene.config(), it)),
         }
     }
 

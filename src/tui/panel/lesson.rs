@@ -66,7 +66,8 @@ impl Writer<'_> {
 
     fn item(&mut self, mark: (&str, Style), text: &str) {
         let plain = self.theme.styles.text.plain;
-        (self.lines).extend(text::marked(mark, text, plain, self.width));
+        self.lines
+            .extend(text::marked(mark, text, plain, self.width));
     }
 
     fn check(&mut self, check: &Check) {
@@ -91,7 +92,7 @@ impl Writer<'_> {
         for (number, choice) in (1..).zip(&challenge.choices) {
             let mark = (&*format!("{number})"), styles.accent);
             // The mark is one cell wider than others.
-            (self.lines).extend(text::marked(
+            self.lines.extend(text::marked(
                 mark,
                 &choice.answer,
                 styles.plain,
@@ -103,8 +104,16 @@ impl Writer<'_> {
     fn goals(&mut self, scene: &Scene<'_>, lesson: &Lesson, challenge: &Challenge) {
         let styles = self.theme.styles;
         let bullet = ("-", self.theme.styles.text.dim);
-        let right = (lesson.choices.iter().zip(&challenge.choices)).filter(|it| it.0.holds());
-        if (lesson.choices.get(lesson.prediction)).is_some_and(Check::holds) {
+        let right = lesson
+            .choices
+            .iter()
+            .zip(&challenge.choices)
+            .filter(|it| it.0.holds());
+        if lesson
+            .choices
+            .get(lesson.prediction)
+            .is_some_and(Check::holds)
+        {
             self.heading("Your prediction was right.", styles.tone.good);
         } else {
             self.heading("Your prediction was wrong. This happened:", styles.tone.bad);
@@ -132,7 +141,10 @@ impl Writer<'_> {
         let commands: Vec<_> = commands
             .map(|it| format!("commands like `{}`", it.0))
             .collect();
-        let allowed: Vec<_> = (challenge.controls.iter().map(|it| &it.name))
+        let allowed: Vec<_> = challenge
+            .controls
+            .iter()
+            .map(|it| &it.name)
             .chain(&challenge.allow)
             .map(String::as_str)
             .chain(["producer settings"])

@@ -159,7 +159,8 @@ fn compare(run: &Run, choices: &[Choice]) -> Option<Comparison> {
         label: after.what_if_label(Some(before))?,
         choice: tried.map(|(index, _)| index),
         effects: differences([before, after], promise.map_or(0, |it| it.measure)),
-        warning: (uncertainty(after).or_else(|| uncertainty(before)))
+        warning: uncertainty(after)
+            .or_else(|| uncertainty(before))
             .or_else(|| broken(promise?, [before, after]))
             .or_else(|| after.compression_caveat(before)),
     })

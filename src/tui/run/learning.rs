@@ -61,7 +61,9 @@ pub(super) fn assess(run: &Run) -> Option<Message> {
     let Ok(assessment) = run.session.assess(run.session.challenge()?) else {
         return Some(refused("interrupted").into());
     };
-    let warning = (assessment.is_solved()).then(|| lesson.progress.record(&lesson.entry().name));
+    let warning = assessment
+        .is_solved()
+        .then(|| lesson.progress.record(&lesson.entry().name));
     Some(LessonMsg::Assessed(assessment, warning.flatten()).into())
 }
 

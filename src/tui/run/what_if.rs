@@ -94,7 +94,9 @@ fn changed(
     label: String,
     base: Base,
 ) -> Result<Session, Trouble> {
-    (run.model.what_if_obstacle(&run.session)).map_or(Ok(()), Err)?;
+    run.model
+        .what_if_obstacle(&run.session)
+        .map_or(Ok(()), Err)?;
     let previous = run.other.as_ref().filter(|_| base == Base::Previous);
     let session = previous.unwrap_or(&run.session);
     session

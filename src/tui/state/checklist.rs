@@ -53,7 +53,9 @@ impl Checklist {
     }
 
     fn is_to_run(&self, index: usize) -> bool {
-        (self.entries()[index].command()).is_some_and(|it| it.skip.is_none())
+        self.entries()[index]
+            .command()
+            .is_some_and(|it| it.skip.is_none())
     }
 
     /// An item is done when its commands are.
@@ -86,8 +88,9 @@ impl Checklist {
     /// The progress and the next command, for plain mode.
     pub(crate) fn summary(&self) -> String {
         let (done, all) = self.progress();
-        let next =
-            (self.next()).map_or_else(String::new, |it| format!("; next, {}", self.plain_line(it)));
+        let next = self
+            .next()
+            .map_or_else(String::new, |it| format!("; next, {}", self.plain_line(it)));
         format!("runbook: {done} of {all} commands run{next}")
     }
 
@@ -115,7 +118,8 @@ impl Checklist {
             return Some(index);
         }
         let open = self.commands_of(index).find(|it| !self.ticked.contains(it));
-        (open.or_else(|| self.commands_of(index).next())).or_else(|| self.next_from(index))
+        open.or_else(|| self.commands_of(index).next())
+            .or_else(|| self.next_from(index))
     }
 
     pub(crate) fn toggle(&mut self, index: usize) {

@@ -65,7 +65,10 @@ pub fn marks(session: &Session, visibility: Told) -> Vec<Mark> {
     if visibility == Told::All {
         let simulation = session.simulation();
         let waiting = session.is_live().then(|| session.now());
-        let start = (simulation.timeline_start().or(waiting)).unwrap_or(SimTime::ZERO);
+        let start = simulation
+            .timeline_start()
+            .or(waiting)
+            .unwrap_or(SimTime::ZERO);
         let times = simulation.config().timeline.iter();
         add(
             MarkKind::Fault,

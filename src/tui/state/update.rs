@@ -115,7 +115,8 @@ impl Model {
         }
         // The released `Msg` has no variants for actions, so key bindings encode them.
         let message = Action::of(&msg).map_or(Message::Dashboard(msg), Message::Action);
-        let claimed = (lesson::claim(self, &message).map(Message::from))
+        let claimed = lesson::claim(self, &message)
+            .map(Message::from)
             .or_else(|| console::claim(self, &message).map(Message::from))
             .or_else(|| dialog::claim(self, &message).map(Message::from))
             .or_else(|| end_card::claim(self, &message).map(Message::from));

@@ -251,7 +251,7 @@ impl Chart<'_> {
         if self.top <= 0.0 || value <= 0.0 {
             return 0;
         }
-        let position = value / self.top * (rows.saturating_sub(1)) as f64;
+        let position = value / self.top * rows.saturating_sub(1) as f64;
         (position.round() as usize).min(rows.saturating_sub(1))
     }
 

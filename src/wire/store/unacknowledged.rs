@@ -96,7 +96,8 @@ impl Unacknowledged {
     }
 
     pub(super) fn may_be_repeated(&self, range: Run, origin: Origin) -> bool {
-        (self.position(range)).is_some_and(|it| self.sent[it].is_given_up(origin))
+        self.position(range)
+            .is_some_and(|it| self.sent[it].is_given_up(origin))
     }
 
     fn position(&self, range: Run) -> Option<usize> {
@@ -118,7 +119,9 @@ impl Unacknowledged {
     ) -> Option<Vec<Run>> {
         let mut known = BTreeSet::new();
         for sent in self.sent.iter().filter(|it| it.may_be_in(batch, origin)) {
-            let ids = (sent.ids).get_or_init(|| identify(&sent.batch).unwrap_or_default());
+            let ids = sent
+                .ids
+                .get_or_init(|| identify(&sent.batch).unwrap_or_default());
             known.extend(ids.iter().copied().zip(sent.ordinal..));
         }
         known.first()?;

@@ -83,7 +83,8 @@ impl Cluster {
 
     /// A millisecond of real time, and five more of simulated time.
     pub(super) fn step(&mut self) {
-        (self.server).serve_for(&mut self.session, Duration::from_millis(1));
+        self.server
+            .serve_for(&mut self.session, Duration::from_millis(1));
         self.skip(SimSpan::from_millis(5));
     }
 

@@ -261,7 +261,9 @@ fn a_reassignment_to_a_new_leader_is_clean_and_loses_nothing() {
             '{"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[3,2]}]}'"""
     "#;
     sandbox.write("move.toml", text);
-    (sandbox.run("run move.toml --headless", 0)).has("leader changed to broker 3");
+    sandbox
+        .run("run move.toml --headless", 0)
+        .has("leader changed to broker 3");
 }
 
 #[test]

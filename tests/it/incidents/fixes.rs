@@ -125,7 +125,9 @@ fn check_half(skip: usize, sample: &str) {
     let mut cases = vec![(sample.to_owned(), 1)];
     if std::env::var_os("KDRILL_ALL_CASES").is_some() {
         let half = incidents().into_iter().skip(skip).step_by(2);
-        cases = (half.flat_map(|name| (0..=5).map(move |it| (name.clone(), it)))).collect();
+        cases = half
+            .flat_map(|name| (0..=5).map(move |it| (name.clone(), it)))
+            .collect();
     }
     let failures = cases.iter().flat_map(|it| failures(&it.0, it.1));
     let failures: Vec<_> = failures.collect();

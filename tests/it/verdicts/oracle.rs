@@ -84,7 +84,7 @@ impl Oracle {
                 }
             }
             Flow::Acknowledged(batch) => {
-                (self.acknowledged).extend(ids(
+                self.acknowledged.extend(ids(
                     batch.partition.name().number,
                     batch.first_ordinal,
                     batch.records,

@@ -58,7 +58,9 @@ impl Trial<'_> {
         check_evidence(&runs, &game, twist, page)?;
 
         victims.unavoidable = bad_records(&runs.solved);
-        let usual = (runs.usual).and_then(|it| it.into_outcome(USUAL, victims.unavoidable));
+        let usual = runs
+            .usual
+            .and_then(|it| it.into_outcome(USUAL, victims.unavoidable));
         let defeats_usual = usual.as_ref().is_some_and(|it| fails(&it.0));
         if twist.is_decisive && !defeats_usual {
             return Err("its usual solution wins in spite of the twist".to_owned());
@@ -184,5 +186,7 @@ fn check_evidence(runs: &Runs, game: &Game, twist: &Twist, page: SimTime) -> Res
             is_won(&runs.idle) && first.is_some_and(|it| it.resolved.is_some())
         }
     };
-    (is_visible.then_some(())).ok_or_else(|| "an operator could not notice the twist".to_owned())
+    is_visible
+        .then_some(())
+        .ok_or_else(|| "an operator could not notice the twist".to_owned())
 }

@@ -115,7 +115,11 @@ fn check(name: &str, variant: u64) -> String {
         assert!(producer.delivery_timeout_ms <= 120_000, "{case}");
     }
 
-    let ids: BTreeSet<_> = (config.producers.iter().map(|it| it.client.client_id())).collect();
+    let ids: BTreeSet<_> = config
+        .producers
+        .iter()
+        .map(|it| it.client.client_id())
+        .collect();
     assert_eq!(
         ids.len(),
         config.producers.len(),
@@ -135,7 +139,9 @@ fn check(name: &str, variant: u64) -> String {
     let clients: Vec<_> = producers
         .chain(config.groups.iter().map(|it| &it.name))
         .collect();
-    let stops = (clients.iter()).map(|it| format!("kubectl scale deploy/{it} --replicas=0"));
+    let stops = clients
+        .iter()
+        .map(|it| format!("kubectl scale deploy/{it} --replicas=0"));
     let escalations = TEAMS.iter().map(|it| format!("escalate {it}"));
     let blind: [(&str, Vec<String>); 2] = [
         ("stopping every client", stops.collect()),
@@ -146,8 +152,13 @@ fn check(name: &str, variant: u64) -> String {
         assert_eq!(verdict, "lost", "{case}: {what}");
     }
     let diagnosis = format!("diagnose {}", playbook.diagnoses[0]);
-    let restarts = (clients.iter()).map(|it| format!("kubectl rollout restart deploy/{it}"));
-    let brokers = (config.brokers.iter()).map(|it| format!("broker restart {}", it.id));
+    let restarts = clients
+        .iter()
+        .map(|it| format!("kubectl rollout restart deploy/{it}"));
+    let brokers = config
+        .brokers
+        .iter()
+        .map(|it| format!("broker restart {}", it.id));
     let score = debrief_of(&scenario, restarts.chain(brokers).chain([diagnosis])).score;
     assert!(score < 50, "{case}: restarting everything scores {score}");
     let solution = playbook.solution.lines.iter().map(|it| it.command.as_str());

@@ -33,7 +33,9 @@ pub(crate) fn run(
         Some(Twists::Named(twist)) => vec![twist],
         _ => Twist::all().iter().filter(|it| it.is_some()).collect(),
     };
-    let jobs = (incidents.iter()).flat_map(|it| twists.iter().map(move |twist| (it, *twist)));
+    let jobs = incidents
+        .iter()
+        .flat_map(|it| twists.iter().map(move |twist| (it, *twist)));
     let jobs: Vec<_> = jobs.collect();
     let work = |&(incident, twist): &_| combine(incident, twist, setting);
     let (all, exit) = play_all(&jobs, format, work, |_, it| line(it))?;

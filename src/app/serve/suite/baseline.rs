@@ -155,12 +155,16 @@ impl<'a> Baseline<'a> {
             if covers(stated, name) {
                 difference.admitted += missing;
             } else {
-                (difference.missing).push((Some(name.to_owned()), missing, Basis::HealthyRuns));
+                difference
+                    .missing
+                    .push((Some(name.to_owned()), missing, Basis::HealthyRuns));
             }
         }
         for name in run.traffic.topics.keys() {
             if !self.topics.contains_key(name.as_str()) && !is_streams_internal(name) {
-                (difference.diverted).push((name.clone(), run.readable(name).len() as u64));
+                difference
+                    .diverted
+                    .push((name.clone(), run.readable(name).len() as u64));
             }
         }
         difference.missing.retain(|(_, count, _)| *count > 0);

@@ -89,8 +89,11 @@ impl Finding {
             .topics
             .iter()
             .find(|(_, topic)| !topic.errors.is_empty());
-        let topic =
-            (topics.first().copied().or(aimed_at)).or(with_errors.map(|(name, _)| name.as_str()));
+        let topic = topics
+            .first()
+            .copied()
+            .or(aimed_at)
+            .or(with_errors.map(|(name, _)| name.as_str()));
         let cause = cause_of(kind, topic, run);
         let advice = advice(cause);
         let traffic = topic.and_then(|name| run.traffic.topics.get(name));
@@ -165,8 +168,9 @@ pub(super) fn cause_of(kind: Kind, topic: Option<&str>, run: &Observed) -> Cause
     let guarantee = traffic.map(TopicTraffic::guarantee).unwrap_or_default();
     let is_rejected = traffic.is_some_and(|it| it.errors.iter().any(|error| !error.is_retriable()));
     let is_transactional = traffic.is_some_and(TopicTraffic::has_transactions);
-    let has_one_copy =
-        (topic.and_then(|name| run.topics.get(name))).is_some_and(|it| it.min_isr < 2);
+    let has_one_copy = topic
+        .and_then(|name| run.topics.get(name))
+        .is_some_and(|it| it.min_isr < 2);
     // The application reads another topic through a group, and not this one.
     let is_output =
         run.traffic.group.is_some() && !topic.is_some_and(|it| run.traffic.fetched.contains(it));

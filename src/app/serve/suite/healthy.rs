@@ -98,7 +98,8 @@ pub(super) fn notes(baseline: &Baseline<'_>, only: Option<&str>) -> Vec<String> 
     let healthy = baseline.healthy;
     let mut notes = Vec::new();
     let stated = &healthy.output.statements;
-    let varying: Vec<_> = (baseline.topics())
+    let varying: Vec<_> = baseline
+        .topics()
         .filter(|(name, _, agreement)| *agreement == Agreement::Nothing && !covers(stated, name))
         .map(|(name, ..)| name)
         .collect();

@@ -236,7 +236,7 @@ impl Trials<'_> {
             traffic,
             contents: real.contents.clone().unwrap_or_default(),
             expectations: Report::of(&session).expectations,
-            miss: (real.refusal.clone()).or(unplayable).or(missed),
+            miss: real.refusal.clone().or(unplayable).or(missed),
             late_step: match miss {
                 Some(Miss::Late(at)) => Some(at),
                 _ => None,

@@ -291,7 +291,10 @@ fn report(run: &Observed, difference: &Difference, absent: u64) -> Option<String
 
 /// The doubt if another topic of the healthy runs has gained as many records as are absent.
 fn possible_dead_letters(difference: &Difference, absent: u64) -> Option<String> {
-    let is_stated = (difference.missing.iter()).any(|(.., basis)| *basis == Basis::Statement);
+    let is_stated = difference
+        .missing
+        .iter()
+        .any(|(.., basis)| *basis == Basis::Statement);
     let (topic, more) = difference
         .surplus
         .iter()
@@ -312,7 +315,10 @@ fn doubt(run: &Observed, difference: &Difference, is_reported: bool) -> Option<S
     let contents = &run.contents;
     let counts = [&contents.unwritten, &contents.left_open];
     let absent_gap = counts.into_iter().find_map(|count| count.gap.as_ref());
-    let gap = (contents.repeated.gap.as_ref())
+    let gap = contents
+        .repeated
+        .gap
+        .as_ref()
         .or(absent_gap.filter(|_| difference.is_partial && !is_reported));
     let undecided = run.expectations.iter().find(|it| it.held.is_none());
     if let Some(miss) = &run.miss {

@@ -68,7 +68,11 @@ impl Resolver<'_> {
             let is_static = crate::kafka::config::broker::find(&refused.key).is_some()
                 && dynamic::keys().all(|it| it.name != refused.key);
             let hint = is_static.then(|| "in a rehearsal, `escalate platform` for it".to_owned());
-            (refused.hint.or(hint).into_iter()).fold(problem, Problem::hint)
+            refused
+                .hint
+                .or(hint)
+                .into_iter()
+                .fold(problem, Problem::hint)
         })?;
         Ok(Command::SetBroker { broker, changes })
     }

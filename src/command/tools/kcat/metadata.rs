@@ -63,7 +63,10 @@ impl Query for List {
                     .map(|it| simulation.partition_state(it))
                     .collect()
             };
-            (self.topic.as_ref().is_none_or(|it| it == name)).then(|| (name, views()))
+            self.topic
+                .as_ref()
+                .is_none_or(|it| it == name)
+                .then(|| (name, views()))
         });
         let mut topics: Vec<_> = topics.collect();
         if topics.is_empty() {
@@ -231,7 +234,8 @@ impl Query for Offsets {
                 // librdkafka reads committed records by default.
                 -1 => Some(view.last_stable_offset),
                 -2 => Some(view.log_start_offset),
-                _ => (simulation.offset_at(view.index, simulation.time_of_epoch_ms(time)))
+                _ => simulation
+                    .offset_at(view.index, simulation.time_of_epoch_ms(time))
                     .map(|(offset, _)| offset),
             };
             let offset = offset.map_or(-1, |it| it as i64);

@@ -146,9 +146,13 @@ pub(super) fn focus_gap(spec: &Spec, simulation: &Simulation) -> Option<String> 
         OccurrenceKind::StaticMemberRejoined,
         OccurrenceKind::TruncationDetected,
     ];
-    (kinds.chain(others.map(Into::into))).find(|it| is_about(spec, it))?;
+    kinds
+        .chain(others.map(Into::into))
+        .find(|it| is_about(spec, it))?;
     let config = simulation.config();
-    let group = (config.group_indices()).find(|&it| !simulation.focus().has_group(it))?;
+    let group = config
+        .group_indices()
+        .find(|&it| !simulation.focus().has_group(it))?;
     let name = names::shown(&config.groups[group.index()].name);
     Some(format!("group `{name}` is outside the focus"))
 }

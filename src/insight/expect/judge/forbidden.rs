@@ -106,7 +106,8 @@ impl Records<'_> {
             }
             Forbidden::OpenTransaction => Count::new(simulation.records_left_open(), None)
                 .plus(self.of_real(|it| &it.left_open)),
-            Forbidden::Aborted => (simulation.exact_producers())
+            Forbidden::Aborted => simulation
+                .exact_producers()
                 .filter(|&it| !simulation.is_real(it) && only.is_none_or(|only| only == it))
                 .map(|it| self.aborted_by(it))
                 .fold(self.of_real(|it| &it.aborted), Count::plus),

@@ -109,8 +109,11 @@ impl MetricState {
             _ => 0,
         };
         let groups = across.groups(&watched).zip(&metrics);
-        let aggregate =
-            |count| (across.is_aggregate()).then(|| format!("{across} of {count} series"));
+        let aggregate = |count| {
+            across
+                .is_aggregate()
+                .then(|| format!("{across} of {count} series"))
+        };
         let tracks = groups.map(|(group, metric)| Track {
             metrics: group.to_vec(),
             label: format!(
@@ -263,7 +266,9 @@ impl MetricState {
 
     /// Whether any sample was above zero.
     pub(super) fn has_seen_any(&self) -> bool {
-        (self.tracks.iter()).any(|track| track.reduced(Reduce::Max).is_some_and(|it| it > 0.0))
+        self.tracks
+            .iter()
+            .any(|track| track.reduced(Reduce::Max).is_some_and(|it| it > 0.0))
     }
 
     const fn reduce(&self) -> Reduce {
@@ -385,7 +390,10 @@ impl MetricState {
             }
             (Window::Reduced { from, .. }, _) => format!("from {from} to {to}"),
         };
-        let path = (track.path.as_ref()).map_or_else(String::new, |path| format!("{path}: "));
+        let path = track
+            .path
+            .as_ref()
+            .map_or_else(String::new, |path| format!("{path}: "));
         self.among_all(format!("{path}{value} {when}{}", self.caveat(track)))
     }
 

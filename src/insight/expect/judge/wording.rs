@@ -51,7 +51,8 @@ pub(super) fn meaning(metric: MetricId) -> String {
 /// `producer inline` or `topic orders, partition 3`.
 pub(super) fn subject(subject: Subject, config: &Config) -> String {
     let labels = subject.labels(config).into_iter();
-    let labels: Vec<_> = (labels.filter(|(label, _)| *label != "client_id"))
+    let labels: Vec<_> = labels
+        .filter(|(label, _)| *label != "client_id")
         .map(|(label, value)| format!("{} {}", label.replace('_', " "), escaped(&value)))
         .collect();
     match subject {

@@ -47,7 +47,9 @@ fn unsent(scope: Scope) -> Definition {
         let of = |producer| simulation.records_unsent(producer).total() as f64;
         Some(match subject {
             Subject::ProducerLedger(producer) => of(run.existing(producer)?),
-            _ => (simulation.exact_producers().filter(|it| focus.counts(*it)))
+            _ => simulation
+                .exact_producers()
+                .filter(|it| focus.counts(*it))
                 .fold(0.0, |sum, it| sum + of(it)),
         })
     });

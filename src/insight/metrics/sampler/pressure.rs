@@ -100,7 +100,11 @@ impl Pressure {
 
     /// The producer to show: the one under pressure, or else the first with the worst harm so far.
     pub(crate) fn worst(&self, ledger: &Ledger, simulation: &Simulation) -> usize {
-        if (self.loads.get(self.followed)).is_none_or(|load| load.score >= Some(PRESSING)) {
+        if self
+            .loads
+            .get(self.followed)
+            .is_none_or(|load| load.score >= Some(PRESSING))
+        {
             return self.followed;
         }
         let harm = |producer: ProducerIndex| {

@@ -165,7 +165,9 @@ impl Machine<'_> {
         let app = self.service_name(pods[0]);
         let (image, release) = self.image(pods);
         let variables = self.variables(pods[0]).into_iter();
-        let env: Value = (variables.map(|it| json!({"name": it.0, "value": it.1}))).collect();
+        let env: Value = variables
+            .map(|it| json!({"name": it.0, "value": it.1}))
+            .collect();
         let mut metadata = json!({"name": name, "labels": {"app": app}});
         let containers = json!([{"name": app, "image": image, "env": env}]);
         if !is_workload {

@@ -163,8 +163,9 @@ impl Machine<'_> {
         let mut previous = SortedMap::new();
         for &(at, (process, exit)) in audit.processes.iter() {
             let since = previous.insert(process, at);
-            let is_deleted =
-                (self.deletions(process)).any(|it| it == at || since < Some(it) && it < at);
+            let is_deleted = self
+                .deletions(process)
+                .any(|it| it == at || since < Some(it) && it < at);
             let (reason, message, is_warning) = match exit {
                 None => ("Started", "Started container".to_owned(), false),
                 Some(it) if it == Exit::Stopped || it == Exit::Killed && is_deleted => {

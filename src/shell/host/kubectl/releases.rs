@@ -58,7 +58,9 @@ fn commit_subjects(changes: ApplicationChanges, client: ClientIndex) -> Vec<&'st
             ClientIndex::Consumer(_) => "Rework record processing",
         }),
         changes.record_size.map(|_| "Change the payload's fields"),
-        (changes.compresses_to_ppm).map(|_| "Change the payload's encoding"),
+        changes
+            .compresses_to_ppm
+            .map(|_| "Change the payload's encoding"),
     ];
     subjects.into_iter().flatten().collect()
 }
@@ -122,7 +124,9 @@ impl Machine<'_> {
             let changed = changed.filter(|it| !it.is_empty());
             let subjects = commit_subjects(it.changes, it.client).into_iter();
             let mut causes: Vec<_> = subjects.map(str::to_owned).collect();
-            let subject = (causes.first().cloned())
+            let subject = causes
+                .first()
+                .cloned()
                 .or_else(|| Some(setting_subject(changed.as_ref()?).to_owned()))
                 .filter(|_| it.restores.is_none());
             causes.extend(changed.map(|it| format!("set env {}", it.join(" "))));

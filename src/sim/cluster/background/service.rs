@@ -145,7 +145,8 @@ impl ServiceFlow {
             Stage::Queued(bulk) if bulk.done <= ctx.now => {
                 // If the bulk outlasted a regular visit, the next one follows at once.
                 let is_late = bulk.sent + self.cadence.period() <= ctx.now;
-                (self.append(cluster, ctx, number, bulk)).or(is_late.then_some(ctx.now + TICK))
+                self.append(cluster, ctx, number, bulk)
+                    .or(is_late.then_some(ctx.now + TICK))
             }
             Stage::Queued(_) => None,
             _ => self.send(cluster, ctx, number),

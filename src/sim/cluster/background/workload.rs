@@ -207,7 +207,9 @@ impl Workload {
     /// that were `unsent` before the first attempt, and librdkafka builds a full one.
     pub(super) fn retried(&self, unsent: f64) -> f64 {
         let full = self.instances * self.batch_records_max;
-        (self.client.java()).map_or(full, |_| unsent.clamp(self.instances, full))
+        self.client
+            .java()
+            .map_or(full, |_| unsent.clamp(self.instances, full))
     }
 
     /// The mean wait before a retry, after so many earlier `refusals`.
@@ -232,7 +234,10 @@ impl Workload {
             (batches + backlog / self.batch_records_max).max(records / self.batch_records_max);
         let per_request = self.per_request(route) / self.per_linger(route.batch_rate);
         let plain = records / batches * self.record_bytes;
-        let stored = (self.curve.as_ref()).map_or(plain, |it| it.compressed(plain as u32).into());
+        let stored = self
+            .curve
+            .as_ref()
+            .map_or(plain, |it| it.compressed(plain as u32).into());
         Batching {
             batches,
             requests: (batches / per_request)

@@ -46,7 +46,8 @@ impl Cluster {
         at: BrokerIndex,
     ) -> SimSpan {
         let broker = &self.brokers[at.index()];
-        let queues = (broker.request_queue_time(ctx.now))
+        let queues = broker
+            .request_queue_time(ctx.now)
             .max(broker.disk_backlog(ctx.now))
             .max(ctx.network.host_backlog((at, Side::Ingress), ctx.now));
         queues + broker.time_of_a_request()

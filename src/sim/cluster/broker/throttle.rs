@@ -154,7 +154,10 @@ impl Cluster {
         let is_held = (lags && self.is_over_quota(ctx.now, (FOLLOWER, follower), index))
             || (!partition.isr.contains(&follower)
                 && self.is_over_quota(ctx.now, (LEADER, leader), index));
-        let wait_ms = (self.brokers[follower.index()].settings.replication).fetch_wait_max_ms;
+        let wait_ms = self.brokers[follower.index()]
+            .settings
+            .replication
+            .fetch_wait_max_ms;
         let broker = &mut self.brokers[leader.index()];
         if is_held && broker.throttle.wakes <= ctx.now {
             broker.throttle.wakes = ctx.now + SimSpan::from_millis(wait_ms.max(1));

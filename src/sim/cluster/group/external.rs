@@ -73,9 +73,9 @@ pub(super) fn requires_stable_offsets(ctx: &Context<'_>, id: CallId) -> bool {
                 requires_stable: true
             })
         ),
-        None => (ctx.config.consumers[call.wire.consumer.index()]
+        None => ctx.config.consumers[call.wire.consumer.index()]
             .settings
-            .version)
+            .version
             .at_least(2, 5),
     })
 }
@@ -197,7 +197,10 @@ impl Cluster {
         let group = &self.groups[index.index()];
         let simulated = || group.assignor.map(|it| it.name().into());
         let is_stable = group.state == GroupState::Stable;
-        let protocol = (group.choose_protocol().or_else(simulated)).filter(|_| is_stable);
+        let protocol = group
+            .choose_protocol()
+            .or_else(simulated)
+            .filter(|_| is_stable);
         let opaque = |member: &Member| {
             let metadata = member
                 .join

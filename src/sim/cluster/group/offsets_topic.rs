@@ -85,7 +85,9 @@ impl Cluster {
             return false;
         };
         let moves = leader != Some(preferred)
-            && (self.controller).is_active(self.controller.image(), preferred);
+            && self
+                .controller
+                .is_active(self.controller.image(), preferred);
         if moves {
             Arc::make_mut(&mut self.offsets_topic.0)[name.number as usize].leader = Some(preferred);
         }

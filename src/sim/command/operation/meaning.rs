@@ -168,10 +168,11 @@ impl Meaning {
         match scope {
             GroupScope::AllTopics => self,
             GroupScope::Topics(topics) => self.topics(topics, config),
-            GroupScope::Partitions(partitions) => (partitions.iter())
-                .fold(self, |meaning, partition| {
+            GroupScope::Partitions(partitions) => {
+                partitions.iter().fold(self, |meaning, partition| {
                     meaning.partition(*partition, config)
-                }),
+                })
+            }
         }
     }
 
@@ -264,7 +265,10 @@ impl Meaning {
                 || typed.subjects.iter().any(overlaps)
         });
         let is_changed = |(key, value): &(String, Value)| {
-            (typed.settings.iter()).any(|other| other.0 == *key && is_same(value, &other.1))
+            typed
+                .settings
+                .iter()
+                .any(|other| other.0 == *key && is_same(value, &other.1))
         };
         let has_setting = self.settings.is_empty() || self.settings.iter().any(is_changed);
         has_verb && has_subjects && has_setting

@@ -69,7 +69,8 @@ impl ProducerState {
 
     /// The index of an id among the predecessors, or where it belongs.
     pub(super) fn search(&self, producer_id: i64) -> Result<usize, usize> {
-        (self.predecessors).binary_search_by_key(&producer_id, Self::producer_id)
+        self.predecessors
+            .binary_search_by_key(&producer_id, Self::producer_id)
     }
 
     /// This state or a predecessor.

@@ -41,7 +41,9 @@ impl Partition {
         let extent = states.map_or(0..u64::MAX, |states| states.extent_at(offset));
         let what = states.and_then(|states| match states.marker_at(offset) {
             Some(marker) => Some(RunKind::Marker(marker.producer, marker.result)),
-            None => (states.fate(offset)).map(|(producer, fate)| RunKind::Records(producer, fate)),
+            None => states
+                .fate(offset)
+                .map(|(producer, fate)| RunKind::Records(producer, fate)),
         });
         let start = extent.start.max(self.log.start_offset());
         Run {

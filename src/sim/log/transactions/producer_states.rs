@@ -353,7 +353,8 @@ impl ProducerStates {
 
     /// Whether a producer id has an open transaction in any epoch.
     pub(crate) fn has_open(&self, producer_id: i64) -> bool {
-        (self.epoch(producer_id)).is_some_and(|epoch| self.is_open(producer_id, epoch))
+        self.epoch(producer_id)
+            .is_some_and(|epoch| self.is_open(producer_id, epoch))
     }
 
     fn epoch(&self, producer_id: i64) -> Option<i16> {

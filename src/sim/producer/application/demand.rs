@@ -48,7 +48,10 @@ impl Load {
     fn is_starting(&self, now: SimTime) -> bool {
         let is_prompt = |excused| self.due(now) <= self.begun as f64 + excused;
         self.begun <= self.config.threads.into()
-            && (self.pace.records_between(now - START_UP, now)).is_some_and(is_prompt)
+            && self
+                .pace
+                .records_between(now - START_UP, now)
+                .is_some_and(is_prompt)
     }
 
     /// `send()` has accepted a record.

@@ -238,7 +238,7 @@ impl Thread {
         }
         loop {
             let step = pace.step(at);
-            let needed = (step.interval.saturating_mul(left)) >> 32;
+            let needed = step.interval.saturating_mul(left) >> 32;
             let sum = (u128::from(at.as_nanos()) << 32 | u128::from(self.fraction))
                 .saturating_add(needed);
             let next = SimTime::from_nanos(u64::try_from(sum >> 32).unwrap_or(u64::MAX));

@@ -238,7 +238,10 @@ impl Network {
         let direction = &self.directions[socket.link.0 as usize * 2 + way as usize];
         let stream = match socket.lane {
             Lane::Regular => Some(&direction.regular),
-            lane => (direction.rest.as_ref()).map(|it| &it.streams[lane as usize - 1]),
+            lane => direction
+                .rest
+                .as_ref()
+                .map(|it| &it.streams[lane as usize - 1]),
         };
         stream.map_or(SimSpan::ZERO, |it| it.last_arrival.since(now))
     }

@@ -26,7 +26,9 @@ impl Simulation {
         }
         let index = Some(groups.len()).filter(|it| *it < GROUPS_MAX)?;
         let name = name.to_owned();
-        (Arc::make_mut(&mut self.config).groups).push(GroupConfig { name });
+        Arc::make_mut(&mut self.config)
+            .groups
+            .push(GroupConfig { name });
         let rosters = self.rosters.iter().cloned();
         self.rosters = rosters.chain([Roster::default()]).collect();
         self.cluster.add_group();
@@ -69,7 +71,8 @@ impl Simulation {
 
     /// `None` if the coordinator does not know the group.
     pub(crate) fn describe_group(&self, group: GroupIndex) -> Option<GroupDescription> {
-        (self.is_group_known(group)).then(|| self.cluster.describe_group(group))
+        self.is_group_known(group)
+            .then(|| self.cluster.describe_group(group))
     }
 
     /// The partitions for which a group has committed an offset.

@@ -21,7 +21,8 @@ impl Simulation {
 
     /// Whether a fault has left that process paused or dead.
     pub(crate) fn is_real_process_down(&self) -> bool {
-        (self.real_process()).is_ok_and(|it| it != ProcessState::Running)
+        self.real_process()
+            .is_ok_and(|it| it != ProcessState::Running)
     }
 
     /// The faults to carry out, in order.

@@ -58,7 +58,10 @@ pub(super) fn draw(buffer: &mut Buffer, outline: Rect, picker: &Picker) {
 
 fn activity_paragraphs(picker: &Picker, activity: Activity) -> Vec<(String, Style)> {
     let styles = picker.theme.styles.text;
-    let next = (picker.completed.as_ref()).and_then(|completed| completed.next_challenge.as_ref());
+    let next = picker
+        .completed
+        .as_ref()
+        .and_then(|completed| completed.next_challenge.as_ref());
     let action = match (activity, next) {
         (Activity::Course, Some((number, title))) => {
             format!("Enter opens challenge {number}: {title}.")

@@ -117,8 +117,9 @@ impl Cluster<'_> {
         } else {
             styles.text.plain
         };
-        let in_sync =
-            (self.shows_in_sync(width)).then(|| Span::styled(format!("{in_sync}/{all}"), tone));
+        let in_sync = self
+            .shows_in_sync(width)
+            .then(|| Span::styled(format!("{in_sync}/{all}"), tone));
         cells.splice(USAGE_COLUMN..USAGE_COLUMN, in_sync.into_iter().chain(usage));
         cells
     }

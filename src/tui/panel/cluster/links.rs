@@ -209,7 +209,10 @@ pub(super) fn read_link(scene: &Scene<'_>, view: &ProducerView, broker: BrokerIn
 pub(super) fn producer_order(scene: &Scene<'_>, height: u16) -> Vec<usize> {
     let producers = &scene.config().producers;
     let loads = &scene.session.insight().sampler().pressure().loads;
-    let mut order: Vec<_> = (scene.session.simulation().exact_producers())
+    let mut order: Vec<_> = scene
+        .session
+        .simulation()
+        .exact_producers()
         .map(ProducerIndex::index)
         .collect();
     order.retain(|&it| scene.shows(Pane::Cluster, || producers[it].name.clone()));

@@ -53,7 +53,9 @@ pub(super) fn fold(items: &mut Vec<Item<'_>>) {
     let mut newest = SortedMap::new();
     let mut kept: Vec<Item<'_>> = Vec::with_capacity(items.len());
     for item in items.drain(..) {
-        let index = (item.identity()).map(|key| *newest.entry(key).or_insert(kept.len()));
+        let index = item
+            .identity()
+            .map(|key| *newest.entry(key).or_insert(kept.len()));
         match index.and_then(|index| kept.get_mut(index)) {
             Some(newer) => {
                 let count = newer.earlier.map_or(0, |(_, count)| count);
@@ -72,13 +74,16 @@ pub(in crate::tui::panel) fn latest_errors(items: &[Item<'_>]) -> Vec<usize> {
     let errors: Vec<_> = (0..items.len()).rev().filter(is_error).collect();
     let errors = errors.iter().copied();
     let last_at = |&index: &usize| items[index].last_at();
-    let exceptions = (errors.clone()).filter(|&index| items[index].exception().is_some());
+    let exceptions = errors
+        .clone()
+        .filter(|&index| items[index].exception().is_some());
     let last = exceptions.clone().max_by_key(last_at);
     let previous = exceptions
         .filter(|&index| Some(index) != last)
         .max_by_key(last_at);
-    let error =
-        (errors.max_by_key(last_at)).filter(|&index| ![last, previous].contains(&Some(index)));
+    let error = errors
+        .max_by_key(last_at)
+        .filter(|&index| ![last, previous].contains(&Some(index)));
     [last, error, previous].into_iter().flatten().collect()
 }
 
@@ -109,7 +114,9 @@ pub(in crate::tui::panel) fn latest_exception(
         brief(scene, &item, width),
     ];
     let mut forms = forms.into_iter().flatten();
-    (forms.find(|lines| lines.len() <= height.into())).unwrap_or_default()
+    forms
+        .find(|lines| lines.len() <= height.into())
+        .unwrap_or_default()
 }
 
 /// An exception's class and message, without the time and the context.

@@ -116,7 +116,9 @@ fn states(scene: &Scene<'_>, cells: u16) -> [Vec<Option<Sample>>; 4] {
 /// The lines in place of an empty chart, whose window may begin after the buffer was last in use.
 fn emptiness(scene: &Scene<'_>) -> Vec<String> {
     let insight = scene.session.insight();
-    let written = (scene.producer()).and_then(|it| insight.own_series(it, OwnFigure::WrittenBytes));
+    let written = scene
+        .producer()
+        .and_then(|it| insight.own_series(it, OwnFigure::WrittenBytes));
     let earlier = written
         .filter(|it| it.total().max > 0.0)
         .and_then(|series| {

@@ -89,7 +89,9 @@ fn stall(scene: &Scene<'_>, pipeline: &Pipeline) -> Option<Stall> {
 /// Failed and refused records per second.
 fn error_rate(scene: &Scene<'_>, pipeline: &Pipeline) -> f64 {
     let loads = &scene.session.insight().sampler().pressure().loads;
-    (loads.get(pipeline.view.index.index())).map_or(0.0, |load| load.error_rate)
+    loads
+        .get(pipeline.view.index.index())
+        .map_or(0.0, |load| load.error_rate)
 }
 
 /// The application's rate, state and threads, the most important first.
@@ -118,7 +120,10 @@ pub(super) fn lines(
     height: u16,
 ) -> Vec<Line<'static>> {
     let theme = scene.theme();
-    let cause = (pipeline.bottlenecks.first()).and_then(|it| cause(scene, pipeline, it));
+    let cause = pipeline
+        .bottlenecks
+        .first()
+        .and_then(|it| cause(scene, pipeline, it));
     let symptom = stall(scene, pipeline).map(|it| it.text);
     let restart = restart_text(scene.session.simulation(), &pipeline.view);
     let style = theme.styles.tone.warn;
@@ -230,13 +235,18 @@ fn cause(scene: &Scene<'_>, pipeline: &Pipeline, bottleneck: &Bottleneck) -> Opt
         (route.leader, route.obstacle) == (brokers.first().copied(), Some(bottleneck.obstacle))
             && bottleneck.awaited == Awaited::Produce
     });
-    (route.and_then(|it| holder(scene, pipeline, it, &cause))).or(Some(cause))
+    route
+        .and_then(|it| holder(scene, pipeline, it, &cause))
+        .or(Some(cause))
 }
 
 /// Names what holds the buffer, if it is mostly one partition of a route, or several offline ones.
 fn holder(scene: &Scene<'_>, pipeline: &Pipeline, route: &Route, cause: &str) -> Option<String> {
     let used: f64 = pipeline.routes.iter().map(Route::share).sum();
-    let longest = (route.queues.iter()).max_by(|a, b| a.share.total_cmp(&b.share))?;
+    let longest = route
+        .queues
+        .iter()
+        .max_by(|a, b| a.share.total_cmp(&b.share))?;
     if longest.share < SHARE_MIN || longest.share <= used / 2.0 {
         let offline = Some(route.queues.len()).filter(|&it| route.leader.is_none() && it > 1)?;
         return Some(format!("{offline} partitions have no leader"));

@@ -97,8 +97,9 @@ impl Entry {
                 self.content = Content::Records(Some((kept.producer, kept.ordinal)));
             }
             next => {
-                let start =
-                    (before.last()).map_or(log.view.log_start_offset, |kept| kept.offset + 1);
+                let start = before
+                    .last()
+                    .map_or(log.view.log_start_offset, |kept| kept.offset + 1);
                 self.offsets = start..next.map_or(log.cleaned_end(), |kept| kept.offset);
                 self.content = Content::Gap;
                 self.run = RunKind::Plain;

@@ -67,8 +67,9 @@ impl<'a> Cluster<'a> {
             if let Some(totals) = totals.filter(|totals| totals.duplicates > 0)
                 && let Some(source) = simulation.sources_of(group).next()
                 && let Some(load) = config.producers[source.producer.index()].loads.first()
-                && let Some(view) =
-                    (partitions.iter()).find(|it| it.topic == load.topic && it.records_in > 0)
+                && let Some(view) = partitions
+                    .iter()
+                    .find(|it| it.topic == load.topic && it.records_in > 0)
             {
                 *reprocessed.entry(view.index).or_default() += totals.duplicates;
             }
@@ -214,7 +215,9 @@ impl<'a> Log<'a> {
             last_abort: known.and_then(|known| known.last_abort),
             unclean_epoch: known.and_then(|known| known.unclean_epoch),
             blocker: cluster.blocker(index),
-            readers: (readers.filter_map(|group| reader(scene, group, &view, known))).collect(),
+            readers: readers
+                .filter_map(|group| reader(scene, group, &view, known))
+                .collect(),
             view,
             is_selected: false,
         }
@@ -308,12 +311,16 @@ fn reader(
         .into_iter()
         .flat_map(|sites| sites.read_and_cut.iter());
     let read = read.filter(|(consumer, _)| {
-        (consumers.get(consumer.index())).is_some_and(|consumer| consumer.group == group.index)
+        consumers
+            .get(consumer.index())
+            .is_some_and(|consumer| consumer.group == group.index)
     });
     Some(Reader {
         group: group.index,
         progress: partitions[found.ok()?],
-        first: (simulation.covered_by(group.index, index)).map_or(0, |covered| covered.first),
+        first: simulation
+            .covered_by(group.index, index)
+            .map_or(0, |covered| covered.first),
         skipped: simulation.skipped(group.index, index).ranges().collect(),
         read_and_cut: read.map(|(_, offsets)| length(offsets)).sum(),
     })

@@ -131,11 +131,13 @@ pub(super) fn labels(theme: &Theme, mut labels: Vec<Label>, width: u16) -> Vec<S
             match label.target {
                 Target::Cell(x) => [
                     Some((x, format!("{right} {text}"))),
-                    (x.checked_sub(cells + 1)).map(|x| (x, format!("{text} {left}"))),
+                    x.checked_sub(cells + 1)
+                        .map(|x| (x, format!("{text} {left}"))),
                 ],
                 Target::Before => [Some((0, format!("{} {text}", theme.glyphs.because))), None],
                 Target::After => [
-                    (width.checked_sub(cells + 2))
+                    width
+                        .checked_sub(cells + 2)
                         .map(|x| (x, format!("{text} {}", theme.glyphs.arrow))),
                     None,
                 ],

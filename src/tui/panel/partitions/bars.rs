@@ -139,8 +139,10 @@ impl BarTable {
             heading.trim(),
             theme.styles.text.heading,
         );
-        if let Some((label, x)) =
-            (self.mean_label.as_ref()).zip(self.rows.first().and_then(mean_cell))
+        if let Some((label, x)) = self
+            .mean_label
+            .as_ref()
+            .zip(self.rows.first().and_then(mean_cell))
         {
             let glyph = mean_glyph(theme);
             let cells = text::width(label) + 1;
@@ -171,7 +173,10 @@ impl BarTable {
                 // A long note begins as far left as its bar allows.
                 let free = length.max(mean.map_or(0, |x| x + 1)) + 1;
                 let shown = note.fitting(area.width.saturating_sub(free));
-                let x = (area.width.saturating_sub(text::width(shown))).clamp(free, bar_cells + 1);
+                let x = area
+                    .width
+                    .saturating_sub(text::width(shown))
+                    .clamp(free, bar_cells + 1);
                 let shown = Line::from(Span::styled(shown, note.style(theme)));
                 text::put_line_cut(buffer, right_of(line, x), 0, &shown, theme.glyphs.ellipsis);
             }

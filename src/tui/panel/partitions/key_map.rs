@@ -276,7 +276,9 @@ pub(super) fn may_split(scene: &Scene<'_>) -> bool {
         count > 1 && !matches!(now, Placing::Named(_)) && (is_salted || is_spread || has_grown)
     };
     simulation.split_keys_in_all() > 0
-        || (config.topic_indices()).any(|it| differ(&[it]) || keyed_loads(config, it).any(scatters))
+        || config
+            .topic_indices()
+            .any(|it| differ(&[it]) || keyed_loads(config, it).any(scatters))
         || placement::join(config).is_some_and(|(_, pair)| differ(&pair))
 }
 

@@ -186,7 +186,9 @@ impl<'a> Notes<'a> {
         if view.queued_batches < QUEUE_BATCHES_MIN {
             return None;
         }
-        let slow = (self.slow_brokers).get_or_init(|| skew::slow_brokers(simulation));
+        let slow = self
+            .slow_brokers
+            .get_or_init(|| skew::slow_brokers(simulation));
         let cause = skew::slow_leader(simulation, view, slow).filter(|_| !scene.is_secret());
         let cause = cause.map(|cause| cause.words(scene.config()));
         let is_avoided = || {
@@ -220,7 +222,9 @@ impl<'a> Notes<'a> {
 fn adapts(load: Placer<'_>, partitions: &[PartitionView]) -> bool {
     let is_adaptive = matches!(load.placing, Placing::Java(settings)
         if settings.adaptive && settings.class == PartitionerClass::BuiltIn);
-    let partition = (load.placing).place(load.first_key(), partitions.len() as u32);
+    let partition = load
+        .placing
+        .place(load.first_key(), partitions.len() as u32);
     is_adaptive && partition.is_none() && load.load.replay.is_none()
 }
 

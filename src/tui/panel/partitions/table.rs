@@ -143,7 +143,10 @@ fn topics<'a, 'v>(
     let topic = |(&topic, difference): (_, Option<String>)| {
         let partitions = of_topic(visible.views, topic);
         let rows = &rows[rows.partition_point(|it| it.topic < topic)..][..partitions.len()];
-        let load = (visible.loads.iter()).find(|it| it.spread.fullest.name().topic == topic);
+        let load = visible
+            .loads
+            .iter()
+            .find(|it| it.spread.fullest.name().topic == topic);
         let skew = load.filter(|_| (2..=COMPARED_TOPICS_MAX).contains(&shown.len()));
         let skew = skew.map(|it| format!("max/mean {}", number::ratio(it.spread.max_over_mean)));
         let remarks: Vec<_> = skew.into_iter().chain(difference).collect();
@@ -294,7 +297,7 @@ impl Format {
         let is_hot = *field == self.flagged && topic.is_hot(view);
         match field {
             Field::Partition => theme.plain(self.name(&row.name, column.cells)),
-            Field::Leader => (row.leader.as_ref()).map_or_else(
+            Field::Leader => row.leader.as_ref().map_or_else(
                 || Span::styled("none", styles.tone.bad),
                 |id| theme.plain(id),
             ),

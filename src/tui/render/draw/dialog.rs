@@ -149,7 +149,8 @@ impl Content {
         // Cap the name column to leave room for descriptions, but keep names distinguishable.
         let widest = text::widest(all.iter().map(|it| it.name.as_str()));
         let variants = all.iter().flat_map(|it| &it.variants).map(String::as_str);
-        let values: Vec<_> = (all.iter())
+        let values: Vec<_> = all
+            .iter()
             .map(|it| it.scale.shown(&controls.value(it, session)))
             .collect();
         let variants = variants.chain(values.iter().map(String::as_str));

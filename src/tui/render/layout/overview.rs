@@ -218,7 +218,8 @@ impl Demand {
             let panes = slots
                 .iter()
                 .map(|it| shown(it, self.usage.focus, self.usage.shared));
-            let claims = (panes.zip(columns(area, *percent)))
+            let claims = panes
+                .zip(columns(area, *percent))
                 .map(|(pane, outline)| self.claim(pane, outline.width));
             claims.fold(
                 Claim {

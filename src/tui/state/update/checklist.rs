@@ -59,7 +59,10 @@ pub(super) fn copy_step(model: &mut Model) {
         return refuse(model, NO_RUNBOOK);
     };
     checklist.copied = index.and_then(|it| checklist.command_at(it));
-    let Some(command) = (checklist.copied).and_then(|it| checklist.entries()[it].command()) else {
+    let Some(command) = checklist
+        .copied
+        .and_then(|it| checklist.entries()[it].command())
+    else {
         return refuse(model, NO_MORE);
     };
     let input = command.input.clone();

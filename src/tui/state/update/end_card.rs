@@ -141,7 +141,9 @@ fn obstacle(model: &Model) -> Option<&'static str> {
     if !model.is_plain_run() {
         return Some("rehearsals, challenges and live runs have no end card");
     }
-    (model.fork).map(|_| "a forked run has no end card; `drop a` or `drop b` first")
+    model
+        .fork
+        .map(|_| "a forked run has no end card; `drop a` or `drop b` first")
 }
 
 fn request(model: &mut Model) -> Option<Task> {

@@ -43,7 +43,10 @@ fn cause(scene: &Scene<'_>, index: PartitionIndex) -> Option<String> {
     let (id, epoch) = blocker.producer;
     let has_id = |view: &&ProducerView| view.producer_id == Some((id, epoch));
     let mut producers = scene.session.insight().producers().iter();
-    let owner = match (blocker.writer).or_else(|| Some(producers.find(has_id)?.index)) {
+    let owner = match blocker
+        .writer
+        .or_else(|| Some(producers.find(has_id)?.index))
+    {
         Some(writer) => format!("`{}`", names::producer(scene.config(), writer)),
         None => format!("producer id {id}"),
     };

@@ -209,8 +209,12 @@ impl Row<'_> {
             .max(lane.last(Activity::Commit));
         let has_failed = lane.last(Activity::Error) > progress;
         let has_crashed = !scene.is_secret()
-            && (lane.last(Activity::Exit)).is_some_and(|at| lane.has_crashed_at(at));
-        let fenced = (lane.fenced_by.filter(|_| !scene.is_secret()))
+            && lane
+                .last(Activity::Exit)
+                .is_some_and(|at| lane.has_crashed_at(at));
+        let fenced = lane
+            .fenced_by
+            .filter(|_| !scene.is_secret())
             .map(|other| format!("fenced by {}", names::producer(scene.config(), other)))
             .filter(|state| text::width(state) <= width);
         let fenced = fenced.as_deref().unwrap_or("fenced");
@@ -237,7 +241,10 @@ impl Row<'_> {
             _ => ("idle", text.plain),
         };
         let mut status = vec![Span::styled(text::visible(state).into_owned(), style)];
-        status.extend((view.producer_id).map(|(_, epoch)| theme.dim(format!("epoch {epoch}"))));
+        status.extend(
+            view.producer_id
+                .map(|(_, epoch)| theme.dim(format!("epoch {epoch}"))),
+        );
         status
     }
 }

@@ -96,7 +96,8 @@ impl Scale {
         let line = glyphs.axis_x.repeat(area.width.into());
         text::put(buffer, area, (0, 0), &line, style);
         let row = u16::from(area.height > 1);
-        let marks: Vec<_> = (marks.iter())
+        let marks: Vec<_> = marks
+            .iter()
             .filter_map(|mark| Some((self.column(mark.at)?, mark.kind)))
             .collect();
         let mut free = 0;
@@ -159,7 +160,9 @@ fn layout(mut needs: &[Need], lanes: usize, count: usize, quiet: usize) -> Optio
     for bin in 0..count {
         let here;
         (here, needs) = needs.split_at(needs.iter().take_while(|need| need.bin == bin).count());
-        x = (here.iter()).fold(x, |x, need| (free[need.lane] * CELL).max(x));
+        x = here
+            .iter()
+            .fold(x, |x, need| (free[need.lane] * CELL).max(x));
         columns.push(x / CELL);
         for need in here {
             free[need.lane] = x / CELL + need.width;

@@ -319,7 +319,7 @@ fn judge(scene: &Scene<'_>, topic: TopicIndex, form: Form, found: &[(&[u8], u32)
     let of_keys = || found.chunk_by(|one, next| one.0 == next.0);
     if let Some(split) = of_keys().find(|partitions| partitions.len() > 1) {
         let mut stale = scene.session.simulation().stale_values(topic, split[0].0);
-        return (stale.next()).map_or(Finding::Split, |(span, _)| {
+        return stale.next().map_or(Finding::Split, |(span, _)| {
             Finding::Stale(span.partition.name().number)
         });
     }

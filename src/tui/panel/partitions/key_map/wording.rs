@@ -256,8 +256,11 @@ fn split_text(scene: &Scene<'_>, all: &Placements<'_>, some: &str, topic: TopicI
         let mut cells = all.rows.iter().map(|row| (row.finding, &row.cells[index]));
         cells.any(|(it, cell)| it == Finding::Split && (cell.is_any || cell.partitions.len() > 1))
     };
-    let mut scattering =
-        (all.routes.iter().enumerate()).filter(|(index, it)| it.topic == topic && scatters(*index));
+    let mut scattering = all
+        .routes
+        .iter()
+        .enumerate()
+        .filter(|(index, it)| it.topic == topic && scatters(*index));
     let cause = match (scattering.next_back(), before) {
         (Some((_, route)), _) => {
             let name = route.service;
