@@ -100,7 +100,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_definition_is_consistent() {
+    fn the_cli_definition_passes_claps_debug_assertions() {
         command().debug_assert();
     }
 

@@ -225,7 +225,7 @@ mod tests {
         }
 
         #[test]
-        fn a_block_is_one_command_whatever_is_in_it(text in text_of(&[SHELL])) {
+        fn a_shell_if_block_is_one_runbook_command_whatever_it_contains(text in text_of(&[SHELL])) {
             prop_assume!(!text.contains("fi") && !text.contains("```"));
             let text = format!("```sh\nif false; then\n{text}\nbroker stop 2\nfi\n```\n");
             let runbook = Runbook::parse(Path::new("r.md"), &text, &[], &[]).unwrap();

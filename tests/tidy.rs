@@ -149,7 +149,7 @@ fn only_the_simulation_imports_the_actors() {
 }
 
 #[test]
-fn the_engine_knows_no_files_threads_clocks_or_screens() {
+fn sim_and_kafka_use_no_file_thread_clock_or_terminal_apis() {
     let mut problems = Vec::new();
     for layer in ["sim", "kafka"] {
         for path in files(&root().join("src").join(layer), "rs") {
@@ -165,7 +165,7 @@ fn the_engine_knows_no_files_threads_clocks_or_screens() {
 }
 
 #[test]
-fn files_have_one_subject_and_lines_fit_a_screen() {
+fn source_files_and_lines_stay_within_their_length_limits() {
     let mut problems = Vec::new();
     for path in files(&root().join("src"), "rs") {
         let lines = lines(&path);
@@ -183,7 +183,7 @@ fn files_have_one_subject_and_lines_fit_a_screen() {
 }
 
 #[test]
-fn nothing_is_left_for_later() {
+fn source_files_contain_no_banned_words() {
     let mut problems = Vec::new();
     for folder in ["src", "benches"] {
         for path in files(&root().join(folder), "rs") {

@@ -310,7 +310,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_terminal_is_left_with_the_score_and_the_cause() {
+    fn the_exit_text_contains_the_score_and_the_cause() {
         let source = Source::Embedded("missing-replica".to_owned());
         let scenario = open_rehearsal_with(&source, None, &[]).unwrap();
         let review = Session::open(scenario, Memory::ForwardsOnly).quick_review();

@@ -181,7 +181,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn separators_are_characters_or_words() {
+    fn a_separator_parses_from_one_character_or_a_name() {
         let read = ["tab", "\\t", ",", " ", "none"].map(separator);
         let bytes = [Some(b'\t'), Some(b'\t'), Some(b','), Some(b' '), None];
         assert_eq!(read, bytes.map(Ok));

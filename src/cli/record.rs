@@ -171,7 +171,7 @@ mod tests {
     use super::super::Cli;
 
     #[test]
-    fn a_recording_needs_a_speed_and_a_rate() {
+    fn record_rejects_max_speed_and_zero_fps() {
         let parse = |words: &[&str]| {
             let words = ["kdrill", "record", "full-buffer"].iter().chain(words);
             Cli::try_parse_from(words).is_ok()

@@ -196,7 +196,7 @@ mod tests {
     }
 
     #[test]
-    fn the_ending_of_the_file_decides_unless_a_format_is_named() {
+    fn the_file_extension_selects_the_format_unless_one_is_given() {
         assert_eq!(shot(&["a", "-o", "a.svg"]).format(), StillFormatName::Svg);
         assert_eq!(shot(&["a", "-o", "a.out"]).format(), StillFormatName::Txt);
         let args = shot(&["a", "-o", "a.svg", "--format", "ansi"]);
@@ -205,7 +205,7 @@ mod tests {
     }
 
     #[test]
-    fn sizes_are_columns_and_lines() {
+    fn a_size_parses_as_columns_x_lines_within_bounds() {
         assert_eq!(size("80x24"), Ok((80, 24)));
         for wrong in ["80", "0x24", "80x", "80x1001", "-1x5", "axb"] {
             assert!(size(wrong).is_err(), "{wrong}");

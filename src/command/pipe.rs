@@ -65,7 +65,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn output_goes_through_one_grep_after_the_other() {
+    fn chained_greps_filter_the_output_in_order() {
         let (command, greps) = split("tool | grep -i leader | grep -v 'r: 1'").unwrap();
         assert_eq!(command, "tool");
         assert_eq!(
@@ -75,7 +75,7 @@ mod tests {
     }
 
     #[test]
-    fn a_quoted_bar_is_a_word_and_other_programs_are_refused() {
+    fn a_quoted_pipe_is_literal_and_unsupported_pipelines_are_rejected() {
         assert_eq!(split("follow '|'").unwrap(), ("follow '|'", Vec::new()));
         assert!(
             ["a | wc -l", "a |", "a | grep -E x"]

@@ -178,7 +178,7 @@ mod tests {
     }
 
     #[test]
-    fn a_change_of_librdkafka_is_checked_with_what_was_given_before() {
+    fn a_librdkafka_config_change_is_validated_against_the_existing_config() {
         assert!(change("linger.ms=20").is_ok());
         let refused = change("max.in.flight=6").unwrap_err().detail.message;
         let text = "`max.in.flight` must be set <= 5 when `enable.idempotence` is true";
@@ -186,7 +186,7 @@ mod tests {
     }
 
     #[test]
-    fn a_java_key_is_no_property_of_librdkafka() {
+    fn a_java_only_config_key_is_rejected_for_librdkafka() {
         let refused = change("buffer.memory=1").unwrap_err().detail.message;
         assert!(
             refused.contains("No such configuration property"),
@@ -195,7 +195,7 @@ mod tests {
     }
 
     #[test]
-    fn librdkafkas_keys_are_offered_under_all_their_names_but_not_those_of_consumers() {
+    fn librdkafka_keys_include_aliases_and_exclude_consumer_properties() {
         let keys = keys(Some(ClientVersion::Rdkafka(RdkafkaVersion::DEFAULT)));
         let has = |name| keys.iter().any(|(key, _)| *key == name);
         assert!(has("linger.ms") && has("queue.buffering.max.ms"));

@@ -44,7 +44,7 @@ fn golden(name: &str, text: &str) {
 }
 
 #[test]
-fn faults_and_knobs_read_as_commands() {
+fn fault_and_setting_lines_parse_into_commands() {
     let read = |line| parse(line, &names()).unwrap();
     assert_eq!(
         read("link cut trips *"),
@@ -88,7 +88,7 @@ fn faults_and_knobs_read_as_commands() {
 }
 
 #[test]
-fn problems_point_at_the_word() {
+fn parse_errors_point_at_the_invalid_word() {
     let lines = [
         "",
         "lnik cut trips *",
@@ -152,7 +152,10 @@ fn problems_point_at_the_word() {
         "rate tr\u{1b}[2J 5",
     ];
     let shown: Vec<String> = lines.iter().map(|line| problem(line)).collect();
-    golden("problems_point_at_the_word", &shown.join("\n\n"));
+    golden(
+        "parse_errors_point_at_the_invalid_word",
+        &shown.join("\n\n"),
+    );
 }
 
 #[test]
@@ -457,7 +460,7 @@ fn any_command() -> impl Strategy<Value = Command> {
 }
 
 #[test]
-fn a_consumer_is_a_group_or_one_of_its_members() {
+fn a_consumer_argument_names_a_group_or_one_of_its_members() {
     let read = |line| parse(line, &names()).unwrap();
     let crash = ConsumerFault::Crash;
     assert_eq!(
@@ -486,7 +489,7 @@ fn a_consumer_is_a_group_or_one_of_its_members() {
 }
 
 #[test]
-fn a_quota_can_be_said_as_the_real_tool_takes_it() {
+fn a_quota_parses_from_kafka_configs_syntax_and_renders_in_short_form() {
     let long = "kafka-configs.sh --bootstrap-server localhost:9092 --alter --add-config \
                 'producer_byte_rate=1048576' --entity-type clients --entity-name shop";
     let command = parse(long, &names()).unwrap();

@@ -340,7 +340,7 @@ mod tests {
     }
 
     #[test]
-    fn a_duration_says_what_is_wrong_with_it() {
+    fn an_invalid_duration_reports_the_kind_of_error() {
         let flaw = |text| duration(text).unwrap_err().flaw;
         assert_eq!(flaw("5"), Flaw::NoUnit);
         assert_eq!(flaw("5 fortnights"), Flaw::UnknownUnit);
@@ -372,7 +372,7 @@ mod tests {
     }
 
     #[test]
-    fn rates_and_shares_keep_millionths() {
+    fn rates_and_shares_parse_to_millionths_within_their_limits() {
         assert_eq!(record_rate("0.5"), Ok(500_000));
         assert_eq!(record_rate("max"), Ok(RATE_MAX * 1_000_000));
         assert_eq!(record_rate("10000001").unwrap_err().flaw, Flaw::TooLarge);
@@ -381,7 +381,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_shown_reads_back() {
+    fn formatted_durations_and_rates_parse_back_to_the_same_value() {
         for nanos in [
             0,
             1,

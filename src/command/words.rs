@@ -91,7 +91,7 @@ mod tests {
     use proptest::prelude::*;
 
     #[test]
-    fn words_know_where_they_stand() {
+    fn split_returns_each_word_with_its_source_span() {
         let words = split("  link cut 'trips a' \"*\"").unwrap();
         let found: Vec<_> = words
             .iter()
@@ -109,13 +109,13 @@ mod tests {
     }
 
     #[test]
-    fn an_open_quote_is_pointed_at() {
+    fn an_unclosed_quote_error_spans_from_the_quote_to_the_line_end() {
         assert_eq!(split("rate 'trips 5").unwrap_err().range, 5..13);
     }
 
     proptest! {
         #[test]
-        fn every_word_of_a_shell_has_a_place(line in "[ab'\"\\\\# \t\n]{0,24}") {
+        fn every_shell_word_has_a_source_span(line in "[ab'\"\\\\# \t\n]{0,24}") {
             if let Ok(words) = shell_words::split(&line) {
                 prop_assert_eq!(ranges(&line).len(), words.len());
             }

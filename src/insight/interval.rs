@@ -200,7 +200,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_healthy_run_of_any_length_is_one_interval() {
+    fn consecutive_batches_merge_into_one_interval() {
         let mut set = IntervalSet::default();
         let mut counts = CountMap::default();
         for batch in 0..100_000u64 {
@@ -221,7 +221,7 @@ mod tests {
     }
 
     #[test]
-    fn a_truncated_batch_that_comes_again_is_there_once() {
+    fn a_truncated_range_that_is_added_again_is_counted_once() {
         let mut counts = CountMap::default();
         counts.add(0, 100, 1);
         counts.add(60, 100, -1);
@@ -232,7 +232,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn an_interval_set_is_the_set_of_its_members(
+        fn an_interval_set_has_the_same_counts_as_a_btree_set(
             changes in prop::collection::vec((0u64..60, 0u64..20), 0..40),
             floor in 0u64..80,
         ) {

@@ -138,14 +138,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn keys_are_shown_and_not_obeyed() {
+    fn control_characters_in_keys_are_escaped() {
         assert_eq!(key(b"a\x1b[2J\n"), "a\\u{1b}[2J\\n");
         assert_eq!(key("Zürich \"1\" ✓".as_bytes()), "Zürich \"1\" ✓");
         assert_eq!(key(&[b'k', 0xff]), "k\u{fffd}");
     }
 
     #[test]
-    fn partitions_are_listed_as_people_list_them() {
+    fn partition_numbers_are_joined_with_commas_and_a_final_and() {
         assert_eq!(numbers(&[]), "");
         assert_eq!(numbers(&[4]), "4");
         assert_eq!(numbers(&[1, 2, 5]), "1, 2 and 5");

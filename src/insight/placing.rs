@@ -186,7 +186,7 @@ mod tests {
     }
 
     #[test]
-    fn keys_decide_unless_the_partitioner_ignores_them() {
+    fn keys_determine_the_partition_unless_the_partitioner_ignores_them() {
         let mut settings = PartitionerSettings::defaults(KafkaVersion::DEFAULT);
         assert!(Placing::Java(&settings).is_decided_by(&keys(&["a"]), 6));
         settings.ignore_keys = true;

@@ -418,7 +418,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn keys_in_sentences_are_harmless_and_short() {
+    fn keys_in_messages_are_escaped_and_truncated() {
         assert_eq!(shown("tenant-1".as_bytes()), "tenant-1");
         assert_eq!(shown(b"\x00\x00\x04\x1b"), "\\0\\0\\u{4}\\u{1b}");
         assert_eq!(shown(&[b'k'; 100]).chars().count(), KEY_CHARS_MAX + 1);

@@ -111,7 +111,7 @@ mod tests {
     }
 
     #[test]
-    fn reconnects_start_at_half_of_that() {
+    fn reconnect_backoff_grows_from_50_ms_to_one_second_with_jitter() {
         let reconnect = ExponentialBackoff::new(50, 1000);
         assert_eq!(range_ms(reconnect, 0), (40, 59));
         assert_eq!(range_ms(reconnect, 4), (640, 959));

@@ -114,7 +114,7 @@ mod tests {
     }
 
     #[test]
-    fn two_releases_only_meant_to_be_idempotent() {
+    fn idempotence_is_on_by_default_since_3_0_except_in_3_0_0_and_3_1_0() {
         let idempotent = |text| version(text).is_idempotent_by_default();
         assert!(
             ["3.0.1", "3.1.1", "3.2.0", "4.3.0"]

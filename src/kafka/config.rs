@@ -276,7 +276,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_slip_of_the_finger_leads_to_the_nearest_key() {
+    fn a_misspelled_key_suggests_the_nearest_known_key() {
         for (typed, meant) in [
             ("linger.sm", "linger.ms"),
             ("linger", "linger.ms"),
@@ -315,7 +315,7 @@ mod tests {
     }
 
     #[test]
-    fn a_problem_of_the_constructor_arrives_wrapped() {
+    fn a_config_error_raised_in_the_constructor_is_wrapped_in_a_kafka_exception() {
         let mut problem = ConfigProblem::new("acks", "no".to_owned());
         assert_eq!(
             problem.to_string(),

@@ -162,7 +162,7 @@ mod tests {
     }
 
     #[test]
-    fn a_hot_key_reaches_its_own_partition_and_those_that_follow() {
+    fn a_hot_key_is_spread_over_its_hashed_partition_and_the_following_ones() {
         let spread = CustomPartitioner::HotKeySpread {
             hot_keys: keys(&["tenant-1", "tenant-3"]),
             spread: 4,
@@ -192,7 +192,7 @@ mod tests {
     }
 
     #[test]
-    fn a_topic_that_is_too_small_reserves_nothing() {
+    fn vip_routing_reserves_no_partitions_if_the_topic_has_too_few() {
         let routing = CustomPartitioner::VipRouting {
             vip_keys: keys(&["banana"]),
             reserved: 3,

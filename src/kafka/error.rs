@@ -273,7 +273,7 @@ mod tests {
     }
 
     #[test]
-    fn exactly_the_documented_errors_of_a_produce_answer_are_retried() {
+    fn exactly_the_documented_error_codes_are_retriable() {
         let retriable: Vec<i16> = ErrorCode::ALL
             .iter()
             .filter(|error| error.is_retriable())

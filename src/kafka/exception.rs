@@ -199,7 +199,7 @@ mod tests {
     }
 
     #[test]
-    fn what_send_throws_is_not_an_api_exception() {
+    fn serialization_kafka_and_illegal_state_exceptions_are_not_api_exceptions() {
         for class in [
             ExceptionClass::Serialization,
             Kafka,

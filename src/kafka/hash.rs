@@ -152,7 +152,7 @@ mod tests {
     }
 
     #[test]
-    fn a_topic_without_partitions_has_a_stated_answer() {
+    fn hashing_over_zero_partitions_returns_partition_0() {
         assert_eq!(murmur2_partition(b"key", 0), 0);
         assert_eq!(coordinator_partition("id", 0), 0);
     }

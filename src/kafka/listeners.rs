@@ -145,7 +145,7 @@ mod tests {
     }
 
     #[test]
-    fn a_client_reaches_the_listener_on_its_port_or_one_that_suits_it() {
+    fn a_protocol_mismatch_is_reported_for_the_listener_chosen_by_port_or_protocol() {
         let named = "listeners=REPL://:9091,APPS://:9092,CTRL://:9093 \
             advertised.listeners=REPL://a:9091,APPS://a:443 controller.listener.names=CTRL \
             inter.broker.listener.name=REPL \

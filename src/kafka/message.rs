@@ -181,7 +181,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_full_pool_is_reported_with_all_its_sizes() {
+    fn the_buffer_exhausted_message_lists_requested_total_available_and_poolable_size() {
         let exhausted = BufferExhausted {
             size_bytes: 16_384,
             max_block_ms: 60_000,
@@ -197,7 +197,7 @@ mod tests {
     }
 
     #[test]
-    fn metadata_that_never_comes_names_the_whole_budget() {
+    fn missing_metadata_messages_name_the_topic_and_the_timeout() {
         assert_eq!(
             topic_not_present("events", 60_000),
             "Topic events not present in metadata after 60000 ms."
@@ -210,7 +210,7 @@ mod tests {
     }
 
     #[test]
-    fn since_4_3_an_expired_batch_says_what_is_not_known() {
+    fn since_4_3_the_batch_expiry_message_adds_that_it_is_unsent_or_has_no_response() {
         let old = expiring(KafkaVersion::new(4, 2, 0), 15, "events-3", 120_000);
         let new = expiring(KafkaVersion::new(4, 3, 0), 15, "events-3", 120_000);
         assert_eq!(

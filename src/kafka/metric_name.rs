@@ -381,7 +381,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_name_leads_back_to_its_metric_and_every_place_in_the_list_is_its_own() {
+    fn every_metric_is_found_by_name_and_producer_metrics_are_listed_in_enum_order() {
         for (place, metric) in ProducerMetric::all().iter().enumerate() {
             assert_eq!(ProducerMetric::from_name(metric.name()), Some(*metric));
             assert_eq!(*metric as usize, place);
@@ -398,7 +398,7 @@ mod tests {
     }
 
     #[test]
-    fn names_say_what_kind_of_metric_they_stand_for() {
+    fn a_producer_metric_name_ends_in_the_suffix_of_its_kind() {
         for metric in ProducerMetric::all() {
             let suffix = match metric.kind() {
                 MetricKind::Avg => "-avg",

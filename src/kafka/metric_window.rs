@@ -206,7 +206,7 @@ mod tests {
     }
 
     #[test]
-    fn a_group_counts_as_its_values_one_by_one() {
+    fn recording_a_group_of_values_equals_recording_them_one_by_one() {
         let mut group = Group::default();
         let mut sensor = Sensor::new(window());
         sensor.record_group(&group, 1000);
@@ -228,7 +228,7 @@ mod tests {
     }
 
     #[test]
-    fn a_steady_rate_is_right_because_its_divisor_saws_with_its_samples() {
+    fn a_steady_rate_is_accurate_within_2_percent_across_window_boundaries() {
         for until_s in [60, 89, 90, 91, 119, 120, 600] {
             assert!(
                 (steady_rate(window(), until_s) - 1.0).abs() < 0.02,
@@ -249,7 +249,7 @@ mod tests {
     }
 
     #[test]
-    fn a_wait_that_ends_after_a_minute_jumps_above_one() {
+    fn a_60_second_wait_recorded_at_its_end_pushes_the_wait_ratio_above_one() {
         let mut waits = Sensor::new(window());
         assert_eq!(waits.ratio_of_ns(60_000), Some(0.0));
         waits.record(60e9, 60_000);
@@ -262,7 +262,7 @@ mod tests {
     }
 
     #[test]
-    fn reading_at_any_rate_leaves_no_trace() {
+    fn reading_the_rate_does_not_change_the_sensor() {
         let mut read_often = Sensor::new(window());
         let mut read_never = Sensor::new(window());
         for now_ms in (0..400_000)
@@ -279,7 +279,7 @@ mod tests {
     }
 
     #[test]
-    fn a_first_look_begins_the_window_of_a_rate_and_not_of_a_mean() {
+    fn the_first_query_starts_the_window_of_a_rate_but_not_of_an_average() {
         let mut rate = Sensor::new(window());
         let mut mean = Sensor::new(window());
         rate.look(1000, Figures::WithRate);
@@ -292,7 +292,7 @@ mod tests {
     }
 
     #[test]
-    fn a_look_after_a_pause_dates_all_windows_anew() {
+    fn a_query_after_all_samples_expired_restarts_the_rate_window() {
         let mut sensor = recorded(window(), &[(60.0, 0)]);
         sensor.look(70_000, Figures::WithRate);
         sensor.record(60.0, 80_000);
@@ -302,7 +302,7 @@ mod tests {
     }
 
     #[test]
-    fn many_samples_work_like_few() {
+    fn a_window_of_ten_samples_gives_the_right_rate_and_keeps_at_most_eleven() {
         let values: Vec<_> = (0..300).map(|tenth| (1.0, tenth * 100)).collect();
         let sensor = recorded(MetricWindow::new(10, 1000), &values);
         assert!((sensor.rate(30_000).unwrap() - 10.0).abs() < 0.1);
@@ -310,7 +310,7 @@ mod tests {
     }
 
     #[test]
-    fn odd_settings_and_clocks_do_no_harm() {
+    fn extreme_window_settings_and_backward_clocks_do_not_panic() {
         let sensor = recorded(MetricWindow::new(0, 0), &[(1.0, u64::MAX), (1.0, 0)]);
         assert_eq!(sensor.rate(0), Some(0.0));
         let sensor = recorded(MetricWindow::new(u32::MAX, u64::MAX), &[(f64::NAN, 5)]);

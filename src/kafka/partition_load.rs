@@ -207,7 +207,7 @@ mod tests {
     }
 
     #[test]
-    fn within_the_rack_queues_are_weighed_against_each_other_alone() {
+    fn with_leaders_in_the_rack_only_their_partitions_are_weighted_by_queue_size() {
         let loads = [
             load(0, 9, Elsewhere),
             load(1, 2, InRack),
@@ -264,7 +264,7 @@ mod tests {
     }
 
     #[test]
-    fn an_idle_partition_after_a_late_one_is_weighed_by_the_late_ones_queue() {
+    fn an_idle_partition_after_an_unavailable_one_is_weighted_by_that_ones_queue() {
         let mut loads = led(&[0, 4, 0, 0]);
         loads[1].is_late = true;
         let table = LoadTable::new(&loads).unwrap();
@@ -272,7 +272,7 @@ mod tests {
     }
 
     #[test]
-    fn a_late_leader_with_nothing_to_send_is_not_left_out() {
+    fn a_partition_past_the_availability_timeout_stays_eligible_if_its_queue_is_empty() {
         let mut loads = led(&[0, 1, 0]);
         loads[0].is_late = true;
         let table = LoadTable::new(&loads).unwrap();
@@ -280,7 +280,7 @@ mod tests {
     }
 
     #[test]
-    fn an_even_draw_prefers_the_rack_then_any_leader_then_anything() {
+    fn a_uniform_pick_prefers_in_rack_leaders_then_any_leader_then_any_partition() {
         let draws = |partitions: &[Leadership]| -> Vec<u32> {
             let pick = |draw| pick_evenly(draw, partitions.iter().copied());
             (0..4).map(pick).collect()

@@ -176,7 +176,7 @@ mod tests {
     }
 
     #[test]
-    fn a_line_goes_on_behind_an_odd_number_of_backslashes() {
+    fn a_line_continues_after_an_odd_number_of_backslashes() {
         assert_eq!(
             read("bootstrap.servers=a:9092,\\\r\n   # b:9092\npath=c\\\\\nacks=1"),
             [

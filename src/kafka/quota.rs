@@ -158,7 +158,7 @@ mod tests {
     }
 
     #[test]
-    fn the_most_specific_quota_holds_in_kafkas_order() {
+    fn the_most_specific_quota_applies_in_kafkas_order_of_precedence() {
         let order = [
             (Some("ann"), Some("shop")),
             (Some("ann"), Some("<default>")),
@@ -184,7 +184,7 @@ mod tests {
     }
 
     #[test]
-    fn a_quota_of_others_does_not_hold() {
+    fn a_quota_for_another_client_id_does_not_apply() {
         let quotas = [Quota {
             entity: entity(None, Some("shop")),
             producer_byte_rate: 1,
@@ -193,7 +193,7 @@ mod tests {
     }
 
     #[test]
-    fn a_broker_that_has_seen_little_counts_ten_full_windows() {
+    fn a_new_sensor_computes_the_throttle_time_over_ten_full_windows() {
         // 15 MB in one second against 1 MB/s: 1.5 MB/s over the ten seconds that are taken to
         // have passed, and 5 seconds until they are paid for.
         let mut sensor = QuotaSensor::new(11, 1);
@@ -203,7 +203,7 @@ mod tests {
     }
 
     #[test]
-    fn the_first_bytes_weigh_until_their_window_is_over() {
+    fn a_burst_causes_throttling_until_its_sample_expires() {
         let mut sensor = QuotaSensor::new(11, 1);
         sensor.record(15_000_000, 1_000);
         assert_eq!(sensor.throttle_ms(1_000_000, 6_000), 5_000);

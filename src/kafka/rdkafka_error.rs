@@ -227,7 +227,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_codes_ascend_and_underscores_are_the_clients_own() {
+    fn codes_ascend_and_only_client_local_errors_start_with_an_underscore() {
         assert!(RdkafkaError::ALL.is_sorted());
         for error in RdkafkaError::ALL {
             assert_eq!(error.name().starts_with('_'), error.code() < -1, "{error}");
@@ -236,7 +236,7 @@ mod tests {
     }
 
     #[test]
-    fn every_error_is_found_by_its_name_and_by_that_of_the_header() {
+    fn an_error_is_found_by_its_short_name_or_its_c_constant_name() {
         for &error in RdkafkaError::ALL {
             assert_eq!(RdkafkaError::from_name(error.name()), Some(error));
         }
@@ -246,7 +246,7 @@ mod tests {
     }
 
     #[test]
-    fn a_brokers_answer_has_librdkafkas_name_and_is_found_by_the_protocols_too() {
+    fn a_broker_error_has_librdkafkas_name_and_is_also_found_by_its_protocol_name() {
         let error = RdkafkaError::of_broker(ErrorCode::NotLeaderOrFollower);
         assert_eq!(error.name(), "NOT_LEADER_FOR_PARTITION");
         assert_eq!(error.text(), "Broker: Not leader for partition");
@@ -257,7 +257,7 @@ mod tests {
     }
 
     #[test]
-    fn what_the_client_does_not_know_is_unknown() {
+    fn a_broker_error_code_that_librdkafka_lacks_maps_to_unknown() {
         let unknown = RdkafkaError::of_broker(ErrorCode::NewLeaderElected);
         assert_eq!(unknown, RdkafkaError::Unknown);
     }

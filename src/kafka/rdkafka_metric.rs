@@ -276,7 +276,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_path_leads_back_to_its_metric() {
+    fn every_metric_is_found_by_its_statistics_path() {
         for metric in RdkafkaMetric::all() {
             assert_eq!(RdkafkaMetric::from_name(metric.name()), Some(metric));
         }

@@ -134,7 +134,7 @@ mod tests {
     }
 
     #[test]
-    fn consistent_hashes_with_crc32_and_murmur2_random_as_java_does() {
+    fn consistent_random_uses_crc32_and_murmur2_random_matches_java() {
         let crc32 = [2, 4, 0, 3, 3, 3].map(Choice::Partition);
         assert_eq!(users(RdkafkaPartitioner::ConsistentRandom), crc32);
         let java = [2, 2, 5, 1, 4, 5].map(Choice::Partition);
@@ -142,7 +142,7 @@ mod tests {
     }
 
     #[test]
-    fn an_empty_key_is_free_only_where_the_client_says_so() {
+    fn an_empty_key_is_unkeyed_for_consistent_random_and_hashed_by_the_others() {
         let empty = |partitioner: RdkafkaPartitioner| partitioner.choice(Some(b""), 12);
         assert_eq!(empty(RdkafkaPartitioner::ConsistentRandom), Choice::Free);
         assert_eq!(
@@ -154,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    fn a_null_key_is_free_for_every_random_one_and_an_empty_key_for_the_others() {
+    fn a_null_key_is_unkeyed_for_random_partitioners_and_hashed_as_empty_by_the_rest() {
         for partitioner in RdkafkaPartitioner::ALL {
             let null = partitioner.choice(None, 12);
             let name = partitioner.name();

@@ -91,7 +91,7 @@ mod tests {
     }
 
     #[test]
-    fn deadlines_are_kept_while_disconnected_since_2_16() {
+    fn messages_expire_while_disconnected_since_2_16() {
         assert!(!version("2.15.3").expires_while_disconnected());
         assert!(version("2.16").expires_while_disconnected());
     }

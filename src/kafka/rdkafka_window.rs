@@ -168,7 +168,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_window_says_two_digits_of_every_quantile() {
+    fn window_quantiles_are_accurate_within_one_percent() {
         let mut window = RdkafkaWindow::default();
         for value in 1..=10_000 {
             window.add(value);
@@ -182,7 +182,7 @@ mod tests {
     }
 
     #[test]
-    fn after_an_emit_it_is_empty_and_all_zeros() {
+    fn a_reset_window_reports_all_zeros() {
         let mut window = RdkafkaWindow::default();
         window.add(7);
         window.reset();
@@ -190,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn the_minimum_takes_zero_for_none() {
+    fn a_minimum_of_zero_counts_as_unset_and_is_replaced_by_the_next_value() {
         let mut window = RdkafkaWindow::default();
         window.add(0);
         window.add(9);

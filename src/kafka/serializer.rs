@@ -152,7 +152,7 @@ mod tests {
     }
 
     #[test]
-    fn forty_two_is_four_different_keys() {
+    fn the_key_42_serializes_differently_as_string_int32_int64_and_json() {
         assert_eq!(key(KeySerializer::String, "42"), Ok(b"42".to_vec()));
         assert_eq!(key(KeySerializer::Int32, "42"), Ok(vec![0, 0, 0, 42]));
         let long = vec![0, 0, 0, 0, 0, 0, 0, 42];
@@ -167,7 +167,7 @@ mod tests {
     }
 
     #[test]
-    fn what_does_not_fit_says_why() {
+    fn an_unserializable_key_returns_the_reason_and_leaves_the_buffer_unchanged() {
         let large = key(KeySerializer::Int32, "2147483648");
         assert_eq!(large, Err(Unfit::OutOfRange(KeySerializer::Int32)));
         assert_eq!(key(KeySerializer::Int64, "user-1"), Err(Unfit::NotWhole));
@@ -185,7 +185,7 @@ mod tests {
     }
 
     #[test]
-    fn hexadecimal_digits_are_any_bytes() {
+    fn the_hex_serializer_decodes_digits_of_either_case_to_bytes() {
         assert_eq!(key(KeySerializer::Hex, "00fFa1"), Ok(vec![0, 255, 0xa1]));
         assert_eq!(key(KeySerializer::Hex, ""), Ok(vec![]));
     }

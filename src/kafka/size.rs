@@ -269,7 +269,7 @@ mod tests {
     }
 
     #[test]
-    fn a_size_worked_out_once_is_the_exact_one_everywhere() {
+    fn a_precomputed_record_size_is_exact_at_every_offset_and_timestamp_delta() {
         for payload in (0..200)
             .chain(8_100..8_300)
             .chain([1_028, 1_048_570, 200_000_000])
@@ -322,7 +322,7 @@ mod tests {
     }
 
     #[test]
-    fn full_batches_hold_what_kafkas_own_arithmetic_says() {
+    fn full_batches_match_the_reference_record_counts_and_sizes() {
         // Value bytes, record bytes, then for each limit the records and bytes of a full batch.
         let limits = [16_384, 32_768, 65_536, 131_072, 1_048_576];
         let table = "
@@ -352,7 +352,7 @@ mod tests {
     }
 
     #[test]
-    fn a_successor_may_fit_into_the_slack_of_a_lone_records_estimate() {
+    fn more_records_fit_into_a_batch_sized_by_the_first_records_upper_bound() {
         let tiny = payload_bytes(None, None, &[]);
         let mut batch = FillingBatch::with_first(1, tiny);
         assert_eq!(batch.bytes(), BATCH_OVERHEAD + 7);

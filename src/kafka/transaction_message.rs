@@ -225,7 +225,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_fenced_owner_is_named_by_id_and_epoch() {
+    fn the_fenced_message_names_transactional_id_producer_id_and_epoch() {
         assert_eq!(
             fenced("fares", 4001, 1),
             "Producer with transactionalId 'fares' and (producerId=4001, epoch=1) has been \
@@ -251,7 +251,7 @@ mod tests {
     }
 
     #[test]
-    fn a_send_outside_a_transaction_has_two_blanks_before_the_state() {
+    fn the_cannot_add_partition_message_has_two_spaces_before_the_state() {
         assert_eq!(
             cannot_add_partition("fares-2", "READY"),
             "Cannot add partition fares-2 to transaction while in state  READY"
@@ -259,7 +259,7 @@ mod tests {
     }
 
     #[test]
-    fn lost_sequences_end_in_an_abort_or_in_nothing() {
+    fn the_unresolved_sequences_message_says_whether_it_is_safe_to_continue() {
         let safe = unresolved_sequences(SequenceRecovery::Abort);
         assert!(safe.ends_with("retry them. It is safe to abort the transaction and continue."));
         let fatal = unresolved_sequences(SequenceRecovery::None);

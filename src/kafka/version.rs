@@ -122,7 +122,7 @@ mod tests {
     }
 
     #[test]
-    fn a_missing_patch_is_the_first_of_its_line() {
+    fn a_version_without_a_patch_number_parses_as_patch_0() {
         assert_eq!(version("4.3"), version("4.3.0"));
         assert_eq!(version("4.3").to_string(), "4.3.0");
     }
@@ -134,7 +134,7 @@ mod tests {
     }
 
     #[test]
-    fn clients_reach_further_back_than_brokers() {
+    fn clients_are_supported_from_2_1_and_brokers_from_3_3_up_to_4_4() {
         assert!(version("2.1").is_supported_client());
         assert!(!version("2.0.1").is_supported_client());
         assert!(version("3.3").is_supported_broker());
@@ -144,7 +144,7 @@ mod tests {
     }
 
     #[test]
-    fn anything_else_is_refused_in_words() {
+    fn a_malformed_version_is_refused_with_an_error_that_holds_the_input() {
         for text in ["", "4", "4.x", "4.3.1.2", "4.+3", "4.99999", "v4.3"] {
             assert_eq!(text.parse::<KafkaVersion>().unwrap_err().text, text);
         }

@@ -224,7 +224,7 @@ mod tests {
     }
 
     #[test]
-    fn a_name_takes_its_own_length_where_an_id_takes_sixteen() {
+    fn a_topic_name_takes_its_length_in_a_request_and_a_topic_id_16_bytes() {
         let by_id = one_topic_request(TopicNaming::Ids, &[100]);
         assert_eq!(
             by_id - one_topic_request(TopicNaming::Names, &[100]),
@@ -233,7 +233,7 @@ mod tests {
     }
 
     #[test]
-    fn a_success_is_answered_in_66_bytes() {
+    fn a_successful_produce_response_for_one_partition_takes_66_bytes() {
         assert_eq!(produce_response_bytes(TopicNaming::Ids, &[(6, 1)]), 66);
     }
 

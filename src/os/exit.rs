@@ -83,7 +83,7 @@ mod tests {
     }
 
     #[test]
-    fn the_numbers_are_those_of_the_manual() {
+    fn exit_codes_have_their_documented_values() {
         let codes = [
             Exit::Held,
             Exit::Failed,

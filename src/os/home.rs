@@ -216,7 +216,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_command_is_remembered_once_where_it_was_typed_last() {
+    fn history_keeps_only_the_latest_occurrence_of_a_command() {
         let folder = tempfile::tempdir().unwrap();
         let state = || State::open(Some(folder.path().join("kdrill")));
         for line in ["a", "b", "a"] {
@@ -226,7 +226,7 @@ mod tests {
     }
 
     #[test]
-    fn a_log_that_is_full_makes_room() {
+    fn a_full_log_file_drops_its_old_content() {
         let folder = tempfile::tempdir().unwrap();
         let state = State::open(Some(folder.path().to_owned()));
         state.log(&"x".repeat(LOG_BYTES_MAX as usize));
@@ -239,7 +239,7 @@ mod tests {
     }
 
     #[test]
-    fn where_nothing_can_be_written_nobody_is_shown_round_again_and_again() {
+    fn an_unwritable_state_directory_gives_no_history_and_no_tour() {
         let state = State::open(Some("/dev/null/kdrill".into()));
         state.remember("a");
         assert!(state.history().is_empty() && !state.take_tour());

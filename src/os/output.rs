@@ -305,7 +305,7 @@ mod tests {
     }
 
     #[test]
-    fn a_folder_is_not_a_file() {
+    fn a_directory_is_rejected_as_an_output_file() {
         let folder = tempfile::tempdir().unwrap();
         assert!(Destination::file(folder.path()).is_err());
     }

@@ -58,7 +58,7 @@ fn labels_are_sorted_and_drop_empty_values() {
 }
 
 #[test]
-fn a_removed_label_leaves_no_trace_however_many_there_are() {
+fn labels_after_a_removal_equal_those_without_it_for_any_label_count() {
     for count in [0, 63, 64, 70] {
         let names: Vec<_> = (0..count).map(|it| format!("L{it}")).collect();
         let bare = Labels::new(names.iter().map(|it| (&**it, "1")));
@@ -199,7 +199,7 @@ fn selectors_and_reach_describe_what_a_query_reads() {
 }
 
 #[test]
-fn what_is_unsupported_is_named() {
+fn an_unsupported_feature_is_named_in_the_error() {
     for (expr, what) in [
         ("sin(a)", "function `sin`"),
         ("holt_winters(a[1m], 0.1, 0.1)", "function `holt_winters`"),

@@ -125,7 +125,7 @@ mod tests {
     use crate::insight::ledger::Tally;
 
     #[test]
-    fn a_budget_counts_everything_that_a_caller_would_call_an_error() {
+    fn the_error_budget_counts_lost_failed_refused_and_late_records() {
         let tally = Tally {
             acknowledged_present: 9_000,
             acknowledged_lost: 1,
@@ -143,7 +143,7 @@ mod tests {
     }
 
     #[test]
-    fn a_win_is_worth_less_the_more_help_and_time_it_took() {
+    fn the_score_of_a_win_drops_with_hints_misses_and_time() {
         let perfect = of_win(&Costs::default());
         assert_eq!(perfect, (FULL, Vec::new()));
         let page = SimTime::from_seconds(10);

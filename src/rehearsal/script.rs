@@ -132,7 +132,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_line_is_typed_at_a_moment_or_so_long_after_the_first_page() {
+    fn a_script_line_has_an_absolute_time_or_an_offset_from_the_first_page() {
         let lines = parse("# try\n\nat 75s broker start 2\nat page+5s  hint\n").unwrap();
         assert_eq!(lines[0].when, Moment::At(SimTime::from_seconds(75)));
         assert_eq!(lines[0].command, "broker start 2");
@@ -142,7 +142,7 @@ mod tests {
     }
 
     #[test]
-    fn a_line_that_says_nothing_is_named() {
+    fn an_invalid_line_is_reported_with_its_line_number() {
         let problem = |text| parse(text).unwrap_err().to_string();
         assert!(problem("\nbroker start 2").starts_with("line 2: expected `at 75s COMMAND`"));
         assert!(problem("at soon hint").starts_with("line 1: "));

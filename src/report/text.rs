@@ -427,7 +427,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn long_sentences_wrap_under_their_beginning() {
+    fn long_messages_wrap_with_a_hanging_indent() {
         let mut text = String::new();
         line(&mut text, "   60.000 s  ", &"word ".repeat(30));
         assert!(text.lines().all(|line| line.chars().count() <= COLUMNS));

@@ -333,7 +333,7 @@ mod tests {
     use crate::sim::time::SimSpan;
 
     #[test]
-    fn moments_are_exact_to_the_nanosecond() {
+    fn formatted_times_parse_back_exactly_to_the_nanosecond() {
         for nanos in [0, 1, 12_500_000_000, 61_234_567_891, 3_600_000_000_010] {
             let at = SimTime::from_nanos(nanos);
             assert_eq!(

@@ -38,7 +38,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_calendar_is_kept() {
+    fn utc_timestamps_parse_to_epoch_milliseconds() {
         assert_eq!(parse("1970-01-01T00:00:00Z"), Some(0));
         assert_eq!(parse("2026-01-01T00:00:00Z"), Some(1_767_225_600_000));
         assert_eq!(parse("2024-02-29T12:30:01.5Z"), Some(1_709_209_801_500));
@@ -46,7 +46,7 @@ mod tests {
     }
 
     #[test]
-    fn impossible_moments_are_refused() {
+    fn invalid_timestamps_are_rejected() {
         for text in [
             "",
             "2026-13-01T00:00:00Z",

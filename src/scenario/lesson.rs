@@ -113,7 +113,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_effect_needs_its_margin_and_both_values() {
+    fn an_effect_holds_only_with_both_values_and_within_its_threshold() {
         let shows = |effect: Effect, before, after| effect.is_shown_by([Some(before), Some(after)]);
         assert!(shows(Effect::Lowers, 100.0, 90.0) && !shows(Effect::Lowers, 100.0, 91.0));
         assert!(shows(Effect::Raises, 0.0, 1.0) && !shows(Effect::Raises, 0.0, 0.0));

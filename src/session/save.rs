@@ -167,7 +167,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_run_that_was_saved_before_keeps_its_name() {
+    fn the_saved_suffix_is_stripped_from_a_file_stem() {
         assert_eq!(stem("full-buffer"), "full-buffer");
         assert_eq!(stem("full-buffer-saved"), "full-buffer");
         assert_eq!(stem("full-buffer-saved-2"), "full-buffer");
@@ -176,7 +176,7 @@ mod tests {
     }
 
     #[test]
-    fn taken_names_are_counted_on() {
+    fn numbered_file_names_get_a_suffix_except_for_the_first() {
         assert_eq!(numbered(Path::new("a/b.toml"), 1), Path::new("a/b.toml"));
         assert_eq!(numbered(Path::new("a/b.toml"), 3), Path::new("a/b-3.toml"));
     }

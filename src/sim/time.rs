@@ -173,7 +173,7 @@ mod tests {
     }
 
     #[test]
-    fn a_moment_reads_in_seconds_and_milliseconds() {
+    fn a_time_is_displayed_as_seconds_with_three_decimals() {
         assert_eq!(SimTime::from_millis(61_250).to_string(), "61.250s");
     }
 }

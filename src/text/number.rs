@@ -170,7 +170,7 @@ mod tests {
     }
 
     #[test]
-    fn counts_are_set_in_thousands() {
+    fn counts_have_thousands_separators() {
         assert_eq!(count(0), "0");
         assert_eq!(count(30_720), "30,720");
         assert_eq!(count(1_000_000), "1,000,000");
@@ -186,7 +186,7 @@ mod tests {
     }
 
     #[test]
-    fn spans_choose_their_unit() {
+    fn durations_are_formatted_in_a_unit_that_fits_their_size() {
         assert_eq!(span(SimSpan::from_micros(42)), "42 us");
         assert_eq!(span(SimSpan::from_millis(850)), "850 ms");
         assert_eq!(span(SimSpan::from_millis(61_250)), "61.2 s");
@@ -195,7 +195,7 @@ mod tests {
     }
 
     #[test]
-    fn moments_are_short() {
+    fn times_are_formatted_in_a_compact_form() {
         assert_eq!(moment(SimTime::from_seconds(60)), "60s");
         assert_eq!(moment(SimTime::from_millis(7_700)), "7.7s");
         assert_eq!(moment(SimTime::from_seconds(1_200)), "20m");

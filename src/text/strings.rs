@@ -116,13 +116,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn escapes_are_shown_and_not_sent() {
+    fn control_and_bidi_characters_are_escaped() {
         assert_eq!(escaped("a\u{1b}[2Jb\n\u{202e}"), "a\\u{1b}[2Jb\\n\\u{202e}");
         assert_eq!(escaped("Zürich ✓"), "Zürich ✓");
     }
 
     #[test]
-    fn the_nearest_word_is_near() {
+    fn nearest_suggests_a_word_only_for_a_close_misspelling() {
         let known = ["linger.ms", "batch.size", "acks"];
         assert_eq!(nearest("linger_ms", known), Some("linger.ms"));
         assert_eq!(nearest("batchsize", known), Some("batch.size"));

@@ -109,7 +109,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn printed_words_stay_whole() {
+    fn wrapping_never_splits_a_word() {
         assert_eq!(wrapped("one two three", 7), "one two\nthree");
         assert_eq!(wrapped("wait-ratio a", 6), "wait-ratio\na");
     }

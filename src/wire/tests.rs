@@ -137,7 +137,7 @@ fn a_waiting_fetch_gets_the_records_of_a_later_produce() {
 }
 
 #[test]
-fn acks_0_has_no_response_and_holds_up_no_other() {
+fn acks_0_gets_no_response_and_does_not_block_the_next_request() {
     let mut cluster = Cluster::new();
     let mut stream = cluster.connect(1);
     cluster.write(
@@ -421,7 +421,7 @@ fn a_search_by_time_finds_a_record_inside_a_batch() {
 }
 
 #[test]
-fn telemetry_fills_the_gauges_until_it_is_old() {
+fn pushed_telemetry_sets_the_gauges_until_it_expires() {
     let nested = |field: u8, body: &[u8]| {
         let length = [0x80 | body.len() as u8, (body.len() >> 7) as u8];
         [&[field << 3 | 2], &length[..], body].concat()

@@ -118,7 +118,7 @@ fn the_catalog_is_generated_from_the_recording() {
 }
 
 #[test]
-fn no_real_key_is_refused_or_silent() {
+fn no_recorded_kafka_config_key_is_rejected_or_silently_ignored() {
     let mut wrong = compare();
     wrong.retain(|comparison| !comparison.holds());
     assert!(wrong.is_empty(), "{wrong:?}");

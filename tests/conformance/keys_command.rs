@@ -47,7 +47,7 @@ fn numbers_of(column: &[String]) -> Vec<u32> {
 }
 
 #[test]
-fn the_java_clients_partitions_stand_in_the_column_of_murmur2_random() {
+fn the_murmur2_random_column_matches_the_recorded_java_partitions() {
     let golden = golden::of("keys");
     for partitions in ["1", "2", "3", "6", "12", "64"] {
         let case = format!("partitions-{partitions}");
@@ -62,7 +62,7 @@ fn the_java_clients_partitions_stand_in_the_column_of_murmur2_random() {
 }
 
 #[test]
-fn librdkafkas_partitions_stand_in_the_columns_of_its_partitioners() {
+fn each_partitioner_column_matches_the_recorded_librdkafka_partitions() {
     let golden = golden::of("keys-rdkafka");
     let keys = keys();
     for partitions in ["7", "12", "29"] {

@@ -129,7 +129,7 @@ fn is_listed(case: &str) -> bool {
 }
 
 #[test]
-fn what_is_modelled_agrees_with_what_was_recorded() {
+fn every_modelled_case_agrees_with_its_recording() {
     let mut report = String::new();
     for comparison in COMPARISONS
         .iter()
@@ -155,7 +155,7 @@ fn what_is_modelled_agrees_with_what_was_recorded() {
 }
 
 #[test]
-fn every_recorded_case_is_compared_or_listed() {
+fn every_recorded_case_is_compared_or_listed_as_not_yet_modelled() {
     let compared: BTreeSet<_> = COMPARISONS.iter().map(|c| c.case.as_str()).collect();
     let mut forgotten = Vec::new();
     // The protocol's cases have a test of their own, which compares all of them.
@@ -174,7 +174,7 @@ fn every_recorded_case_is_compared_or_listed() {
 }
 
 #[test]
-fn a_case_is_listed_only_while_nothing_shows_that_it_agrees() {
+fn no_case_that_agrees_is_listed_as_not_yet_modelled() {
     let agrees: Vec<_> = COMPARISONS
         .iter()
         .filter(|comparison| comparison.holds() && is_listed(&comparison.case))
@@ -184,7 +184,7 @@ fn a_case_is_listed_only_while_nothing_shows_that_it_agrees() {
 }
 
 #[test]
-fn every_entry_of_the_list_names_a_recorded_case() {
+fn every_not_yet_modelled_entry_names_a_recorded_case() {
     let recorded: Vec<_> = golden::all()
         .iter()
         .flat_map(|golden| {
@@ -204,7 +204,7 @@ fn every_entry_of_the_list_names_a_recorded_case() {
 }
 
 #[test]
-fn every_comparison_is_of_a_recorded_case_and_only_one() {
+fn every_comparison_names_a_recorded_case_and_no_case_is_compared_twice() {
     let mut seen = BTreeSet::new();
     for comparison in COMPARISONS.iter() {
         let (probe, case) = comparison.case.split_once('/').expect("probe/case");

@@ -10,7 +10,7 @@ pub const PROBE: &str = "protocol";
 
 /// The script needs only Python's standard library. In CI, a missing interpreter is a failure.
 #[test]
-fn serve_answers_as_the_recorded_brokers_did() {
+fn serve_responds_as_the_recorded_brokers_did() {
     let python = Command::new("python3").arg("--version").output();
     if !python.is_ok_and(|it| it.status.success()) {
         let is_required = std::env::var_os("KDRILL_ALL_CASES").is_some();

@@ -155,7 +155,7 @@ fn alerts_reports_pages_noise_and_unusable_rules() {
 }
 
 #[test]
-fn an_incident_lasts_long_enough_for_a_rule() {
+fn an_incident_runs_long_enough_for_a_slow_rule_unless_max_time_cuts_it() {
     let sandbox = sandbox();
     let rule = "groups: [{name: g, rules: [{alert: Down, expr: up == 0, for: 10m}]}]";
     sandbox.write("slow.yml", rule);

@@ -131,7 +131,7 @@ fn lingering_batches_of_many_producers_are_not_flagged() {
 }
 
 #[test]
-fn the_sum_of_a_narrow_ledger_wraps() {
+fn a_narrow_ledger_pane_wraps_its_sum_onto_several_lines() {
     let screen = shot("stalled-fleet --at 80s --size 200x55");
     let (_, ledger) = screen.split_once("9 Ledger").expect("the ledger");
     assert_in_order(ledger, "sent = acknowledged \n + failed");
@@ -142,7 +142,7 @@ fn the_sum_of_a_narrow_ledger_wraps() {
 }
 
 #[test]
-fn the_timeline_agrees_with_itself() {
+fn timeline_lanes_and_labels_agree_with_the_transaction_state() {
     for (arguments, parts) in [
         ("hanging-lost-state --at 17.5s", "1 hanging payer hanging"),
         (

@@ -105,7 +105,7 @@ fn failing() -> String {
 }
 
 #[test]
-fn what_holds_is_0_what_fails_is_1_what_stays_open_is_3() {
+fn the_exit_code_is_0_if_expectations_hold_1_if_one_fails_and_3_if_undecided() {
     let folder = Folder::new(&[("quiet.toml", QUIET), ("failing.toml", &failing())]);
     assert_eq!(code(&folder.kdrill(&["quiet.toml"])), 0);
     assert_eq!(code(&folder.kdrill(&["failing.toml"])), 1);
@@ -113,7 +113,7 @@ fn what_holds_is_0_what_fails_is_1_what_stays_open_is_3() {
 }
 
 #[test]
-fn of_several_scenarios_the_worst_code_wins() {
+fn several_scenarios_exit_with_the_worst_code() {
     let folder = Folder::new(&[("quiet.toml", QUIET), ("failing.toml", &failing())]);
     assert_eq!(code(&folder.kdrill(&["quiet.toml", "failing.toml"])), 1);
     assert_eq!(code(&folder.kdrill(&["failing.toml", "missing.toml"])), 2);
@@ -124,7 +124,7 @@ fn of_several_scenarios_the_worst_code_wins() {
 }
 
 #[test]
-fn wrong_usage_is_2_and_says_what_to_do() {
+fn a_usage_error_exits_with_2_and_prints_advice() {
     let folder = Folder::new(&[]);
     for arguments in [
         &["no-such-scenario"][..],
@@ -150,7 +150,7 @@ fn wrong_usage_is_2_and_says_what_to_do() {
 }
 
 #[test]
-fn a_bad_file_gets_carets_and_runs_nothing() {
+fn an_invalid_scenario_file_prints_errors_with_carets_and_does_not_run() {
     let bad = QUIET
         .replace("partitions = 2", "partitons = 2")
         .replace("5s", "5 parsecs");
@@ -161,7 +161,7 @@ fn a_bad_file_gets_carets_and_runs_nothing() {
 }
 
 #[test]
-fn rubbish_is_a_problem_and_never_a_panic() {
+fn a_garbage_scenario_file_exits_with_2_and_does_not_panic() {
     let folder = Folder::new(&[("empty.toml", "")]);
     fs::write(folder.path().join("latin.toml"), b"title = \"caf\xe9\"").unwrap();
     fs::write(folder.path().join("zeros.toml"), vec![0_u8; 1_000_000]).unwrap();
@@ -245,7 +245,7 @@ fn junit_has_a_case_for_every_expectation() {
 }
 
 #[test]
-fn a_file_appears_whole_and_nothing_else_beside_it() {
+fn a_report_file_is_written_completely_and_leaves_no_temporary_file() {
     let folder = Folder::new(&[("quiet.toml", QUIET)]);
     let output = folder.kdrill(&["quiet.toml", "--format", "json", "-o", "report.json"]);
     assert_eq!((code(&output), stdout(&output).as_str()), (0, ""));
@@ -256,7 +256,7 @@ fn a_file_appears_whole_and_nothing_else_beside_it() {
 }
 
 #[test]
-fn a_report_that_cannot_be_written_is_4_and_leaves_nothing() {
+fn an_unwritable_report_exits_with_4_and_leaves_no_file() {
     let folder = Folder::new(&[("quiet.toml", QUIET), ("failing.toml", &failing())]);
     let before = folder.names();
     for target in [
@@ -278,7 +278,7 @@ fn a_report_that_cannot_be_written_is_4_and_leaves_nothing() {
 
 #[cfg(unix)]
 #[test]
-fn a_full_standard_output_is_4() {
+fn a_full_standard_output_exits_with_4() {
     let folder = Folder::new(&[("quiet.toml", QUIET)]);
     let full = fs::OpenOptions::new()
         .write(true)
@@ -293,7 +293,7 @@ fn a_full_standard_output_is_4() {
 }
 
 #[test]
-fn a_reader_that_goes_away_is_quiet_success() {
+fn a_closed_output_pipe_exits_with_0_and_prints_no_error() {
     let folder = Folder::new(&[("quiet.toml", QUIET)]);
     for arguments in [
         &["quiet.toml", "--format", "csv"][..],
@@ -347,7 +347,7 @@ fn ctrl_c_ends_a_long_run_with_130_and_no_report() {
 
 #[cfg(unix)]
 #[test]
-fn a_load_that_does_not_end_can_be_interrupted() {
+fn ctrl_c_while_reading_a_scenario_from_stdin_exits_with_130_and_no_report() {
     let folder = Folder::new(&[]);
     let mut command = folder.command(&["-", "-o", "report.txt"]);
     let mut child = command.stdin(Stdio::piped()).spawn().unwrap();
@@ -411,7 +411,7 @@ fn the_options_of_a_run_need_no_subcommand_and_are_documented_under_run() {
 }
 
 #[test]
-fn the_released_tree_reads_the_matches_of_the_complete_one() {
+fn the_released_cli_type_parses_the_matches_of_the_full_command_tree() {
     use clap::FromArgMatches;
     use kdrill::cli::{Action, Cli, ConfigAction, command};
 
@@ -429,7 +429,7 @@ fn the_released_tree_reads_the_matches_of_the_complete_one() {
 }
 
 #[test]
-fn a_swarm_says_what_it_ran_and_finds_nothing_wrong() {
+fn a_clean_swarm_prints_what_it_ran_and_exits_with_0() {
     let folder = Folder::new(&[("quiet.toml", QUIET)]);
     let drawn = folder.kdrill(&["swarm", "--runs", "3", "--seed", "1"]);
     assert_eq!(code(&drawn), 0);
@@ -441,7 +441,7 @@ fn a_swarm_says_what_it_ran_and_finds_nothing_wrong() {
 }
 
 #[test]
-fn a_still_is_written_as_its_file_is_called_and_the_same_each_time() {
+fn a_screenshot_takes_its_format_from_the_file_extension_and_is_reproducible() {
     let folder = Folder::new(&[("quiet.toml", QUIET)]);
     let shoot = |file: &str| {
         let shot = folder.kdrill(&["shot", "quiet.toml", "--at", "3s", "-o", file]);
@@ -456,7 +456,7 @@ fn a_still_is_written_as_its_file_is_called_and_the_same_each_time() {
 }
 
 #[test]
-fn a_still_of_one_pane_fills_the_screen() {
+fn a_screenshot_of_one_pane_fills_the_screen() {
     let folder = Folder::new(&[("quiet.toml", QUIET)]);
     let shot = folder.kdrill(&[
         "shot",
@@ -474,7 +474,7 @@ fn a_still_of_one_pane_fills_the_screen() {
 }
 
 #[test]
-fn a_recording_lasts_as_long_as_its_speed_says() {
+fn a_recording_lasts_the_simulated_time_divided_by_its_speed() {
     let folder = Folder::new(&[("quiet.toml", QUIET)]);
     fs::write(folder.path().join("demo.keys"), "at 2s press Tab\n").unwrap();
     let arguments = "record quiet.toml --speed 2 --keys demo.keys -o demo.cast";
@@ -517,7 +517,7 @@ fn a_wrong_line_of_a_key_script_is_named() {
 }
 
 #[test]
-fn shells_and_manuals_know_every_subcommand() {
+fn shell_completions_and_man_pages_include_the_subcommands() {
     let folder = Folder::new(&[]);
     let bash = stdout(&folder.kdrill(&["completions", "bash"]));
     assert!(
@@ -538,7 +538,7 @@ fn shells_and_manuals_know_every_subcommand() {
 }
 
 #[test]
-fn a_rehearsal_answers_with_won_lost_or_wrong_usage() {
+fn rehearse_exits_with_0_if_won_1_if_lost_and_2_for_an_invalid_script() {
     let folder = Folder::new(&[
         ("nothing", ""),
         (

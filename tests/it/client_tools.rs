@@ -157,7 +157,7 @@ fn a_produced_record_can_be_read_back() {
 }
 
 #[test]
-fn a_pipe_gets_the_records_without_the_remarks() {
+fn a_piped_consumer_tool_passes_on_records_without_its_status_messages() {
     let session = &mut at_40s(SCENARIO);
     say(session, r"printf 'a\nb\nc\n' | kafkacat -b $BS -t notes");
     wait(session, 1);

@@ -89,7 +89,7 @@ fn every_suggestion_shows_changed_results() {
 }
 
 #[test]
-fn the_line_leads_with_the_subject_of_the_lesson() {
+fn the_comparison_line_leads_with_the_metric_that_the_lesson_is_about() {
     for (name, set, first) in [
         (
             "two-clients",
@@ -124,7 +124,7 @@ fn the_line_leads_with_the_subject_of_the_lesson() {
 }
 
 #[test]
-fn a_control_before_the_end_reports_the_skew() {
+fn changing_a_control_mid_run_shows_the_partition_skew_before_and_after() {
     let changed = stage("hot-key", Some(20.0)).type_in("t");
     changed
         .press(&[Up, Up, Up, Right])
@@ -142,7 +142,7 @@ fn diff_changes(arguments: &str) -> Vec<Value> {
 }
 
 #[test]
-fn requests_without_a_response_are_counted() {
+fn a_diff_counts_acks_0_produce_requests_although_they_get_no_response() {
     let changes = diff_changes("acks-1-loss --until 5s --b producer.trips.config.acks=0");
     let requests = changes.iter().find(|it| it["name"] == "produce_requests");
     // The same records are sent, so the number of requests cannot fall to a fraction.
@@ -191,7 +191,7 @@ fn json_keeps_the_released_observed_value_beside_its_description() {
 }
 
 #[test]
-fn a_debrief_compares_what_its_table_lacks_and_gives_units() {
+fn a_debrief_compares_metrics_outside_its_table_and_gives_units() {
     let sandbox = Sandbox::of("incidents");
     sandbox.write("idle.txt", "");
     // Nothing fails in this incident: without a repair, `shop` only stays blocked for longer.

@@ -178,7 +178,7 @@ fn released_flags_report_fields_and_metric_names_still_exist() {
 }
 
 #[test]
-fn a_scenario_and_a_saved_session_load_whole() {
+fn a_released_saved_session_loads_with_its_timeline_cluster_and_producer() {
     let saved = Sandbox::of(FIRST).open("saved.toml", &[]);
     let config = &saved.config;
     let timeline: Vec<_> = config
@@ -238,7 +238,7 @@ fn scripts_play_to_their_last_line() {
 }
 
 #[test]
-fn settings_attempts_and_history_load_whole() {
+fn released_settings_attempts_and_history_files_load_without_loss() {
     for (folder, theme) in [
         (FIRST, "Dark"),
         (EXTENDED, "Terminal"),
@@ -295,7 +295,7 @@ fn a_saved_session_applies_each_newer_command_at_its_time() {
 }
 
 #[test]
-fn an_import_loads_whole() {
+fn a_released_imported_scenario_loads_with_its_cluster_and_clients() {
     let imported = Sandbox::of(EXTENDED).open("imported.toml", &[]);
     let config = &imported.config;
     let ids: Vec<_> = config.brokers.iter().map(|broker| broker.id).collect();

@@ -79,7 +79,7 @@ fn quotas_are_set_shown_and_lifted() {
 }
 
 #[test]
-fn refusals_have_the_brokers_words() {
+fn a_rejected_config_command_has_the_error_message_of_a_real_broker() {
     let mut session = session();
     for case in [
         "030-configs-unknown-config",

@@ -185,7 +185,7 @@ fn a_requested_fault_must_reach_the_application() {
 }
 
 #[test]
-fn a_test_whose_only_fault_is_mistyped_proves_nothing() {
+fn a_test_whose_only_fault_command_is_rejected_is_inconclusive() {
     let served = Served::start("", "");
     produce(&served.bootstrap);
     assert_eq!(served.command("broker kill 9").0, 400);
@@ -317,7 +317,7 @@ fn commands_read_and_write_no_files() {
 
 #[cfg(unix)]
 #[test]
-fn a_command_gets_a_new_token_that_kdrill_does_not_print() {
+fn a_child_process_gets_a_fresh_control_token_that_kdrill_does_not_print() {
     let folder = folder_with("");
     let run = || {
         let output = kdrill(&folder, "serve cluster.toml -- sh -c")

@@ -66,7 +66,7 @@ fn journal(stage: &Stage) -> Vec<String> {
 const DOUBLE: &str = "producer.trips.config.buffer.memory=67108864";
 
 #[test]
-fn the_previous_run_leaves_the_edge_of_the_area_whole() {
+fn the_previous_runs_line_does_not_overwrite_the_edge_of_the_area_chart() {
     // Until it is full, the doubled buffer fills as the previous one did, along the dim line.
     let stage = stage("dead-leader", 60.0).type_in("t");
     let stage = stage.press(&[Down, Down, Down, Right]).shows("before");
@@ -143,7 +143,7 @@ fn commands_reach_both_runs_and_survive_rewinding_saving_and_undoing() {
 }
 
 #[test]
-fn a_long_replay_takes_keys_and_then_lets_the_run_go_on() {
+fn a_long_replay_accepts_key_presses_and_then_resumes_the_run() {
     let mut stage = Stage::new("full-buffer", (120, 36)).at(59.0).type_in("t");
     // The second step may come while the first is being replayed.
     stage = stage.press(&[Down, Down, Down, Right, Right]);
@@ -382,7 +382,7 @@ fn a_what_if_is_saved_from_a_text_that_has_its_own_overrides() {
 }
 
 #[test]
-fn a_what_if_becomes_a_fork_or_the_run() {
+fn a_what_if_can_be_forked_or_kept_as_the_only_run() {
     let what_if = || stage("full-buffer", 1.0).command("what-if linger.ms=50");
     what_if().type_in("F").shows("branch B").shows("B-A");
     let kept = what_if().command("drop a").lacks("Watch the difference");
@@ -484,7 +484,7 @@ fn every_action_is_a_command_that_the_run_accepts() {
 }
 
 #[test]
-fn controls_and_actions_are_off_on_call() {
+fn the_controls_and_actions_menus_are_disabled_while_on_call() {
     let mut stage = Stage::rehearsal((120, 36));
     assert!(stage.run.session.go_on_call());
     let keys: [KeyCode; 2] = [Char('t'), Char('d')];

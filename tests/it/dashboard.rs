@@ -288,7 +288,7 @@ fn the_lagging_consumer_is_shown_when_not_all_members_fit() {
 }
 
 #[test]
-fn panes_state_their_facts_whole() {
+fn panes_show_their_key_text_without_truncation() {
     for (shot, text) in [
         ("socket-buffers --at key", "client-only ack-rate"),
         ("compression-cost --at key --size 80x24", "lz4 ack-rate"),
@@ -309,7 +309,7 @@ fn panes_state_their_facts_whole() {
 }
 
 #[test]
-fn producers_with_numbered_names_are_no_service() {
+fn producers_with_numbered_names_are_not_grouped_into_a_service() {
     let text = include_str!("../../scenarios/delivery/linger-grid.toml").to_owned();
     let stage = enter(
         open(text, MEDIUM, Settings::default()).at(0.5),

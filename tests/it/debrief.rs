@@ -86,7 +86,7 @@ fn graded(scenario: &Loaded, lines: &[ScriptLine]) -> Debrief {
 }
 
 #[test]
-fn a_team_in_a_variant_acts_only_on_the_right_subject() {
+fn an_escalation_in_a_variant_fixes_the_fault_only_if_it_names_the_right_broker() {
     let text = NIGHT.replace("[rehearsal]", "[rehearsal]\nvariant = 2");
     let text = text.replace("delay =", "about = [\"broker 3\"]\ndelay =");
     let mut session = begin(&loaded(&text), None).unwrap();
@@ -189,7 +189,7 @@ fn a_comment_may_follow_any_word_of_a_script() {
 }
 
 #[test]
-fn only_the_markdown_escapes_and_the_cause_follows_the_score() {
+fn only_a_markdown_debrief_escapes_markup_and_its_cause_follows_the_score() {
     let sandbox = Sandbox::of("import");
     sandbox.write(
         "night.toml",
@@ -222,7 +222,7 @@ fn stopping_the_client_that_the_fix_changes_is_containment() {
 }
 
 #[test]
-fn a_saved_attempt_may_have_typing_errors_and_must_keep_its_result() {
+fn a_saved_attempt_tolerates_typos_and_record_fails_if_its_result_changed() {
     let sandbox = Sandbox::of("import");
     sandbox.write("night.toml", NIGHT);
     let lines = ["at page+1s borker start 2\n", START, DIAGNOSE].concat();

@@ -182,7 +182,7 @@ fn narration_changes_neither_reports_nor_notes() {
 }
 
 #[test]
-fn entries_that_no_longer_apply_are_dropped() {
+fn narration_and_view_entries_that_an_override_invalidates_are_dropped() {
     let folder = Folder::new();
     let set = ["producer.app.name=other", "scenario.duration=10s"];
     folder.write(
@@ -214,7 +214,7 @@ fn a_blind_scenario_has_only_its_own_captions() {
 }
 
 #[test]
-fn mistakes_are_errors_where_they_are_written() {
+fn invalid_narration_and_view_entries_are_load_errors() {
     let folder = Folder::new();
     for (keys, message) in [
         ("say = ' '", "`say` is empty"),

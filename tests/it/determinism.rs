@@ -24,7 +24,7 @@ fn the_same_seed_twice_is_the_same_run() {
 }
 
 #[test]
-fn small_budgets_and_snapshots_change_nothing() {
+fn running_in_small_steps_with_snapshots_gives_the_same_digest() {
     for name in NAMES {
         let mut sliced = Session::with_memory(embedded(name), Memory::Snapshots);
         let mut target = SimTime::ZERO;
@@ -40,7 +40,7 @@ fn small_budgets_and_snapshots_change_nothing() {
 }
 
 #[test]
-fn a_command_typed_at_a_moment_is_the_command_of_the_timeline_at_that_moment() {
+fn a_typed_command_gives_the_same_digest_as_a_timeline_command_at_that_time() {
     let mut typed = Session::new(crate::support::written(&without_timeline()));
     let _ = typed.advance_to(SimTime::from_seconds(60), u64::MAX);
     typed
@@ -61,7 +61,7 @@ fn without_timeline() -> String {
 }
 
 #[test]
-fn going_back_and_forth_again_ends_in_the_same_run() {
+fn rewinding_and_running_to_the_end_gives_the_same_digest() {
     let mut session = Session::new(embedded("dead-leader"));
     let _ = session.advance_to(SimTime::from_seconds(100), u64::MAX);
     session.rewind_to(SimTime::from_seconds(33));

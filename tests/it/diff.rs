@@ -52,7 +52,7 @@ value = { bytes = 100 }
 "#;
 
 #[test]
-fn two_runs_part_at_the_command_that_only_one_of_them_has() {
+fn two_runs_diverge_at_the_command_that_only_one_of_them_has() {
     let cut = "[[timeline]]\nat = \"3.210987654s\"\ndo = \"link cut trips 1\"\n";
     let mut pair = pair(CALM, &format!("{CALM}{cut}"));
     finish(&mut pair);
@@ -63,7 +63,7 @@ fn two_runs_part_at_the_command_that_only_one_of_them_has() {
 }
 
 #[test]
-fn side_by_side_each_is_the_run_that_it_is_alone() {
+fn paired_runs_match_their_solo_digests_and_diverge_at_the_reported_nanosecond() {
     let faster = CALM.replace("rate = 200", "rate = 201");
     let mut pair = pair(CALM, &faster);
     finish(&mut pair);
@@ -84,7 +84,7 @@ fn side_by_side_each_is_the_run_that_it_is_alone() {
 }
 
 #[test]
-fn a_run_is_no_other_than_itself() {
+fn two_identical_runs_never_diverge() {
     let mut pair = Pair::new(
         Session::new(embedded("dead-leader")),
         Session::new(embedded("dead-leader")),
@@ -94,7 +94,7 @@ fn a_run_is_no_other_than_itself() {
 }
 
 #[test]
-fn runs_with_another_cast_differ_from_the_start_and_a_longer_one_goes_on() {
+fn runs_diverge_at_0_if_broker_counts_differ_and_at_the_first_end_if_durations_do() {
     let more = CALM.replace("brokers = 3", "brokers = 4");
     let pair_of_casts = pair(CALM, &more);
     assert_eq!(
@@ -108,7 +108,7 @@ fn runs_with_another_cast_differ_from_the_start_and_a_longer_one_goes_on() {
 }
 
 #[test]
-fn the_report_says_where_they_part_and_what_differs() {
+fn the_report_shows_where_the_runs_diverge_and_what_differs() {
     let change = "producer.trips.config.linger.ms=20";
     let output = diff(&["full-buffer", "--b", change, "--until", "9s"]);
     assert_eq!(output.status.code(), Some(1));
@@ -116,14 +116,14 @@ fn the_report_says_where_they_part_and_what_differs() {
 }
 
 #[test]
-fn the_same_run_is_said_to_be_the_same() {
+fn identical_runs_are_reported_as_identical_and_exit_with_0() {
     let output = diff(&["full-buffer", "full-buffer", "--until", "3s"]);
     assert_eq!(output.status.code(), Some(0));
     assert!(said(&output).ends_with("\nThe runs are identical.\n"));
 }
 
 #[test]
-fn programs_get_every_figure_that_differs_and_no_other() {
+fn the_json_report_has_the_divergence_time_and_only_expectations_that_differ() {
     let output = diff(&["zombie", "zombie-tv1", "--format", "json"]);
     let value: Value = serde_json::from_slice(&output.stdout).expect("JSON");
     assert_eq!(value["same"], Value::Bool(false));
@@ -136,7 +136,7 @@ fn programs_get_every_figure_that_differs_and_no_other() {
 }
 
 #[test]
-fn one_scenario_without_a_change_is_nothing_to_compare() {
+fn a_missing_second_run_exits_with_2_and_an_unwritable_report_with_4() {
     assert_eq!(diff(&["full-buffer"]).status.code(), Some(2));
     assert_eq!(diff(&["full-buffer", "ful-buffer"]).status.code(), Some(2));
     let unwritten = diff(&["zombie", "zombie", "-o", "/no/such/folder/x"]);

@@ -124,27 +124,27 @@ fn check_promises(part: usize) {
 }
 
 #[test]
-fn suggestions_keep_their_promises_1() {
+fn lesson_suggestions_have_their_stated_effect_part_1() {
     check_promises(0);
 }
 
 #[test]
-fn suggestions_keep_their_promises_2() {
+fn lesson_suggestions_have_their_stated_effect_part_2() {
     check_promises(1);
 }
 
 #[test]
-fn suggestions_keep_their_promises_3() {
+fn lesson_suggestions_have_their_stated_effect_part_3() {
     check_promises(2);
 }
 
 #[test]
-fn suggestions_keep_their_promises_4() {
+fn lesson_suggestions_have_their_stated_effect_part_4() {
     check_promises(3);
 }
 
 #[test]
-fn next_leads_from_the_first_lesson_through_all_others() {
+fn the_next_lesson_links_visit_every_lesson_exactly_once() {
     let lessons = lessons();
     let next = |name: &&str| {
         let (_, table) = lessons.iter().find(|(other, _)| other == name)?;
@@ -208,7 +208,7 @@ fn the_card_agrees_with_headless_runs_and_shows_the_key_moment() {
 }
 
 #[test]
-fn a_promise_that_a_changed_run_does_not_keep_is_reported() {
+fn a_suggestion_without_its_stated_effect_in_a_changed_run_is_reported() {
     // Without the crash nothing is lost, so there is nothing to remove.
     let source = Source::Embedded("acks-1-loss".to_owned());
     stage_of(source, &["timeline=[]"], MEDIUM)

@@ -177,7 +177,7 @@ fn a_brokers_rejection_rules_out_the_clients_own_limit() {
 }
 
 #[test]
-fn numbers_reveal_settings() {
+fn the_timeout_in_an_error_message_identifies_the_setting_and_its_value() {
     let old = "Expiring 2 record(s) for t-0: 30031 ms has passed since last append";
     let python = "containing 1 record(s) expired: 45 seconds have passed since last append";
     let own = &EXPIRED.replace("120001", "15003");
@@ -199,7 +199,7 @@ fn numbers_reveal_settings() {
 }
 
 #[test]
-fn it_says_whether_the_record_was_stored() {
+fn an_explanation_says_whether_the_record_was_stored() {
     for (text, answer) in [
         (NO_METADATA, "no"),
         (EXPIRED, "maybe"),
@@ -286,7 +286,7 @@ fn the_warnings_before_a_timeout_decide_its_first_cause() {
 }
 
 #[test]
-fn arguments_files_and_encodings_give_the_same_answer() {
+fn arguments_stdin_and_files_in_any_encoding_are_all_explained() {
     let folder = tempfile::tempdir().expect("a folder");
     let path = folder.path().join("my app.log");
     let name = path.to_str().expect("text");

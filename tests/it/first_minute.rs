@@ -108,7 +108,7 @@ fn every_preview_has_the_whole_question_and_a_blind_one_has_no_source() {
 }
 
 #[test]
-fn set_at_the_prompt_is_the_same_what_if() {
+fn a_set_option_typed_at_the_prompt_equals_the_what_if_command() {
     const CHANGE: &str = "cluster.link.rtt=20ms";
     let digest = |line: &str| {
         let stage = command(Stage::narrated("zombie", MEDIUM).at(1.0), line);

@@ -84,7 +84,7 @@ fn the_partition_that_holds_the_pool_is_named_at_every_size_and_without_colour()
 }
 
 #[test]
-fn leaders_that_do_not_fit_share_a_row_and_the_faulty_one_stays() {
+fn leaders_that_do_not_fit_share_a_row_and_the_faulty_one_stays_visible() {
     let text = r#"scenario = { format = 1, title = "t", duration = "9s" }
         cluster.brokers = 30
         topic = [{ name = "events", partitions = 300, replication-factor = 1 }]
@@ -128,14 +128,14 @@ fn the_overview_has_six_panes_and_the_others_are_a_key_away() {
 }
 
 #[test]
-fn idle_panes_leave_no_blank_third() {
+fn idle_panes_leave_at_most_two_blank_rows_on_the_screen() {
     let screen = Stage::narrated("zombie", SIZE).at(42.0).type_in("0").text();
     let is_blank = |line: &&str| line.chars().all(|c| " │".contains(c));
     assert!(screen.lines().filter(is_blank).count() <= 2, "{screen}");
 }
 
 #[test]
-fn a_thin_layer_stays_thin_and_idle_partitions_have_no_share() {
+fn a_small_buffer_fill_is_drawn_thin_and_idle_partitions_show_no_load_share() {
     let stage = Stage::new("full-buffer", SIZE).at(70.0);
     // 960 KiB of 32 MiB is 2.9%: two eighths of a row in a chart of seven to ten rows.
     let bottom = line(&stage, " 0┤");
@@ -162,7 +162,7 @@ fn a_growing_backlog_is_never_said_to_have_no_bottleneck() {
 }
 
 #[test]
-fn every_pane_counts_an_error_and_the_unpolled_reports_alike() {
+fn panes_agree_on_the_counts_of_errors_and_unpolled_delivery_reports() {
     let stage = Stage::narrated("acl-removed", SIZE).at(13.0);
     let failed = stage.run.session.insight().ledger().total().failed();
     let screen = stage.text();
@@ -226,7 +226,7 @@ fn the_window_grows_with_the_run() {
 }
 
 #[test]
-fn a_caption_is_retired_by_the_next_fault() {
+fn a_caption_disappears_at_the_next_fault() {
     let said = "b initialized the same transactional.id";
     let stage = Stage::narrated("zombie", SIZE).at(32.0).shows(said);
     stage.at(42.0).lacks(said);

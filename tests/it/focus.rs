@@ -79,7 +79,7 @@ fn assert_between(value: f64, (least, most): (f64, f64)) {
 }
 
 #[test]
-fn a_flow_writes_what_its_clients_would() {
+fn a_background_flow_matches_exact_clients_in_records_bytes_and_partition_shares() {
     let ads = "producer.ads.load.1";
     let set = [
         "producer.mail.client='librdkafka'",
@@ -128,7 +128,7 @@ fn reports_name_the_focus_and_have_no_zeros_for_the_rest() {
 }
 
 #[test]
-fn a_focus_on_everything_is_the_exact_run() {
+fn focusing_on_every_service_gives_the_digest_of_the_exact_run() {
     let all = "scenario.focus=['shop', 'mail', 'ads', 'maps', 'chat']";
     let digest = |set| run_text(&fleet(&[set, "scenario.duration=5s"], "")).digest();
     assert_eq!(digest(all), digest(EXACT));
@@ -348,7 +348,7 @@ fn logs_of_a_background_client_are_complete_and_tools_see_its_group() {
 }
 
 #[test]
-fn slicing_and_rewinding_change_nothing() {
+fn a_focused_run_gives_the_same_report_when_sliced_and_rewound() {
     let faults = at("2s", "disk slow 2 500kB/s") + &at("6s", "broker kill 3");
     let text = fleet(&["scenario.duration=20s"], &faults);
     let mut session = open_text(&text, Memory::Snapshots);

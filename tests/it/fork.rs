@@ -36,7 +36,7 @@ fn digests(stage: &Stage) -> (u64, u64) {
 }
 
 #[test]
-fn commands_go_to_one_branch_and_the_other_stays_the_run_that_it_was() {
+fn a_command_changes_only_the_active_branch() {
     let mut stage = split();
     assert_eq!(stage.run.model.fork, Some(Branch::B));
     stage.type_in("goto end");
@@ -47,7 +47,7 @@ fn commands_go_to_one_branch_and_the_other_stays_the_run_that_it_was() {
 }
 
 #[test]
-fn both_are_always_at_the_same_moment() {
+fn both_branches_stay_at_the_same_time_when_seeking_stepping_and_running() {
     let mut stage = split();
     let same = |stage: &Stage| {
         let other = stage.run.other.as_ref().expect("two branches").now();
@@ -70,7 +70,7 @@ fn both_are_always_at_the_same_moment() {
 }
 
 #[test]
-fn one_event_on_is_the_next_one_of_either_branch() {
+fn stepping_one_event_advances_to_the_next_event_of_either_branch() {
     let mut stage = split();
     for _ in 0..20 {
         let other = stage.run.other.as_ref().expect("two branches");
@@ -81,7 +81,7 @@ fn one_event_on_is_the_next_one_of_either_branch() {
 }
 
 #[test]
-fn the_other_branch_is_one_key_away_and_takes_commands_then() {
+fn the_flip_key_switches_the_branch_that_receives_commands() {
     let mut stage = split();
     stage.press([FLIP]);
     assert_eq!(stage.run.model.fork, Some(Branch::A));
@@ -93,7 +93,7 @@ fn the_other_branch_is_one_key_away_and_takes_commands_then() {
 }
 
 #[test]
-fn either_branch_can_be_given_up() {
+fn dropping_either_branch_keeps_the_other_as_the_only_run() {
     for (line, left) in [("drop b", 0), ("drop a", 1)] {
         let mut stage = split();
         stage.type_in(line);
@@ -104,7 +104,7 @@ fn either_branch_can_be_given_up() {
 }
 
 #[test]
-fn there_are_two_branches_at_most_and_a_run_that_is_one_has_none_to_drop() {
+fn forking_twice_or_dropping_a_branch_of_an_unforked_run_is_an_error() {
     let mut stage = split();
     stage.type_in("fork");
     let trouble = stage.run.model.prompt.trouble.clone().expect("trouble");
@@ -117,7 +117,7 @@ fn there_are_two_branches_at_most_and_a_run_that_is_one_has_none_to_drop() {
 }
 
 #[test]
-fn a_branch_is_saved_as_any_run() {
+fn a_saved_branch_replays_to_the_same_digest() {
     let folder = tempfile::tempdir().expect("a folder");
     let path = folder.path().join("branch.toml");
     let mut stage = split();
@@ -130,7 +130,7 @@ fn a_branch_is_saved_as_any_run() {
 }
 
 #[test]
-fn starting_over_ends_the_split() {
+fn restarting_the_run_discards_the_fork() {
     let mut stage = split();
     let load: Load = Box::new(|_| Ok(Scenario::clone(&written(EVENTFUL))));
     let _left = stage.run.apply(Msg::Restart, &load);
@@ -151,14 +151,14 @@ fn filling(size: (u16, u16)) -> Stage {
 }
 
 #[test]
-fn two_branches_at_three_sizes() {
+fn a_forked_dashboard_matches_its_snapshots_at_three_sizes() {
     insta::assert_snapshot!("branches-80x24", filling((80, 24)).text());
     insta::assert_snapshot!("branches-120x36", filling((120, 36)).text());
     insta::assert_snapshot!("branches-200x60", filling((200, 60)).text());
 }
 
 #[test]
-fn one_pane_of_both_branches_stands_side_by_side_with_one_axis() {
+fn an_expanded_pane_shows_both_branches_side_by_side_at_the_same_scale() {
     let mut stage = filling((120, 36));
     stage.press([KeyCode::Char('2'), KeyCode::Char('e')]);
     let text = stage.text();
@@ -169,7 +169,7 @@ fn one_pane_of_both_branches_stands_side_by_side_with_one_axis() {
 }
 
 #[test]
-fn no_size_of_terminal_makes_two_branches_fail() {
+fn a_forked_dashboard_draws_at_any_terminal_size_without_a_panic() {
     let mut stage = filling((200, 60));
     let sizes = [
         (0, 0),
@@ -193,7 +193,7 @@ fn no_size_of_terminal_makes_two_branches_fail() {
 }
 
 #[test]
-fn the_rows_under_both_branches_agree_on_which_one_is_a() {
+fn the_comparison_rows_under_both_branches_label_a_and_b_identically() {
     let text = filling((200, 60)).text();
     assert_eq!(
         text.matches("buffered -31.1 MiB  A 32.0 MiB, B 880 KiB")

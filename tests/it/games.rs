@@ -93,7 +93,7 @@ fn games_share_their_briefing_first_step_hint_count_and_time_limit() {
 }
 
 #[test]
-fn a_change_costs_points_if_none_is_needed_and_so_does_giving_up_durability() {
+fn a_needless_change_and_lowering_min_isr_each_count_as_a_mistake() {
     let topic = &game("failed-invoices", "already-fixed").config.topics[0]
         .name
         .clone();
@@ -138,7 +138,7 @@ fn a_hot_partition_shows_among_a_harmless_acl_change_and_deployment() {
 }
 
 #[test]
-fn rightly_changing_nothing_gets_full_marks() {
+fn a_diagnosis_without_changes_scores_100_if_the_incident_is_already_fixed() {
     let sandbox = Sandbox::empty();
     let script = "at page+5s kubectl get events\nat page+9s diagnose acl-removed";
     sandbox.write("script.txt", script);
@@ -175,7 +175,7 @@ fn a_producer_that_stays_locked_out_loses_the_game_and_is_left_behind() {
 }
 
 #[test]
-fn a_process_that_still_hangs_is_left_behind() {
+fn the_debrief_lists_a_process_that_still_hangs_as_left_behind() {
     let sandbox = Sandbox::empty();
     sandbox.write("script.txt", "at page+1s give-up");
     for (incident, process) in [

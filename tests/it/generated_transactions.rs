@@ -75,7 +75,7 @@ fn two_loads_share_transactions_and_the_last_one_commits() {
 }
 
 #[test]
-fn a_load_that_flushed_sends_again_what_failed_and_waits_for_it() {
+fn a_load_that_flushes_at_its_end_resends_failed_records_until_acknowledged() {
     let session = world(
         "config.linger.ms = 1000",
         r#"[[producer.load]]
@@ -95,7 +95,7 @@ fn a_load_that_flushed_sends_again_what_failed_and_waits_for_it() {
 }
 
 #[test]
-fn a_client_before_2_5_is_broken_for_good_when_sequences_are_lost() {
+fn lost_sequence_numbers_are_fatal_for_a_transactional_client_before_2_5() {
     let lost = |version: &str| {
         let session = world(
             &format!(
@@ -152,7 +152,7 @@ at = "2s"
 do = "producer pause app""#;
 
 #[test]
-fn whoever_follows_a_record_is_told_why_it_was_aborted() {
+fn the_trace_of_an_aborted_record_says_why_its_transaction_was_aborted() {
     let mut session = world(r#"config.transactional.id = "events""#, TAKEN_OVER);
     let story = session.command("follow trip-1").unwrap_or_default();
     let why = "transaction events aborted: another producer initialized the same transactional.id \
@@ -163,7 +163,7 @@ fn whoever_follows_a_record_is_told_why_it_was_aborted() {
 }
 
 #[test]
-fn a_warning_says_what_readers_of_committed_records_wait_for() {
+fn a_warning_names_the_transaction_that_blocks_read_committed_consumers() {
     let session = world(r#"config.transactional.id = "events""#, TAKEN_OVER);
     let warnings = session.insight().warnings().all();
     let waits = warnings

@@ -107,7 +107,7 @@ fn the_tour_has_five_captions_which_fit_the_smallest_screen() {
 }
 
 #[test]
-fn a_setting_takes_effect_while_it_is_changed() {
+fn a_display_setting_takes_effect_while_the_settings_menu_is_open() {
     let stage = Stage::new("full-buffer", SMALL)
         .type_in("Sjj")
         .press(&[KeyCode::Left])
@@ -131,7 +131,7 @@ fn a_presenter_pauses_at_each_mark_at_any_speed() {
 }
 
 #[test]
-fn after_its_debrief_a_rehearsal_is_split_and_its_result_stays() {
+fn a_rehearsal_can_be_forked_only_after_its_debrief_and_keeps_its_result() {
     let stage = Stage::rehearsal(MEDIUM)
         .at(5.0)
         .type_in("F")
@@ -180,7 +180,7 @@ fn the_wheel_moves_through_the_rows_under_the_pointer() {
 }
 
 #[test]
-fn the_present_follows_a_drag_that_began_on_the_timeline() {
+fn a_mouse_drag_seeks_only_if_it_began_on_the_timeline() {
     let dragged_from = |row| {
         pointed(
             KeyModifiers::NONE,
@@ -194,7 +194,7 @@ fn the_present_follows_a_drag_that_began_on_the_timeline() {
 }
 
 #[test]
-fn a_command_at_the_very_moment_of_a_hidden_fault_does_not_uncover_it() {
+fn a_command_at_the_same_time_as_a_hidden_fault_does_not_reveal_the_fault() {
     Stage::rehearsal(MEDIUM)
         .at(20.0)
         .type_in(":rate shop 1999")
@@ -215,7 +215,7 @@ fn a_command_in_a_paused_run_is_seen_at_once() {
 }
 
 #[test]
-fn a_tool_is_called_without_its_ending_and_through_grep() {
+fn a_tool_runs_without_its_sh_suffix_and_can_be_piped_through_grep() {
     Stage::new("hot-key", MEDIUM)
         .type_in(":kafka-topics --describe | grep 'Leader: 2'")
         .press(&[ENTER])
@@ -224,7 +224,7 @@ fn a_tool_is_called_without_its_ending_and_through_grep() {
 }
 
 #[test]
-fn without_a_broker_a_tool_gets_no_answer() {
+fn a_tool_times_out_when_no_broker_is_reachable() {
     Stage::new("dark-brokers", MEDIUM)
         .at(60.0)
         .type_in(":kafka-topics.sh --list")
@@ -233,7 +233,7 @@ fn without_a_broker_a_tool_gets_no_answer() {
 }
 
 #[test]
-fn the_debrief_is_of_the_verdicts_moment_however_far_one_jumps() {
+fn the_debrief_is_the_same_however_far_a_seek_goes_past_the_verdict() {
     let after = |line| {
         let mut stage = Stage::rehearsal(MEDIUM);
         stage.run.patience = Patience::Whole;

@@ -182,7 +182,7 @@ fn profiles_come_from_documents_and_neighbouring_files() {
 }
 
 #[test]
-fn a_file_without_producer_settings_is_never_explained() {
+fn lint_rejects_a_file_without_producer_settings() {
     let sandbox = Sandbox::of("import");
     assert_eq!(
         sandbox

@@ -86,7 +86,7 @@ fn a_listing_reads_the_same_in_every_layout_and_encoding() {
 }
 
 #[test]
-fn what_differs_from_the_listing_is_noted() {
+fn an_import_notes_where_it_departs_from_the_topic_listing_and_rejects_bad_input() {
     let sandbox = Sandbox::of("import");
     let new = |count, rest, code| {
         sandbox.pipe(

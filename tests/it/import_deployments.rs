@@ -194,7 +194,7 @@ data:
 }
 
 #[test]
-fn strimzi_settings_are_imported_or_named() {
+fn strimzi_settings_are_imported_or_listed_as_not_imported() {
     let kafka = format!(
         "{STRIMZI}
 kind: Kafka
@@ -231,7 +231,7 @@ spec:
 }
 
 #[test]
-fn a_guess_agrees_with_the_brokers_files() {
+fn guessed_broker_ids_and_version_are_consistent_with_the_broker_files() {
     let quorum = "process.roles=broker,controller\ncontroller.quorum.voters=4@a:1,6@b:1,8@c:1";
     for (files, expected) in [
         (vec![format!("node.id=6\n{quorum}")], vec![4, 6, 8]),

@@ -104,7 +104,7 @@ fn the_owning_team_can_fix_it_five_minutes_after_the_page() {
 }
 
 #[test]
-fn producer_ids_can_expire_instead_of_getting_more_heap() {
+fn expiring_producer_ids_wins_falling_brokers_without_more_heap() {
     let commands = [
         (10, "escalate application"),
         (10, "broker config * producer.id.expiration.ms=150000"),

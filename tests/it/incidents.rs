@@ -298,7 +298,7 @@ fn hiding_the_symptom_loses() {
 
 /// An early page or a quick repair prevents such harm, unless the page itself reports it.
 #[test]
-fn a_cause_states_harm_that_needs_time_as_a_condition() {
+fn a_cause_text_states_delayed_harm_only_as_a_conditional() {
     let harm = r"records [^.]*expire|fill[^.]* buffer|buffer fill|rebootstrap|OutOfMemory";
     let harm = regex::Regex::new(harm).unwrap();
     for name in incidents().iter().filter(|it| !it.starts_with("waiting-")) {

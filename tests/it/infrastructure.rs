@@ -218,7 +218,7 @@ fn socket_buffers_limit_a_distant_producer() {
 }
 
 #[test]
-fn more_handlers_take_effect_without_a_restart() {
+fn raising_num_io_threads_shortens_the_request_queue_without_a_restart() {
     // 8 connections × 50 ms keep 2 handlers busy, and leave 6 requests waiting; with 4, only 4
     // wait.
     assert_kept(&run_text(

@@ -63,7 +63,7 @@ fn two_clients_disagree_on_five_of_six_users() {
 }
 
 #[test]
-fn growing_shows_which_keys_move() {
+fn the_grow_option_shows_which_keys_change_partition() {
     let output = keys(&[&USERS[..], &["--partitions", "3", "--grow", "6"]].concat());
     insta::assert_snapshot!("growing", stdout(&output));
     let output = keys(&[&USERS[..], &["-p", "3", "-g", "6", "--format", "json"]].concat());
@@ -97,7 +97,7 @@ fn a_text_and_a_number_are_different_keys() {
 }
 
 #[test]
-fn keys_that_do_not_fit_are_told_with_their_lines_and_nothing_is_written() {
+fn keys_invalid_for_the_serializer_are_reported_by_line_and_nothing_is_written() {
     let output = piped(
         b"7\nseven\n4294967296\n9\n",
         &["-s", "int32", "--format", "csv"],
@@ -120,7 +120,7 @@ fn keys_that_do_not_fit_are_told_with_their_lines_and_nothing_is_written() {
 }
 
 #[test]
-fn counts_stand_behind_a_tab_or_what_is_named() {
+fn record_counts_are_read_after_a_tab_or_the_given_separator() {
     let output = piped(b"user-1\t30\nuser-3\t10\n", &["--format", "json"]);
     let summary = &json(&output)["summary"];
     assert_eq!(summary["records"], 40);
@@ -143,7 +143,7 @@ fn counts_stand_behind_a_tab_or_what_is_named() {
 }
 
 #[test]
-fn what_is_drawn_is_said_to_be_random() {
+fn a_key_without_a_fixed_partition_is_shown_as_random() {
     let output = piped(
         b"user-1\n\nnone\n",
         &["--null-marker", "none", "-p", "12", "--format", "csv"],
@@ -172,7 +172,7 @@ fn what_is_drawn_is_said_to_be_random() {
 }
 
 #[test]
-fn rows_by_partition_take_the_place_of_keys_that_are_not_listed() {
+fn the_list_option_limits_key_rows_and_0_gives_rows_by_partition() {
     let output = keys(&[&USERS[..], &["-p", "3", "--list", "0", "--format", "csv"]].concat());
     let text = stdout(&output);
     assert!(text.starts_with("partition,random,consistent,"), "{text}");
@@ -208,7 +208,7 @@ fn no_format_sends_control_characters() {
 }
 
 #[test]
-fn wrong_usage_is_2_and_names_what_is_wrong() {
+fn a_usage_error_exits_with_2_and_prints_an_error() {
     for arguments in [
         &["--partitions", "0", "a"][..],
         &["--partitions", "6", "--grow", "6", "a"],
@@ -224,7 +224,7 @@ fn wrong_usage_is_2_and_names_what_is_wrong() {
 }
 
 #[test]
-fn a_file_appears_whole_or_not_at_all() {
+fn an_output_file_is_written_completely_or_not_at_all() {
     let folder = TempDir::new().unwrap();
     let target = folder.path().join("keys.csv");
     let target_text = target.to_str().unwrap();
@@ -245,7 +245,7 @@ fn a_file_appears_whole_or_not_at_all() {
 }
 
 #[test]
-fn a_reader_that_goes_away_is_quiet_success() {
+fn a_closed_output_pipe_exits_with_0_and_prints_no_error() {
     let folder = TempDir::new().unwrap();
     let path = folder.path().join("keys.txt");
     fs::write(&path, "user-1\n".repeat(200_000)).unwrap();

@@ -197,7 +197,7 @@ fn only_the_shown_branch_and_the_remaining_commands_count() {
 }
 
 #[test]
-fn a_control_named_key_is_no_secret_but_a_password_is() {
+fn what_if_echoes_the_control_named_key_but_hides_a_password() {
     let input =
         format!("2\nwhat-if key=spil\nwhat-if key=spill ssl.key.password={SECRET}\nconfig\n");
     let printed = learn(&course(), &input).has("`key` can be drop, spill-slowly or spill");
@@ -280,7 +280,7 @@ fn verify_finds_each_kind_of_unsound_challenge() {
 }
 
 #[test]
-fn an_invalid_challenge_is_refused_at_its_place() {
+fn an_invalid_challenge_is_rejected_with_its_source_location() {
     let sandbox = course();
     for (old, new, message) in [
         ("hints =", "hnts =", "did you mean `hints`?"),

@@ -54,7 +54,7 @@ fn by(session: &Session, cause: DuplicateCause) -> u64 {
 }
 
 #[test]
-fn a_lost_answer_doubles_a_record_and_the_ledger_says_why() {
+fn a_lost_response_causes_duplicates_that_the_ledger_attributes_to_a_timeout() {
     let session = written(PLAIN, SWALLOWED);
     let total = session.insight().ledger().total();
     assert!(total.duplicated > 0);
@@ -64,7 +64,7 @@ fn a_lost_answer_doubles_a_record_and_the_ledger_says_why() {
 }
 
 #[test]
-fn an_idempotent_producers_leader_recognises_what_comes_again() {
+fn the_leader_deduplicates_the_retry_of_an_idempotent_producer() {
     let mut session = written(IDEMPOTENT, SWALLOWED);
     assert_eq!(session.insight().ledger().total().duplicated, 0);
     let keys = (1..=5).map(|n| format!("follow key-{n}"));
@@ -82,7 +82,7 @@ fn an_idempotent_producers_leader_recognises_what_comes_again() {
 }
 
 #[test]
-fn a_record_that_failed_and_is_sent_again_by_its_application_stands_twice() {
+fn an_application_resend_of_a_failed_but_written_record_is_a_duplicate() {
     let client = "config.request.timeout.ms = 1500\nconfig.delivery.timeout.ms = 2000";
     let hangs = "on-failed = \"resend\"
 [[timeline]]
@@ -125,7 +125,7 @@ fn every_record_is_in_exactly_one_class() {
 }
 
 #[test]
-fn the_report_tells_what_happened_to_traced_records() {
+fn the_report_lists_duplicate_causes_and_the_steps_of_traced_records() {
     let session = written(PLAIN, SWALLOWED);
     let report = Report::of(&session);
     let fates = &report.ledger.producers["trips"];
@@ -143,7 +143,7 @@ fn the_report_tells_what_happened_to_traced_records() {
 }
 
 #[test]
-fn who_follows_a_key_that_nobody_sent_is_told_so() {
+fn follow_fails_for_an_unsent_key_or_a_record_number_out_of_range() {
     let mut session = written(PLAIN, "");
     let missing = session
         .command("follow rider-9")
@@ -167,7 +167,7 @@ fn who_follows_a_key_that_nobody_sent_is_told_so() {
 }
 
 #[test]
-fn what_fails_during_the_last_flush_is_sent_again_after_it() {
+fn records_that_fail_during_the_final_flush_are_resent_after_it() {
     let client = "config.request.timeout.ms = 1500\nconfig.delivery.timeout.ms = 2000";
     let hangs = "on-failed = \"resend\"
 at-end = \"flush\"

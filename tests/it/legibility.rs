@@ -226,7 +226,7 @@ fn selecting_scrolls_through_wrapped_events_to_the_oldest() {
 }
 
 #[test]
-fn the_panes_follow_the_harmed_producer_and_the_ledger_compares() {
+fn panes_default_to_the_affected_producer_and_the_ledger_lists_all_producers() {
     let stage = refusals();
     assert_eq!(stage.run.scene().producer().unwrap().index(), 1);
     let screen = pane(&stage, Pane::Ledger, (56, 4));

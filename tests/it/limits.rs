@@ -106,7 +106,7 @@ fn a_log_keeps_retention_bytes_and_less_than_a_segment_more() {
 }
 
 #[test]
-fn what_is_too_old_goes_even_from_the_active_segment() {
+fn retention_ms_deletes_expired_records_even_from_the_active_segment() {
     let topic = "config.retention.ms = 5000";
     let rest = load(2_000)
         + r#"
@@ -124,7 +124,7 @@ fn what_is_too_old_goes_even_from_the_active_segment() {
 }
 
 #[test]
-fn a_consumer_that_is_too_slow_loses_its_place_and_begins_again() {
+fn a_consumer_that_falls_behind_retention_resets_its_offset() {
     let topic = "config.retention.bytes = 4194304\nconfig.segment.bytes = 1048576";
     let rest = load(100_000)
         + r#"
@@ -168,7 +168,7 @@ fn a_batch_above_segment_bytes_is_not_split() {
 }
 
 #[test]
-fn a_second_partition_waits_for_a_fetch_of_its_own_where_its_batch_is_above_the_limit() {
+fn batches_above_the_fetch_limits_are_still_consumed_from_every_partition() {
     // Two records above max.partition.fetch.bytes: each comes first in a fetch, one at a time.
     let rest = r#"
         [[producer]]
@@ -248,7 +248,7 @@ fn a_fatal_error_ends_an_idempotent_java_client() {
 }
 
 #[test]
-fn without_idempotence_it_is_one_batch_that_fails() {
+fn without_idempotence_cluster_authorization_failed_fails_only_one_batch() {
     let rest = r#"
         [[expect]]
         event = "client-failed"
@@ -262,7 +262,7 @@ fn without_idempotence_it_is_one_batch_that_fails() {
 }
 
 #[test]
-fn a_topic_that_may_not_be_written_is_named() {
+fn topic_authorization_failed_fails_the_batch_and_names_the_topic() {
     let rest = r#"
         [[expect]]
         log = "events-0"
@@ -273,7 +273,7 @@ fn a_topic_that_may_not_be_written_is_named() {
 }
 
 #[test]
-fn a_broker_that_does_not_know_the_producer_is_asked_again() {
+fn a_batch_rejected_with_unknown_producer_id_is_retried_and_written_once() {
     let rest = r#"
         [[expect]]
         log = "events-0"
@@ -286,7 +286,7 @@ fn a_broker_that_does_not_know_the_producer_is_asked_again() {
 }
 
 #[test]
-fn an_answer_that_comes_after_the_append_leaves_the_record_in_the_log() {
+fn an_error_after_the_append_duplicates_the_record_only_without_idempotence() {
     let rest = r#"
         [[expect]]
         log = "events-0"

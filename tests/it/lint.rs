@@ -32,7 +32,7 @@ fn an_empty_librdkafka_configuration_is_explained_by_its_defaults() {
 }
 
 #[test]
-fn what_the_client_refuses_is_refused_in_its_words() {
+fn an_invalid_configuration_is_rejected_with_the_clients_own_error_message() {
     let output = lint("max.in.flight.requests.per.connection=10\n", &[]);
     let words = String::from_utf8_lossy(&output.stderr);
     assert_eq!(output.status.code(), Some(2));
@@ -68,7 +68,7 @@ fn a_file_that_is_not_there_is_said_to_be_missing() {
 }
 
 #[test]
-fn a_bracket_may_close_under_its_key() {
+fn a_yaml_list_may_close_its_bracket_at_the_indentation_of_its_key() {
     let sandbox = crate::sandbox::Sandbox::of("runbook");
     let text = "services:\n  shop:\n    command: [\n      serve\n    ]\n    environment:\n      \
         KAFKA_PRODUCER_LINGER_MS: 20\n";

@@ -213,7 +213,7 @@ fn logs_do_not_depend_on_slicing_rewinding_or_reading() {
 }
 
 #[test]
-fn names_options_and_mistakes() {
+fn the_logs_command_accepts_process_names_and_tail_and_rejects_bad_arguments() {
     let mut session = run(&[(20, "broker restart 2")]);
     let mut output = |line: &str| session.command(line).map_err(|it| it.to_string());
     let whole = output("logs 2").unwrap();

@@ -15,7 +15,7 @@ use crate::stage::{LARGE, MEDIUM, SMALL, Stage};
 use crate::support::embedded;
 
 #[test]
-fn every_preset_at_three_sizes() {
+fn every_preset_matches_its_snapshot_at_three_terminal_sizes() {
     for (key, name, at) in [
         (1, "full-buffer", 130.0),
         (2, "hot-key", 30.0),
@@ -38,7 +38,7 @@ fn every_preset_at_three_sizes() {
 }
 
 #[test]
-fn no_size_makes_a_preset_fail_with_two_branches_and_a_presenter() {
+fn every_preset_renders_at_any_size_with_a_fork_in_presenter_mode() {
     for name in ["readers", "queue-full"] {
         let mut stage = Stage::new(name, SMALL).at(5.0).type_in("FP");
         for &preset in Preset::value_variants() {
@@ -54,7 +54,7 @@ fn no_size_makes_a_preset_fail_with_two_branches_and_a_presenter() {
 }
 
 #[test]
-fn the_key_of_a_preset_leads_there_and_back() {
+fn a_function_key_toggles_its_preset_on_and_off() {
     Stage::new("zombie", MEDIUM)
         .press(&[F(3)])
         .lacks("Accumulator")
@@ -63,7 +63,7 @@ fn the_key_of_a_preset_leads_there_and_back() {
 }
 
 #[test]
-fn tab_stays_among_the_panes_of_a_preset_and_a_digit_fetches_another() {
+fn tab_cycles_through_a_presets_panes_and_a_digit_opens_another_pane() {
     let stage = Stage::new("zombie", MEDIUM).press(&[F(1), Tab, Tab]);
     assert_eq!(stage.run.model.focus, Pane::Ledger);
     stage
@@ -74,7 +74,7 @@ fn tab_stays_among_the_panes_of_a_preset_and_a_digit_fetches_another() {
 }
 
 #[test]
-fn metric_and_truth_differ_in_shape_with_every_marker() {
+fn metric_and_true_value_curves_differ_in_shape_with_every_chart_marker() {
     for marker in [Marker::Block, Marker::Dot, Marker::Ascii] {
         let mut settings = Settings::default();
         settings.marker = marker;
@@ -86,12 +86,12 @@ fn metric_and_truth_differ_in_shape_with_every_marker() {
 }
 
 #[test]
-fn an_alert_on_free_bytes_is_a_line_across_the_chart_of_those_in_use() {
+fn a_free_bytes_alert_draws_its_threshold_on_the_used_bytes_chart() {
     Stage::rehearsal(MEDIUM).at(10.0).shows("╌╌╌ 24.0 MiB");
 }
 
 #[test]
-fn a_presenter_has_a_big_clock_and_a_caption() {
+fn presenter_mode_shows_a_big_clock_and_a_caption() {
     insta::assert_snapshot!(
         Stage::new("full-buffer", MEDIUM)
             .type_in("P")

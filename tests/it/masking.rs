@@ -140,7 +140,7 @@ fn type_at_prompt(sandbox: &Sandbox, scenario: &str, commands: &[String]) -> (Se
 }
 
 #[test]
-fn a_password_after_a_word_of_plain_mode_is_learned() {
+fn a_password_given_to_a_plain_mode_command_is_masked_in_later_output() {
     for word in ["status", "show", "hint"] {
         let sandbox = Sandbox::of("runbook");
         let commands = [
@@ -217,7 +217,7 @@ fn a_command_leaves_the_history_once_its_value_is_known_to_be_secret() {
 }
 
 #[test]
-fn data_is_not_masked_on_its_way() {
+fn masking_applies_to_displayed_output_but_not_to_pipes_or_variables() {
     let sandbox = Sandbox::of("runbook");
     sandbox.write("c.properties", "ssl.key.password=S3CRET\n");
     let topics = r#"topic=[{name="t",partitions=1},{name="password-resets",partitions=2}]"#;
@@ -254,7 +254,7 @@ fn shown_after(input: &str, word: &str) -> String {
 }
 
 #[test]
-fn an_ordinary_word_after_a_name_is_a_secret_only_if_it_is_assigned() {
+fn an_ordinary_word_is_masked_everywhere_only_once_assigned_to_a_secret_key() {
     let prose = r#"echo "token: users""#;
     assert_eq!(shown_after(prose, "all users"), "all users");
     assert_eq!(shown_after(prose, "token: users"), "token: [hidden]");

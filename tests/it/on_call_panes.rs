@@ -108,7 +108,7 @@ fn query(stage: &mut Stage, expr: &str) -> f64 {
 }
 
 #[test]
-fn every_figure_is_what_a_query_or_a_tool_returns_under_every_profile() {
+fn pane_values_match_queries_and_tools_under_every_exporter_profile() {
     for profile in ["kdrill", "strimzi", "jmx", "wikimedia"] {
         let stage = &mut stage(profile, MEDIUM);
         let [free, ratio, threads] = [
@@ -231,7 +231,7 @@ fn the_smallest_screen_has_the_alerts_and_all_four_panes_and_their_keys() {
 }
 
 #[test]
-fn the_paged_producer_leads_a_table_that_says_how_many_rows_it_hides() {
+fn the_paged_producer_is_listed_first_and_a_truncated_table_shows_its_row_count() {
     // `shop` has the fullest buffer, but the page names `payer`, between two scrapes.
     let paged = "up{producer='payer'} and on () vector(time() % 3600) >= 22";
     let text = NIGHT
@@ -253,7 +253,7 @@ fn the_paged_producer_leads_a_table_that_says_how_many_rows_it_hides() {
 
 /// In both incidents, the paged producer's partitions have become quieter than those of others.
 #[test]
-fn the_topic_of_a_paged_producer_leads_the_healthy_partitions() {
+fn among_healthy_partitions_those_of_the_paged_producers_topic_are_listed_first() {
     for (name, topic) in [("waiting-messages", "scans"), ("waiting-orders", "orders")] {
         let session = begin(&crate::plays::open(name, None), None).unwrap();
         let stage = stage_of(session, SMALL);

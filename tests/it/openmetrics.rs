@@ -37,7 +37,7 @@ fn librdkafkas_statistics_have_their_own_path_as_name() {
 }
 
 #[test]
-fn families_stand_together_and_the_text_has_an_end() {
+fn each_metric_family_is_declared_once_and_the_output_ends_with_eof() {
     let text = exposed("full-buffer", "broker.1.LeaderCount");
     let families: Vec<&str> = text
         .lines()
@@ -50,7 +50,7 @@ fn families_stand_together_and_the_text_has_an_end() {
 }
 
 #[test]
-fn a_figure_that_is_not_there_gets_the_nearest_name() {
+fn an_unknown_metric_is_rejected_with_the_closest_name_as_a_suggestion() {
     let output = Command::new(env!("CARGO_BIN_EXE_kdrill"))
         .args(["run", "full-buffer", "--format", "csv", "--metric"])
         .arg("producer.trips.record-eror-rate")
@@ -62,7 +62,7 @@ fn a_figure_that_is_not_there_gets_the_nearest_name() {
 }
 
 #[test]
-fn a_star_asks_for_a_figure_of_every_partition() {
+fn a_wildcard_metric_path_exports_the_metric_of_every_partition() {
     let rows = printed("full-buffer --until 1s --format csv --metric topic.*.LogEndOffset");
     assert_eq!(rows.matches("LogEndOffset,1,").count(), 12);
 }
@@ -79,7 +79,7 @@ fn two_runs_of_one_name_are_two_series() {
 }
 
 #[test]
-fn no_sample_of_a_long_run_lies_behind_its_end() {
+fn the_last_sample_of_a_long_run_has_the_timestamp_of_the_runs_end() {
     let text = printed("zombie --until 410s --format openmetrics");
     assert!(text.ends_with(" 1767226010.000\n# EOF\n"));
 }

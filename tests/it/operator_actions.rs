@@ -183,7 +183,7 @@ fn the_tool_lists_every_partition_that_the_metric_counts() {
 }
 
 #[test]
-fn a_handover_warns_only_a_producer_with_acks_1() {
+fn a_controlled_shutdown_warns_of_loss_with_acks_1_but_not_acks_all() {
     let rest = r#"timeline = [{ at = "10s", do = "broker stop 2" }]"#;
     for (acks, warns) in [("1", true), ("all", false)] {
         let client = format!("name = 'shop'\nconfig.acks = '{acks}'");

@@ -125,7 +125,7 @@ fn enter(stage: Stage, line: &str) -> Stage {
 }
 
 #[test]
-fn the_run_starts_at_the_page_and_a_start_takes_twenty_seconds() {
+fn the_run_starts_at_the_page_and_a_broker_start_takes_twenty_seconds() {
     let mut session = on_call();
     let page = session.rehearsal().unwrap().pages()[0].fired;
     assert_eq!(session.now(), page);
@@ -147,7 +147,7 @@ fn the_run_starts_at_the_page_and_a_start_takes_twenty_seconds() {
 }
 
 #[test]
-fn commands_that_no_operator_has_are_refused() {
+fn simulator_only_commands_are_refused_in_operator_mode() {
     let mut session = on_call();
     let digest = session.digest();
     for line in [
@@ -182,7 +182,7 @@ fn acting_before_the_page_is_refused() {
 }
 
 #[test]
-fn a_rule_that_always_fires_is_no_page() {
+fn an_always_firing_alert_does_not_count_as_a_page() {
     let watchdog = format!("{NIGHT}[[alert]]\nname = \"Watchdog\"\nexpr = \"vector(1)\"\n");
     let debrief = graded(&loaded(&watchdog), &[]);
     assert_eq!((debrief.verdict, debrief.pages.len()), ("lost", 1));
@@ -230,14 +230,14 @@ fn a_team_replies_after_its_delay() {
 }
 
 #[test]
-fn steps_match_by_meaning() {
+fn equivalent_commands_satisfy_playbook_steps_without_a_penalty() {
     let describe = "at page+1s bin/kafka-topics.sh --describe --under-replicated | wc -l\n";
     let restart = "at page+2s kubectl delete pod kafka-2\n";
     assert_eq!(costs(&[describe, restart, DIAGNOSE]), []);
 }
 
 #[test]
-fn each_mistake_has_its_price() {
+fn each_kind_of_operator_mistake_deducts_its_penalty_points() {
     let only = |lines: &[&str], points, words: &str| {
         let costs = costs(lines);
         assert!(
@@ -366,7 +366,7 @@ fn a_script_is_practice_unless_a_mode_is_given() {
 }
 
 #[test]
-fn a_rehearsal_that_an_operator_cannot_win_is_practised() {
+fn a_rehearsal_that_an_operator_cannot_win_falls_back_to_practice_mode() {
     let old = NIGHT.replace("at page+2s broker start 2", "at page+2s link heal audit 3");
     assert_eq!(begin(&loaded(&old), None).unwrap().mode(), Mode::Practice);
     let silent = loaded(&NIGHT.replace("> 0\"", "> 99\""));
@@ -398,7 +398,7 @@ fn mistakes_in_a_playbook_are_reported() {
 }
 
 #[test]
-fn a_custom_cause_does_not_stand_out() {
+fn the_diagnose_list_does_not_reveal_which_cause_is_custom() {
     let text = |keys: &str| NIGHT.replace(r#"diagnosis = "broker-down""#, keys);
     // The listed names, and how many have a description.
     let offered = |keys: &str| {

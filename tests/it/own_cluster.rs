@@ -189,7 +189,7 @@ fn the_seed_picks_the_victims_and_the_cluster_stays_as_it_is() {
 }
 
 #[test]
-fn the_command_line_plays_picks_and_explains() {
+fn rehearse_on_a_cluster_plays_or_picks_an_incident_or_says_why_it_cannot() {
     let sandbox = imported(RDKAFKA, |text| text);
     sandbox.write("fix.txt", "at page+5s escalate storage");
     let line = "rehearse slow-acks --on ours.toml --script fix.txt";
@@ -215,7 +215,7 @@ fn the_command_line_plays_picks_and_explains() {
 }
 
 #[test]
-fn an_incident_without_roles_applies_only_if_it_works() {
+fn an_incident_without_roles_applies_only_if_its_solution_restores_service() {
     let sandbox = imported(JAVA, |text| text);
     let night = &example_file("night.toml");
     sandbox.write("night.toml", night);

@@ -192,7 +192,7 @@ fn flags_title_warnings_and_why_agree_in_the_library() {
 }
 
 #[test]
-fn skew_is_that_of_the_latest_records() {
+fn skew_is_computed_from_the_most_recent_records() {
     // Two of six equal keys are on each of users-2 and users-5: twice the mean, and no more.
     let stage = stage("grow-compacted", 50.1);
     let (title, pane) = bars(&stage);
@@ -203,7 +203,7 @@ fn skew_is_that_of_the_latest_records() {
 }
 
 #[test]
-fn a_few_records_are_no_skew() {
+fn no_skew_is_shown_for_only_a_few_records() {
     let (title, pane) = bars(&stage("crash-between-sends", 5.5));
     assert!(title.is_empty() && !pane.contains('▲'), "{title}\n{pane}");
 }
@@ -220,7 +220,7 @@ fn a_partition_that_catches_up_is_not_hot() {
 }
 
 #[test]
-fn a_segment_is_as_long_as_its_key_is_frequent() {
+fn a_keys_bar_segment_is_proportional_to_its_share_of_records() {
     let tables = r#"[[producer]]
         name = "app"
         load = [{ topic = "events", rate = 3000, key = { zipf = 1.5, count = 500 } }]"#;
@@ -262,7 +262,7 @@ fn the_key_map_has_the_partitions_of_both_hashes() {
 }
 
 #[test]
-fn keys_that_the_timeline_may_move_are_observed() {
+fn the_key_map_tracks_keys_if_the_timeline_changes_partitioner_or_partitions() {
     let sandbox = Sandbox::of("replays");
     let map = |rate: &str, timeline: &str| {
         let text = format!(
@@ -488,7 +488,7 @@ fn what_if_takes_the_names_of_the_topic_controls() {
 }
 
 #[test]
-fn a_codec_for_random_values_is_called_useless() {
+fn the_codec_control_notes_that_random_values_do_not_compress() {
     let stage = stage("two-clients", 1.0).type_in("t").press(&[Down; 6]);
     let stage = stage.press(&[Right]).shows("(compresses-to 1)");
     stage
@@ -498,7 +498,7 @@ fn a_codec_for_random_values_is_called_useless() {
 }
 
 #[test]
-fn fewer_requests_do_not_excuse_losing_the_order_of_keys() {
+fn the_batching_challenge_is_not_solved_by_ignoring_keys() {
     let input = "1\nwhat-if partitioner.ignore.keys=true linger.ms=10\ncheck\n";
     let printed = Sandbox::empty().pipe(input, "learn 16", 0);
     assert!(!printed.out.contains("Solved"), "{}", printed.out);
@@ -531,7 +531,7 @@ fn an_added_partition_is_hot_as_soon_as_it_has_most_records() {
 }
 
 #[test]
-fn a_producer_that_has_stopped_has_no_segment() {
+fn a_stopped_producer_has_no_segment_in_the_load_bar() {
     let tables = r#"producer = [
         { name = "old", load = [{ topic = "events", rate = 900, records = 1800, key = { cycle = 99 } }] },
         { name = "new", load = [{ topic = "events", rate = 99, key = { cycle = 99 } }] }]"#;

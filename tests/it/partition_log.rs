@@ -74,7 +74,7 @@ fn dumped(stage: Stage, partition: &str) -> (Stage, Vec<(String, String)>) {
 }
 
 #[test]
-fn each_record_is_below_the_offset_that_the_dump_gives_it() {
+fn each_record_is_drawn_at_the_offset_that_the_log_dump_reports() {
     for (name, partition) in [
         ("retry-storm-no-idempotence", "orders-0"),
         ("retry-storm-no-idempotence", "parcels-0"),
@@ -111,7 +111,7 @@ fn the_labels_point_at_the_duplicate_and_at_the_overtaken_record() {
 }
 
 #[test]
-fn read_committed_skips_what_is_aborted_and_stops_at_what_is_open() {
+fn read_committed_skips_aborted_records_and_blocks_at_an_open_transaction() {
     for (name, seconds, partition) in [
         ("abort-leaves-record", 1_000.0, "fares-2"),
         ("readers", 8.0, "fares-0"),
@@ -177,7 +177,7 @@ fn headings_and_truncations_add_up_to_the_ledger() {
 }
 
 #[test]
-fn a_divergent_tail_becomes_a_truncation_and_goes_with_a_rewind() {
+fn a_divergent_tail_is_later_shown_as_truncated_and_disappears_on_rewind() {
     let stage = opened("acks-1-loss", 21.0);
     let lost = count(
         stage
@@ -203,7 +203,7 @@ fn a_divergent_tail_becomes_a_truncation_and_goes_with_a_rewind() {
 }
 
 #[test]
-fn keys_zoom_to_records_and_pan_until_escape_returns() {
+fn the_log_view_zooms_and_pans_by_key_and_escape_resets_it() {
     let ruler = |stage: &Stage| row(stage, "events-0", "offset  ");
     let stage = opened("acks-1-loss", 5.0);
     let whole = ruler(&stage);
@@ -273,7 +273,7 @@ fn every_size_and_zoom_level_can_be_drawn() {
 }
 
 #[test]
-fn a_label_leaves_the_end_of_a_bar_in_place() {
+fn a_lag_label_does_not_shorten_a_followers_bar() {
     let pane = drawn(&opened("acks-1-loss", 2.2), 76, 12);
     let end = |name: &str| {
         let line = pane.lines().find(|line| line.contains(name)).unwrap();
@@ -307,7 +307,7 @@ fn the_key_map_and_the_log_agree_on_stale_values() {
 }
 
 #[test]
-fn the_view_names_what_led_to_the_harm() {
+fn the_log_view_names_the_cause_of_lost_or_duplicated_records() {
     for (name, seconds, fact) in [
         ("acks-0", 25.5, "never written, acks=0, producer careless"),
         ("acks-all-min-isr-1", 51.5, "the ISR was broker 1 alone"),
@@ -356,7 +356,7 @@ fn a_leader_that_was_just_elected_uncleanly_is_not_behind_in_its_own_isr() {
 }
 
 #[test]
-fn a_label_for_several_places_says_so() {
+fn a_label_for_several_deduplicated_batches_says_from_here_on() {
     let timeline = r#"timeline = [
         { at = "5s", do = "responses swallow 1 --count 1" },
         { at = "60s", do = "responses swallow 1 --count 1" },

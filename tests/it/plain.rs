@@ -21,7 +21,7 @@ fn plain(words: &str) -> (Option<i32>, String) {
 }
 
 #[test]
-fn every_change_is_a_line() {
+fn plain_mode_prints_a_line_for_each_state_change() {
     let (code, lines) = plain("zombie");
     assert_eq!(code, Some(0));
     insta::assert_snapshot!(lines);
@@ -33,7 +33,7 @@ fn the_lines_are_the_same_at_every_speed() {
 }
 
 #[test]
-fn an_expectation_that_fails_is_told_by_the_exit_code() {
+fn a_failed_expectation_exits_with_code_1() {
     assert_eq!(
         plain("full-buffer --until 9s --set producer.trips.config.buffer.memory=1000000").0,
         Some(1)
@@ -41,7 +41,7 @@ fn an_expectation_that_fails_is_told_by_the_exit_code() {
 }
 
 #[test]
-fn a_blind_rehearsal_keeps_its_secret_until_the_debrief() {
+fn a_blind_rehearsal_hides_the_cause_until_the_debrief() {
     let (_, lines) = plain("tests/fixtures/incidents/slow-acks.toml");
     let (before, after) = lines.split_once("Lost").expect("a debrief");
     assert!(

@@ -99,7 +99,7 @@ fn played(text: &str, lines: &str) -> Session {
 }
 
 #[test]
-fn a_cure_in_time_wins_and_the_debrief_has_the_times() {
+fn a_fix_before_the_deadline_wins_and_the_debrief_has_the_response_times() {
     let session = played(
         SMALL,
         "at page+1s kafka-topics.sh --describe\nat page+2s broker start 2\n",
@@ -120,7 +120,7 @@ fn a_cure_in_time_wins_and_the_debrief_has_the_times() {
 }
 
 #[test]
-fn nothing_done_is_lost_at_the_deadline() {
+fn a_rehearsal_without_any_action_is_lost_at_the_deadline() {
     let session = played(SMALL, "");
     let at = SimTime::from_seconds(50);
     let how = Loss::TooLate;
@@ -145,7 +145,7 @@ fn hints_come_one_after_the_other_and_cost_points() {
 }
 
 #[test]
-fn who_gives_up_has_lost_at_once() {
+fn giving_up_loses_the_rehearsal_immediately() {
     let session = played(SMALL, "at page+1s give-up\n");
     let Verdict::Lost { at, how } = session.verdict() else {
         panic!("{:?}", session.verdict());
@@ -185,7 +185,7 @@ fn a_rehearsal_does_not_change_the_run() {
 }
 
 #[test]
-fn slices_and_going_back_change_nothing_that_is_decided() {
+fn advancing_in_slices_and_rewinding_do_not_change_the_debrief() {
     let acts = |session: &mut Session| {
         let _ = session.advance_to(SimTime::from_millis(12_340), u64::MAX);
         session.command("kafka-topics.sh --describe").unwrap();
@@ -207,7 +207,7 @@ fn slices_and_going_back_change_nothing_that_is_decided() {
 }
 
 #[test]
-fn what_is_drawn_depends_on_the_seed_and_only_on_it() {
+fn an_incidents_randomized_timeline_depends_only_on_the_seed() {
     let numbers = |seed| {
         let source = Source::Embedded("slow-acks".to_owned());
         let scenario = load_rehearsal(&source, Some(seed)).unwrap();
@@ -257,7 +257,7 @@ fn frames(run: &mut Run, load: &Load, count: usize) {
 }
 
 #[test]
-fn on_the_screen_the_briefing_waits_the_cause_is_hidden_and_the_debrief_comes_by_itself() {
+fn the_dashboard_pauses_for_the_briefing_hides_the_cause_and_opens_the_debrief() {
     let settings = Settings::new(Colors::None, Charset::Unicode);
     let load: Load = Box::new(|_| Err(String::new()));
     let run = Run::new(session(SMALL), settings, Speed::REAL, Origin::CommandLine);
@@ -288,7 +288,7 @@ fn on_the_screen_the_briefing_waits_the_cause_is_hidden_and_the_debrief_comes_by
 }
 
 #[test]
-fn a_cut_is_not_written_on_the_screen_of_a_blind_rehearsal() {
+fn a_blind_rehearsal_hides_cut_links_until_it_ends() {
     let source = Source::Embedded("stalled-fleet".to_owned());
     let scenario = load_rehearsal(&source, None).unwrap();
     let settings = Settings::new(Colors::None, Charset::Unicode);

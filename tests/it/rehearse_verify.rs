@@ -107,7 +107,7 @@ fn a_sound_incident_passes_with_every_seed() {
 }
 
 #[test]
-fn each_mistake_of_an_author_is_named() {
+fn verify_reports_each_kind_of_authoring_mistake() {
     let fix = "at page+1s broker start 2";
     let cases: [(&str, &str, &str); 11] = [
         (
@@ -200,7 +200,7 @@ fn invalid_input_is_an_error_and_no_finding() {
 }
 
 #[test]
-fn check_points_to_it_only_for_an_incident() {
+fn check_suggests_rehearse_verify_only_for_an_incident() {
     let command = "`kdrill rehearse small.toml --verify`";
     assert!(kdrill(SOUND, "check small.toml").1.contains(command));
     let plain = SOUND.split("[rehearsal]").next().unwrap();

@@ -165,7 +165,7 @@ fn moving_and_electing_prints_what_the_real_tools_print() {
 }
 
 #[test]
-fn many_failed_elections_are_only_named() {
+fn failed_elections_after_the_first_two_are_listed_by_partition_name_only() {
     let mut session = cluster();
     let grow = "kafka-topics.sh --create --topic more --replica-assignment 3:1,3:2,3:1";
     session.command(grow).expect("it runs");

@@ -40,7 +40,7 @@ fn advance(session: &mut Session, to: f64) {
 }
 
 #[test]
-fn a_role_in_the_timeline_is_the_broker_that_has_it_then() {
+fn a_timeline_role_resolves_to_the_broker_that_holds_it_when_the_step_runs() {
     let by_role = with_timeline(&[
         (1, "link cut leader:orders-0 followers:orders-0 --for 1s"),
         (3, "broker kill leader:orders-0 --for 15s"),

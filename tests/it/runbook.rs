@@ -65,7 +65,7 @@ fn a_runbook_resolves_an_incident_from_its_first_page() {
 }
 
 #[test]
-fn without_its_values_the_incident_stays() {
+fn a_runbook_with_unfilled_placeholders_does_not_resolve_the_incident() {
     let sandbox = Sandbox::of("runbook");
     sandbox
         .run("runbook under-replicated.md down.toml", 1)
@@ -141,7 +141,7 @@ fn words_in_a_name_or_in_output_do_not_decide_a_status() {
 }
 
 #[test]
-fn a_record_that_reads_like_a_remark_goes_through_a_pipe() {
+fn a_record_that_looks_like_a_kdrill_note_still_goes_through_a_pipe() {
     let markdown = "```sh\necho '# kdrill: unsupported' | kcat -P -t new\nsleep 5\n\
         kcat -C -t new -e | tr a-z A-Z\n```\n";
     let report = play(markdown, "", 0);
@@ -234,7 +234,7 @@ fn commands_are_found_however_they_are_written() {
 }
 
 #[test]
-fn what_a_runbook_rules_out_is_not_played() {
+fn commands_that_a_runbook_forbids_or_marks_as_skip_are_skipped() {
     for markdown in [
         "Never run `CMD`.",
         "**Do not** use this:\n```sh\nCMD\n```",
@@ -468,7 +468,7 @@ fn a_command_on_an_unknown_host_gets_a_note() {
 }
 
 #[test]
-fn what_an_unsupported_line_might_have_changed_is_undecided() {
+fn results_that_depend_on_an_unsupported_line_are_undecided_not_failed() {
     let sandbox = Sandbox::of("runbook");
     let block = "./create.sh refunds\n./start-broker.sh\n\
         kafka-topics.sh --describe --topic refunds\nkubectl exec kafka-2 -- true\n\

@@ -90,7 +90,7 @@ fn endless_input_is_refused() {
 }
 
 #[test]
-fn limits_are_named() {
+fn oversized_input_is_rejected_with_the_limit_it_exceeds() {
     let sandbox = Sandbox::of("import");
     let huge = "run base.toml --set producer.p.config.buffer.memory=9223372036854775807 --set producer.p.load.1.value.bytes=16000";
     sandbox.run(huge, 0);
@@ -123,7 +123,7 @@ fn limits_are_named() {
 }
 
 #[test]
-fn text_stays_text_in_every_format() {
+fn user_text_is_escaped_in_every_output_format() {
     let sandbox = Sandbox::of("import");
     sandbox.write("=1+1.toml", r#"extends = "base.toml"
 scenario.title = "<b>[a](b) \U0001F469\u200D\U0001F4BB"

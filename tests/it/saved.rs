@@ -169,7 +169,7 @@ fn save(session: &Session, path: &Path) -> PathBuf {
 }
 
 #[test]
-fn a_hundred_random_sessions_end_in_the_same_run_when_they_are_run_again() {
+fn a_hundred_random_saved_sessions_replay_to_the_same_digest() {
     let folder = tempfile::tempdir().expect("a folder");
     let other = folder.path().join("kept");
     fs::create_dir(&other).expect("a folder");
@@ -214,7 +214,7 @@ fn a_hundred_random_sessions_end_in_the_same_run_when_they_are_run_again() {
 }
 
 #[test]
-fn a_saved_run_extends_what_it_was_and_says_what_was_typed_and_when() {
+fn a_saved_run_extends_its_scenario_and_lists_typed_commands_with_their_times() {
     let folder = tempfile::tempdir().expect("a folder");
     let overrides = Overrides {
         seed: Some(7),
@@ -232,7 +232,7 @@ fn a_saved_run_extends_what_it_was_and_says_what_was_typed_and_when() {
 }
 
 #[test]
-fn a_run_of_the_library_extends_it_by_name() {
+fn a_saved_run_of_a_library_scenario_extends_it_by_name() {
     let folder = tempfile::tempdir().expect("a folder");
     let source = Source::Embedded("full-buffer".to_owned());
     let mut session = Session::new(loaded(source, &Overrides::default()));
@@ -255,7 +255,7 @@ fn a_run_of_the_library_extends_it_by_name() {
 }
 
 #[test]
-fn no_file_is_written_over() {
+fn saving_to_an_existing_path_adds_a_number_instead_of_overwriting() {
     let folder = tempfile::tempdir().expect("a folder");
     let session = Session::new(loaded(lively_in(folder.path()), &Overrides::default()));
     let wanted = folder.path().join("mine.toml");
@@ -285,7 +285,7 @@ fn a_run_whose_file_changed_meanwhile_is_saved_whole() {
 }
 
 #[test]
-fn a_run_that_goes_nowhere_is_not_saved_and_leaves_nothing_behind() {
+fn saving_to_a_missing_directory_fails_and_leaves_no_file() {
     let folder = tempfile::tempdir().expect("a folder");
     let session = Session::new(loaded(given(), &Overrides::default()));
     let nowhere = folder.path().join("no/such/folder.toml");
@@ -295,7 +295,7 @@ fn a_run_that_goes_nowhere_is_not_saved_and_leaves_nothing_behind() {
 }
 
 #[test]
-fn what_is_typed_after_the_end_is_refused() {
+fn after_the_run_ends_only_read_only_commands_are_accepted() {
     let mut session = Session::new(loaded(given(), &Overrides::default()));
     finish(&mut session);
     let refused = session.command("rate trips 1").expect_err("it is over");
@@ -304,7 +304,7 @@ fn what_is_typed_after_the_end_is_refused() {
 }
 
 #[test]
-fn an_incident_whose_numbers_were_drawn_is_saved_with_them() {
+fn every_incident_with_randomized_parameters_can_be_saved() {
     let folder = tempfile::tempdir().unwrap();
     let drawn = Overrides {
         seed: Some(11),

@@ -25,7 +25,7 @@ fn described() -> String {
 }
 
 #[test]
-fn a_new_scenario_runs_and_holds() {
+fn a_new_scenario_runs_and_meets_its_expectations() {
     let folder = tempfile::tempdir().expect("a folder");
     let made = kdrill(folder.path(), &["new", "-o", "mine.toml"]);
     assert!(made.status.success(), "{}", said(&made.stderr));
@@ -34,7 +34,7 @@ fn a_new_scenario_runs_and_holds() {
 }
 
 #[test]
-fn a_file_that_is_there_is_never_overwritten() {
+fn new_refuses_to_overwrite_an_existing_file() {
     let folder = tempfile::tempdir().expect("a folder");
     fs::write(folder.path().join("mine.toml"), "precious").expect("it is written");
     let made = kdrill(folder.path(), &["new", "-o", "mine.toml"]);
@@ -77,7 +77,7 @@ fn a_real_client_and_real_topics_become_a_scenario() {
 }
 
 #[test]
-fn what_the_client_refuses_is_refused_before_a_file_is_made() {
+fn new_rejects_an_invalid_client_config_and_writes_no_file() {
     let folder = tempfile::tempdir().expect("a folder");
     fs::write(folder.path().join("app.properties"), "acks=7\n").expect("it is written");
     let arguments = ["new", "--properties", "app.properties", "-o", "mine.toml"];

@@ -27,12 +27,12 @@ fn ascii(colors: Colors) -> Settings {
 // === Snapshots ===
 
 #[test]
-fn a_buffer_fills() {
+fn the_dashboard_shows_a_filling_buffer() {
     insta::assert_snapshot!(Stage::new("full-buffer", MEDIUM).at(6.0).text());
 }
 
 #[test]
-fn a_thread_is_blocked_for_good() {
+fn the_dashboard_shows_a_permanently_blocked_thread_at_three_sizes() {
     insta::assert_snapshot!(
         "blocked-80x24",
         Stage::new("full-buffer", SMALL).at(110.0).text()
@@ -48,7 +48,7 @@ fn a_thread_is_blocked_for_good() {
 }
 
 #[test]
-fn a_thread_is_blocked_for_good_in_ascii() {
+fn the_ascii_dashboard_shows_a_permanently_blocked_thread_at_three_sizes() {
     for (name, size) in [("80x24", SMALL), ("120x36", MEDIUM), ("200x60", LARGE)] {
         let stage = Stage::of(embedded("full-buffer"), size, ascii(Colors::None)).at(110.0);
         let text = stage.text();
@@ -58,12 +58,12 @@ fn a_thread_is_blocked_for_good_in_ascii() {
 }
 
 #[test]
-fn a_run_that_is_over_stays() {
+fn the_dashboard_stays_visible_after_the_run_ends() {
     insta::assert_snapshot!(Stage::new("full-buffer", MEDIUM).at(190.0).text());
 }
 
 #[test]
-fn lanes_show_what_became_of_each_owners_records() {
+fn transaction_lanes_show_the_outcome_of_each_producers_records() {
     insta::assert_snapshot!("lanes-120x36", Stage::new("zombie", MEDIUM).at(41.5).text());
     let small = Stage::new("fare-and-payout", SMALL).at(8.25).text();
     insta::assert_snapshot!("lanes-80x24", small);
@@ -72,7 +72,7 @@ fn lanes_show_what_became_of_each_owners_records() {
 }
 
 #[test]
-fn trouble_is_red_and_nothing_else_is() {
+fn only_errors_are_styled_red() {
     insta::assert_snapshot!(Stage::new("full-buffer", SMALL).at(110.0).styles());
 }
 
@@ -107,7 +107,7 @@ fn a_typed_fault_is_confirmed_and_then_seen() {
 }
 
 #[test]
-fn a_wrong_command_stays_with_its_hint_until_it_is_mended() {
+fn an_invalid_command_stays_in_the_prompt_with_its_error_until_corrected() {
     let stage = Stage::new("full-buffer", MEDIUM)
         .at(1.0)
         .type_in(":broker kill 9")
@@ -148,7 +148,7 @@ fn a_filter_leaves_only_events_that_contain_it() {
 }
 
 #[test]
-fn an_expanded_pane_takes_the_screen_and_gives_it_back() {
+fn an_expanded_pane_fills_the_screen_until_escape() {
     let stage = Stage::new("full-buffer", MEDIUM).at(20.0).type_in("1e");
     assert!(stage.text().contains("record-queue-time-avg"));
     assert!(!stage.text().contains("6 Activity"));
@@ -193,7 +193,7 @@ fn ctrl_r_starts_over() {
 }
 
 #[test]
-fn a_file_that_is_broken_by_now_is_shown_and_the_run_stays() {
+fn restarting_with_an_invalid_file_shows_the_error_and_keeps_the_run() {
     let mut stage = Stage::new("full-buffer", MEDIUM).at(30.0);
     stage.load = Box::new(|_| Err("error: expected `=`\n  --> mine.toml:3:7".to_owned()));
     let _left = stage.run.apply(Msg::Restart, &stage.load);
@@ -202,7 +202,7 @@ fn a_file_that_is_broken_by_now_is_shown_and_the_run_stays() {
 }
 
 #[test]
-fn going_back_shows_the_run_as_it_was() {
+fn rewinding_shows_the_same_panes_as_at_the_earlier_time() {
     let stage = Stage::new("full-buffer", MEDIUM).at(6.0);
     // Skip the header, which shows that the run was rewound.
     let panes = |stage: &Stage| stage.text().lines().skip(2).collect::<Vec<_>>().join("\n");
@@ -226,7 +226,7 @@ fn names_full_of_terminal_escapes_are_shown_escaped() {
 // === Viewing does not change the run ===
 
 #[test]
-fn a_run_with_all_its_panes_open_is_the_run_without_a_screen() {
+fn drawing_any_pane_leaves_the_digest_equal_to_a_headless_run() {
     let headless = run_to_end(embedded("full-buffer")).digest();
     let mut stage = Stage::new("full-buffer", MEDIUM);
     let mut step = 1_u64;
@@ -243,7 +243,7 @@ fn a_run_with_all_its_panes_open_is_the_run_without_a_screen() {
 }
 
 #[test]
-fn frames_follow_the_pace() {
+fn frames_advance_simulated_time_at_the_selected_speed() {
     let mut stage = Stage::new("full-buffer", MEDIUM).type_in(">>");
     for _ in 0..20 {
         let frame = Msg::Frame(Duration::from_millis(50));
@@ -294,7 +294,7 @@ fn every_pane_and_layer_can_be_drawn_at_every_small_size() {
 }
 
 #[test]
-fn a_terminal_that_is_too_small_gets_a_sentence() {
+fn a_terminal_that_is_too_small_shows_the_required_size() {
     let text = Stage::new("full-buffer", (40, 10)).text();
     assert!(
         text.replace('\n', " ")
@@ -338,7 +338,7 @@ fn the_last_of_thousands_of_partitions_is_reachable() {
 }
 
 #[test]
-fn producers_take_turns_in_panes_of_one() {
+fn the_right_arrow_selects_the_next_producer_in_single_producer_panes() {
     let stage = Stage::new("ten-quiet-producers", MEDIUM).at(2.0);
     assert!(stage.text().contains("(1 of 10)"), "{}", stage.text());
     let stage = stage.press(&[KeyCode::Right, KeyCode::Right]);

@@ -76,7 +76,7 @@ proptest! {
     #![proptest_config(crate::support::cases(256))]
 
     #[test]
-    fn wherever_one_goes_it_is_the_run_that_it_was(moments in prop::collection::vec(moment(), 1..6)) {
+    fn seeking_to_any_time_gives_the_same_digest_and_report_as_a_straight_run(moments in prop::collection::vec(moment(), 1..6)) {
         let mut session = eventful();
         for at in moments {
             to(&mut session, at);
@@ -87,7 +87,7 @@ proptest! {
     }
 
     #[test]
-    fn a_step_back_leads_to_the_last_moment_at_which_anything_was_said(at in moment()) {
+    fn a_step_back_moves_to_the_time_of_the_previous_event(at in moment()) {
         let mut session = eventful();
         to(&mut session, at);
         let before = session.now();
@@ -110,7 +110,7 @@ proptest! {
 }
 
 #[test]
-fn step_by_step_back_and_on_again_ends_in_the_same_run() {
+fn stepping_back_and_running_to_the_end_gives_the_same_digest() {
     let whole = run_to_end(written(EVENTFUL)).digest();
     let mut session = eventful();
     to(&mut session, seconds(5.0));
@@ -123,7 +123,7 @@ fn step_by_step_back_and_on_again_ends_in_the_same_run() {
 }
 
 #[test]
-fn what_was_seen_stays_known_until_a_command_makes_another_run_of_it() {
+fn later_marks_survive_a_rewind_until_a_new_command_is_entered() {
     let mut session = eventful();
     to(&mut session, seconds(9.0));
     let marks = session.marks().to_vec();
@@ -210,7 +210,7 @@ impl Stage {
 }
 
 #[test]
-fn goto_leads_anywhere_and_is_no_command_of_the_run() {
+fn goto_seeks_to_absolute_and_relative_times_and_is_not_journaled() {
     let mut stage = Stage::of(written(EVENTFUL));
     stage.type_in("goto 5.5s");
     assert_eq!(stage.now(), seconds(5.5));
@@ -230,7 +230,7 @@ fn goto_leads_anywhere_and_is_no_command_of_the_run() {
 }
 
 #[test]
-fn what_comes_again_is_said_on_arrival() {
+fn seeking_back_shows_how_many_later_commands_will_be_replayed() {
     let mut stage = Stage::of(written(EVENTFUL));
     stage.type_in("goto 3s");
     stage.type_in("rate fares 30");
@@ -249,7 +249,7 @@ fn a_mistyped_goto_is_recognised() {
 }
 
 #[test]
-fn tab_completes_the_screens_own_words_beside_all_others() {
+fn tab_completes_goto_and_its_argument() {
     let mut stage = Stage::of(written(EVENTFUL));
     stage.press(":got".chars().map(KeyCode::Char));
     stage.press([KeyCode::Tab]);
@@ -284,7 +284,7 @@ fn brackets_jump_from_mark_to_mark() {
 }
 
 #[test]
-fn home_and_end_are_the_ends_of_the_run() {
+fn home_and_end_seek_to_the_start_and_end_of_the_run() {
     let mut stage = Stage::of(written(EVENTFUL));
     stage.press([KeyCode::End]);
     assert_eq!(stage.now(), seconds(12.0));
@@ -297,7 +297,7 @@ fn home_and_end_are_the_ends_of_the_run() {
 }
 
 #[test]
-fn a_long_way_is_gone_frame_by_frame_and_can_be_stopped() {
+fn a_long_seek_advances_frame_by_frame_and_escape_stops_it() {
     let long = EVENTFUL.replace("\"12s\"", "\"24h\"");
     let mut stage = Stage::of(written(&long));
     stage.run.patience = Patience::Frame;
@@ -317,7 +317,7 @@ fn a_long_way_is_gone_frame_by_frame_and_can_be_stopped() {
 }
 
 #[test]
-fn a_file_has_no_screen_to_move() {
+fn goto_is_rejected_in_a_scenario_timeline() {
     let text = EVENTFUL.replace("link heal trips *", "goto 3s");
     let source = Source::Text {
         name: "test".to_owned(),

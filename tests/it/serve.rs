@@ -84,7 +84,7 @@ fn exporter_of(scenario: &str) -> Exporter {
 }
 
 #[test]
-fn a_paused_run_serves_client_metrics_that_nobody_asked_for() {
+fn a_paused_run_serves_client_metrics_by_default() {
     let exporter = exporter_of("full-buffer");
     let name = "kafka_producer_producer_metrics_buffer_total_bytes";
     assert_eq!(figure(exporter.address(), name), Some(33_554_432.0));
@@ -110,7 +110,7 @@ fn librdkafkas_statistics_are_served_each_once() {
 }
 
 #[test]
-fn another_run_takes_the_place_of_the_last_even_before_its_first_sample() {
+fn publishing_a_new_run_replaces_the_old_metrics_before_its_first_sample() {
     let exporter = exporter_of("full-buffer");
     exporter.publish(&Session::new(embedded("slow-consumer")));
     let page = scrape(exporter.address());
@@ -118,7 +118,7 @@ fn another_run_takes_the_place_of_the_last_even_before_its_first_sample() {
 }
 
 #[test]
-fn a_hundred_silent_clients_keep_nobody_out() {
+fn a_hundred_idle_connections_do_not_block_a_scrape() {
     let exporter = exporter_of("zombie");
     let connect = |_| TcpStream::connect(exporter.address()).unwrap();
     let _silent: Vec<_> = (0..100).map(connect).collect();
@@ -126,7 +126,7 @@ fn a_hundred_silent_clients_keep_nobody_out() {
 }
 
 #[test]
-fn rubbish_is_refused_and_the_next_scrape_answered() {
+fn a_malformed_request_gets_400_and_the_next_scrape_succeeds() {
     let exporter = exporter_of("zombie");
     assert!(ask(exporter.address(), b"\x16\x03\xff\0").starts_with("HTTP/1.1 400"));
     assert!(scrape(exporter.address()).starts_with("HTTP/1.1 200"));

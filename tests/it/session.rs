@@ -114,7 +114,7 @@ fn conclusions(session: &mut Session) -> String {
 }
 
 #[test]
-fn however_a_run_is_sliced_its_conclusions_are_the_same() {
+fn advancing_in_slices_of_any_length_gives_the_same_results() {
     let whole = conclusions(&mut busy());
     for slice in [
         SimSpan::from_millis(7),
@@ -131,7 +131,7 @@ fn however_a_run_is_sliced_its_conclusions_are_the_same() {
 }
 
 #[test]
-fn small_budgets_and_single_steps_change_nothing_either() {
+fn small_work_budgets_and_single_steps_give_the_same_results() {
     let whole = conclusions(&mut busy());
     let mut session = busy();
     while session.advance_to(seconds(9), 10).progress != Progress::Reached {}
@@ -145,7 +145,7 @@ fn small_budgets_and_single_steps_change_nothing_either() {
 }
 
 #[test]
-fn a_run_without_memory_concludes_the_same() {
+fn a_forwards_only_session_gives_the_same_results() {
     let whole = conclusions(&mut busy());
     assert_eq!(
         conclusions(&mut session_of(BUSY, Memory::ForwardsOnly)),
@@ -154,7 +154,7 @@ fn a_run_without_memory_concludes_the_same() {
 }
 
 #[test]
-fn going_back_and_forth_ends_where_it_would_have_ended() {
+fn rewinding_and_running_to_the_end_gives_the_same_results() {
     let whole = conclusions(&mut busy());
     let mut session = busy();
     to(&mut session, seconds(16));
@@ -167,7 +167,7 @@ fn going_back_and_forth_ends_where_it_would_have_ended() {
 }
 
 #[test]
-fn commands_come_again_after_going_back() {
+fn journaled_commands_are_replayed_after_a_rewind() {
     let mut session = busy();
     to(&mut session, SimTime::from_millis(2_345));
     session.command("rate fares 400").unwrap();
@@ -181,7 +181,7 @@ fn commands_come_again_after_going_back() {
 }
 
 #[test]
-fn a_command_after_going_back_changes_the_future() {
+fn a_command_after_a_rewind_discards_later_commands_and_changes_the_results() {
     let mut session = busy();
     to(&mut session, seconds(3));
     session.command("rate fares 400").unwrap();
@@ -200,7 +200,7 @@ fn a_line_that_is_no_command_is_refused_and_not_kept() {
 }
 
 #[test]
-fn one_step_back_is_one_moment_back() {
+fn step_back_moves_to_an_earlier_time_that_forward_steps_reach_exactly() {
     let mut session = busy();
     to(&mut session, SimTime::from_millis(8_500));
     let now = session.now();
@@ -216,7 +216,7 @@ fn one_step_back_is_one_moment_back() {
 }
 
 #[test]
-fn at_time_zero_there_is_no_way_back() {
+fn stepping_back_at_time_zero_stays_at_zero() {
     let mut session = busy();
     session.step_back();
     session.rewind_to(SimTime::ZERO);
@@ -224,7 +224,7 @@ fn at_time_zero_there_is_no_way_back() {
 }
 
 #[test]
-fn looking_does_not_change_the_run() {
+fn reading_views_and_sampling_metrics_do_not_change_the_digest() {
     let mut plain = busy();
     let mut watched = busy();
     let metric = path::parse("topic.events.kdrill-cv", watched.simulation().config()).unwrap();
@@ -243,7 +243,7 @@ fn looking_does_not_change_the_run() {
 }
 
 #[test]
-fn what_a_pane_asked_for_is_still_sampled_after_going_back() {
+fn a_requested_metric_is_still_sampled_after_a_rewind() {
     let mut session = busy();
     let metric = Metric::own(TRIPS, OwnFigure::Batches);
     session.ask(metric).unwrap();
@@ -293,7 +293,7 @@ fn the_ledger_adds_up_at_every_moment() {
 }
 
 #[test]
-fn a_buffer_that_is_too_small_is_called_by_its_name() {
+fn an_undersized_buffer_raises_buffer_bound_and_batches_expiring_warnings() {
     let mut session = busy();
     to(&mut session, seconds(20));
     let warnings = session.insight().warnings();
@@ -406,7 +406,7 @@ fn kafkas_tool_describes_what_a_topic_grew_to_and_refuses_to_shrink_it() {
 }
 
 #[test]
-fn going_back_before_a_growth_and_forth_again_ends_in_the_same_run() {
+fn rewinding_past_added_partitions_and_replaying_gives_the_same_digest() {
     let whole = |stop: &[u64]| {
         let mut session = Session::new(crate::support::written(GROWING));
         let _ = session.advance_to(SimTime::from_seconds(3), u64::MAX);
@@ -452,7 +452,7 @@ fn series_of_new_partitions_begin_when_they_appear() {
 }
 
 #[test]
-fn a_link_that_refuses_for_less_than_a_trip_hands_over_no_answer_out_of_turn() {
+fn a_link_refusal_shorter_than_a_round_trip_causes_no_failure_or_duplicate() {
     let text = r#"# What if a refusal takes one answer of several?
         scenario = { format = 1, title = "blink", duration = "9s" }
         cluster = { brokers = 1, link.rtt = "201ms" }

@@ -42,7 +42,7 @@ fn kdrill(home: &Path, words: &str) -> (Option<i32>, String) {
 }
 
 #[test]
-fn the_commented_file_says_the_defaults_and_all_of_its_examples_are_sound() {
+fn the_config_template_equals_the_defaults_and_its_commented_examples_parse() {
     let template = describe::template();
     assert_eq!(read(&template), Ok(Settings::default()));
     let examples: Vec<&str> = template
@@ -60,7 +60,7 @@ fn the_commented_file_says_the_defaults_and_all_of_its_examples_are_sound() {
 }
 
 #[test]
-fn every_problem_has_its_caret() {
+fn every_config_file_error_is_marked_with_a_caret() {
     let text = "theme = 'ligth'\nmose = true\n[keys]\npause = 's'\nwhy = 'Hyper'\nfork = '1'\n[presets]\ncluster = ['fill lod']\nproducer = []\n[styles]\ntone.bad = 'bold blod'\n";
     insta::assert_snapshot!(read(text).unwrap_err());
 }
@@ -75,7 +75,7 @@ proptest! {
 }
 
 #[test]
-fn a_key_that_is_bound_anew_works_and_is_the_one_that_is_shown() {
+fn a_rebound_key_replaces_the_default_and_is_shown_in_hints() {
     let stage = stage("[keys]\npause = 'p'\nfaster = 'Ctrl+F'")
         .shows("p pause")
         .shows("< Ctrl+F speed");
@@ -112,7 +112,7 @@ fn a_style_is_changed_by_its_meaning() {
 }
 
 #[test]
-fn keeping_a_setting_leaves_the_rest_of_the_file_as_it_was() {
+fn saving_a_setting_leaves_the_rest_of_the_file_unchanged() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("config.toml");
     let text = "# Mine\ntheme  = \"dark\" # at night\n[keys]\nwhy = 'W'\n";
@@ -127,7 +127,7 @@ fn keeping_a_setting_leaves_the_rest_of_the_file_as_it_was() {
 }
 
 #[test]
-fn init_writes_a_file_once_and_stills_take_it_only_when_it_is_named() {
+fn config_init_never_overwrites_and_shot_reads_the_file_only_with_the_config_flag() {
     let home = tempfile::tempdir().unwrap();
     let kdrill = |words| kdrill(home.path(), words);
     assert_eq!(

@@ -45,7 +45,7 @@ fn warning(session: &Session, name: &str) -> Option<String> {
 }
 
 #[test]
-fn a_key_with_most_records_of_its_partition_is_the_cause() {
+fn skew_is_attributed_to_a_key_with_most_records_of_its_partition() {
     let load = "key = { zipf = 1.5, count = 1000 }";
     let session = run(&(topic(12) + &producer("a", load)));
     assert_eq!(cause(&session), Some("hot-key"));
@@ -56,13 +56,13 @@ fn a_key_with_most_records_of_its_partition_is_the_cause() {
 }
 
 #[test]
-fn fewer_keys_than_partitions_are_the_cause() {
+fn skew_is_attributed_to_having_fewer_keys_than_partitions() {
     let session = run(&(topic(12) + &producer("a", "key = { uniform = 3 }")));
     assert_eq!(cause(&session), Some("few-keys"));
 }
 
 #[test]
-fn a_hot_key_is_the_cause_where_only_one_of_two_hashes_puts_it() {
+fn skew_is_attributed_to_a_hot_key_even_if_two_clients_hash_it_differently() {
     let load = "key = [{ key = \"acme\", weight = 30 }, \"a\", \"b\", \"c\", \"d\", \"e\", \"f\"]";
     let rest = "[[producer.load]]\ntopic = \"events\"\nrate = 1000\nkey = { cycle = 500 }\n";
     let librdkafka = producer("b", load).replace(
@@ -76,13 +76,13 @@ fn a_hot_key_is_the_cause_where_only_one_of_two_hashes_puts_it() {
 }
 
 #[test]
-fn a_partition_that_the_application_names_is_the_cause() {
+fn skew_is_attributed_to_a_partition_that_the_application_sets_explicitly() {
     let session = run(&(topic(6) + &producer("a", "partition = 4")));
     assert_eq!(cause(&session), Some("named-partition"));
 }
 
 #[test]
-fn without_a_random_partitioner_null_keys_of_librdkafka_are_one_key() {
+fn skew_is_attributed_to_null_keys_with_librdkafkas_murmur2_partitioner() {
     let rdkafka = producer("a", "").replace(
         "[[producer.load]]",
         "client = \"librdkafka\"\nconfig.partitioner = \"murmur2\"\n[[producer.load]]",
@@ -91,7 +91,7 @@ fn without_a_random_partitioner_null_keys_of_librdkafka_are_one_key() {
 }
 
 #[test]
-fn where_keys_are_ignored_a_slow_broker_is_a_cause_only_if_it_is_slow() {
+fn sticky_partitioner_skew_is_attributed_to_a_slow_broker_only_if_one_is_slow() {
     let brokers =
         "[[broker]]\nid = 1\nrequest-time = \"40ms\"\n[[broker]]\nid = 2\n[[broker]]\nid = 3\n";
     let ignoring = |slow: &str| {
@@ -109,7 +109,7 @@ fn where_keys_are_ignored_a_slow_broker_is_a_cause_only_if_it_is_slow() {
 }
 
 #[test]
-fn even_keys_and_few_records_are_no_skew() {
+fn no_skew_is_reported_for_evenly_spread_keys_or_few_records() {
     let load = "key = { cycle = 5000 }";
     assert_eq!(cause(&run(&(topic(6) + &producer("a", load)))), None);
     let few = "records = 50\nkey = { uniform = 1 }";
@@ -117,7 +117,7 @@ fn even_keys_and_few_records_are_no_skew() {
 }
 
 #[test]
-fn a_producer_that_does_not_look_at_keys_splits_their_history() {
+fn a_second_producer_that_ignores_keys_raises_the_mixed_hashing_warning() {
     let load = "key = { uniform = 100, format = \"user-{n}\" }";
     let ignoring = producer("b", load).replace(
         "[[producer.load]]",
@@ -141,7 +141,7 @@ fn a_producer_that_does_not_look_at_keys_splits_their_history() {
 }
 
 #[test]
-fn scripted_producers_are_compared_too() {
+fn scripted_producers_also_raise_the_mixed_hashing_warning() {
     let scripted = |name: &str, settings: &str| {
         format!(
             "[[producer]]\nname = \"{name}\"\n{settings}\n\

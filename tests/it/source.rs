@@ -194,7 +194,7 @@ fn a_fenced_instance_id_ends_the_whole_process() {
 }
 
 #[test]
-fn slicing_and_rewinding_change_nothing() {
+fn advancing_in_slices_and_rewinding_do_not_change_a_pipelines_digest() {
     for client in CLIENTS {
         for mode in ["", TRANSACTIONAL] {
             let text = pipeline(&format!("{client}\n{mode}"), "", &CRASH, &[]);
@@ -225,7 +225,7 @@ fn a_saved_run_keeps_its_source() {
 }
 
 #[test]
-fn commands_cannot_split_the_process() {
+fn crashing_only_a_pipelines_consumer_or_cloning_its_producer_is_refused() {
     let commands = [(1.0, "consumer crash copy"), (2.0, "producer clone etl")];
     let text = pipeline("", "", &commands, &ONCE).replace(
         "expect = [",
@@ -284,7 +284,7 @@ fn a_source_that_counts_failed_sends_commits_past_them() {
 }
 
 #[test]
-fn contradictions_are_rejected() {
+fn invalid_or_conflicting_source_settings_are_rejected() {
     let auto_commit = "source.config.enable.auto.commit = true";
     for (producer, load, message) in [
         (

@@ -183,7 +183,7 @@ fn a_failure_has_its_count_cause_fix_output_and_command() {
 }
 
 #[test]
-fn an_application_that_reports_its_failure_survives() {
+fn an_application_that_reports_its_failed_sends_passes_the_suite() {
     let options = "--only lost-acknowledgement,rejected-records --allow duplicates --format junit";
     for ending in ["[ ACKED = 9 ]", "echo kdrill: delivered ACKED"] {
         let honest = |bootstrap: &str| ending.replace("ACKED", &produce(bootstrap, -1).to_string());
@@ -198,7 +198,7 @@ fn an_application_that_reports_its_failure_survives() {
 }
 
 #[test]
-fn a_team_adds_a_fault_and_its_cluster() {
+fn the_suite_runs_custom_fault_files_on_a_custom_cluster() {
     let sandbox = Sandbox::empty();
     sandbox.write(
         "cluster.toml",
@@ -262,7 +262,7 @@ fn a_command_that_cannot_be_tested_runs_no_fault() {
 }
 
 #[test]
-fn mistakes_are_refused_before_the_command_runs() {
+fn invalid_options_and_fault_files_are_rejected_before_the_command_runs() {
     let sandbox = Sandbox::empty();
     sandbox.write("empty.toml", "[scenario]\ntitle = 'Nothing'");
     sandbox.write("key.toml", "[[timeline]]\nat = '0s'\ndoo = 'broker kill 1'");

@@ -152,7 +152,7 @@ fn an_invalid_combination_is_a_labelled_cell() {
 }
 
 #[test]
-fn mistakes_are_refused_before_any_run() {
+fn invalid_sweep_options_are_rejected_before_any_run() {
     let sandbox = Sandbox::of("sweep");
     let linger = "--vary producer.app.config.linger.ms";
     for (options, message) in [
@@ -272,7 +272,7 @@ fn a_search_warns_of_results_that_are_not_monotonic() {
 }
 
 #[test]
-fn users_text_stays_text_and_secrets_stay_out() {
+fn user_text_is_escaped_in_every_format_and_secrets_are_not_recorded() {
     let sandbox = Sandbox::of("sweep");
     let options = "--set producer.app.config.ssl.key.password=S3CRET --results r.jsonl \
         --vary 'scenario.description==cmd,<b>\u{1b}[2J'";

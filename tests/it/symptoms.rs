@@ -57,7 +57,7 @@ fn a_report_leads_to_its_symptom_and_its_cause_is_among_the_first_three() {
 }
 
 #[test]
-fn other_subjects_denials_and_logs_are_no_symptoms() {
+fn unrelated_text_negations_and_log_lines_match_no_symptom() {
     for text in [
         "my laptop is very slow",
         "the pizza came in the wrong order",
@@ -113,7 +113,7 @@ fn a_mere_mention_makes_no_cause_likely() {
 }
 
 #[test]
-fn it_quotes_only_known_words_and_names_the_other_symptoms() {
+fn explain_quotes_only_known_words_and_names_the_other_matching_symptoms() {
     let text = "Messages hunter2 are duplicated. The consumer lag grows too.";
     let (code, output) = kdrill(&["explain", text], b"");
     assert!(code == 0 && !output.contains("hunter2"), "{output}");
@@ -175,7 +175,7 @@ fn a_term_matches_the_start_or_another_form_of_a_word() {
 }
 
 #[test]
-fn neither_command_refers_to_the_other_without_an_answer() {
+fn explain_and_list_suggest_each_other_only_if_the_other_has_a_result() {
     let (_, output) = kdrill(&["explain", "zombie"], b"");
     assert!(output.contains("$ kdrill zombie") && !output.contains("kdrill list"));
     let (code, output) = kdrill(&["list", "InvalidTopicException"], b"");

@@ -199,7 +199,7 @@ fn attended(program: &str, arguments: &[&str]) -> Pty {
 }
 
 #[test]
-fn a_key_opens_a_cause_with_the_settings_that_keep_it() {
+fn a_digit_in_explain_opens_the_causes_scenario_and_lists_the_applied_settings() {
     let folder = new_home();
     let file = folder.path().join("producer.properties");
     // The scenario sets linger.ms itself, and with acks=0 no record would time out and be resent.
@@ -224,7 +224,7 @@ fn a_key_opens_a_cause_with_the_settings_that_keep_it() {
 }
 
 #[test]
-fn another_key_ends_explain_and_a_script_needs_none() {
+fn explain_exits_on_any_other_key_and_does_not_wait_in_a_script() {
     let kdrill = env!("CARGO_BIN_EXE_kdrill");
     let mut pty = attended(kdrill, &["explain", "duplicates"]);
     pty.wait_for("Any other key exits");
@@ -238,7 +238,7 @@ fn another_key_ends_explain_and_a_script_needs_none() {
 }
 
 #[test]
-fn q_gives_the_terminal_back() {
+fn q_quits_and_restores_the_terminal() {
     let mut pty = Pty::run(&["full-buffer"]);
     pty.wait_for_dashboard();
     pty.press(b"q");
@@ -281,7 +281,7 @@ fn ctrl_c_discards_a_half_typed_line_and_quits_outside_the_prompt() {
 }
 
 #[test]
-fn signals_give_the_terminal_back_and_tell_in_the_exit_code() {
+fn signals_restore_the_terminal_and_exit_with_128_plus_the_signal_number() {
     for (name, code) in [("-TERM", 143), ("-INT", 130), ("-HUP", 129)] {
         let mut pty = Pty::run(&["full-buffer", "--speed", "max"]);
         pty.wait_for_dashboard();
@@ -291,11 +291,12 @@ fn signals_give_the_terminal_back_and_tell_in_the_exit_code() {
 }
 
 #[test]
-fn a_panic_gives_the_terminal_back_before_it_says_why() {
+fn a_panic_restores_the_terminal_before_printing_its_message() {
     if env::var_os(HOLDS_TERMINAL).is_some() {
         return start_over_with_a_panic();
     }
-    let mut pty = Pty::run_test("terminal::a_panic_gives_the_terminal_back_before_it_says_why");
+    let mut pty =
+        Pty::run_test("terminal::a_panic_restores_the_terminal_before_printing_its_message");
     pty.wait_for_dashboard();
     pty.press(b"\x12");
     pty.wait_for(LEAVE_SCREEN);
@@ -342,7 +343,7 @@ fn a_key_that_comes_with_a_resize_is_not_lost() {
 }
 
 #[test]
-fn ctrl_z_lends_the_terminal_until_the_process_is_continued() {
+fn ctrl_z_restores_the_terminal_and_sigcont_resumes_the_dashboard() {
     let mut pty = Pty::run(&["full-buffer"]);
     pty.wait_for_dashboard();
     pty.press(b"\x1a");
@@ -439,7 +440,7 @@ fn the_prompt_opens_another_lesson_and_quits() {
 }
 
 #[test]
-fn a_run_from_the_list_goes_back_to_it() {
+fn escape_returns_to_the_picker_from_a_run_that_it_started() {
     let mut pty = Pty::run(&[]);
     pty.wait_for("Scenarios");
     pty.press(b"dead-leader\r");
@@ -487,7 +488,7 @@ fn a_scenario_that_cannot_run_never_takes_the_terminal() {
 }
 
 #[test]
-fn the_tour_comes_once_and_commands_and_kept_settings_come_again() {
+fn a_second_start_skips_the_tour_and_restores_history_and_saved_settings() {
     let home = new_home();
     let mut first = Pty::run_at(&home, "xterm", &["full-buffer"]);
     first.wait_for("Tour");
@@ -515,7 +516,7 @@ fn the_tour_comes_once_and_commands_and_kept_settings_come_again() {
 }
 
 #[test]
-fn the_mouse_is_the_terminals_until_it_is_asked_for_and_again_afterwards() {
+fn mouse_capture_is_off_until_m_is_pressed_and_is_released_on_exit() {
     let mut pty = Pty::run(&["full-buffer"]);
     assert!(!pty.wait_for("Ledger").contains("\x1b[?1000h"));
     pty.press(b"m");
@@ -526,7 +527,7 @@ fn the_mouse_is_the_terminals_until_it_is_asked_for_and_again_afterwards() {
 }
 
 #[test]
-fn a_pane_goes_to_the_clipboard_and_the_last_frame_stays() {
+fn y_copies_a_pane_to_the_clipboard_and_leave_last_frame_prints_on_exit() {
     let mut pty = Pty::run(&["full-buffer", "--leave-last-frame"]);
     pty.wait_for_dashboard();
     pty.press(b"yq");
@@ -536,7 +537,7 @@ fn a_pane_goes_to_the_clipboard_and_the_last_frame_stays() {
 }
 
 #[test]
-fn a_dumb_terminal_gets_lines_and_takes_commands() {
+fn a_dumb_terminal_gets_plain_output_and_accepts_commands() {
     let mut pty = Pty::run_at(&new_home(), "dumb", &["full-buffer"]);
     pty.press(b"brokr kill 2\nbroker kill 2\ngoto +1s\nshow cluster\nquit\n");
     let said = pty.wait_for("2 dead");
@@ -635,7 +636,7 @@ fn a_long_command_stops_at_a_key_and_its_rest_is_not_run() {
 }
 
 #[test]
-fn a_signal_ends_a_long_command_and_gives_the_terminal_back() {
+fn a_signal_ends_a_long_command_and_restores_the_terminal() {
     let pty = busy_with("sleep 2500000");
     pty.signal("-TERM");
     pty.assert_given_back(143);

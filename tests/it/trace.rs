@@ -13,7 +13,7 @@ fn traced(words: &str) -> Vec<Value> {
 }
 
 #[test]
-fn every_fact_is_there_in_order_of_time() {
+fn the_trace_has_every_event_in_time_order() {
     let lines = traced("zombie");
     let facts = run_to_end(embedded("zombie")).insight().log().seen();
     assert_eq!(lines.len() as u64, facts);
@@ -21,7 +21,7 @@ fn every_fact_is_there_in_order_of_time() {
 }
 
 #[test]
-fn facts_have_fields_for_programs_and_a_sentence_for_people() {
+fn trace_events_have_structured_fields_and_a_readable_message() {
     let kinds = "marker-written,batch-failed,command-applied,connected";
     let text = printed(&format!("zombie --trace - --trace-kind {kinds}"));
     insta::assert_snapshot!("zombie", text);
@@ -38,13 +38,13 @@ fn tracing_changes_neither_digest_nor_report() {
 }
 
 #[test]
-fn an_entity_keeps_the_facts_about_it() {
+fn trace_entity_keeps_only_the_events_of_that_entity() {
     let lines = traced("full-buffer --until 1s --trace-entity broker.2");
     assert!(!lines.is_empty() && lines.iter().all(|line| line["broker"] == 2));
 }
 
 #[test]
-fn both_ends_of_the_time_belong_to_it() {
+fn trace_from_and_trace_to_are_inclusive() {
     let lines = traced("slow-acks --until 21s --trace-from 20s --trace-to 20s");
     assert_eq!(lines.len(), 1);
     assert_eq!(lines[0]["command"], "disk slow 3 300KiB/s");
@@ -58,7 +58,7 @@ fn a_trace_that_is_cut_short_says_how_much_is_missing() {
 }
 
 #[test]
-fn a_filter_that_can_find_nothing_is_told_what_may_be_meant() {
+fn a_filter_that_cannot_match_is_rejected_with_a_suggestion() {
     let said = |filter| complaint(&format!("full-buffer --trace - {filter}"));
     assert!(said("--trace-kind leader-change").contains("`leader-changed`?"));
     assert!(said("--trace-entity producer.trps").contains("`producer.trips`?"));

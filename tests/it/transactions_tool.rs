@@ -25,7 +25,7 @@ const ABORT: &str = "abort --topic driver-payouts --partition 5";
 const FIND: &str = "find-hanging --topic driver-payouts --max-transaction-timeout 1";
 
 #[test]
-fn what_hangs_is_found_and_ended_by_its_first_offset() {
+fn a_hanging_transaction_is_found_and_aborted_by_its_start_offset() {
     let mut session = hanging();
     assert_eq!(session.simulation().hanging_transactions(), 1);
     let found = says(&mut session, FIND);
@@ -43,7 +43,7 @@ fn what_hangs_is_found_and_ended_by_its_first_offset() {
 }
 
 #[test]
-fn it_is_ended_by_producer_id_and_epochs_as_well() {
+fn a_hanging_transaction_is_aborted_by_producer_id_and_epochs() {
     let mut session = hanging();
     let line = format!("{ABORT} --producer-id 4001 --producer-epoch 0 --coordinator-epoch -1");
     assert_eq!(says(&mut session, &line), "");
@@ -67,7 +67,7 @@ fn a_marker_of_an_earlier_epoch_is_refused() {
 }
 
 #[test]
-fn looking_at_transactions_is_not_part_of_the_run() {
+fn read_only_subcommands_change_neither_digest_nor_journal() {
     let mut looked = hanging();
     let plain = hanging();
     for line in ["list", FIND, "describe --transactional-id payouts-pod-2"] {
@@ -121,7 +121,7 @@ fn state_of(session: &mut Session, id: &str) -> (String, String) {
 }
 
 #[test]
-fn an_id_is_taken_from_its_owner_and_what_was_open_is_aborted() {
+fn force_terminate_fences_the_producer_and_aborts_its_open_transaction() {
     let mut session = abandoned();
     let before = state_of(&mut session, "payouts-1");
     assert_eq!(before, ("Ongoing".to_owned(), "0".to_owned()));
@@ -143,7 +143,7 @@ fn an_id_is_taken_from_its_owner_and_what_was_open_is_aborted() {
 }
 
 #[test]
-fn while_replicas_are_missing_the_tool_asks_again_until_it_has_its_epoch() {
+fn force_terminate_retries_until_enough_replicas_are_back_to_bump_the_epoch() {
     let mut session = abandoned();
     for line in ["broker kill 2", "broker kill 3"] {
         session.command(line).expect("it can be killed");

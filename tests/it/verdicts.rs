@@ -123,7 +123,7 @@ fn each_outcome_fails_with_its_fault_in_a_run_and_a_sweep_and_is_refused_under_a
 }
 
 #[test]
-fn a_record_that_was_sent_again_is_not_unwritten() {
+fn a_failed_record_that_is_resent_does_not_count_as_unwritten() {
     let fault = [(5, "inject NOT_ENOUGH_REPLICAS --partition t-0 --count 1")];
     let expect =
         "{ no = ['unwritten', 'repeat'] }, { metric = 'ledger.records-failed', above = 0 }";
@@ -132,7 +132,7 @@ fn a_record_that_was_sent_again_is_not_unwritten() {
 }
 
 #[test]
-fn keys_are_tracked_for_whatever_asks_and_otherwise_nothing_about_them_is_decided() {
+fn key_expectations_enable_key_tracking_and_are_inconclusive_with_sums_history() {
     let expect = "{ no = ['split-key', 'duplicate'] }
         { event = 'split-key', count.exactly = 0 }
         { event = 'out-of-order-read', count.at-most = 0 }
@@ -195,7 +195,7 @@ fn a_metric_without_a_value_is_inconclusive_also_in_a_sweep() {
 }
 
 #[test]
-fn the_end_of_a_run_counts_between_two_samples() {
+fn expectations_see_the_final_value_when_the_run_ends_between_two_samples() {
     let expect = "{ metric = 'ledger.records-failed', equals = 0 }, \
                   { metric = 'ledger.records-failed', reduce = 'max', equals = 0 }, \
                   { metric = 'ledger.records-failed', at = '25s', equals = 0 }";
@@ -272,7 +272,7 @@ fn a_topic_that_ignores_the_brokers_defaults_gets_a_note() {
 
 /// The records that were due, less those that `send()` accepted or dropped.
 #[test]
-fn unsent_records_complete_the_load() {
+fn sent_refused_and_unsent_records_add_up_to_the_scheduled_load() {
     let small = "config.acks = 1\nconfig.buffer.memory = 163840";
     let outage = [(10, "link refuse app * --for 10s")];
     let stuck = [(10, "link cut app *")];

@@ -418,7 +418,7 @@ fn healthy_and_idle_producers_have_no_warning() {
 }
 
 #[test]
-fn an_awaiting_sender_is_told_its_real_limit_and_never_to_linger_longer() {
+fn tiny_batches_names_a_synchronous_senders_bottleneck_and_advises_no_more_linger() {
     let sandbox = Sandbox::of("warnings");
     let limits: [(&[&str], &str); 6] = [
         (&["client.linger.ms=100"], "linger.ms=100 takes"),
@@ -462,7 +462,7 @@ fn an_awaiting_sender_is_told_its_real_limit_and_never_to_linger_longer() {
 }
 
 #[test]
-fn a_sender_that_commits_each_record_is_not_told_to_linger_longer() {
+fn tiny_batches_advises_fewer_commits_not_linger_if_each_record_is_committed() {
     let changes = [
         "cluster={brokers=3, request-time='1us', link={rtt='10us'}}",
         "cluster.config.transaction.state.log.replication.factor=1",

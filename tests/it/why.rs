@@ -36,22 +36,22 @@ fn asked(scenario: &str, second: u64, question: Question) -> String {
 }
 
 #[test]
-fn a_thread_that_waits_for_memory_is_led_back_to_the_cut_link() {
+fn a_thread_blocked_on_buffer_memory_is_traced_to_the_cut_link() {
     insta::assert_snapshot!(asked("full-buffer", 100, FIRST));
 }
 
 #[test]
-fn a_full_pool_in_front_of_slow_disks_is_simply_too_much_load() {
+fn a_full_buffer_with_slow_disks_is_attributed_to_excess_load() {
     insta::assert_snapshot!(asked("full-buffer", 30, FIRST));
 }
 
 #[test]
-fn one_dead_leader_is_found_behind_the_pool_that_it_pins() {
+fn a_full_buffer_is_traced_to_the_one_dead_leader_whose_batches_fill_it() {
     insta::assert_snapshot!(asked("dead-leader", 75, Question::Warnings));
 }
 
 #[test]
-fn topics_that_a_client_forgot_are_led_back_to_refused_connections() {
+fn missing_topic_metadata_is_traced_to_refused_connections() {
     insta::assert_snapshot!(asked("five-minutes-refused", 100, FIRST));
 }
 
@@ -61,17 +61,17 @@ fn a_quota_is_not_mistaken_for_an_outage() {
 }
 
 #[test]
-fn acks_of_all_replicas_wait_for_the_follower_that_died() {
+fn slow_acks_all_writes_are_traced_to_the_dead_follower() {
     insta::assert_snapshot!(asked("dead-follower", 12, Question::Partitions));
 }
 
 #[test]
-fn too_few_replicas_in_sync_are_led_back_to_the_brokers_that_were_killed() {
+fn an_isr_below_the_minimum_is_traced_to_the_killed_brokers() {
     insta::assert_snapshot!(asked("min-isr", 60, Question::Partitions));
 }
 
 #[test]
-fn readers_that_stand_still_are_led_to_the_transaction_that_hangs() {
+fn stalled_consumers_are_traced_to_the_hanging_transaction() {
     insta::assert_snapshot!(asked("hanging-transaction", 30, Question::Transactions));
 }
 
@@ -91,7 +91,7 @@ fn a_run_in_which_nothing_is_wrong_has_nothing_to_explain() {
 }
 
 #[test]
-fn a_moment_of_an_answer_is_one_key_away() {
+fn a_digit_in_the_why_view_seeks_to_the_time_of_that_step() {
     let mut stage = Stage::of(embedded("full-buffer"));
     stage.type_in("goto 100s");
     stage.press(['w', '2'].map(KeyCode::Char));

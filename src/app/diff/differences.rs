@@ -160,7 +160,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_what_differs_is_left() {
+    fn differences_keep_only_the_json_fields_that_differ() {
         let a = json!({ "x": 1, "y": { "z": 2, "same": 3 }, "gone": true });
         let b = json!({ "x": 1, "y": { "z": 4, "same": 3 } });
         let found = differences(&a, &b).expect("they differ");
@@ -172,7 +172,7 @@ mod tests {
     }
 
     #[test]
-    fn lists_of_names_become_tables_and_lose_nothing() {
+    fn a_named_list_becomes_a_map_and_duplicate_names_get_a_suffix() {
         let list = json!([{ "name": "x", "n": 1 }, { "name": "x", "n": 2 }]);
         assert_eq!(
             by_name(list),

@@ -100,7 +100,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_port_alone_is_not_open_to_the_network() {
+    fn a_port_without_a_host_binds_to_loopback() {
         assert_eq!(address("9464").unwrap().to_string(), "127.0.0.1:9464");
         assert_eq!(address("localhost:9464"), address("127.0.0.1:9464"));
     }

@@ -145,7 +145,7 @@ mod tests {
     }
 
     #[test]
-    fn lines_are_the_same_however_they_arrive() {
+    fn lines_are_the_same_for_any_read_size() {
         let text = b"\xef\xbb\xbfone\n\ntwo\r\nthree \n\n4";
         let expected = [&b"one"[..], b"", b"two", b"three ", b"", b"4"];
         for at_once in [1, 2, 3, 7, 100] {

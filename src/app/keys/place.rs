@@ -70,7 +70,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_places_of_hashes_are_those_of_the_partitioners() {
+    fn cached_hashes_choose_the_same_partition_as_each_partitioner() {
         for key in [None, Some(&b""[..]), Some(b"user-3"), Some(b"\x00\xff")] {
             let places = Hashes::of(key.unwrap_or_default()).places(12);
             for partitioner in RdkafkaPartitioner::ALL {

@@ -53,7 +53,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nothing_reaches_the_terminal_that_it_would_obey() {
+    fn control_characters_and_invalid_utf8_in_keys_are_escaped() {
         assert_eq!(shown(b"a\x1b[2J\xff\tz"), "a\\u{1b}[2J\\xff\\tz");
         assert_eq!(shown("Zürich".as_bytes()), "Zürich");
     }

@@ -308,7 +308,7 @@ mod tests {
     }
 
     #[test]
-    fn keys_that_do_not_decide_are_drawn_and_stand_in_no_partition() {
+    fn randomly_partitioned_keys_are_counted_separately_from_partitions() {
         let tally = tally(&[(None, 5), (Some(b""), 3), (Some(b"user-1"), 2)], 6, None);
         let drawn = |partitioner| tally.spread(partitioner).drawn.records;
         assert_eq!(drawn(RdkafkaPartitioner::ConsistentRandom), 8);
@@ -322,7 +322,7 @@ mod tests {
     }
 
     #[test]
-    fn evenness_is_by_records_and_not_by_keys() {
+    fn partition_skew_is_measured_in_records_not_keys() {
         let tally = tally(&[(Some(b"user-1"), 3), (Some(b"user-3"), 1)], 6, None);
         let spread = tally.spread(RdkafkaPartitioner::Murmur2Random);
         assert_eq!(spread.fullest(), Some((2, 3)));
@@ -332,7 +332,7 @@ mod tests {
     }
 
     #[test]
-    fn the_largest_counts_come_first_and_are_few() {
+    fn the_five_most_frequent_keys_are_listed_in_descending_order() {
         let keys: [(Option<&[u8]>, u64); 7] = [
             (Some(b"a"), 1),
             (Some(b"b"), 9),

@@ -105,7 +105,7 @@ mod tests {
     }
 
     #[test]
-    fn moments_count_from_the_start_in_version_2() {
+    fn asciicast_v2_times_are_relative_to_the_start() {
         insta::assert_snapshot!(cast(Asciicast::V2), @r#"
         {"env":{"TERM":"xterm-256color"},"height":24,"title":"a \"title\"","version":2,"width":80}
         [0.000000, "o", "\u001b[2J"]
@@ -115,7 +115,7 @@ mod tests {
     }
 
     #[test]
-    fn moments_count_from_the_event_before_in_version_3() {
+    fn asciicast_v3_times_are_relative_to_the_previous_event() {
         insta::assert_snapshot!(cast(Asciicast::V3), @r#"
         {"term":{"cols":80,"rows":24,"type":"xterm-256color"},"title":"a \"title\"","version":3}
         [0.000000, "o", "\u001b[2J"]

@@ -81,7 +81,7 @@ mod tests {
     }
 
     #[test]
-    fn only_what_changed_is_written() {
+    fn only_changed_cells_are_written() {
         let mut shown = Shown::default();
         assert_eq!(
             shown.show(frame("one"), None),
@@ -92,7 +92,7 @@ mod tests {
     }
 
     #[test]
-    fn after_a_marker_all_of_it_is_written_again() {
+    fn the_whole_frame_is_rewritten_after_forget() {
         let mut shown = Shown::default();
         let first = shown.show(frame("one"), None);
         shown.forget();
@@ -100,7 +100,7 @@ mod tests {
     }
 
     #[test]
-    fn the_cursor_stands_where_something_is_typed() {
+    fn the_cursor_is_shown_only_while_a_frame_has_a_cursor_position() {
         let mut shown = Shown::default();
         let _first = shown.show(frame(":"), None);
         let typed = shown.show(frame(":a"), Some(Position::new(4, 1)));

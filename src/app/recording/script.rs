@@ -142,7 +142,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_line_may_wait_for_a_moment_and_then_do_something() {
+    fn an_at_line_parses_into_a_wait_and_its_key_presses() {
         let script = Script::parse("# a demo\n\nat 12s press space Ctrl+R\n").unwrap();
         let press = |code, modifiers| Action::Press(KeyEvent::new(code, modifiers));
         let expected = [
@@ -154,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_typed_comes_character_by_character() {
+    fn a_type_line_parses_into_one_action_per_character() {
         let script = Script::parse("type \":broker kill 2\"").unwrap();
         let typed: String = script
             .actions
@@ -168,7 +168,7 @@ mod tests {
     }
 
     #[test]
-    fn a_line_that_says_nothing_is_named() {
+    fn an_invalid_line_is_reported_with_its_line_number() {
         let problem = |text| Script::parse(text).unwrap_err().to_string();
         assert_eq!(problem("\npress hyper"), "line 2: unknown key `hyper`");
         assert!(problem("jump").starts_with("line 1: expected `at TIME …`"));

@@ -239,7 +239,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_newer_version_wrote_is_kept() {
+    fn attempts_written_by_a_newer_version_are_preserved() {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("rehearsals.json");
         let mut extended = serde_json::json!(attempt(0));

@@ -81,7 +81,7 @@ mod tests {
     use crate::scenario::{Overrides, Source, open};
 
     #[test]
-    fn every_incident_comes_up_and_the_last_one_does_not_come_twice() {
+    fn picks_vary_by_seed_and_do_not_repeat_the_last_incident() {
         let drawn: std::collections::BTreeSet<_> = (0..40)
             .filter_map(|seed| pick_for(0, seed, None, None))
             .collect();
@@ -91,7 +91,7 @@ mod tests {
     }
 
     #[test]
-    fn a_level_is_kept() {
+    fn a_picked_incident_has_the_requested_level() {
         for seed in 0..10 {
             let drawn = pick_for(0, seed, Some(1), None).unwrap();
             let scenario = open(Source::Embedded(drawn.clone()), &Overrides::default());

@@ -142,7 +142,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_repeats_until_all_is_played_and_then_a_loss_comes_first() {
+    fn no_incident_repeats_until_all_are_played_and_then_a_lost_one_comes_first() {
         let mut record = Record::default();
         let count = picker::all(None).count();
         let draws = 0..count as u64;

@@ -105,7 +105,7 @@ mod tests {
     use ratatui::style::Style;
 
     #[test]
-    fn looks_change_where_cells_do_and_end_with_the_line() {
+    fn ansi_styles_change_with_the_cell_style_and_reset_at_line_end() {
         let mut buffer = Buffer::empty(Rect::new(0, 0, 9, 2));
         let red = Style::new().fg(Color::Rgb(217, 87, 87)).bold();
         buffer.set_string(0, 0, "ab", Style::new());

@@ -195,7 +195,7 @@ mod tests {
     use crate::tui::style::glyph::UNICODE;
 
     #[test]
-    fn every_line_bar_and_shade_of_the_screen_is_drawn() {
+    fn every_line_bar_and_shade_glyph_has_a_shape() {
         let glyphs = [
             UNICODE.in_flight,
             UNICODE.ready,
@@ -226,7 +226,7 @@ mod tests {
     }
 
     #[test]
-    fn eighths_grow_from_below_and_from_the_left() {
+    fn eighth_block_glyphs_fill_from_the_bottom_or_the_left() {
         let quad = |symbol| match Shape::of(symbol) {
             Some(Shape::Fill(quads)) => quads[0],
             other => panic!("{other:?}"),
@@ -236,7 +236,7 @@ mod tests {
     }
 
     #[test]
-    fn letters_are_written() {
+    fn letters_have_no_shape() {
         assert_eq!(Shape::of("a"), None);
         assert_eq!(Shape::of("é"), None);
         assert_eq!(Shape::of(""), None);

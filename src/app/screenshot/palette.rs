@@ -161,7 +161,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_cube_and_the_greys_are_those_of_xterm() {
+    fn indexed_colours_match_the_xterm_palette() {
         assert_eq!(indexed(38), (0, 175, 215));
         assert_eq!(indexed(167), (215, 95, 95));
         assert_eq!(indexed(232), (8, 8, 8));

@@ -226,21 +226,21 @@ mod tests {
     }
 
     #[test]
-    fn what_stands_apart_is_written_apart() {
+    fn text_separated_by_several_spaces_becomes_separate_elements() {
         let svg = picture("ab   cd", Style::new());
         assert!(svg.contains("<text x=\"0\" y=\"128\" textLength=\"168\""));
         assert!(svg.contains("<text x=\"420\" y=\"128\" textLength=\"168\""));
     }
 
     #[test]
-    fn a_line_of_one_glyph_is_one_stroke() {
+    fn a_run_of_line_glyphs_becomes_one_svg_path() {
         let svg = picture("──────", Style::new().fg(Color::Rgb(1, 2, 3)));
         assert!(svg.contains("d=\"M0 85H504\""), "{svg}");
         assert!(!svg.contains("<text"));
     }
 
     #[test]
-    fn reversed_text_stands_on_its_own_colour() {
+    fn reversed_text_swaps_foreground_and_background() {
         let svg = picture("x", Style::new().reversed());
         assert!(
             svg.contains("<rect x=\"0\" y=\"0\" width=\"84\" height=\"170\" fill=\"#d4d8de\"/>")

@@ -227,7 +227,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_record_has_one_outcome_and_two_results_contradict_each_other() {
+    fn a_record_with_two_delivery_results_has_a_contradicted_outcome() {
         let record = |acknowledged, failed, copies| Record {
             acknowledged,
             failed,

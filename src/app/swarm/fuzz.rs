@@ -284,7 +284,7 @@ mod tests {
     use crate::scenario::Source;
 
     #[test]
-    fn the_file_of_a_failure_is_a_scenario_with_its_question() {
+    fn a_failure_file_is_a_loadable_scenario_that_names_the_violated_invariant() {
         let broken = Broken {
             invariant: Invariant::Drained,
             text: "one thing\nand more".to_owned(),

@@ -69,7 +69,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_stream_draws_the_same_again_and_another_subject_something_else() {
+    fn random_values_repeat_only_for_the_same_seed_and_stream() {
         let draw = |seed, stream| Random::new(seed, stream).below(u64::MAX);
         assert_eq!(draw(7, Stream::Faults), draw(7, Stream::Faults));
         assert_ne!(draw(7, Stream::Faults), draw(7, Stream::Topics));

@@ -115,7 +115,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_left_are_the_two_faults_and_the_producer_that_matter() {
+    fn shrinking_keeps_only_the_faults_and_producer_that_cause_the_failure() {
         let broken = Broken {
             invariant: Invariant::Drained,
             text: String::new(),

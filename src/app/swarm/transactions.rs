@@ -475,7 +475,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_marker_may_come_again_and_none_may_be_missing_or_another() {
+    fn transaction_markers_may_repeat_but_not_be_missing_or_different() {
         let decided = ["commit", "commit", "abort"];
         assert!(repeats(&["commit", "commit", "abort"], &decided));
         assert!(repeats(

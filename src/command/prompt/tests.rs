@@ -34,7 +34,7 @@ fn every_word_is_unique_and_is_in_the_help_of_its_modes() {
 }
 
 #[test]
-fn a_word_of_another_mode_goes_to_the_shell_and_its_error_names_the_mode() {
+fn a_command_of_another_mode_goes_to_the_shell_and_its_error_names_the_mode() {
     let names = cluster();
     assert_eq!(
         parse("hint", &names, &[Mode::Lesson]),
@@ -66,7 +66,7 @@ fn only_a_word_of_an_active_mode_is_suggested() {
 }
 
 #[test]
-fn shell_syntax_around_a_word_of_the_session_is_left_to_the_shell() {
+fn a_session_command_with_shell_syntax_is_passed_to_the_shell() {
     let names = cluster();
     let wait = SessionCommand::Wait(SimSpan::from_seconds(5));
     assert_eq!(parse("wait 5s", &names, &[]), Line::Session(wait));

@@ -108,7 +108,7 @@ mod tests {
     }
 
     #[test]
-    fn a_moment_is_named_or_counted_from_now() {
+    fn goto_accepts_absolute_relative_and_named_times_clamped_to_the_run() {
         let now = SimTime::from_seconds(10);
         let end = SimTime::from_seconds(60);
         let at = |line| to(line).unwrap().from(now, end).as_millis();
@@ -121,7 +121,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_moment_is_told_what_one_looks_like() {
+    fn goto_with_an_invalid_time_gives_an_explanatory_error() {
         assert!(
             to("goto")
                 .unwrap_err()
@@ -140,7 +140,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_is_named_or_not() {
+    fn save_takes_at_most_one_non_empty_file_name() {
         let file = |line| parse(line).unwrap().map_err(|problem| problem.to_string());
         let saved = |path: &str| Ok(ScreenCommand::Save(Some(path.into())));
         assert_eq!(file("save"), Ok(ScreenCommand::Save(None)));
@@ -154,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    fn words_are_completed() {
+    fn goto_and_its_argument_are_completed_from_a_prefix() {
         assert_eq!(complete("go"), (0, vec!["goto".to_owned()]));
         assert_eq!(complete("goto s"), (5, vec!["start".to_owned()]));
         assert_eq!(complete("broker s").1, Vec::<String>::new());

@@ -384,7 +384,7 @@ mod tests {
     }
 
     #[test]
-    fn a_storm_of_refusals_is_one_line_and_one_mark() {
+    fn repeated_identical_events_merge_into_one_entry_and_one_marker() {
         let mut log = EventLog::default();
         (0..100_000).for_each(|n| log.push(&stamped(n, refusal())));
         assert_eq!(log.entries().len(), 1);
@@ -394,7 +394,7 @@ mod tests {
     }
 
     #[test]
-    fn what_comes_back_after_a_pause_is_marked_again() {
+    fn an_event_that_recurs_after_a_long_gap_gets_a_new_marker() {
         let mut log = EventLog::default();
         let full = Fact::PoolExhausted {
             producer: ProducerIndex(0),

@@ -178,7 +178,7 @@ mod tests {
     }
 
     #[test]
-    fn a_copy_has_the_cause_of_the_last_retry_before_it() {
+    fn a_duplicate_has_the_cause_of_the_last_retry_before_it() {
         let retries = retried();
         let plain = Identity::default();
         let cause = |ordinal, at| retries.cause(ordinal, seconds(at), &plain);
@@ -189,7 +189,7 @@ mod tests {
     }
 
     #[test]
-    fn an_idempotent_producers_copy_is_owed_to_its_epoch_or_to_a_leader_that_forgot() {
+    fn an_idempotent_duplicate_is_caused_by_an_epoch_bump_or_expired_state() {
         let mut identity = Identity::new(true);
         let forgot = DuplicateCause::StateExpired;
         assert_eq!(retried().cause(3, seconds(5), &identity), forgot);

@@ -335,7 +335,7 @@ mod tests {
     }
 
     #[test]
-    fn a_failed_record_may_still_stand_in_the_log() {
+    fn a_failed_record_that_was_appended_counts_as_failed_present() {
         let mut entry = entry();
         entry.append(0, 10);
         entry.fail(0, 20);
@@ -363,7 +363,7 @@ mod tests {
     }
 
     #[test]
-    fn records_sent_again_after_a_lost_tail_are_neither() {
+    fn records_resent_after_truncation_are_neither_reordered_nor_duplicated() {
         let mut entry = entry();
         entry.append(0, 100);
         entry.truncate(50, 50);
@@ -374,7 +374,7 @@ mod tests {
     }
 
     #[test]
-    fn without_acks_a_record_on_the_wire_is_not_lost_yet() {
+    fn with_acks_0_an_in_flight_record_is_unconfirmed_not_lost() {
         let mut entry = Entry::new(ProducerIndex(0), Confirmation::Unconfirmed);
         entry.acknowledge(0, 40);
         entry.append(0, 10);
@@ -385,7 +385,7 @@ mod tests {
     }
 
     #[test]
-    fn a_shredded_partition_stays_small_and_still_adds_up() {
+    fn a_fragmented_partition_has_bounded_runs_and_exact_counts() {
         let mut entry = entry();
         for batch in 0..20_000u64 {
             if batch % 2 == 0 {

@@ -266,7 +266,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_account_that_adds_up_has_nothing_to_say() {
+    fn an_account_with_pending_records_has_no_imbalance() {
         let tally = Tally {
             acknowledged_present: 7,
             failed_absent: 2,
@@ -278,7 +278,7 @@ mod tests {
     }
 
     #[test]
-    fn more_outcomes_than_records_is_an_imbalance_in_words() {
+    fn more_outcomes_than_sent_records_give_an_imbalance_message() {
         let tally = Tally {
             acknowledged_present: 7,
             failed_absent: 4,

@@ -71,7 +71,7 @@ fn a_healthy_hour_adds_up_and_is_one_interval_a_partition() {
 }
 
 #[test]
-fn a_message_that_ended_before_it_had_a_partition_is_accounted_for() {
+fn records_failed_or_abandoned_before_partitioning_are_counted() {
     let mut ledger = Ledger::new(&config());
     let unassigned = |records, end| Flow::Unassigned {
         producer: TRIPS,
@@ -89,7 +89,7 @@ fn a_message_that_ended_before_it_had_a_partition_is_accounted_for() {
 }
 
 #[test]
-fn a_refused_record_was_never_sent() {
+fn a_refused_record_is_counted_as_refused_and_not_as_pending() {
     let mut ledger = Ledger::new(&config());
     ledger.fold(&[Flow::Refused {
         producer: TRIPS,
@@ -124,14 +124,14 @@ fn doubled() -> Ledger {
 }
 
 #[test]
-fn a_copy_has_its_cause() {
+fn a_duplicate_from_a_retry_after_a_timeout_is_attributed_to_the_timeout() {
     let total = doubled().total();
     assert_eq!(total.duplicated, 10);
     assert_eq!(total.duplicated_by(DuplicateCause::Timeout), 10);
 }
 
 #[test]
-fn a_copy_that_is_truncated_takes_its_cause_along() {
+fn truncating_a_duplicate_removes_it_from_the_counts_by_cause() {
     let mut ledger = doubled();
     ledger.fold(&[Flow::Truncated {
         producer: TRIPS,
@@ -144,7 +144,7 @@ fn a_copy_that_is_truncated_takes_its_cause_along() {
 }
 
 #[test]
-fn a_record_sent_again_by_its_application_is_a_duplicate_only_where_both_stand() {
+fn an_application_resend_is_a_duplicate_only_if_both_copies_are_appended() {
     let mut ledger = Ledger::new(&config());
     let again = TraceStep::SentAgain {
         partition: PartitionIndex::of_first_topic(0),
@@ -212,7 +212,7 @@ proptest! {
     }
 
     #[test]
-    fn batches_handed_over_together_count_like_one_after_the_other(
+    fn folding_flows_together_or_one_by_one_gives_the_same_total(
         // Retries, gaps and duplicates, on one partition.
         batches in prop::collection::vec((0u64..12, any::<bool>()), 1..60),
     ) {
@@ -237,7 +237,7 @@ proptest! {
 }
 
 #[test]
-fn a_record_that_vanishes_breaks_the_balance() {
+fn a_missing_acknowledgement_fails_the_ledger_audit() {
     let mut config = support::world();
     config.producers[0].loads = vec![support::load(1_000)];
     let mut simulation = Simulation::from_setup(&std::sync::Arc::new(config).into());

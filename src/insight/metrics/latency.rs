@@ -319,7 +319,7 @@ mod tests {
     }
 
     #[test]
-    fn the_shared_set_counts_what_one_producer_would() {
+    fn producers_sharing_histograms_give_the_same_percentiles_as_one_producer() {
         let times = [
             [0, 5, 6, 26, 27, 28],
             [1, 6, 7, 27, 30, 31],
@@ -343,7 +343,7 @@ mod tests {
     }
 
     #[test]
-    fn each_stage_gets_its_part_of_a_batch_s_life() {
+    fn batch_latency_is_split_into_its_stages() {
         let mut latency = Latency::new(1);
         latency.observe(&[batch(0, [0, 5, 6, 26, 27, 28])]);
         let p50 = |stage| {
@@ -391,7 +391,7 @@ mod tests {
     }
 
     #[test]
-    fn a_month_in_the_accumulator_still_fits() {
+    fn a_latency_of_one_month_is_recorded_without_clamping() {
         let mut latency = Latency::new(1);
         let month = 30 * 24 * 3_600_000;
         latency.observe(&[batch(0, [0, month, month, month, month, month])]);

@@ -366,7 +366,7 @@ mod tests {
     }
 
     #[test]
-    fn where_names_have_dots_the_longest_one_that_makes_sense_wins() {
+    fn a_path_with_dotted_names_resolves_to_the_longest_valid_name() {
         let config = config();
         let longest = parse("producer.trips.eu.buffer-available-bytes", &config).unwrap();
         assert!(matches!(longest, Metric::Producer(ProducerIndex(1), _)));
@@ -387,7 +387,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_run_does_not_have_is_refused_with_the_nearest_name() {
+    fn an_unknown_name_in_a_metric_path_is_rejected_with_a_hint() {
         assert_eq!(
             problem("producer.trips.buffer-avaliable-bytes"),
             "unknown Java producer metric `buffer-avaliable-bytes`; \

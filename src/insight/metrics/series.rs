@@ -299,7 +299,7 @@ mod tests {
     }
 
     #[test]
-    fn a_full_row_merges_neighbours_and_covers_twice_the_time() {
+    fn a_full_series_merges_adjacent_buckets_and_doubles_their_span() {
         let series = series(16, (0..17).map(|n| Some(f64::from(n))));
         assert_eq!(series.len(), 9);
         assert_eq!(series.bucket_span(), SimSpan::from_millis(200));
@@ -325,7 +325,7 @@ mod tests {
     }
 
     #[test]
-    fn a_series_that_begins_late_knows_its_place_in_time() {
+    fn a_series_that_starts_late_fills_the_column_of_its_start_time() {
         let mut series = Series::new(SimTime::from_seconds(5), SimSpan::from_millis(100), 16);
         series.push(Some(1.0));
         let columns = series.columns(SimTime::ZERO, SimTime::from_seconds(10), 10);
@@ -347,7 +347,7 @@ mod tests {
     }
 
     #[test]
-    fn a_clone_shares_what_is_sealed() {
+    fn a_clone_shares_the_sealed_buckets() {
         let one = series(1_024, (0..200).map(|n| Some(f64::from(n))));
         let two = one.clone();
         assert!(
@@ -361,7 +361,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn nothing_is_forgotten_however_long_the_run(
+        fn a_bounded_series_keeps_the_count_sum_and_minimum_of_all_samples(
             values in prop::collection::vec(prop::option::of(-1_000i32..1_000), 0..3_000),
             buckets_max in 1usize..200,
         ) {
@@ -391,7 +391,7 @@ mod tests {
         }
 
         #[test]
-        fn any_window_can_be_drawn(
+        fn any_time_window_gives_the_requested_number_of_columns(
             from in 0u64..u64::MAX,
             width in 0u64..u64::MAX,
             columns in 0usize..50,

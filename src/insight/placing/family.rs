@@ -126,7 +126,7 @@ mod tests {
     }
 
     #[test]
-    fn numbered_keys_are_no_family() {
+    fn salted_keys_and_sub_keys_form_families_but_plain_numbered_keys_do_not() {
         let keys = [
             "a#0", "a#1", "b/user-1", "b/user-2", "b/user-3", "order#1", "order#2", "c#0", "d/1",
             "d/2",

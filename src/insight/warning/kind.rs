@@ -115,7 +115,7 @@ pub(crate) fn reference() -> String {
 }
 
 #[test]
-fn exactly_the_findings_have_a_cause() {
+fn a_warning_kind_has_a_cause_if_and_only_if_it_is_a_finding() {
     use Check::{BrokerFinding, GroupFinding, ProducerFinding};
     for kind in WarningKind::VARIANTS {
         let Definition { check, cause, .. } = kind.definition();

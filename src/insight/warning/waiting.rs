@@ -155,7 +155,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_less_than_a_second_ahead_is_not_said_to_be_now() {
+    fn a_time_less_than_a_second_ahead_is_shown_as_within_a_second() {
         assert_eq!(time_ahead(0.0), "within a second");
         assert_eq!(time_ahead(0.4), "within a second");
         assert_eq!(time_ahead(0.99), "within a second");

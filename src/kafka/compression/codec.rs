@@ -171,7 +171,7 @@ mod tests {
     }
 
     #[test]
-    fn frames_cost_what_their_format_says() {
+    fn incompressible_data_grows_by_the_frame_overhead_of_its_codec() {
         use CompressionType::{Gzip, Lz4, Snappy, Zstd};
         let noise = noise(1_000);
         assert_eq!(bytes(Lz4, None, Writer::Java, &noise), 1_000 + 7 + 4 + 4);
@@ -194,7 +194,7 @@ mod tests {
     }
 
     #[test]
-    fn level_nine_of_lz4_is_the_fast_compressor_in_java_alone() {
+    fn lz4_level_9_equals_the_default_in_java_but_compresses_better_in_librdkafka() {
         let text = "{\"page\":\"/basket\",\"device\":\"tablet\",\"ms\":248}".repeat(7);
         let text = (0..200).fold(String::new(), |all, n| format!("{all}{n}{text}"));
         let size = |level, writer| bytes(CompressionType::Lz4, level, writer, text.as_bytes());

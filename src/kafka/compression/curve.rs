@@ -198,7 +198,7 @@ mod tests {
     }
 
     #[test]
-    fn a_batch_deeper_than_the_sample_goes_on_as_the_last_points_do() {
+    fn a_batch_larger_than_the_sample_gets_an_extrapolated_compressed_size() {
         let curve = curve(CompressionType::Gzip, 10);
         let last = curve.points[curve.points.len() - 1];
         let next = curve.at(last.plain * 2);
@@ -206,7 +206,7 @@ mod tests {
     }
 
     #[test]
-    fn a_ratio_holds_at_every_size_beside_the_frame() {
+    fn a_fixed_ratio_curve_gives_the_ratio_plus_frame_overhead_at_every_size() {
         let curve = Curve::of_ratio(codec(CompressionType::Lz4), 250_000).unwrap();
         assert_eq!(curve.compressed(0), 11);
         assert_eq!(curve.compressed(1_000), 11 + 250);
@@ -214,7 +214,7 @@ mod tests {
     }
 
     #[test]
-    fn curves_that_are_mixed_lie_between_both() {
+    fn the_average_of_two_curves_gives_the_mean_compressed_size() {
         let of = |ppm| Curve::of_ratio(codec(CompressionType::Lz4), ppm).unwrap();
         let mixed = Curve::average(&[of(200_000), of(600_000)]).unwrap();
         assert_eq!(mixed.compressed(1_000), 11 + 400);

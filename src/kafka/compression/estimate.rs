@@ -106,7 +106,7 @@ mod tests {
     }
 
     #[test]
-    fn a_split_starts_the_estimate_again() {
+    fn a_batch_split_resets_the_ratio_estimate_to_its_initial_value() {
         let mut ratio = RatioEstimate(0.2);
         ratio.start_again(0.4);
         assert_eq!(ratio, RatioEstimate::INITIAL);

@@ -57,7 +57,7 @@ mod tests {
     use crate::kafka::size::{payload_bytes, record_bytes};
 
     #[test]
-    fn a_written_record_has_the_bytes_that_arithmetic_gives_it() {
+    fn serialized_records_have_the_size_that_record_bytes_computes() {
         let key = [7_u8; 70];
         let value = [9_u8; 9_000];
         let fields = [

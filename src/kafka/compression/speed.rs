@@ -55,7 +55,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn gzip_takes_a_megabyte_in_29_ms_and_gives_it_back_in_3() {
+    fn gzip_compresses_a_mebibyte_in_29_ms_and_decompresses_it_in_3_ms() {
         assert_eq!(compression_time_ns(CompressionType::Gzip, MIB), 28_571_428);
         assert_eq!(decompression_time_ns(CompressionType::Gzip, MIB), 2_564_102);
         assert_eq!(compression_time_ns(CompressionType::None, MIB), 0);

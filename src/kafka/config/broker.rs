@@ -238,7 +238,7 @@ mod tests {
     }
 
     #[test]
-    fn of_two_keys_for_one_time_the_finer_counts() {
+    fn log_retention_ms_takes_precedence_over_log_retention_hours() {
         let retention =
             |pairs: &[(&str, &str)]| check(pairs).unwrap().0.topic_defaults.retention_ms;
         assert_eq!(retention(&[("log.retention.hours", "1")]), Some(3_600_000));

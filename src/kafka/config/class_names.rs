@@ -138,7 +138,7 @@ mod tests {
     const NEW: KafkaVersion = KafkaVersion::new(4, 0, 0);
 
     #[test]
-    fn four_zero_removed_two_partitioners() {
+    fn default_and_uniform_sticky_partitioners_are_removed_in_4_0() {
         for class in [DEFAULT_PARTITIONER, UNIFORM_STICKY_PARTITIONER] {
             assert!(may_exist(class, OLD) && !may_exist(class, NEW), "{class}");
         }
@@ -153,7 +153,7 @@ mod tests {
     }
 
     #[test]
-    fn a_class_of_another_kind_cannot_play_the_role() {
+    fn a_serializer_class_is_invalid_as_a_partitioner_and_vice_versa() {
         let serializer = BYTE_ARRAY_SERIALIZER;
         assert!(is_miscast(serializer, Role::Partitioner, NEW));
         assert!(!is_miscast(serializer, Role::Serializer, NEW));

@@ -290,7 +290,7 @@ mod tests {
     }
 
     #[test]
-    fn a_reset_policy_that_does_not_exist_is_refused_in_the_clients_words() {
+    fn an_invalid_auto_offset_reset_is_refused_with_the_java_message_and_a_hint() {
         let problems = check(&[(OFFSET_RESET, "earlist")]).expect_err("refused");
         assert_eq!(
             problems[0].text,

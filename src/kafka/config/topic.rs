@@ -507,7 +507,7 @@ mod tests {
     }
 
     #[test]
-    fn a_codec_that_is_deleted_is_the_brokers_again_and_a_level_the_codecs_own() {
+    fn deleting_a_compression_type_or_level_override_restores_its_default() {
         let pairs = [
             ("compression.type", "zstd"),
             ("compression.zstd.level", "9"),
@@ -531,7 +531,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_topic_does_not_say_is_the_brokers_default() {
+    fn a_topic_inherits_broker_defaults_unless_it_overrides_them() {
         let mut broker = TopicSettings::defaults();
         broker.min_insync_replicas = 2;
         let (settings, _) = validate(VERSION, &broker, &[]).unwrap();
@@ -547,7 +547,7 @@ mod tests {
     }
 
     #[test]
-    fn retention_may_be_for_ever() {
+    fn retention_can_be_unlimited() {
         let settings = check(&[("retention.ms", "-1"), ("cleanup.policy", "compact")]).unwrap();
         assert_eq!(settings.retention_ms, None);
         assert!(settings.cleanup_policy.compacts() && !settings.cleanup_policy.deletes());

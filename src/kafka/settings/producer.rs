@@ -334,13 +334,13 @@ mod tests {
     }
 
     #[test]
-    fn three_zero_made_producers_wait_for_all_replicas() {
+    fn default_acks_changes_from_1_to_all_in_3_0() {
         assert_eq!(defaults(2, 8).acks, Acks::Leader);
         assert_eq!(defaults(3, 0).acks, Acks::All);
     }
 
     #[test]
-    fn four_zero_made_producers_linger_and_rebootstrap() {
+    fn since_4_0_producers_linger_and_rebootstrap_by_default() {
         assert_eq!((defaults(3, 9).linger_ms, defaults(4, 0).linger_ms), (0, 5));
         assert_eq!(defaults(3, 9).metadata.recovery, RecoveryStrategy::None);
         assert_eq!(
@@ -350,7 +350,7 @@ mod tests {
     }
 
     #[test]
-    fn keyless_records_went_round_then_stuck_by_batch_then_by_bytes() {
+    fn the_default_partitioner_becomes_sticky_by_batch_in_2_4_and_built_in_in_3_3() {
         assert_eq!(
             defaults(2, 3).partitioner.class,
             PartitionerClass::KeylessRoundRobin
@@ -367,7 +367,7 @@ mod tests {
     }
 
     #[test]
-    fn connecting_had_no_limit_then_two_minutes_then_thirty_seconds() {
+    fn max_connection_setup_timeout_is_absent_in_2_6_127_s_in_2_7_and_30_s_in_2_8() {
         assert_eq!(defaults(2, 6).connection_setup_timeout, None);
         let limit_ms = |settings: JavaProducerSettings| {
             settings

@@ -40,7 +40,7 @@ fn a_group_runs_once_after_each_multiple_of_its_interval() {
 }
 
 #[test]
-fn a_query_offset_moves_what_is_read_and_written() {
+fn query_offset_shifts_the_evaluation_time_and_the_recorded_timestamp() {
     let mut it = Prometheus::new("{name: g, query_offset: 15s, rules: [{record: b, expr: a}]}");
     it.step(0, &[("a", 1.0)]);
     it.step(15, &[("a", 2.0)]);

@@ -68,7 +68,7 @@ fn large_labels_that_change_at_every_evaluation_are_bounded() {
 }
 
 #[test]
-fn every_kind_of_work_counts() {
+fn every_kind_of_expensive_rule_hits_the_work_limit() {
     let long = "x".repeat(16_000);
     let copies = format!(
         r#"{{record: r, expr: 'label_replace(label_replace(a, "x", "{long}", "", ""), "y", "{}", "x", "(.*)")'}}"#,
@@ -153,7 +153,7 @@ fn a_file_that_would_take_long_to_read_is_refused() {
 }
 
 #[test]
-fn files_share_the_allowance() {
+fn parsing_rule_files_shares_one_work_limit() {
     let text = format!(
         "#{}\n{}",
         "x".repeat(1 << 20),

@@ -311,7 +311,7 @@ mod tests {
     }
 
     #[test]
-    fn half_a_request_is_waited_for_but_not_an_endless_one() {
+    fn a_partial_request_gets_no_response_and_an_oversized_one_gets_400() {
         assert_eq!(echoed("GET /met"), None);
         let endless = format!("GET /{}", "m".repeat(HEAD_BYTES_MAX));
         assert!(echoed(&endless).unwrap().contains(" 400 "));
@@ -337,7 +337,7 @@ mod tests {
     }
 
     #[test]
-    fn head_gets_the_length_without_the_page() {
+    fn a_head_request_gets_the_content_length_without_a_body() {
         let response = echoed("HEAD /metrics?a=b HTTP/1.0\r\n\r\n").unwrap();
         assert!(response.contains("Length: 9\r\n") && response.ends_with("\r\n\r\n"));
     }

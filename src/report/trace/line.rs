@@ -171,7 +171,7 @@ mod tests {
     use crate::sim::tests::support::world;
 
     #[test]
-    fn a_key_is_kept_and_not_obeyed() {
+    fn control_characters_in_a_key_are_escaped_in_json() {
         let json = Line::new(&world()).key("a\n\u{9b}2J".as_bytes()).json();
         assert_eq!(json, r#"{"about":[],"key":"a\n\u009b2J"}"#);
     }

@@ -20,7 +20,7 @@ fn load_files(files: &[(&str, &str)]) -> Result<Scenario, String> {
 }
 
 #[test]
-fn a_child_changes_its_parent_by_name() {
+fn a_child_scenario_overrides_parent_entries_by_name() {
     let child = "extends = \"parent\"\n[scenario]\ntitle = \"Child\"\n\
         [[producer]]\nname = \"trips\"\nconfig.\"batch.size\" = 1\n\
         [[producer]]\nname = \"fares\"\n[[producer.load]]\ntopic = \"events\"\nrate = 1\n\
@@ -63,7 +63,7 @@ fn a_file_extends_an_embedded_scenario_by_its_name() {
 }
 
 #[test]
-fn circles_and_depth_are_refused_by_name() {
+fn cyclic_too_deep_or_unknown_extends_are_rejected() {
     let circle = [
         ("a.toml", "extends = \"b\"\n"),
         ("b.toml", "extends = \"./c.toml\"\n"),
@@ -82,7 +82,10 @@ fn circles_and_depth_are_refused_by_name() {
             .join("\n")
     };
     let all = [shown(&circle), shown(&deep), shown(&missing)];
-    golden("circles_and_depth_are_refused_by_name", &all.join("\n\n"));
+    golden(
+        "cyclic_too_deep_or_unknown_extends_are_rejected",
+        &all.join("\n\n"),
+    );
 }
 
 #[test]

@@ -14,7 +14,7 @@ fn refused_path(folder: &Path, path: &Path) -> String {
 }
 
 #[test]
-fn files_that_cannot_be_read_say_why() {
+fn an_unreadable_scenario_file_is_reported_with_the_reason() {
     let folder = tempfile::tempdir().unwrap();
     let path = |name: &str| folder.path().join(name);
     fs::create_dir(path("inner.toml")).unwrap();
@@ -34,11 +34,14 @@ fn files_that_cannot_be_read_say_why() {
         .iter()
         .map(|name| refused_path(folder.path(), &path(name)))
         .collect();
-    golden("files_that_cannot_be_read_say_why", &shown.join("\n"));
+    golden(
+        "an_unreadable_scenario_file_is_reported_with_the_reason",
+        &shown.join("\n"),
+    );
 }
 
 #[test]
-fn an_imported_client_file_wins_over_nothing_and_hides_its_secrets() {
+fn inline_config_overrides_a_config_file_and_errors_hide_its_secrets() {
     let folder = tempfile::tempdir().unwrap();
     let path = |name: &str| folder.path().join(name);
     let properties = "# exported\nlinger.ms=7\nbatch.size=9\nssl.key.password=\\\n  swordfish\n\
@@ -50,7 +53,7 @@ fn an_imported_client_file_wins_over_nothing_and_hides_its_secrets() {
     let text = refused_path(folder.path(), &path("a.toml"));
     assert!(!text.contains("swordfish"), "{text}");
     golden(
-        "an_imported_client_file_wins_over_nothing_and_hides_its_secrets",
+        "inline_config_overrides_a_config_file_and_errors_hide_its_secrets",
         &text,
     );
     fs::write(path("trips.properties"), properties.replace("-7", "7")).unwrap();
@@ -66,7 +69,7 @@ fn an_imported_client_file_wins_over_nothing_and_hides_its_secrets() {
 }
 
 #[test]
-fn keys_and_samples_come_from_neighbours() {
+fn key_and_sample_files_are_resolved_relative_to_the_scenario() {
     let folder = tempfile::tempdir().unwrap();
     let path = |name: &str| folder.path().join(name);
     fs::write(path("keys.txt"), "a\nb\n\n").unwrap();

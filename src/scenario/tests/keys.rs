@@ -43,7 +43,7 @@ fn a_salted_key_is_serialized_with_its_salt() {
 }
 
 #[test]
-fn numbers_are_bytes_and_out_of_range_they_are_told() {
+fn integer_keys_serialize_to_bytes_and_out_of_range_ones_are_rejected() {
     let long = keys("{ weighted = [\"-1\"], as = \"int64\" }");
     assert_eq!(long.keys[0], [255; 8]);
     let text = problem("{ weighted = [\"2147483648\"], as = \"int32\" }");
@@ -54,7 +54,7 @@ fn numbers_are_bytes_and_out_of_range_they_are_told() {
 }
 
 #[test]
-fn what_cannot_be_divided_says_why() {
+fn invalid_salt_or_sub_keys_settings_are_rejected_with_the_reason() {
     for (key, why) in [
         (
             "{ cycle = 5, salt = { hottest = 1, over = 8 } }",

@@ -16,7 +16,7 @@ fn java(scenario: &Scenario, producer: usize) -> &crate::kafka::settings::JavaPr
 }
 
 #[test]
-fn the_embedded_full_buffer_is_what_its_file_says() {
+fn the_embedded_full_buffer_scenario_loads_with_the_values_of_its_file() {
     let source = Source::Embedded("full-buffer".into());
     let scenario = load(source, &Overrides::default()).unwrap();
     let config = &scenario.config;
@@ -49,7 +49,7 @@ fn the_embedded_full_buffer_is_what_its_file_says() {
 }
 
 #[test]
-fn the_members_of_one_group_stand_together_and_are_numbered_through() {
+fn members_of_one_group_are_adjacent_and_numbered_consecutively() {
     let text = small_and(
         "[[consumer]]\ngroup = \"a\"\ntopic = \"events\"\nmembers = 2\n\
          [[consumer]]\ngroup = \"b\"\ntopic = [\"events\"]\nrate = 80\n\
@@ -138,7 +138,7 @@ fn replicas_follow_their_leader_in_a_ring() {
 }
 
 #[test]
-fn keys_come_in_every_form() {
+fn uniform_cycle_weighted_list_and_none_key_forms_load() {
     let keys = |key: &str| {
         let scenario = load_text(&small_and(&format!("key = {key}\n"))).unwrap();
         scenario.config.producers[0].loads[0].keys.clone()
@@ -158,7 +158,7 @@ fn keys_come_in_every_form() {
 }
 
 #[test]
-fn zipf_keys_load_partitions_as_the_sum_says() {
+fn zipf_keys_give_the_expected_hottest_key_share_and_partition_skew() {
     let key = "key = { zipf = 1.1, count = 5000, format = \"tenant-{n}\" }\n";
     let scenario = load_text(&small_and(key)).unwrap();
     let keys = &scenario.config.producers[0].loads[0].keys;
@@ -184,7 +184,7 @@ fn zipf_keys_load_partitions_as_the_sum_says() {
 }
 
 #[test]
-fn the_rest_of_a_load_reads_as_written() {
+fn await_throttle_rate_steps_and_other_load_options_are_parsed() {
     let text = small_and(
         "await = { every = 100 }\non-refused = { pause = \"1s\" }\nrecords = 5000\n\
          at-end = \"flush\"\nvalue = { min = 10, max = 20 }\n\
@@ -209,7 +209,7 @@ fn the_rest_of_a_load_reads_as_written() {
 }
 
 #[test]
-fn scripts_are_calls_and_keep_every_record() {
+fn a_script_parses_into_calls_and_enables_per_record_history() {
     let text = small_and(
         "\n[[producer.script]]\nat = \"1s\"\n\
          do = 'produce events key=a \"value=two words\" partition=2 await=true'\n\
@@ -228,7 +228,7 @@ fn scripts_are_calls_and_keep_every_record() {
 }
 
 #[test]
-fn expectations_name_themselves() {
+fn unnamed_expectations_get_generated_names() {
     let text = small_and(
         "\n[[expect]]\nmetric = \"producer.trips.record-send-rate\"\nat = \"30s\"\nbetween = [1, 2.5]\n\
          [[expect]]\nevent = \"TimeoutException\"\nproducer = \"trips\"\nfirst-at = \"10s\"\nwithin = \"1s\"\n\

@@ -33,9 +33,9 @@ fn syntax_errors_have_carets_and_the_rest_is_still_checked() {
 }
 
 #[test]
-fn unknown_and_missing_keys() {
+fn unknown_and_missing_keys_are_reported() {
     golden(
-        "unknown_and_missing_keys",
+        "unknown_and_missing_keys_are_reported",
         &all(&[
             replaced("brokers = 3", "broker = 3"),
             replaced("rate = 100", "rates = 100\nlinger.ms = 5"),
@@ -48,9 +48,9 @@ fn unknown_and_missing_keys() {
 }
 
 #[test]
-fn wrong_types_units_and_bounds() {
+fn wrong_types_units_and_out_of_range_values_are_reported() {
     golden(
-        "wrong_types_units_and_bounds",
+        "wrong_types_units_and_out_of_range_values_are_reported",
         &all(&[
             replaced("duration = \"60s\"", "duration = 60"),
             replaced("duration = \"60s\"", "duration = \"60 fortnights\""),
@@ -107,9 +107,9 @@ fn control_characters_are_refused_and_never_shown() {
 }
 
 #[test]
-fn names_that_clash_or_are_not_there() {
+fn duplicate_and_unknown_names_are_reported() {
     golden(
-        "names_that_clash_or_are_not_there",
+        "duplicate_and_unknown_names_are_reported",
         &all(&[
             small_and(
                 "\n[[producer]]\nname = \"trips\"\n[[producer.load]]\ntopic = \"events\"\nrate = 1\n",
@@ -129,9 +129,9 @@ fn names_that_clash_or_are_not_there() {
 }
 
 #[test]
-fn times_outside_the_run_and_bad_commands() {
+fn times_outside_the_run_and_invalid_commands_are_reported() {
     golden(
-        "times_outside_the_run_and_bad_commands",
+        "times_outside_the_run_and_invalid_commands_are_reported",
         &all(&[
             small_and("\n[[timeline]]\nat = \"-5s\"\ndo = \"broker kill 1\"\n"),
             small_and("\n[[timeline]]\nat = \"61s\"\ndo = \"broker kill 1\"\n"),
@@ -145,14 +145,14 @@ fn times_outside_the_run_and_bad_commands() {
 }
 
 #[test]
-fn consumers_that_cannot_be() {
+fn invalid_consumer_definitions_are_reported() {
     let consumer = |more: &str| {
         small_and(&format!(
             "\n[[consumer]]\ngroup = \"readers\"\ntopic = \"events\"\n{more}\n"
         ))
     };
     golden(
-        "consumers_that_cannot_be",
+        "invalid_consumer_definitions_are_reported",
         &all(&[
             consumer("config.auto.offset.reset = \"earlist\""),
             consumer("config.session.timeout.ms = 3000"),
@@ -171,9 +171,9 @@ fn consumers_that_cannot_be() {
 }
 
 #[test]
-fn what_is_not_yet_in_this_version_says_so() {
+fn invalid_transaction_and_isolation_settings_are_reported() {
     golden(
-        "what_is_not_yet_in_this_version_says_so",
+        "invalid_transaction_and_isolation_settings_are_reported",
         &all(&[
             small_and("transaction = { records = 5 }\nsource = { group = \"g\" }\n"),
             small_and("\n[[consumer]]\ngroup = \"g\"\ntopic = \"events\"\nisolation = \"x\"\n"),
@@ -186,9 +186,9 @@ fn what_is_not_yet_in_this_version_says_so() {
 }
 
 #[test]
-fn keys_and_values_in_the_wrong_words() {
+fn invalid_key_value_and_throttle_definitions_are_reported() {
     golden(
-        "keys_and_values_in_the_wrong_words",
+        "invalid_key_value_and_throttle_definitions_are_reported",
         &all(&[
             small_and("key = { uniform = 5, zipf = 1.1 }\n"),
             small_and("key = { zipf = 1.1 }\n"),
@@ -211,11 +211,11 @@ fn keys_and_values_in_the_wrong_words() {
 }
 
 #[test]
-fn the_client_itself_refuses_its_configuration() {
+fn invalid_producer_topic_and_broker_configs_are_reported() {
     let config =
         |config: &str| replaced("name = \"trips\"", &format!("name = \"trips\"\n{config}"));
     golden(
-        "the_client_itself_refuses_its_configuration",
+        "invalid_producer_topic_and_broker_configs_are_reported",
         &all(&[
             config("config.linger.ms = \"5ms\"\nconfig.buffer.memory = \"32MiB\"\nconfig.acks = 2"),
             config("config.max.in.flight.requests.per.connection = 6"),
@@ -234,10 +234,10 @@ fn the_client_itself_refuses_its_configuration() {
 }
 
 #[test]
-fn expectations_that_cannot_be_checked() {
+fn invalid_expectations_are_reported() {
     let expect = |text: &str| small_and(&format!("\n[[expect]]\n{text}\n"));
     golden(
-        "expectations_that_cannot_be_checked",
+        "invalid_expectations_are_reported",
         &all(&[
             expect("name = \"nothing\""),
             expect("metric = \"producer.trip.record-send-rate\"\nabove = 1"),
@@ -257,9 +257,9 @@ fn expectations_that_cannot_be_checked() {
 }
 
 #[test]
-fn notes_are_no_problems() {
+fn suspicious_settings_give_notes_and_the_scenario_still_loads() {
     golden(
-        "notes_are_no_problems",
+        "suspicious_settings_give_notes_and_the_scenario_still_loads",
         &noted(
             &small_and("at-end = \"close\"\npartition = 9\n")
                 .replace("topic = \"events\"", "topic = \"event\"")
@@ -272,7 +272,7 @@ fn notes_are_no_problems() {
 }
 
 #[test]
-fn overrides_are_pointed_at_too() {
+fn errors_in_overrides_point_at_the_override() {
     let sets: [&[&str]; 7] = [
         &["producer.trips.config.linger.ms=soon"],
         &["producer.trip.config.linger.ms=5"],
@@ -289,5 +289,8 @@ fn overrides_are_pointed_at_too() {
             Err(problems) => problems.render(Paint::Plain),
         })
         .collect();
-    golden("overrides_are_pointed_at_too", &shown.join("\n"));
+    golden(
+        "errors_in_overrides_point_at_the_override",
+        &shown.join("\n"),
+    );
 }

@@ -29,9 +29,9 @@ fn all(texts: &[String]) -> String {
 }
 
 #[test]
-fn librdkafka_refuses_its_configuration_in_its_own_words() {
+fn an_invalid_config_is_rejected_with_librdkafkas_error_messages() {
     golden(
-        "librdkafka_refuses_its_configuration_in_its_own_words",
+        "an_invalid_config_is_rejected_with_librdkafkas_error_messages",
         &all(&[
             small("config.buffer.memory = 33554432\nconfig.linger.sm = 5", ""),
             small(
@@ -48,9 +48,9 @@ fn librdkafka_refuses_its_configuration_in_its_own_words() {
 }
 
 #[test]
-fn what_only_librdkafka_has_is_refused_for_java() {
+fn librdkafka_only_settings_are_rejected_for_a_java_producer() {
     golden(
-        "what_only_librdkafka_has_is_refused_for_java",
+        "librdkafka_only_settings_are_rejected_for_a_java_producer",
         &all(&[
             java("delivery-report = \"none\"", ""),
             java("", "poll = \"never\"\n"),
@@ -66,9 +66,9 @@ fn what_only_librdkafka_has_is_refused_for_java() {
 }
 
 #[test]
-fn waiting_for_what_never_comes_is_refused() {
+fn invalid_polling_and_waits_on_unavailable_reports_or_metrics_are_rejected() {
     golden(
-        "waiting_for_what_never_comes_is_refused",
+        "invalid_polling_and_waits_on_unavailable_reports_or_metrics_are_rejected",
         &all(&[
             small("", "poll = \"soon\"\n"),
             small("", "poll = \"0s\"\n"),
@@ -109,7 +109,7 @@ fn a_producer_with_librdkafka_has_its_defaults_and_not_the_clusters_version() {
 }
 
 #[test]
-fn properties_work_by_all_their_names_and_a_version_is_librdkafkas() {
+fn librdkafka_properties_accept_aliases_and_version_sets_the_client_version() {
     let lines = "version = \"2.12.1\"\nconfig.linger.ms = 0.5\n\
                  config.partitioner = \"murmur2_random\"\n\
                  config.queue.buffering.max.messages = 100";
@@ -134,7 +134,7 @@ fn a_load_is_polled_by_calls_by_time_or_never() {
 }
 
 #[test]
-fn a_full_queue_can_block_and_a_note_says_what_that_means_without_another_thread() {
+fn blocking_on_a_full_queue_without_a_polling_thread_gives_a_note() {
     let blocks = small("", "on-refused = \"block\"\n");
     assert_eq!(
         config(&blocks).producers[0].loads[0].on_refused,
@@ -150,7 +150,7 @@ fn a_full_queue_can_block_and_a_note_says_what_that_means_without_another_thread
 }
 
 #[test]
-fn an_application_without_a_callback_keeps_none_when_its_configuration_changes() {
+fn disabled_delivery_reports_stay_disabled_after_a_config_change() {
     let config = config(&small("delivery-report = \"none\"", ""));
     assert_eq!(client(&config).delivery_reports, DeliveryReports::None);
     let changed = rdkafka::change(client(&config), &[]).unwrap();
@@ -158,7 +158,7 @@ fn an_application_without_a_callback_keeps_none_when_its_configuration_changes()
 }
 
 #[test]
-fn a_script_polls() {
+fn script_poll_calls_parse_with_an_optional_timeout() {
     let script = "[[producer.script]]\ndo = \"poll\"\n[[producer.script]]\ndo = \"poll 1s\"\n";
     let config = config(&small("", script));
     let calls: Vec<_> = config.producers[0]
@@ -176,7 +176,7 @@ fn a_script_polls() {
 }
 
 #[test]
-fn what_librdkafka_silently_changes_is_noted() {
+fn settings_that_librdkafka_silently_ignores_or_changes_give_notes() {
     let noted = noted(&small(
         "rack = \"r1\"\nconfig.linger.ms = 0\nconfig.batch.size = \"16k\"",
         "",

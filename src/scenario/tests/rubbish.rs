@@ -192,13 +192,13 @@ proptest! {
 }
 
 #[test]
-fn the_rich_file_is_good() {
+fn the_unmodified_rich_fixture_loads_and_runs() {
     assert_eq!(refused(RICH), "nothing is wrong");
     runs_if_it_loads(RICH);
 }
 
 #[test]
-fn megabytes_of_rubbish_are_answered_with_a_screenful() {
+fn megabytes_of_invalid_input_give_bounded_error_output() {
     let lines = "a\n".repeat(1 << 20);
     let one_line = "x".repeat(2 << 20);
     let deep = format!("a = {}", "[".repeat(1 << 20));

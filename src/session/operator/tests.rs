@@ -37,7 +37,7 @@ fn meanings(session: &Session, line: &str) -> Vec<Meaning> {
 }
 
 #[test]
-fn a_step_is_met_by_the_same_verb_on_the_same_subject() {
+fn a_step_is_met_by_an_equivalent_command_on_the_same_target() {
     const RESET: &str = "kafka-consumer-groups.sh --reset-offsets --topic orders --to-latest";
     const TERMINATE: &str = "kafka-transactions.sh forceTerminateTransaction --transactionalId";
     let table = format!(
@@ -78,7 +78,7 @@ fn a_step_is_met_by_the_same_verb_on_the_same_subject() {
 }
 
 #[test]
-fn a_name_does_not_make_a_command_disruptive() {
+fn an_unclean_election_is_disruptive_but_a_topic_named_unclean_is_not() {
     let session = open();
     let is_disruptive = |line| meanings(&session, line)[0].is_disruptive;
     assert!(!is_disruptive("topic config unclean retention.ms=1000"));

@@ -268,7 +268,7 @@ mod tests {
     }
 
     #[test]
-    fn range_gives_the_first_members_of_each_topic_one_more() {
+    fn range_gives_the_first_members_the_extra_partitions_of_each_topic() {
         let assignments = assign(Assignor::Range, &members(2, 2), &image(&[3, 3]));
         assert_eq!(numbers(&assignments), [vec![0, 1, 0, 1], vec![2, 2]]);
     }
@@ -286,7 +286,7 @@ mod tests {
     }
 
     #[test]
-    fn a_newcomer_takes_what_is_too_much_and_nothing_else_moves() {
+    fn sticky_moves_only_surplus_partitions_to_a_new_member() {
         let image = image(&[6]);
         let mut group = members(2, 1);
         let first = assign(Assignor::Sticky, &group, &image);
@@ -299,7 +299,7 @@ mod tests {
     }
 
     #[test]
-    fn a_cooperative_newcomer_waits_until_the_owner_has_given_it_up() {
+    fn cooperative_sticky_gives_a_new_member_partitions_only_after_they_are_revoked() {
         let image = image(&[4]);
         let mut group = members(1, 1);
         group[0].owned = image.partitions_of(TopicIndex(0)).collect();
@@ -313,7 +313,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn every_partition_has_one_reader_and_nobody_two_more_than_another(
+        fn every_partition_is_assigned_once_and_member_counts_differ_by_at_most_one(
             count in 1_u32..9, partitions in 0_u32..30, left in 0_usize..9,
         ) {
             let image = image(&[partitions]);

@@ -74,7 +74,7 @@ fn left(run: &Run, consumer: u16, wanted: MemberLoss) -> Option<u64> {
 }
 
 #[test]
-fn a_new_group_waits_three_seconds_and_three_more_if_somebody_else_came() {
+fn the_initial_rebalance_delay_of_3_s_is_extended_when_more_members_join() {
     let alone = Run::until(read(100, 1, &[]), 3_500);
     assert_eq!(group(&alone).state, GroupState::Stable);
     let mut run = Run::new(read(100, 3, &[]));
@@ -150,7 +150,7 @@ fn offsets_are_committed_every_five_seconds_and_not_between() {
 }
 
 #[test]
-fn a_member_that_crashes_is_missed_after_its_session_and_its_work_is_read_again() {
+fn a_crashed_member_is_removed_at_session_timeout_and_uncommitted_records_repeat() {
     let mut run = Run::new(read(1000, 3, &[]));
     run.to(20_000).command(do_to(1, ConsumerFault::Crash));
     run.to(60_000);
@@ -180,7 +180,7 @@ fn a_member_that_closes_is_replaced_at_once_and_nothing_is_read_twice() {
 }
 
 #[test]
-fn a_stopped_process_is_out_of_its_group_and_comes_back_as_a_new_member() {
+fn a_paused_member_is_removed_at_session_timeout_and_rejoins_after_resuming() {
     let mut run = Run::new(read(1000, 3, &[]));
     run.to(20_000).command(do_to(1, ConsumerFault::Pause));
     run.to(80_000).command(do_to(1, ConsumerFault::Resume));
@@ -191,7 +191,7 @@ fn a_stopped_process_is_out_of_its_group_and_comes_back_as_a_new_member() {
 }
 
 #[test]
-fn an_application_that_is_too_long_with_its_records_leaves_its_group() {
+fn a_member_that_exceeds_max_poll_interval_ms_leaves_its_group() {
     let given = [
         ("max.poll.interval.ms", "20000"),
         ("session.timeout.ms", "10000"),
@@ -224,7 +224,7 @@ fn a_group_that_begins_at_latest_never_reads_what_was_there() {
 }
 
 #[test]
-fn a_newcomer_stops_an_eager_group_and_not_a_cooperative_one() {
+fn a_new_member_revokes_all_partitions_in_an_eager_group_but_not_a_cooperative_one() {
     for (strategy, stops) in [(None, true), (Some(cooperative()), false)] {
         let given: Vec<_> = strategy.into_iter().collect();
         let mut config = read(1000, 3, &given);
@@ -254,7 +254,7 @@ fn fetches_follow_a_partition_to_its_next_leader() {
 }
 
 #[test]
-fn a_group_outlives_every_coordinator_that_dies_in_turn() {
+fn a_group_becomes_stable_on_a_new_coordinator_after_its_coordinator_dies() {
     let mut config = read(1000, 2, &[]);
     config.topics[0] = topic("events", 12, 3);
     let mut run = Run::new(config);
@@ -268,7 +268,7 @@ fn a_group_outlives_every_coordinator_that_dies_in_turn() {
 }
 
 #[test]
-fn a_cut_member_is_out_and_catches_up_when_the_network_is_back() {
+fn a_disconnected_member_is_removed_then_rejoins_and_catches_up_after_the_heal() {
     let mut run = Run::new(read(1000, 2, &[]));
     let member = Peer::Member(GROUP, 2);
     run.to(20_000)
@@ -282,7 +282,7 @@ fn a_cut_member_is_out_and_catches_up_when_the_network_is_back() {
 }
 
 #[test]
-fn a_refused_member_comes_back_after_the_firewall_is_open_again() {
+fn members_catch_up_once_their_connections_are_no_longer_refused() {
     let mut run = Run::new(read(1000, 2, &[]));
     let members = Peer::Group(GROUP);
     run.to(20_000)
@@ -295,7 +295,7 @@ fn a_refused_member_comes_back_after_the_firewall_is_open_again() {
 }
 
 #[test]
-fn a_fetch_waits_for_its_bytes_and_no_longer_than_it_may() {
+fn a_fetch_below_fetch_min_bytes_returns_after_fetch_max_wait_ms() {
     let given = [("fetch.min.bytes", "1000000"), ("fetch.max.wait.ms", "500")];
     let run = Run::until(read(100, 1, &given), 60_000);
     let metric = |metric| run.simulation.consumer_metric(ConsumerIndex(0), metric);
@@ -316,7 +316,7 @@ fn a_slow_link_limits_what_a_member_reads() {
 }
 
 #[test]
-fn a_topic_that_only_consumers_ask_for_is_created_for_them() {
+fn a_consumer_subscription_auto_creates_a_missing_topic() {
     let mut config = with_group(world(), 1, &[]);
     config.topics[0].existing = None::<ExistingTopic>;
     config.producers.clear();
@@ -325,7 +325,7 @@ fn a_topic_that_only_consumers_ask_for_is_created_for_them() {
 }
 
 #[test]
-fn no_call_is_forgotten_whatever_befalls_the_group() {
+fn consumer_requests_do_not_leak_across_crashes_and_network_cuts() {
     let mut config = read(500, 3, &[]);
     config.topics[0] = topic("events", 12, 3);
     let at = SimTime::from_seconds;
@@ -369,7 +369,7 @@ fn eventful(members: u16, strategy: Option<(&'static str, &'static str)>) -> Con
 }
 
 #[test]
-fn a_copy_of_a_run_goes_on_as_the_run_does() {
+fn a_cloned_simulation_with_consumers_reaches_the_same_digest() {
     let mut run = Run::new(eventful(3, None));
     run.to(30_000);
     let mut copy = run.simulation.clone();
@@ -381,7 +381,7 @@ fn a_copy_of_a_run_goes_on_as_the_run_does() {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(8))]
     #[test]
-    fn how_a_run_with_consumers_is_cut_into_slices_changes_nothing(
+    fn a_run_with_consumers_gives_the_same_result_however_it_is_sliced(
         cuts in prop::collection::vec(1_u64..80_000_000_000, 0..12), members in 2_u16..5,
         is_cooperative: bool,
     ) {

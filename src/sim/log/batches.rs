@@ -484,7 +484,7 @@ mod tests {
     }
 
     #[test]
-    fn a_fetch_that_has_something_already_leaves_a_batch_above_its_limit() {
+    fn a_fetch_skips_a_batch_above_its_byte_limit_unless_one_batch_is_required() {
         let mut log = Log::new(0, HistoryDetail::Sums);
         log.append(batch(10), 0);
         assert_eq!(log.read((0, 10), 999, FetchMinimum::OneBatch), (10, 1_000));
@@ -493,7 +493,7 @@ mod tests {
     }
 
     #[test]
-    fn a_log_without_its_old_segments_begins_later() {
+    fn deleting_old_records_advances_the_log_start_offset() {
         let mut log = Log::new(40, HistoryDetail::Sums);
         for _ in 0..4 {
             log.append(batch(10), 0);
@@ -507,7 +507,7 @@ mod tests {
     }
 
     #[test]
-    fn a_reader_far_behind_gets_the_bytes_that_are_left_of_a_cleaned_log() {
+    fn a_fetch_from_a_compacted_log_counts_only_the_retained_bytes() {
         let mut log = Log::new(0, HistoryDetail::Records);
         for _ in 0..4 {
             log.append(batch(10), 0);
@@ -526,7 +526,7 @@ mod tests {
     }
 
     #[test]
-    fn a_truncation_across_a_batch_takes_its_share_of_bytes_whatever_asks_for_them() {
+    fn a_truncation_inside_a_batch_reduces_fetch_and_sum_bytes_proportionally() {
         let mut log = Log::new(0, HistoryDetail::Sums);
         log.append(batch(10), 0);
         log.append(batch(10), 0);
@@ -542,7 +542,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn what_a_log_forgets_never_changes_its_offsets_and_sums(
+        fn dropping_old_batch_details_keeps_the_end_offset_and_totals_exact(
             sizes in prop::collection::vec(1_u32..50, 1..300),
         ) {
             let mut log = Log::new(0, HistoryDetail::Sums);

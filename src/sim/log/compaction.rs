@@ -271,7 +271,7 @@ mod tests {
     }
 
     #[test]
-    fn a_second_cleaning_looks_at_clean_records_again() {
+    fn a_later_compaction_removes_superseded_records_from_the_clean_section() {
         let mut cleaning = Cleaning::new(0);
         assert_eq!(cleaning.write("abx").clean(10), [0, 1, 2]);
         assert_eq!(cleaning.write("ax").clean(20), [1, 2, 3, 4]);
@@ -287,7 +287,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_younger_than_min_compaction_lag_ms_waits() {
+    fn records_younger_than_min_compaction_lag_ms_are_not_compacted() {
         let mut cleaning = Cleaning::new(0);
         cleaning.settings.min_compaction_lag_ms = 60_000;
         assert_eq!(cleaning.write("aaax").clean(10), [0, 1, 2, 3]);
@@ -295,7 +295,7 @@ mod tests {
     }
 
     #[test]
-    fn a_log_that_is_not_dirty_enough_waits() {
+    fn a_log_below_the_min_cleanable_dirty_ratio_is_not_compacted() {
         let mut cleaning = Cleaning::new(0);
         cleaning.settings.min_cleanable_dirty_ratio = 0.5;
         assert_eq!(cleaning.write("abcdx").clean(10), [0, 1, 2, 3, 4]);

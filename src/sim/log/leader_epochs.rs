@@ -110,7 +110,7 @@ mod tests {
     }
 
     #[test]
-    fn an_epoch_without_records_leaves_no_trace() {
+    fn an_epoch_without_records_is_replaced_by_the_next_epoch() {
         let mut epochs = epochs();
         epochs.begin(6, 130);
         assert_eq!(epochs.latest().map(|latest| latest.epoch), Some(6));
@@ -118,7 +118,7 @@ mod tests {
     }
 
     #[test]
-    fn a_cut_log_forgets_the_epochs_that_began_behind_the_cut() {
+    fn truncation_removes_epochs_that_start_at_or_after_the_truncation_offset() {
         let mut epochs = epochs();
         assert_eq!(epochs.truncate(130).len(), 1);
         assert_eq!(epochs.latest().map(|latest| latest.epoch), Some(2));

@@ -552,7 +552,7 @@ mod tests {
     }
 
     #[test]
-    fn a_new_epoch_starts_at_zero() {
+    fn a_new_producer_epoch_must_start_at_sequence_zero() {
         let mut partition = partition();
         partition.append(P, &batch(0, 0, 1), SimTime::ZERO);
         let refused = Verdict::Refuse(ErrorCode::OutOfOrderSequenceNumber);
@@ -567,7 +567,7 @@ mod tests {
     }
 
     #[test]
-    fn a_forgotten_producer_may_go_on_anywhere_and_is_not_recognised() {
+    fn an_expired_producer_may_use_any_sequence_and_its_duplicates_are_not_detected() {
         let mut partition = partition();
         partition.append(P, &batch(0, 0, 2), SimTime::ZERO);
         let day = SimSpan::from_seconds(86_400);
@@ -583,7 +583,7 @@ mod tests {
     }
 
     #[test]
-    fn a_batch_above_segment_bytes_is_no_case_for_splitting() {
+    fn a_batch_above_segment_bytes_is_refused_with_record_list_too_large() {
         let mut partition = partition();
         partition.settings.segment_bytes = 99;
         let refused = Verdict::Refuse(ErrorCode::RecordListTooLarge);

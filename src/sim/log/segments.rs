@@ -144,7 +144,7 @@ mod tests {
     }
 
     #[test]
-    fn a_segment_goes_when_its_last_record_is_too_old() {
+    fn a_segment_is_deleted_when_its_last_record_is_older_than_retention_ms() {
         let limited: fn(&mut TopicSettings) = |settings| settings.retention_ms = Some(5_000);
         assert_eq!(starts_at(Retention::Time, limited, 6), None);
         assert_eq!(starts_at(Retention::Time, limited, 7), Some(20));
@@ -152,27 +152,27 @@ mod tests {
     }
 
     #[test]
-    fn the_active_segment_goes_too() {
+    fn time_retention_also_deletes_an_expired_active_segment() {
         let limited: fn(&mut TopicSettings) = |settings| settings.retention_ms = Some(5_000);
         assert_eq!(starts_at(Retention::Time, limited, 60), Some(80));
     }
 
     #[test]
-    fn as_much_stays_as_retention_bytes_and_less_than_a_segment_more() {
+    fn size_retention_deletes_a_segment_only_if_retention_bytes_remain() {
         let limited: fn(&mut TopicSettings) = |settings| settings.retention_bytes = Some(2_000);
         // 3,200 bytes: one segment of 800 goes, a second one would leave 1,600.
         assert_eq!(starts_at(Retention::Bytes, limited, 8), Some(20));
     }
 
     #[test]
-    fn without_limits_everything_stays() {
+    fn without_retention_limits_no_segment_is_deleted() {
         let unlimited: fn(&mut TopicSettings) = |settings| settings.retention_ms = None;
         assert_eq!(starts_at(Retention::Time, unlimited, 100), None);
         assert_eq!(starts_at(Retention::Bytes, unlimited, 100), None);
     }
 
     #[test]
-    fn what_consumers_may_not_read_yet_stays() {
+    fn retention_keeps_segments_that_reach_beyond_the_high_watermark() {
         let (segments, settings) = segments();
         let limited = TopicSettings {
             retention_ms: Some(1),

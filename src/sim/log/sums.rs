@@ -179,7 +179,7 @@ mod tests {
     }
 
     #[test]
-    fn a_limit_reaches_as_far_as_its_bytes_and_never_less_than_a_record() {
+    fn a_read_stops_at_its_byte_limit_but_returns_at_least_one_record() {
         let mut sums = LogSums::new(0);
         sums.append(100, 10_000);
         assert_eq!(sums.reach(10, 100, 1000), (20, 1000));
@@ -189,7 +189,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_cut_off_does_not_count() {
+    fn truncated_batches_do_not_count_in_the_byte_sums() {
         let mut sums = LogSums::new(0);
         sums.append(10, 1000);
         sums.append(10, 5000);
@@ -199,7 +199,7 @@ mod tests {
     }
 
     #[test]
-    fn what_the_cleaner_removed_does_not_count_and_what_is_behind_it_stays() {
+    fn compaction_subtracts_removed_bytes_and_keeps_the_sizes_of_later_batches() {
         let mut sums = LogSums::new(0);
         sums.append(10, 1000);
         sums.append(10, 500);
@@ -216,7 +216,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn however_long_the_log_its_sums_never_go_back_and_end_right(
+        fn byte_sums_are_monotonic_and_end_at_the_exact_total_for_any_log_length(
             batches in prop::collection::vec((1_u32..500, 61_u32..20_000), 1..6000),
         ) {
             let mut sums = LogSums::new(7);

@@ -68,14 +68,14 @@ mod tests {
     }
 
     #[test]
-    fn without_an_agent_nobody_looks() {
+    fn without_a_monitor_no_metrics_query_is_scheduled() {
         let mut looks = Looks::new(None);
         looks.go_on(at(7), From::Here);
         assert_eq!(looks.next_at(), SimTime::NEVER);
     }
 
     #[test]
-    fn it_looks_in_even_steps_and_leaves_out_those_of_a_pause() {
+    fn metrics_queries_keep_a_fixed_interval_and_skip_those_missed_in_a_pause() {
         let mut looks = looks();
         assert_eq!(looks.next_at(), at(20));
         looks.go_on(at(20), From::Later);
@@ -99,7 +99,7 @@ mod tests {
     }
 
     #[test]
-    fn a_ratio_that_is_read_from_the_start_is_divided_by_more() {
+    fn a_ratio_monitored_from_the_start_is_lower_than_an_unmonitored_one() {
         let unread = ratio_at_20_s(None, 20_000);
         let read = ratio_at_20_s(looks().monitor, 20_000);
         assert!(0.0 < read && read < 0.9 * unread, "{read} {unread}");
@@ -108,7 +108,7 @@ mod tests {
     }
 
     #[test]
-    fn a_new_process_may_be_looked_at_when_it_starts() {
+    fn a_metrics_query_due_exactly_at_process_start_is_not_skipped() {
         let mut looks = looks();
         looks.go_on(at(3020), From::Here);
         assert_eq!(looks.next_at(), at(3020));

@@ -281,7 +281,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_look_shows_is_said_and_not_in_the_digest() {
+    fn a_noted_fact_is_emitted_but_does_not_change_the_digest() {
         let mut looked_at = Outbox::new(1);
         let mut alone = Outbox::new(1);
         looked_at.note(SimTime::ZERO, Rank(0), Fact::Ended);

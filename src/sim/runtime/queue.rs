@@ -279,7 +279,7 @@ mod tests {
     }
 
     #[test]
-    fn a_timer_that_is_set_again_and_again_takes_one_place() {
+    fn a_repeatedly_reset_timer_keeps_only_its_latest_queue_entry() {
         let mut queue = EventQueue::new(1);
         for number in 0..1_000 {
             let at = SimTime::from_millis(30_000 + number);

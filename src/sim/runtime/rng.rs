@@ -85,7 +85,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_same_seed_and_name_draw_the_same() {
+    fn streams_with_the_same_seed_purpose_and_entity_draw_the_same_value() {
         let mut first = Stream::new(7, Purpose::Key, 3, 0);
         let mut second = Stream::new(7, Purpose::Key, 3, 0);
         assert_eq!(first.bits(), second.bits());
@@ -109,7 +109,7 @@ mod tests {
     }
 
     #[test]
-    fn exponential_draws_have_the_asked_mean() {
+    fn exponential_draws_have_the_requested_mean() {
         let mut stream = Stream::new(1, Purpose::Arrival, 0, 0);
         let sum: u64 = (0..100_000).map(|_| stream.exponential_ns(1000.0)).sum();
         let mean = sum as f64 / 100_000.0;

@@ -84,7 +84,7 @@ fn requests_and_log_shrink_with_the_batches() {
 }
 
 #[test]
-fn a_batch_is_filled_by_the_estimate_and_holds_its_whole_memory() {
+fn compressed_batches_grow_with_the_ratio_estimate_and_hold_whole_buffers() {
     let mut run = Run::new(java("zstd"));
     run.to(300);
     let first = metric(&run, M::BatchSizeMax);
@@ -118,7 +118,7 @@ fn values_of_a_known_ratio_shrink_by_it() {
 }
 
 #[test]
-fn a_leader_that_compresses_anew_takes_time_and_stores_less() {
+fn broker_recompression_to_gzip_adds_latency_and_shrinks_the_log() {
     let as_sent = at_10_s(java("snappy"));
     let anew = at_10_s(stored_with(java("snappy"), CompressionType::Gzip));
     assert!(log_bytes(&anew) * 10 < log_bytes(&as_sent) * 9);
@@ -129,14 +129,14 @@ fn a_leader_that_compresses_anew_takes_time_and_stores_less() {
 }
 
 #[test]
-fn a_leader_leaves_a_batch_of_the_topics_codec_alone() {
+fn a_leader_does_not_recompress_a_batch_that_has_the_topics_codec() {
     let as_sent = at_10_s(java("gzip"));
     let same = at_10_s(stored_with(java("gzip"), CompressionType::Gzip));
     assert_eq!(as_sent.simulation.digest(), same.simulation.digest());
 }
 
 #[test]
-fn an_uncompressed_topic_gets_what_was_sent_unpacked() {
+fn an_uncompressed_topic_stores_compressed_batches_decompressed() {
     let plain = at_10_s(java("none"));
     let unpacked = at_10_s(stored_with(java("lz4"), CompressionType::None));
     let share = log_bytes(&unpacked) as f64 / log_bytes(&plain) as f64;
@@ -144,7 +144,7 @@ fn an_uncompressed_topic_gets_what_was_sent_unpacked() {
 }
 
 #[test]
-fn librdkafka_compresses_what_it_has_gathered_by_messages_and_bytes() {
+fn librdkafka_compression_shrinks_the_log_but_not_the_number_of_requests() {
     let with = |codec| {
         rdkafka("trips", |settings| {
             settings.linger_us = 200_000;
@@ -159,7 +159,7 @@ fn librdkafka_compresses_what_it_has_gathered_by_messages_and_bytes() {
 }
 
 #[test]
-fn librdkafka_sends_as_it_was_what_does_not_shrink() {
+fn librdkafka_sends_an_incompressible_batch_uncompressed() {
     let with = |codec| {
         let client = rdkafka("trips", |settings| {
             settings.compression = Compression { codec, level: None };
@@ -174,7 +174,7 @@ fn librdkafka_sends_as_it_was_what_does_not_shrink() {
 }
 
 #[test]
-fn a_reader_pays_for_decompression() {
+fn a_consumer_spends_processing_time_on_decompression() {
     let is_ever_busy = |codec| {
         let mut run = Run::new(with_group(java(codec), 1, &[]));
         run.to(9_000);

@@ -57,7 +57,7 @@ fn partitions_of(run: &Run, consumer: u16) -> Vec<u32> {
 }
 
 #[test]
-fn a_group_rejoins_when_its_leader_discovers_new_partitions_and_they_come_in_order() {
+fn a_group_rebalances_and_assigns_new_partitions_once_its_leader_discovers_them() {
     let mut run = Run::new(growing((12, 20), "earliest"));
     run.to(19_000);
     assert_eq!([0, 1, 2].map(|n| partitions_of(&run, n)), [[0], [1], [2]]);
@@ -92,7 +92,7 @@ fn lag_of_new_partitions_counts_once_the_group_commits_there() {
 }
 
 #[test]
-fn a_group_at_latest_never_reads_what_new_partitions_got_before_it_looked() {
+fn a_group_at_latest_skips_records_written_to_new_partitions_before_discovery() {
     let run = Run::until(growing((12, 20), "latest"), 40_000);
     // Half of 1,000 records/s for eight seconds, and until the group is stable again.
     let skipped = skipped(&run);
@@ -130,7 +130,7 @@ fn a_group_that_keeps_up_reads_every_key_in_order() {
 }
 
 #[test]
-fn a_group_that_is_behind_on_the_old_half_reads_keys_out_of_order() {
+fn a_group_lagging_on_the_old_partitions_reads_keys_out_of_order() {
     // 600 of 1,000 records/s: members with old partitions are behind, new ones begin at the end.
     let run = Run::until(slow(growing((12, 11), "earliest"), 200), 60_000);
     let keys = reads(&run).keys;
@@ -186,7 +186,7 @@ fn an_rdkafka_producer_learns_of_new_partitions_at_its_refresh() {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(4))]
     #[test]
-    fn what_is_read_out_of_order_does_not_depend_on_how_a_run_is_sliced(
+    fn out_of_order_reads_do_not_depend_on_how_a_run_is_sliced(
         cuts in prop::collection::vec(0_u64..40_000_000, 1..20),
     ) {
         let told = |cuts: &[u64]| {

@@ -56,7 +56,7 @@ fn each_producer_learns_of_new_partitions_at_its_own_next_refresh() {
 }
 
 #[test]
-fn from_then_on_keys_go_where_the_hash_sends_them_among_all_partitions() {
+fn after_the_metadata_refresh_keys_are_hashed_over_the_new_partition_count() {
     let mut run = Run::new(growing());
     run.to(10_500);
     let before = run.records_in();
@@ -75,7 +75,7 @@ fn from_then_on_keys_go_where_the_hash_sends_them_among_all_partitions() {
 }
 
 #[test]
-fn new_partitions_stand_on_the_brokers_that_the_operator_names() {
+fn new_partitions_follow_an_explicit_replica_assignment() {
     let replicas = vec![vec![BrokerIndex(2), BrokerIndex(0)]; 5];
     let topic = EVENTS;
     let mut config = growing();
@@ -96,7 +96,7 @@ fn new_partitions_stand_on_the_brokers_that_the_operator_names() {
 }
 
 #[test]
-fn new_partitions_come_behind_all_others_and_are_shown_with_their_topic() {
+fn new_partitions_get_the_highest_indexes_but_are_listed_with_their_topic() {
     let run = Run::until(growing(), 4_000);
     let names: Vec<_> = run
         .simulation
@@ -148,7 +148,7 @@ fn keyless_records_are_spread_over_new_partitions_too() {
 }
 
 #[test]
-fn a_topic_never_shrinks_and_the_refusal_is_kafkas() {
+fn a_partition_count_that_is_no_increase_is_refused_with_kafkas_message() {
     let mut run = Run::new(growing());
     run.to(4_000).command(to(4)).command(to(6)).to(4_001);
     assert_eq!(
@@ -184,7 +184,7 @@ fn a_dead_broker_gets_replicas_of_new_partitions_but_leads_none() {
 }
 
 #[test]
-fn a_restarted_client_counts_records_of_new_partitions_on() {
+fn a_producer_restarted_after_partitions_are_added_keeps_counting_acked_records() {
     let mut run = Run::new(growing());
     run.to(12_000);
     let fault = crate::sim::command::ProducerFault::Restart;
@@ -209,7 +209,7 @@ fn remembered() -> Config {
 }
 
 #[test]
-fn remembering_records_changes_nothing() {
+fn tracking_individual_records_does_not_change_the_digest() {
     let mut plain = Run::new(growing());
     let mut close = Run::new(remembered());
     plain.to(15_000);
@@ -235,7 +235,7 @@ fn keys_that_moved_are_found_on_both_partitions() {
 }
 
 #[test]
-fn a_split_key_is_said_with_its_partitions_when_it_first_is() {
+fn the_first_key_split_is_reported_with_its_old_and_new_partition() {
     let run = Run::until(remembered(), 12_000);
     let first = run.facts.iter().find_map(|stamped| match &stamped.fact {
         Fact::KeySplit {
@@ -252,7 +252,7 @@ fn a_split_key_is_said_with_its_partitions_when_it_first_is() {
 }
 
 #[test]
-fn a_log_whose_records_are_remembered_tells_their_keys() {
+fn log_lines_show_keys_when_individual_records_are_tracked() {
     let run = Run::until(remembered(), 2_000);
     let index = run.simulation.partitions().next().unwrap();
     let lines = run.simulation.log_lines(index);
@@ -331,7 +331,7 @@ fn copied() -> Config {
 }
 
 #[test]
-fn a_copy_brings_every_record_with_its_key_and_splits_none() {
+fn a_topic_copy_keeps_every_record_and_puts_each_key_on_one_partition() {
     let run = Run::until(copied(), 20_000);
     let simulation = &run.simulation;
     let views = simulation.partition_views();
@@ -375,7 +375,7 @@ proptest! {
 }
 
 #[test]
-fn a_send_to_a_partition_that_does_not_exist_yet_goes_on_when_it_does() {
+fn a_send_to_a_missing_partition_blocks_until_the_partition_is_created() {
     let mut config = growing();
     for producer in &mut config.producers {
         producer.loads[0].keys = cycle(Vec::new(), Some(5));

@@ -45,7 +45,7 @@ fn a_rack_aware_client_sends_keyless_records_to_leaders_in_its_rack_alone() {
 }
 
 #[test]
-fn a_rack_without_leaders_leaves_all_partitions() {
+fn a_rack_aware_client_with_no_leader_in_its_rack_uses_all_partitions() {
     let elsewhere = [("partitioner.rack.aware", "true"), ("client.rack", "z")];
     let mut run = Run::new(racked(with((4, 4), &elsewhere, keyless(load(10_000)))));
     run.to(10_000);
@@ -53,7 +53,7 @@ fn a_rack_without_leaders_leaves_all_partitions() {
 }
 
 #[test]
-fn when_the_racks_leaders_die_the_others_serve_from_the_next_metadata_on() {
+fn a_rack_aware_client_falls_back_to_other_racks_when_its_racks_leaders_die() {
     let mut config = racked(with((4, 4), RACK_AWARE, keyless(load(1_000))));
     let kill = Command::Broker(BrokerIndex(0), KILL);
     config.timeline.push((SimTime::from_seconds(5), kill));
@@ -65,7 +65,7 @@ fn when_the_racks_leaders_die_the_others_serve_from_the_next_metadata_on() {
 }
 
 #[test]
-fn keyed_records_go_where_their_keys_say_whatever_the_rack() {
+fn rack_awareness_does_not_change_the_partitions_of_keyed_records() {
     let aware = {
         let mut run = Run::new(racked(with((4, 4), RACK_AWARE, load(10_000))));
         run.to(10_000).records_in()
@@ -99,7 +99,7 @@ fn bytes_to_brokers_of_other_racks_are_counted() {
 }
 
 #[test]
-fn where_an_older_client_stands_is_known_from_its_machine() {
+fn cross_rack_bytes_of_a_client_without_client_rack_use_its_hosts_rack() {
     let mut config = racked(with((4, 3), &[], load(1_000)));
     config.producers[0].rack = Some("b".to_string());
     let run = Run::until(config, 10_000);
@@ -135,7 +135,7 @@ fn all_in(partition: u32, count: u64) -> Vec<u64> {
 }
 
 #[test]
-fn a_partition_that_the_record_names_is_taken_whatever_class_and_key_would_say() {
+fn an_explicit_partition_overrides_the_partitioner_class_and_the_key() {
     let named = |load: LoadConfig| LoadConfig {
         keys: cycle(load.keys.keys.clone(), Some(5)),
         ..load
@@ -152,7 +152,7 @@ fn a_partition_that_the_record_names_is_taken_whatever_class_and_key_would_say()
 }
 
 #[test]
-fn a_class_is_asked_before_the_key() {
+fn a_partitioner_class_overrides_the_default_key_hash() {
     let own = murmur2_partition(b"a", 12);
     assert_eq!(placed((4, 3), &[], turns(&["a"], 120)), all_in(own, 120));
     let round = placed(
@@ -176,7 +176,7 @@ fn a_class_is_asked_before_the_key() {
 }
 
 #[test]
-fn keys_that_are_ignored_stick_as_if_they_were_not_there() {
+fn records_whose_keys_are_ignored_are_spread_over_all_partitions() {
     let given = [("partitioner.ignore.keys", "true")];
     let by_bytes = placed((4, 3), &given, turns(&["a"], 10_000));
     assert!(by_bytes.iter().all(|&records| records > 0), "{by_bytes:?}");
@@ -190,7 +190,7 @@ fn keys_that_are_ignored_stick_as_if_they_were_not_there() {
 }
 
 #[test]
-fn an_empty_key_is_a_key() {
+fn an_empty_key_is_hashed_to_a_fixed_partition() {
     assert_eq!(placed((4, 3), &[], turns(&[""], 100)), all_in(9, 100));
 }
 
@@ -228,7 +228,7 @@ fn a_java_client_with_crc32_agrees_with_librdkafka() {
 }
 
 #[test]
-fn a_class_that_decides_by_key_decides_the_same_when_it_is_asked_twice() {
+fn a_key_based_partitioner_class_places_records_the_same_in_3_9_and_4_3() {
     let crc32 = [("partitioner.class", "com.example.Crc32")];
     let keys = ["user-1", "user-2", "user-3", "user-4"];
     let old = placed((3, 9), &crc32, turns(&keys, 50));
@@ -247,7 +247,7 @@ fn share_of_slow_leader(given: &[(&str, &str)], load: LoadConfig) -> f64 {
 }
 
 #[test]
-fn keyless_records_avoid_a_slow_leader_and_more_so_one_that_is_late() {
+fn keyless_records_avoid_a_slow_leader_and_more_so_with_an_availability_timeout() {
     let adaptive = share_of_slow_leader(&[], keyless(load(10_000)));
     let late = [("partitioner.availability.timeout.ms", "5")];
     let late = share_of_slow_leader(&late, keyless(load(10_000)));

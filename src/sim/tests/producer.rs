@@ -71,7 +71,7 @@ fn the_first_batch_needs_three_round_trips_for_metadata_and_two_for_its_leader()
 }
 
 #[test]
-fn a_healthy_producer_acknowledges_everything_and_keeps_nothing() {
+fn a_healthy_producer_gets_every_record_acked_and_frees_its_whole_buffer() {
     let mut limited = load(10_000);
     limited.records_max = Some(50_000);
     let run = Run::until(loaded(limited), 10_000);
@@ -84,7 +84,7 @@ fn a_healthy_producer_acknowledges_everything_and_keeps_nothing() {
 }
 
 #[test]
-fn no_request_is_forgotten_by_both_client_and_world() {
+fn requests_do_not_leak_across_a_network_cut_and_a_broker_kill() {
     let mut config = slow_disks(loaded(load(10_000)));
     config.timeline.push(cut(5, LinkFault::Cut));
     config.timeline.push(cut(70, LinkFault::Heal));
@@ -100,7 +100,7 @@ fn no_request_is_forgotten_by_both_client_and_world() {
 }
 
 #[test]
-fn the_pool_is_full_when_2048_batches_wait_and_not_when_the_bytes_say_so() {
+fn slow_disks_exhaust_the_buffer_pool_when_2048_batches_wait() {
     let run = Run::until(slow_disks(loaded(load(10_000))), 10_000);
     let full = run
         .first(|f| matches!(f, Fact::PoolExhausted { .. }))
@@ -161,7 +161,7 @@ fn a_healed_disk_is_as_fast_as_it_was_configured_and_no_faster() {
 }
 
 #[test]
-fn the_wait_ratio_climbs_late() {
+fn the_bufferpool_wait_ratio_rises_only_gradually_after_the_pool_is_exhausted() {
     let mut run = Run::new(slow_disks(loaded(load(10_000))));
     let ratio = |run: &Run| {
         run.simulation
@@ -179,7 +179,7 @@ fn the_wait_ratio_climbs_late() {
 }
 
 #[test]
-fn a_record_that_finds_no_memory_for_a_minute_is_refused_in_the_clients_own_words() {
+fn a_send_without_memory_for_max_block_ms_fails_with_buffer_exhausted() {
     let mut config = slow_disks(loaded(load(10_000)));
     config.timeline.push(cut(60, LinkFault::Cut));
     let run = Run::until(config, 125_000);
@@ -227,7 +227,7 @@ fn refused_connections_wipe_topics_and_the_next_send_waits_for_metadata() {
 }
 
 #[test]
-fn one_dead_leader_pins_the_pool_of_healthy_partitions_too() {
+fn one_dead_leader_exhausts_the_buffer_pool_shared_with_healthy_partitions() {
     let mut even = load(6_000);
     even.keys = one_key_for_each_partition(12);
     let mut config = loaded(even);
@@ -248,7 +248,7 @@ fn one_dead_leader_pins_the_pool_of_healthy_partitions_too() {
 }
 
 #[test]
-fn a_waited_for_record_lingers_alone() {
+fn a_synchronous_send_waits_the_full_linger_ms_for_each_record() {
     let mut synchronous = load(1_000_000);
     synchronous.await_acks = AwaitAcks::Every(1);
     let run = Run::until(client(loaded(synchronous), &[("linger.ms", "100")]), 10_000);
@@ -272,7 +272,7 @@ fn an_unknown_topic_blocks_send_for_max_block_ms() {
 }
 
 #[test]
-fn brokers_create_a_missing_topic_unless_they_are_told_not_to() {
+fn brokers_auto_create_a_missing_topic_by_default() {
     let mut config = loaded(load(1000));
     config.topics[0].existing = None;
     let run = Run::until(config, 5_000);
@@ -325,7 +325,7 @@ fn acks_all_waits_for_a_dead_follower_until_the_controller_fences_it() {
 }
 
 #[test]
-fn a_healed_cut_lets_everything_through_and_nothing_stands_twice() {
+fn after_a_network_cut_heals_every_record_is_acked_and_written_exactly_once() {
     let mut limited = load(5_000);
     limited.records_max = Some(100_000);
     let mut config = loaded(limited);
@@ -378,7 +378,7 @@ fn a_client_that_sticks_by_batch_sends_most_to_the_slowest_broker() {
 }
 
 #[test]
-fn keyless_records_went_round_before_2_4() {
+fn before_2_4_keyless_records_are_spread_evenly_despite_a_slow_broker() {
     let shares = shares_beside_a_slow_broker(KafkaVersion::new(2, 3, 0));
     for share in &shares {
         assert!((share - 1.0 / 3.0).abs() < 0.02, "{shares:?}");
@@ -398,7 +398,7 @@ fn gone_round(version: KafkaVersion) -> Vec<u64> {
 }
 
 #[test]
-fn round_robin_gives_every_partition_the_same() {
+fn round_robin_gives_every_partition_the_same_number_of_records() {
     assert_eq!(gone_round(KafkaVersion::DEFAULT), [100; 12]);
 }
 
@@ -420,7 +420,7 @@ fn a_restarted_process_goes_on_with_another_producer_id() {
 }
 
 #[test]
-fn a_new_linger_restarts_the_client_gracefully() {
+fn changing_linger_ms_restarts_the_client_without_losing_records() {
     let mut run = Run::new(loaded(load(1000)));
     run.to(2_000);
     let key = "linger.ms".to_string();
@@ -488,7 +488,7 @@ fn grown(second: u64, topic: u16, partitions: u32) -> (SimTime, Command) {
 }
 
 #[test]
-fn the_same_seed_gives_the_same_run_and_another_one_another() {
+fn the_same_seed_gives_the_same_digest_and_another_seed_a_different_one() {
     let digest = |seed| Run::new(eventful(seed)).to(30_000).simulation.digest();
     assert_eq!(digest(1), digest(1));
     assert_ne!(digest(1), digest(2));
@@ -509,7 +509,7 @@ fn facts_of(config: &Config, cuts: &[u64]) -> (Vec<crate::sim::fact::Stamped>, u
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(24))]
     #[test]
-    fn how_a_run_is_sliced_changes_nothing(
+    fn a_run_gives_the_same_facts_and_digest_however_it_is_sliced(
         seed in 0_u64..1000,
         cuts in prop::collection::vec(0_u64..30_000_000, 1..60),
     ) {
@@ -523,7 +523,7 @@ proptest! {
     }
 
     #[test]
-    fn a_clone_goes_on_as_its_original_would(seed in 0_u64..1000, at in 0_u64..30_000) {
+    fn a_cloned_simulation_reaches_the_same_digest_as_the_original(seed in 0_u64..1000, at in 0_u64..30_000) {
         let mut run = Run::new(eventful(seed));
         run.to(at);
         let mut copy = run.simulation.clone();
@@ -535,13 +535,13 @@ proptest! {
 
 /// A case that the property above once found.
 #[test]
-fn a_single_cut_at_18_678_ms_changes_nothing() {
+fn slicing_a_run_at_18_678_ms_gives_the_same_facts_and_digest() {
     let config = eventful(0);
     assert_eq!(facts_of(&config, &[]), facts_of(&config, &[18_678_000]));
 }
 
 #[test]
-fn a_thread_in_arrears_that_waits_for_memory_does_not_wait_out_the_linger() {
+fn an_open_loop_send_blocked_on_memory_makes_batches_drain_before_linger_ms() {
     let mut config = world();
     let given = [("buffer.memory", "32768"), ("linger.ms", "100")];
     config.producers[0] = producer("trips", &given);

@@ -41,7 +41,7 @@ fn leader_after(run: &Run, since: u64) -> Option<u64> {
 }
 
 #[test]
-fn the_death_of_the_active_controller_costs_a_fetch_timeout_and_a_whole_session() {
+fn failover_of_the_active_controllers_broker_takes_a_fetch_timeout_plus_a_session() {
     let run = Run::until(combined(&[(20_300, FIRST, KILL)]), 40_000);
     // The others last heard from it at 20.0 s.
     assert_eq!(elected(&run), [(20_300, None), (22_002, Some(SECOND))]);
@@ -50,7 +50,7 @@ fn the_death_of_the_active_controller_costs_a_fetch_timeout_and_a_whole_session(
 }
 
 #[test]
-fn the_death_of_another_controller_costs_a_session_only() {
+fn failover_of_a_standby_controllers_broker_takes_only_a_session_timeout() {
     let mut config = combined(&[(20_300, FIRST, KILL)]);
     config.controllers = vec![SECOND, FIRST, THIRD];
     let run = Run::until(config, 40_000);
@@ -60,7 +60,7 @@ fn the_death_of_another_controller_costs_a_session_only() {
 }
 
 #[test]
-fn one_controller_of_three_decides_nothing_until_another_is_back() {
+fn one_controller_of_three_makes_no_changes_until_the_quorum_is_restored() {
     let mut run = Run::new(combined(&[
         (20_000, SECOND, KILL),
         (20_000, THIRD, KILL),
@@ -84,7 +84,7 @@ fn one_controller_of_three_decides_nothing_until_another_is_back() {
 }
 
 #[test]
-fn a_controller_cut_off_from_the_others_loses_its_office_and_its_partitions() {
+fn an_isolated_active_controller_loses_quorum_and_partition_leadership() {
     let mut config = combined(&[]);
     let cut = Command::Link(Peer::Controller, Peer::Broker(FIRST), LinkFault::Cut);
     config.timeline.push((SimTime::from_millis(20_000), cut));

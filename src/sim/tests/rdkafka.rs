@@ -84,7 +84,7 @@ pub(crate) fn retries(run: &Run) -> Vec<u64> {
 }
 
 #[test]
-fn a_healthy_producer_that_polls_hears_of_everything_and_keeps_nothing() {
+fn a_healthy_polling_producer_gets_every_message_acked_and_empties_its_queue() {
     let limited = LoadConfig {
         records_max: Some(50_000),
         ..polling(load(10_000), Polling::Calls(1))
@@ -118,7 +118,7 @@ fn an_application_that_never_polls_fills_the_queue_of_a_healthy_client() {
 }
 
 #[test]
-fn without_a_callback_a_message_gives_up_its_place_when_it_is_acknowledged() {
+fn without_a_delivery_callback_an_acked_message_leaves_the_queue_without_a_poll() {
     let never = polling(load(1_000), Polling::Never);
     let mut run = Run::new(loaded(never, |client| {
         client.queue.messages_max = Some(500);
@@ -145,7 +145,7 @@ fn a_poll_every_second_frees_the_queue_every_second() {
 }
 
 #[test]
-fn a_thread_that_blocks_on_a_full_queue_and_alone_polls_never_goes_on() {
+fn blocking_on_a_full_queue_deadlocks_unless_another_thread_polls() {
     let blocking = LoadConfig {
         on_refused: OnRefused::Block,
         ..polling(load(100_000), Polling::Calls(10_000))
@@ -192,7 +192,7 @@ fn linger_counts_from_the_oldest_message() {
 }
 
 #[test]
-fn keyless_messages_stay_with_a_partition_for_a_time_and_not_for_a_size() {
+fn sticky_keyless_messages_are_spread_roughly_evenly_over_time() {
     let many = keyless(polling(load(2_000), Polling::Calls(1)));
     let run = Run::until(loaded(many, |_| {}), 60_000);
     let views = run.simulation.partition_views();
@@ -224,7 +224,7 @@ fn the_backlog_before_metadata_is_spread_and_does_not_stick() {
 }
 
 #[test]
-fn a_topic_that_does_not_exist_fails_its_messages_when_it_had_time_to_appear() {
+fn messages_to_a_missing_topic_fail_after_the_metadata_propagation_time() {
     let mut config = at_once(configured(|_| {}), 0, 3);
     config.topics[0].existing = None;
     for broker in &mut config.brokers {

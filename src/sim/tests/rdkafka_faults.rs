@@ -41,7 +41,7 @@ fn refused(error: ErrorCode) -> Run {
 }
 
 #[test]
-fn a_retry_that_counts_waits_twice_as_long_each_time() {
+fn the_retry_backoff_doubles_after_each_not_enough_replicas_error() {
     let moments = retries(&refused(ErrorCode::NotEnoughReplicas));
     assert_eq!(moments.len(), 3);
     assert!(
@@ -55,7 +55,7 @@ fn a_retry_that_counts_waits_twice_as_long_each_time() {
 }
 
 #[test]
-fn a_retry_for_a_leader_that_moved_does_not_count_and_waits_as_long_each_time() {
+fn the_retry_backoff_stays_constant_after_not_leader_errors() {
     let moments = retries(&refused(ErrorCode::NotLeaderOrFollower));
     assert_eq!(moments.len(), 3);
     assert!(
@@ -121,7 +121,7 @@ fn an_idempotent_producer_sends_nothing_in_its_first_half_second() {
 }
 
 #[test]
-fn the_idempotent_gate_counts_messages() {
+fn the_idempotent_in_flight_limit_counts_messages_and_not_requests() {
     let in_flight = |messages: u32| {
         let mut config = at_once(
             configured(|client| {
@@ -173,7 +173,7 @@ fn an_idempotent_producer_goes_on_with_the_next_epoch_after_a_gap() {
 }
 
 #[test]
-fn without_gaps_allowed_the_same_error_is_fatal() {
+fn a_sequence_gap_is_fatal_with_the_gapless_guarantee() {
     let run = after_a_gap(RdkafkaIdempotence::Gapless);
     let fatal = run.first(|fact| matches!(fact, Fact::ClientFailed { .. }));
     assert!(fatal.is_some());
@@ -217,7 +217,7 @@ fn messages_time_out_at_their_deadline_since_2_16_and_after_a_wait_to_reconnect_
 }
 
 #[test]
-fn acks_0_is_done_when_it_is_written() {
+fn with_acks_0_every_message_is_reported_delivered_and_reaches_the_log() {
     let many = LoadConfig {
         records_max: Some(1_000),
         ..polling(load(10_000), Polling::Calls(1))
@@ -248,7 +248,7 @@ fn close_sends_what_is_left_and_waits_for_it() {
 }
 
 #[test]
-fn a_close_whose_time_is_over_purges() {
+fn a_close_that_times_out_purges_the_remaining_messages() {
     let mut config = at_once(configured(|_| {}), 1_000, 100);
     let cut = Command::Link(Peer::Producer(TRIPS), Peer::Any, LinkFault::Cut);
     config.timeline.push((SimTime::from_millis(500), cut));
@@ -317,7 +317,7 @@ fn all_brokers_down_sends_the_client_back_to_its_bootstrap_list() {
 }
 
 #[test]
-fn how_a_run_is_sliced_changes_nothing() {
+fn a_librdkafka_run_gives_the_same_digest_however_it_is_sliced() {
     let config = || {
         let steady = LoadConfig {
             on_refused: OnRefused::Retry,

@@ -124,7 +124,7 @@ fn a_commit_delivers_what_is_queued_and_leaves_the_epoch_as_it_is() {
 }
 
 #[test]
-fn an_abort_throws_away_what_was_not_sent_and_the_next_transaction_goes_on() {
+fn an_abort_purges_unsent_messages_and_the_next_transaction_commits() {
     let mut calls = begun(2_000);
     calls.push((2_000, awaited(0)));
     calls.push((8_000, sent(0)));
@@ -147,7 +147,7 @@ fn an_abort_throws_away_what_was_not_sent_and_the_next_transaction_goes_on() {
 }
 
 #[test]
-fn an_empty_transaction_asks_nobody() {
+fn ending_an_empty_transaction_succeeds_and_leaves_the_coordinator_state_empty() {
     let mut calls = begun(2_000);
     calls.push((2_100, Call::CommitTransaction));
     calls.push((2_200, Call::BeginTransaction));
@@ -160,7 +160,7 @@ fn an_empty_transaction_asks_nobody() {
 }
 
 #[test]
-fn calls_that_the_state_does_not_allow_name_it() {
+fn a_call_in_the_wrong_transaction_state_fails_with_an_error_naming_the_state() {
     let calls = [
         (0, Call::BeginTransaction),
         (100, Call::InitTransactions),
@@ -179,7 +179,7 @@ fn calls_that_the_state_does_not_allow_name_it() {
 }
 
 #[test]
-fn without_a_transactional_id_there_is_no_such_call() {
+fn init_transactions_without_a_transactional_id_fails_with_not_configured() {
     let mut config = owner(&[(0, Call::InitTransactions)], |_| {});
     config.producers[0].client = rdkafka("trips", |_| {}).client;
     let run = Run::until(config, 1_000);
@@ -187,7 +187,7 @@ fn without_a_transactional_id_there_is_no_such_call() {
 }
 
 #[test]
-fn a_call_whose_time_is_over_goes_on_and_only_the_same_call_takes_it_up() {
+fn a_timed_out_call_conflicts_with_other_calls_until_it_is_retried() {
     let limit = SimSpan::from_seconds(2);
     let mut calls = vec![
         (1_000, Call::Within(Box::new(Call::InitTransactions), limit)),
@@ -214,7 +214,7 @@ fn a_call_whose_time_is_over_goes_on_and_only_the_same_call_takes_it_up() {
 }
 
 #[test]
-fn a_commit_that_cannot_deliver_says_how_much_is_left_and_is_made_again() {
+fn a_commit_that_times_out_reports_remaining_messages_and_succeeds_on_retry() {
     let limit = SimSpan::from_seconds(1);
     let mut calls = begun(2_000);
     calls.push((2_000, awaited(0)));
@@ -239,7 +239,7 @@ fn a_commit_that_cannot_deliver_says_how_much_is_left_and_is_made_again() {
 }
 
 #[test]
-fn messages_that_are_too_old_leave_only_an_abort_and_another_epoch() {
+fn a_message_timeout_requires_an_abort_that_bumps_the_epoch() {
     let mut calls = begun(2_000);
     calls.push((2_000, awaited(0)));
     calls.push((2_000, awaited(1)));
@@ -367,7 +367,7 @@ fn no_request_is_left_over_when_a_transactional_client_has_closed() {
 }
 
 #[test]
-fn how_a_run_with_transactions_of_librdkafka_is_cut_changes_nothing() {
+fn a_librdkafka_transactional_run_gives_the_same_digest_however_it_is_sliced() {
     let eventful = || {
         let mut config = loaded();
         let mut second = scripted(&begun(9_000), |_| {});

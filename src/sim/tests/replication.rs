@@ -63,7 +63,7 @@ fn cut_by(run: &Run, whose: BrokerIndex) -> u64 {
 }
 
 #[test]
-fn a_leader_cut_off_from_the_controller_takes_acks_1_and_loses_it() {
+fn a_leader_cut_off_from_the_controller_acks_acks_1_writes_and_later_loses_them() {
     let mut config = replicated(ACKS_1, 1);
     at(&mut config, 10_000, controller(FIRST, LinkFault::Cut));
     at(&mut config, 40_000, controller(FIRST, LinkFault::Heal));
@@ -94,7 +94,7 @@ fn a_leader_cut_off_from_the_controller_cannot_confirm_acks_all() {
 }
 
 #[test]
-fn a_follower_cuts_back_to_where_an_unclean_leader_begins() {
+fn followers_truncate_their_logs_after_an_unclean_leader_election() {
     let mut config = replicated(ACKS_1, 1);
     let existing = config.topics[0].existing.as_mut().unwrap();
     existing.settings.unclean_leader_election = true;
@@ -141,7 +141,7 @@ fn an_eligible_replica_leads_and_not_the_one_that_lost_its_tail() {
 }
 
 #[test]
-fn a_last_known_leader_comes_back_uncleanly_when_nobody_is_eligible() {
+fn the_last_known_leader_is_elected_uncleanly_when_no_replica_is_eligible() {
     let mut config = replicated(&[], 1);
     at(&mut config, 10_000, broker(SECOND, KILL));
     at(&mut config, 10_000, broker(THIRD, KILL));
@@ -159,7 +159,7 @@ fn a_last_known_leader_comes_back_uncleanly_when_nobody_is_eligible() {
 }
 
 #[test]
-fn a_preferred_election_brings_the_leader_home_at_once() {
+fn a_preferred_election_moves_leadership_back_to_the_preferred_replica() {
     let mut config = replicated(&[], 2);
     at(&mut config, 10_000, broker(FIRST, BrokerFault::Stop));
     at(&mut config, 15_000, broker(FIRST, BrokerFault::Start));
@@ -176,7 +176,7 @@ fn a_preferred_election_brings_the_leader_home_at_once() {
 }
 
 #[test]
-fn an_unclean_election_is_refused_where_somebody_leads() {
+fn an_unclean_election_changes_nothing_when_the_partition_has_a_leader() {
     let mut config = replicated(&[], 2);
     let unclean = Command::ElectLeaders {
         election: ElectionType::Unclean,
@@ -221,7 +221,7 @@ fn a_partition_moves_with_all_its_records() {
 }
 
 #[test]
-fn a_throttle_makes_a_move_as_slow_as_it_says() {
+fn a_throttled_reassignment_takes_as_long_as_the_throttle_rate_implies() {
     // A backlog of 10 MB grows by 1 MB/s, so at 2 MB/s the new replica catches up after 10 s.
     let mut run = moved_to_the_third(Some(2_074_000));
     let until = |run: &mut Run| {

@@ -104,7 +104,7 @@ fn no_request_is_left_over_when_a_transactional_client_has_closed() {
 }
 
 #[test]
-fn close_aborts_what_is_open() {
+fn close_aborts_the_open_transaction() {
     let calls = [
         (0, Call::InitTransactions),
         (1_000, Call::BeginTransaction),
@@ -183,7 +183,7 @@ fn a_coordinator_whose_disk_is_full_halts_and_its_successor_completes_the_commit
 }
 
 #[test]
-fn the_coordinator_of_an_id_can_be_killed_without_knowing_who_it_is() {
+fn kill_coordinator_finds_the_coordinator_of_an_id_and_is_refused_without_one() {
     let mut run = in_the_middle();
     run.command(kill_coordinator(0));
     run.to(2_500);
@@ -220,7 +220,7 @@ fn after_losing(records: u64) -> Run {
 }
 
 #[test]
-fn a_coordinator_that_loses_the_tail_of_its_log_goes_on_from_the_record_before() {
+fn a_coordinator_that_loses_its_log_tail_recovers_the_last_surviving_state() {
     // Its records: the owner, and each of the two partitions.
     let ids = after_losing(1).simulation.transactions();
     assert_eq!(
@@ -233,7 +233,7 @@ fn a_coordinator_that_loses_the_tail_of_its_log_goes_on_from_the_record_before()
 }
 
 #[test]
-fn a_coordinator_that_dies_in_the_middle_changes_nothing_but_may_write_a_marker_twice() {
+fn a_commit_completes_after_coordinator_failover_but_markers_may_be_duplicated() {
     let mut run = in_the_middle();
     run.command(Command::Broker(COORDINATOR, KILL));
     run.to(40_000);
@@ -296,7 +296,7 @@ fn a_plain_producer_has_no_transactions() {
 }
 
 #[test]
-fn a_batch_that_is_never_acknowledged_can_only_be_aborted() {
+fn a_transaction_with_an_expired_batch_fails_with_a_kafka_exception() {
     let mut calls = committing();
     calls.push((60_000, Call::AbortTransaction));
     let mut config = owner(&calls);
@@ -360,7 +360,7 @@ fn offsets_of_a_group_count_when_their_transaction_is_committed() {
 }
 
 #[test]
-fn how_a_run_with_transactions_is_cut_changes_nothing() {
+fn a_transactional_run_gives_the_same_digest_however_it_is_sliced() {
     let eventful = || {
         let mut config = owner(&committing());
         let second = [

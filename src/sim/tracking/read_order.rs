@@ -313,7 +313,7 @@ mod tests {
     }
 
     #[test]
-    fn a_group_that_reads_as_was_written_reads_nothing_out_of_order() {
+    fn reading_in_write_order_reports_no_out_of_order_reads() {
         let (mut order, _) = moved();
         assert!(order.read(GROUP, OLD, (0, 2)).is_empty());
         assert!(order.read(GROUP, NEW, (0, 1)).is_empty());
@@ -321,7 +321,7 @@ mod tests {
     }
 
     #[test]
-    fn a_group_that_is_behind_on_the_old_half_reads_its_records_too_late() {
+    fn a_record_read_after_a_newer_one_of_its_key_is_reported_out_of_order() {
         let (mut order, key) = moved();
         order.read(GROUP, OLD, (0, 1));
         order.read(GROUP, NEW, (0, 1));
@@ -332,7 +332,7 @@ mod tests {
     }
 
     #[test]
-    fn of_each_key_the_first_is_told_and_all_are_counted() {
+    fn only_the_first_out_of_order_read_of_a_key_is_reported_but_all_are_counted() {
         let (mut order, _) = moved();
         order.read(GROUP, NEW, (0, 1));
         assert_eq!(order.read(GROUP, OLD, (0, 2)).len(), 1);
@@ -341,7 +341,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_read_again_is_not_judged_again() {
+    fn rereading_records_is_not_reported_as_out_of_order() {
         let (mut order, _) = moved();
         order.read(GROUP, OLD, (0, 2));
         order.read(GROUP, NEW, (0, 1));
@@ -349,7 +349,7 @@ mod tests {
     }
 
     #[test]
-    fn what_the_cleaner_removed_is_not_read() {
+    fn records_removed_by_compaction_do_not_count_as_out_of_order_reads() {
         let (mut order, _) = moved();
         order.clean(OLD, 2, &[(1, 100)]);
         order.read(GROUP, NEW, (0, 1));
@@ -358,7 +358,7 @@ mod tests {
     }
 
     #[test]
-    fn what_takes_the_place_of_lost_records_is_read_for_the_first_time() {
+    fn a_record_that_reuses_a_truncated_offset_counts_as_a_first_read() {
         let (mut order, key) = moved();
         order.read(GROUP, OLD, (0, 2));
         order.append(OLD, (1, key), SimTime::from_seconds(2));
@@ -382,7 +382,7 @@ mod tests {
     }
 
     #[test]
-    fn topics_without_remembered_records_are_not_watched() {
+    fn read_order_is_not_checked_for_topics_without_record_tracking() {
         let config = with_group(world(), 1, &[]);
         let detail = config.topics[0]
             .existing

@@ -286,7 +286,7 @@ mod tests {
     }
 
     #[test]
-    fn keys_in_turn_start_again_after_the_last() {
+    fn cycled_keys_start_again_after_the_last_key() {
         let mut source = source(KeyChoice::Cycle, 3);
         let drawn: Vec<_> = (0..5).map(|_| source.draw()).collect();
         assert_eq!(drawn, [0, 1, 2, 0, 1]);

@@ -211,7 +211,7 @@ mod tests {
     }
 
     #[test]
-    fn a_ramp_climbs_from_the_rate_before() {
+    fn a_ramp_rises_linearly_from_the_previous_rate() {
         let pace = steps(&[(0, 1000, 0), (10, 2000, 10)]);
         assert_eq!(pace.micro_rate(SimTime::from_seconds(15)), 1500 * MICRO);
         assert_eq!(pace.micro_rate(SimTime::from_seconds(20)), 2000 * MICRO);

@@ -112,7 +112,7 @@ mod tests {
     use crate::sim::config::KeyChoice;
 
     #[test]
-    fn the_hottest_come_first_and_keys_that_were_not_sent_not_at_all() {
+    fn hottest_lists_keys_by_descending_count_and_omits_unsent_keys() {
         let keys = KeyConfig {
             keys: vec![b"a".to_vec(), b"b".to_vec(), b"c".to_vec(), b"d".to_vec()],
             choice: KeyChoice::Uniform,

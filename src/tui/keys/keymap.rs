@@ -202,7 +202,7 @@ mod tests {
     use crate::tui::state::seek::Target;
 
     #[test]
-    fn no_key_means_two_things_in_one_place_and_state() {
+    fn no_key_has_two_bindings_in_the_same_context_and_state() {
         for (index, one) in KEYMAP.iter().enumerate() {
             for other in &KEYMAP[index + 1..] {
                 let shared = one.keys.iter().any(|key| other.keys.contains(key));
@@ -219,7 +219,7 @@ mod tests {
     }
 
     #[test]
-    fn shift_is_part_of_a_character() {
+    fn shift_is_ignored_when_looking_up_a_character_or_back_tab() {
         let question = KeyEvent::new(KeyCode::Char('?'), KeyModifiers::SHIFT);
         assert_eq!(lookup(Context::Dashboard, None, &question), Some(Msg::Help));
         let back = KeyEvent::new(KeyCode::BackTab, KeyModifiers::SHIFT);

@@ -158,7 +158,7 @@ mod tests {
     }
 
     #[test]
-    fn a_forgotten_word_is_put_in_the_middle() {
+    fn characters_are_inserted_at_the_cursor() {
         let mut line = typed("broker 2");
         line.apply(Edit::Left);
         "kill ".chars().for_each(|c| {
@@ -169,7 +169,7 @@ mod tests {
     }
 
     #[test]
-    fn words_and_line_ends_go_as_in_a_shell() {
+    fn delete_word_and_delete_to_end_work_as_in_a_shell() {
         let mut line = typed("link cut trips ");
         line.apply(Edit::DeleteWord);
         assert_eq!(line.text(), "link cut ");

@@ -151,7 +151,7 @@ mod tests {
     }
 
     #[test]
-    fn only_a_difference_decides_between_exact_and_approximated() {
+    fn a_row_is_approximated_if_it_has_a_difference_and_exact_otherwise() {
         let level = |keys| toml::from_str::<Row>(&format!("mechanism = 'm'\n{keys}")).ok();
         let level = |keys| level(keys).map(|row| row.level());
         assert_eq!(level("notes = 'n'"), Some(Level::Exact));

@@ -347,7 +347,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn every_place_lies_inside_and_no_two_insides_overlap(
+        fn every_slot_lies_within_the_body_and_no_interiors_overlap(
             width in 0_u16..420, height in 0_u16..130, x in 0_u16..5, y in 0_u16..5,
             partitions in 0_u16.., machines in 0_u16.., consumers in 0_u16..,
             expectations in 0_u16.., lanes in 0_u16.., playbook in 0_u16..,
@@ -404,7 +404,7 @@ mod tests {
     }
 
     #[test]
-    fn every_pane_has_a_place_at_every_size() {
+    fn every_pane_has_a_slot_at_every_terminal_size() {
         for (width, height) in [(80, 24), (120, 36), (200, 60)] {
             let dashboard = dashboard(Rect::new(0, 0, width, height), |body| slots(body, WANTS));
             for pane in Pane::ALL {

@@ -167,7 +167,7 @@ mod tests {
     const FRAME: Duration = Duration::from_millis(50);
 
     #[test]
-    fn the_ladder_of_speeds_has_two_ends() {
+    fn speed_steps_stop_at_one_sixteenth_and_at_max() {
         let mut speed = Speed::REAL;
         for _ in 0..20 {
             speed = speed.slower();
@@ -203,14 +203,14 @@ mod tests {
     }
 
     #[test]
-    fn a_long_absence_does_not_make_time_leap() {
+    fn a_long_gap_between_frames_advances_time_by_at_most_250_ms() {
         let pace = Pace::new(Motion::Running, Speed::REAL);
         let target = pace.target(SimTime::ZERO, Duration::from_secs(3600));
         assert_eq!(target, SimTime::from_millis(250));
     }
 
     #[test]
-    fn the_reached_speed_is_what_was_gained() {
+    fn the_reached_speed_is_simulated_time_divided_by_wall_time() {
         let mut pace = Pace::new(Motion::Running, Speed::Power(6));
         assert_eq!(pace.reached(), None);
         for _ in 0..40 {
@@ -220,7 +220,7 @@ mod tests {
     }
 
     #[test]
-    fn asked_factors_find_their_place_on_the_ladder() {
+    fn a_requested_factor_maps_to_the_nearest_speed_step() {
         assert_eq!(Speed::nearest(4.0), Speed::Power(2));
         assert_eq!(Speed::nearest(0.01), Speed::Power(-4));
         assert_eq!(Speed::nearest(70.0), Speed::Power(6));

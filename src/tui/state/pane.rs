@@ -95,7 +95,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn digits_and_order_agree() {
+    fn pane_digits_run_from_1_to_9_in_pane_order() {
         let digits: String = Pane::ALL.iter().map(|pane| pane.digit()).collect();
         assert_eq!(digits, "123456789");
     }

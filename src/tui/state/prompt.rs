@@ -268,7 +268,7 @@ mod tests {
     }
 
     #[test]
-    fn the_only_word_is_taken_with_a_space_after_it() {
+    fn a_single_completion_is_inserted_with_a_trailing_space() {
         let mut prompt = typed("broker ki");
         prompt.complete(&completion(7, &["kill"]));
         assert_eq!(prompt.line.text(), "broker kill ");
@@ -276,7 +276,7 @@ mod tests {
     }
 
     #[test]
-    fn several_words_share_their_beginning_and_then_take_turns() {
+    fn several_completions_keep_their_common_prefix_and_then_cycle() {
         let mut prompt = typed("broker st");
         prompt.complete(&completion(7, &["start", "stop"]));
         assert_eq!(prompt.line.text(), "broker st");
@@ -289,14 +289,14 @@ mod tests {
     }
 
     #[test]
-    fn a_longer_shared_beginning_is_taken() {
+    fn completion_extends_the_input_to_the_longest_common_prefix() {
         let mut prompt = typed("p");
         prompt.complete(&completion(0, &["producer pause", "producer resume"]));
         assert_eq!(prompt.line.text(), "producer ");
     }
 
     #[test]
-    fn history_comes_back_and_so_does_the_draft() {
+    fn history_navigation_recalls_commands_and_restores_the_draft() {
         let mut prompt = typed("rate trips 100");
         assert_eq!(prompt.accept().as_deref(), Some("rate trips 100"));
         prompt.clear();
@@ -315,7 +315,7 @@ mod tests {
     }
 
     #[test]
-    fn a_completion_from_elsewhere_never_splits_a_character() {
+    fn a_completion_starting_inside_a_multibyte_character_does_not_split_it() {
         let mut prompt = typed("é");
         prompt.complete(&completion(1, &["x"]));
         assert_eq!(prompt.line.text(), "x ");

@@ -181,7 +181,7 @@ mod tests {
     }
 
     #[test]
-    fn zooming_in_ends_somewhere() {
+    fn zooming_in_stops_at_a_two_second_window() {
         let mut zoom = Zoom::Whole;
         for _ in 0..50 {
             zoom = zoom.closer(RUN);
@@ -190,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn the_last_minute_ends_now() {
+    fn a_last_minute_window_ends_at_the_current_time() {
         let window = Zoom::Last(SimSpan::from_seconds(60))
             .window(SimTime::from_seconds(100), SimTime::from_seconds(190));
         assert_eq!(window.from, SimTime::from_seconds(40));
@@ -209,7 +209,7 @@ mod tests {
     }
 
     #[test]
-    fn labels_stand_at_round_moments() {
+    fn axis_ticks_fall_on_round_times() {
         let window = Zoom::Whole.window(SimTime::ZERO, SimTime::ZERO + RUN);
         let ticks: Vec<u64> = window
             .ticks(4)

@@ -217,7 +217,7 @@ mod tests {
     use ratatui::layout::Rect;
 
     #[test]
-    fn the_twins_are_ascii_and_as_wide() {
+    fn ascii_fallback_glyphs_are_ascii_and_as_wide_as_the_unicode_ones() {
         let pairs = UNICODE.joints.iter().zip(&ASCII.joints);
         for (unicode, ascii) in pairs.chain(UNICODE.levels.iter().zip(&ASCII.levels)) {
             assert!(ascii.is_ascii());
@@ -229,7 +229,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_beyond_ascii_survives() {
+    fn asciify_replaces_every_non_ascii_character() {
         let mut buffer = Buffer::empty(Rect::new(0, 0, 8, 1));
         buffer.set_string(0, 0, "né → 日", ratatui::style::Style::new());
         asciify(&mut buffer);

@@ -92,7 +92,7 @@ mod tests {
     }
 
     #[test]
-    fn names_that_fit_stay() {
+    fn names_that_fit_are_not_shortened() {
         assert_eq!(cut(&["acks-0", "acks-all"], 8), ["acks-0", "acks-all"]);
     }
 
@@ -103,19 +103,19 @@ mod tests {
     }
 
     #[test]
-    fn names_that_differ_at_the_end_keep_it() {
+    fn names_that_differ_at_the_end_keep_their_suffix() {
         let names = ["acks-all-min-isr-1", "acks-all-min-isr-2", "acks-0"];
         assert_eq!(cut(&names, 8), ["acks-a…1", "acks-a…2", "acks-0"]);
     }
 
     #[test]
-    fn names_that_differ_in_the_middle_keep_what_it_takes() {
+    fn names_that_differ_in_the_middle_stay_distinct_when_shortened() {
         let names = ["rdkafka-one-slow", "rdkafka-two-slow"];
         assert_eq!(cut(&names, 9), ["rd…e-slow", "rd…o-slow"]);
     }
 
     #[test]
-    fn where_nothing_tells_them_apart_they_still_fit() {
+    fn names_fit_a_width_too_small_to_distinguish_them() {
         for cells in 0..4 {
             for name in cut(&["日本語の一つ", "日本語の二つ", "x"], cells) {
                 assert!(text::width(&name) <= cells, "{name}");

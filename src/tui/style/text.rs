@@ -256,7 +256,7 @@ mod tests {
     }
 
     #[test]
-    fn terminal_escapes_are_shown_and_never_sent() {
+    fn terminal_escape_sequences_and_invalid_bytes_are_escaped() {
         assert_eq!(
             visible("a\x1b[2J\u{9b}b\u{202e}"),
             "a\\x1b[2J\\x9bb\\u{202e}"
@@ -270,7 +270,7 @@ mod tests {
     }
 
     #[test]
-    fn cut_text_says_so() {
+    fn truncated_text_ends_with_an_ellipsis() {
         assert_eq!(fit("bufferpool", 6, "…"), "buffe…");
         assert_eq!(fit("bufferpool", 10, "…"), "bufferpool");
         assert_eq!(fit("bufferpool", 0, "…"), "");

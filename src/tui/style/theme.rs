@@ -206,7 +206,7 @@ mod tests {
     }
 
     #[test]
-    fn text_stands_out_from_the_ground_that_its_theme_is_for() {
+    fn text_colours_meet_the_minimum_contrast_on_their_themes_background() {
         for (theme, ground, least) in [
             (ThemeName::Light, 255, 4.5),
             (ThemeName::Dark, 30, 4.5),

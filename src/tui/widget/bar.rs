@@ -122,7 +122,7 @@ mod tests {
     }
 
     #[test]
-    fn parts_fill_what_they_are_worth() {
+    fn bar_segments_are_proportional_to_their_values() {
         assert_eq!(shares(&parts(&[50, 25, 25]), 100, 40), [20, 10, 10]);
     }
 

@@ -160,7 +160,7 @@ mod tests {
     use crate::tui::style::theme::{Charset, Colors};
 
     #[test]
-    fn neighbours_share_a_line_and_join_properly() {
+    fn adjacent_panes_share_a_border_with_correct_junctions() {
         let theme = Settings::new(Colors::None, Charset::Unicode).looks();
         let panes = [
             Rect::new(0, 0, 4, 3),

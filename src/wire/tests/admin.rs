@@ -150,7 +150,7 @@ fn an_election_returns_a_partition_to_its_preferred_leader() {
 }
 
 #[test]
-fn a_list_is_edited_from_its_default_and_replaced_with_the_other_keys() {
+fn a_list_config_supports_append_and_subtract_and_alter_configs_resets_it() {
     let mut cluster = Cluster::new();
     for (operation, value, error, after) in [
         (APPEND, "compact,delete", 0, "delete,compact"),

@@ -14,7 +14,7 @@ fn coordinator_id(cluster: &mut Cluster) -> i32 {
 }
 
 #[test]
-fn it_moves_only_with_an_election_and_then_answers_a_waiting_join() {
+fn a_coordinator_moves_back_only_on_election_and_fails_a_pending_join() {
     let mut cluster = Cluster::new();
     assert_eq!(coordinator_id(&mut cluster), 1);
     for line in ["broker stop 1", "broker start 1"] {

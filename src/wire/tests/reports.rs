@@ -106,7 +106,7 @@ fn counts_that_only_a_client_knows_are_null() {
 }
 
 #[test]
-fn asking_creates_a_topic_once_and_no_group() {
+fn repeated_metadata_creates_a_topic_once_and_find_coordinator_creates_no_group() {
     let mut cluster = Cluster::new();
     let mut stream = cluster.connect(1);
     let topic = MetadataRequestTopic::default().with_name(Some(text("new").into()));

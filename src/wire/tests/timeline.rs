@@ -61,7 +61,7 @@ fn down(cluster: &Cluster) -> Vec<i32> {
 }
 
 #[test]
-fn the_request_that_exceeds_the_count_meets_the_first_step() {
+fn the_first_step_applies_to_the_request_that_exceeds_the_record_count() {
     let line = "inject INVALID_RECORD --partition t-0";
     let (mut cluster, leader) = created(line, TimelineStart::AfterRecords(3));
     let codes = [&["a", "b"][..], &["c"], &["d"], &["e"]].map(|it| send(&mut cluster, leader, it));
@@ -69,7 +69,7 @@ fn the_request_that_exceeds_the_count_meets_the_first_step() {
 }
 
 #[test]
-fn roles_name_the_brokers_of_a_topic_that_a_client_has_created() {
+fn leader_and_follower_roles_resolve_for_a_client_created_topic() {
     let (mut cluster, leader) = played("broker kill leader:t-0 --for 20s");
     assert_eq!(down(&cluster), [leader]);
     // By then another broker leads the partition.
@@ -82,7 +82,7 @@ fn roles_name_the_brokers_of_a_topic_that_a_client_has_created() {
 }
 
 #[test]
-fn a_step_on_a_created_topic_reaches_the_application() {
+fn a_step_on_a_client_created_topic_is_neither_refused_nor_missed() {
     for line in [
         "broker kill leader:t-0 --for 8s",
         "link cut leader:t-0 followers:t-0 --for 1s",
@@ -101,7 +101,7 @@ fn a_step_on_a_created_topic_reaches_the_application() {
 }
 
 #[test]
-fn a_name_that_does_not_exist_in_time_is_the_reason_for_a_refusal() {
+fn a_step_with_a_name_still_unknown_when_it_runs_is_refused_with_that_name() {
     for (line, reason) in [
         ("broker kill leader:t-1", "unknown partition `t-1`"),
         ("topic config u retention.ms=9", "'u'"),
@@ -196,7 +196,7 @@ fn a_forced_termination_fences_the_real_producer() {
 }
 
 #[test]
-fn the_name_of_the_real_clients_is_a_transactional_id_only_if_they_use_it() {
+fn app_is_a_known_transactional_id_only_after_a_client_initializes_it() {
     let (mut cluster, _) = created("link reset app *", TimelineStart::OnRequest);
     let line = "broker pause txn-coordinator:app";
     let problem = cluster.session.run_requested(line).unwrap_err();

@@ -86,7 +86,7 @@ fn transact(cluster: &mut Cluster, value: &str, commits: Option<bool>) {
 }
 
 #[test]
-fn a_tail_is_lost_although_the_application_ends_before_the_election() {
+fn unreplicated_records_are_lost_even_if_the_app_ends_before_the_election() {
     assert_fails(&["acknowledged-loss"], |cluster| {
         cluster.command("link cut 1 2");
         cluster.command("link cut 1 3");
@@ -136,7 +136,7 @@ fn a_retry_behind_a_later_record_is_reordered() {
 }
 
 #[test]
-fn an_equal_record_is_a_repeat_and_no_duplicate() {
+fn an_equal_value_sent_twice_counts_as_a_repeat_not_a_duplicate() {
     assert_fails(&["repeat"], |cluster| {
         send(cluster, 1, ("a", 1));
         send(cluster, 1, ("a", 2));
@@ -252,7 +252,7 @@ fn records_that_were_not_kept_or_cannot_be_told_apart_are_inconclusive() {
 }
 
 #[test]
-fn a_list_is_divided_into_what_brokers_can_and_cannot_see() {
+fn expectations_that_brokers_cannot_observe_are_split_off_as_not_applicable() {
     let expect = "[[expect]]\nno = ['split-key', 'repeat', 'failed-present', 'out-of-order-read']";
     let mut cluster = Cluster::with(expect, 1 << 30);
     send(&mut cluster, 1, ("a", 1));
@@ -281,7 +281,7 @@ fn a_rate_ends_with_the_last_record() {
 }
 
 #[test]
-fn a_fault_must_hit_what_the_application_uses_while_it_is_active() {
+fn a_fault_is_missed_unless_it_affects_the_application_while_it_is_active() {
     let others =
         "[[topic]]\nname = 'u'\n[[producer]]\nname = 'other'\nload = [{ topic = 'u', rate = 1 }]";
     for (at, fault, misses) in [

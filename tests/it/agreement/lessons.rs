@@ -163,7 +163,7 @@ fn the_quota_warning_lasts_until_the_quota_is_raised() {
 }
 
 #[test]
-fn a_spike_stays_in_the_chart_and_then_in_its_summary() {
+fn a_buffer_spike_stays_in_the_fill_chart_and_later_in_its_summary() {
     let stage = stage(
         "scenario = { title = 'Spike', duration = '900s' }
         cluster.brokers = 1

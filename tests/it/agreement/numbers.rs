@@ -144,7 +144,7 @@ fn expected(warning: &Warning, session: &Session) -> Option<Vec<String>> {
 
 /// The library's test makes the same comparison for every scenario, but only six times each.
 #[test]
-fn the_numbers_of_a_warning_match_at_every_check() {
+fn the_numbers_in_a_warning_match_the_simulation_at_every_check() {
     for (name, end) in [
         ("readers", 10),
         ("rack-outage", 22),

@@ -48,7 +48,7 @@ fn every_series_of_an_incident_exists_in_every_profile() {
 
 #[test]
 #[ignore = "80 plays; .ci/extended runs it"]
-fn every_incident_pages_alike_and_is_won_in_every_profile() {
+fn every_incident_pages_identically_and_is_won_in_every_naming_profile() {
     for incident in incidents() {
         let pages = PROFILES.map(|profile| {
             let scenario = open(&incident, profile);
@@ -65,7 +65,7 @@ fn every_incident_pages_alike_and_is_won_in_every_profile() {
 }
 
 #[test]
-fn a_teams_rules_choose_the_profile_and_the_scenario_follows() {
+fn a_rule_file_selects_the_naming_profile_and_scenario_alerts_still_fire() {
     let sandbox = with_rule(MIXED_CASE);
     sandbox.write("own.toml", with_alert(&MIXED_CASE.to_lowercase()));
     let report = sandbox.run("alerts ours.yml own.toml", 0);
@@ -81,7 +81,7 @@ fn a_file_that_states_a_profile_must_use_its_names() {
 }
 
 #[test]
-fn a_job_label_is_that_of_the_brokers() {
+fn an_unscoped_job_label_applies_to_the_brokers_in_every_profile() {
     let sandbox = with_rule(r#"count(up{job="kafka"} == 1) < 3"#);
     for profile in PROFILES {
         let line = format!("alerts ours.yml stop.toml --label job=kafka --naming {profile}");

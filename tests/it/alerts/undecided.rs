@@ -73,7 +73,7 @@ fn a_doubtful_rule_neither_catches_nor_misses_nor_raises_a_false_alarm() {
 }
 
 #[test]
-fn a_range_that_is_not_yet_full_is_pointed_out() {
+fn a_range_longer_than_the_scraped_history_is_noted_in_the_report() {
     // Two samples are there only at the start of a run.
     let sandbox = with_alerts(&[
         "count_over_time(up[1h]) == 2",
@@ -97,7 +97,7 @@ fn rules_that_were_evaluated_in_full_can_miss_an_incident() {
 }
 
 #[test]
-fn a_caught_incident_does_not_show_that_another_rule_is_quiet() {
+fn an_undecided_rule_stays_undecided_on_healthy_runs_when_the_incident_is_caught() {
     let sandbox = with_alerts(&["up == 0 or our_metric > 0", "our_metric > 0"]);
     let report = sandbox.run("alerts r.yml stop.toml", 0);
     report
@@ -106,7 +106,7 @@ fn a_caught_incident_does_not_show_that_another_rule_is_quiet() {
 }
 
 #[test]
-fn a_name_may_differ_in_underscores_and_case() {
+fn a_metric_name_that_differs_in_underscores_and_case_matches_with_a_note() {
     let name = "kafka_server_Replica_manager_under_replicated_partitions";
     let sandbox = with_alerts(&[&format!("{name} > 0")]);
     let note = format!("A0 reads `{name}` as");

@@ -62,7 +62,7 @@ fn empty_pool_case(rate: u32, append_rate: &str, duration: &str) -> String {
 }
 
 #[test]
-fn the_first_exception_comes_max_block_ms_after_that_call_blocked() {
+fn a_full_buffer_fails_only_one_send_in_70_s_at_the_default_max_block_ms() {
     let rest = "\n[[timeline]]\nat = \"1s\"\ndo = \"link cut app *\"\n";
     let text = empty_pool_case(100_000, "1GiB/s", "70s") + rest;
     let session = run_to(written(&text), SimTime::from_seconds(70));
@@ -78,7 +78,7 @@ fn the_first_exception_comes_max_block_ms_after_that_call_blocked() {
 }
 
 #[test]
-fn the_pool_is_empty_after_its_size_over_the_difference_of_rates() {
+fn the_buffer_is_exhausted_after_its_size_divided_by_the_excess_send_rate() {
     // 10,000 in, 5,000 of 1,022 bytes out. A batch takes 16 of them, and the pool 2,048 batches.
     let text = empty_pool_case(10_000, "1703333B/s", "20s");
     let session = run_to(written(&text), SimTime::from_seconds(20));
@@ -98,7 +98,7 @@ fn the_pool_is_empty_after_its_size_over_the_difference_of_rates() {
 
 /// Every record awaited under a linger of 5 s.
 #[test]
-fn sync_send_a_lone_awaited_record_takes_one_linger() {
+fn awaiting_each_send_costs_one_linger_ms_per_record() {
     let rest = r#"
         [[producer]]
         name = "app"
@@ -119,7 +119,7 @@ fn sync_send_a_lone_awaited_record_takes_one_linger() {
 }
 
 #[test]
-fn sync_send_not_awaited_they_are_done_after_one_linger() {
+fn sends_that_are_not_awaited_are_all_acknowledged_after_one_linger_ms() {
     let rest = r#"
         [[producer]]
         name = "app"
@@ -169,7 +169,7 @@ fn missing_topic_case(max_block_ms: u32, version: &str) -> f64 {
 }
 
 #[test]
-fn max_block_ms_is_paid_for_each_record_in_each_round() {
+fn every_send_to_a_missing_topic_blocks_for_max_block_ms() {
     assert!((missing_topic_case(60_000, "2.5") - 540.0).abs() < 5.4);
     assert!((missing_topic_case(15_000, "2.5") - 135.0).abs() < 1.35);
 }
@@ -179,7 +179,7 @@ fn max_block_ms_is_paid_for_each_record_in_each_round() {
 
 /// The size check of the client looks at the serialised record, whatever compression does.
 #[test]
-fn three_of_four_sizes_are_refused_at_once_with_both_figures() {
+fn records_above_max_request_size_are_rejected_despite_compression() {
     let load = |bytes: u32| {
         format!(
             r#"

@@ -79,7 +79,7 @@ fn dead_leader_case(client: &str) -> (Vec<Stamped>, Vec<Acknowledged>) {
 }
 
 #[test]
-fn nothing_fails_and_the_wait_is_election_refresh_and_backoff() {
+fn a_dead_leader_delays_records_by_election_refresh_and_backoff_but_fails_none() {
     let clients = [
         "client = \"librdkafka\"\nconfig.acks = -1\nconfig.message.timeout.ms = 300000",
         "client = \"librdkafka\"\nconfig.acks = -1\nconfig.message.timeout.ms = 360000",
@@ -140,7 +140,7 @@ fn lost_responses_case(config: &str) -> Session {
 }
 
 #[test]
-fn duplicates_are_the_records_whose_answer_was_lost() {
+fn retries_without_idempotence_duplicate_the_records_whose_response_was_lost() {
     let session = lost_responses_case("config.retries = 2");
     let tally = tally(&session);
     assert_eq!((tally.duplicated, tally.reordered), (3 * 1_075, 0));
@@ -148,13 +148,13 @@ fn duplicates_are_the_records_whose_answer_was_lost() {
 }
 
 #[test]
-fn lost_responses_idempotence_removes_them() {
+fn idempotence_prevents_duplicates_after_lost_responses() {
     let tally = tally(&lost_responses_case("config.enable.idempotence = true"));
     assert_eq!((tally.duplicated, tally.acknowledged_present), (0, 200_000));
 }
 
 #[test]
-fn without_retries_the_records_fail_and_are_in_the_log() {
+fn a_lost_response_without_retries_fails_records_that_are_in_the_log() {
     let tally = tally(&lost_responses_case("config.retries = 0"));
     assert_eq!((tally.duplicated, tally.failed_present), (0, 3 * 1_075));
 }
@@ -193,7 +193,7 @@ fn shutdown_case(acks: &str, lag_ms: u32) -> Session {
 }
 
 #[test]
-fn shutdown_acks_1_loses_what_the_follower_was_behind() {
+fn a_controlled_shutdown_with_acks_1_loses_at_most_the_follower_lag() {
     let mut most = 0;
     for run in 0..50_u32 {
         let lag_ms = 2 + run * 10;
@@ -209,7 +209,7 @@ fn shutdown_acks_1_loses_what_the_follower_was_behind() {
 }
 
 #[test]
-fn shutdown_acks_all_loses_nothing() {
+fn a_controlled_shutdown_with_acks_all_loses_nothing() {
     for run in 0..50_u32 {
         let session = shutdown_case("all", 2 + run * 10);
         assert_eq!(tally(&session).acknowledged_lost, 0, "{run}");
@@ -280,7 +280,7 @@ fn cut(session: &Session) -> Vec<(BrokerIndex, u64)> {
 const ACKS_1: &str = "config.acks = \"1\"\nconfig.enable.idempotence = false";
 
 #[test]
-fn unclean_who_was_ahead_cuts_back_to_the_new_leader() {
+fn an_unclean_election_truncates_longer_replicas_to_the_new_leaders_log() {
     let session = unclean_case(ACKS_1, 1, true);
     assert_eq!(cut(&session), [(BrokerIndex(0), 8), (BrokerIndex(2), 3)]);
     assert_eq!(view(&session).log_end_offset, 2);
@@ -288,7 +288,7 @@ fn unclean_who_was_ahead_cuts_back_to_the_new_leader() {
 }
 
 #[test]
-fn acknowledged_records_are_lost_whatever_acks_says_and_fewer_with_min_isr_2() {
+fn an_unclean_election_loses_records_with_acks_1_or_all_and_fewer_with_min_isr_2() {
     assert_eq!(tally(&unclean_case(ACKS_1, 1, true)).acknowledged_lost, 8);
     assert_eq!(tally(&unclean_case("", 1, true)).acknowledged_lost, 8);
     assert_eq!(tally(&unclean_case("", 2, true)).acknowledged_lost, 3);
@@ -342,14 +342,14 @@ fn last_replica_case(kafka: &str) -> (Session, Vec<Stamped>) {
 }
 
 #[test]
-fn before_eligible_replicas_the_last_one_leads_without_its_tail() {
+fn without_elr_the_last_isr_member_leads_after_a_crash_and_its_tail_is_lost() {
     let (session, facts) = last_replica_case("4.0");
     assert_eq!(tally(&session).acknowledged_lost, 200);
     assert!(is_refused_meanwhile(&facts));
 }
 
 #[test]
-fn an_eligible_replica_leads_and_nothing_is_lost() {
+fn with_elr_a_complete_replica_leads_after_the_last_isr_member_crashes() {
     let (session, facts) = last_replica_case("4.3");
     assert_eq!(tally(&session).acknowledged_lost, 0);
     assert_eq!(view(&session).leader, Some(BrokerIndex(1)));
@@ -406,7 +406,7 @@ fn not_enough_replicas_case(client: &str) -> (Vec<u64>, PartitionView) {
 }
 
 #[test]
-fn three_retries_a_backoff_and_a_round_trip_apart_before_3_7() {
+fn not_enough_replicas_is_retried_with_a_constant_backoff_before_3_7() {
     let (steps, partition) =
         not_enough_replicas_case("version = \"3.0\"\nconfig.enable.idempotence = false");
     assert_eq!(steps.len(), 3, "{steps:?}");
@@ -419,7 +419,7 @@ fn three_retries_a_backoff_and_a_round_trip_apart_before_3_7() {
 }
 
 #[test]
-fn not_enough_replicas_the_backoff_doubles_since_3_7() {
+fn not_enough_replicas_is_retried_with_a_doubling_backoff_since_3_7() {
     let (steps, _) = not_enough_replicas_case("");
     assert_eq!(steps.len(), 3, "{steps:?}");
     for (step, backoff) in steps.iter().zip([100.0, 200.0, 400.0]) {

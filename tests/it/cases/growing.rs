@@ -55,7 +55,7 @@ fn share_moved(session: &Session) -> f64 {
 }
 
 #[test]
-fn half_of_all_keys_move_from_4_to_8_three_quarters_from_3_to_4_and_83_percent_from_10_to_12() {
+fn adding_partitions_moves_the_expected_share_of_keys() {
     for (from, to, expected) in [(4, 8, 0.5), (3, 4, 0.75), (10, 12, 0.83)] {
         let moved = share_moved(&grown_topic_case(from, to));
         assert!((moved - expected).abs() < 0.01, "{from} to {to}: {moved}");
@@ -63,7 +63,7 @@ fn half_of_all_keys_move_from_4_to_8_three_quarters_from_3_to_4_and_83_percent_f
 }
 
 #[test]
-fn grown_topic_a_key_that_moves_from_4_to_8_moves_by_4() {
+fn growing_from_4_to_8_partitions_moves_a_key_from_p_to_p_plus_4() {
     let session = grown_topic_case(4, 8);
     let mut moved = 0;
     for n in 1..=KEYS {
@@ -150,7 +150,7 @@ fn overtaken(session: &Session) -> u64 {
 }
 
 #[test]
-fn keys_with_events_in_the_minutes_before_and_after_are_overtaken_behind_a_lag_of_a_minute() {
+fn adding_partitions_reorders_moved_keys_for_a_lagging_consumer() {
     let session = run_lagging_consumer("rate = 1");
     let expected = written_on_both_sides(&session);
     let found = overtaken(&session);
@@ -160,7 +160,7 @@ fn keys_with_events_in_the_minutes_before_and_after_are_overtaken_behind_a_lag_o
 }
 
 #[test]
-fn grown_topic_without_a_lag_no_key_is_overtaken() {
+fn adding_partitions_reorders_no_key_without_consumer_lag() {
     let session = run_lagging_consumer("");
     assert!(written_on_both_sides(&session) > 4_000);
     assert_eq!(overtaken(&session), 0);
@@ -243,7 +243,7 @@ fn discovery(scenario: &Scenario) -> Discovery {
 const MINUTE_AND_SIX: (u32, u32) = (63_000, 370_000);
 
 #[test]
-fn a_consumer_at_latest_never_reads_240_000_records_all_of_them_in_new_partitions() {
+fn a_consumer_at_latest_skips_records_in_new_partitions_that_it_discovers_late() {
     let found = discovery(&new_partitions_case("latest", MINUTE_AND_SIX));
     let off = found.skipped_new as f64 / 240_000.0 - 1.0;
     assert!(off.abs() < 0.01, "{}", found.skipped_new);
@@ -251,7 +251,7 @@ fn a_consumer_at_latest_never_reads_240_000_records_all_of_them_in_new_partition
 }
 
 #[test]
-fn a_consumer_at_earliest_loses_none_and_finds_a_lag_of_240_000() {
+fn a_consumer_at_earliest_skips_nothing_in_new_partitions_that_it_discovers_late() {
     let found = discovery(&new_partitions_case("earliest", MINUTE_AND_SIX));
     let off = found.written_new as f64 / 240_000.0 - 1.0;
     assert!(off.abs() < 0.01, "{}", found.written_new);
@@ -310,7 +310,7 @@ fn a_compacted_log_keeps_the_keys_of_closed_segments_and_all_of_the_active_one()
 }
 
 #[test]
-fn compaction_smaller_segments_leave_less_untouched() {
+fn smaller_segments_let_compaction_keep_fewer_records() {
     let session = compaction_case(10_485_760);
     let simulation = session.simulation();
     let partition = simulation.partition(simulation.partitions().next().expect("there is one"));

@@ -94,7 +94,7 @@ fn unpolled_case(poll: &str) -> Session {
 }
 
 #[test]
-fn without_poll_all_that_was_ever_produced_occupies_the_queue_until_it_is_full() {
+fn without_poll_delivered_messages_stay_in_the_queue_until_it_is_full() {
     let mut session = unpolled_case("\"never\"");
     for moment in [0.25, 0.5, 0.75, 1.0, 1.25, 1.5] {
         go_on(&mut session, moment);
@@ -111,7 +111,7 @@ fn without_poll_all_that_was_ever_produced_occupies_the_queue_until_it_is_full()
 }
 
 #[test]
-fn unpolled_with_poll_there_is_room() {
+fn regular_polling_keeps_the_queue_from_filling() {
     let mut session = unpolled_case("\"100ms\"");
     for step in 3..=20 {
         go_on(&mut session, f64::from(step) * 0.1 + 0.05);
@@ -152,12 +152,12 @@ fn queue_cap_case(messages_max: u32) {
 }
 
 #[test]
-fn produced_minus_delivered_is_the_limit_at_every_look() {
+fn a_slow_broker_keeps_the_queue_at_its_message_limit_and_sets_the_send_rate() {
     queue_cap_case(10_000);
 }
 
 #[test]
-fn a_queue_of_twice_the_size_is_full_as_well_and_not_faster() {
+fn a_doubled_queue_limit_fills_too_and_does_not_raise_throughput() {
     queue_cap_case(20_000);
 }
 
@@ -166,7 +166,7 @@ fn a_queue_of_twice_the_size_is_full_as_well_and_not_faster() {
 
 /// A hundredth of the report: 100,000 messages and 819.2 MB, 155 bytes each, no reachable broker.
 #[test]
-fn the_count_is_reached_when_two_percent_of_the_bytes_are() {
+fn small_messages_reach_the_queues_message_limit_at_2_percent_of_its_byte_limit() {
     let config = "config.queue.buffering.max.messages = 100000\n\
         config.queue.buffering.max.kbytes = 800000";
     let load = "rate = 50000\nvalue = { bytes = 155 }";
@@ -201,7 +201,7 @@ fn unwritten(session: &Session) -> Vec<u64> {
 /// Brokers 1 to 4 are unlimited, and broker 5 takes 200 messages/s. CRC32 spreads `rack-1` to
 /// `rack-5` over all five partitions. Timeouts are raised, since the report is about the queue.
 #[test]
-fn the_slow_partition_owns_the_queue_and_sets_the_rate() {
+fn one_slow_partition_fills_the_shared_queue_and_limits_the_send_rate() {
     let config = "config.socket.timeout.ms = 300000\nconfig.request.timeout.ms = 300000";
     let load = "rate = 10000\nvalue = { bytes = 1024 }\n\
         key = { cycle = 5, format = \"rack-{n}\" }\n\
@@ -248,12 +248,12 @@ fn empty_key_case(partitioner: &str, key: &str) -> Vec<u64> {
 }
 
 #[test]
-fn empty_key_an_empty_key_is_pinned_by_murmur2_random() {
+fn murmur2_random_sends_all_empty_keys_to_one_partition() {
     assert_eq!(empty_key_case("murmur2_random", "[\"\"]")[9], 12_000);
 }
 
 #[test]
-fn an_empty_key_is_none_to_consistent_random_and_null_is_none_to_both() {
+fn consistent_random_spreads_empty_and_null_keys_and_murmur2_random_null_keys() {
     let spread = [
         empty_key_case("consistent_random", "[\"\"]"),
         empty_key_case("consistent_random", "\"none\""),
@@ -291,7 +291,7 @@ fn long_linger_case(flush: &str, moment: f64) -> Session {
 }
 
 #[test]
-fn long_linger_flush_does_not_wait_for_linger() {
+fn flush_sends_a_message_without_waiting_for_linger_ms() {
     let flush = "[[producer.script]]\nat = \"30.001s\"\ndo = 'flush'\n";
     let session = long_linger_case(flush, 30.011);
     assert_eq!(queue(&session).messages, 0);
@@ -299,7 +299,7 @@ fn long_linger_flush_does_not_wait_for_linger() {
 }
 
 #[test]
-fn long_linger_without_flush_the_message_waits_for_linger() {
+fn without_flush_a_message_waits_for_linger_ms() {
     assert_eq!(queue(&long_linger_case("", 49.9)).waiting, 1);
     let queue = queue(&long_linger_case("", 50.1));
     assert_eq!((queue.waiting, queue.reported), (0, 1));

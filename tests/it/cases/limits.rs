@@ -100,14 +100,14 @@ fn records(range: std::ops::Range<u32>) -> Vec<String> {
 }
 
 #[test]
-fn with_several_requests_in_flight_and_no_idempotence_33_to_39_get_offsets_0_to_6() {
+fn a_retry_reorders_records_with_several_requests_in_flight_and_no_idempotence() {
     let order = [records(33..40), records(0..33)].concat();
     overtaken_case("java", "config.enable.idempotence = false", (1, &order));
     overtaken_case("librdkafka", "", (1, &order));
 }
 
 #[test]
-fn overtaken_with_one_request_in_flight_order_is_kept() {
+fn a_retry_keeps_record_order_with_one_request_in_flight() {
     let one = "config.\"max.in.flight.requests.per.connection\" = 1";
     let java = format!("config.enable.idempotence = false\n{one}");
     overtaken_case("java", &java, (1, &records(0..40)));
@@ -115,7 +115,7 @@ fn overtaken_with_one_request_in_flight_order_is_kept() {
 }
 
 #[test]
-fn overtaken_with_idempotence_order_is_kept() {
+fn a_retry_keeps_record_order_with_idempotence() {
     overtaken_case("java", "", (0, &records(0..40)));
     overtaken_case(
         "librdkafka",
@@ -162,7 +162,7 @@ fn expired_message_case(message_timeout_ms: u32, expectations: &str) {
 }
 
 #[test]
-fn a_message_that_expires_bumps_the_epoch_of_todays_librdkafka_and_others_go_on() {
+fn an_expired_message_bumps_librdkafkas_producer_epoch_and_others_are_delivered() {
     let expectations = format!(
         "[[expect]]\nevent = \"_MSG_TIMED_OUT\"\nproducer = \"app\"\n{}{}",
         figure("producer.app.kdrill-records-acked", "above = 1"),
@@ -172,7 +172,7 @@ fn a_message_that_expires_bumps_the_epoch_of_todays_librdkafka_and_others_go_on(
 }
 
 #[test]
-fn with_a_longer_timeout_all_are_stored_once_and_in_order() {
+fn a_longer_message_timeout_stores_all_messages_once_and_in_order() {
     expired_message_case(30_000, &log(&["m1", "m2", "m3", "m4", "m5"]));
 }
 
@@ -208,19 +208,19 @@ fn idle_producer_case(pause_s: f64, expectations: &str) {
 }
 
 #[test]
-fn idle_producer_a_pause_below_the_expiry_changes_nothing() {
+fn a_producer_idle_for_less_than_producer_id_expiration_continues_without_retries() {
     idle_producer_case(590.0, "");
 }
 
 #[test]
-fn a_forgotten_producer_goes_on_as_if_nothing_had_been() {
+fn a_producer_whose_id_expired_continues_without_retries() {
     let forgotten = "[[expect]]\nevent = \"producer-forgotten\"\nfirst-at = \"601s\"\n\
                      within = \"2s\"";
     idle_producer_case(610.0, forgotten);
 }
 
 #[test]
-fn repetitions_of_a_forgotten_producer_are_stored_twice() {
+fn a_retry_after_the_producer_id_expired_is_stored_twice() {
     // The response is lost, and the retry arrives after the broker has expired the producer.
     let calls = [
         (0.0, "produce events key=a".to_string()),
@@ -286,7 +286,7 @@ fn unreplicated_case(acks: &str, k: u32, expectations: &str) {
 }
 
 #[test]
-fn without_idempotence_as_many_acknowledged_records_are_missing_as_were_not_replicated() {
+fn acks_1_loses_exactly_the_acknowledged_records_that_were_not_replicated() {
     for k in [1, 5] {
         let lost = figure("ledger.records-lost-acknowledged", &format!("equals = {k}"));
         unreplicated_case("1", k, &(lost + &log(&["before", "after"])));
@@ -294,7 +294,7 @@ fn without_idempotence_as_many_acknowledged_records_are_missing_as_were_not_repl
 }
 
 #[test]
-fn unreplicated_with_acks_all_none_is_missing() {
+fn acks_all_loses_no_record_that_was_waiting_for_replication() {
     let all = ["before", "r0", "r1", "r2", "r3", "r4", "after"];
     let nothing = "[[expect]]\nno = [\"acknowledged-loss\"]\n";
     unreplicated_case("all", 5, &(log(&all) + nothing));
@@ -319,7 +319,7 @@ fn too_large_case((config, shrinks): (&str, &str), expectations: &str) {
 }
 
 #[test]
-fn a_higher_limit_of_the_client_alone_leaves_the_refusal_to_the_broker() {
+fn raising_only_max_request_size_makes_the_broker_reject_large_records() {
     let refused = "[[expect]]\nevent = \"RecordTooLargeException\"\nproducer = \"app\"\n\
                    count = { exactly = 3 }\n";
     let none = "[[expect]]\nevent = \"record-refused\"\ncount = { exactly = 0 }\n";
@@ -334,7 +334,7 @@ fn a_higher_limit_of_the_client_alone_leaves_the_refusal_to_the_broker() {
 const SHRINKING: &str = "config.max.request.size = 5000000\nconfig.compression.type = \"zstd\"";
 
 #[test]
-fn with_a_higher_limit_of_the_client_what_shrinks_to_a_tenth_passes_the_broker() {
+fn large_records_that_compress_to_a_tenth_pass_the_brokers_size_limit() {
     let stored = figure("topic.events.kdrill-records-in", "equals = 4");
     let bytes = figure("topic.events.kdrill-bytes-in", "between = [770000, 775000]");
     too_large_case(
@@ -344,7 +344,7 @@ fn with_a_higher_limit_of_the_client_what_shrinks_to_a_tenth_passes_the_broker()
 }
 
 #[test]
-fn what_shrinks_to_half_is_still_too_large_for_the_broker() {
+fn a_large_record_that_compresses_to_half_still_exceeds_the_brokers_size_limit() {
     let stored = figure("topic.events.kdrill-records-in", "equals = 3");
     let failed = "[[expect]]\nevent = \"RecordTooLargeException\"\ncount = { exactly = 1 }\n";
     too_large_case(
@@ -354,7 +354,7 @@ fn what_shrinks_to_half_is_still_too_large_for_the_broker() {
 }
 
 #[test]
-fn librdkafka_refuses_by_the_same_sum_in_its_own_words() {
+fn librdkafka_rejects_records_above_message_max_bytes_with_msg_size_too_large() {
     let refused = "[[expect]]\nevent = \"MSG_SIZE_TOO_LARGE\"\nproducer = \"app\"\n\
                    count = { exactly = 4 }\n";
     // Key, value and 36 bytes are checked against `message.max.bytes` (1,000,000), so all fail.
@@ -364,7 +364,7 @@ fn librdkafka_refuses_by_the_same_sum_in_its_own_words() {
 }
 
 #[test]
-fn what_was_compressed_by_the_application_passes_within_the_original_limit() {
+fn a_record_compressed_by_the_application_passes_the_default_size_limits() {
     let rest = format!(
         "[[producer]]\nname = \"app\"\n[[producer.load]]\ntopic = \"events\"\nrate = 1\n\
          records = 1\nvalue = {{ bytes = 402105 }}\n{}",
@@ -400,7 +400,7 @@ fn clicks(name: &str, partitions: u32, linger_ms: u32) -> String {
 /// A modelled payload hardly compresses better with a second record in the batch; click events gain
 /// a third.
 #[test]
-fn what_compression_saves_hangs_on_how_many_records_a_batch_holds() {
+fn compression_saves_more_when_a_batch_holds_more_records() {
     let ratio = |name: &str, bounds: &str| {
         let metric = format!("producer.{name}.compression-rate-avg");
         figure(&metric, &format!("at = \"10s\"\n{bounds}"))
@@ -426,7 +426,7 @@ fn what_compression_saves_hangs_on_how_many_records_a_batch_holds() {
 // https://docs.axonops.com/data-platforms/kafka/architecture/client-connections/throttling
 
 #[test]
-fn writes_of_15_against_10_mb_a_second_are_throttled_for_half_a_window() {
+fn writing_50_percent_above_the_quota_is_throttled_for_half_the_quota_window() {
     // The broker measures over ten full seconds plus the current one; the throttle is half of that.
     let mut sensor = QuotaSensor::new(11, 1);
     for second in 0..10 {
@@ -437,7 +437,7 @@ fn writes_of_15_against_10_mb_a_second_are_throttled_for_half_a_window() {
 }
 
 #[test]
-fn the_long_run_is_the_quota_and_whoever_stays_below_is_never_throttled() {
+fn a_quota_caps_the_long_term_rate_and_never_throttles_a_client_below_it() {
     let load = |rate: u32| {
         format!(
             "[[producer.load]]\ntopic = \"events\"\nrate = {rate}\nvalue = {{ bytes = 10000 }}\n"
@@ -477,7 +477,7 @@ fn the_long_run_is_the_quota_and_whoever_stays_below_is_never_throttled() {
 }
 
 #[test]
-fn quota_the_clients_queue_grows_by_the_difference() {
+fn a_throttled_librdkafka_queue_fills_at_the_send_rate_minus_the_quota() {
     // 500 MB are queued after 100 s, in which the quota admitted 1,000 of 1,500 MB.
     let rest = r#"
         [[quota]]

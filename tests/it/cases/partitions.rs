@@ -86,7 +86,7 @@ fn slow_broker_case(config: &str) -> Session {
 }
 
 #[test]
-fn even_input_falls_to_five_times_what_the_slow_partition_takes() {
+fn round_robin_over_five_partitions_falls_to_five_times_the_slowest_ones_rate() {
     let session = slow_broker_case(ROUND_ROBIN);
     let views = session.simulation().partition_views();
     let queued: u64 = views.iter().map(|view| view.queued_bytes).sum();
@@ -100,7 +100,7 @@ fn even_input_falls_to_five_times_what_the_slow_partition_takes() {
 }
 
 #[test]
-fn slow_broker_the_adaptive_choice_avoids_it() {
+fn adaptive_partitioning_keeps_full_throughput_despite_a_slow_broker() {
     let session = slow_broker_case("");
     let view = session.simulation().producer(APP);
     assert!(view.totals.records_sent > 599_000);
@@ -183,7 +183,7 @@ fn kip_794_case(config: &str) -> (Waits, f64) {
 /// virtual clock sends it 47.9%, 40.3% and 39.5% (by bytes, adaptive, available); here 48.4%, 39.9%
 /// and 40.1%.
 #[test]
-fn old_is_far_worse_than_by_bytes_and_adaptive_is_best() {
+fn kip_794_partitioning_cuts_latency_with_a_slow_broker_and_adaptive_cuts_it_most() {
     let (old, old_arrived) = kip_794_case("version = \"3.2\"");
     let (by_bytes, by_bytes_arrived) =
         kip_794_case(&format!("config.linger.ms = 0\n{NOT_ADAPTIVE}"));
@@ -220,7 +220,7 @@ fn sticky_skew_case(config: &str, rate: u32) -> Session {
 }
 
 #[test]
-fn clients_before_3_3_send_as_many_batches_everywhere_and_most_records_to_the_slow() {
+fn the_sticky_partitioner_before_3_3_sends_most_records_to_slow_brokers() {
     let session = sticky_skew_case("version = \"3.2\"", 3_000);
     let requests: Vec<_> = (0..4)
         .map(|broker| {
@@ -245,7 +245,7 @@ fn clients_before_3_3_send_as_many_batches_everywhere_and_most_records_to_the_sl
 }
 
 #[test]
-fn sticky_skew_an_upgrade_evens_it_out() {
+fn the_uniform_sticky_partitioner_spreads_records_evenly_despite_slow_brokers() {
     for share in shares(&sticky_skew_case(NOT_ADAPTIVE, 5_000)) {
         assert!((share - 0.25).abs() < 0.02, "{share}");
     }
@@ -306,7 +306,7 @@ fn keyless_records_stay_in_the_rack_and_fall_back_where_it_is_unknown() {
 }
 
 #[test]
-fn rack_aware_within_the_rack_shares_are_even() {
+fn rack_aware_partitioning_spreads_records_evenly_within_the_rack() {
     let load = app(&aware("rack0"), 10_000, 300_000, 1_000);
     let shares = shares(&run_to(written(&rack_aware_case(&load)), seconds(35.0)));
     for (_, share) in shares
@@ -319,7 +319,7 @@ fn rack_aware_within_the_rack_shares_are_even() {
 }
 
 #[test]
-fn without_its_leaders_all_others_are_used_from_the_next_metadata_on() {
+fn rack_aware_partitioning_uses_other_racks_when_the_local_leaders_die() {
     let kill = |id| format!("[[timeline]]\nat = \"5s\"\ndo = \"broker kill {id}\"\n");
     let load = app(&aware("rack0"), 5_000, 1_000_000, 100);
     let text = rack_aware_case(&(load + &kill(1) + &kill(2)));
@@ -335,7 +335,7 @@ fn without_its_leaders_all_others_are_used_from_the_next_metadata_on() {
 }
 
 #[test]
-fn rack_aware_keyed_records_do_not_mind() {
+fn rack_aware_partitioning_does_not_affect_keyed_records() {
     let keyed = |config: &str| {
         let load = app(config, 10_000, 50_000, 100) + "key = { uniform = 5000 }\n";
         records(&run_to(written(&rack_aware_case(&load)), seconds(8.0)))
@@ -344,7 +344,7 @@ fn rack_aware_keyed_records_do_not_mind() {
 }
 
 #[test]
-fn nine_clients_against_three_are_three_times_the_load() {
+fn rack_aware_partitioning_triples_the_load_of_a_rack_with_triple_the_clients() {
     let clients = |rack: &str, count: u32| {
         app(&aware(rack), 1_000, 20_000, 500)
             .replace("\"app\"", &format!("\"{rack}\"\n        count = {count}"))

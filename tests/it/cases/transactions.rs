@@ -121,7 +121,7 @@ fn every_transaction_takes_one_more_offset_in_every_partition_that_it_touches() 
 }
 
 #[test]
-fn markers_a_reader_that_skips_the_marker_has_no_lag() {
+fn a_trailing_commit_marker_leaves_a_read_committed_consumer_no_lag() {
     let rest = load("hundred", (100, 100)) + &reader("new", "read_committed");
     let session = run_to_end(written(&world((20, 1), &rest)));
     assert_eq!(lag(&session, 0), Some(0));
@@ -159,7 +159,7 @@ const ABORTED: [(f64, &str); 7] = [
 ];
 
 #[test]
-fn of_an_aborted_record_a_committed_reader_gets_nothing_and_moves_on() {
+fn a_read_committed_consumer_skips_an_aborted_record_and_advances_its_position() {
     let rest = script("app", "fares", &ABORTED) + &reader("timelines", "read_committed");
     let text = world((10, 1), &rest);
     let session = run_to(written(&text), seconds(4.5));
@@ -216,7 +216,7 @@ fn open_transaction_case(moment: f64) -> Session {
 }
 
 #[test]
-fn while_a_transaction_is_open_the_lag_to_the_high_watermark_is_all_of_it() {
+fn an_open_transaction_counts_as_lag_only_for_a_read_committed_consumer() {
     let session = open_transaction_case(14.0);
     let view = partition(&session, 0);
     assert_eq!(view.last_stable_offset, 200);
@@ -228,7 +228,7 @@ fn while_a_transaction_is_open_the_lag_to_the_high_watermark_is_all_of_it() {
 }
 
 #[test]
-fn once_it_is_committed_there_is_no_lag_for_anybody() {
+fn committing_an_open_transaction_clears_the_lag_at_both_isolation_levels() {
     let session = open_transaction_case(30.0);
     let view = partition(&session, 0);
     assert_eq!(view.last_stable_offset, view.high_watermark);
@@ -271,7 +271,7 @@ fn back_to_back_case(client: &str, backoff_ms: u32, each: u32) -> f64 {
 }
 
 #[test]
-fn the_pause_before_another_try_bounds_transactions_in_a_row() {
+fn retry_backoff_limits_the_rate_of_back_to_back_java_transactions() {
     // A transaction's first `AddPartitionsToTxn` is retried after at most 20 ms (KAFKA-5477).
     let [slow, quick] = [100, 1].map(|backoff_ms| back_to_back_case(JAVA, backoff_ms, 1));
     assert!(
@@ -285,7 +285,7 @@ fn the_pause_before_another_try_bounds_transactions_in_a_row() {
 }
 
 #[test]
-fn librdkafka_asks_again_after_20_ms_whatever_its_backoff() {
+fn librdkafkas_back_to_back_transaction_rate_does_not_depend_on_retry_backoff() {
     let [slow, quick] = [100, 1].map(|backoff_ms| back_to_back_case(LIBRDKAFKA, backoff_ms, 1));
     assert!((slow - quick).abs() < 1.0, "{slow} and {quick} a second");
     assert!(
@@ -295,7 +295,7 @@ fn librdkafka_asks_again_after_20_ms_whatever_its_backoff() {
 }
 
 #[test]
-fn with_a_thousand_records_each_the_pause_is_less_than_a_millisecond_a_record() {
+fn transactions_of_1000_records_exceed_1000_records_a_second_despite_the_backoff() {
     let records_per_second = back_to_back_case(JAVA, 100, 1_000) * 1_000.0;
     assert!(
         records_per_second > 1_000.0,
@@ -333,7 +333,7 @@ const JAVA: &str = "version = \"3.9\"";
 const LIBRDKAFKA: &str = "client = \"librdkafka\"";
 
 #[test]
-fn two_services_with_one_id_shut_each_other_out_about_once_a_second() {
+fn producers_that_share_a_transactional_id_fence_each_other_about_once_a_second() {
     // librdkafka retries `InitProducerId` 500 ms after the other's open transaction blocked it, so
     // a turn takes 1.5 s.
     for (client, turns) in [(JAVA, 50..=62), (LIBRDKAFKA, 38..=42)] {
@@ -369,7 +369,7 @@ fn they_take_turns(facts: &[Fact], turns: &RangeInclusive<usize>) {
 }
 
 #[test]
-fn shared_id_with_an_id_each_nobody_is_fenced() {
+fn producers_with_distinct_transactional_ids_are_not_fenced() {
     for client in [JAVA, LIBRDKAFKA] {
         let facts = shared_id_case(client, ["fares-a", "fares-b"]);
         let inits = facts
@@ -384,7 +384,7 @@ fn shared_id_with_an_id_each_nobody_is_fenced() {
 }
 
 #[test]
-fn who_is_shut_out_of_librdkafka_hears_that_it_is_fenced() {
+fn a_fenced_librdkafka_producer_fails_with_the_fenced_error() {
     let facts = shared_id_case(LIBRDKAFKA, ["fares", "fares"]);
     let mut fenced = 0;
     for fact in &facts {
@@ -438,12 +438,12 @@ fn idle_id_case(idle: u32, replaced: &str) -> Vec<Option<String>> {
 }
 
 #[test]
-fn an_id_that_was_idle_a_little_less_than_the_limit_goes_on() {
+fn a_transactional_id_idle_for_just_under_its_expiration_still_commits() {
     assert_eq!(idle_id_case(4_100, "keep"), [None, None]);
 }
 
 #[test]
-fn a_client_whose_id_is_forgotten_never_gets_well_and_another_one_does() {
+fn an_expired_transactional_id_fails_every_commit_until_the_producer_is_replaced() {
     // The next scan for expired ids comes within ten minutes.
     let [kept, replaced] = ["keep", "replace"].map(|client| idle_id_case(4_900, client));
     assert!(kept.iter().all(Option::is_some), "{kept:?}");

@@ -56,7 +56,7 @@ fn options(fix: &Value) -> String {
 }
 
 #[test]
-fn a_later_fault_that_adds_nothing_loses_its_chain_to_the_real_cause() {
+fn replays_blame_the_real_cause_instead_of_a_later_fault_without_effect() {
     let disk = (5, "disk slow 3 100KiB/s");
     let link = (14, "link delay 2 3 900ms");
     let client = "--set producer.app.client=librdkafka";
@@ -81,7 +81,7 @@ fn a_later_fault_that_adds_nothing_loses_its_chain_to_the_real_cause() {
 }
 
 #[test]
-fn two_faults_are_needed_together_and_the_fix_has_its_price() {
+fn a_loss_that_needs_two_faults_names_both_and_the_duplicates_that_its_fix_adds() {
     let unreplayed = format!("{ACKS_1} --replay-budget 0");
     for alone in [CUT, KILL] {
         assert_eq!(total(&orders(&[alone], &unreplayed), "lost"), 0);
@@ -108,7 +108,7 @@ fn two_faults_are_needed_together_and_the_fix_has_its_price() {
 }
 
 #[test]
-fn either_of_two_faults_is_enough() {
+fn replays_report_that_either_of_two_faults_alone_causes_the_problem() {
     let report = orders(&[(5, "link cut app *"), (5, "link refuse app *")], "");
     assert_eq!(report["replays"]["problems"][0]["conclusion"], "enough");
     let text = report["answer"]["replay"].as_str().expect("text");

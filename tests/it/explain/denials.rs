@@ -16,7 +16,7 @@ fn answer(text: &str) -> [Value; 2] {
 }
 
 #[test]
-fn a_circumstance_changes_the_answer_and_its_denial_does_not() {
+fn a_stated_circumstance_changes_the_explanation_and_a_negated_one_does_not() {
     let cases: [(&str, &str, &[&str]); 8] = [
         (
             NO_METADATA,
@@ -88,7 +88,7 @@ fn a_circumstance_changes_the_answer_and_its_denial_does_not() {
 }
 
 #[test]
-fn a_negation_near_the_evidence_leaves_it() {
+fn an_unrelated_negation_near_the_evidence_does_not_cancel_it() {
     for sentence in [
         "We don't use Docker but gunicorn.",
         "We don't use Docker, we use gunicorn.",
@@ -103,7 +103,7 @@ fn a_negation_near_the_evidence_leaves_it() {
 }
 
 #[test]
-fn an_absence_can_be_the_evidence() {
+fn a_stated_absence_of_keys_or_commits_counts_as_evidence_for_a_cause() {
     for (text, id) in [
         (
             "Kafka partitions are uneven. We don't use a key.",
@@ -135,7 +135,7 @@ fn a_description_with_two_clients_assumes_neither() {
 }
 
 #[test]
-fn a_name_that_contains_another_clients_is_one_client() {
+fn a_client_name_that_contains_another_clients_name_is_detected_as_librdkafka() {
     for name in [
         "confluent-kafka-python",
         "confluent-kafka-go",

@@ -115,7 +115,7 @@ fn the_platform_and_the_surrounding_lines_decide_the_first_cause() {
 }
 
 #[test]
-fn the_request_that_a_bootstrap_server_hangs_up_on_tells_sasl_from_tls() {
+fn a_disconnect_at_metadata_suggests_sasl_and_at_api_versions_suggests_tls() {
     for (request, expected) in [
         ("METADATA", "sasl-missing"),
         ("API_VERSIONS", "tls-missing"),
@@ -254,7 +254,7 @@ fn three_causes_are_shown_in_full_unless_all_are_asked_for() {
 }
 
 #[test]
-fn the_reporters_words_add_a_cause_to_an_unspecific_error() {
+fn a_users_description_adds_a_cause_to_an_unspecific_error() {
     let has = |text: &str, id| causes(&first(text), "id").contains(&id);
     for (words, id) in [
         ("The user has no ACLs yet.", "write-acl"),

@@ -226,7 +226,7 @@ fn errors_of_other_software_are_not_recognized() {
 }
 
 #[test]
-fn the_message_itself_can_move_a_cause_up() {
+fn the_node_and_address_in_a_connection_error_decide_its_first_cause() {
     for (node, cause) in [
         ("2 (b/10.0.0.2:9092)", "broker-down"),
         ("2 (localhost/127.0.0.1:9092)", "advertised-address"),

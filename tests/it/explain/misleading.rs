@@ -10,7 +10,7 @@ fn first(text: &str) -> Value {
 }
 
 #[test]
-fn a_consumers_error_has_no_stored_answer_and_no_producers_cause() {
+fn a_consumer_error_has_no_stored_verdict_and_no_producer_cause() {
     let frames =
         "Broker: Request timed out\n\tat org.apache.kafka.KafkaConsumer.poll(KafkaConsumer.java:1)";
     for (text, cause) in [
@@ -43,7 +43,7 @@ fn a_consumers_error_has_no_stored_answer_and_no_producers_cause() {
 }
 
 #[test]
-fn a_send_from_a_consumers_thread_is_still_a_producers() {
+fn a_send_error_that_mentions_a_consumer_is_still_a_producer_error() {
     for text in [
         &format!("[Consumer clientId=a] {NO_METADATA}"),
         "kafka consumer: ProduceException: Broker: Message size too large",
@@ -54,7 +54,7 @@ fn a_send_from_a_consumers_thread_is_still_a_producers() {
 }
 
 #[test]
-fn javas_settings_are_not_given_as_another_clients() {
+fn java_settings_are_omitted_or_marked_in_a_fix_for_another_client() {
     for (client, is_set, is_noted) in [
         ("brod", false, true),
         ("some client", true, true),
@@ -72,7 +72,7 @@ fn javas_settings_are_not_given_as_another_clients() {
 }
 
 #[test]
-fn a_symptom_in_an_unknown_error_or_a_later_sentence_is_unsure() {
+fn a_symptom_in_an_unknown_error_or_a_later_sentence_is_marked_uncertain() {
     for (text, is_unsure) in [
         ("kafka error: some records were dropped", true),
         ("Some Kafka records were dropped. We run six pods.", false),
@@ -93,7 +93,7 @@ fn a_symptom_in_an_unknown_error_or_a_later_sentence_is_unsure() {
 }
 
 #[test]
-fn a_symptom_can_be_denied_after_its_name() {
+fn a_symptom_that_is_negated_after_its_name_is_not_matched() {
     for (text, id) in [
         (
             "consumer lag is zero but the messages never arrive",
@@ -134,7 +134,7 @@ fn another_systems_error_in_a_handler_is_refused_or_marked() {
 }
 
 #[test]
-fn common_words_in_a_report_with_code_are_assumed_to_be_kafkas() {
+fn a_generic_error_after_a_client_name_and_code_is_assumed_to_be_from_kafka() {
     let error = first(&format!(
         "With sarama:\n{}Connection refused",
         "x := y\n".repeat(20)
@@ -144,7 +144,7 @@ fn common_words_in_a_report_with_code_are_assumed_to_be_kafkas() {
 }
 
 #[test]
-fn the_rest_of_a_message_changes_its_answer() {
+fn the_end_of_an_error_message_changes_its_title_or_stored_verdict() {
     let retrying = first("Sending batch to Kafka failed. Will retry after a delay.");
     assert_eq!(
         retrying["title"],
@@ -193,7 +193,7 @@ fn a_wrapped_or_reworded_failure_leads_to_its_own_cause() {
 }
 
 #[test]
-fn a_mention_of_a_topic_or_an_acl_is_not_their_symptom() {
+fn merely_mentioning_a_topic_or_acls_does_not_match_wrong_topic_or_acls_ignored() {
     for text in [
         "Our Kafka job writes to another topic, but nothing arrives",
         "I deleted the wrong topic in Kafka",

@@ -137,7 +137,7 @@ fn a_short_report_has_its_cause_among_the_first_three() {
 }
 
 #[test]
-fn common_words_do_not_count_in_a_long_log_or_on_another_subject() {
+fn generic_phrases_in_a_long_log_or_about_other_software_match_no_error() {
     let log = "INFO served a page\n".repeat(20) + "ERROR certificate has expired";
     for text in [
         &log,
@@ -150,7 +150,7 @@ fn common_words_do_not_count_in_a_long_log_or_on_another_subject() {
 }
 
 #[test]
-fn a_futile_remedy_and_a_vaguer_line_are_no_evidence() {
+fn a_failed_remedy_or_a_vaguer_log_line_leaves_the_first_cause_only_possible() {
     for text in [
         "Records are out of order. Lowering max.in.flight.requests.per.connection did not help.",
         "[Producer clientId=a] Node 1 disconnected.\n\
@@ -165,7 +165,7 @@ fn a_futile_remedy_and_a_vaguer_line_are_no_evidence() {
 }
 
 #[test]
-fn it_says_when_it_only_assumes_that_an_error_is_kafkas() {
+fn an_explanation_says_when_it_only_assumes_that_an_error_is_from_kafka() {
     for (text, is_assumed) in [
         ("Authentication failed", true),
         ("kafka: Authentication failed", false),

@@ -59,7 +59,7 @@ fn a_stream_binding_has_its_own_names_which_the_binders_properties_override() {
 }
 
 #[test]
-fn a_transactional_binder_ignores_bindings_and_another_ignores_the_transaction() {
+fn transaction_settings_replace_bindings_only_if_the_binder_has_an_id_prefix() {
     let transaction = "
 spring.cloud.stream.kafka.binder.transaction:
   producer.configuration: { retries: 2, linger.ms: 25 }
@@ -116,7 +116,7 @@ fn a_misspelled_variable_does_not_reach_the_producer_of_connect() {
 }
 
 #[test]
-fn a_guessed_client_is_called_a_guess() {
+fn lint_says_when_it_assumes_the_java_client() {
     let (_, printed) = agreed("app.yml", "kafka:\n  brokers: a:9092\n  required_acks: 1\n");
     printed.has("the Java client and its defaults are assumed");
 }

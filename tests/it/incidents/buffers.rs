@@ -79,7 +79,7 @@ fn play(name: &str, commands: &[&str]) -> Play {
 }
 
 #[test]
-fn they_share_their_briefing_alert_playbook_and_deadline() {
+fn buffer_incidents_share_their_briefing_alert_playbook_and_deadline() {
     let screens = CASES.map(|case| {
         let scenario = open(case.name, None);
         let plan = scenario.plan.as_ref().unwrap();
@@ -96,7 +96,7 @@ fn they_share_their_briefing_alert_playbook_and_deadline() {
 }
 
 #[test]
-fn the_panes_tell_them_apart_at_the_page() {
+fn metrics_distinguish_the_buffer_incidents_at_the_time_of_the_page() {
     for Case { name, is_java, .. } in CASES {
         let mut session = paged(name);
         let waits = "kafka_producer_producer_metrics_bufferpool_wait_ratio > 0.1";

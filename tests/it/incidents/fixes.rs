@@ -145,7 +145,7 @@ fn every_named_fix_wins_in_the_second_half_of_the_incidents() {
 }
 
 #[test]
-fn the_page_shows_one_step_and_every_incident_names_a_fix() {
+fn every_playbook_shows_one_step_at_first_and_names_a_fix() {
     for incident in incidents() {
         let is_shown = |it: &&Value| ["after", "forbid"].iter().all(|key| it.get(key).is_none());
         assert_eq!(
@@ -177,7 +177,7 @@ fn a_restart_is_free_only_if_the_client_cannot_recover_without_it() {
 }
 
 #[test]
-fn another_view_of_the_same_evidence_meets_a_step() {
+fn an_alternative_command_that_shows_the_same_evidence_completes_a_playbook_step() {
     let script = "at page+5s kafka-topics.sh --describe\nat page+6s logs reports";
     let fix = "at page+15s escalate platform";
     let skipped = |look| {
@@ -207,7 +207,7 @@ fn a_rollback_restores_idempotence_where_it_is_not_the_default() {
 }
 
 #[test]
-fn a_debrief_waives_a_step_and_speaks_like_an_operator() {
+fn a_debrief_marks_a_waived_step_and_uses_operator_terms_and_commands() {
     let sandbox = Sandbox::empty();
     let rehearse = |incident: &str, script: &str| {
         sandbox.write("s.txt", script);

@@ -64,7 +64,7 @@ fn wins(metric: &str, solution: &[&str], commands: &[&str]) -> bool {
 }
 
 #[test]
-fn no_lag_metric_is_satisfied_by_skipping() {
+fn skipping_the_backlog_does_not_meet_a_goal_on_any_lag_metric() {
     for metric in LAG_METRICS {
         // A restart empties the window of `records-lag-max`.
         let consumes = [FIX, "wait 8s", "deploy g rate=2000"];
@@ -74,7 +74,7 @@ fn no_lag_metric_is_satisfied_by_skipping() {
 }
 
 #[test]
-fn a_backlog_stays_when_its_consumers_or_records_are_gone() {
+fn removing_consumers_or_records_does_not_meet_a_lag_goal() {
     let delete_group = "kafka-consumer-groups.sh --delete --group g";
     // Brokers first apply retention at 30 s.
     let expire = "topic config t retention.ms=1000";
@@ -102,7 +102,7 @@ fn skipped_records_count_as_consumed_once_they_are_read() {
 }
 
 #[test]
-fn skipping_wins_if_it_is_the_solution() {
+fn skipping_the_backlog_wins_if_it_is_the_reference_solution() {
     let solution = [STOP, SKIP, FIX];
     assert!(wins(LAG_METRICS[0], &solution, &solution));
     assert!(!wins(LAG_METRICS[0], &solution, &[STOP]));

@@ -3,7 +3,7 @@
 use super::Desk;
 
 #[test]
-fn a_limit_of_one_broker_holds_for_the_partitions_that_it_leads() {
+fn a_brokers_message_max_bytes_applies_only_to_the_partitions_it_leads() {
     let mut desk = Desk::shop("");
     desk.types("broker config 2 message.max.bytes=100")
         .waits(6.0);
@@ -21,7 +21,7 @@ fn a_change_takes_effect_when_the_metadata_reaches_the_broker() {
 }
 
 #[test]
-fn what_a_topic_says_itself_comes_before_what_brokers_say() {
+fn a_topics_max_message_bytes_overrides_the_brokers_message_max_bytes() {
     let mut desk = Desk::shop("");
     desk.types("topic config events max.message.bytes=1048588");
     desk.types("broker config * message.max.bytes=100");
@@ -29,7 +29,7 @@ fn what_a_topic_says_itself_comes_before_what_brokers_say() {
 }
 
 #[test]
-fn what_is_deleted_is_as_the_file_says_again() {
+fn deleting_a_dynamic_broker_config_restores_the_static_value() {
     let mut desk = Desk::shop("");
     desk.types("broker config 1 message.max.bytes=100")
         .waits(1.0);
@@ -39,7 +39,7 @@ fn what_is_deleted_is_as_the_file_says_again() {
 }
 
 #[test]
-fn a_broker_is_described_with_everything_that_gives_a_key_a_value() {
+fn describing_a_broker_config_lists_dynamic_static_and_default_synonyms() {
     let mut desk = Desk::shop_on("num.io.threads = 6", "");
     desk.types("broker config 1 num.io.threads=12").sees(
         "kafka-configs.sh --describe --broker 1",
@@ -69,7 +69,7 @@ fn a_higher_throttle_ends_a_move_that_crawled() {
 }
 
 #[test]
-fn threads_are_doubled_at_most() {
+fn raising_num_io_threads_to_more_than_double_is_rejected() {
     Desk::shop("").is_refused(
         "broker config 1 num.io.threads=17",
         "double the current value 8",
@@ -77,7 +77,7 @@ fn threads_are_doubled_at_most() {
 }
 
 #[test]
-fn one_broker_has_no_min_isr_of_its_own_where_replicas_are_eligible() {
+fn a_per_broker_min_insync_replicas_is_rejected_while_elr_is_enabled() {
     Desk::shop("").is_refused(
         "broker config 1 min.insync.replicas=2",
         "while ELR is enabled",

@@ -10,7 +10,7 @@ use crate::support::{assert_kept, seconds};
 const LATER: &str = "[[timeline]]\nat = '5s'\ndo = 'producer clone shop'\n";
 
 #[test]
-fn a_clone_sends_as_much_as_its_original_does_by_now() {
+fn a_clone_sends_at_the_current_rate_of_its_original() {
     let mut desk = Desk::shop("");
     desk.types("rate shop 500")
         .types("producer clone shop")
@@ -19,7 +19,7 @@ fn a_clone_sends_as_much_as_its_original_does_by_now() {
 }
 
 #[test]
-fn a_clone_has_what_was_set_on_its_original() {
+fn a_clone_inherits_settings_changed_on_its_original_at_runtime() {
     let mut desk = Desk::shop("");
     desk.types("set producer shop linger.ms=9000");
     desk.types("producer clone shop").waits(0.5);
@@ -42,7 +42,7 @@ fn a_clone_with_the_same_transactional_id_fences_its_original() {
 }
 
 #[test]
-fn every_clone_has_a_name_that_the_prompt_knows_at_once() {
+fn a_second_clone_gets_a_numbered_name_that_completion_offers_immediately() {
     let mut desk = Desk::shop("");
     desk.types("producer clone shop")
         .sees("producer clone shop", "shop-clone-2");
@@ -51,7 +51,7 @@ fn every_clone_has_a_name_that_the_prompt_knows_at_once() {
 }
 
 #[test]
-fn going_back_takes_a_clone_away_even_from_a_pane_that_shows_it() {
+fn rewinding_removes_a_clone_even_while_its_metric_is_sampled() {
     let mut desk = Desk::shop("");
     desk.types("producer clone shop").waits(1.0);
     let metric = path::parse(
@@ -64,14 +64,14 @@ fn going_back_takes_a_clone_away_even_from_a_pane_that_shows_it() {
 }
 
 #[test]
-fn expectations_can_speak_of_a_clone_of_the_timeline() {
+fn expectations_can_refer_to_a_clone_that_the_timeline_creates() {
     let expect =
         "[[expect]]\nmetric = 'producer.shop-clone.record-send-total'\nat = '7s'\nabove = 190";
     assert_kept(&Desk::shop(&format!("{LATER}{expect}")).waits(60.0).0);
 }
 
 #[test]
-fn a_clone_that_is_typed_before_that_of_the_timeline_is_saved_and_saved_again() {
+fn a_clone_typed_before_a_timeline_clone_keeps_the_digest_when_saved_twice() {
     let mut desk = Desk::shop(LATER);
     desk.types("producer clone shop").waits(6.0);
     assert_eq!(desk.saved().saved().0.digest(), desk.0.digest());

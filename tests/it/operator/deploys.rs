@@ -64,7 +64,7 @@ fn settings_are_validated_together_and_against_earlier_changes() {
 }
 
 #[test]
-fn mistakes_are_refused() {
+fn invalid_deploy_commands_are_rejected_with_the_reason() {
     let mut desk = shop(BILLING);
     for (line, part) in [
         ("deploy shop", "is missing"),

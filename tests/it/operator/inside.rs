@@ -22,7 +22,7 @@ fn the_disk_of_a_dead_broker_stays_as_it_was() {
 }
 
 #[test]
-fn a_log_of_sums_ends_like_one_of_batches_and_says_what_it_lacks() {
+fn a_dump_with_sums_history_has_the_same_last_batch_and_notes_omitted_ones() {
     let whole = SHOP.replace("partitions =", "history = 'batches'\npartitions =");
     let [sums, whole] =
         [SHOP, &whole].map(|it| Desk::of(it).waits(9.0).reads(&format!("{DUMP} events-0")));
@@ -31,7 +31,7 @@ fn a_log_of_sums_ends_like_one_of_batches_and_says_what_it_lacks() {
 }
 
 #[test]
-fn a_long_dump_shows_its_end() {
+fn a_long_log_dump_says_that_batches_are_omitted() {
     let mut desk = Desk::shop("trace = ['key-1']");
     desk.types("rate shop 3000").waits(4.0).sees(
         &format!("{DUMP} events-0 --print-data-log"),
@@ -40,7 +40,7 @@ fn a_long_dump_shows_its_end() {
 }
 
 #[test]
-fn batches_are_stored_as_their_topic_says() {
+fn batches_are_stored_with_the_topics_compression_type() {
     let mut desk = Desk::shop("");
     desk.types("topic config events compression.type=zstd")
         .waits(1.0)
@@ -48,12 +48,12 @@ fn batches_are_stored_as_their_topic_says() {
 }
 
 #[test]
-fn a_segment_that_was_never_rolled_is_no_file() {
+fn dumping_a_nonexistent_segment_fails_with_no_such_file_exception() {
     Desk::shop("").is_refused(&format!("{DUMP} events-0/7.log"), "NoSuchFileException");
 }
 
 #[test]
-fn tab_knows_folders_dynamic_keys_and_verbs_behind_an_address() {
+fn tab_completes_log_directories_dynamic_configs_and_tool_subcommands() {
     let desk = Desk::shop("");
     let first = |line: &str| complete(line, line.len(), desk.0.names()).remove(0).text;
     assert_eq!(
@@ -88,7 +88,7 @@ fn quorum_and_features_are_as_recorded_but_for_ids_epochs_and_offsets() {
 }
 
 #[test]
-fn the_quorum_has_no_leader_and_then_another_one() {
+fn killing_the_quorum_leader_fails_describe_until_a_new_leader_is_elected() {
     let mut desk = brokers_control();
     let line = "kafka-metadata-quorum.sh describe --status";
     desk.types("broker kill 1")
@@ -98,7 +98,7 @@ fn the_quorum_has_no_leader_and_then_another_one() {
 }
 
 #[test]
-fn brokers_observe_controllers_that_are_machines_of_their_own() {
+fn brokers_are_quorum_observers_when_controllers_are_dedicated() {
     let text = Desk::shop("").reads("kafka-metadata-quorum.sh describe --replication");
     assert_eq!(
         ["Leader", "Follower", "Observer"].map(|it| text.matches(it).count()),

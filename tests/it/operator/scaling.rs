@@ -206,7 +206,7 @@ fn an_operator_waits_for_new_members_but_not_for_a_stop() {
 }
 
 #[test]
-fn limits_are_named() {
+fn invalid_or_excessive_scale_commands_are_rejected_with_the_reason() {
     let mut desk = billing("");
     for (line, part) in [
         (

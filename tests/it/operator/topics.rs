@@ -8,7 +8,7 @@ const DELETE: &str = "kafka-topics.sh --delete --topic events";
 const CLIENTS: [&str; 2] = ["client = 'java'", "client = 'librdkafka'"];
 
 #[test]
-fn a_new_topic_is_where_it_was_put() {
+fn a_topic_created_with_a_replica_assignment_has_those_replicas() {
     let mut desk = Desk::shop("");
     desk.types(&format!("{CREATE} audit --replica-assignment 3:1"));
     desk.sees(
@@ -25,14 +25,14 @@ fn names_that_differ_in_periods_and_underscores_collide() {
 }
 
 #[test]
-fn nothing_is_made_without_a_controller() {
+fn creating_a_topic_fails_without_a_controller() {
     let mut desk = Desk::of(&SHOP.replace("cluster.", "cluster.controllers = [1]\ncluster."));
     desk.types("broker kill 1")
         .is_refused(&format!("{CREATE} audit"), "no controller");
 }
 
 #[test]
-fn producers_of_a_deleted_topic_get_nowhere_until_it_is_made_again() {
+fn producers_of_a_deleted_topic_get_no_acks_until_it_is_recreated() {
     for client in CLIENTS {
         let mut desk = Desk::shop_on(BY_HAND, client);
         let before = desk.types(DELETE).waits(1.0).tally("shop").acknowledged();

@@ -63,7 +63,7 @@ kafka-reassign-partitions.sh --execute --reassignment-json-file '{"partitions":[
 "#;
 
 #[test]
-fn names_are_mapped_by_their_place_in_a_command_or_path() {
+fn names_and_broker_ids_are_mapped_by_their_position_in_a_command_or_path() {
     let mut written = Vec::new();
     let mut expected = Vec::new();
     for line in COMMANDS.trim().lines() {

@@ -50,7 +50,7 @@ fn refused() -> Vec<(String, &'static str)> {
 }
 
 #[test]
-fn the_limits_count_depth_and_not_words() {
+fn nesting_limits_count_depth_not_the_number_of_keywords() {
     let row = "if [ ! -f a ]; then echo \"$(echo ${X:-a})\"; fi\n".repeat(100);
     let words = format!("echo \"{}\"", "$(echo a)".repeat(20));
     Shell::new()

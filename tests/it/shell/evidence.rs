@@ -231,7 +231,7 @@ fn a_hosts_firewall_shows_the_idle_timeout_of_its_links() {
 }
 
 #[test]
-fn a_refusal_names_what_to_use() {
+fn an_unsupported_command_fails_with_a_suggested_alternative() {
     after("")
         .fails("tcpdump -n", "`tcpdump` is not simulated; use `ping`")
         .fails("sysctl vm.swappiness", "only reading `net.netfilter")

@@ -79,7 +79,7 @@ fn a_deleted_pod_stops_in_order_and_starts_again() {
 }
 
 #[test]
-fn containers_and_deployments_reduce_to_the_grammar() {
+fn docker_and_kubectl_commands_are_journaled_as_simulator_commands() {
     for (text, expected) in [
         (
             "docker compose stop seating",
@@ -140,7 +140,7 @@ fn containers_and_deployments_reduce_to_the_grammar() {
 }
 
 #[test]
-fn hidden_causes_do_not_show() {
+fn pauses_and_cut_links_do_not_show_in_kubectl_docker_or_systemctl() {
     let mut healthy = Shell::new();
     let mut faulty = Shell::new();
     faulty.ok("broker pause 1; link cut 2 *; producer pause desk; consumer pause seating");
@@ -234,7 +234,7 @@ fn commands_that_block_let_time_pass() {
 }
 
 #[test]
-fn an_operator_waits_for_a_broker_that_hangs() {
+fn in_operator_mode_restarting_a_paused_broker_blocks_and_then_succeeds() {
     let mut shell = Shell::new();
     shell.ok("broker pause 1");
     shell.0.set_mode(Mode::Operator);

@@ -60,7 +60,7 @@ fn only_secret_variables_are_starred() {
 }
 
 #[test]
-fn a_watched_sheet_is_renewed_until_it_is_closed() {
+fn watch_output_refreshes_until_it_is_closed() {
     let stage = pasted("watch -n 5 date +%T")
         .press(&[ENTER])
         .shows("Every 5");

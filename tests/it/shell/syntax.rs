@@ -57,7 +57,7 @@ fn expansions_and_control_flow_follow_bash() {
 }
 
 #[test]
-fn plain_lines_keep_their_meaning_and_their_carets() {
+fn simulator_commands_keep_shell_characters_literal_and_errors_mark_the_word() {
     let mut shell = Shell::new();
     for key in ["a$b", "a|b", "a#b", "$KEY", "a;b"] {
         let reply = shell.0.command(&format!("follow {key}"));

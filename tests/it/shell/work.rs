@@ -13,7 +13,7 @@ fn shell() -> Shell {
 }
 
 #[test]
-fn commands_that_fit_alone_do_not_get_an_allowance_each() {
+fn all_commands_of_one_input_share_one_work_budget() {
     // Copying `X` so often uses over half of the allowance, and takes little time.
     let copying = "for i in {1..600}; do : ${X:+}; done";
     let mut shell = shell();
@@ -34,7 +34,7 @@ fn commands_that_fit_alone_do_not_get_an_allowance_each() {
 }
 
 #[test]
-fn queries_pay_for_their_work_and_a_costly_one_has_no_history() {
+fn queries_use_the_work_budget_and_omit_the_trend_when_it_runs_low() {
     let copying = "for i in {1..800}; do : ${X:+}; done";
     let costly = "'max_over_time(vector(7)[4s:1ms])'";
     let queries = format!("for i in {{1..20}}; do query {costly}; done");
@@ -51,7 +51,7 @@ fn queries_pay_for_their_work_and_a_costly_one_has_no_history() {
 }
 
 #[test]
-fn searches_and_library_functions_pay_for_their_work() {
+fn expensive_regex_searches_and_jq_functions_exhaust_the_work_budget() {
     let mut shell = shell();
     for command in [
         "grep -oE 'a*b|a' line",
@@ -70,7 +70,7 @@ fn searches_and_library_functions_pay_for_their_work() {
 }
 
 #[test]
-fn ordinary_work_fits() {
+fn typical_pipelines_stay_within_the_work_budget() {
     let each = "echo \"{\\\"n\\\": $i}\" | jq .n | grep -w $i | sed s/^/0/ | awk '{print $1 + 1}'";
     let plan = "jq -nc '[range(2400) | {topic: \"t\", partition: ., replicas: [1, 2, 3]}]' > p";
     Shell::new()

@@ -95,7 +95,7 @@ fn a_killed_sweep_resumes_from_its_default_file() {
 }
 
 #[test]
-fn a_file_of_something_else_is_left_alone() {
+fn a_mismatched_or_corrupt_results_file_is_rejected_and_left_unchanged() {
     let sandbox = Sandbox::of("sweep");
     sandbox.run(&format!("{GRID} --results r"), 0);
     let text = sandbox.read("r");

@@ -184,7 +184,7 @@ fn only_passwords_are_masked_and_the_replay_wins() {
 }
 
 #[test]
-fn what_follows_an_interruption_or_the_debrief_is_not_saved() {
+fn commands_after_an_interruption_or_the_debrief_are_not_saved() {
     let mut operator = Operator::on_call();
     let supervision = interrupt::supervise(|_| Err(Interrupted));
     operator.enter(&[&format!("{RENEW}; sleep 5; broker stop 1")]);
@@ -196,7 +196,7 @@ fn what_follows_an_interruption_or_the_debrief_is_not_saved() {
 }
 
 #[test]
-fn a_recording_fails_only_if_it_differs_from_a_noted_result() {
+fn a_recording_fails_only_if_it_differs_from_the_saved_result() {
     let mut operator = Operator::on_call();
     operator.enter(&[RENEW, WAIT, DIAGNOSE]);
     let script = operator.saved_win();

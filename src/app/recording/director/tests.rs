@@ -62,7 +62,7 @@ fn color(color: Color) -> vt100::Color {
 }
 
 #[test]
-fn a_terminal_shows_what_was_drawn_frame_by_frame() {
+fn recorded_output_reproduces_every_drawn_frame_in_a_terminal() {
     let script = "at 9s press e\nwait 1s\npress e Tab ?\nwait 1s\npress Esc\n\
                       type \":broker kill 3\"\npress Enter";
     let request = request(script);
@@ -97,7 +97,7 @@ fn a_terminal_shows_what_was_drawn_frame_by_frame() {
 }
 
 #[test]
-fn what_happens_becomes_a_place_to_jump_to() {
+fn a_broker_kill_becomes_a_marker() {
     let markers = markers(&request(""));
     assert_eq!(markers, ["broker 1 killed"]);
 }
@@ -110,7 +110,7 @@ fn a_caption_is_a_marker() {
 }
 
 #[test]
-fn a_recording_that_is_made_twice_is_the_same() {
+fn recording_the_same_script_twice_gives_identical_output() {
     let shoot = || {
         let takes = takes(&mut director(&request(
             "at 10s press space\nwait 1s\npress space",
@@ -121,7 +121,7 @@ fn a_recording_that_is_made_twice_is_the_same() {
 }
 
 #[test]
-fn a_script_that_waits_for_what_never_comes_is_told_so() {
+fn a_script_waiting_for_an_unreached_time_is_reported_as_unfinished() {
     let mut director = director(&request("at 10s press space\nat 12s press space"));
     let last = takes(&mut director).pop().unwrap();
     assert!(last.is_last);
@@ -143,7 +143,7 @@ fn screens(director: &mut Director) -> Vec<String> {
 }
 
 #[test]
-fn a_script_acts_at_its_very_moment_and_the_recording_ends_at_its_own() {
+fn a_script_acts_at_its_exact_time_and_the_recording_ends_on_schedule() {
     let mut director = director(&request(
         "at 9.123s press space\ntype \":broker kill 3\"\npress Enter space",
     ));
@@ -153,7 +153,7 @@ fn a_script_acts_at_its_very_moment_and_the_recording_ends_at_its_own() {
 }
 
 #[test]
-fn alerts_and_steps_are_markers_and_captions_and_a_blind_cause_is_neither() {
+fn alerts_and_steps_become_markers_but_a_hidden_cause_does_not() {
     let request = Request {
         scenario: "tests/fixtures/incidents/slow-acks.toml".into(),
         to: Some(SimSpan::from_seconds(27)),
@@ -175,13 +175,13 @@ fn alerts_and_steps_are_markers_and_captions_and_a_blind_cause_is_neither() {
 }
 
 #[test]
-fn a_script_says_its_own_captions() {
+fn a_say_line_shows_its_caption_at_its_time() {
     let screens = screens(&mut director(&request("at 9s say \"Watch `broker 1`.\"")));
     assert!(!screens[0].contains("Watch") && screens[3].contains("Watch broker 1."));
 }
 
 #[test]
-fn a_presenter_stays_two_seconds_at_a_mark_and_goes_on() {
+fn presenter_mode_pauses_two_seconds_at_a_marker_and_resumes() {
     let mut request = request("");
     request.settings.presenter = Switch::On;
     let screens = screens(&mut director(&request));
@@ -196,7 +196,7 @@ fn a_presenter_stays_two_seconds_at_a_mark_and_goes_on() {
 }
 
 #[test]
-fn a_journal_is_typed_before_the_camera_and_gives_the_saved_run() {
+fn a_replayed_journal_is_typed_on_screen_and_reproduces_the_saved_run() {
     let folder = tempfile::tempdir().unwrap();
     let mut live = director(&request(
         "at 9s press space\ntype \":rate trips 77\"\npress Enter\ntype \":producer clone trips\"\npress Enter space",
@@ -226,7 +226,7 @@ fn the_journal_of_another_scenario_is_refused() {
 }
 
 #[test]
-fn a_recording_shows_the_debrief_and_goes_on() {
+fn a_recording_shows_the_debrief_and_continues_to_its_end_time() {
     let request = Request {
         scenario: "tests/fixtures/incidents/slow-acks.toml".into(),
         from: SimSpan::from_seconds(108),

@@ -213,7 +213,7 @@ fn a_variant_repeats_exactly_and_its_briefing_fits_another_incident() {
 }
 
 #[test]
-fn the_trials_give_the_comparison_that_new_runs_would() {
+fn a_review_from_cached_trials_has_the_same_comparison_as_from_new_runs() {
     for name in ["slow-acks", "stuck-payroll"] {
         let arranged = arranged(name, 1);
         let scenario = open_rehearsal_with(&arranged.source, None, &[]).unwrap();
@@ -226,7 +226,7 @@ fn the_trials_give_the_comparison_that_new_runs_would() {
 
 /// Ten variants of each if `KDRILL_ALL_CASES` is set, and otherwise one.
 #[test]
-fn a_full_buffer_pages_for_the_victim_alone_in_a_variant() {
+fn full_buffer_variants_page_with_only_one_producer_showing_the_symptom() {
     let count = std::env::var_os("KDRILL_ALL_CASES").map_or(1, |_| 10);
     let waits = "kafka_producer_producer_metrics_bufferpool_wait_ratio > 0.1";
     let is_full = "librdkafka_msg_size / librdkafka_msg_size_max > 0.8";
@@ -276,7 +276,7 @@ fn a_run_that_began_during_the_trials_equals_one_that_begins_after_them() {
 }
 
 #[test]
-fn a_drawn_variant_that_does_not_apply_gives_way_to_the_next() {
+fn an_inapplicable_random_variant_is_replaced_by_another() {
     let incident = Source::Embedded("double-orders".to_owned());
     let mut drawn = setting(41);
     assert!(arrange(&incident, drawn).is_err());

@@ -127,7 +127,7 @@ mod tests {
     }
 
     #[test]
-    fn the_last_statement_about_each_topic_counts() {
+    fn the_last_delivered_statement_for_each_topic_wins() {
         let output = captured(
             "kdrill: delivered 1\nINFO kdrill: delivered 2 records\r\n\
              {\"message\":\"kdrill: delivered 3 to a.b\"}",
@@ -138,7 +138,7 @@ mod tests {
     }
 
     #[test]
-    fn a_statement_is_never_half_read() {
+    fn a_malformed_delivered_statement_is_flagged_and_not_parsed() {
         for rest in [
             " 4,000",
             " 4000 of 5000",

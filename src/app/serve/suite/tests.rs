@@ -112,7 +112,7 @@ fn records_are_missing_only_if_their_number_is_known() {
 }
 
 #[test]
-fn other_values_in_the_same_number_are_no_loss() {
+fn different_values_with_the_same_record_count_are_not_a_loss() {
     assert_eq!(found(&repeatable(), &run(5..35)), []);
 }
 
@@ -155,7 +155,7 @@ fn an_exit_status_a_statement_or_a_dead_letter_reports_a_failure() {
 }
 
 #[test]
-fn more_records_in_a_usual_topic_may_be_dead_letters() {
+fn extra_records_in_an_existing_dead_letter_topic_may_explain_missing_ones() {
     let with_letters = |orders: u64, letters: u64| {
         let mut run = run(0..orders);
         write(&mut run, "orders.DLT", 100..100 + letters);
@@ -174,7 +174,7 @@ fn more_records_in_a_usual_topic_may_be_dead_letters() {
 }
 
 #[test]
-fn repeats_after_a_restart_are_blamed_on_it() {
+fn repeats_after_a_restart_have_the_restart_as_their_cause() {
     let mut restarted = run((0..30).chain(0..10));
     restarted.was_restarted = true;
     let expected = [(Kind::Repeat, 10, Cause::Restarted)];
@@ -182,7 +182,7 @@ fn repeats_after_a_restart_are_blamed_on_it() {
 }
 
 #[test]
-fn no_report_excuses_an_acknowledged_loss_and_it_is_counted_once() {
+fn an_acknowledged_loss_is_found_once_whatever_the_exit_status() {
     for code in [0, 1] {
         let mut lossy = run(0..24);
         lossy.ending = exited(code);
@@ -231,7 +231,7 @@ fn a_rejected_record_that_was_replaced_by_another_is_not_missing() {
 }
 
 #[test]
-fn a_run_that_proves_nothing_is_inconclusive() {
+fn an_untriggered_or_missed_fault_or_a_record_gap_is_inconclusive() {
     let mut unstarted = run(0..3);
     let mut missed = run(0..30);
     let mut evicted = run(0..3);
@@ -272,7 +272,7 @@ fn aims(name: &str, healthy: &Observed) -> Result<Vec<(String, u64)>, String> {
 }
 
 #[test]
-fn a_fault_starts_after_a_third_and_prefers_the_weakest_producer() {
+fn a_fault_starts_after_a_third_of_the_records_and_targets_the_weakest_producer() {
     let mut healthy = run(0..30);
     write(&mut healthy, "audit", 0..9);
     write(&mut healthy, "app-counts-changelog", 0..90);
@@ -287,7 +287,7 @@ fn a_fault_starts_after_a_third_and_prefers_the_weakest_producer() {
 }
 
 #[test]
-fn a_fault_waits_for_the_weaker_of_two_producers_of_a_topic() {
+fn a_fault_trigger_counts_records_of_the_weaker_of_two_producers_of_a_topic() {
     let mut healthy = run(0..9);
     weaken(&mut healthy, "orders", Guarantee::Acks1);
     write(&mut healthy, "orders", 0..90);
@@ -317,7 +317,7 @@ fn a_finding_names_every_topic_with_its_cause() {
 }
 
 #[test]
-fn a_coordinator_is_lost_only_while_its_group_is_active() {
+fn coordinator_loss_is_planned_only_while_a_group_is_active() {
     let mut healthy = run(0..30);
     assert!(aims("group-coordinator-loss", &healthy).is_err());
     assert!(aims("fencing", &healthy).is_err());

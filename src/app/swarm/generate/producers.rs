@@ -235,7 +235,7 @@ mod tests {
     use crate::app::swarm::generate::draw;
 
     #[test]
-    fn both_clients_are_drawn_with_transactions() {
+    fn transactional_producers_are_generated_for_java_and_librdkafka() {
         let producers = (0..100).flat_map(|seed| draw(seed).producers);
         let transactional: Vec<_> = producers
             .filter(|part| part.toml.contains("config.transactional.id"))

@@ -19,7 +19,7 @@ fn message(line: &str) -> String {
 }
 
 #[test]
-fn a_tool_takes_one_action() {
+fn two_actions_in_one_command_are_rejected() {
     let message = message("kafka-consumer-groups.sh --list --describe --group billing");
     assert!(
         message.starts_with("Command must include exactly one action"),
@@ -28,7 +28,7 @@ fn a_tool_takes_one_action() {
 }
 
 #[test]
-fn a_reset_needs_to_know_where_to_and_of_what() {
+fn reset_offsets_requires_a_scope_a_target_and_compatible_flags() {
     let line = "kafka-consumer-groups.sh --reset-offsets --group billing";
     assert!(message(line).starts_with("One of the reset scopes"));
     assert!(message(&format!("{line} --topic events")).starts_with("--reset-offsets takes one of"));
@@ -37,7 +37,7 @@ fn a_reset_needs_to_know_where_to_and_of_what() {
 }
 
 #[test]
-fn a_group_that_is_not_there_gets_the_nearest_name() {
+fn an_unknown_group_error_suggests_the_nearest_name() {
     let line = "kafka-consumer-groups.sh --describe --group biling";
     let problem = parse(line, &names()).unwrap_err();
     assert_eq!(problem.message, "unknown consumer group `biling`");
@@ -45,7 +45,7 @@ fn a_group_that_is_not_there_gets_the_nearest_name() {
 }
 
 #[test]
-fn the_end_of_a_range_of_partitions_is_not_in_it() {
+fn a_partition_range_excludes_its_end() {
     let line = "kafka-get-offsets.sh --topic-partitions events:0-2,rides-eu:1";
     let Ok(Command::Inquire(Inquiry::Offsets(inquiry))) = parse(line, &names()) else {
         panic!("it is understood");

@@ -135,7 +135,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn followers_move_on_with_each_round_over_the_brokers() {
+    fn follower_assignment_shifts_with_each_round_over_the_brokers() {
         let brokers: Vec<BrokerIndex> = (0..3).map(BrokerIndex).collect();
         let spread = |number| -> Vec<u16> {
             let replicas = spread(number, 2, &brokers).into_iter();
@@ -152,7 +152,7 @@ mod tests {
     }
 
     #[test]
-    fn one_broker_takes_all() {
+    fn a_single_broker_is_assigned_as_the_only_replica() {
         assert_eq!(super::spread(5, 1, &[BrokerIndex(0)]), [BrokerIndex(0)]);
     }
 }

@@ -575,7 +575,7 @@ mod tests {
     }
 
     #[test]
-    fn numbers_read_without_noise() {
+    fn numbers_are_formatted_without_trailing_zeros_or_excess_decimals() {
         let texts = [16_384.0, 0.4, 0.123_456, -0.0, 1e18].map(number);
         assert_eq!(
             texts,

@@ -52,7 +52,7 @@ mod tests {
     }
 
     #[test]
-    fn names_numbers_and_schemes_are_addresses() {
+    fn host_names_ip_addresses_and_urls_with_a_scheme_are_accepted() {
         let good = [
             "kafka-1:9092",
             "10.0.0.1:9092",
@@ -63,7 +63,7 @@ mod tests {
     }
 
     #[test]
-    fn an_address_without_a_port_is_no_url() {
+    fn an_address_without_a_port_is_refused_as_an_invalid_url() {
         assert_eq!(
             refuse(&["kafka-1:9092", "kafka-2"]).as_deref(),
             Some("Invalid url in bootstrap.servers: kafka-2")
@@ -71,7 +71,7 @@ mod tests {
     }
 
     #[test]
-    fn a_port_has_an_end() {
+    fn a_port_above_65535_is_refused() {
         assert_eq!(
             refuse(&["kafka-1:65536"]).as_deref(),
             Some("Invalid port in bootstrap.servers: kafka-1:65536")
@@ -79,7 +79,7 @@ mod tests {
     }
 
     #[test]
-    fn an_empty_list_leads_nowhere() {
+    fn an_empty_server_list_is_refused_as_unresolvable() {
         let none = Some("No resolvable bootstrap urls given in bootstrap.servers");
         assert_eq!(refuse(&[]).as_deref(), none);
         assert_eq!(refuse(&[""]).as_deref(), none);

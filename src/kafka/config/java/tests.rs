@@ -93,7 +93,7 @@ fn values_are_read_as_java_reads_them() {
 }
 
 #[test]
-fn refusals_use_the_clients_own_words_in_the_clients_order() {
+fn invalid_values_are_refused_with_the_java_clients_messages_in_its_order() {
     assert_eq!(
         refusals(
             "4.3.0",
@@ -167,7 +167,7 @@ fn a_reconnect_backoff_alone_is_constant() {
 }
 
 #[test]
-fn idempotence_nobody_asked_for_gives_way_and_a_note_says_so() {
+fn default_idempotence_is_disabled_with_a_note_by_acks_1_or_retries_0() {
     assert!(!settings_of("4.3.0", "acks=1").idempotence);
     assert_eq!(
         notes("4.3.0", "acks=1"),
@@ -180,7 +180,7 @@ fn idempotence_nobody_asked_for_gives_way_and_a_note_says_so() {
 }
 
 #[test]
-fn idempotence_somebody_asked_for_does_not_give_way() {
+fn explicit_idempotence_is_refused_with_acks_1_or_retries_0() {
     assert_eq!(
         refusals("4.3.0", "enable.idempotence=true;acks=1;retries=0"),
         [
@@ -192,7 +192,7 @@ fn idempotence_somebody_asked_for_does_not_give_way() {
 }
 
 #[test]
-fn a_deep_pipeline_is_refused_since_4_0_even_where_idempotence_is_off_already() {
+fn max_in_flight_above_5_is_refused_since_4_0_unless_idempotence_is_set_to_false() {
     let deep = "max.in.flight.requests.per.connection=6";
     let text = "To use the idempotent producer, max.in.flight.requests.per.connection must be set \
                 to at most 5. Current value is 6.";
@@ -202,7 +202,7 @@ fn a_deep_pipeline_is_refused_since_4_0_even_where_idempotence_is_off_already() 
 }
 
 #[test]
-fn a_deep_pipeline_switched_idempotence_off_in_3_x() {
+fn max_in_flight_above_5_disables_default_idempotence_in_3_x() {
     let deep = "max.in.flight.requests.per.connection=6";
     assert!(!settings_of("3.9.0", deep).idempotence);
     assert_eq!(
@@ -229,7 +229,7 @@ fn transactions_need_idempotence() {
 }
 
 #[test]
-fn before_3_0_transactions_brought_idempotence_and_all_acks_along() {
+fn a_transactional_id_implies_idempotence_and_acks_all_in_older_clients() {
     let settings = settings_of("2.8.0", "transactional.id=t");
     assert_eq!((settings.idempotence, settings.acks), (true, Acks::All));
     assert!(refusals("2.8.0", "transactional.id=t;acks=1")[0].starts_with("Must set acks to all"));
@@ -238,7 +238,7 @@ fn before_3_0_transactions_brought_idempotence_and_all_acks_along() {
 }
 
 #[test]
-fn two_phase_commit_leaves_no_timeout_to_set() {
+fn transaction_timeout_ms_is_refused_with_two_phase_commit() {
     let config = "transaction.two.phase.commit.enable=true;transaction.timeout.ms=1000";
     assert!(refusals("4.1.0", config)[0].starts_with("Cannot set transaction.timeout.ms when"));
     assert_eq!(notes("4.0.0", config).len(), 1);
@@ -259,7 +259,7 @@ fn a_delivery_timeout_that_is_too_short_is_refused_by_the_constructor() {
 }
 
 #[test]
-fn a_delivery_timeout_nobody_set_is_raised() {
+fn the_default_delivery_timeout_is_raised_to_linger_plus_request_timeout() {
     let config = "request.timeout.ms=120000";
     assert_eq!(settings_of("4.3.0", config).delivery_timeout_ms, 120_005);
     assert_eq!(
@@ -272,13 +272,13 @@ fn a_delivery_timeout_nobody_set_is_raised() {
 }
 
 #[test]
-fn a_value_that_could_not_be_read_causes_no_further_complaints() {
+fn an_unparsable_value_causes_no_follow_up_errors() {
     let config = "delivery.timeout.ms=10;request.timeout.ms=never;enable.idempotence=true;acks=x";
     assert_eq!(refusals("4.3.0", config).len(), 2);
 }
 
 #[test]
-fn lingering_ends_at_the_largest_int() {
+fn linger_ms_and_the_delivery_timeout_are_capped_at_the_largest_int() {
     let settings = settings_of("4.3.0", "linger.ms=9223372036854775807");
     assert_eq!(settings.linger_ms, 2_147_483_647);
     assert_eq!(settings.delivery_timeout_ms, 2_147_483_647);
@@ -298,7 +298,7 @@ fn bootstrap_addresses_are_checked_by_the_constructor() {
 }
 
 #[test]
-fn racks_are_known_since_4_4() {
+fn rack_aware_partitioning_needs_client_rack_and_is_ignored_before_4_4() {
     let aware = "partitioner.rack.aware=true";
     assert_eq!(
         refusals("4.4.0", aware),
@@ -366,7 +366,7 @@ fn a_partitioner_of_the_application_is_configured_by_its_own_keys() {
 }
 
 #[test]
-fn what_a_partitioner_refuses_the_constructor_refuses() {
+fn an_invalid_custom_partitioner_config_fails_the_producer_constructor() {
     let spread = "partitioner.class=com.example.HotKeySpread";
     let problems = check("4.3.0", spread).unwrap_err();
     assert_eq!(
@@ -409,7 +409,7 @@ fn removed_partitioners_are_refused_since_4_0_and_noted_before() {
 }
 
 #[test]
-fn a_class_of_another_kind_is_refused_by_the_constructor() {
+fn a_class_of_the_wrong_type_is_refused_by_the_constructor() {
     let problems = check("4.3.1", "partitioner.class=java.lang.String").unwrap_err();
     assert_eq!(
         problems[0].to_string(),
@@ -420,7 +420,7 @@ fn a_class_of_another_kind_is_refused_by_the_constructor() {
 }
 
 #[test]
-fn a_client_without_a_name_is_called_after_its_transactions() {
+fn the_default_client_id_is_derived_from_the_transactional_id() {
     let name = |config| settings_of("4.3.1", config).client_id;
     assert_eq!(name("transactional.id=t").as_deref(), Some("producer-t"));
     assert_eq!(
@@ -431,7 +431,7 @@ fn a_client_without_a_name_is_called_after_its_transactions() {
 }
 
 #[test]
-fn a_negative_time_to_connect_is_over_at_once() {
+fn a_negative_connection_setup_timeout_becomes_zero() {
     let config = "socket.connection.setup.timeout.ms=-1";
     let timeout = settings_of("4.3.1", config)
         .connection_setup_timeout
@@ -460,7 +460,7 @@ fn no_note_and_no_refusal_shows_a_secret() {
 }
 
 #[test]
-fn levels_belong_to_their_codec_and_to_3_8() {
+fn a_compression_level_applies_only_since_3_8_and_to_codecs_with_levels() {
     let config = "compression.type=zstd;compression.zstd.level=9";
     let compression = settings_of("4.3.0", config).compression;
     assert_eq!(

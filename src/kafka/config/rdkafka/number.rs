@@ -151,7 +151,7 @@ mod tests {
     }
 
     #[test]
-    fn whole_numbers_come_in_three_bases_and_end_where_they_end() {
+    fn integers_parse_as_decimal_hex_or_octal_up_to_the_first_invalid_character() {
         assert_eq!(whole(" 16384 "), Some((16_384, 6)));
         assert_eq!(whole("0x4000"), Some((16_384, 6)));
         assert_eq!(whole("010"), Some((8, 3)));
@@ -170,7 +170,7 @@ mod tests {
     }
 
     #[test]
-    fn fractions_and_powers_are_read_as_far_as_they_go() {
+    fn floats_parse_with_fraction_and_exponent_up_to_the_first_invalid_character() {
         assert_eq!(real("7.9"), Some((7.9, 3)));
         assert_eq!(real(" 5ms"), Some((5.0, 2)));
         assert_eq!(real("1e3"), Some((1000.0, 3)));

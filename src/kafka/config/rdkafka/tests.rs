@@ -72,7 +72,7 @@ fn an_alias_sets_the_same_property_and_the_later_one_counts() {
 }
 
 #[test]
-fn words_are_read_in_any_case_and_partitioners_are_not() {
+fn enum_values_are_case_insensitive_but_partitioner_names_are_not() {
     let settings = settings("compression.codec=ZSTD;queuing.strategy=LIFO;acks=ALL");
     assert_eq!(settings.compression.codec, CompressionType::Zstd);
     assert_eq!(settings.queuing, QueuingStrategy::Lifo);
@@ -95,7 +95,7 @@ fn every_partitioner_can_be_chosen() {
 }
 
 #[test]
-fn a_unit_behind_a_number_is_ignored_as_the_client_does_but_not_silently() {
+fn a_unit_suffix_after_a_number_is_ignored_with_a_note() {
     assert_eq!(settings("batch.size=16k").batch_size_bytes, 16);
     assert_eq!(
         notes("batch.size=16k"),
@@ -105,7 +105,7 @@ fn a_unit_behind_a_number_is_ignored_as_the_client_does_but_not_silently() {
 }
 
 #[test]
-fn a_java_key_is_refused_with_what_stands_in_its_place() {
+fn a_java_key_is_refused_with_a_hint_at_the_librdkafka_equivalent() {
     let problems = check("buffer.memory=33554432").unwrap_err();
     assert_eq!(
         problems[0].to_string(),
@@ -116,7 +116,7 @@ fn a_java_key_is_refused_with_what_stands_in_its_place() {
 }
 
 #[test]
-fn a_slip_of_the_finger_leads_to_the_nearest_name_or_alias() {
+fn a_misspelled_property_suggests_the_nearest_name_or_alias() {
     for (typed, meant) in [
         ("linger.sm", "linger.ms"),
         (
@@ -130,7 +130,7 @@ fn a_slip_of_the_finger_leads_to_the_nearest_name_or_alias() {
 }
 
 #[test]
-fn a_callback_is_no_text() {
+fn a_callback_property_set_as_a_string_is_refused() {
     assert_eq!(
         refusals("dr_msg_cb=print"),
         [
@@ -141,7 +141,7 @@ fn a_callback_is_no_text() {
 }
 
 #[test]
-fn problems_point_at_the_name_that_was_written_and_speak_of_the_propertys_own() {
+fn an_error_on_an_alias_has_the_alias_as_key_and_the_canonical_name_in_its_text() {
     let problem = check("retries=-1").unwrap_err().remove(0);
     assert_eq!(problem.key, "retries");
     assert_eq!(
@@ -152,7 +152,7 @@ fn problems_point_at_the_name_that_was_written_and_speak_of_the_propertys_own() 
 }
 
 #[test]
-fn a_refused_value_makes_no_rule_speak_up() {
+fn an_invalid_value_causes_no_follow_up_errors_from_cross_property_rules() {
     let config = "enable.idempotence=yes;acks=0;enable.gapless.guarantee=true";
     assert_eq!(refusals(config).len(), 1);
     assert_eq!(refusals("linger.ms=x;message.timeout.ms=1").len(), 1);
@@ -170,7 +170,7 @@ fn several_mistakes_come_in_the_order_of_the_clients_rules() {
 }
 
 #[test]
-fn idempotence_lowers_requests_in_flight_that_nobody_set() {
+fn idempotence_lowers_the_default_max_in_flight_to_5() {
     let settings = settings("enable.idempotence=true");
     assert_eq!(settings.max_in_flight, 5);
     assert_eq!(settings.idempotence, RdkafkaIdempotence::On);
@@ -185,7 +185,7 @@ fn transactions_bring_idempotence_and_shorter_timeouts() {
 }
 
 #[test]
-fn no_linger_means_no_sticking_and_a_note_says_so() {
+fn linger_ms_0_disables_sticky_partitioning_by_default_with_a_note() {
     assert_eq!(settings("linger.ms=0").sticky_linger_ms, 0);
     assert_eq!(notes("linger.ms=0").len(), 1);
     assert_eq!(
@@ -195,7 +195,7 @@ fn no_linger_means_no_sticking_and_a_note_says_so() {
 }
 
 #[test]
-fn a_default_linger_gives_way_to_the_message_timeout_and_one_that_was_set_does_not() {
+fn a_linger_above_the_message_timeout_is_lowered_if_default_and_refused_if_set() {
     assert_eq!(settings("message.timeout.ms=4").linger_us, 3_900);
     let refused = check("linger.ms=20;message.timeout.ms=10").unwrap_err();
     assert_eq!(refused[0].error, ConfigError::Rdkafka(RdkafkaCall::New));
@@ -217,7 +217,7 @@ fn acks_that_every_broker_refuses_are_noted() {
 }
 
 #[test]
-fn a_changed_client_keeps_its_release_and_has_no_callback_where_it_had_none() {
+fn a_config_change_applies_and_keeps_delivery_reports_disabled() {
     let mut before = settings("");
     before.delivery_reports = DeliveryReports::None;
     let pairs = [("linger.ms".to_owned(), "50".to_owned())];
@@ -227,7 +227,7 @@ fn a_changed_client_keeps_its_release_and_has_no_callback_where_it_had_none() {
 }
 
 #[test]
-fn of_a_word_that_it_does_not_know_the_nearest_is_named() {
+fn an_unknown_enum_value_suggests_the_nearest_value_or_lists_all() {
     let hint = |config| check(config).unwrap_err().remove(0).hint;
     assert_eq!(
         hint("partitioner=murmur").as_deref(),

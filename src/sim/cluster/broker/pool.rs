@@ -128,7 +128,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_third_request_waits_for_the_first_of_two_handlers() {
+    fn a_request_waits_for_the_first_free_handler_when_all_are_busy() {
         let mut pool = HandlerPool::default();
         let starts = [30, 10, 10, 10].map(|millis| {
             let start = pool.acquire(SimTime::ZERO, 2);

@@ -408,7 +408,7 @@ mod tests {
     }
 
     #[test]
-    fn every_transaction_of_version_2_ends_under_the_next_epoch() {
+    fn ending_a_version_2_transaction_bumps_the_producer_epoch() {
         let prepared = written(end(&open(), 0, TransactionResult::Commit));
         assert_eq!(
             (prepared.state, prepared.epoch),
@@ -419,7 +419,7 @@ mod tests {
     }
 
     #[test]
-    fn a_second_owner_gets_the_second_epoch_after_the_first_owners() {
+    fn init_during_an_open_transaction_bumps_the_epoch_for_the_abort_and_again_after() {
         let fenced = open().fence(TWO, NOW).unwrap();
         assert_eq!(
             (fenced.state, fenced.epoch),
@@ -431,7 +431,7 @@ mod tests {
     }
 
     #[test]
-    fn an_owner_that_was_timed_out_can_still_abort_in_version_2_and_nothing_else() {
+    fn a_timed_out_producer_can_abort_but_not_commit_in_v2_and_is_fenced_in_v1() {
         let aborted = open().fence(TWO, NOW).unwrap().complete(NOW);
         assert_eq!(
             end(&aborted, 0, TransactionResult::Abort),
@@ -447,7 +447,7 @@ mod tests {
     }
 
     #[test]
-    fn an_owner_is_fenced_for_good_once_the_next_one_has_its_epoch() {
+    fn a_producer_is_permanently_fenced_once_its_successor_has_initialized() {
         let aborted = open().fence(TWO, NOW).unwrap().complete(NOW);
         let taken = written(init(&aborted, None));
         let fenced = Decision::Refuse(ErrorCode::ProducerFenced);
@@ -456,7 +456,7 @@ mod tests {
     }
 
     #[test]
-    fn the_last_epoch_brings_another_producer_id() {
+    fn a_commit_at_the_exhausted_epoch_assigns_a_new_producer_id() {
         let exhausted = TransactionMetadata {
             epoch: EPOCH_EXHAUSTED,
             ..open()
@@ -483,7 +483,7 @@ mod tests {
     }
 
     #[test]
-    fn a_retried_request_for_another_epoch_gets_the_same_one() {
+    fn a_retried_epoch_bump_returns_the_same_epoch() {
         let owned = TransactionMetadata {
             epoch: 5,
             last_epoch: 4,

@@ -490,7 +490,7 @@ mod tests {
     }
 
     #[test]
-    fn two_failed_batches_come_back_reversed_without_idempotence() {
+    fn two_failed_batches_are_reenqueued_in_reverse_order_without_idempotence() {
         let mut accumulator = accumulator();
         accumulator.open_batch(0, 100, 10, SimTime::ZERO);
         accumulator.close_open(0);
@@ -503,7 +503,7 @@ mod tests {
     }
 
     #[test]
-    fn with_idempotence_they_come_back_in_order_of_their_sequences() {
+    fn failed_batches_are_reenqueued_in_sequence_order_with_idempotence() {
         let mut accumulator = accumulator();
         for sequence in 0..2 {
             accumulator.close_open(0);

@@ -358,7 +358,7 @@ mod tests {
     const TOPIC: TopicIndex = TopicIndex(0);
 
     #[test]
-    fn a_topic_that_send_meets_for_the_first_time_is_fetched_at_once() {
+    fn the_first_send_to_a_topic_makes_a_metadata_request_due_at_once() {
         let settings = MetadataSettings::defaults(KafkaVersion::DEFAULT);
         let mut metadata = ClientMetadata::new();
         metadata.pending = Pending::Nothing;
@@ -369,7 +369,7 @@ mod tests {
     }
 
     #[test]
-    fn without_anything_to_ask_metadata_is_refreshed_by_age() {
+    fn with_no_update_pending_metadata_is_refreshed_after_metadata_max_age_ms() {
         let settings = MetadataSettings::defaults(KafkaVersion::DEFAULT);
         let mut metadata = ClientMetadata::new();
         metadata.pending = Pending::Nothing;
@@ -378,7 +378,7 @@ mod tests {
     }
 
     #[test]
-    fn a_rack_is_the_clients_own_another_one_or_unknown() {
+    fn a_broker_is_classified_as_same_rack_other_rack_or_unknown() {
         let standing = |broker| Standing::of(Some("a"), broker);
         assert_eq!(standing(Some("a")), Standing::SameRack);
         assert_eq!(standing(Some("b")), Standing::OtherRack);

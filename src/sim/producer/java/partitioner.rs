@@ -141,7 +141,7 @@ mod tests {
     }
 
     #[test]
-    fn it_stays_until_the_threshold_is_reached_and_the_batch_is_full() {
+    fn the_sticky_partition_changes_once_batch_size_is_reached_and_the_batch_is_full() {
         let mut sticky = sticky();
         let first = sticky.choose(led());
         sticky.note_appended(15_556, false, led());
@@ -151,7 +151,7 @@ mod tests {
     }
 
     #[test]
-    fn twice_the_threshold_moves_it_in_any_case() {
+    fn the_sticky_partition_changes_at_twice_batch_size_even_if_the_batch_is_not_full() {
         let mut sticky = sticky();
         sticky.choose(led());
         sticky.note_appended(40_000, false, led());
@@ -159,7 +159,7 @@ mod tests {
     }
 
     #[test]
-    fn weights_decide_between_all_partitions_until_they_are_forgotten() {
+    fn queue_size_weights_steer_the_partition_choice_until_they_are_cleared() {
         let long = |number| Backlog {
             number,
             batches: 1_000_000,

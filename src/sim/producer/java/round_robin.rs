@@ -51,7 +51,7 @@ mod tests {
     }
 
     #[test]
-    fn the_counter_goes_on_beyond_its_largest_number() {
+    fn the_round_robin_counter_wraps_around_at_u32_max() {
         let mut round = RoundRobin::starting_at(u32::MAX);
         let chosen: Vec<_> = (0..3)
             .map(|_| round.choose([Elsewhere; 4].into_iter()))

@@ -92,7 +92,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_timeout_is_whole_milliseconds_from_where_the_sleep_began() {
+    fn a_sleep_timeout_lasts_whole_milliseconds_from_the_start_of_the_sleep() {
         let mut sleep = Sleep::for_good();
         sleep.wake_by_ms(17);
         sleep.begin(SimTime::from_nanos(12_700_000));
@@ -103,7 +103,7 @@ mod tests {
     }
 
     #[test]
-    fn a_long_one_ends_late() {
+    fn a_one_second_sleep_wakes_one_millisecond_late() {
         let mut sleep = Sleep::for_good();
         sleep.wake_by_ms(1_012);
         sleep.begin(SimTime::from_nanos(12_700_000));
@@ -111,7 +111,7 @@ mod tests {
     }
 
     #[test]
-    fn an_event_ends_it_before_and_a_past_deadline_at_once() {
+    fn an_event_before_the_timeout_ends_the_sleep_at_the_events_exact_time() {
         let mut sleep = Sleep::for_good();
         sleep.wake_by_ms(17);
         sleep.wake_by(SimTime::from_nanos(15_000_001));
@@ -123,7 +123,7 @@ mod tests {
     }
 
     #[test]
-    fn without_anything_to_come_it_has_no_end() {
+    fn a_sleep_without_a_deadline_or_event_never_ends() {
         let mut sleep = Sleep::for_good();
         sleep.begin(SimTime::from_millis(12));
         assert_eq!(sleep.wakes_at(), SimTime::NEVER);

@@ -193,14 +193,14 @@ mod tests {
     }
 
     #[test]
-    fn a_full_batch_falls_into_one_part_the_same_again() {
+    fn splitting_a_batch_that_fits_batch_size_yields_one_identical_batch() {
         let (mut accumulator, id) = in_flight(7);
         assert_eq!(accumulator.split(id, 16_384), 1);
         assert_eq!(queued(&accumulator), [(12, 0, 7)]);
     }
 
     #[test]
-    fn parts_carry_sequences_and_ordinals_on() {
+    fn split_batches_have_consecutive_sequences_and_record_ordinals() {
         let (mut accumulator, id) = in_flight(7);
         let half = accumulator.batches.get(id).written / 2;
         assert_eq!(accumulator.split(id, half), 3);
@@ -209,7 +209,7 @@ mod tests {
     }
 
     #[test]
-    fn without_sequences_parts_stand_in_front_all_the_same() {
+    fn split_batches_without_sequences_are_enqueued_ahead_of_newer_batches() {
         let (mut accumulator, id) = in_flight(-1);
         accumulator.open_batch(0, 16_384, VALUE_1024, SimTime::ZERO);
         accumulator.settle_all();
@@ -221,7 +221,7 @@ mod tests {
     }
 
     #[test]
-    fn whoever_waits_for_the_whole_waits_for_all_parts() {
+    fn a_split_batch_is_incomplete_until_all_its_parts_finish() {
         let (mut accumulator, id) = in_flight(7);
         let serial = accumulator.batches.get(id).serial;
         accumulator.split(id, 6_228);
@@ -235,7 +235,7 @@ mod tests {
     }
 
     #[test]
-    fn of_records_that_differ_only_the_largest_stays_too_large() {
+    fn splitting_a_batch_with_one_oversized_record_leaves_one_oversized_part() {
         let (accumulator, id) = in_flight(7);
         let mut batch = accumulator.batches.get(id).clone();
         batch.payload_max = 9_000;

@@ -81,7 +81,7 @@ mod tests {
     }
 
     #[test]
-    fn it_stays_until_its_own_partition_needs_a_batch() {
+    fn the_sticky_partition_changes_only_when_it_needs_a_new_batch() {
         let mut sticky = sticky();
         let first = sticky.choose(led());
         sticky.on_new_batch((first + 1) % 6, led());
@@ -100,7 +100,7 @@ mod tests {
     }
 
     #[test]
-    fn without_any_leader_all_partitions_count() {
+    fn without_any_leader_every_partition_can_be_chosen() {
         let mut sticky = sticky();
         let mut seen = [false; 3];
         for _ in 0..100 {

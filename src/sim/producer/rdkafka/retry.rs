@@ -343,7 +343,7 @@ mod tests {
     }
 
     #[test]
-    fn errors_of_a_leader_that_moved_do_not_count() {
+    fn not_leader_errors_do_not_count_against_the_retry_limit() {
         let moved = again(ErrorCode::NotLeaderOrFollower).unwrap();
         assert_eq!((moved.counts, moved.leader), (Counts::No, Leader::Suspect));
         let short = again(ErrorCode::NotEnoughReplicas).unwrap();

@@ -331,7 +331,7 @@ mod tests {
     }
 
     #[test]
-    fn what_comes_back_stands_before_what_was_never_sent_and_in_order() {
+    fn retried_messages_are_queued_in_order_ahead_of_unsent_ones() {
         let mut toppar = toppar();
         for millis in 0..4 {
             toppar.push(message(millis));

@@ -66,7 +66,7 @@ fn the_prompt_stays_open_only_in_a_console() {
 }
 
 #[test]
-fn help_is_output_and_a_reply_is_shown_once() {
+fn the_console_prints_help_inline_and_shows_an_escalation_reply_once() {
     let mut run = on_call();
     run.open_console();
     assert!(press(&mut run, ":help\n").contains("diagnose CAUSE"));
@@ -119,7 +119,7 @@ fn a_wide_table_loses_its_padding_and_stays_aligned() {
 }
 
 #[test]
-fn no_cut_splits_a_number() {
+fn truncation_and_wrapping_never_split_a_number() {
     for number in ["38663", "-1.5E-3", "1,2,3", "500ms", "1m30s", "12:30:05"] {
         let line = format!("lag {number} now");
         let cells = text::width(number);

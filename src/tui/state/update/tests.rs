@@ -44,7 +44,7 @@ fn frame_to(seconds: u64, life: Life) -> Msg {
 }
 
 #[test]
-fn a_paused_run_asks_for_no_time_until_it_goes_on() {
+fn a_paused_run_does_not_advance_until_it_is_resumed() {
     let mut model = model();
     let frame = Msg::Frame(Duration::from_millis(50));
     assert_eq!(send(&mut model, [Msg::TogglePause, frame.clone()]), []);
@@ -67,14 +67,14 @@ fn ctrl_c_discards_an_input_and_quits_only_outside_one() {
 }
 
 #[test]
-fn a_step_pauses_first() {
+fn stepping_pauses_a_running_simulation() {
     let mut model = model();
     assert_eq!(send(&mut model, [Msg::Step]), [Effect::Step]);
     assert_eq!(model.pace.motion, Motion::Paused);
 }
 
 #[test]
-fn a_run_that_is_over_stays_and_can_be_looked_at() {
+fn a_finished_run_stops_advancing_and_its_panes_stay_usable() {
     let mut model = model();
     send(&mut model, [frame_to(190, Life::Over)]);
     assert_eq!(
@@ -89,7 +89,7 @@ fn a_run_that_is_over_stays_and_can_be_looked_at() {
 }
 
 #[test]
-fn a_step_back_from_the_end_makes_a_run_that_can_go_on() {
+fn stepping_back_from_the_end_leaves_the_run_paused_and_resumable() {
     let mut model = model();
     send(
         &mut model,
@@ -100,7 +100,7 @@ fn a_step_back_from_the_end_makes_a_run_that_can_go_on() {
 }
 
 #[test]
-fn escape_closes_one_layer_after_the_other_and_never_leaves() {
+fn escape_closes_one_layer_at_a_time_and_never_quits() {
     let mut model = model();
     send(&mut model, [Msg::Expand, Msg::OpenFilter]);
     send(&mut model, typed("leader"));
@@ -117,7 +117,7 @@ fn escape_closes_one_layer_after_the_other_and_never_leaves() {
 }
 
 #[test]
-fn a_run_from_the_list_is_left_only_when_that_is_meant() {
+fn returning_to_the_picker_requires_confirmation() {
     let mut model = model();
     model.origin = Origin::Picker;
     send(&mut model, [Msg::Close]);
@@ -130,7 +130,7 @@ fn a_run_from_the_list_is_left_only_when_that_is_meant() {
 }
 
 #[test]
-fn a_command_that_fails_stays_to_be_mended_and_one_that_works_is_confirmed() {
+fn a_failed_command_stays_in_the_prompt_and_a_successful_one_is_confirmed() {
     let mut model = model();
     send(&mut model, [Msg::OpenPrompt]);
     send(&mut model, typed("brokr kill 2"));
@@ -162,7 +162,7 @@ fn a_command_that_fails_stays_to_be_mended_and_one_that_works_is_confirmed() {
 }
 
 #[test]
-fn tab_asks_once_and_then_goes_round() {
+fn tab_requests_completions_once_and_then_cycles_through_them() {
     let mut model = model();
     send(&mut model, [Msg::OpenPrompt]);
     send(&mut model, typed("broker st"));
@@ -192,7 +192,7 @@ fn scrolling_stops_at_both_ends() {
 }
 
 #[test]
-fn events_scroll_away_from_the_newest() {
+fn scrolling_up_in_the_events_pane_moves_away_from_the_newest_event() {
     let mut model = model();
     model.focus = Pane::Events;
     model.extents[Pane::Events.index()] = Extent {
@@ -207,7 +207,7 @@ fn events_scroll_away_from_the_newest() {
 }
 
 #[test]
-fn producers_take_turns() {
+fn next_and_previous_producer_wrap_around() {
     let mut model = model();
     send(&mut model, [Msg::ProducerPrevious]);
     assert_eq!(model.producer, 2);
@@ -216,7 +216,7 @@ fn producers_take_turns() {
 }
 
 #[test]
-fn starting_over_keeps_the_way_of_looking() {
+fn a_restart_keeps_focus_zoom_and_speed() {
     let mut model = model();
     send(
         &mut model,

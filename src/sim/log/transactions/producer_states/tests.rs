@@ -49,7 +49,7 @@ fn classic(commit_epoch: i16) -> ProducerStates {
 }
 
 #[test]
-fn a_record_is_what_the_next_marker_of_its_producer_made_of_it() {
+fn a_records_outcome_is_decided_by_the_next_marker_of_its_producer() {
     let states = classic(3);
     let fate = |offset| states.fate(offset).map(|(_, fate)| fate);
     assert_eq!(
@@ -71,7 +71,7 @@ fn readers_of_committed_records_are_given_neither_markers_nor_aborted_records() 
 }
 
 #[test]
-fn an_old_epoch_is_refused_before_anything_else_is_asked() {
+fn an_old_producer_epoch_is_refused_without_transaction_verification() {
     let mut states = classic(3);
     let late = part((P, 0), 1);
     let version = TransactionVersion::Two;
@@ -81,7 +81,7 @@ fn an_old_epoch_is_refused_before_anything_else_is_asked() {
 }
 
 #[test]
-fn a_batch_that_nobody_vouches_for_is_not_part_of_a_transaction() {
+fn a_transactional_batch_is_refused_until_the_coordinator_has_verified_it() {
     let mut states = classic(3);
     let next = part((P, 3), 0);
     let refused = Verdict::Refuse(ErrorCode::InvalidTxnState);
@@ -99,7 +99,7 @@ fn a_batch_that_nobody_vouches_for_is_not_part_of_a_transaction() {
 }
 
 #[test]
-fn a_marker_in_between_takes_the_coordinators_word_back_in_version_1() {
+fn a_marker_written_during_verification_invalidates_it_in_version_1() {
     let mut states = ProducerStates::default();
     let first = part((P, 0), 0);
     let version = TransactionVersion::One;
