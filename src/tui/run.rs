@@ -44,6 +44,7 @@ use crate::tui::render::cue;
 use crate::tui::render::draw;
 use crate::tui::render::scene::{Scene, ask_for_series};
 use crate::tui::state::dialog::Dialog;
+use crate::tui::state::input::InputMsg;
 use crate::tui::state::model::{Layer, Model, Notice, Origin, RunFacts};
 use crate::tui::state::msg::{Advanced, Effect, Life, Msg, Sought, Trouble};
 use crate::tui::state::pace::{Motion, Speed};
@@ -169,8 +170,8 @@ impl Run {
         self.model.life == Life::Going && self.model.pace.motion != Motion::Paused
     }
 
-    /// Maps a key to a message in the current state.
-    pub fn meaning(&self, key: &KeyEvent) -> Option<Msg> {
+    /// Maps a key to an input in the current state.
+    pub(crate) fn input_of(&self, key: &KeyEvent) -> Option<InputMsg> {
         // Without bracketed paste, a pasted line feed arrives as Ctrl+J.
         let is_line_feed = self.model.layer == Layer::Prompt
             && *key == KeyEvent::new(KeyCode::Char('j'), KeyModifiers::CONTROL);
@@ -180,20 +181,20 @@ impl Run {
             _ => Context::of(&self.model.layer),
         };
         dialog
-            .and_then(|_| Dialog::meaning(key))
+            .and_then(|_| Dialog::meaning(key).map(InputMsg::Msg))
             .or_else(|| end_card::meaning(self, key))
             .or_else(|| learning::meaning(self, key))
-            .or_else(|| keymap::lookup(context, Some(&self.model), key))
-            .or(is_line_feed.then_some(Msg::Accept))
+            .or_else(|| keymap::input_of(context, Some(&self.model), key))
+            .or(is_line_feed.then_some(Msg::Accept.into()))
     }
 
-    /// Applies a message and performs its effects on the session. Returns the effects that need the
+    /// Applies an input and performs its effects on the session. Returns the effects that need the
     /// terminal or the user's files.
-    pub(crate) fn handle(&mut self, msg: Msg, load: &Loader<'_>) -> Vec<Effect> {
+    pub(crate) fn handle(&mut self, input: impl Into<InputMsg>, load: &Loader<'_>) -> Vec<Effect> {
         self.follow();
         let was_going = self.model.life == Life::Going;
         let was_replaying = self.model.is_replaying();
-        let mut effects = self.dispatch(Message::Input(msg), load);
+        let mut effects = self.dispatch(Message::Input(input.into()), load);
         let has_replayed = was_replaying || self.model.is_replaying();
         what_if::settle(self);
         end_card::settle(self);

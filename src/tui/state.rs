@@ -4,6 +4,7 @@ pub(super) mod checklist;
 pub(super) mod console;
 pub(super) mod dialog;
 pub(crate) mod end_card;
+pub(crate) mod input;
 pub(crate) mod lesson;
 pub mod listing;
 pub mod model;

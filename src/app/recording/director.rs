@@ -25,6 +25,7 @@ use crate::tui::keys::keymap::Context;
 use crate::tui::panel::caption::is_narrated;
 use crate::tui::render::cue::News;
 use crate::tui::render::scene::Scene;
+use crate::tui::state::input::InputMsg;
 use crate::tui::state::model::{Layer, Origin, Sheet};
 use crate::tui::state::msg::{Effect, Life, Msg};
 use crate::tui::state::pace::Motion;
@@ -317,8 +318,8 @@ impl Director {
         self.journal.pop_front();
     }
 
-    fn tell(&mut self, msg: Msg) {
-        let left = self.run.handle(msg, &|_| Ok(self.scenario.clone()));
+    fn tell(&mut self, input: impl Into<InputMsg>) {
+        let left = self.run.handle(input, &|_| Ok(self.scenario.clone()));
         self.has_left |= left.iter().any(|effect| match effect {
             Effect::Remember(line) => self.run.parse(line) == Line::Quit,
             effect => matches!(effect, Effect::Quit | Effect::ToPicker),
@@ -326,8 +327,8 @@ impl Director {
     }
 
     fn press(&mut self, key: &KeyEvent) {
-        if let Some(msg) = self.run.meaning(key) {
-            self.tell(msg);
+        if let Some(input) = self.run.input_of(key) {
+            self.tell(input);
         }
         self.run.measure(self.area);
     }

@@ -21,6 +21,7 @@ use crate::tui::frontend::terminal::Screen;
 use crate::tui::frontend::visit::Visit;
 use crate::tui::keys::mouse::{self, Grip};
 use crate::tui::run::{Loader, Run};
+use crate::tui::state::input::InputMsg;
 use crate::tui::state::lesson::Progress;
 use crate::tui::state::model::{Notice, Origin, Rehearsing};
 use crate::tui::state::msg::{Effect, Msg};
@@ -246,8 +247,8 @@ impl App<'_> {
 
     fn take(&mut self, input: Input) -> io::Result<Option<Exit>> {
         match input {
-            Input::Key(key) => match self.meaning(&key) {
-                Some(msg) => self.apply(msg),
+            Input::Key(key) => match self.input_of(&key) {
+                Some(input) => self.apply(input),
                 None => Ok(None),
             },
             Input::Mouse(event) if matches!(event.kind, MouseEventKind::Drag(_)) => {
@@ -271,10 +272,10 @@ impl App<'_> {
         }
     }
 
-    fn meaning(&self, key: &KeyEvent) -> Option<Msg> {
+    fn input_of(&self, key: &KeyEvent) -> Option<InputMsg> {
         match &self.stage {
-            Stage::Pick(_) => Picker::meaning(key),
-            Stage::Run(run) => run.meaning(key),
+            Stage::Pick(_) => Picker::meaning(key).map(InputMsg::Msg),
+            Stage::Run(run) => run.input_of(key),
         }
     }
 
@@ -305,15 +306,16 @@ impl App<'_> {
         self.apply(Msg::Frame(elapsed))
     }
 
-    fn apply(&mut self, msg: Msg) -> io::Result<Option<Exit>> {
+    fn apply(&mut self, input: impl Into<InputMsg>) -> io::Result<Option<Exit>> {
         self.mark_stale();
-        match &mut self.stage {
-            Stage::Pick(picker) => {
+        match (&mut self.stage, input.into()) {
+            (Stage::Pick(_), InputMsg::Action(_)) => Ok(None),
+            (Stage::Pick(picker), InputMsg::Msg(msg)) => {
                 let choice = picker::update(picker, msg);
                 self.choose(choice)
             }
-            Stage::Run(run) => {
-                let apply = || run.handle(msg, self.launch.load);
+            (Stage::Run(run), input) => {
+                let apply = || run.handle(input, self.launch.load);
                 let (effects, meanwhile) = busy::supervised(apply);
                 self.typed_ahead.extend(meanwhile.inputs);
                 if meanwhile.has_drawn {

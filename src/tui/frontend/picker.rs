@@ -13,6 +13,7 @@ use crate::scenario::library::{self, Entry, Match, PATH};
 use crate::scenario::{Level, Loaded, Overrides, Source, open};
 use crate::tui::keys::keymap::{self, Context};
 use crate::tui::keys::line_edit::{LINE_CHARS_MAX, LineEdit};
+use crate::tui::state::input::InputMsg;
 use crate::tui::state::msg::{Msg, Scroll};
 use crate::tui::style::theme::Theme;
 
@@ -175,7 +176,10 @@ impl Picker {
 
     /// Maps a key to a message. `q` does not quit, so that `quota` and `queue` can be searched for.
     pub fn meaning(key: &KeyEvent) -> Option<Msg> {
-        keymap::lookup(Context::Picker, None, key)
+        match keymap::input_of(Context::Picker, None, key)? {
+            InputMsg::Msg(msg) => Some(msg),
+            InputMsg::Action(_) => None,
+        }
     }
 
     /// The scenarios that match what was typed, in display order.

@@ -4,10 +4,10 @@
 mod table;
 
 use crate::tui::keys::key::Key;
+use crate::tui::state::input::InputMsg;
 use crate::tui::state::msg::Msg;
-use crate::tui::state::view::action::Action;
 
-pub use table::{ACTIONS, KEYMAP};
+pub(crate) use table::{BINDINGS, NAMED_INPUTS, default_bindings, named_inputs};
 
 /// The part of the UI that receives a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -101,88 +101,90 @@ pub enum When {
 
 /// One row of the key table.
 #[derive(Clone, Debug)]
-pub struct Binding {
+pub(crate) struct KeyBinding {
     /// The context in which the binding applies.
-    pub context: Context,
+    pub(crate) context: Context,
     /// The condition under which the binding is active.
-    pub when: When,
+    pub(crate) when: When,
     /// The default keys, any of which triggers the binding.
-    pub keys: &'static [Key],
+    pub(crate) keys: &'static [Key],
     /// The keys' display label.
-    pub shown: &'static str,
+    pub(crate) label: &'static str,
     /// The message that the keys send.
-    pub msg: Msg,
+    pub(crate) input: InputMsg,
     /// The help text; empty if another row covers this one.
-    pub help: &'static str,
+    pub(crate) help: &'static str,
     /// The footer label; empty if the footer omits the binding.
-    pub footer: &'static str,
+    pub(crate) footer: &'static str,
     /// The keys shown in the footer, which may include those of a related row.
-    pub footer_keys: &'static str,
+    pub(crate) footer_keys: &'static str,
 }
 
-/// The key table, with the user's rebindings of [`ACTIONS`].
+/// The key table, with the user's rebindings.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Keymap {
-    rebound: Vec<(&'static Msg, Vec<Key>)>,
+    rebound: Vec<(InputMsg, Vec<Key>)>,
 }
 
 impl Keymap {
-    /// Replaces an action's default keys. An empty list unbinds it.
-    pub fn bind(&mut self, action: &'static Msg, keys: Vec<Key>) {
-        self.rebound.push((action, keys));
+    /// Replaces the default keys of an input. An empty list unbinds it.
+    pub(crate) fn rebind(&mut self, input: InputMsg, keys: Vec<Key>) {
+        self.rebound.push((input, keys));
     }
 
-    /// The effective keys of a binding.
-    pub fn keys(&self, binding: &Binding) -> &[Key] {
+    /// The user's keys for a binding, or else its default keys.
+    pub(crate) fn effective_keys(&self, binding: &KeyBinding) -> &[Key] {
         self.rebound_keys(binding).unwrap_or(binding.keys)
     }
 
     /// The display label of a binding's first effective key.
-    pub fn shown(&self, binding: &Binding) -> String {
+    pub(crate) fn label(&self, binding: &KeyBinding) -> String {
         match self.rebound_keys(binding) {
             Some(keys) => keys.first().map(Key::to_string).unwrap_or_default(),
-            None => binding.shown.to_owned(),
+            None => binding.label.to_owned(),
         }
     }
 
-    /// The label of an action's key, for use in messages.
-    pub fn key_of(&self, action: &Msg) -> String {
-        binding_of(action).map_or_else(String::new, |binding| self.shown(binding))
+    /// The label of the dashboard key that sends `input`, for use in messages.
+    pub(crate) fn label_of(&self, input: impl Into<InputMsg>) -> String {
+        dashboard_binding(&input.into()).map_or_else(String::new, |binding| self.label(binding))
     }
 
     /// The effective keys that the footer shows for a binding, including those of related rows.
-    pub fn footer_keys(&self, binding: &Binding) -> String {
+    pub(crate) fn footer_label(&self, binding: &KeyBinding) -> String {
         let now = |word: &str| {
-            let mut lines = KEYMAP.iter().filter(|line| line.context == binding.context);
-            lines
-                .find(|line| line.shown == word)
-                .map_or_else(|| word.to_owned(), |line| self.shown(line))
+            BINDINGS
+                .iter()
+                .find(|row| row.context == binding.context && row.label == word)
+                .map_or_else(|| word.to_owned(), |row| self.label(row))
         };
         let words: Vec<String> = binding.footer_keys.split(' ').map(now).collect();
         words.join(" ")
     }
 
-    /// Another dashboard binding that would conflict if `action` were bound to `key`.
-    pub fn rival(&self, action: &Msg, key: Key) -> Option<&'static Binding> {
-        KEYMAP.iter().find(|line| {
-            matches!(line.context, Context::Dashboard | Context::Everywhere)
-                // These hold a key only briefly, or only while text is being edited.
-                && !matches!(line.when, When::Seeking | When::Touring)
-                && !matches!(line.msg, Msg::Edit(_))
-                && line.msg != *action
-                && self.keys(line).contains(&key)
-        })
+    /// Whether `binding` would conflict if `input` were bound to `key` on the dashboard.
+    pub(crate) fn conflicts(&self, binding: &KeyBinding, input: &InputMsg, key: Key) -> bool {
+        matches!(binding.context, Context::Dashboard | Context::Everywhere)
+            // These hold a key only briefly, or only while text is being edited.
+            && !matches!(binding.when, When::Seeking | When::Touring)
+            && !matches!(binding.input, InputMsg::Msg(Msg::Edit(_)))
+            && binding.input != *input
+            && self.effective_keys(binding).contains(&key)
     }
 
     /// The user's keys for a binding, if rebound. Rebinding affects the dashboard context. Quit
     /// also follows in overlays, so that a user who unbound `q` cannot quit with it from the help.
-    fn rebound_keys(&self, binding: &Binding) -> Option<&[Key]> {
-        let follows = binding.msg == Msg::Quit
+    fn rebound_keys(&self, binding: &KeyBinding) -> Option<&[Key]> {
+        let follows = binding.input == Msg::Quit
             && !matches!(binding.context, Context::Everywhere | Context::Prompt);
-        let Some((_, keys)) = self.rebound.iter().find(|(msg, _)| **msg == binding.msg) else {
+        let Some((_, keys)) = self
+            .rebound
+            .iter()
+            .find(|(input, _)| *input == binding.input)
+        else {
             // These defaults yield, because existing configuration files may use their keys.
-            let yields =
-                binding.context == Context::Dashboard && Action::of(&binding.msg).is_some();
+            let yields = binding.context == Context::Dashboard
+                && matches!(binding.input, InputMsg::Action(_));
             let mut taken = self.rebound.iter().flat_map(|(_, keys)| keys);
             return (yields && taken.any(|key| binding.keys.contains(key))).then_some(&[]);
         };
@@ -190,9 +192,9 @@ impl Keymap {
     }
 }
 
-/// The dashboard binding of an action.
-pub fn binding_of(action: &Msg) -> Option<&'static Binding> {
-    KEYMAP
+/// The dashboard binding that sends `input`.
+pub(crate) fn dashboard_binding(input: &InputMsg) -> Option<&'static KeyBinding> {
+    BINDINGS
         .iter()
-        .find(|line| line.context == Context::Dashboard && line.msg == *action)
+        .find(|row| row.context == Context::Dashboard && row.input == *input)
 }

@@ -1,11 +1,15 @@
 //! Key dispatch of the dashboard: maps a key press to a message in the current UI state, and
 //! selects the key hints for the footer.
 
+mod compat;
+
 use crossterm::event::{KeyCode, KeyEvent};
 
 use crate::session::live::TIME_IS_REAL;
+use crate::tui::keys::bindings::{BINDINGS, KeyBinding};
 use crate::tui::keys::key::Key;
 use crate::tui::keys::line_edit::Edit;
+use crate::tui::state::input::InputMsg;
 use crate::tui::state::model::{Detail, Layer, Model, Origin, Rehearsing, Sheet};
 use crate::tui::state::msg::{Life, Msg, Trouble};
 use crate::tui::state::pace::{Motion, Speed};
@@ -13,7 +17,8 @@ use crate::tui::state::preset::Preset;
 use crate::tui::state::view::TimeSource;
 use crate::tui::state::view::action::Action;
 
-pub use crate::tui::keys::bindings::{ACTIONS, Binding, Context, KEYMAP, Keymap, When, binding_of};
+pub use crate::tui::keys::bindings::{Context, Keymap, When};
+pub use compat::{ACTIONS, Binding, KEYMAP, binding_of, lookup, offered};
 
 impl Context {
     /// The key context of the topmost layer.
@@ -103,84 +108,88 @@ impl Action {
     }
 }
 
-/// Maps a key to the message of the first active binding in `context`, or to a refusal if the mode
+/// Maps a key to the input of the first active binding in `context`, or to a refusal if the mode
 /// disables it. In a text field, an unbound character becomes an insertion.
-pub fn lookup(context: Context, model: Option<&Model>, event: &KeyEvent) -> Option<Msg> {
+pub(crate) fn input_of(
+    context: Context,
+    model: Option<&Model>,
+    event: &KeyEvent,
+) -> Option<InputMsg> {
     let pressed = Key::from(event);
-    let is_of_lesson = |binding: &Binding| {
-        matches!(binding.msg, Msg::Hint | Msg::OpenBriefing)
+    let is_of_lesson = |binding: &KeyBinding| {
+        matches!(binding.input, InputMsg::Msg(Msg::Hint | Msg::OpenBriefing))
             && model.is_some_and(|it| it.lesson().is_some())
     };
-    let here = |binding: &&Binding| {
+    let here = |binding: &&KeyBinding| {
         (binding.context == context || binding.context == Context::Everywhere)
             && keys(binding, model).contains(&pressed)
             && (condition_holds(binding.when, model) || is_of_lesson(binding))
-            && (context.types() || !matches!(binding.msg, Msg::Edit(_)))
+            && (context.types() || !matches!(binding.input, InputMsg::Msg(Msg::Edit(_))))
     };
-    if let Some(binding) = KEYMAP.iter().find(here) {
-        if model.is_some_and(|it| is_disabled_on_call(&binding.msg, it)) {
-            return Some(Msg::Refused(Trouble::new("hidden until the debrief")));
+    if let Some(binding) = BINDINGS.iter().find(here) {
+        if model.is_some_and(|it| is_disabled_on_call(&binding.input, it)) {
+            return Some(Msg::Refused(Trouble::new("hidden until the debrief")).into());
         }
-        if let Some(action) = model.and_then(|it| needs_simulated_time(&binding.msg, it)) {
-            return Some(Msg::Refused(Trouble::new(format!(
-                "no {action}: {TIME_IS_REAL}"
-            ))));
+        if let Some(action) = model.and_then(|it| needs_simulated_time(&binding.input, it)) {
+            let error = Trouble::new(format!("no {action}: {TIME_IS_REAL}"));
+            return Some(Msg::Refused(error).into());
         }
-        return Some(binding.msg.clone());
+        return Some(binding.input.clone());
     }
     match (context.types(), pressed.code) {
         (true, KeyCode::Char(c)) if pressed.modifiers.is_empty() => {
-            Some(Msg::Edit(Edit::Insert(c)))
+            Some(Msg::Edit(Edit::Insert(c)).into())
         }
         _ => None,
     }
 }
 
-/// The active bindings of a context that the footer lists.
-pub fn offered(context: Context, model: Option<&Model>) -> impl Iterator<Item = &'static Binding> {
-    KEYMAP.iter().filter(move |binding| {
+/// Whether the footer of `context` lists `binding` now.
+pub(crate) fn is_in_footer(binding: &KeyBinding, context: Context, model: Option<&Model>) -> bool {
+    let is_listed = binding.context == context
+        && !binding.footer.is_empty()
+        && !keys(binding, model).is_empty()
+        && condition_holds(binding.when, model);
+    let Some(model) = model.filter(|_| is_listed) else {
+        return is_listed;
+    };
+    let is_offered = match binding.input {
+        InputMsg::Action(action) => action.is_offered(model),
         // Fork and save stay bound in operator mode, so that they can explain their refusal.
-        let waits =
-            model.is_some_and(Model::is_on_call) && matches!(binding.msg, Msg::Fork | Msg::Save);
-        let pans = binding.when == When::SeveralProducers
-            && model.is_some_and(|model| model.view().is_reading_log(model.focus));
-        binding.context == context
-            && !pans
-            && !binding.footer.is_empty()
-            && !model.is_some_and(|it| is_disabled_on_call(&binding.msg, it))
-            && !waits
-            && model.is_none_or(|it| needs_simulated_time(&binding.msg, it).is_none())
-            && Action::of(&binding.msg)
-                .zip(model)
-                .is_none_or(|(action, model)| action.is_offered(model))
-            && !keys(binding, model).is_empty()
-            && condition_holds(binding.when, model)
-    })
+        InputMsg::Msg(Msg::Fork | Msg::Save) => !model.is_on_call(),
+        InputMsg::Msg(_) => true,
+    };
+    let pans = binding.when == When::SeveralProducers && model.view().is_reading_log(model.focus);
+    is_offered
+        && !pans
+        && !is_disabled_on_call(&binding.input, model)
+        && needs_simulated_time(&binding.input, model).is_none()
 }
 
 /// The name of the action, if connected real clients rule it out because time must be real.
-fn needs_simulated_time(msg: &Msg, model: &Model) -> Option<&'static str> {
-    Some(match msg {
+fn needs_simulated_time(input: &InputMsg, model: &Model) -> Option<&'static str> {
+    Some(match input {
         _ if model.view().time == TimeSource::Pace => return None,
-        Msg::TogglePause | Msg::Step => "pause",
-        Msg::Slower | Msg::Faster => "other speed",
-        Msg::StepBack | Msg::Seek(_) => "rewind or skip",
-        _ if Action::of(msg) == Some(Action::NextCaption) => "rewind or skip",
-        Msg::Fork => "fork",
-        Msg::Restart => "restart",
-        Msg::Save => "saved run",
-        _ if Action::of(msg) == Some(Action::Controls) => "what-if",
+        InputMsg::Msg(Msg::TogglePause | Msg::Step) => "pause",
+        InputMsg::Msg(Msg::Slower | Msg::Faster) => "other speed",
+        InputMsg::Msg(Msg::StepBack | Msg::Seek(_)) | InputMsg::Action(Action::NextCaption) => {
+            "rewind or skip"
+        }
+        InputMsg::Msg(Msg::Fork) => "fork",
+        InputMsg::Msg(Msg::Restart) => "restart",
+        InputMsg::Msg(Msg::Save) => "saved run",
+        InputMsg::Action(Action::Controls) => "what-if",
         _ => return None,
     })
 }
 
 /// Whether a key leads to something that operator mode hides.
-fn is_disabled_on_call(msg: &Msg, model: &Model) -> bool {
+fn is_disabled_on_call(input: &InputMsg, model: &Model) -> bool {
     model.is_on_call()
-        && match *msg {
-            Msg::Focus(pane) => model.hides(pane),
-            Msg::AskWhy | Msg::Tour => true,
-            _ => Action::of(msg) == Some(Action::Captions),
+        && match *input {
+            InputMsg::Msg(Msg::Focus(pane)) => model.hides(pane),
+            InputMsg::Msg(Msg::AskWhy | Msg::Tour) | InputMsg::Action(Action::Captions) => true,
+            _ => false,
         }
 }
 
@@ -189,8 +198,10 @@ fn condition_holds(when: When, model: Option<&Model>) -> bool {
     model.map_or(when != When::Seeking, |model| when.holds(model))
 }
 
-fn keys<'a>(binding: &Binding, model: Option<&'a Model>) -> &'a [Key] {
-    model.map_or(binding.keys, |model| model.settings.keymap.keys(binding))
+fn keys<'a>(binding: &KeyBinding, model: Option<&'a Model>) -> &'a [Key] {
+    model.map_or(binding.keys, |model| {
+        model.settings.keymap.effective_keys(binding)
+    })
 }
 
 #[cfg(test)]

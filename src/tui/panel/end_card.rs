@@ -176,7 +176,7 @@ pub(super) fn keys(model: &Model) -> Vec<(String, &'static str)> {
         .end_card()
         .map(|card| &card.choices[card.selected].step);
     let is_trial = matches!(step, Some(Step::Try { .. }));
-    let bound = |action: Action, label| (model.settings.keymap.key_of(&action.msg()), label);
+    let bound = |action: Action, label| (model.settings.keymap.label_of(action), label);
     let mut keys = vec![
         ("Enter".to_owned(), if is_trial { "try" } else { "open" }),
         ("Up Down".to_owned(), "select"),
@@ -184,7 +184,7 @@ pub(super) fn keys(model: &Model) -> Vec<(String, &'static str)> {
         ("Esc".to_owned(), "look around"),
         bound(Action::Picker, "scenarios"),
     ];
-    keys.push((model.settings.keymap.key_of(&Msg::Quit), "quit"));
+    keys.push((model.settings.keymap.label_of(Msg::Quit), "quit"));
     keys.retain(|(key, _)| !key.is_empty());
     keys
 }

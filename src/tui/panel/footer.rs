@@ -7,6 +7,7 @@ use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::{Clear, Widget};
 
+use crate::tui::keys::bindings::{BINDINGS, KeyBinding};
 use crate::tui::keys::keymap::{self, Context};
 use crate::tui::keys::line_edit::LineEdit;
 use crate::tui::render::layout::right_of;
@@ -219,18 +220,22 @@ pub fn keys_line(
     width: u16,
 ) -> Line<'static> {
     let styles = theme.styles;
-    let mut bindings: Vec<_> = keymap::offered(context, model).collect();
+    let mut bindings: Vec<_> = BINDINGS
+        .iter()
+        .filter(|binding| keymap::is_in_footer(binding, context, model))
+        .collect();
     // Help and quit end the line, so reserve their space first.
-    let last = bindings.iter().position(|binding| binding.msg == Msg::Help);
+    let last = bindings
+        .iter()
+        .position(|binding| binding.input == Msg::Help);
     let closing = last.map_or(Vec::new(), |index| bindings.split_off(index));
-    let keys = |binding: &keymap::Binding| {
+    let keys = |binding: &KeyBinding| {
         model.map_or(binding.footer_keys.to_owned(), |model| {
-            model.settings.keymap.footer_keys(binding)
+            model.settings.keymap.footer_label(binding)
         })
     };
-    let cells = |binding: &&keymap::Binding| {
-        text::width(&keys(binding)) + 1 + text::width(binding.footer) + 2
-    };
+    let cells =
+        |binding: &&KeyBinding| text::width(&keys(binding)) + 1 + text::width(binding.footer) + 2;
     let mut available = width.saturating_sub(closing.iter().map(cells).sum());
     let mut spans = Vec::new();
     for (index, binding) in bindings.iter().chain(&closing).enumerate() {

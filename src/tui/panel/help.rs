@@ -10,8 +10,9 @@ use crate::command::prompt::{self, Mode};
 use crate::command::screen::Moment;
 use crate::kafka::config::Modelling;
 use crate::kafka::config::catalog::Component;
-use crate::tui::keys::keymap::{Context, KEYMAP};
+use crate::tui::keys::bindings::{BINDINGS, Context};
 use crate::tui::keys::line_edit::LineEdit;
+use crate::tui::state::input::InputMsg;
 use crate::tui::state::model::{Model, Rehearsing};
 use crate::tui::state::msg::target::Target;
 use crate::tui::state::msg::{Msg, Scroll};
@@ -19,69 +20,90 @@ use crate::tui::state::view::action::Action;
 use crate::tui::state::view::{Help, TimeSource};
 use crate::tui::style::text;
 
-type MainKeys = [(&'static [Msg], &'static str); 10];
+type MainKeys = [(&'static [InputMsg], &'static str); 10];
 
 static MAIN_KEYS: MainKeys = [
     (
-        &[Msg::TogglePause, Msg::Slower, Msg::Faster],
+        &[
+            InputMsg::Msg(Msg::TogglePause),
+            InputMsg::Msg(Msg::Slower),
+            InputMsg::Msg(Msg::Faster),
+        ],
         "pause, slower, faster",
     ),
     (
-        &[Action::Controls.msg()],
+        &[InputMsg::Action(Action::Controls)],
         "tune the producer: see what a setting changes",
     ),
     (
-        &[Action::Menu.msg()],
+        &[InputMsg::Action(Action::Menu)],
         "disrupt or repair: kill a broker, cut a link",
     ),
     (
-        &[Msg::AskWhy],
+        &[InputMsg::Msg(Msg::AskWhy)],
         "why: the causes of what the focused pane shows",
     ),
     (
-        &[Msg::FocusNext],
+        &[InputMsg::Msg(Msg::FocusNext)],
         "focus the next pane; 1 to 9 focus one by its number",
     ),
     (
-        &[Msg::Scroll(Scroll::Up), Msg::Scroll(Scroll::Down)],
+        &[
+            InputMsg::Msg(Msg::Scroll(Scroll::Up)),
+            InputMsg::Msg(Msg::Scroll(Scroll::Down)),
+        ],
         "select a row",
     ),
     (
-        &[Msg::Expand, Action::NextView.msg()],
+        &[
+            InputMsg::Msg(Msg::Expand),
+            InputMsg::Action(Action::NextView),
+        ],
         "expand the pane; show its next view",
     ),
     (&[START, END], "rewind to the start; seek to the end"),
     (
-        &[Msg::OpenPrompt],
+        &[InputMsg::Msg(Msg::OpenPrompt)],
         "type a command, or one of Kafka's tools",
     ),
-    (&[Msg::Quit], "quit"),
+    (&[InputMsg::Msg(Msg::Quit)], "quit"),
 ];
 static REHEARSAL_KEYS: MainKeys = [
     (
-        &[Msg::TogglePause, Msg::Slower, Msg::Faster],
+        &[
+            InputMsg::Msg(Msg::TogglePause),
+            InputMsg::Msg(Msg::Slower),
+            InputMsg::Msg(Msg::Faster),
+        ],
         "pause, slower, faster",
     ),
     (
-        &[Msg::OpenPrompt],
+        &[InputMsg::Msg(Msg::OpenPrompt)],
         "type a command, or one of Kafka's tools",
     ),
-    (&[Msg::Acknowledge], "acknowledge the page"),
-    (&[Msg::OpenBriefing], "show the briefing"),
-    (&[Msg::Hint], "show a hint (costs points)"),
+    (&[InputMsg::Msg(Msg::Acknowledge)], "acknowledge the page"),
+    (&[InputMsg::Msg(Msg::OpenBriefing)], "show the briefing"),
+    (&[InputMsg::Msg(Msg::Hint)], "show a hint (costs points)"),
     (
-        &[Action::NextLog.msg()],
+        &[InputMsg::Action(Action::NextLog)],
         "show the logs, then those of the next process",
     ),
-    (&[Msg::FocusNext], "focus the next pane"),
-    (&[Msg::Expand], "expand or restore the focused pane"),
-    (&[Msg::OpenFilter], "filter its rows"),
-    (&[Msg::Quit], "quit"),
+    (&[InputMsg::Msg(Msg::FocusNext)], "focus the next pane"),
+    (
+        &[InputMsg::Msg(Msg::Expand)],
+        "expand or restore the focused pane",
+    ),
+    (&[InputMsg::Msg(Msg::OpenFilter)], "filter its rows"),
+    (&[InputMsg::Msg(Msg::Quit)], "quit"),
 ];
-const START: Msg = Msg::Seek(Target::Moment(Moment::START));
+const START: InputMsg = InputMsg::Msg(Msg::Seek(Target::Moment(Moment::START)));
 /// The first keys of the rows that do not apply to real clients.
-static NEEDS_REPLAY: [Msg; 3] = [Msg::TogglePause, Action::Controls.msg(), START];
-const END: Msg = Msg::Seek(Target::Moment(Moment::End));
+static NEEDS_REPLAY: [InputMsg; 3] = [
+    InputMsg::Msg(Msg::TogglePause),
+    InputMsg::Action(Action::Controls),
+    START,
+];
+const END: InputMsg = InputMsg::Msg(Msg::Seek(Target::Moment(Moment::End)));
 /// Two lines of examples. They name no client, so that they work in any scenario.
 const FAULTS: [&str; 2] = [
     "broker kill 1   broker pause 1 --for 20s   broker slow 1 100ms",
@@ -148,10 +170,10 @@ fn main_keys(model: &Model, width: u16) -> Vec<Line<'static>> {
             (&MAIN_KEYS, "Faults to try at the prompt", &FAULTS[..])
         }
     };
-    let entry = |(actions, help): &(&[Msg], &str)| {
+    let entry = |(actions, help): &(&[InputMsg], &str)| {
         let keys: Vec<_> = actions
             .iter()
-            .map(|it| model.settings.keymap.key_of(it))
+            .map(|it| model.settings.keymap.label_of(it.clone()))
             .collect();
         (keys.join(" "), (*help).to_owned())
     };
@@ -196,13 +218,15 @@ fn settings(search: &LineEdit) -> Vec<Entry> {
 fn sections(model: &Model, search: &LineEdit) -> Vec<(&'static str, Vec<Entry>)> {
     let keymap = &model.settings.keymap;
     let keys = |context: Context| {
-        let bindings = KEYMAP.iter().filter(|line| {
-            line.context == context && !line.help.is_empty() && !keymap.keys(line).is_empty()
+        let bindings = BINDINGS.iter().filter(|line| {
+            line.context == context
+                && !line.help.is_empty()
+                && !keymap.effective_keys(line).is_empty()
         });
         (
             context.name(),
             bindings
-                .map(|line| (keymap.shown(line), line.help.to_owned()))
+                .map(|line| (keymap.label(line), line.help.to_owned()))
                 .collect(),
         )
     };

@@ -262,21 +262,21 @@ pub(crate) fn band(scene: &Scene<'_>, width: u16) -> Vec<Line<'static>> {
 
 /// The key hints for the lesson's current page and phase.
 pub(crate) fn keys(model: &Model) -> Line<'static> {
-    let key = |msg: Msg| model.settings.keymap.key_of(&msg);
+    let keymap = &model.settings.keymap;
     let Some(lesson) = model.lesson() else {
         return Line::default();
     };
     let enter = match model.page() {
-        None if model.dialog().is_none() => key(Action::Open.msg()),
+        None if model.dialog().is_none() => keymap.label_of(Action::Open),
         _ => "Enter".to_owned(),
     };
     let tune = match model.dialog() {
-        Some(_) if model.producers > 1 => (key(Action::Pin.msg()), "next producer"),
-        _ => (key(Action::Controls.msg()), "controls"),
+        Some(_) if model.producers > 1 => (keymap.label_of(Action::Pin), "next producer"),
+        _ => (keymap.label_of(Action::Controls), "controls"),
     };
-    let hint = (key(Msg::Hint), "hint");
+    let hint = (keymap.label_of(Msg::Hint), "hint");
     let back = ("Esc".to_owned(), "back");
-    let restart = (key(Msg::Restart), "start over");
+    let restart = (keymap.label_of(Msg::Restart), "start over");
     let mut keys = match (model.page(), lesson.phase) {
         (Some(_), Phase::Predicting) => vec![("Type a number".to_owned(), "to predict")],
         (Some(_), Phase::Watching) => vec![(enter, "watch")],
@@ -295,8 +295,8 @@ pub(crate) fn keys(model: &Model) -> Line<'static> {
             } else {
                 format!("Esc {enter}")
             };
-            let goals = (key(Msg::OpenBriefing), "briefing");
-            let next = (key(Action::CopyStep.msg()), "next challenge");
+            let goals = (keymap.label_of(Msg::OpenBriefing), "briefing");
+            let next = (keymap.label_of(Action::CopyStep), "next challenge");
             match phase {
                 Phase::Predicting | Phase::Watching => vec![(enter, "skip to the result"), goals],
                 Phase::Solving => vec![tune, (enter, "check"), hint, goals, restart],
@@ -307,7 +307,7 @@ pub(crate) fn keys(model: &Model) -> Line<'static> {
     if model.page().is_some() {
         let scrolls = model.layer_extent.scroll_max() > 0;
         keys.extend(scrolls.then(|| ("Down".to_owned(), "more")));
-        keys.push((key(Msg::Quit), "quit"));
+        keys.push((keymap.label_of(Msg::Quit), "quit"));
     }
     let theme = &model.theme;
     let spans = keys.into_iter().flat_map(|(key, action)| {

@@ -318,7 +318,7 @@ impl Panel for LogPane<'_> {
             parts.push(format!("{} of {all} partitions", self.shown));
         }
         if model.is_focused(Pane::Markers) && model.view().front_end != Some(Mode::Plain) {
-            let key = |msg: Msg| model.settings.keymap.key_of(&msg);
+            let key = |msg: Msg| model.settings.keymap.label_of(msg);
             parts.push(format!("{} {} zoom", key(Msg::ZoomIn), key(Msg::ZoomOut)));
             let left = key(Msg::ProducerPrevious);
             let right = key(Msg::ProducerNext);

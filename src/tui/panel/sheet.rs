@@ -41,7 +41,7 @@ pub fn briefing(scene: &Scene<'_>, width: u16) -> Vec<Line<'static>> {
         Msg::Hint,
         Msg::Preset(Preset::Rehearsal),
     ]
-    .map(|action| scene.model.settings.keymap.key_of(&action));
+    .map(|action| scene.model.settings.keymap.label_of(action));
     if scene.model.is_on_call() {
         let escalate = match scene.session.playbook().variant {
             0 => "escalate TEAM",

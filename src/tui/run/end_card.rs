@@ -13,6 +13,7 @@ use crate::session::Session;
 use crate::sim::time::SimTime;
 use crate::tui::panel::what_if::differences;
 use crate::tui::state::end_card::{CardState, Choice, Comparison, EndCard, Step};
+use crate::tui::state::input::InputMsg;
 use crate::tui::state::msg::{Life, Msg, Scroll};
 use crate::tui::state::pace::Motion;
 use crate::tui::state::update::end_card::CardMsg;
@@ -35,16 +36,16 @@ impl Run {
 }
 
 /// The message of a key that the open card uses, whatever the focused pane does with it.
-pub(super) fn meaning(run: &Run, key: &KeyEvent) -> Option<Msg> {
+pub(super) fn meaning(run: &Run, key: &KeyEvent) -> Option<InputMsg> {
     if !run.model.is_at_end_card() || !key.modifiers.is_empty() {
         return None;
     }
     Some(match key.code {
-        KeyCode::Up | KeyCode::Char('k') => Msg::Scroll(Scroll::Up),
-        KeyCode::Down | KeyCode::Char('j') => Msg::Scroll(Scroll::Down),
-        KeyCode::Enter => Action::Open.msg(),
-        KeyCode::Esc => Msg::Close,
-        KeyCode::Char('r') => Action::Runbook.msg(),
+        KeyCode::Up | KeyCode::Char('k') => Msg::Scroll(Scroll::Up).into(),
+        KeyCode::Down | KeyCode::Char('j') => Msg::Scroll(Scroll::Down).into(),
+        KeyCode::Enter => Action::Open.into(),
+        KeyCode::Esc => Msg::Close.into(),
+        KeyCode::Char('r') => Action::Runbook.into(),
         _ => return None,
     })
 }

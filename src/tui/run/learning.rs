@@ -8,6 +8,7 @@ use crate::os::Paint;
 use crate::session::{self, Memory, Session};
 use crate::tui::keys::keymap::{self, Context};
 use crate::tui::panel;
+use crate::tui::state::input::InputMsg;
 use crate::tui::state::lesson::{Lesson, Page, Phase};
 use crate::tui::state::model::{Layer, Origin, Sheet};
 use crate::tui::state::msg::Msg;
@@ -18,21 +19,21 @@ use crate::tui::state::update::lesson::LessonMsg;
 use crate::tui::state::view::action::Action;
 
 /// The message of a key that means something else in a lesson.
-pub(super) fn meaning(run: &Run, key: &KeyEvent) -> Option<Msg> {
+pub(super) fn meaning(run: &Run, key: &KeyEvent) -> Option<InputMsg> {
     let model = &run.model;
     let lesson = run.model.lesson()?;
-    let on_dashboard = || keymap::lookup(Context::Dashboard, Some(model), key);
+    let on_dashboard = || keymap::input_of(Context::Dashboard, Some(model), key);
     match (model.page(), key.code) {
         (Some(Page::Question), KeyCode::Char(digit @ '1'..='9')) => {
-            Some(Msg::Jump(digit as u8 - b'0'))
+            Some(Msg::Jump(digit as u8 - b'0').into())
         }
-        (Some(_), KeyCode::Enter) => Some(Action::Open.msg()),
+        (Some(_), KeyCode::Enter) => Some(Action::Open.into()),
         (Some(_), _) if lesson.phase >= Phase::Solving => {
             let passed = [
-                Action::Controls.msg(),
-                Msg::Hint,
-                Msg::Restart,
-                Msg::OpenPrompt,
+                Action::Controls.into(),
+                Msg::Hint.into(),
+                Msg::Restart.into(),
+                Msg::OpenPrompt.into(),
             ];
             on_dashboard().filter(|it| passed.contains(it))
         }

@@ -154,7 +154,7 @@ pub(super) fn settle(run: &mut Run) {
 /// Returns to the previous run.
 pub(super) fn undo(run: &mut Run) -> Msg {
     if run.model.view().what_if.is_none() {
-        let restart = run.model.settings.keymap.key_of(&Msg::Restart);
+        let restart = run.model.settings.keymap.label_of(Msg::Restart);
         return refused(match run.session.what_if_label(None) {
             Some(_) if run.model.fork.is_some() => "`drop b` discards the what-if".to_owned(),
             Some(_) => format!("no previous run is kept; {restart} restarts without what-ifs"),

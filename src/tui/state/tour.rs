@@ -1,10 +1,10 @@
 //! The dashboard's first-run tour: five captions about its keys, which hold for any layout.
 
-use crate::tui::keys::keymap::ACTIONS;
+use crate::tui::keys::bindings::NAMED_INPUTS;
 use crate::tui::state::model::{Model, Notice};
 use crate::tui::state::msg::Msg;
 
-/// A name of [`ACTIONS`] in braces stands for its key. Each caption fits two lines of 80 columns.
+/// A name of [`NAMED_INPUTS`] in braces stands for its key. Each caption fits two lines of 80 columns.
 const CAPTIONS: [&str; 5] = [
     "This is Kafka in simulated time. {next-caption} skips to the next caption, {pause} pauses or \
      resumes, and {slower} and {faster} change the speed.",
@@ -33,7 +33,7 @@ pub(super) fn show_next(model: &mut Model) {
 /// Ends the tour.
 pub(super) fn end(model: &mut Model) {
     model.tour = None;
-    let key = model.settings.keymap.key_of(&Msg::Tour);
+    let key = model.settings.keymap.label_of(Msg::Tour);
     model.notice = Some(Notice::Done(format!("{key} shows the tour again")));
 }
 
@@ -42,12 +42,12 @@ pub(crate) fn caption(model: &Model) -> Option<(String, String)> {
     let index = model.tour?;
     let text = CAPTIONS.get(index)?;
     let keymap = &model.settings.keymap;
-    let text = ACTIONS
+    let text = NAMED_INPUTS
         .iter()
         .fold((*text).to_owned(), |text, (name, action)| {
             text.replace(
                 &format!("{{{name}}}"),
-                &format!("`{}`", keymap.key_of(action)),
+                &format!("`{}`", keymap.label_of(action.clone())),
             )
         });
     Some((format!("Tour {}/{}", index + 1, CAPTIONS.len()), text))

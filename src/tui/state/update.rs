@@ -22,6 +22,7 @@ mod tests;
 pub(crate) mod what_if;
 
 use crate::session::Session;
+use crate::tui::state::input::InputMsg;
 use crate::tui::state::model::Model;
 use crate::tui::state::msg::{Effect, Msg};
 use crate::tui::state::view::action::Action;
@@ -34,7 +35,7 @@ macro_rules! messages {
     ($($variant:ident($kind:ty),)+) => {
         pub(crate) enum Message {
             /// A key, a frame or a library user's message. It goes to the part that claims it.
-            Input(Msg),
+            Input(InputMsg),
             $($variant($kind),)+
         }
 
@@ -90,7 +91,7 @@ impl Model {
     pub(crate) fn update(&mut self, message: Message, session: &Session) -> Vec<Task> {
         let mut task = None;
         match message {
-            Message::Input(msg) => return self.receive(msg, session),
+            Message::Input(input) => return self.receive(input, session),
             Message::Dashboard(msg) => task = forward(self, msg),
             Message::Action(action) => task = action::update(self, action, session),
             Message::Card(message) => task = end_card::update(self, message, session),
@@ -109,12 +110,18 @@ impl Model {
 
     /// Gives an input to the lesson, the console, the dialog or the end card, or else to the
     /// dashboard.
-    fn receive(&mut self, msg: Msg, session: &Session) -> Vec<Task> {
-        if dashboard::is_key(&msg) {
+    fn receive(&mut self, input: InputMsg, session: &Session) -> Vec<Task> {
+        let is_key = match &input {
+            InputMsg::Msg(msg) => dashboard::is_key(msg),
+            InputMsg::Action(_) => true,
+        };
+        if is_key {
             self.notice = None;
         }
-        // The released `Msg` has no variants for actions, so key bindings encode them.
-        let message = Action::of(&msg).map_or(Message::Dashboard(msg), Message::Action);
+        let message = match input {
+            InputMsg::Msg(msg) => Message::Dashboard(msg),
+            InputMsg::Action(action) => Message::Action(action),
+        };
         let claimed = lesson::claim(self, &message)
             .map(Message::from)
             .or_else(|| console::claim(self, &message).map(Message::from))

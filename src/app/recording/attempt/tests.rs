@@ -73,7 +73,7 @@ impl Operator {
             for msg in [Msg::OpenPrompt, Msg::Paste((*input).to_owned())] {
                 self.run.handle(msg, &|_| Err(String::new()));
             }
-            let accept = self.run.meaning(&enter).unwrap();
+            let accept = self.run.input_of(&enter).unwrap();
             self.run.handle(accept, &|_| Err(String::new()));
         }
     }

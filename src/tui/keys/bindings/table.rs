@@ -3,10 +3,11 @@
 
 use crossterm::event::{KeyCode, KeyModifiers};
 
-use super::{Binding, Context, When};
+use super::{Context, KeyBinding, When};
 use crate::command::screen::Moment;
 use crate::tui::keys::key::Key;
 use crate::tui::keys::line_edit::Edit;
+use crate::tui::state::input::InputMsg;
 use crate::tui::state::msg::{Msg, Scroll, target::Target};
 use crate::tui::state::pane::Pane;
 use crate::tui::state::preset::Preset;
@@ -38,25 +39,45 @@ const fn alt(code: KeyCode) -> Key {
     }
 }
 
-/// Builds the `Binding` rows from a compact syntax.
-macro_rules! rows {
-    ($($context:ident $when:ident [$($key:expr),+] $shown:literal $msg:expr,
+/// Defines `default_bindings` from a compact syntax. A row sends a `Msg::…` or an `Action::…`.
+macro_rules! bindings {
+    ($($context:ident $when:ident [$($key:expr),+] $label:literal
+        $kind:ident::$variant:ident $(($value:expr))?,
         $help:literal, $footer:literal $(as $keys:literal)?;)+) => {
-        &[$(Binding {
-            context: Context::$context,
-            when: When::$when,
-            keys: &[$($key),+],
-            shown: $shown,
-            msg: $msg,
-            help: $help,
-            footer: $footer,
-            footer_keys: [$($keys,)? $shown][0],
-        }),+]
+        #[expect(clippy::large_stack_arrays, reason = "it is evaluated only for statics")]
+        pub(crate) const fn default_bindings() -> [KeyBinding; [$($label),+].len()] {
+            const {
+                [$(KeyBinding {
+                    context: Context::$context,
+                    when: When::$when,
+                    keys: &[$($key),+],
+                    label: $label,
+                    input: InputMsg::$kind($kind::$variant $(($value))?),
+                    help: $help,
+                    footer: $footer,
+                    footer_keys: [$($keys,)? $label][0],
+                }),+]
+            }
+        }
+    };
+}
+
+/// Defines `named_inputs` in the same way.
+macro_rules! names {
+    ($($name:literal $kind:ident::$variant:ident $(($value:expr))?;)+) => {
+        pub(crate) const fn named_inputs() -> [(&'static str, InputMsg); [$($name),+].len()] {
+            [$(($name, InputMsg::$kind($kind::$variant $(($value))?))),+]
+        }
     };
 }
 
 /// The default bindings. The footer lists them in this order until it is full.
-pub static KEYMAP: &[Binding] = rows! {
+pub(crate) static BINDINGS: &[KeyBinding] = &default_bindings();
+
+/// The actions that `[keys]` in the configuration file can rebind.
+pub(crate) static NAMED_INPUTS: &[(&str, InputMsg)] = &named_inputs();
+
+bindings! {
     Dashboard Touring  [key(KeyCode::Enter)] "Enter" Msg::Accept, "", "next";
     Dashboard Touring  [key(KeyCode::Esc)] "Esc" Msg::Close, "", "end the tour";
     Dashboard Seeking  [key(KeyCode::Esc), char(' ')] "Esc" Msg::StopSeek,
@@ -65,26 +86,26 @@ pub static KEYMAP: &[Binding] = rows! {
         "stop seeking", "";
     Dashboard Running  [char(' ')] "Space" Msg::TogglePause, "pause or resume", "pause";
     Dashboard Paused   [char(' ')] "Space" Msg::TogglePause, "", "resume";
-    Dashboard Going    [char('N')] "N" Action::NextCaption.msg(),
+    Dashboard Going    [char('N')] "N" Action::NextCaption,
         "skip to the next caption, or else to the next mark or the end", "skip";
-    Dashboard Always   [char('E')] "E" Action::EndCard.msg(),
+    Dashboard Always   [char('E')] "E" Action::EndCard,
         "show the end card: the result, and fixes to try", "end card";
-    Dashboard Always   [char('r')] "r" Action::Runbook.msg(), "expand or restore the runbook",
+    Dashboard Always   [char('r')] "r" Action::Runbook, "expand or restore the runbook",
         "runbook";
-    Dashboard Always   [char('n')] "n" Action::CopyStep.msg(),
+    Dashboard Always   [char('n')] "n" Action::CopyStep,
         "copy the runbook's selected or next command to the prompt", "to prompt";
-    Dashboard Always   [char('x')] "x" Action::TickStep.msg(),
+    Dashboard Always   [char('x')] "x" Action::TickStep,
         "tick or untick the runbook's selected step", "tick";
     Dashboard Rehearsing [char('a')] "a" Msg::Acknowledge, "acknowledge the page",
         "acknowledge";
     Dashboard Rehearsing [char('h')] "h" Msg::Hint, "show a hint (costs points)", "hint";
     Dashboard Rehearsal [char('b')] "b" Msg::OpenBriefing,
         "show the rehearsal briefing or debrief", "briefing";
-    Dashboard Always   [char('t')] "t" Action::Controls.msg(),
+    Dashboard Always   [char('t')] "t" Action::Controls,
         "tune the producer: try a what-if, or apply a setting now", "tune";
-    Dashboard Always   [char('d')] "d" Action::Menu.msg(),
+    Dashboard Always   [char('d')] "d" Action::Menu,
         "disrupt or repair the selected row, or choose a target", "actions";
-    Dashboard Always   [char('u')] "u" Action::Undo.msg(), "undo the what-if", "undo";
+    Dashboard Always   [char('u')] "u" Action::Undo, "undo the what-if", "undo";
     Dashboard Always   [char('w')] "w" Msg::AskWhy,
         "why: explain the selected row or the focused pane", "why";
     Dashboard Paused   [char('.')] "." Msg::Step, "pause and step one event forward", "event" as ", .";
@@ -96,15 +117,15 @@ pub static KEYMAP: &[Binding] = rows! {
     Dashboard Forked   [char('f')] "f" Msg::Flip, "switch to the other branch of a fork",
         "other branch";
     Dashboard Always   [char(':')] ":" Msg::OpenPrompt, "open the command prompt", "command";
-    Dashboard Always   [char('l')] "l" Action::NextLog.msg(),
+    Dashboard Always   [char('l')] "l" Action::NextLog,
         "show the logs, then those of the next process", "process" as "l L";
-    Dashboard Always   [char('L')] "L" Action::PreviousLog.msg(),
+    Dashboard Always   [char('L')] "L" Action::PreviousLog,
         "show the logs of the previous process", "";
-    Dashboard Always   [key(KeyCode::Enter)] "Enter" Action::Open.msg(),
+    Dashboard Always   [key(KeyCode::Enter)] "Enter" Action::Open,
         "open the selected row, or else expand the pane", "open";
-    Dashboard Always   [char('v')] "v" Action::NextView.msg(),
+    Dashboard Always   [char('v')] "v" Action::NextView,
         "next view of the pane, such as the key map, heat map or log", "view";
-    Dashboard Always   [char('p')] "p" Action::Pin.msg(),
+    Dashboard Always   [char('p')] "p" Action::Pin,
         "pin the producer, or follow the one under most pressure", "unpin";
     Dashboard Small    [char('e')] "e" Msg::Expand,
         "expand or restore the focused pane", "expand";
@@ -125,7 +146,7 @@ pub static KEYMAP: &[Binding] = rows! {
         "preset: rehearsal", "";
     Dashboard Closable [key(KeyCode::Esc)] "Esc" Msg::Close,
         "leave the drill-down, selection, expanded pane or filter", "close";
-    Dashboard Always   [char('B')] "B" Action::Picker.msg(), "go back to the scenario picker",
+    Dashboard Always   [char('B')] "B" Action::Picker, "go back to the scenario picker",
         "scenarios";
     Dashboard FromPicker [key(KeyCode::Esc)] "Esc" Msg::Close, "return to the scenario picker", "";
     Dashboard SeveralProducers [key(KeyCode::Right)] "Right" Msg::ProducerNext,
@@ -178,7 +199,7 @@ pub static KEYMAP: &[Binding] = rows! {
         "presenter mode: captions, large clock, pause at each mark", "";
     Dashboard Always   [char('m')] "m" Msg::Turn(Setting::Mouse),
         "toggle the mouse; Shift+drag selects text", "";
-    Dashboard Always   [char('c')] "c" Action::Captions.msg(), "hide or show captions", "captions";
+    Dashboard Always   [char('c')] "c" Action::Captions, "hide or show captions", "captions";
     Dashboard Always   [char('T')] "T" Msg::Tour, "start the dashboard tour", "";
     Settings Always [key(KeyCode::Up), char('k')] "Up" Msg::Scroll(Scroll::Up), "previous setting", "";
     Settings Always [key(KeyCode::Down), char('j')] "Down" Msg::Scroll(Scroll::Down),
@@ -208,8 +229,8 @@ pub static KEYMAP: &[Binding] = rows! {
     Text Always [key(KeyCode::Up), char('k')] "Up" Msg::Scroll(Scroll::Up), "scroll up", "";
     Text Always [key(KeyCode::Down), char('j')] "Down" Msg::Scroll(Scroll::Down), "scroll down",
         "scroll" as "Up Down";
-    Text Always [key(KeyCode::Left), char('h')] "Left" Action::Left.msg(), "scroll left", "";
-    Text Always [key(KeyCode::Right), char('l')] "Right" Action::Right.msg(),
+    Text Always [key(KeyCode::Left), char('h')] "Left" Action::Left, "scroll left", "";
+    Text Always [key(KeyCode::Right), char('l')] "Right" Action::Right,
         "scroll right", "sideways" as "Left Right";
     Text Always [key(KeyCode::PageUp)] "PgUp" Msg::Scroll(Scroll::PageUp), "page up", "";
     Text Always [key(KeyCode::PageDown), char(' ')] "PgDn" Msg::Scroll(Scroll::PageDown),
@@ -224,12 +245,12 @@ pub static KEYMAP: &[Binding] = rows! {
     Text Explained [char('7')] "7" Msg::Jump(7), "", "";
     Text Explained [char('8')] "8" Msg::Jump(8), "", "";
     Text Explained [char('9')] "9" Msg::Jump(9), "", "";
-    Text Explained [char('a')] "a to e" Action::OfferA.msg(),
+    Text Explained [char('a')] "a to e" Action::OfferA,
         "in a why explanation: replay without a fault, or try a fix", "what if" as "a to e";
-    Text Explained [char('b')] "b" Action::OfferB.msg(), "", "";
-    Text Explained [char('c')] "c" Action::OfferC.msg(), "", "";
-    Text Explained [char('d')] "d" Action::OfferD.msg(), "", "";
-    Text Explained [char('e')] "e" Action::OfferE.msg(), "", "";
+    Text Explained [char('b')] "b" Action::OfferB, "", "";
+    Text Explained [char('c')] "c" Action::OfferC, "", "";
+    Text Explained [char('d')] "d" Action::OfferD, "", "";
+    Text Explained [char('e')] "e" Action::OfferE, "", "";
     Text Always [char('/')] "/" Msg::OpenFilter, "search: show only matching lines", "search";
     Text Always [char('y')] "y" Msg::Copy, "copy the text to the clipboard", "copy";
     Text Printed [char(':')] ":" Msg::OpenPrompt, "from tool output: enter another command", "command";
@@ -272,70 +293,69 @@ pub static KEYMAP: &[Binding] = rows! {
     Everywhere Always [ctrl('c')] "Ctrl+C" Msg::Quit, "quit", "";
     Everywhere Always [ctrl('l')] "Ctrl+L" Msg::Redraw, "redraw the screen", "";
     Everywhere Always [ctrl('z')] "Ctrl+Z" Msg::Suspend, "suspend to the shell", "";
-};
+}
 
-/// The actions that `[keys]` in the configuration file can rebind.
-pub static ACTIONS: &[(&str, Msg)] = &[
-    ("pause", Msg::TogglePause),
-    ("step", Msg::Step),
-    ("step-back", Msg::StepBack),
-    ("slower", Msg::Slower),
-    ("faster", Msg::Faster),
-    ("real-time", Msg::RealTime),
-    ("start", Msg::Seek(Target::Moment(Moment::START))),
-    ("end", Msg::Seek(Target::Moment(Moment::End))),
-    ("mark-before", Msg::Seek(Target::MarkBefore)),
-    ("mark-after", Msg::Seek(Target::MarkAfter)),
-    ("command", Msg::OpenPrompt),
-    ("expand", Msg::Expand),
-    ("open", Action::Open.msg()),
-    ("controls", Action::Controls.msg()),
-    ("actions", Action::Menu.msg()),
-    ("undo", Action::Undo.msg()),
-    ("next-caption", Action::NextCaption.msg()),
-    ("end-card", Action::EndCard.msg()),
-    ("picker", Action::Picker.msg()),
-    ("view", Action::NextView.msg()),
-    ("pin", Action::Pin.msg()),
-    ("captions", Action::Captions.msg()),
-    ("logs-next", Action::NextLog.msg()),
-    ("logs-previous", Action::PreviousLog.msg()),
-    ("runbook", Action::Runbook.msg()),
-    ("runbook-copy", Action::CopyStep.msg()),
-    ("runbook-tick", Action::TickStep.msg()),
-    ("focus-next", Msg::FocusNext),
-    ("focus-previous", Msg::FocusPrevious),
-    ("producer-next", Msg::ProducerNext),
-    ("producer-previous", Msg::ProducerPrevious),
-    ("up", Msg::Scroll(Scroll::Up)),
-    ("down", Msg::Scroll(Scroll::Down)),
-    ("page-up", Msg::Scroll(Scroll::PageUp)),
-    ("page-down", Msg::Scroll(Scroll::PageDown)),
-    ("zoom-in", Msg::ZoomIn),
-    ("zoom-out", Msg::ZoomOut),
-    ("filter", Msg::OpenFilter),
-    ("sort", Msg::Sort),
-    ("reverse", Msg::Reverse),
-    ("why", Msg::AskWhy),
-    ("fidelity", Msg::OpenCard),
-    ("fork", Msg::Fork),
-    ("flip", Msg::Flip),
-    ("save", Msg::Save),
-    ("copy", Msg::Copy),
-    ("restart", Msg::Restart),
-    ("acknowledge", Msg::Acknowledge),
-    ("hint", Msg::Hint),
-    ("briefing", Msg::OpenBriefing),
-    ("preset-overview", Msg::Preset(Preset::Overview)),
-    ("preset-producer", Msg::Preset(Preset::Producer)),
-    ("preset-partitions", Msg::Preset(Preset::Partitions)),
-    ("preset-transactions", Msg::Preset(Preset::Transactions)),
-    ("preset-cluster", Msg::Preset(Preset::Cluster)),
-    ("preset-rehearsal", Msg::Preset(Preset::Rehearsal)),
-    ("settings", Msg::OpenSettings),
-    ("presenter", Msg::Turn(Setting::Presenter)),
-    ("mouse", Msg::Turn(Setting::Mouse)),
-    ("tour", Msg::Tour),
-    ("help", Msg::Help),
-    ("quit", Msg::Quit),
-];
+names! {
+    "pause" Msg::TogglePause;
+    "step" Msg::Step;
+    "step-back" Msg::StepBack;
+    "slower" Msg::Slower;
+    "faster" Msg::Faster;
+    "real-time" Msg::RealTime;
+    "start" Msg::Seek(Target::Moment(Moment::START));
+    "end" Msg::Seek(Target::Moment(Moment::End));
+    "mark-before" Msg::Seek(Target::MarkBefore);
+    "mark-after" Msg::Seek(Target::MarkAfter);
+    "command" Msg::OpenPrompt;
+    "expand" Msg::Expand;
+    "open" Action::Open;
+    "controls" Action::Controls;
+    "actions" Action::Menu;
+    "undo" Action::Undo;
+    "next-caption" Action::NextCaption;
+    "end-card" Action::EndCard;
+    "picker" Action::Picker;
+    "view" Action::NextView;
+    "pin" Action::Pin;
+    "captions" Action::Captions;
+    "logs-next" Action::NextLog;
+    "logs-previous" Action::PreviousLog;
+    "runbook" Action::Runbook;
+    "runbook-copy" Action::CopyStep;
+    "runbook-tick" Action::TickStep;
+    "focus-next" Msg::FocusNext;
+    "focus-previous" Msg::FocusPrevious;
+    "producer-next" Msg::ProducerNext;
+    "producer-previous" Msg::ProducerPrevious;
+    "up" Msg::Scroll(Scroll::Up);
+    "down" Msg::Scroll(Scroll::Down);
+    "page-up" Msg::Scroll(Scroll::PageUp);
+    "page-down" Msg::Scroll(Scroll::PageDown);
+    "zoom-in" Msg::ZoomIn;
+    "zoom-out" Msg::ZoomOut;
+    "filter" Msg::OpenFilter;
+    "sort" Msg::Sort;
+    "reverse" Msg::Reverse;
+    "why" Msg::AskWhy;
+    "fidelity" Msg::OpenCard;
+    "fork" Msg::Fork;
+    "flip" Msg::Flip;
+    "save" Msg::Save;
+    "copy" Msg::Copy;
+    "restart" Msg::Restart;
+    "acknowledge" Msg::Acknowledge;
+    "hint" Msg::Hint;
+    "briefing" Msg::OpenBriefing;
+    "preset-overview" Msg::Preset(Preset::Overview);
+    "preset-producer" Msg::Preset(Preset::Producer);
+    "preset-partitions" Msg::Preset(Preset::Partitions);
+    "preset-transactions" Msg::Preset(Preset::Transactions);
+    "preset-cluster" Msg::Preset(Preset::Cluster);
+    "preset-rehearsal" Msg::Preset(Preset::Rehearsal);
+    "settings" Msg::OpenSettings;
+    "presenter" Msg::Turn(Setting::Presenter);
+    "mouse" Msg::Turn(Setting::Mouse);
+    "tour" Msg::Tour;
+    "help" Msg::Help;
+    "quit" Msg::Quit;
+}

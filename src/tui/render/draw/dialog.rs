@@ -218,7 +218,7 @@ fn notes(
     let theme = scene.theme();
     let session = scene.session;
     if let Some(error) = &controls.error {
-        let undo = scene.model.settings.keymap.key_of(&Action::Undo.msg());
+        let undo = scene.model.settings.keymap.label_of(Action::Undo);
         let error = &format!("{error}. No change applies until all are valid; {undo} resets them.");
         let mut lines = text::marked(
             (theme.glyphs.failed, theme.styles.tone.bad),

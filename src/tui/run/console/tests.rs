@@ -32,7 +32,7 @@ fn press(run: &mut Run, keys: &str) -> String {
             '\x1b' => KeyCode::Esc,
             c => KeyCode::Char(c),
         };
-        if let Some(msg) = run.meaning(&KeyEvent::from(code)) {
+        if let Some(msg) = run.input_of(&KeyEvent::from(code)) {
             run.handle(msg, &|_| Err(String::new()));
         }
     }

@@ -4,7 +4,7 @@ use clap::ValueEnum;
 use serde_json::{Map, Value, json};
 
 use super::{Setting, Settings, Switch, word, words};
-use crate::tui::keys::bindings::{ACTIONS, binding_of};
+use crate::tui::keys::bindings::{NAMED_INPUTS, dashboard_binding};
 use crate::tui::state::pane::Pane;
 use crate::tui::state::preset::Preset;
 
@@ -42,8 +42,8 @@ pub fn template() -> String {
         lines.push(format!("# {} = {rows}", word(preset)));
     }
     lines.push(format!("\n# Key bindings; {KEY}.\n[keys]"));
-    for (name, action) in ACTIONS {
-        let Some(binding) = binding_of(action) else {
+    for (name, action) in NAMED_INPUTS {
+        let Some(binding) = dashboard_binding(action) else {
             continue;
         };
         let keys: Vec<String> = binding.keys.iter().map(ToString::to_string).collect();
@@ -68,9 +68,9 @@ pub fn schema() -> String {
     root["$schema"] = json!("http://json-schema.org/draft-07/schema#");
     root["title"] = json!("kdrill configuration");
 
-    let keys = ACTIONS
-        .iter()
-        .filter_map(|(name, action)| Some(((*name).to_owned(), texts(binding_of(action)?.help))));
+    let keys = NAMED_INPUTS.iter().filter_map(|(name, action)| {
+        Some(((*name).to_owned(), texts(dashboard_binding(action)?.help)))
+    });
     root["properties"]["keys"] = table(keys.collect());
     let rows = texts(&format!("rows of panes: {}", words::<Pane>().join(", ")));
     let presets = words::<Preset>()

@@ -296,7 +296,7 @@ fn handle_response(model: &mut Model, msg: Msg) {
         Msg::Hinted(text) => model.open(Sheet::Hint(text)),
         Msg::Cued(caption) => {
             pause(model);
-            let key = model.settings.keymap.key_of(&Msg::TogglePause);
+            let key = model.settings.keymap.label_of(Msg::TogglePause);
             model.notice = Some(Notice::Done(format!(
                 "{key} resumes from this mark: {caption}"
             )));

@@ -228,7 +228,7 @@ fn run_over_text(model: &Model) -> String {
     let start = Msg::Seek(seek::Target::Moment(Moment::START));
     format!(
         "the run is over; {} rewinds it",
-        model.settings.keymap.key_of(&start)
+        model.settings.keymap.label_of(start)
     )
 }
 

@@ -1,14 +1,11 @@
-//! Dashboard key actions that the released [`Msg`] enum has no variant for.
+//! Dashboard key actions that the released `Msg` enum has no variant for.
 
 use strum::VariantArray;
 
-use crate::tui::state::msg::Msg;
-
-/// [`Msg`] is exhaustive, so these travel as [`Msg::Jump`] with numbers that no explanation has.
+/// The released key table numbers these in order, so a new variant goes last.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, VariantArray)]
-#[repr(u8)]
 pub(crate) enum Action {
-    Open = 128,
+    Open,
     NextView,
     Pin,
     Captions,
@@ -36,19 +33,5 @@ impl Action {
     /// The index of the offer that it accepts.
     pub(crate) const fn offer(self) -> Option<usize> {
         (self as usize).checked_sub(Self::OfferA as usize)
-    }
-
-    pub(crate) const fn msg(self) -> Msg {
-        Msg::Jump(self as u8)
-    }
-
-    pub(crate) fn of(msg: &Msg) -> Option<Self> {
-        let Msg::Jump(number) = *msg else {
-            return None;
-        };
-        Self::VARIANTS
-            .iter()
-            .copied()
-            .find(|it| *it as u8 == number)
     }
 }

@@ -107,7 +107,10 @@ fn toggle_overview(model: &mut Model) {
     model.view_mut().hides_scenario_rows = !is_overview;
     model.change(|settings| settings.preset = Preset::Overview);
     if !is_overview {
-        let key = model.settings.keymap.key_of(&Msg::Preset(Preset::Overview));
+        let key = model
+            .settings
+            .keymap
+            .label_of(Msg::Preset(Preset::Overview));
         model.notice = Some(Notice::Done(format!(
             "{key} returns to the scenario's panes"
         )));
