@@ -10,10 +10,10 @@
 //! | Load a file, a library scenario or text | [`scenario::open`] |
 //! | Advance time and run commands | [`session::Session`] |
 //! | Read record counts, metrics and expectations | [`report::Report`] |
-//! | Format text, JSON, `JUnit` or CSV | [`report::render`] |
+//! | Print the command's report as text, JSON, `JUnit` or CSV | [`report::render_session`] |
 //!
 //! ```
-//! use kdrill::report::Report;
+//! use kdrill::report::{self, Format, Report};
 //! use kdrill::scenario::{self, Overrides, Source};
 //! use kdrill::session::{Memory, Session};
 //!
@@ -26,26 +26,32 @@
 //!
 //! let report = Report::of(&session);
 //! assert!(report.expectations.iter().all(|it| it.held == Some(true)));
+//! println!("{}", report::render_session(&session, Format::Text));
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 //!
-//! The other modules are stable too, but lower level: [`kafka`] has hashes, sizes and
-//! configuration rules, [`sim`] the engine, [`insight`] metrics and events, and [`tui`] the
-//! dashboard. `docs/dev/architecture.md` describes the layers.
+//! The other public modules are internal, and docs.rs hides them. Programs that use them keep
+//! working, and `cargo doc` lists them. `docs/dev/architecture.md` describes the layers.
 
 mod app;
+#[cfg_attr(docsrs, doc(hidden))]
 pub mod cli;
+#[cfg_attr(docsrs, doc(hidden))]
 pub mod command;
 mod compact;
 mod explain;
 #[cfg(any(test, fuzzing))]
+#[cfg_attr(docsrs, doc(hidden))]
 pub mod fuzzing;
 mod import;
+#[cfg_attr(docsrs, doc(hidden))]
 pub mod insight;
+#[cfg_attr(docsrs, doc(hidden))]
 pub mod kafka;
 mod logs;
 mod os;
 mod promql;
+#[cfg_attr(docsrs, doc(hidden))]
 pub mod rehearsal;
 pub mod report;
 mod runbook;
@@ -55,19 +61,32 @@ pub mod session;
 mod shell;
 pub mod sim;
 mod text;
+#[cfg_attr(docsrs, doc(hidden))]
 pub mod tui;
 mod wire;
 
 // Public paths of modules that are defined elsewhere.
+#[cfg_attr(docsrs, doc(hidden))]
 pub use crate::app::alerts;
+#[cfg_attr(docsrs, doc(hidden))]
 pub use crate::app::diff;
+#[cfg_attr(docsrs, doc(hidden))]
 pub use crate::app::headless;
+#[cfg_attr(docsrs, doc(hidden))]
 pub use crate::app::keys;
+#[cfg_attr(docsrs, doc(hidden))]
 pub use crate::app::lint;
+#[cfg_attr(docsrs, doc(hidden))]
 pub use crate::app::merge;
+#[cfg_attr(docsrs, doc(hidden))]
 pub use crate::app::recording;
+#[cfg_attr(docsrs, doc(hidden))]
 pub use crate::app::scaffold;
+#[cfg_attr(docsrs, doc(hidden))]
 pub use crate::app::screenshot as still;
+#[cfg_attr(docsrs, doc(hidden))]
 pub use crate::app::swarm;
+#[cfg_attr(docsrs, doc(hidden))]
 pub use crate::app::sweep;
+#[cfg_attr(docsrs, doc(hidden))]
 pub use crate::os::home;

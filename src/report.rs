@@ -19,14 +19,21 @@ pub(crate) mod junit;
 mod model;
 mod openmetrics;
 mod replays;
+#[cfg_attr(docsrs, doc(hidden))]
 pub mod serve;
 pub(crate) mod served;
 mod text;
+#[cfg_attr(docsrs, doc(hidden))]
 pub mod trace;
 mod warnings;
 
 // Public paths of modules that are defined elsewhere.
+#[cfg_attr(docsrs, doc(hidden))]
 pub use crate::os::output;
+
+use crate::session::Session;
+use crate::session::replay::Budget;
+use backfill::Backfill;
 
 pub(crate) use details::Details;
 pub use model::{
@@ -73,7 +80,39 @@ pub enum Outcome {
     },
 }
 
-/// Renders the outcomes of all scenarios of an invocation as one document.
+/// Renders a finished session as `kdrill run --headless` does, with the answer, the diagnosis and
+/// the replays that test them.
+///
+/// The `OpenMetrics` format has the sampled series. Under a naming profile other than kdrill's own,
+/// the command adds scrapes that it takes during the run, and this function cannot.
+pub fn render_session(session: &Session, format: Format) -> String {
+    if format == Format::Openmetrics {
+        let mut backfill = Backfill::default();
+        backfill.begin(session);
+        backfill.end(session);
+        return backfill.text();
+    }
+    let (outcome, details) = collect(session, format, Budget::default());
+    render_detailed(&[outcome], &[details], format)
+}
+
+/// Collects what `format` shows of a finished session, replaying it within `budget`.
+pub(crate) fn collect(session: &Session, format: Format, budget: Budget) -> (Outcome, Details) {
+    let report = match format {
+        Format::Csv => Report::with_series(session),
+        Format::Text => Report::without_producer_metrics(session),
+        _ => Report::of(session),
+    };
+    let budget = if format.shows_series() {
+        Budget::NONE
+    } else {
+        budget
+    };
+    (Outcome::Ran(Box::new(report)), Details::of(session, budget))
+}
+
+/// Renders the outcomes of all scenarios of an invocation as one document. A [`Report`] has no
+/// answer, diagnosis or replays; [`render_session`] includes them.
 pub fn render(outcomes: &[Outcome], format: Format) -> String {
     render_detailed(outcomes, &[], format)
 }

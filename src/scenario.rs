@@ -8,6 +8,7 @@
 pub(crate) mod challenge;
 pub(crate) mod check;
 mod compat;
+#[cfg_attr(docsrs, doc(hidden))]
 pub mod continued;
 mod extend;
 mod fields;
@@ -26,6 +27,7 @@ pub(crate) mod relocate;
 mod render;
 mod schema;
 pub(crate) mod secrets;
+#[cfg_attr(docsrs, doc(hidden))]
 pub mod select;
 pub(crate) mod served;
 mod set;
@@ -36,6 +38,7 @@ mod tests;
 pub(crate) mod transplant;
 mod tree;
 mod vary;
+#[cfg_attr(docsrs, doc(hidden))]
 pub mod view;
 
 use std::path::{Path, PathBuf};

@@ -21,6 +21,7 @@ pub(crate) mod live;
 mod logs;
 mod narration;
 pub(crate) mod operator;
+#[cfg_attr(docsrs, doc(hidden))]
 pub mod pair;
 mod prompt;
 mod query;

@@ -26,7 +26,7 @@ use super::{refuse, rendered, unwritten};
 use crate::app::headless::options::{OutputArgs, RunOptions};
 use crate::report::backfill::Backfill;
 use crate::report::trace::entity;
-use crate::report::{Details, Format, Outcome, Report, render_detailed};
+use crate::report::{Details, Format, Outcome, Report, collect, render_detailed};
 use crate::scenario::{Overrides, Problems, Source};
 use crate::session::replay::Budget;
 use crate::session::{Memory, Session};
@@ -200,20 +200,16 @@ fn one(
         outputs.begin_logs(folder, &session, &inputs)?;
     }
     finish(&mut session, request, outputs, interrupted)?;
-    let report = match request.format {
-        Format::Csv => Report::with_series(&session),
-        Format::Text => Report::without_producer_metrics(&session),
-        _ => Report::of(&session),
-    };
     let is_printed = request.output.is_some() || !outputs::prints_trace(&request.outputs);
-    let budget = match options.replay_budget {
-        _ if request.format.shows_series() || !is_printed => Budget::NONE,
-        budget => budget.unwrap_or_default(),
+    let budget = if is_printed {
+        options.replay_budget.unwrap_or_default()
+    } else {
+        Budget::NONE
     };
     let _progress = supervise(&session.scenario().name, Some(Arc::clone(interrupted)));
-    let details = Details::of(&session, budget);
+    let collected = collect(&session, request.format, budget);
     interrupt::check().map_err(|_interrupted| Exit::Interrupted)?;
-    Ok((Outcome::Ran(Box::new(report)), details))
+    Ok(collected)
 }
 
 /// Checks `--trace-entity` and tracks each `--metric`. The error names what this run lacks.
