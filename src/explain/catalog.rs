@@ -1,4 +1,4 @@
-//! The embedded catalogue of errors and causes. `docs/dev/architecture.md` describes its keys.
+//! The embedded catalogue of errors and causes. `docs/dev/explain-catalogue.md` describes its keys.
 
 use std::sync::{LazyLock, OnceLock};
 
