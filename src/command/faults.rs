@@ -357,15 +357,18 @@ impl Resolver<'_> {
                 .collect(),
             _ => own.to_vec(),
         };
-        let (a, b) = (outside(&a, &b), outside(&b, &a));
-        let is_single = a.len() * b.len() == 1;
+        let first = outside(&a, &b);
+        let second = outside(&b, &a);
+        let is_single = first.len() * second.len() == 1;
         let is_link = |&(a, b): &(Peer, Peer)| {
             let reaches = |it| matches!(it, Peer::Broker(_) | Peer::Any);
             // The engine refuses a single link between a client and the controller.
             let is_plausible = is_single && !(is_client(a) && is_client(b));
             (reaches(a) || reaches(b) || is_plausible) && (a != b || a == Peer::Any)
         };
-        let pairs = a.iter().flat_map(|&a| b.iter().map(move |&b| (a, b)));
+        let pairs = first
+            .iter()
+            .flat_map(|&a| second.iter().map(move |&b| (a, b)));
         let links: Vec<_> = pairs.filter(is_link).collect();
         if links.is_empty() {
             let message = format!("there is no link between {} and {}", ends.a, ends.b);

@@ -92,7 +92,7 @@ pub(crate) fn in_command(text: &str, span: Range<usize>) -> Option<Vec<Mention>>
     let mut next = 1;
     while let Some((_, inner)) = matches.subcommand() {
         matches = inner;
-        next = next + 1;
+        next += 1;
     }
     let raw = |id| matches.try_get_raw(id).ok().flatten().into_iter().flatten();
     let mut values = Vec::new();

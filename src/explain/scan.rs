@@ -237,7 +237,7 @@ fn hits_in(text: &str, is_all_kafka: bool) -> Vec<Hit> {
             hits.extend(hit.filter(|it| it.bytes.end > covered));
         }
         previous = offset;
-        offset = offset + content.len();
+        offset += content.len();
     }
     hits
 }

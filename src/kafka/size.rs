@@ -433,8 +433,8 @@ mod tests {
         let mut rest = ((value << 1) ^ (value >> 63)) as u64;
         let mut bytes = 1;
         while rest > 0x7f {
-            rest = rest >> 7;
-            bytes = bytes + 1;
+            rest >>= 7;
+            bytes += 1;
         }
         bytes
     }

@@ -441,7 +441,7 @@ impl<'a> Scan<'a> {
             if !is_continued && !is_comment && !key.is_some_and(is_plausible_key) {
                 self.push(start, start..start + line.trim_end().len(), true);
             }
-            start = start + line.len();
+            start += line.len();
             is_continued = line.trim_end().ends_with('\\');
         }
     }

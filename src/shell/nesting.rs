@@ -298,7 +298,7 @@ impl Nesting {
             (")", Some(Open::Substitution)) => {
                 self.open.pop();
                 // The word goes on, and is not a reserved one.
-                self.word = "$".to_owned();
+                "$".clone_into(&mut self.word);
                 self.place = Place::Argument;
             }
             (")", top) => {

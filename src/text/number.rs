@@ -142,9 +142,9 @@ pub fn moment(at: SimTime) -> String {
         format!("{}s", exact.trim_end_matches('0'))
     } else if seconds < 600 {
         format!("{seconds}s")
-    } else if seconds < 36_000 && seconds % 60 == 0 {
+    } else if seconds < 36_000 && seconds.is_multiple_of(60) {
         format!("{}m", seconds / 60)
-    } else if seconds % 3600 == 0 {
+    } else if seconds.is_multiple_of(3600) {
         format!("{}h", seconds / 3600)
     } else {
         format!(

@@ -248,6 +248,16 @@ fn check(
     Ok((index, led.divergence(wanted).is_some()))
 }
 
+fn limits(request: &FetchRequest, partition_bytes: i32, may_wait: bool) -> FetchSettings {
+    FetchSettings {
+        min_bytes: unsigned(request.min_bytes),
+        max_bytes: unsigned(request.max_bytes).clamp(1, RESPONSE_BYTES_MAX),
+        max_wait_ms: u64::from(unsigned(request.max_wait_ms)) * u64::from(may_wait),
+        max_partition_bytes: unsigned(partition_bytes),
+        isolation: isolation(request.isolation_level),
+    }
+}
+
 pub(super) fn fetch(context: &mut Context<'_>, request: FetchRequest) -> Plan<FetchResponse> {
     let mut fetch = Fetch::without_session();
     let mut slots = Vec::new();
@@ -273,15 +283,9 @@ pub(super) fn fetch(context: &mut Context<'_>, request: FetchRequest) -> Plan<Fe
             partition_bytes = partition_bytes.max(wanted.partition_max_bytes);
         }
     }
-    let isolation = isolation(request.isolation_level);
     let may_wait = slots.iter().all(Result::is_ok) && !slots.is_empty() && !any_diverges;
-    let limits = FetchSettings {
-        min_bytes: unsigned(request.min_bytes),
-        max_bytes: unsigned(request.max_bytes).clamp(1, RESPONSE_BYTES_MAX),
-        max_wait_ms: u64::from(unsigned(request.max_wait_ms)) * u64::from(may_wait),
-        max_partition_bytes: unsigned(partition_bytes),
-        isolation,
-    };
+    let limits = limits(&request, partition_bytes, may_wait);
+    let isolation = limits.isolation;
     let ask = ExternalRequest::Consumer(ConsumerRequest::Fetch(fetch), Details::Fetch(limits));
     Plan::new(ask, move |context, done| {
         let parts = exchange(Ok(done)).map(|it| match it.call {

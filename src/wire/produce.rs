@@ -106,15 +106,19 @@ pub(super) fn produce(context: &mut Context<'_>, request: ProduceRequest) -> Pla
         timeout_ms: unsigned(request.timeout_ms),
         parts,
         invalid: errors,
-        known: match context.version {
-            KNOWS_ABORTABLE.. => KnownErrors::TransactionAbortable,
-            _ => KnownErrors::InvalidProducerEpoch,
-        },
+        known: known_errors(context.version),
         transaction: id.map(|it| TxnAsk::Produce(it.as_str().into(), version)),
     };
     Plan::new(external, move |context, done| {
         respond(context, &done, topics, &fingerprints)
     })
+}
+
+const fn known_errors(version: i16) -> KnownErrors {
+    match version {
+        KNOWS_ABORTABLE.. => KnownErrors::TransactionAbortable,
+        _ => KnownErrors::InvalidProducerEpoch,
+    }
 }
 
 /// Records a batch, and starts the suite's fault if it is due.

@@ -225,7 +225,7 @@ fn rules(outcomes: &[Outcome]) -> SortedMap<Key<'_>, RuleResult> {
             let result = rules
                 .entry((&skipped.name, usize::MAX - index))
                 .or_default();
-            result.name = skipped.name.clone();
+            result.name.clone_from(&skipped.name);
             result.problem = Some(skipped.reason.clone());
             result.lacks_series = skipped.lacks_series;
             result.undecided = (skipped.kind == Kind::Alert).then(|| skipped.reason.clone());
@@ -233,7 +233,7 @@ fn rules(outcomes: &[Outcome]) -> SortedMap<Key<'_>, RuleResult> {
         for (id, rule) in setup.rules() {
             let Some(key) = key(run, id) else { continue };
             let result = rules.entry(key).or_default();
-            result.name = rule.name.clone();
+            result.name.clone_from(&rule.name);
             result.is_evaluated = true;
             match (monitor.error(id), monitor.unmatched(id)) {
                 (Some(error), _) => {

@@ -86,6 +86,12 @@ fn diagnosis(error: &Diagnosis, is_complete: bool, text: &mut String) {
     };
     let found = format!("\"{}\"{place}", error.matched);
     labelled(text, "Found", MARGIN..COLUMNS, &found);
+    causes(error, is_complete, text);
+    text.push('\n');
+}
+
+/// The likely causes, the other causes, and those that are ruled out.
+fn causes(error: &Diagnosis, is_complete: bool, text: &mut String) {
     if !error.causes.is_empty() {
         text.push_str("\nLikely causes\n");
     }
@@ -118,7 +124,6 @@ fn diagnosis(error: &Diagnosis, is_complete: bool, text: &mut String) {
         let reason = cause.reason.as_deref().unwrap_or_default();
         labelled(text, "-", 3..COLUMNS, &format!("{}. {reason}", cause.title));
     }
-    text.push('\n');
 }
 
 fn revealed(setting: &Revealed) -> String {

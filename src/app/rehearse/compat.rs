@@ -17,9 +17,11 @@ pub fn run_with(request: &Request, set: &[String]) -> Exit {
 
 /// [`run_with`] in a chosen mode, which adds a [`Review`](super::Review) to the debrief.
 pub fn run_in(request: &Request, set: &[String], mode: Option<Mode>) -> Exit {
-    let mut options = Options::default();
-    options.mode = mode;
-    options.set = set.to_vec();
+    let options = Options {
+        mode,
+        set: set.to_vec(),
+        ..Options::default()
+    };
     execute(request, &options, None, None).unwrap_or_else(|exit| exit)
 }
 

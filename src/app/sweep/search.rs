@@ -50,7 +50,7 @@ impl Search {
     pub(super) fn new(range: &Range, results: &Results, cell: usize) -> Self {
         let first = (0..=FIRST_INTERVALS).map(|nth| range.sample(nth, FIRST_INTERVALS));
         let mut round: Vec<_> = first.collect();
-        let mut samples: _ = SortedMap::new();
+        let mut samples = SortedMap::new();
         let finding = loop {
             round.dedup();
             let outcome = |&at: &u64| Some((at, results.outcome(Point { cell, at })?));

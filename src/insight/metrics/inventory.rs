@@ -40,6 +40,7 @@ pub(crate) fn subjects(scope: Scope, config: &Config) -> Box<dyn Iterator<Item =
     let rdkafka = producers.clone().filter(move |it| !is_java(it));
     let groups = config.group_indices();
     let members = (0..config.consumers.len() as u16).map(ConsumerIndex);
+    let replicas = move |broker| partitions(config).map(move |it| Subject::Replica(broker, it));
     match scope {
         Scope::Ledger => Box::new([Subject::Ledger].into_iter()),
         Scope::Broker => Box::new(config.broker_indices().map(Subject::Broker)),
@@ -100,11 +101,7 @@ pub(crate) fn subjects(scope: Scope, config: &Config) -> Box<dyn Iterator<Item =
             partitions_of(config, topic).map(move |name| Subject::GroupPartition(it, name))
         })),
         // A reassignment can put a replica on any broker.
-        Scope::Replica => Box::new(
-            config
-                .broker_indices()
-                .flat_map(move |it| partitions(config).map(move |name| Subject::Replica(it, name))),
-        ),
+        Scope::Replica => Box::new(config.broker_indices().flat_map(replicas)),
     }
 }
 

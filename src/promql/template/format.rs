@@ -53,7 +53,7 @@ fn scale_down(mut number: f64, base: f64, suffix: &str) -> String {
     let mut unit = String::new();
     for prefix in "kMGTPEZY".chars() {
         if number.is_finite() && number.abs() >= base {
-            number = number / base;
+            number /= base;
             unit = format!("{prefix}{suffix}");
         }
     }
@@ -65,7 +65,7 @@ fn scale_up(mut number: f64) -> String {
     let mut unit = String::new();
     for prefix in "munpfazy".chars() {
         if number != 0.0 && number.abs() < 1.0 {
-            number = number * 1000.0;
+            number *= 1000.0;
             unit = prefix.to_string();
         }
     }

@@ -329,7 +329,7 @@ impl Pattern {
                 fill(group, replacement, &mut out)?;
                 work::spend(replacement.len() + out.len() - length, work::BYTE)?;
                 done = found.range.end;
-                count = count + 1;
+                count += 1;
             }
         }
         Ok((out + &text[done..], count))

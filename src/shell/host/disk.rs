@@ -34,7 +34,7 @@ fn size(bytes: u64, options: &Options) -> String {
     let mut unit = "";
     for next in ["K", "M", "G", "T", "P", "E"] {
         if value >= base {
-            value = value / base;
+            value /= base;
             unit = next;
         }
     }

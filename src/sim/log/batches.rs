@@ -161,7 +161,7 @@ fn reach(batches: impl Iterator<Item = LogBatch>, from: u64, limit_bytes: u64) -
             break;
         }
         end = batch.end_offset();
-        bytes = bytes + u64::from(batch.bytes);
+        bytes += u64::from(batch.bytes);
     }
     (end, bytes)
 }

@@ -3,6 +3,7 @@
 //! Generated loads append in a fast loop while only the open batch is affected. Everything else is
 //! simulated one call at a time, in `call`.
 
+mod blocking;
 mod call;
 mod demand;
 mod load_transaction;

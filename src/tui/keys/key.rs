@@ -76,7 +76,7 @@ impl FromStr for Key {
             if let Some((head, tail)) = rest.split_at_checked(prefix.len())
                 && head.eq_ignore_ascii_case(prefix)
             {
-                modifiers = modifiers | modifier;
+                modifiers |= modifier;
                 rest = tail;
             }
         }

@@ -215,7 +215,7 @@ impl GroupFlow {
         }
         *busy_until += SimSpan::from_nanos((records as f64 / rate * 1e9) as u64);
         position.offset = end;
-        self.consumed = self.consumed + records;
+        self.consumed += records;
         let sharing = (self.members.len() * ctx.config.brokers.len()) as f64 / partitions as f64;
         let fetches = (sharing.min(1.0), records as f64, period);
         position.fetched_at = cluster.send_bulk(ctx, (leader, subscription.topic), bytes, fetches);

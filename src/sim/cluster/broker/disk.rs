@@ -242,7 +242,7 @@ impl Cluster {
                 .active_segment_bytes()
                 .min(partition.replica_bytes(at))
                 + earlier.min(half);
-            total = total + bytes;
+            total += bytes;
             largest = largest.max(bytes);
         }
         let given = &ctx.config.brokers[at.index()].given;

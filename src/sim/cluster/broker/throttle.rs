@@ -62,7 +62,7 @@ impl Quota {
         match self.samples.back_mut() {
             Some(it) if now.since(it.start) < SAMPLE => {
                 it.last = now;
-                it.bytes = it.bytes + bytes;
+                it.bytes += bytes;
             }
             _ => {
                 self.samples.retain(|it| now.since(it.last) < WINDOW);

@@ -44,7 +44,7 @@ impl Cluster {
         group.members = (1..).zip(members).map(member).collect();
         group.assignor = Some(group.choose_assignor());
         group.state = GroupState::Stable;
-        group.generation = group.generation + 1;
+        group.generation += 1;
     }
 
     /// Each assigned partition of a group, with its owner.

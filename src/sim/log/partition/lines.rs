@@ -211,7 +211,7 @@ impl Partition {
                 break;
             }
             end = batch.end_offset();
-            bytes = bytes + u64::from(batch.bytes);
+            bytes += u64::from(batch.bytes);
         }
         (end.min(replica.end_offset.max(offset)), bytes)
     }

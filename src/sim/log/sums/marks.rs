@@ -60,7 +60,7 @@ impl Marks {
             }
         }
         self.last = mark;
-        self.len = self.len + 1;
+        self.len += 1;
         if self.len.is_multiple_of(ANCHOR_SPACING) {
             self.anchors.push((mark, differences.len()));
         }

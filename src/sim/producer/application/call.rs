@@ -1,5 +1,5 @@
 //! The producer application's threads, simulated one call at a time: `send()`, `flush()` and
-//! `close()`, blocking in them, and the handling of refused records.
+//! `close()`, and the handling of refused records.
 
 use std::sync::Arc;
 
@@ -7,14 +7,13 @@ use crate::kafka::size::payload_bytes;
 use crate::sim::config::{AtEnd, AwaitAcks, Call, OnRefused, Pacing, ScriptRecord};
 use crate::sim::fact::{BlockedOn, Exception, Fact, Flow, Limit};
 use crate::sim::producer::api::{Route, SendCall, Sent};
-use crate::sim::producer::application::thread::{InHand, Said, Thread, Waiting};
+use crate::sim::producer::application::blocking::WORTH_SAYING;
+use crate::sim::producer::application::thread::{InHand, Thread, Waiting};
 use crate::sim::producer::application::{Application, Wish};
 use crate::sim::producer::dialect::Dialect;
 use crate::sim::runtime::context::Context;
 use crate::sim::time::{SimSpan, SimTime};
 
-/// Waits shorter than this are not worth a fact.
-const WORTH_SAYING: SimSpan = SimSpan::from_seconds(1);
 /// Limit on one thread's backlog. Further records are dropped, with a `LimitReached` fact.
 pub(super) const BACKLOG_MAX: usize = 1_000_000;
 
@@ -195,7 +194,7 @@ impl Application {
     }
 
     /// Counts a refused `send()` and applies the load's `on_refused` policy.
-    fn refused<C: Dialect>(
+    pub(super) fn refused<C: Dialect>(
         &mut self,
         ctx: &mut Context<'_>,
         client: &mut C,
@@ -474,125 +473,6 @@ impl Application {
         }
         let deadline = timeout.map_or(SimTime::NEVER, |timeout| ctx.now + timeout);
         self.block(ctx, place, BlockedOn::Close, deadline);
-    }
-
-    pub(super) fn block(
-        &mut self,
-        ctx: &mut Context<'_>,
-        place: usize,
-        on: BlockedOn,
-        deadline: SimTime,
-    ) {
-        let thread = &mut self.threads[place];
-        let (since, said) = match thread.waiting {
-            Waiting::Blocked {
-                on: before,
-                since,
-                said,
-                ..
-            } if before == on => (since, said),
-            _ => (ctx.now, Said::No),
-        };
-        thread.waiting = Waiting::Blocked {
-            on,
-            since,
-            deadline,
-            said,
-        };
-        let next = if said == Said::No {
-            since + WORTH_SAYING
-        } else {
-            deadline
-        };
-        thread.next_at = next.min(deadline);
-    }
-
-    /// Handles a blocked thread's timer: times the call out, or emits `ThreadBlocked`.
-    fn go_on_waiting<C: Dialect>(&mut self, ctx: &mut Context<'_>, client: &mut C, place: usize) {
-        let thread = &mut self.threads[place];
-        let Waiting::Blocked {
-            on,
-            since,
-            deadline,
-            said,
-        } = thread.waiting
-        else {
-            return;
-        };
-        if ctx.now < deadline {
-            if said == Said::No {
-                let producer = self.me;
-                let waited = ctx.now.since(since);
-                let fact = Fact::ThreadBlocked {
-                    producer,
-                    thread: place as u32,
-                    on,
-                    waited,
-                };
-                ctx.fact(self.rank, fact);
-            }
-            thread.waiting = Waiting::Blocked {
-                on,
-                since,
-                deadline,
-                said: Said::Yes,
-            };
-            thread.next_at = deadline;
-            return;
-        }
-        self.unblock(ctx, place);
-        if on == BlockedOn::Reports {
-            self.end_poll(ctx, place);
-            return;
-        }
-        if let BlockedOn::Transaction(operation) = on
-            && self.threads[place].load.is_some()
-        {
-            return self.call_timed_out(ctx, client, place, operation);
-        }
-        if let BlockedOn::Transaction(operation) = on {
-            let exception = client.transaction_timed_out(operation);
-            self.call_returned(ctx, place, Some(exception));
-            return;
-        }
-        let Some(call) = self.threads[place].call else {
-            client.close_forcefully(ctx);
-            self.call_returned(ctx, place, None);
-            return;
-        };
-        let exception = client.time_out(ctx, on, &call);
-        self.refused(ctx, client, place, &exception);
-    }
-
-    /// Wakes a blocked thread and accounts for its wait.
-    pub(super) fn unblock(&mut self, ctx: &mut Context<'_>, place: usize) {
-        let thread = &mut self.threads[place];
-        let Waiting::Blocked {
-            on, since, said, ..
-        } = thread.waiting
-        else {
-            return;
-        };
-        thread.waiting = Waiting::Working;
-        thread.next_at = ctx.now;
-        let waited = ctx.now.since(since);
-        if thread.is_short_of_room(on) {
-            self.counts.memory_wait += waited;
-            self.memory_wait_ended = ctx.now;
-        }
-        if said == Said::Yes {
-            let producer = self.me;
-            let thread = place as u32;
-            ctx.fact(
-                self.rank,
-                Fact::ThreadUnblocked {
-                    producer,
-                    thread,
-                    on,
-                    waited,
-                },
-            );
-        }
     }
 }
 

@@ -78,12 +78,9 @@ impl Rdkafka {
             };
             let key = drawn.map(|(key, _)| key);
             let hashed = drawn.map(|(key, target)| (thread.keys.hashed(key), target));
-            let queue = if self.has_room(message.value) {
-                self.queue_of((topic, explicit), hashed, now)
-            } else {
-                None
-            };
-            let Some(queue) = queue else {
+            let has_room = self.has_room(message.value);
+            let queue = has_room.then(|| self.queue_of((topic, explicit), hashed, now));
+            let Some(queue) = queue.flatten() else {
                 stopped = Some(key);
                 break;
             };

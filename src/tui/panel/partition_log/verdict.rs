@@ -81,14 +81,7 @@ pub(super) fn findings(log: &Log<'_>, is_brief: bool) -> Vec<Span<'static>> {
         };
         all.push(Span::styled(text, bad));
     }
-    let simulation = log.simulation();
-    let keys = simulation.tracked_keys(view.topic).take(STALE_CHECKED_MAX);
-    let stale = keys
-        .flat_map(|key| simulation.stale_values(view.topic, key))
-        .filter(|(span, _)| span.partition == view.index)
-        .map(|(span, _)| Entry::at(log, Grain::Record, span.last_offset))
-        .filter(|entry| entry.record(log).is_some());
-    all.extend(stale.map(|entry| Span::styled(format!("{} is stale", entry.text), warn)));
+    all.extend(stale_values(log));
     if all.is_empty() && tally.acknowledged_present > 0 {
         let total = log.scene.session.insight().ledger().total();
         if total.acknowledged_lost > 0 && tally.unconfirmed == 0 {
@@ -103,6 +96,22 @@ pub(super) fn findings(log: &Log<'_>, is_brief: bool) -> Vec<Span<'static>> {
     all.extend(settings.map(|text| log.scene.theme().plain(text)));
     all.extend(is_brief.then(|| largest_lag(log)).flatten());
     all
+}
+
+/// The stale values of tracked keys that are still in this partition.
+fn stale_values(log: &Log<'_>) -> Vec<Span<'static>> {
+    let view = &log.view;
+    let simulation = log.simulation();
+    let warn = log.scene.theme().styles.tone.warn;
+    simulation
+        .tracked_keys(view.topic)
+        .take(STALE_CHECKED_MAX)
+        .flat_map(|key| simulation.stale_values(view.topic, key))
+        .filter(|(span, _)| span.partition == view.index)
+        .map(|(span, _)| Entry::at(log, Grain::Record, span.last_offset))
+        .filter(|entry| entry.record(log).is_some())
+        .map(|entry| Span::styled(format!("{} is stale", entry.text), warn))
+        .collect()
 }
 
 /// The lag of the group that is furthest behind, if any is.

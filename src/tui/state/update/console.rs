@@ -137,11 +137,16 @@ pub(super) fn update(model: &mut Model, message: ConsoleMsg) {
             for (kind, text) in blocks {
                 console.push(kind, text);
             }
-            match model.notice.take_if(|_| is_at_console) {
-                Some(Notice::Done(text)) => console.push(Kind::Hint, text),
-                Some(Notice::Failed(error)) => console.push_error(error),
-                None => {}
+            if let Some(notice) = model.notice.take_if(|_| is_at_console) {
+                push_notice(console, notice);
             }
         }
+    }
+}
+
+fn push_notice(console: &mut Console, notice: Notice) {
+    match notice {
+        Notice::Done(text) => console.push(Kind::Hint, text),
+        Notice::Failed(error) => console.push_error(error),
     }
 }

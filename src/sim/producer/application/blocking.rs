@@ -1,0 +1,137 @@
+//! Application threads that block in a call: the start of a wait, its timeout and its end.
+
+use crate::sim::fact::{BlockedOn, Fact};
+use crate::sim::producer::application::Application;
+use crate::sim::producer::application::thread::{Said, Waiting};
+use crate::sim::producer::dialect::Dialect;
+use crate::sim::runtime::context::Context;
+use crate::sim::time::{SimSpan, SimTime};
+
+/// Waits shorter than this are not worth a fact.
+pub(super) const WORTH_SAYING: SimSpan = SimSpan::from_seconds(1);
+
+impl Application {
+    pub(super) fn block(
+        &mut self,
+        ctx: &mut Context<'_>,
+        place: usize,
+        on: BlockedOn,
+        deadline: SimTime,
+    ) {
+        let thread = &mut self.threads[place];
+        let (since, said) = match thread.waiting {
+            Waiting::Blocked {
+                on: before,
+                since,
+                said,
+                ..
+            } if before == on => (since, said),
+            _ => (ctx.now, Said::No),
+        };
+        thread.waiting = Waiting::Blocked {
+            on,
+            since,
+            deadline,
+            said,
+        };
+        let next = if said == Said::No {
+            since + WORTH_SAYING
+        } else {
+            deadline
+        };
+        thread.next_at = next.min(deadline);
+    }
+
+    /// Handles a blocked thread's timer: times the call out, or emits `ThreadBlocked`.
+    pub(super) fn go_on_waiting<C: Dialect>(
+        &mut self,
+        ctx: &mut Context<'_>,
+        client: &mut C,
+        place: usize,
+    ) {
+        let thread = &mut self.threads[place];
+        let Waiting::Blocked {
+            on,
+            since,
+            deadline,
+            said,
+        } = thread.waiting
+        else {
+            return;
+        };
+        if ctx.now < deadline {
+            if said == Said::No {
+                let producer = self.me;
+                let waited = ctx.now.since(since);
+                let fact = Fact::ThreadBlocked {
+                    producer,
+                    thread: place as u32,
+                    on,
+                    waited,
+                };
+                ctx.fact(self.rank, fact);
+            }
+            thread.waiting = Waiting::Blocked {
+                on,
+                since,
+                deadline,
+                said: Said::Yes,
+            };
+            thread.next_at = deadline;
+            return;
+        }
+        self.unblock(ctx, place);
+        if on == BlockedOn::Reports {
+            self.end_poll(ctx, place);
+            return;
+        }
+        if let BlockedOn::Transaction(operation) = on
+            && self.threads[place].load.is_some()
+        {
+            return self.call_timed_out(ctx, client, place, operation);
+        }
+        if let BlockedOn::Transaction(operation) = on {
+            let exception = client.transaction_timed_out(operation);
+            self.call_returned(ctx, place, Some(exception));
+            return;
+        }
+        let Some(call) = self.threads[place].call else {
+            client.close_forcefully(ctx);
+            self.call_returned(ctx, place, None);
+            return;
+        };
+        let exception = client.time_out(ctx, on, &call);
+        self.refused(ctx, client, place, &exception);
+    }
+
+    /// Wakes a blocked thread and accounts for its wait.
+    pub(super) fn unblock(&mut self, ctx: &mut Context<'_>, place: usize) {
+        let thread = &mut self.threads[place];
+        let Waiting::Blocked {
+            on, since, said, ..
+        } = thread.waiting
+        else {
+            return;
+        };
+        thread.waiting = Waiting::Working;
+        thread.next_at = ctx.now;
+        let waited = ctx.now.since(since);
+        if thread.is_short_of_room(on) {
+            self.counts.memory_wait += waited;
+            self.memory_wait_ended = ctx.now;
+        }
+        if said == Said::Yes {
+            let producer = self.me;
+            let thread = place as u32;
+            ctx.fact(
+                self.rank,
+                Fact::ThreadUnblocked {
+                    producer,
+                    thread,
+                    on,
+                    waited,
+                },
+            );
+        }
+    }
+}
