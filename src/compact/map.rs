@@ -157,6 +157,7 @@ impl<K: Ord, V> SortedMap<K, V> {
         Some((key, value))
     }
 
+    #[inline]
     pub(crate) fn get<Q: Ord + ?Sized>(&self, key: &Q) -> Option<&V>
     where
         K: Borrow<Q>,
@@ -171,6 +172,7 @@ impl<K: Ord, V> SortedMap<K, V> {
         Some(self.value_at(self.search(key).ok()?))
     }
 
+    #[inline]
     pub(crate) fn contains_key<Q: Ord + ?Sized>(&self, key: &Q) -> bool
     where
         K: Borrow<Q>,
@@ -196,6 +198,7 @@ impl<K: Ord, V> SortedMap<K, V> {
         }
     }
 
+    #[inline]
     pub(crate) fn entry(&mut self, key: K) -> Entry<'_, K, V> {
         Entry {
             found: self.search(&key),
@@ -278,6 +281,7 @@ impl<'a, K, V> Entry<'a, K, V> {
         self.or_insert_with_key(|_| value)
     }
 
+    #[inline]
     pub(crate) fn or_default(self) -> &'a mut V
     where
         V: Default,
@@ -354,6 +358,7 @@ impl<K: Ord, V> Extend<(K, V)> for SortedMap<K, V> {
 }
 
 impl<K: Ord, V> FromIterator<(K, V)> for SortedMap<K, V> {
+    #[inline]
     fn from_iter<I: IntoIterator<Item = (K, V)>>(entries: I) -> Self {
         let mut map = Self::new();
         map.extend(entries);
@@ -370,6 +375,7 @@ impl<K, V> Default for SortedMap<K, V> {
 impl<K: Ord + Borrow<Q>, Q: Ord + ?Sized, V> Index<&Q> for SortedMap<K, V> {
     type Output = V;
 
+    #[inline]
     fn index(&self, key: &Q) -> &V {
         self.get(key).expect("the key is in the map")
     }

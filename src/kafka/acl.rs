@@ -155,6 +155,7 @@ impl Pattern {
         }
     }
 
+    #[inline]
     pub(crate) fn covers(&self, resource: ResourceType, name: &str) -> bool {
         self.resource == resource
             && match self.kind {
@@ -183,6 +184,7 @@ impl Acl {
         resources.map(allow).into()
     }
 
+    #[inline]
     fn applies(&self, principal: &str, wanted: AclOperation) -> bool {
         let is_implied = self.permission == Permission::Allow && self.operation.implies(wanted);
         (self.operation == wanted || self.operation == AclOperation::All || is_implied)

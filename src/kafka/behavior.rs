@@ -35,6 +35,7 @@ impl KafkaVersion {
 
     /// Whether a retry skips its backoff once a newer leader is known, and Produce responses name
     /// that leader (KIP-951).
+    #[inline]
     pub fn skips_backoff_for_new_leaders(self) -> bool {
         self.at_least(3, 7)
     }

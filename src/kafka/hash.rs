@@ -46,6 +46,7 @@ pub const fn to_positive(hash: i32) -> u32 {
 /// so is the result. An empty key is hashed like any other.
 ///
 /// Source: `BuiltInPartitioner.partitionForKey`.
+#[inline]
 pub fn murmur2_partition(key: &[u8], partitions: u32) -> u32 {
     to_positive(murmur2(key))
         .checked_rem(partitions)
@@ -68,6 +69,7 @@ pub fn java_string_hash(text: &str) -> i32 {
 /// `partitions` is `transaction.state.log.num.partitions` or `offsets.topic.num.partitions`.
 ///
 /// Source: `TransactionStateManager.partitionFor`, `Utils.abs`.
+#[inline]
 pub fn coordinator_partition(id: &str, partitions: u32) -> u32 {
     let absolute = java_string_hash(id).checked_abs().unwrap_or(0);
     (absolute as u32).checked_rem(partitions).unwrap_or(0)

@@ -51,6 +51,7 @@ pub enum Figures {
 
 impl Group {
     /// Takes one more value.
+    #[inline]
     pub fn add(&mut self, value: f64) {
         self.events += 1;
         self.sum += value;
@@ -67,11 +68,13 @@ impl Sensor {
     }
 
     /// Records one value.
+    #[inline]
     pub fn record(&mut self, value: f64, now_ms: u64) {
         self.samples.record(now_ms, 1, value, value);
     }
 
     /// Records several values, as if one by one at the same time.
+    #[inline]
     pub fn record_group(&mut self, group: &Group, now_ms: u64) {
         if group.events > 0 {
             self.samples
@@ -106,6 +109,7 @@ impl Sensor {
     /// 30`. Later it is a sawtooth between 60 and 90 seconds (30 and 60 before 3.8).
     ///
     /// Source: `Rate` over `WindowedSum`.
+    #[inline]
     pub fn rate(&self, now_ms: u64) -> Option<f64> {
         number(self.samples.sum(now_ms) / (self.samples.span_ms(now_ms) / MS_PER_SECOND))
     }

@@ -79,6 +79,7 @@ impl RdkafkaPartitioner {
     }
 
     /// The choice for a key, or NULL, among `partitions`. Zero partitions count as one.
+    #[inline]
     pub fn choice(self, key: Option<&[u8]>, partitions: u32) -> Choice {
         match self.hash(key) {
             None => Choice::Free,

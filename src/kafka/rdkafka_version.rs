@@ -36,6 +36,7 @@ impl RdkafkaVersion {
     }
 
     /// Whether this release is `major.minor` or newer.
+    #[inline]
     pub fn at_least(self, major: u16, minor: u16) -> bool {
         self >= Self::new(major, minor, 0)
     }

@@ -183,6 +183,7 @@ impl FillingBatch {
 
     /// The same batch, with this estimate of its compression.
     #[must_use]
+    #[inline]
     pub const fn estimated(mut self, estimate: Estimate) -> Self {
         self.estimate = estimate;
         self
@@ -197,6 +198,7 @@ impl FillingBatch {
     };
 
     /// Whether the next append is certain not to fit (`ProducerBatch.isFull`).
+    #[inline]
     pub const fn is_full(&self) -> bool {
         self.limit <= self.written()
     }

@@ -11,6 +11,7 @@ pub(super) const NAME: &str = "__name__";
 pub(super) const NAME_KEY: u64 = key(NAME);
 
 /// The hash of a label's name.
+#[inline]
 pub(super) const fn key(name: &str) -> u64 {
     hash(0, name)
 }
@@ -136,6 +137,7 @@ impl Labels {
     }
 
     /// The id that [`Self::retain`] would leave.
+    #[inline]
     pub(super) fn id_of(&self, keeps: impl Fn(u64) -> bool) -> u64 {
         let kept = self.pairs().filter(|pair| keeps(pair.key));
         kept.fold(0, |sum, pair| sum.wrapping_add(pair.id))

@@ -87,6 +87,7 @@ impl Watch {
         }
     }
 
+    #[inline]
     pub(super) fn observe(&mut self, event: Event<'_>, config: &Config) {
         if let Predicate::Event(check, options) = &*self.predicate {
             self.events += u64::from(judge::matches(check, options, event, config));

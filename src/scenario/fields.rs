@@ -39,6 +39,7 @@ pub(crate) struct TableSpec {
 }
 
 impl TableSpec {
+    #[inline]
     pub(crate) fn field(&self, name: &str) -> Option<&'static Field> {
         self.fields.iter().find(|field| field.name == name)
     }

@@ -78,6 +78,7 @@ pub struct Cluster {
 
 impl Cluster {
     /// The broker with this index.
+    #[inline]
     pub fn broker(&self, broker: BrokerIndex) -> &Broker {
         &self.brokers[broker.index()]
     }
@@ -104,6 +105,7 @@ impl Cluster {
 
     /// The earliest time at which a broker may close a connection without a command or a request
     /// from its client. Producers cannot run ahead of that.
+    #[inline]
     pub fn may_close_connections_at(&self) -> SimTime {
         if self.has_exit_causes && self.brokers.iter().any(Broker::may_exit) {
             SimTime::ZERO

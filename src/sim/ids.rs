@@ -14,6 +14,7 @@ macro_rules! dense_id {
 
         impl $name {
             /// The position in the `Vec` that this id indexes.
+            #[inline]
             pub const fn index(self) -> usize {
                 self.0 as usize
             }
@@ -86,11 +87,13 @@ impl PartitionIndex {
     }
 
     /// The position in the `Vec`s that partitions index.
+    #[inline]
     pub const fn index(self) -> usize {
         self.place as usize
     }
 
     /// Its topic and partition number.
+    #[inline]
     pub const fn name(self) -> TopicPartition {
         self.name
     }
@@ -105,6 +108,7 @@ impl PartitionIndex {
 
 /// Hashes only the index, since the name at an index never changes.
 impl Hash for PartitionIndex {
+    #[inline]
     fn hash<H: Hasher>(&self, state: &mut H) {
         self.place.hash(state);
     }

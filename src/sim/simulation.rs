@@ -230,6 +230,7 @@ impl Simulation {
         }
     }
 
+    #[inline]
     pub(crate) const fn focus(&self) -> &Focus {
         &self.focus
     }
@@ -240,6 +241,7 @@ impl Simulation {
     }
 
     /// The run's configuration, including the producers and topics that commands have added.
+    #[inline]
     pub fn config(&self) -> &Config {
         &self.config
     }
@@ -250,6 +252,7 @@ impl Simulation {
     }
 
     /// The current time. All events up to and including it have been handled.
+    #[inline]
     pub fn now(&self) -> SimTime {
         self.now
     }

@@ -27,36 +27,43 @@ impl SimTime {
     pub const NEVER: Self = Self(u64::MAX);
 
     /// The time `nanos` nanoseconds after the start.
+    #[inline]
     pub const fn from_nanos(nanos: u64) -> Self {
         Self(nanos)
     }
 
     /// The time `millis` milliseconds after the start.
+    #[inline]
     pub const fn from_millis(millis: u64) -> Self {
         Self(millis.saturating_mul(NANOS_PER_MILLI))
     }
 
     /// The time `seconds` seconds after the start.
+    #[inline]
     pub const fn from_seconds(seconds: u64) -> Self {
         Self(seconds.saturating_mul(NANOS_PER_SECOND))
     }
 
     /// Nanoseconds since the start.
+    #[inline]
     pub const fn as_nanos(self) -> u64 {
         self.0
     }
 
     /// Whole milliseconds since the start, as a client's clock shows them.
+    #[inline]
     pub const fn as_millis(self) -> u64 {
         self.0 / NANOS_PER_MILLI
     }
 
     /// Seconds since the start, for display and reports.
+    #[inline]
     pub fn as_seconds(self) -> f64 {
         self.0 as f64 / NANOS_PER_SECOND as f64
     }
 
     /// The time since `earlier`; zero if `earlier` is later.
+    #[inline]
     pub const fn since(self, earlier: Self) -> SimSpan {
         SimSpan(self.0.saturating_sub(earlier.0))
     }
@@ -69,31 +76,37 @@ impl SimSpan {
     pub const FOREVER: Self = Self(u64::MAX);
 
     /// A span of `nanos` nanoseconds.
+    #[inline]
     pub const fn from_nanos(nanos: u64) -> Self {
         Self(nanos)
     }
 
     /// A span of `micros` microseconds.
+    #[inline]
     pub const fn from_micros(micros: u64) -> Self {
         Self(micros.saturating_mul(1_000))
     }
 
     /// A span of `millis` milliseconds.
+    #[inline]
     pub const fn from_millis(millis: u64) -> Self {
         Self(millis.saturating_mul(NANOS_PER_MILLI))
     }
 
     /// A span of `seconds` seconds.
+    #[inline]
     pub const fn from_seconds(seconds: u64) -> Self {
         Self(seconds.saturating_mul(NANOS_PER_SECOND))
     }
 
     /// Nanoseconds in this span.
+    #[inline]
     pub const fn as_nanos(self) -> u64 {
         self.0
     }
 
     /// Whole milliseconds in this span.
+    #[inline]
     pub const fn as_millis(self) -> u64 {
         self.0 / NANOS_PER_MILLI
     }
@@ -105,6 +118,7 @@ impl SimSpan {
 
     /// This span `times` over.
     #[must_use]
+    #[inline]
     pub const fn times(self, times: u64) -> Self {
         Self(self.0.saturating_mul(times))
     }
@@ -112,12 +126,14 @@ impl SimSpan {
 
 impl Add<SimSpan> for SimTime {
     type Output = Self;
+    #[inline]
     fn add(self, span: SimSpan) -> Self {
         Self(self.0.saturating_add(span.0))
     }
 }
 
 impl AddAssign<SimSpan> for SimTime {
+    #[inline]
     fn add_assign(&mut self, span: SimSpan) {
         *self = *self + span;
     }
@@ -125,6 +141,7 @@ impl AddAssign<SimSpan> for SimTime {
 
 impl Sub<SimSpan> for SimTime {
     type Output = Self;
+    #[inline]
     fn sub(self, span: SimSpan) -> Self {
         Self(self.0.saturating_sub(span.0))
     }
@@ -132,12 +149,14 @@ impl Sub<SimSpan> for SimTime {
 
 impl Add for SimSpan {
     type Output = Self;
+    #[inline]
     fn add(self, other: Self) -> Self {
         Self(self.0.saturating_add(other.0))
     }
 }
 
 impl AddAssign for SimSpan {
+    #[inline]
     fn add_assign(&mut self, other: Self) {
         *self = *self + other;
     }

@@ -302,6 +302,7 @@ pub struct PartitionView {
 
 impl PartitionView {
     /// Its topic and partition number.
+    #[inline]
     pub const fn name(&self) -> TopicPartition {
         self.index.name()
     }

@@ -48,10 +48,12 @@ impl<'a> Reading<'a> {
     }
 
     /// `producer`, unless it is a clone that a rewind has removed.
+    #[inline]
     pub(super) fn existing(&self, producer: ProducerIndex) -> Option<ProducerIndex> {
         (producer.index() < self.simulation.config().producers.len()).then_some(producer)
     }
 
+    #[inline]
     pub(super) fn statistic(
         &self,
         producer: ProducerIndex,
@@ -61,6 +63,7 @@ impl<'a> Reading<'a> {
             .rdkafka_figure(self.existing(producer)?, statistic)
     }
 
+    #[inline]
     pub(super) fn partition(&self, name: TopicPartition) -> Option<&PartitionView> {
         let index = self
             .partitions

@@ -404,6 +404,7 @@ impl Probe {
         }
     }
 
+    #[inline]
     fn sample(&mut self, reading: &Reading<'_>, interval: SimSpan) {
         self.value = self.next_value(reading, interval);
     }

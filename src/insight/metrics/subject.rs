@@ -72,6 +72,7 @@ impl Subject {
     }
 
     /// The background service or group that leaves this subject without values, if any.
+    #[inline]
     pub(crate) fn background(self, simulation: &Simulation) -> Option<&str> {
         let config = simulation.config();
         simulation

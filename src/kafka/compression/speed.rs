@@ -34,11 +34,13 @@ const fn decompression_rate(codec: CompressionType) -> Option<u64> {
 }
 
 /// Nanoseconds to compress `plain_bytes` bytes.
+#[inline]
 pub fn compression_time_ns(codec: CompressionType, plain_bytes: u64) -> u64 {
     time_ns(compression_rate(codec), plain_bytes)
 }
 
 /// Nanoseconds to decompress data that expands to `plain_bytes` bytes.
+#[inline]
 pub fn decompression_time_ns(codec: CompressionType, plain_bytes: u64) -> u64 {
     time_ns(decompression_rate(codec), plain_bytes)
 }

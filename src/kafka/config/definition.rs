@@ -259,6 +259,7 @@ impl ConfigKey {
     }
 
     /// Whether a component of this version knows the key.
+    #[inline]
     pub fn is_known_to(&self, version: KafkaVersion) -> bool {
         version.at_least(self.since.0, self.since.1)
     }

@@ -24,6 +24,7 @@ pub(super) enum Value {
 }
 
 /// Parses and validates a value. The error is the message of a `ConfigException`.
+#[inline]
 pub(super) fn read(key: &ConfigKey, version: KafkaVersion, raw: &str) -> Result<Value, String> {
     let value = distinct(key, version, parse(key, version, raw)?);
     validate(key, version, raw, &value)?;

@@ -236,6 +236,7 @@ impl Samples {
     }
 
     /// The sum of the values that count at `now_ms`.
+    #[inline]
     pub(super) fn sum(&self, now_ms: u64) -> f64 {
         self.live(now_ms).map(|sample| sample.sum).sum()
     }
@@ -252,6 +253,7 @@ impl Samples {
     }
 
     /// The divisor of a rate at `now_ms`, in ms.
+    #[inline]
     pub(super) fn span_ms(&self, now_ms: u64) -> f64 {
         let oldest_ms = self.live(now_ms).map(|sample| sample.start_ms).min();
         self.window

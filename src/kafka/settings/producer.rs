@@ -82,6 +82,7 @@ pub enum Acks {
 
 impl Acks {
     /// The number on the wire: 0, 1 or −1.
+    #[inline]
     pub const fn code(self) -> i16 {
         match self {
             Self::None => 0,
@@ -278,6 +279,7 @@ impl PartitionerSettings {
 
 impl PartitionerClass {
     /// Whether keyed records are partitioned by the default murmur2 hash.
+    #[inline]
     pub const fn hashes_keys(&self) -> bool {
         match self {
             Self::BuiltIn | Self::StickyByBatch | Self::KeylessRoundRobin => true,

@@ -87,6 +87,7 @@ pub enum TimestampType {
 
 impl StoredCompression {
     /// The stored codec of a batch that was produced with `sent`.
+    #[inline]
     pub const fn of_batch(self, sent: CompressionType) -> CompressionType {
         match self {
             Self::AsSent => sent,

@@ -218,6 +218,7 @@ impl Broker {
 
     /// Queues a message if the process is paused, and returns whether it did. Connection attempts
     /// are not queued, since the kernel accepts them.
+    #[inline]
     pub(super) fn stalls(&mut self, message: Message) -> bool {
         let waits = self.process == Process::Paused && !matches!(message, Message::Connect(_));
         if waits {
@@ -257,6 +258,7 @@ impl Broker {
         self.handlers.queue_time(now)
     }
 
+    #[inline]
     pub(crate) fn handler_threads(&self) -> u32 {
         self.settings.requests.num_io_threads
     }

@@ -142,6 +142,7 @@ impl Controller {
     }
 
     /// Whether the controller has fenced a broker.
+    #[inline]
     pub fn fencing(&self, broker: BrokerIndex) -> Fencing {
         if self.image.unfenced[broker.index()] {
             Fencing::Unfenced

@@ -56,6 +56,7 @@ impl Partitions {
     }
 
     /// The partitions changed since the last call.
+    #[inline]
     pub(super) fn drain_changed(&mut self) -> impl Iterator<Item = (usize, &Partition)> {
         self.drained = self.version;
         let indexes = self.changed.drain(..).map(|it| it as usize);

@@ -225,6 +225,7 @@ impl Transactions {
     }
 
     /// Whether any state record or marker awaits replication.
+    #[inline]
     pub(super) fn waits_for_replicas(&self) -> bool {
         !self.appends.is_empty() || !self.marker_waits.is_empty()
     }

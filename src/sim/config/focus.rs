@@ -23,6 +23,7 @@ pub(crate) struct Service {
 }
 
 impl Service {
+    #[inline]
     pub(crate) const fn first(&self) -> ProducerIndex {
         ProducerIndex(self.producers.start)
     }

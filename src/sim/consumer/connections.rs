@@ -360,6 +360,7 @@ impl Consumer {
     }
 }
 
+#[inline]
 fn place(broker: BrokerIndex, lane: Lane) -> usize {
     broker.index() * 2 + lane as usize
 }

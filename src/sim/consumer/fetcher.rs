@@ -163,6 +163,7 @@ impl Consumer {
 }
 
 /// `amount` · `part` / `whole`, rounded down.
+#[inline]
 pub(super) fn share(amount: u64, part: u64, whole: u64) -> u64 {
     if part == whole {
         return amount;

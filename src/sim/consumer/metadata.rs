@@ -49,6 +49,7 @@ impl Metadata {
     }
 
     /// The time of the next refresh.
+    #[inline]
     fn due(&self, max_age: SimSpan) -> SimTime {
         match self.wanted {
             Wanted::Now => self.not_before,

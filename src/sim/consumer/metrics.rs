@@ -70,6 +70,7 @@ impl Metrics {
     }
 
     /// Records a Fetch response.
+    #[inline]
     pub(super) fn fetched(&mut self, records: u64, bytes: u64, took: SimSpan, now: SimTime) {
         let now_ms = now.as_millis();
         self.fetch_latency.record(millis(took), now_ms);
@@ -98,6 +99,7 @@ impl Metrics {
     }
 
     /// Records the time between two `poll()` calls.
+    #[inline]
     pub(super) fn polled(&mut self, between: SimSpan, now: SimTime) {
         self.poll.record(millis(between), now.as_millis());
     }

@@ -158,6 +158,7 @@ impl Subscription {
         }
     }
 
+    #[inline]
     pub(super) fn find(&self, partition: PartitionIndex) -> Option<usize> {
         let key = partition.index() as u32;
         let found = self.lookup.binary_search_by_key(&key, |it| it.0).ok()?;

@@ -181,6 +181,7 @@ pub(crate) struct BusyThreads {
 }
 
 impl BusyThreads {
+    #[inline]
     pub(crate) fn add(&mut self, now: SimTime, busy: SimSpan) {
         if busy > SimSpan::ZERO {
             self.threads = self.count(now) + busy.as_seconds() / SMOOTHING_SECONDS;

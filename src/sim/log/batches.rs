@@ -128,6 +128,7 @@ impl LogBatch {
     }
 
     /// Offset after its last record.
+    #[inline]
     pub fn end_offset(&self) -> u64 {
         self.base_offset + u64::from(self.records)
     }
@@ -240,11 +241,13 @@ impl Log {
     }
 
     /// The log start offset.
+    #[inline]
     pub fn start_offset(&self) -> u64 {
         self.start_offset
     }
 
     /// Next offset to be written by the leader.
+    #[inline]
     pub fn end_offset(&self) -> u64 {
         self.end_offset
     }
@@ -339,6 +342,7 @@ impl Log {
 
     /// Reads up to `limit_bytes`, but at least one batch, from offset `from` in batch `first`.
     /// Returns the end offset and the bytes.
+    #[inline]
     fn reach(&self, (from, first): (u64, usize), limit_bytes: u64) -> (u64, u64) {
         match self.batches.recent_from(first) {
             Some(recent) => reach(recent, from, limit_bytes),

@@ -175,6 +175,7 @@ impl Partition {
     }
 
     /// Whether the partition was deleted with its topic.
+    #[inline]
     pub fn is_deleted(&self) -> bool {
         self.replicas.is_empty()
     }
@@ -244,6 +245,7 @@ impl Partition {
     }
 
     /// Validates a batch's size, epoch and sequence before the leader appends it.
+    #[inline]
     pub fn judge(&self, producer: ProducerIndex, part: &Part) -> Verdict {
         self.judge_with(&self.producers, producer, part)
     }

@@ -41,6 +41,7 @@ impl LogSums {
     }
 
     /// Adds an appended batch.
+    #[inline]
     pub fn append(&mut self, records: u32, bytes: u32) {
         self.extend(self.end.offset + u64::from(records), u64::from(bytes));
     }

@@ -249,6 +249,7 @@ impl Application {
     }
 
     /// When the next thread action, throttle check, poll or exit is due.
+    #[inline]
     pub fn next_at(&self) -> SimTime {
         let others = self.throttle_at.min(self.poller.at).min(self.exit_at);
         let threads = self.threads.iter();
@@ -416,6 +417,7 @@ impl Load {
     }
 
     /// A key's bytes and hash.
+    #[inline]
     fn key(&self, key: u32) -> Option<(&[u8], HashedKey)> {
         let bytes = self.config.keys.keys.get(key as usize)?;
         Some((bytes, self.keys.table.hashed(key)?))

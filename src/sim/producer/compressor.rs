@@ -72,6 +72,7 @@ impl Compressor {
     }
 
     /// The size estimate for a batch opened now.
+    #[inline]
     pub fn estimate(&self, topic: TopicIndex) -> Estimate {
         self.topic(topic)
             .map_or(Estimate::EXACT, |topic| topic.ratio.estimate())

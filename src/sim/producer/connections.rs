@@ -167,6 +167,7 @@ impl Connections {
     }
 
     /// The connection in a slot.
+    #[inline]
     pub fn get(&self, slot: Slot) -> &Connection {
         &self.list[slot as usize]
     }
@@ -200,6 +201,7 @@ impl Connections {
     }
 
     /// The connection to a broker from metadata.
+    #[inline]
     pub fn slot_of(&self, broker: BrokerIndex) -> Slot {
         (self.brokers + broker.index()) as Slot
     }
@@ -233,6 +235,7 @@ impl Connections {
     }
 
     /// When the oldest in-flight request or pending connection attempt started.
+    #[inline]
     pub fn oldest_question(&mut self) -> Option<SimTime> {
         self.settle();
         let busy = self.busy.iter();
@@ -343,6 +346,7 @@ impl Connection {
     }
 
     /// When `connections.max.idle.ms` expires, on the client's clock; `u64::MAX` unless idle.
+    #[inline]
     pub fn idle_deadline_ms(&self, connections_max_idle_ms: u64) -> u64 {
         if self.is_idle() {
             self.used_ms.saturating_add(connections_max_idle_ms)

@@ -58,6 +58,7 @@ use crate::sim::workload::HashedKey;
 
 impl Client {
     /// The partition and ordinal of the record just appended to this batch.
+    #[inline]
     fn place_of_last(&self, batch: u32) -> (PartitionIndex, u64) {
         let (records, _) = self.accumulator.size_of(batch);
         let state = self.accumulator.batches.get(batch);
@@ -93,6 +94,7 @@ impl Dialect for Client {
         }
     }
 
+    #[inline]
     fn route(&self, key: Option<(&[u8], HashedKey)>) -> Route {
         self.route_of(key)
     }
@@ -104,6 +106,7 @@ impl Dialect for Client {
         }
     }
 
+    #[inline]
     fn send(&mut self, ctx: &mut Context<'_>, call: &mut SendCall) -> Sent {
         Self::send(self, ctx, call)
     }
@@ -146,6 +149,7 @@ impl Dialect for Client {
         Self::partition_of(self, call)
     }
 
+    #[inline]
     fn note(
         &mut self,
         ctx: &mut Context<'_>,
@@ -157,6 +161,7 @@ impl Dialect for Client {
         ctx.records.note(self.me, (at, ctx.now), key, value)
     }
 
+    #[inline]
     fn identity(&self, batch: u32) -> Option<(PartitionIndex, u64)> {
         Some(self.place_of_last(batch))
     }
@@ -201,6 +206,7 @@ impl Dialect for Client {
         Self::close_forcefully(self, ctx);
     }
 
+    #[inline]
     fn is_closed(&self) -> bool {
         self.closing == Closing::Done
     }
@@ -216,6 +222,7 @@ impl Dialect for Client {
         Self::metric(self, metric, now)
     }
 
+    #[inline]
     fn wakes_at(&self) -> SimTime {
         self.sleep.wakes_at()
     }
@@ -268,6 +275,7 @@ impl Dialect for Client {
         self.run_sender(ctx);
     }
 
+    #[inline]
     fn busy_until(&self, now: SimTime) -> Option<SimTime> {
         (self.completing.is_some() || self.time.is_in_callback(now))
             .then_some(self.time.callbacks_until)
@@ -289,14 +297,17 @@ impl Dialect for Client {
         Self::disconnect(self, ctx, slot, why);
     }
 
+    #[inline]
     fn connections(&self) -> &Connections {
         &self.connections
     }
 
+    #[inline]
     fn connections_mut(&mut self) -> &mut Connections {
         &mut self.connections
     }
 
+    #[inline]
     fn is_unanswered(&self) -> bool {
         self.settings.acks == Acks::None
     }

@@ -21,6 +21,7 @@ impl Looks {
     }
 
     /// The time of the next scrape.
+    #[inline]
     pub(super) fn next_at(&self) -> SimTime {
         self.next
     }

@@ -52,6 +52,7 @@ impl ThreadTime {
     }
 
     /// Accounts for compressing a batch, and returns how long that takes.
+    #[inline]
     pub(super) fn compress(
         &mut self,
         now: SimTime,

@@ -156,6 +156,7 @@ impl Producer {
     }
 
     /// A metric as the client would report it now.
+    #[inline]
     pub fn metric(&self, metric: ProducerMetric, now: SimTime) -> Option<f64> {
         self.live_client()?.java()?.metric(metric, now)
     }

@@ -27,6 +27,7 @@ impl Connections {
     }
 
     /// Whether `channel` is the current, open connection of its slot.
+    #[inline]
     pub fn is_current(&self, channel: Channel) -> bool {
         let connection = self.get(channel.slot);
         connection.generation == channel.generation

@@ -61,11 +61,13 @@ impl ConnectionId {
     }
 
     /// The broker at the other end.
+    #[inline]
     pub fn broker(self) -> BrokerIndex {
         BrokerIndex(self.slot / 2)
     }
 
     /// For records and metadata, or for the group's coordinator.
+    #[inline]
     pub fn lane(self) -> Lane {
         if self.slot.is_multiple_of(2) {
             Lane::Regular
@@ -384,6 +386,7 @@ impl Calls {
     }
 
     /// The call, to write its response.
+    #[inline]
     pub fn get_mut(&mut self, id: CallId) -> Option<&mut Call> {
         let Slot { uses, call } = &mut self.slots[id.slot];
         call.as_mut().filter(|_| *uses == id.uses)

@@ -89,6 +89,7 @@ impl Image {
     }
 
     /// A partition, unless it was added after this image.
+    #[inline]
     pub fn find(&self, index: PartitionIndex) -> Option<&PartitionImage> {
         self.partitions.get(index.index())
     }

@@ -121,6 +121,7 @@ impl Request {
     }
 
     /// `None` for a simulated client.
+    #[inline]
     pub(crate) fn details(&self) -> Option<&Details> {
         Some(&self.external.as_ref()?.details)
     }

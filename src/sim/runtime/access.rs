@@ -132,6 +132,7 @@ impl Access {
     }
 
     /// Whether the ACLs allow an operation. Without an authorizer, everything is allowed.
+    #[inline]
     pub(crate) fn allows(
         &self,
         client: ClientIndex,

@@ -139,6 +139,7 @@ impl Rank {
     pub const CONTROLLER: Self = Self(0);
 
     /// A broker.
+    #[inline]
     pub const fn broker(broker: BrokerIndex) -> Self {
         Self(1 + broker.0 as u32)
     }

@@ -230,12 +230,14 @@ pub struct Channel {
 
 impl Channel {
     /// The broker at the other end, given the number of brokers.
+    #[inline]
     pub fn broker(self, brokers: usize) -> BrokerIndex {
         let slot = usize::from(self.slot);
         BrokerIndex(slot.checked_sub(brokers).unwrap_or(slot) as u16)
     }
 
     /// Its lane on the link to that broker, given the number of brokers.
+    #[inline]
     pub fn lane(self, brokers: usize) -> Lane {
         if (self.slot as usize) < brokers {
             Lane::Bootstrap

@@ -48,6 +48,7 @@ pub enum Way {
 
 impl Way {
     /// The direction from one broker to another.
+    #[inline]
     pub fn between(from: BrokerIndex, to: BrokerIndex) -> Self {
         if from < to { Self::Forth } else { Self::Back }
     }
@@ -243,6 +244,7 @@ impl Network {
     }
 
     /// A broker's socket buffers and session lifetime.
+    #[inline]
     pub(crate) fn transport(&self, broker: BrokerIndex) -> BrokerTransport {
         self.transports[broker.index()]
     }

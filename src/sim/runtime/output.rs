@@ -147,6 +147,7 @@ impl Outbox {
     }
 
     /// Emits a step for record traces, which does not enter the digest.
+    #[inline]
     pub fn trace(&mut self, trace: Trace) {
         self.pending.traces.push(trace);
     }
@@ -238,6 +239,7 @@ impl Hasher for Mix {
     fn write_u8(&mut self, word: u8) {
         self.write_u64(u64::from(word));
     }
+    #[inline]
     fn write_u16(&mut self, word: u16) {
         self.write_u64(u64::from(word));
     }

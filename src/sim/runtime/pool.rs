@@ -60,6 +60,7 @@ impl<T> Pool<T> {
         self.slots.len()
     }
 
+    #[inline]
     pub(crate) fn in_use(&self) -> usize {
         self.slots.len() - self.free.len()
     }

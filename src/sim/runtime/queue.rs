@@ -111,12 +111,14 @@ impl<E: Copy> EventQueue<E> {
         self.insert(Entry::new(at, rank, number, event));
     }
 
+    #[inline]
     fn next_number(&mut self, rank: Rank) -> u64 {
         let number = &mut self.numbers[rank.0 as usize];
         *number += 1;
         *number
     }
 
+    #[inline]
     fn insert(&mut self, entry: Entry<E>) {
         if self.wheel.reaches(entry.at()) && !self.wheel.has_passed(entry.at()) {
             self.wheel.push(entry);
@@ -212,17 +214,20 @@ impl<E: Copy> EventQueue<E> {
     }
 }
 
+#[inline]
 fn time_of(key: u128) -> SimTime {
     SimTime::from_nanos((key >> u64::BITS) as u64)
 }
 
 impl<E> Entry<E> {
+    #[inline]
     fn new(at: SimTime, rank: Rank, number: u64, event: E) -> Self {
         let order = u64::from(rank.0) << NUMBER_BITS | (number & NUMBER_MAX);
         let key = u128::from(at.as_nanos()) << u64::BITS | u128::from(order);
         Self { key, event }
     }
 
+    #[inline]
     fn at(&self) -> SimTime {
         time_of(self.key)
     }

@@ -21,6 +21,7 @@ impl IndexSet {
         }
     }
 
+    #[inline]
     pub(crate) fn insert(&mut self, index: u32) {
         if let Err(position) = self.position(index) {
             self.0.insert(position, index);
@@ -36,6 +37,7 @@ impl IndexSet {
         &self.0
     }
 
+    #[inline]
     pub(crate) fn iter(&self) -> impl Iterator<Item = u32> + Clone {
         self.0.iter().copied()
     }
@@ -120,6 +122,7 @@ impl<V, const N: usize> Sparse<V, N> {
         });
     }
 
+    #[inline]
     pub(crate) fn is_empty(&self) -> bool {
         self.values.is_empty()
     }
@@ -133,6 +136,7 @@ impl<V, const N: usize> Sparse<V, N> {
         indexes.zip(&mut self.values)
     }
 
+    #[inline]
     pub(crate) fn values(&self) -> &[V] {
         &self.values
     }

@@ -354,6 +354,7 @@ impl Simulation {
     }
 
     /// A metric as the client would report it now; `None` where it would report NaN.
+    #[inline]
     pub fn producer_metric(&self, producer: ProducerIndex, metric: ProducerMetric) -> Option<f64> {
         self.producers[producer.index()].metric(metric, self.now)
     }
@@ -385,6 +386,7 @@ impl Simulation {
 
     /// A value of librdkafka's statistics; `None` for another client, or if it does not know the
     /// broker, topic or partition yet.
+    #[inline]
     pub fn rdkafka_figure(&self, producer: ProducerIndex, figure: RdkafkaFigure) -> Option<f64> {
         self.producers[producer.index()].rdkafka_figure(&self.requests, figure, self.now)
     }

@@ -248,6 +248,7 @@ impl Written {
         self.open.last().or_else(|| self.sealed.last()?.last())
     }
 
+    #[inline]
     fn push(&mut self, entry: Entry) {
         self.open.push(entry);
         if self.open.len() >= CHUNK_RECORDS {

@@ -99,6 +99,7 @@ impl RecordBook {
     }
 
     /// Whether a topic's records are tracked.
+    #[inline]
     pub fn notes(&self, topic: TopicIndex) -> bool {
         self.is_noted.get(topic.index()).copied().unwrap_or(false)
     }
@@ -140,6 +141,7 @@ impl RecordBook {
     }
 
     /// A record's details, if it is tracked.
+    #[inline]
     pub fn find(
         &self,
         producer: ProducerIndex,

@@ -151,11 +151,13 @@ impl KeyTable {
     }
 
     /// Whether records have no key.
+    #[inline]
     pub fn is_empty(&self) -> bool {
         self.targets.is_empty()
     }
 
     /// The hash and length of the key with this index.
+    #[inline]
     pub fn hashed(&self, key: u32) -> Option<HashedKey> {
         self.hashed.get(key as usize).copied()
     }

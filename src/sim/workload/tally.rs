@@ -64,6 +64,7 @@ impl KeyTallies {
     }
 
     /// A tally's record counts by key, for updating.
+    #[inline]
     pub fn records_mut(&mut self, id: TallyId) -> &mut [u64] {
         &mut self.all[id as usize].records
     }

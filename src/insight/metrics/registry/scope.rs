@@ -43,6 +43,7 @@ pub(crate) enum Scope {
 }
 
 impl Scope {
+    #[inline]
     pub(crate) fn definitions(self) -> &'static [Definition] {
         &REGISTRY[self as usize]
     }

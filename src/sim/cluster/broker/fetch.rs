@@ -140,6 +140,7 @@ impl Cluster {
     }
 
     /// Occasionally frees the sessions of closed connections.
+    #[inline]
     pub(super) fn sweep_fetch_sessions(&mut self, calls: &Calls) {
         self.fetch_sessions.sweep(|wire, parked| {
             let sockets = &mut self.brokers[wire.broker().index()].consumers;
@@ -208,6 +209,7 @@ fn truncation(partition: &Partition, at: BrokerIndex, part: &FetchPart) -> Optio
     (end.end_offset < part.from).then_some(end)
 }
 
+#[inline]
 fn fetch_of(calls: &mut Calls, id: CallId) -> Option<(ConnectionId, &mut Fetch)> {
     let call = calls.get_mut(id)?;
     match &mut call.ask {

@@ -149,6 +149,7 @@ impl FetchSessions {
         index
     }
 
+    #[inline]
     pub(super) fn limits(&self, session: u32) -> FetchSettings {
         self.sessions[session].limits
     }
@@ -249,6 +250,7 @@ impl FetchSessions {
         self.sessions[session].recount(&mut self.wakeable);
     }
 
+    #[inline]
     pub(super) fn is_parked(&self, session: u32, id: CallId) -> bool {
         self.sessions[session].parked.is_some_and(|it| it.1 == id)
     }

@@ -23,6 +23,7 @@ pub struct HandlerPool {
 
 impl HandlerPool {
     /// When a request that arrives now gets one of the handlers. [`HandlerPool::occupy`] follows.
+    #[inline]
     pub(super) fn acquire(&mut self, now: SimTime, threads: u32) -> SimTime {
         self.acquire_for(1, now, threads)
     }
@@ -76,6 +77,7 @@ impl HandlerPool {
         start
     }
 
+    #[inline]
     pub(super) fn occupy(&mut self, start: SimTime, done: SimTime) {
         self.assigned += self.per_handler(done.since(start).as_nanos());
         self.busy_until.push(Reverse(done));

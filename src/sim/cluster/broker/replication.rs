@@ -444,6 +444,7 @@ impl Cluster {
     }
 
     /// Bytes of the fetch response in flight.
+    #[inline]
     pub(crate) fn fetched_bytes(&self, fetcher: Fetcher) -> u32 {
         let state = &self.fetchers[self.fetcher_place(fetcher.follower, fetcher.leader)];
         state.bytes.min(u64::from(u32::MAX / 2)) as u32 + FETCH_RESPONSE_BYTES
@@ -558,6 +559,7 @@ impl Cluster {
         }
     }
 
+    #[inline]
     pub(super) fn fetcher(&self, follower: BrokerIndex, leader: BrokerIndex) -> Fetcher {
         Fetcher {
             follower,

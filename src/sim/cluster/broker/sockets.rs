@@ -128,6 +128,7 @@ impl<K: Key, R> Sockets<K, R> {
     }
 
     /// Whether the client has opened another connection in place of this one.
+    #[inline]
     pub fn is_replaced(&self, key: K) -> bool {
         self.of(key.client()).any(|socket| socket.key.replaces(key))
     }
@@ -186,6 +187,7 @@ impl<K: Key, R> Sockets<K, R> {
 
 impl<K, R> Socket<K, R> {
     /// Queues an arriving request, or returns it if it can be handled now.
+    #[inline]
     pub fn receive(&mut self, request: R) -> Option<R> {
         if std::mem::replace(&mut self.is_muted, true) {
             self.pending.push_back(request);

@@ -46,6 +46,7 @@ impl BatchList {
         self.recent.back()
     }
 
+    #[inline]
     pub(super) fn push(&mut self, batch: LogBatch) {
         if self.recent.len() == self.recent.capacity() {
             // Doubling would leave most tails half empty.

@@ -67,6 +67,7 @@ impl Partition {
     }
 
     /// The offset up to which a replica's log matches the partition's.
+    #[inline]
     pub fn shared_end(&self, replica: &Replica) -> u64 {
         match self.line(replica) {
             Some(line) => replica.end_offset.min(line.fork),

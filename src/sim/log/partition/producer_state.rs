@@ -104,6 +104,7 @@ impl ProducerState {
     }
 
     /// Sequence of its last record, if a batch of this epoch is remembered.
+    #[inline]
     pub fn last_sequence(&self) -> Option<i32> {
         self.last().map(|batch| batch.last_sequence)
     }
@@ -197,11 +198,13 @@ impl ProducerState {
     }
 }
 
+#[inline]
 fn last_sequence(part: &Part) -> i32 {
     next_sequence(part.base_sequence, part.records as i32 - 1)
 }
 
 /// The sequence `by` records on; sequences wrap from 2147483647 to 0 (`DefaultRecordBatch`).
+#[inline]
 pub fn next_sequence(sequence: i32, by: i32) -> i32 {
     if sequence > i32::MAX - by {
         by - (i32::MAX - sequence) - 1

@@ -101,6 +101,7 @@ impl Partition {
     }
 
     /// Whether this broker acts as leader, current or stale.
+    #[inline]
     pub fn leads(&self, broker: BrokerIndex) -> bool {
         self.is_led_by(broker) || self.stale_leader(broker).is_some()
     }
@@ -129,6 +130,7 @@ impl Partition {
     }
 
     /// The high watermark at this leader, current or stale.
+    #[inline]
     pub fn high_watermark_at(&self, broker: BrokerIndex) -> u64 {
         let stale = self.stale_leader(broker);
         stale.map_or(self.high_watermark, |leader| leader.high_watermark)
@@ -144,6 +146,7 @@ impl Partition {
     }
 
     /// Whether this leader knows of as many in-sync replicas as acks=all needs.
+    #[inline]
     pub fn has_enough_in_sync(&self, broker: BrokerIndex) -> bool {
         let min_isr = self.effective_min_isr();
         match self.stale_leader(broker) {
@@ -153,6 +156,7 @@ impl Partition {
     }
 
     /// Validates a batch at a stale leader; `None` if the broker is not one.
+    #[inline]
     pub fn judge_stale(
         &self,
         broker: BrokerIndex,

@@ -102,6 +102,7 @@ impl Partition {
     }
 
     /// The end offset that this isolation level may read at a broker; `None` unless it leads.
+    #[inline]
     pub fn readable_by(&self, broker: BrokerIndex, isolation: IsolationLevel) -> Option<u64> {
         let end = self.readable_end(broker)?;
         Some(match isolation {

@@ -338,6 +338,7 @@ impl ProducerStates {
     }
 
     /// First offset of a transaction that is open, or whose marker is not below the high watermark.
+    #[inline]
     pub fn first_unstable_offset(&self, high_watermark: u64) -> Option<u64> {
         let open = self.now.producers.values();
         let open = open.filter_map(|state| state.open_since);

@@ -97,6 +97,7 @@ impl Application {
     }
 
     /// Whether this thread's calls block or fail on a full queue.
+    #[inline]
     pub(super) fn on_full(&self, place: usize) -> OnFull {
         let load = self.threads[place].load.map(|at| &self.loads[at]);
         match load {

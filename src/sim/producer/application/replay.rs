@@ -30,6 +30,7 @@ impl Application {
 
 impl Load {
     /// Whether it copies a topic and has nothing more to send now.
+    #[inline]
     pub(super) fn waits_for_replay(&self) -> bool {
         self.config.replay.is_some() && self.inbox.is_empty()
     }

@@ -195,6 +195,7 @@ impl Thread {
     }
 
     /// Whether the thread is unblocked, with no current record and no backlog.
+    #[inline]
     pub fn is_plain(&self) -> bool {
         self.waiting == Waiting::Working && self.in_hand.is_none() && self.backlog.is_empty()
     }

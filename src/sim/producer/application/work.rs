@@ -86,6 +86,7 @@ impl Load {
         self.is_client_spent()
     }
 
+    #[inline]
     pub(super) fn is_client_spent(&self) -> bool {
         self.churn
             .is_some_and(|it| it.records >= it.records_per_client)

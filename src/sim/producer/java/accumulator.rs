@@ -74,6 +74,7 @@ impl Front {
     };
 
     /// The first batch in its deque.
+    #[inline]
     pub fn head(&self) -> Option<BatchId> {
         (self.head != NO_BATCH).then_some(self.head)
     }
@@ -305,6 +306,7 @@ impl Accumulator {
     }
 
     /// A queue's head batch, leader and mute flag.
+    #[inline]
     pub fn front(&self, queue: u32) -> &Front {
         &self.fronts[queue as usize]
     }

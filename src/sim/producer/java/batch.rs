@@ -108,6 +108,7 @@ impl Batch {
     }
 
     /// Compressed divided by uncompressed record bytes (`MemoryRecordsBuilder.compressionRatio`).
+    #[inline]
     pub fn compression_ratio(&self) -> f32 {
         let records = |bytes: u32| bytes.saturating_sub(BATCH_OVERHEAD) as f32;
         records(self.written) / records(self.plain).max(1.0)
@@ -160,6 +161,7 @@ impl Batches {
         self.place(part)
     }
 
+    #[inline]
     fn place(&mut self, batch: Batch) -> BatchId {
         let id = self.slots.acquire(|| batch.clone());
         self.slots[id] = batch;

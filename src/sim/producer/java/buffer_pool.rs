@@ -79,6 +79,7 @@ impl BufferPool {
     }
 
     /// Whether any thread waits, which overrides `linger.ms` for every partition.
+    #[inline]
     pub fn is_exhausted(&self) -> bool {
         !self.waiters.is_empty()
     }
@@ -117,6 +118,7 @@ impl BufferPool {
     }
 
     /// Returns a batch's allocation to the pool. Call [`BufferPool::serve`] afterwards.
+    #[inline]
     pub fn deallocate(&mut self, size: u64) {
         if size == self.poolable {
             self.free_buffers += 1;

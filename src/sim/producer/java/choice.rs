@@ -243,6 +243,7 @@ struct Seen<'a> {
 }
 
 impl<'a> Seen<'a> {
+    #[inline]
     fn by(
         metadata: &'a ClientMetadata,
         accumulator: &'a Accumulator,

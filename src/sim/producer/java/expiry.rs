@@ -40,6 +40,7 @@ impl Client {
 
     /// Recomputes the next expiry time. Between calls it is only a lower bound, so call this before
     /// sleeping until then. Kafka recomputes `RecordAccumulator.nextExpiryTimeMs` on every pass.
+    #[inline]
     pub(super) fn refresh_expiry(&mut self) {
         let created = self
             .waiting_batches(|_| false)
@@ -165,6 +166,7 @@ impl Client {
     }
 
     /// Frees the memory and slot of a completed batch that no request refers to.
+    #[inline]
     pub(super) fn release(&mut self, id: BatchId, now: SimTime) {
         self.free_memory(id, now);
         self.accumulator.batches.close(id);

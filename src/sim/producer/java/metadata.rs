@@ -131,11 +131,13 @@ impl ClientMetadata {
     }
 
     /// A topic, to learn its partitions.
+    #[inline]
     pub fn topic_mut(&mut self, topic: TopicIndex) -> &mut TopicState {
         &mut self.topics[topic.index()]
     }
 
     /// Partitions of a topic, if its metadata is known.
+    #[inline]
     pub fn partitions(&self, topic: TopicIndex) -> Option<&[u32]> {
         let state = self.topic(topic);
         state.is_known.then_some(state.queues.as_slice())
@@ -159,6 +161,7 @@ impl ClientMetadata {
     }
 
     /// A broker's rack relative to the client's.
+    #[inline]
     pub fn standing(&self, broker: BrokerIndex) -> Standing {
         let known = self.standings.get(broker.index());
         known.copied().unwrap_or(Standing::Unknown)

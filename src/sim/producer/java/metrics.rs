@@ -256,6 +256,7 @@ impl ClientMetrics {
     }
 
     /// Records the record count of one node's drain, which may be 0.
+    #[inline]
     pub fn node_drained(&mut self, records: u64, now_ms: u64) {
         self.records_per_request.record(records as f64, now_ms);
         if records > 0 {
@@ -295,6 +296,7 @@ impl ClientMetrics {
     }
 
     /// Records a request sent to a node.
+    #[inline]
     pub fn request_sent(&mut self, slot: usize, bytes: u32, now_ms: u64) {
         self.wire.sent.record(f64::from(bytes), now_ms);
         let window = self.window;
@@ -308,6 +310,7 @@ impl ClientMetrics {
     }
 
     /// A response came from a node, with the throttle time that it carries.
+    #[inline]
     pub fn response_received(
         &mut self,
         slot: usize,
@@ -322,6 +325,7 @@ impl ClientMetrics {
     }
 
     /// Records a Produce request's latency, from creation to response.
+    #[inline]
     pub fn produce_latency(&mut self, slot: usize, latency_ms: u64, now_ms: u64) {
         self.request_latency.record(latency_ms as f64, now_ms);
         if let Some(node) = &mut self.nodes[slot] {

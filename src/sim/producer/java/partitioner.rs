@@ -46,6 +46,7 @@ impl Sticky {
     }
 
     /// Where the next keyless record goes. `partitions` are all of the topic, in order.
+    #[inline]
     pub fn choose(&mut self, partitions: impl Iterator<Item = Leadership> + Clone) -> u32 {
         match self.current {
             Some(number) => number,
@@ -54,6 +55,7 @@ impl Sticky {
     }
 
     /// Counts bytes appended to the current partition, and switches once there are enough.
+    #[inline]
     pub fn note_appended(
         &mut self,
         bytes: u32,

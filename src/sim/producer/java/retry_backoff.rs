@@ -18,6 +18,7 @@ pub struct RetryBackoff<'a> {
 
 impl RetryBackoff<'_> {
     /// Whether a batch is still in backoff, by a fresh jitter draw.
+    #[inline]
     pub fn holds_back(&mut self, batch: &Batch, now_ms: u64) -> bool {
         batch.attempts > 0 && batch.leader == LeaderOfRetry::Same && now_ms < self.over_at_ms(batch)
     }

@@ -47,16 +47,19 @@ struct Brokers(u128);
 const _: () = assert!(BROKERS_MAX <= 128, "a set of brokers is 128 bits wide");
 
 impl Brokers {
+    #[inline]
     fn insert(&mut self, broker: BrokerIndex) {
         self.0 |= 1 << broker.0;
     }
 
+    #[inline]
     fn contains(self, broker: BrokerIndex) -> bool {
         self.0 >> broker.0 & 1 == 1
     }
 }
 
 impl Look {
+    #[inline]
     fn wait_until(&mut self, ms: u64) {
         self.next_ms = Some(self.next_ms.map_or(ms, |next| next.min(ms)));
     }

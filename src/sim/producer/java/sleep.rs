@@ -54,21 +54,25 @@ impl Sleep {
     }
 
     /// Ends when the client's clock reads this, if not before. Counts from [`Sleep::begin`] on.
+    #[inline]
     pub fn wake_by_ms(&mut self, clock_ms: u64) {
         self.until_ms = self.until_ms.min(clock_ms);
     }
 
     /// Whether the deadline has passed at `now`, though the sleep may not have ended.
+    #[inline]
     pub const fn is_due(&self, now: SimTime) -> bool {
         self.until_ms <= now.as_millis()
     }
 
     /// Whether it would last until the client's clock reads this, were there no event.
+    #[inline]
     pub const fn would_reach(&self, clock_ms: u64) -> bool {
         clock_ms < self.until_ms
     }
 
     /// Whether only the deadline ends the sleep, after `now` and before `before_ms`.
+    #[inline]
     pub fn is_by_clock(&self, now: SimTime, before_ms: u64) -> bool {
         self.event_at == SimTime::NEVER
             && self.wakes_at > now

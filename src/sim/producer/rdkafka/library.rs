@@ -37,6 +37,7 @@ impl Dialect for Rdkafka {
         plain::takes(load)
     }
 
+    #[inline]
     fn run_loop(
         application: &mut Application,
         ctx: &mut Context<'_>,
@@ -55,6 +56,7 @@ impl Dialect for Rdkafka {
         KeyHash::of_partitioner(self.settings.partitioner).hash(key)
     }
 
+    #[inline]
     fn send(&mut self, ctx: &mut Context<'_>, call: &mut SendCall) -> Sent {
         self.produce(ctx, call)
     }
@@ -217,6 +219,7 @@ impl Dialect for Rdkafka {
         }
     }
 
+    #[inline]
     fn on_response(&mut self, ctx: &mut Context<'_>, id: RequestId) {
         self.receive(ctx, id);
         self.run(ctx);

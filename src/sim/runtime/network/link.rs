@@ -116,6 +116,7 @@ impl Link {
         }
     }
 
+    #[inline]
     pub(super) fn has_client(&self) -> bool {
         self.flags.has_client
     }

@@ -41,6 +41,7 @@ pub(super) struct Path {
 }
 
 /// How long `bytes` occupy a wire.
+#[inline]
 pub(super) fn wire_time(bytes: u32, bandwidth: Option<u64>) -> SimSpan {
     let nanos = |rate: u64| quotient(u64::from(bytes) * NANOS_PER_SECOND, rate.max(1));
     SimSpan::from_nanos(bandwidth.map_or(0, nanos))

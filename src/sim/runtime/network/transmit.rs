@@ -119,6 +119,7 @@ impl Direction {
 
 impl Network {
     /// Sends a message without records, which no window holds up.
+    #[inline]
     pub fn transmit(&mut self, socket: Socket, way: Way, now: SimTime, bytes: u32) -> Transit {
         self.transmit_within(None, (socket, way), now, bytes)
     }
@@ -252,6 +253,7 @@ impl Network {
     }
 
     /// The share of recent time in which a sender waited for its window to open.
+    #[inline]
     pub fn window_closed_share(&self, link: LinkIndex, way: Way, now: SimTime) -> f64 {
         let direction = &self.directions[link.0 as usize * 2 + way as usize];
         let rest = self.has_closed_windows.then_some(&direction.rest);

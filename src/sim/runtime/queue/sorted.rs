@@ -25,14 +25,17 @@ impl<E: Copy> Sorted<E> {
         }
     }
 
+    #[inline]
     pub(super) fn len(&self) -> usize {
         self.slots.len() - self.first
     }
 
+    #[inline]
     pub(super) fn get(&self, index: usize) -> Option<&Entry<E>> {
         self.slots.get(self.first + index)
     }
 
+    #[inline]
     pub(super) fn pop_front(&mut self) -> Option<Entry<E>> {
         let entry = *self.get(0)?;
         self.first += 1;
@@ -40,6 +43,7 @@ impl<E: Copy> Sorted<E> {
     }
 
     /// Appends sorted entries that are later than all present ones.
+    #[inline]
     pub(super) fn extend(&mut self, entries: &[Entry<E>]) {
         if self.first > FREE_MAX {
             self.slots.drain(..self.first - SLACK);

@@ -37,6 +37,7 @@ struct State<E> {
 }
 
 impl Timer {
+    #[inline]
     const fn index(self) -> (u32, u32) {
         match self {
             Self::Purgatory(number) => (0, number),
@@ -65,6 +66,7 @@ impl<E: Copy> Timers<E> {
     }
 
     /// No timer has a lower key.
+    #[inline]
     pub(super) const fn first_key(&self) -> u128 {
         self.first_key
     }

@@ -27,6 +27,7 @@ pub(super) struct Wheel<E> {
 
 const _: () = assert!(WORDS == 64, "the summary is one word");
 
+#[inline]
 const fn slot_of(at: SimTime) -> u64 {
     at.as_nanos() >> SLOT_BITS
 }

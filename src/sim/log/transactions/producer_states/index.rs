@@ -23,6 +23,7 @@ pub(super) enum Span {
 }
 
 impl Span {
+    #[inline]
     pub(super) fn offsets(&self) -> Range<u64> {
         match self {
             Self::Records(offsets, _) => offsets.clone(),
