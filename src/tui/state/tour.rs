@@ -4,7 +4,8 @@ use crate::tui::keys::bindings::NAMED_INPUTS;
 use crate::tui::state::model::{Model, Notice};
 use crate::tui::state::msg::Msg;
 
-/// A name of [`NAMED_INPUTS`] in braces stands for its key. Each caption fits two lines of 80 columns.
+/// A name of [`NAMED_INPUTS`] in braces stands for its key. Each caption fits two lines of 80
+/// columns.
 const CAPTIONS: [&str; 5] = [
     "This is Kafka in simulated time. {next-caption} skips to the next caption, {pause} pauses or \
      resumes, and {slower} and {faster} change the speed.",
