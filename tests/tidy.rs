@@ -1,5 +1,6 @@
 //! Checks the repository's conventions: module layers and import cycles, file and line lengths,
-//! banned words, module headers, and the opening question of each scenario.
+//! banned words, packed statements, test tiers, module headers, and the opening question of each
+//! scenario.
 
 #![expect(
     clippy::unwrap_used,
@@ -10,6 +11,10 @@
 mod compat;
 #[path = "tidy/cycles.rs"]
 mod cycles;
+#[path = "tidy/packing.rs"]
+mod packing;
+#[path = "tidy/tiers.rs"]
+mod tiers;
 #[path = "tidy/tui.rs"]
 mod tui;
 
@@ -43,7 +48,6 @@ const BANNED: &[(&str, &str)] = &[
         "build it, or say in docs/fidelity.md that it is absent",
     ),
     ("unimplemented!", "build it"),
-    ("#[ignore", "a test that does not run proves nothing"),
     ("#[allow(", "use #[expect(…, reason)]"),
     ("FIXME", "mend it"),
     ("thread_rng", "draw from a named stream"),

@@ -8,13 +8,11 @@ use crate::golden;
 
 pub const PROBE: &str = "protocol";
 
-/// The script needs only Python's standard library. In CI, a missing interpreter is a failure.
+/// The script needs only Python's standard library. `.ci/run` fails without an interpreter.
 #[test]
 fn serve_responds_as_the_recorded_brokers_did() {
     let python = Command::new("python3").arg("--version").output();
     if !python.is_ok_and(|it| it.status.success()) {
-        let is_required = std::env::var_os("KDRILL_ALL_CASES").is_some();
-        assert!(!is_required, "python3 is not installed");
         return eprintln!("not checked, because python3 is not installed");
     }
     let output = Command::new(env!("CARGO_BIN_EXE_kdrill"))

@@ -180,7 +180,10 @@ fn simulate(scenario: &Path) -> Values {
     let folder = tempfile::tempdir().expect("a folder");
     let trace = folder.path().join("trace");
     let mut command = Command::new(env!("CARGO_BIN_EXE_kdrill"));
-    command.arg("run").arg(scenario).args(["--format", "json"]);
+    command
+        .arg("run")
+        .arg(scenario)
+        .args(["--format", "json", "--replay-budget", "0"]);
     let output = command
         .arg("--trace")
         .arg(&trace)

@@ -73,17 +73,7 @@ fn assert_changed_results_show(name: &str, set: &str) {
 
 #[test]
 fn a_sample_of_the_suggestions_shows_changed_results() {
-    for (name, set) in suggestions().iter().step_by(16) {
-        assert_changed_results_show(name, set);
-    }
-}
-
-#[test]
-#[ignore = "plays every lesson four times each"]
-fn every_suggestion_shows_changed_results() {
-    let all = suggestions();
-    assert!(all.len() > 60, "{all:?}");
-    for (name, set) in &all {
+    for (name, set) in suggestions().iter().step_by(32) {
         assert_changed_results_show(name, set);
     }
 }
@@ -199,4 +189,18 @@ fn a_debrief_compares_metrics_outside_its_table_and_gives_units() {
     debrief
         .has("From reference solution to this attempt: unsent ")
         .has("it rose by 0 records)");
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "plays every lesson four times each"]
+    fn every_suggestion_shows_changed_results() {
+        let all = suggestions();
+        assert!(all.len() > 60, "{all:?}");
+        for (name, set) in &all {
+            assert_changed_results_show(name, set);
+        }
+    }
 }

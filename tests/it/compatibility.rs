@@ -1,9 +1,11 @@
-//! Backward compatibility tests: the files and interfaces of the released commits 0f09e35, 06968a0
-//! and b360fd26 keep working.
+//! Backward compatibility tests: the files and interfaces of the released commits 0f09e35,
+//! 06968a0, b360fd26 and 66cfac8c keep working.
 //!
 //! Each folder of fixtures has a `README.md` that says how they were made.
 
+mod keys;
 mod results;
+mod twists;
 mod variants;
 
 use std::collections::BTreeSet;
@@ -17,6 +19,7 @@ use serde_json::Value;
 
 use crate::plays::{Play, Way};
 use crate::sandbox::{Sandbox, fixtures};
+use crate::tier::Tier;
 
 /// The fixtures of 0f09e35.
 const FIRST: &str = "format-1";
@@ -24,6 +27,8 @@ const FIRST: &str = "format-1";
 const EXTENDED: &str = "format-1-extended";
 /// The fixtures of b360fd26.
 const VARIANTS: &str = "format-1-variants";
+/// The fixtures of 66cfac8c.
+const TWISTS: &str = "format-1-twists";
 
 /// Commands whose JSON fields, CSV columns and metric names are part of the interface.
 const FIRST_REPORTS: &[&str] = &[
@@ -64,6 +69,17 @@ const VARIANTS_REPORTS: &[&str] = &[
     "run saved.toml --until 2s --metric * --format openmetrics",
     "rehearse failed-checkouts --seed 1 --script last-attempt.txt --mode operator --format json",
     "explain BufferExhaustedException --format json",
+    "schema",
+    "config schema",
+];
+const TWISTS_REPORTS: &[&str] = &[
+    "run saved.toml --format json",
+    "run acks-1-loss --format json",
+    "rehearse failed-invoices --variant 1 --twist already-fixed --script last-attempt.txt \
+     --mode operator --format json",
+    "explain BufferExhaustedException --format json",
+    "explain duplicates --format json",
+    "merge sweep.jsonl --format json",
     "schema",
     "config schema",
 ];
@@ -158,14 +174,15 @@ fn interface(binary: &OsStr, folder: &str, reports: &[&str]) -> BTreeSet<String>
 #[test]
 fn released_flags_report_fields_and_metric_names_still_exist() {
     if let Some(released) = std::env::var_os("KDRILL_RELEASED_BINARY") {
-        let lines = Vec::from_iter(interface(&released, VARIANTS, VARIANTS_REPORTS));
-        let path = fixtures(VARIANTS).join("interface.txt");
+        let lines = Vec::from_iter(interface(&released, TWISTS, TWISTS_REPORTS));
+        let path = fixtures(TWISTS).join("interface.txt");
         std::fs::write(path, lines.join("\n") + "\n").unwrap();
     }
     for (folder, reports) in [
         (FIRST, FIRST_REPORTS),
         (EXTENDED, EXTENDED_REPORTS),
         (VARIANTS, VARIANTS_REPORTS),
+        (TWISTS, TWISTS_REPORTS),
     ] {
         let released = std::fs::read_to_string(fixtures(folder).join("interface.txt")).unwrap();
         let current = interface(env!("CARGO_BIN_EXE_kdrill").as_ref(), folder, reports);
@@ -243,6 +260,7 @@ fn released_settings_attempts_and_history_files_load_without_loss() {
         (FIRST, "Dark"),
         (EXTENDED, "Terminal"),
         (VARIANTS, "Terminal"),
+        (TWISTS, "Terminal"),
     ] {
         let sandbox = Sandbox::of(folder);
         let settings = file::load(&sandbox.path("config.toml"), Settings::default()).unwrap();
@@ -258,10 +276,15 @@ fn released_settings_attempts_and_history_files_load_without_loss() {
         });
         file::parse("all", &lines.collect::<Vec<_>>().join("\n"), settings).unwrap();
         let attempts = attempts::read(&sandbox.path("rehearsals.json"));
+        // `Attempt` has no field for the twist, so the file must keep it when an attempt is added.
+        let stored = sandbox.read("rehearsals.json");
         assert_eq!(
             serde_json::to_string_pretty(&attempts).unwrap() + "\n",
-            sandbox.read("rehearsals.json")
+            stored.replace(",\n    \"twist\": \"already-fixed\"", "")
         );
+        attempts::remember(&sandbox.path("rehearsals.json"), &attempts[0]).unwrap();
+        let extended: Value = serde_json::from_str(&sandbox.read("rehearsals.json")).unwrap();
+        assert_eq!(extended[0], json(folder, "rehearsals.json")[0]);
         assert_eq!(
             State::open(Some(sandbox.path(""))).history().join("\n") + "\n",
             sandbox.read("history")
@@ -341,17 +364,46 @@ fn table(file: &str) -> toml::Table {
     text.parse().expect("TOML")
 }
 
+fn json(folder: &str, file: &str) -> Value {
+    let text = std::fs::read_to_string(fixtures(folder).join(file)).expect("a fixture");
+    serde_json::from_str(&text).expect("JSON")
+}
+
+/// Plays the `count` scripts in `file` against their variants and twists. The sample is the first.
+fn check_games(folder: &str, file: &str, count: usize, tier: Tier) {
+    let file = table(&format!("{folder}/{file}"));
+    let scripts = file["script"].as_array().expect("a list");
+    assert_eq!(scripts.len(), count);
+    let sandbox = Sandbox::empty();
+    for released in tier.select(scripts, count) {
+        sandbox.write("script.txt", script(&released["lines"]));
+        let released = serde_json::json!(released);
+        let incident = released["incident"].as_str().expect("a name");
+        let mut game = format!("{incident} --variant {}", released["variant"]);
+        if let Some(twist) = released["twist"].as_str() {
+            game = format!("{game} --twist {twist}");
+        }
+        let line = format!("rehearse {game} --mode operator --script script.txt --format json");
+        let debrief = sandbox.run(&line, 0).json();
+        let faults = debrief["faults"].as_array().expect("a list").iter();
+        let faults: Value = faults.map(|fault| fault["text"].clone()).collect();
+        assert_eq!(faults, released["faults"], "{game}");
+        for key in ["verdict", "score"] {
+            assert_eq!(debrief[key], released[key], "{game}: {key}");
+        }
+    }
+}
+
 fn script(lines: &toml::Value) -> String {
     let lines = lines.as_array().expect("a list").iter();
     let lines: Vec<_> = lines.map(|line| line.as_str().expect("text")).collect();
     lines.join("\n")
 }
 
-#[test]
-fn practice_scripts_keep_their_verdicts() {
+fn check_practice_scripts(tier: Tier) {
     let incidents = table("incidents/released-scripts.toml");
     assert_eq!(incidents.len(), 12);
-    for (name, scripts) in &incidents {
+    for (name, scripts) in tier.select(&incidents, 6) {
         for (key, wins) in [("solution", true), ("trap", false)] {
             let play = Play::of(name, Way::Practice, &script(&scripts[key]));
             assert_eq!(play.is_won(), wins, "{name}: {key}");
@@ -360,12 +412,16 @@ fn practice_scripts_keep_their_verdicts() {
 }
 
 #[test]
-fn operator_scripts_keep_their_verdicts() {
+fn sampled_practice_scripts_keep_their_verdicts() {
+    check_practice_scripts(Tier::Sample);
+}
+
+fn check_operator_scripts(tier: Tier) {
     let file = table(&format!("{EXTENDED}/operator-scripts.toml"));
-    let scripts = file["script"].as_array().unwrap();
+    let scripts = file["script"].as_array().expect("it exists");
     assert_eq!(scripts.len(), 42);
-    for released in scripts {
-        let incident = released["incident"].as_str().unwrap();
+    for released in tier.select(scripts, 7) {
+        let incident = released["incident"].as_str().expect("it exists");
         let play = Play::of(incident, Way::Operator, &script(&released["lines"]));
         assert_eq!(
             Some(play.debrief().verdict),
@@ -376,7 +432,28 @@ fn operator_scripts_keep_their_verdicts() {
 }
 
 #[test]
+fn sampled_operator_scripts_keep_their_verdicts() {
+    check_operator_scripts(Tier::Sample);
+}
+
+#[test]
 fn a_session_keeps_its_auto_traits() {
     fn check<T: Send + Sync + Unpin + std::panic::UnwindSafe + std::panic::RefUnwindSafe>() {}
     check::<kdrill::session::Session>();
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "every released script"]
+    fn the_other_practice_scripts_keep_their_verdicts() {
+        check_practice_scripts(Tier::Rest);
+    }
+
+    #[test]
+    #[ignore = "every released script"]
+    fn the_other_operator_scripts_keep_their_verdicts() {
+        check_operator_scripts(Tier::Rest);
+    }
 }

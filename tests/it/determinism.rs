@@ -4,6 +4,7 @@
 use std::sync::OnceLock;
 
 use crate::support::{embedded, run_to_end};
+use crate::tier::Tier;
 use kdrill::session::{Memory, Session};
 use kdrill::sim::time::{SimSpan, SimTime};
 
@@ -16,16 +17,19 @@ fn whole(name: &str) -> u64 {
     *DIGESTS[index.expect("a listed name")].get_or_init(|| run_to_end(embedded(name)).digest())
 }
 
-#[test]
-fn the_same_seed_twice_is_the_same_run() {
-    for name in NAMES {
+fn check_repeated_runs(tier: Tier) {
+    for name in tier.select(NAMES, NAMES.len()) {
         assert_eq!(whole(name), run_to_end(embedded(name)).digest(), "{name}");
     }
 }
 
 #[test]
-fn running_in_small_steps_with_snapshots_gives_the_same_digest() {
-    for name in NAMES {
+fn the_same_seed_twice_gives_the_same_digest() {
+    check_repeated_runs(Tier::Sample);
+}
+
+fn check_small_steps(tier: Tier) {
+    for name in tier.select(NAMES, NAMES.len()) {
         let mut sliced = Session::with_memory(embedded(name), Memory::Snapshots);
         let mut target = SimTime::ZERO;
         while target < sliced.end() {
@@ -37,6 +41,11 @@ fn running_in_small_steps_with_snapshots_gives_the_same_digest() {
         }
         assert_eq!(whole(name), sliced.digest(), "{name}");
     }
+}
+
+#[test]
+fn running_in_small_steps_with_snapshots_gives_the_same_digest() {
+    check_small_steps(Tier::Sample);
 }
 
 #[test]
@@ -69,4 +78,20 @@ fn rewinding_and_running_to_the_end_gives_the_same_digest() {
         let _ = session.advance_to(session.end(), u64::MAX);
     }
     assert_eq!(whole("dead-leader"), session.digest());
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "three more lessons"]
+    fn the_same_seed_twice_gives_the_same_digest_in_more_lessons() {
+        check_repeated_runs(Tier::Rest);
+    }
+
+    #[test]
+    #[ignore = "three more lessons"]
+    fn running_in_small_steps_with_snapshots_gives_the_same_digest_in_more_lessons() {
+        check_small_steps(Tier::Rest);
+    }
 }

@@ -11,6 +11,7 @@ use serde_json::Value;
 use crate::sandbox::{Sandbox, fixtures};
 use crate::stage::Stage;
 use crate::support::{seconds, why_warnings};
+use crate::tier::Tier;
 
 fn report(arguments: &str) -> Value {
     let sandbox = Sandbox::of("warnings");
@@ -142,19 +143,23 @@ const CASES: [(&str, &str, &str, &str); 15] = [
     ),
 ];
 
-#[test]
-fn each_kind_of_harm_names_its_setting_and_ends_at_its_root() {
-    for (scenario, kind, link, root) in CASES {
+fn check_kinds_of_harm(tier: Tier) {
+    for (scenario, kind, link, root) in tier.select(CASES, 3) {
         let report = report(scenario);
         assert_complete(&report);
         let found = diagnoses(&report).iter().find(|it| it["kind"] == kind);
         let chain = chain(found.unwrap_or_else(|| panic!("nothing {kind} in {scenario}")));
-        let last = chain.lines().last().unwrap();
+        let last = chain.lines().last().expect("it exists");
         assert!(
             chain.contains(link) && last.contains(root),
             "{scenario}:\n{chain}"
         );
     }
+}
+
+#[test]
+fn sampled_kinds_of_harm_name_their_setting_and_end_at_their_root() {
+    check_kinds_of_harm(Tier::Sample);
 }
 
 #[test]
@@ -262,4 +267,14 @@ fn the_lag_of_one_sticky_partition_is_traced_to_the_partitioner() {
         "{why}"
     );
     assert!(!why.contains("less than is produced"), "{why}");
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "a lesson for each kind"]
+    fn the_other_kinds_of_harm_name_their_setting_and_end_at_their_root() {
+        check_kinds_of_harm(Tier::Rest);
+    }
 }

@@ -14,6 +14,7 @@ use regex::Regex;
 use crate::sandbox::Sandbox;
 use crate::stage::{ENTER, ESC, MEDIUM, SMALL, Stage};
 use crate::support::{rejection, seconds};
+use crate::tier::Tier;
 
 const BROKEN: &str = "which this run does not show";
 
@@ -113,34 +114,18 @@ fn broken_promises(name: &str, table: &toml::Value) -> Vec<String> {
     problems
 }
 
-fn check_promises(part: usize) {
-    const PARTS: usize = 4;
-    let lessons = lessons();
-    let lessons = lessons.iter().skip(part).step_by(PARTS);
-    let problems: Vec<_> = lessons
+fn check_promises(tier: Tier) {
+    let problems: Vec<_> = tier
+        .select(lessons(), 16)
+        .iter()
         .flat_map(|(name, table)| broken_promises(name, table))
         .collect();
     assert!(problems.is_empty(), "{}", problems.join("\n\n"));
 }
 
 #[test]
-fn lesson_suggestions_have_their_stated_effect_part_1() {
-    check_promises(0);
-}
-
-#[test]
-fn lesson_suggestions_have_their_stated_effect_part_2() {
-    check_promises(1);
-}
-
-#[test]
-fn lesson_suggestions_have_their_stated_effect_part_3() {
-    check_promises(2);
-}
-
-#[test]
-fn lesson_suggestions_have_their_stated_effect_part_4() {
-    check_promises(3);
+fn the_suggestions_of_sampled_lessons_have_their_stated_effect() {
+    check_promises(Tier::Sample);
 }
 
 #[test]
@@ -368,4 +353,14 @@ fn a_measure_is_not_reported_before_its_window_has_ended() {
     };
     at(76.0).shows("what if").lacks("75 s to 128 s");
     at(130.0).shows("75 s to 128 s");
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "replays every suggestion"]
+    fn the_suggestions_of_the_other_lessons_have_their_stated_effect() {
+        check_promises(Tier::Rest);
+    }
 }

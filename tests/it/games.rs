@@ -9,11 +9,12 @@ use kdrill::scenario::Loaded;
 use kdrill::session::{Memory, Session};
 
 use crate::sandbox::Sandbox;
+use crate::tier::Tier;
 
 /// Each twist, an incident, and whether the incident's usual solution must fail. Then a command
 /// that shows the twist to an operator 40 s after the page, and what it must print.
 #[rustfmt::skip]
-const SAMPLE: [(&str, &str, bool, &str, &str); 8] = [
+const TWISTS: [(&str, &str, bool, &str, &str); 8] = [
     ("second-crash", "slow-reports", true, "kubectl get events", "Exited"),
     ("team-away", "slow-acks", true, "escalate", "covers for us"),
     ("second-quota", "stuck-payroll", true, "kubectl get events | tail -1", "producer_byte_rate"),
@@ -48,11 +49,8 @@ fn played(game: &Loaded, lines: &[ScriptLine]) -> Debrief {
     session.debrief().expect("a rehearsal")
 }
 
-#[test]
-fn a_twist_can_be_seen_and_its_solution_wins_where_the_usual_one_fails() {
-    let is_all = std::env::var_os("KDRILL_ALL_CASES").is_some();
-    let sample = &SAMPLE[..if is_all { SAMPLE.len() } else { 1 }];
-    for &(twist, incident, is_decisive, command, shown) in sample {
+fn check_twists(tier: Tier) {
+    for (twist, incident, is_decisive, command, shown) in tier.select(TWISTS, TWISTS.len()) {
         let [twisted, plain] = [twist, "none"].map(|it| game(incident, it));
         let solved = played(&twisted, &plan(&twisted).solution);
         // The solution uses no error budget by definition, and time costs 20 points at most.
@@ -68,6 +66,11 @@ fn a_twist_can_be_seen_and_its_solution_wins_where_the_usual_one_fails() {
         let output = session.command(command).expect("a valid command");
         assert!(output.contains(shown), "{twist}: {output}");
     }
+}
+
+#[test]
+fn the_first_twist_can_be_seen_and_its_solution_wins_where_the_usual_one_fails() {
+    check_twists(Tier::Sample);
 }
 
 #[test]
@@ -117,14 +120,6 @@ fn a_needless_change_and_lowering_min_isr_each_count_as_a_mistake() {
 }
 
 #[test]
-fn a_second_fault_does_not_hide_that_the_first_needs_no_action() {
-    // Here a metadata request happens to keep the idle connection open for three records.
-    let game = "show late-alarms --variant 3 --twist second-crash";
-    let refusal = Sandbox::empty().run(game, 2).err;
-    assert!(refusal.contains("from the first fault"), "{refusal}");
-}
-
-#[test]
 fn a_hot_partition_shows_among_a_harmless_acl_change_and_deployment() {
     let mut session = at_page(&game("waiting-orders", "none"));
     let events = session.command("kubectl get events").expect("events");
@@ -154,27 +149,6 @@ fn a_diagnosis_without_changes_scores_100_if_the_incident_is_already_fixed() {
 }
 
 #[test]
-fn a_producer_that_stays_locked_out_loses_the_game_and_is_left_behind() {
-    let sandbox = Sandbox::empty();
-    let script = "at page+5s deploy wallet partitioner=murmur2_random\n\
-                  at page+6s producer restart storefront\n\
-                  at page+95s credentials renew User:wallet";
-    sandbox.write("script.txt", script);
-    let game = "rehearse two-addresses --variant 1232 --twist rotated-passwords";
-    let line = format!("{game} --mode operator --script script.txt --format json");
-    let review = sandbox.run(&line, 1).json();
-    let goals = review["goals"].as_array().expect("goals").iter();
-    let unmet: Vec<_> = goals.filter(|it| it["is_reached"] == false).collect();
-    assert!(
-        unmet
-            .iter()
-            .any(|it| it["name"] == "no producer fails to authenticate")
-    );
-    let left = review["left_behind"].to_string();
-    assert!(left.contains("have expired"), "{left}");
-}
-
-#[test]
 fn the_debrief_lists_a_process_that_still_hangs_as_left_behind() {
     let sandbox = Sandbox::empty();
     sandbox.write("script.txt", "at page+1s give-up");
@@ -190,5 +164,46 @@ fn the_debrief_lists_a_process_that_still_hangs_as_left_behind() {
             left.any(|item| item.as_str().is_some_and(hangs)),
             "{review}"
         );
+    }
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "seven twists"]
+    fn the_other_twists_can_be_seen_and_their_solutions_win() {
+        check_twists(Tier::Rest);
+    }
+
+    #[test]
+    #[ignore = "a further game"]
+    fn a_second_fault_does_not_hide_that_the_first_needs_no_action() {
+        // Here a metadata request happens to keep the idle connection open for three records.
+        let game = "show late-alarms --variant 3 --twist second-crash";
+        let refusal = Sandbox::empty().run(game, 2).err;
+        assert!(refusal.contains("from the first fault"), "{refusal}");
+    }
+
+    #[test]
+    #[ignore = "a further game"]
+    fn a_producer_that_stays_locked_out_loses_the_game_and_is_left_behind() {
+        let sandbox = Sandbox::empty();
+        let script = "at page+5s deploy wallet partitioner=murmur2_random\n\
+                      at page+6s producer restart storefront\n\
+                      at page+95s credentials renew User:wallet";
+        sandbox.write("script.txt", script);
+        let game = "rehearse two-addresses --variant 1232 --twist rotated-passwords";
+        let line = format!("{game} --mode operator --script script.txt --format json");
+        let review = sandbox.run(&line, 1).json();
+        let goals = review["goals"].as_array().expect("goals").iter();
+        let unmet: Vec<_> = goals.filter(|it| it["is_reached"] == false).collect();
+        assert!(
+            unmet
+                .iter()
+                .any(|it| it["name"] == "no producer fails to authenticate")
+        );
+        let left = review["left_behind"].to_string();
+        assert!(left.contains("have expired"), "{left}");
     }
 }

@@ -90,20 +90,6 @@ fn play(name: &str, commands: &[(u32, &str)], code: i32) {
 }
 
 #[test]
-fn the_owning_team_can_fix_it_five_minutes_after_the_page() {
-    for (name, team) in [
-        ("failed-checkouts", "security"),
-        ("failed-invoices", "security"),
-        ("late-alarms", "network"),
-        ("slow-receipts", "application"),
-    ] {
-        play(name, &[(300, &format!("escalate {team}"))], 0);
-    }
-    let start = [(300, "escalate storage"), (430, "broker start 2")];
-    play("missing-replica", &start, 0);
-}
-
-#[test]
 fn expiring_producer_ids_wins_falling_brokers_without_more_heap() {
     let commands = [
         (10, "escalate application"),
@@ -118,4 +104,23 @@ fn hiding_the_symptom_does_not_win() {
     play("failed-shipments", &[(10, "broker stop 3")], 1);
     play("failed-invoices", &[(10, "producer crash billing")], 1);
     play("slow-receipts", &[(10, "deploy till rate=10")], 1);
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "five long plays"]
+    fn the_owning_team_can_fix_it_five_minutes_after_the_page() {
+        for (name, team) in [
+            ("failed-checkouts", "security"),
+            ("failed-invoices", "security"),
+            ("late-alarms", "network"),
+            ("slow-receipts", "application"),
+        ] {
+            play(name, &[(300, &format!("escalate {team}"))], 0);
+        }
+        let start = [(300, "escalate storage"), (430, "broker start 2")];
+        play("missing-replica", &start, 0);
+    }
 }

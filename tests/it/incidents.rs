@@ -12,6 +12,7 @@ use kdrill::rehearsal::{Mode, script};
 use kdrill::scenario::{Loaded, Source};
 
 use crate::plays::{Play, Way, incidents, open};
+use crate::tier::Tier;
 
 /// A response that exists for every incident.
 #[derive(Clone, Copy, Debug)]
@@ -22,7 +23,7 @@ enum Response {
     RestartEverything,
 }
 
-/// The seeds of a row that only the ignored tests play.
+/// The seeds of a row that only the slow tests play.
 #[derive(Clone, Copy)]
 enum MoreSeeds {
     These(&'static [u64]),
@@ -120,9 +121,9 @@ impl Row {
 }
 
 /// Checks the rows of `way`. `seeds` gets each row and the incident's position, from 1.
-fn check_table(way: Way, seeds: impl Fn(&Row, u64) -> Vec<Option<u64>>) {
+fn check_table(way: Way, tier: Tier, seeds: impl Fn(&Row, u64) -> Vec<Option<u64>>) {
     let mut failures = Vec::new();
-    for (incident, position) in incidents().iter().zip(1..) {
+    for (incident, position) in tier.select(incidents().iter().zip(1..), 9) {
         for row in TABLE.iter().filter(|row| row.way == way) {
             let seeds = seeds(row, position).into_iter();
             failures.extend(seeds.filter_map(|seed| row.failure(incident, seed)));
@@ -147,26 +148,14 @@ fn own_seed(row: &Row, _position: u64) -> Vec<Option<u64>> {
 }
 
 #[test]
-fn only_the_solution_wins_in_operator_mode() {
+fn only_the_solution_wins_sampled_incidents_in_operator_mode() {
     assert_eq!(incidents().len(), 25);
-    check_table(Way::Operator, own_seed);
+    check_table(Way::Operator, Tier::Sample, own_seed);
 }
 
 #[test]
-fn only_the_solution_wins_in_practice_mode() {
-    check_table(Way::ReleasedLoader, own_seed);
-}
-
-#[test]
-#[ignore = "more seeds; .ci/extended runs it"]
-fn only_the_solution_wins_in_operator_mode_with_more_seeds() {
-    check_table(Way::Operator, more_seeds);
-}
-
-#[test]
-#[ignore = "more seeds; .ci/extended runs it"]
-fn only_the_solution_wins_in_practice_mode_with_more_seeds() {
-    check_table(Way::ReleasedLoader, more_seeds);
+fn only_the_solution_wins_sampled_incidents_in_practice_mode() {
+    check_table(Way::ReleasedLoader, Tier::Sample, own_seed);
 }
 
 #[test]
@@ -225,12 +214,25 @@ fn an_incident_pages_through_the_released_loader() {
     assert!(Play::of("rejected-writes", Way::ReleasedLoader, script).is_won());
 }
 
+fn check_early_fixes(tier: Tier) {
+    let fixes = [
+        (
+            "fighting-replicas",
+            "at 1s deploy replica-2 transactional.id=fares-2",
+        ),
+        (
+            "two-addresses",
+            "at 1s set producer web-python partitioner=murmur2_random",
+        ),
+    ];
+    for (name, fix) in tier.select(fixes, 2) {
+        assert!(wins(name, fix), "{name}: {fix}");
+    }
+}
+
 #[test]
 fn a_fix_before_the_producer_starts_prevents_the_incident() {
-    let fix = "at 1s set producer web-python partitioner=murmur2_random";
-    assert!(wins("two-addresses", fix));
-    let fix = "at 1s deploy replica-2 transactional.id=fares-2";
-    assert!(wins("fighting-replicas", fix));
+    check_early_fixes(Tier::Sample);
 }
 
 #[test]
@@ -255,8 +257,7 @@ fn safe_fixes_other_than_the_solution_win() {
     }
 }
 
-#[test]
-fn no_incident_is_won_with_a_broker_left_dead() {
+fn check_dead_brokers(tier: Tier) {
     let responses: [(&str, &[&str]); 4] = [
         ("dark-brokers", &["broker start 3"]),
         ("dark-brokers", &["broker start 3", "broker start 1"]),
@@ -269,13 +270,17 @@ fn no_incident_is_won_with_a_broker_left_dead() {
             &["deploy shop enable.idempotence=true", "broker stop 1"],
         ),
     ];
-    for (name, commands) in responses {
+    for (name, commands) in tier.select(responses, 4) {
         assert!(!wins(name, &after_page(commands)), "{name}: {commands:?}");
     }
 }
 
 #[test]
-fn hiding_the_symptom_loses() {
+fn an_incident_is_not_won_with_a_broker_left_dead() {
+    check_dead_brokers(Tier::Sample);
+}
+
+fn check_hidden_symptoms(tier: Tier) {
     let responses = [
         ("double-orders", "deploy shop rate=0"),
         (
@@ -291,9 +296,14 @@ fn hiding_the_symptom_loses() {
             "deploy web-python partitioner=fnv1a_random",
         ),
     ];
-    for (name, command) in responses {
+    for (name, command) in tier.select(responses, 4) {
         assert!(!wins(name, &after_page(&[command])), "{name}: {command}");
     }
+}
+
+#[test]
+fn stopping_the_load_to_hide_the_symptom_loses() {
+    check_hidden_symptoms(Tier::Sample);
 }
 
 /// An early page or a quick repair prevents such harm, unless the page itself reports it.
@@ -312,5 +322,53 @@ fn a_cause_text_states_delayed_harm_only_as_a_conditional() {
                 "{name}: {sentence}"
             );
         }
+    }
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "22 incidents"]
+    fn only_the_solution_wins_the_other_incidents_in_operator_mode() {
+        check_table(Way::Operator, Tier::Rest, own_seed);
+    }
+
+    #[test]
+    #[ignore = "more seeds"]
+    fn only_the_solution_wins_in_operator_mode_with_more_seeds() {
+        check_table(Way::Operator, Tier::Sample, more_seeds);
+        check_table(Way::Operator, Tier::Rest, more_seeds);
+    }
+
+    #[test]
+    #[ignore = "22 incidents"]
+    fn only_the_solution_wins_the_other_incidents_in_practice_mode() {
+        check_table(Way::ReleasedLoader, Tier::Rest, own_seed);
+    }
+
+    #[test]
+    #[ignore = "more seeds"]
+    fn only_the_solution_wins_in_practice_mode_with_more_seeds() {
+        check_table(Way::ReleasedLoader, Tier::Sample, more_seeds);
+        check_table(Way::ReleasedLoader, Tier::Rest, more_seeds);
+    }
+
+    #[test]
+    #[ignore = "three more plays"]
+    fn changing_a_client_to_hide_the_symptom_loses() {
+        check_hidden_symptoms(Tier::Rest);
+    }
+
+    #[test]
+    #[ignore = "three more plays"]
+    fn no_other_incident_is_won_with_a_broker_left_dead() {
+        check_dead_brokers(Tier::Rest);
+    }
+
+    #[test]
+    #[ignore = "a long incident"]
+    fn a_setting_before_the_producer_starts_prevents_a_partitioner_mismatch() {
+        check_early_fixes(Tier::Rest);
     }
 }

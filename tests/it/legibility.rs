@@ -17,6 +17,7 @@ use regex::Regex;
 
 use crate::stage::{MEDIUM, SMALL, Stage};
 use crate::support::{embedded, written};
+use crate::tier::Tier;
 
 /// The insides of a half-width pane at 80 and at 120 columns, and of a wide and low one.
 const PANES: [(u16, u16); 4] = [(36, 12), (56, 8), (76, 6), (116, 4)];
@@ -112,12 +113,10 @@ fn assert_timeline_is_in_words(name: &str, stage: &Stage) {
     }
 }
 
-fn assert_key_frames_are_legible(category: &str) {
+fn assert_key_frames_are_legible(tier: Tier) {
     let lessons = library::list().into_iter();
-    for name in lessons
-        .filter(|entry| entry.category == category)
-        .map(|entry| entry.name)
-    {
+    let lessons = lessons.filter(|entry| entry.category != "incidents");
+    for name in tier.select(lessons.map(|entry| entry.name), 6) {
         let stage = at_key(&name);
         assert_latest_error_is_whole(&name, &stage);
         if stage.run.session.simulation().config().is_transactional() {
@@ -127,15 +126,8 @@ fn assert_key_frames_are_legible(category: &str) {
 }
 
 #[test]
-fn key_frames_of_transactions_are_legible() {
-    assert_key_frames_are_legible("transactions");
-}
-
-#[test]
-fn key_frames_of_the_other_lessons_are_legible() {
-    for category in ["buffer", "delivery", "infrastructure", "partitions"] {
-        assert_key_frames_are_legible(category);
-    }
+fn key_frames_of_sampled_lessons_are_legible() {
+    assert_key_frames_are_legible(Tier::Sample);
 }
 
 #[test]
@@ -250,5 +242,15 @@ fn panes_default_to_the_affected_producer_and_the_ledger_lists_all_producers() {
         let scene = stage.run.scene();
         let followed = &scene.config().producers[scene.producer().unwrap().index()];
         assert_eq!(followed.name, faulty);
+    }
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "every lesson"]
+    fn key_frames_of_the_other_lessons_are_legible() {
+        assert_key_frames_are_legible(Tier::Rest);
     }
 }

@@ -68,6 +68,7 @@ mod rehearse;
 mod rehearse_verify;
 mod released_paths;
 mod replica_tools;
+mod report_api;
 mod roles;
 mod runbook;
 mod safety;
@@ -93,8 +94,14 @@ mod sweep;
 mod symptoms;
 #[cfg(unix)]
 mod terminal;
+mod tier;
 mod trace;
 mod transactions_tool;
 mod verdicts;
 mod warnings;
 mod why;
+
+/// The binary's allocator. Many tests simulate in this process.
+#[cfg(target_os = "linux")]
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;

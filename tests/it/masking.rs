@@ -176,13 +176,12 @@ fn check_cast(sandbox: &Sandbox, commands: &[String]) {
     assert!(has_stars);
 }
 
-proptest! {
-    #![proptest_config(ProptestConfig { max_shrink_iters: 0, ..crate::support::cases(4) })]
-
-    #[test]
-    fn no_output_has_a_planted_secret(
-        tails in prop::collection::vec("[A-Za-z0-9][A-Za-z0-9_.+-]{3,12}[a-z]", 60),
-    ) {
+fn check_planted_secrets(cases: u32) {
+    let config = ProptestConfig {
+        max_shrink_iters: 0,
+        ..ProptestConfig::with_cases(cases)
+    };
+    proptest!(config, |(tails in prop::collection::vec("[A-Za-z0-9][A-Za-z0-9_.+-]{3,12}[a-z]", 60))| {
         let sandbox = Sandbox::of("runbook");
         sandbox.write("s.toml", SCENARIO);
         let mut secrets = tails.iter().map(|tail| format!("{MARK}{tail}"));
@@ -201,7 +200,12 @@ proptest! {
         session.finish();
         let debrief = session.debrief().expect("a rehearsal");
         assert_clean("the debrief", &(debrief.markdown() + &debrief.json()));
-    }
+    });
+}
+
+#[test]
+fn no_output_has_a_planted_secret() {
+    check_planted_secrets(1);
 }
 
 #[test]
@@ -338,4 +342,14 @@ fn a_password_with_shell_syntax_stays_one_value() {
     assert_clean("the report", &printed.out);
     let length = format!(r#""output": "{}\n""#, password.len() + 1);
     assert_eq!(printed.out.matches(&length).count(), commands.len());
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "4 cases"]
+    fn no_output_has_a_planted_secret_in_more_cases() {
+        check_planted_secrets(4);
+    }
 }

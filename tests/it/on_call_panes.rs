@@ -169,7 +169,9 @@ fn pane_values_match_queries_and_tools_under_every_exporter_profile() {
         let tool: Vec<_> = output.lines().nth(1).unwrap().split_whitespace().collect();
         let open_for = tool[7].parse::<f64>().unwrap() / 1e3;
         let lso = now - lso_lag;
-        let [id, producer, state] = [tool[1], tool[2], tool[4]];
+        let id = tool[1];
+        let producer = tool[2];
+        let state = tool[4];
         assert_eq!(
             cells(stage, Pane::Markers, "pay-0", 8).join(" "),
             format!("{lso_lag} {lso} 1 {producer} {open_for:.1} s {state} {id}")

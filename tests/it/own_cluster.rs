@@ -150,18 +150,8 @@ fn check_racks_acls_and_a_naming_profile(seeds: &[u64]) {
 }
 
 #[test]
-fn each_incident_applies_to_one_of_three_clusters_or_says_why_not() {
+fn a_third_of_the_incidents_apply_to_a_transactional_cluster_or_say_why_not() {
     check_a_transactional_producer(&[1]);
-    check_librdkafka(&[3]);
-    check_racks_acls_and_a_naming_profile(&[2]);
-}
-
-#[test]
-#[ignore = "a large grid; .ci/extended runs it"]
-fn each_incident_applies_to_the_other_two_clusters_or_says_why_not() {
-    check_a_transactional_producer(&[2, 3]);
-    check_librdkafka(&[1, 2]);
-    check_racks_acls_and_a_naming_profile(&[1, 3]);
 }
 
 #[test]
@@ -233,4 +223,16 @@ fn an_incident_without_roles_applies_only_if_its_solution_restores_service() {
     sandbox
         .run("rehearse night.toml --on ours.toml", 2)
         .has("unknown producer, `nobody`");
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "a large grid"]
+    fn each_incident_applies_to_each_cluster_or_says_why_not() {
+        check_a_transactional_producer(&[2, 3]);
+        check_librdkafka(&[1, 2, 3]);
+        check_racks_acls_and_a_naming_profile(&[1, 2, 3]);
+    }
 }

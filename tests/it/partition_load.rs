@@ -18,6 +18,7 @@ use regex::Regex;
 use crate::sandbox::Sandbox;
 use crate::stage::{MEDIUM, Stage};
 use crate::support::{embedded, seconds, written};
+use crate::tier::Tier;
 
 fn stage(name: &str, at: f64) -> Stage {
     let mut stage = Stage::new(name, MEDIUM).at(at);
@@ -184,11 +185,17 @@ fn check_agreement(name: &str) -> usize {
     seen
 }
 
-#[test]
-fn flags_title_warnings_and_why_agree_in_the_library() {
+fn check_library(tier: Tier) {
     let names = library::list().into_iter().map(|entry| entry.name);
     let lessons = names.filter(|name| embedded(name).plan.is_none());
-    assert!(lessons.map(|name| check_agreement(&name)).sum::<usize>() > 0);
+    let lessons = tier.select(lessons, 8);
+    let flags: usize = lessons.iter().map(|name| check_agreement(name)).sum();
+    assert!(flags > 0, "no partition is flagged in {lessons:?}");
+}
+
+#[test]
+fn flags_title_warnings_and_why_agree_in_sampled_lessons() {
+    check_library(Tier::Sample);
 }
 
 #[test]
@@ -551,5 +558,15 @@ fn the_pane_says_how_records_are_placed() {
     ] {
         let (_, pane) = bars(&stage(name, at));
         assert!(pane.contains(text), "{pane}");
+    }
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "every lesson"]
+    fn flags_title_warnings_and_why_agree_in_the_other_lessons() {
+        check_library(Tier::Rest);
     }
 }

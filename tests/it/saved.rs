@@ -168,14 +168,13 @@ fn save(session: &Session, path: &Path) -> PathBuf {
         .unwrap_or_else(|error| panic!("{error}"))
 }
 
-#[test]
-fn a_hundred_random_saved_sessions_replay_to_the_same_digest() {
+fn check_random_sessions(count: u64) {
     let folder = tempfile::tempdir().expect("a folder");
     let other = folder.path().join("kept");
     fs::create_dir(&other).expect("a folder");
     let named = lively_in(folder.path());
     let mut typed = 0;
-    for seed in 0..100 {
+    for seed in 0..count {
         let mut dice = Dice(seed);
         let overrides = Overrides {
             seed: (dice.below(2) == 0).then_some(seed),
@@ -208,9 +207,14 @@ fn a_hundred_random_saved_sessions_replay_to_the_same_digest() {
         );
     }
     assert!(
-        200 < typed,
+        2 * count < typed as u64,
         "too little was typed to prove anything: {typed}"
     );
+}
+
+#[test]
+fn twenty_random_saved_sessions_replay_to_the_same_digest() {
+    check_random_sessions(20);
 }
 
 #[test]
@@ -330,4 +334,14 @@ fn a_rehearsal_that_ends_before_its_deadline_is_saved() {
     Session::new(Arc::new(scenario))
         .save(Some(&folder.path().join("saved")))
         .unwrap();
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "more seeds"]
+    fn a_hundred_random_saved_sessions_replay_to_the_same_digest() {
+        check_random_sessions(100);
+    }
 }

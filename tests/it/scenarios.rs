@@ -5,6 +5,7 @@
 use crate::agreement::disagreements;
 use crate::narration::caption_problems;
 use crate::support::{assert_kept, report_of};
+use crate::tier::Tier;
 use kdrill::insight::judge::Outcome;
 use kdrill::scenario::{self, Overrides, Source, library};
 use kdrill::session::{Memory, Session};
@@ -17,6 +18,8 @@ use kdrill::tui::{Run, text};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
+/// `cargo test` draws one scenario in this many, and runs the other lessons headless.
+const DRAWN_STRIDE: usize = 12;
 const SECOND_SEED: u64 = 12_345;
 
 /// Ends the name of an expectation that need only hold with the scenario's own seed.
@@ -82,14 +85,23 @@ fn run_on_screen(name: &str, problems: &mut Vec<String>) -> Session {
     run.session
 }
 
-#[test]
-fn every_scenario_meets_its_expectations_and_matches_its_snapshot() {
+fn run_headless(name: &str, _problems: &mut Vec<String>) -> Session {
+    let mut session = open(name, &Overrides::default());
+    let _ended = session.advance_to(session.end(), u64::MAX);
+    session
+}
+
+fn library_part(tier: Tier) -> Vec<String> {
+    tier.select(library::names(), DRAWN_STRIDE)
+}
+
+fn check_scenarios(names: Vec<String>, run: fn(&str, &mut Vec<String>) -> Session) {
     let incidents = crate::plays::incidents();
     let mut problems = Vec::new();
-    for name in library::names() {
-        let session = run_on_screen(&name, &mut problems);
+    for name in names {
+        let session = run(&name, &mut problems);
         if incidents.contains(&name) {
-            let debrief = session.debrief().unwrap();
+            let debrief = session.debrief().expect("a rehearsal");
             assert_eq!((debrief.verdict, debrief.score), ("lost", 0), "{name}");
             assert_eq!(debrief.chains.len(), 1, "{name}");
         }
@@ -106,24 +118,47 @@ fn every_scenario_meets_its_expectations_and_matches_its_snapshot() {
 }
 
 #[test]
-#[ignore = "a second seed; .ci/extended runs it"]
-fn every_scenario_meets_its_expectations_with_a_second_seed() {
-    let overrides = Overrides {
-        seed: Some(SECOND_SEED),
-        ..Overrides::default()
-    };
-    let mut failures = Vec::new();
-    for name in library::names() {
-        let mut session = open(&name, &overrides);
-        let _ended = session.advance_to(session.end(), u64::MAX);
-        failures.extend(caption_problems(&session));
-        for result in session.insight().judgements() {
-            if result.outcome != Outcome::Held && !result.name.ends_with(SEED_SPECIFIC) {
-                failures.push(format!("{name}: {}: {}", result.name, result.observed));
-            }
-        }
-        let account = session.insight().account(session.simulation());
-        assert_eq!(account.imbalance(), None, "{name}");
+fn sampled_scenarios_meet_their_expectations_and_snapshots_on_the_dashboard() {
+    check_scenarios(library_part(Tier::Sample), run_on_screen);
+}
+
+#[test]
+fn the_other_lessons_meet_their_expectations_and_snapshots_headless() {
+    let incidents = crate::plays::incidents();
+    let mut lessons = library_part(Tier::Rest);
+    lessons.retain(|name| !incidents.contains(name));
+    check_scenarios(lessons, run_headless);
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "the library on the dashboard"]
+    fn the_other_scenarios_meet_their_expectations_and_snapshots_on_the_dashboard() {
+        check_scenarios(library_part(Tier::Rest), run_on_screen);
     }
-    assert!(failures.is_empty(), "--seed {SECOND_SEED}: {failures:#?}");
+
+    #[test]
+    #[ignore = "a second seed"]
+    fn every_scenario_meets_its_expectations_with_a_second_seed() {
+        let overrides = Overrides {
+            seed: Some(SECOND_SEED),
+            ..Overrides::default()
+        };
+        let mut failures = Vec::new();
+        for name in library::names() {
+            let mut session = open(&name, &overrides);
+            let _ended = session.advance_to(session.end(), u64::MAX);
+            failures.extend(caption_problems(&session));
+            for result in session.insight().judgements() {
+                if result.outcome != Outcome::Held && !result.name.ends_with(SEED_SPECIFIC) {
+                    failures.push(format!("{name}: {}: {}", result.name, result.observed));
+                }
+            }
+            let account = session.insight().account(session.simulation());
+            assert_eq!(account.imbalance(), None, "{name}");
+        }
+        assert!(failures.is_empty(), "--seed {SECOND_SEED}: {failures:#?}");
+    }
 }

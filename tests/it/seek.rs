@@ -72,11 +72,9 @@ fn moment() -> impl Strategy<Value = SimTime> {
     (0_u64..12_000_000_000).prop_map(SimTime::from_nanos)
 }
 
-proptest! {
-    #![proptest_config(crate::support::cases(256))]
-
-    #[test]
-    fn seeking_to_any_time_gives_the_same_digest_and_report_as_a_straight_run(moments in prop::collection::vec(moment(), 1..6)) {
+fn check_seeks(cases: u32) {
+    let config = ProptestConfig::with_cases(cases);
+    proptest!(config, |(moments in prop::collection::vec(moment(), 1..6))| {
         let mut session = eventful();
         for at in moments {
             to(&mut session, at);
@@ -84,10 +82,17 @@ proptest! {
             prop_assert_eq!(session.digest(), straight.digest());
             prop_assert_eq!(report_of(&session), report_of(&straight));
         }
-    }
+    });
+}
 
-    #[test]
-    fn a_step_back_moves_to_the_time_of_the_previous_event(at in moment()) {
+#[test]
+fn seeking_to_any_time_gives_the_same_digest_and_report_as_a_straight_run() {
+    check_seeks(64);
+}
+
+fn check_steps_back(cases: u32) {
+    let config = ProptestConfig::with_cases(cases);
+    proptest!(config, |(at in moment())| {
         let mut session = eventful();
         to(&mut session, at);
         let before = session.now();
@@ -106,7 +111,12 @@ proptest! {
         if back > SimTime::ZERO {
             prop_assert_ne!(after, digest_at(&mut session, back.as_nanos() - 1));
         }
-    }
+    });
+}
+
+#[test]
+fn a_step_back_moves_to_the_time_of_the_previous_event() {
+    check_steps_back(64);
 }
 
 #[test]
@@ -326,4 +336,20 @@ fn goto_is_rejected_in_a_scenario_timeline() {
     let problems = scenario::load(source, &Overrides::default()).expect_err("refused");
     let said = problems.render(Paint::Plain);
     assert!(said.contains("`goto` is an interactive command"), "{said}");
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "256 cases"]
+    fn more_seeks_give_the_same_digest_and_report_as_a_straight_run() {
+        check_seeks(256);
+    }
+
+    #[test]
+    #[ignore = "256 cases"]
+    fn more_steps_back_move_to_the_time_of_the_previous_event() {
+        check_steps_back(256);
+    }
 }

@@ -96,7 +96,7 @@ fn send(bootstrap: &str, acks: i16, number: i64) -> Option<i16> {
 }
 
 /// Sends all records, retrying every error but `INVALID_RECORD`. Returns the acknowledged ones.
-fn produce(bootstrap: &str, acks: i16) -> i64 {
+pub fn produce(bootstrap: &str, acks: i16) -> i64 {
     let is_final = |code: &i16| [0, INVALID_RECORD].contains(code);
     let result = |number| eventually(|| send(bootstrap, acks, number).filter(is_final));
     (0..RECORDS).filter(|number| result(*number) == 0).count() as i64
@@ -104,7 +104,11 @@ fn produce(bootstrap: &str, acks: i16) -> i64 {
 
 /// Runs the suite, and returns its exit code and standard output. `application` returns the shell
 /// command with which each run ends.
-fn suite(sandbox: &Sandbox, options: &str, application: impl Fn(&str) -> String) -> (i32, String) {
+pub fn suite(
+    sandbox: &Sandbox,
+    options: &str,
+    application: impl Fn(&str) -> String,
+) -> (i32, String) {
     sandbox.write("app.sh", SCRIPT);
     let mut command = sandbox.command(&format!("serve --suite {options} -- sh app.sh"));
     let report = std::fs::File::create(sandbox.path("report")).expect("a file");

@@ -156,9 +156,3 @@ pub fn why_warnings(session: &Session) -> String {
     let links = chains.iter().flatten().map(|link| link.text.as_str());
     links.collect::<Vec<_>>().join("\n")
 }
-
-/// For a slow property: all of `count` cases if `KDRILL_ALL_CASES` is set, or a quarter.
-pub fn cases(count: u32) -> proptest::test_runner::Config {
-    let is_all = std::env::var_os("KDRILL_ALL_CASES").is_some();
-    proptest::test_runner::Config::with_cases(if is_all { count } else { count / 4 })
-}

@@ -7,6 +7,7 @@ use kdrill::tui::settings::Settings;
 use serde_json::Value;
 
 use crate::explain::{causes, column, errors, explained, kdrill, with_file};
+use crate::tier::Tier;
 
 /// The scenarios that the picker shows for `term`.
 fn picked(term: &str) -> Vec<String> {
@@ -183,13 +184,12 @@ fn explain_and_list_suggest_each_other_only_if_the_other_has_a_result() {
     assert!(kdrill(&["list", "zebra"], b"").1.contains("duplicates,"));
 }
 
-#[test]
-fn each_symptom_is_found_by_its_id_and_has_no_stop_word_in_a_phrasing() {
+fn check_symptoms(tier: Tier) {
     let read = |text| toml::from_str::<Value>(text).expect("TOML");
     let words = read(include_str!("../../src/explain/words.toml"));
     let stop: Vec<_> = words["stop"].as_str().expect("text").split(' ').collect();
     let file = read(include_str!("../../src/explain/symptoms.toml"));
-    for symptom in file["symptom"].as_array().expect("a list") {
+    for symptom in tier.select(file["symptom"].as_array().expect("a list"), 6) {
         let id = symptom["id"].as_str().expect("text");
         let (code, output) = kdrill(&["explain", id], b"");
         let title = symptom["title"].as_str().expect("text");
@@ -199,5 +199,20 @@ fn each_symptom_is_found_by_its_id_and_has_no_stop_word_in_a_phrasing() {
             let mut terms = phrasing.split([' ', '|', '+']);
             assert!(!terms.any(|it| stop.contains(&it)), "{phrasing}");
         }
+    }
+}
+
+#[test]
+fn sampled_symptoms_are_found_by_their_ids_and_have_no_stop_word_in_a_phrasing() {
+    check_symptoms(Tier::Sample);
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "a process for each symptom"]
+    fn the_other_symptoms_are_found_by_their_ids_and_have_no_stop_word_in_a_phrasing() {
+        check_symptoms(Tier::Rest);
     }
 }

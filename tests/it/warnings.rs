@@ -11,6 +11,7 @@ use serde_json::Value;
 
 use crate::sandbox::Sandbox;
 use crate::support::messages;
+use crate::tier::Tier;
 
 const CLIENTS: [&str; 2] = ["java", "librdkafka"];
 /// By client: settings and calls that only the other one has.
@@ -138,16 +139,20 @@ fn every_warning_has_a_case_with_a_fix() {
     assert_eq!(all, cases.iter().map(|it| it.warning.as_str()).collect());
 }
 
-#[test]
-fn the_advised_fix_removes_each_warning_and_does_no_harm() {
+fn check_advised_fixes(tier: Tier) {
     let sandbox = Sandbox::of("warnings");
-    for case in fix_cases(&sandbox) {
+    for case in tier.select(fix_cases(&sandbox), 4) {
         for client in CLIENTS {
             if case.client.as_ref().is_none_or(|it| it == client) {
                 assert_fixed(&sandbox, &case, client);
             }
         }
     }
+}
+
+#[test]
+fn the_advised_fix_removes_sampled_warnings_and_does_no_harm() {
+    check_advised_fixes(Tier::Sample);
 }
 
 fn assert_fixed(sandbox: &Sandbox, case: &Case, client: &str) {
@@ -562,4 +567,14 @@ fn a_new_codec_is_not_judged_by_the_batches_of_the_closing_client() {
         &overrides("java", &changes),
     );
     assert!(!names(&session).contains(&"compressed-in-vain"));
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "every warning with both clients"]
+    fn the_advised_fix_removes_the_other_warnings_and_does_no_harm() {
+        check_advised_fixes(Tier::Rest);
+    }
 }

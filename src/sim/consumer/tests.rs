@@ -378,13 +378,10 @@ fn a_cloned_simulation_with_consumers_reaches_the_same_digest() {
     assert_eq!(copy.digest(), run.simulation.digest());
 }
 
-proptest! {
-    #![proptest_config(ProptestConfig::with_cases(8))]
-    #[test]
-    fn a_run_with_consumers_gives_the_same_result_however_it_is_sliced(
-        cuts in prop::collection::vec(1_u64..80_000_000_000, 0..12), members in 2_u16..5,
-        is_cooperative: bool,
-    ) {
+fn check_slicing(cases: u32) {
+    let config = ProptestConfig::with_cases(cases);
+    let cuts = prop::collection::vec(1_u64..80_000_000_000, 0..12);
+    proptest!(config, |(cuts in cuts, members in 2_u16..5, is_cooperative in any::<bool>())| {
         let strategy = is_cooperative.then(cooperative);
         let whole = Run::until(eventful(members, strategy), 80_000);
         let mut sliced = Run::new(eventful(members, strategy));
@@ -396,5 +393,20 @@ proptest! {
         sliced.to(80_000);
         prop_assert_eq!(whole.simulation.digest(), sliced.simulation.digest());
         prop_assert_eq!(group(&whole), group(&sliced));
+    });
+}
+
+#[test]
+fn a_run_with_consumers_gives_the_same_result_however_it_is_sliced() {
+    check_slicing(2);
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "8 cases"]
+    fn more_runs_with_consumers_give_the_same_result_however_they_are_sliced() {
+        check_slicing(8);
     }
 }

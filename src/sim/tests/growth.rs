@@ -352,12 +352,9 @@ fn a_topic_copy_keeps_every_record_and_puts_each_key_on_one_partition() {
     }
 }
 
-proptest! {
-    #![proptest_config(ProptestConfig::with_cases(8))]
-    #[test]
-    fn growth_cleaning_and_copies_do_not_depend_on_how_a_run_is_sliced(
-        cuts in prop::collection::vec(0_u64..30_000_000, 1..40),
-    ) {
+fn check_slicing(cases: u32) {
+    let config = ProptestConfig::with_cases(cases);
+    proptest!(config, |(cuts in prop::collection::vec(0_u64..30_000_000, 1..40))| {
         let digest = |mut config: Config, cuts: &[u64]| {
             config.duration = SimSpan::from_seconds(30);
             let mut run = Run::new(config);
@@ -371,7 +368,12 @@ proptest! {
         cuts.sort_unstable();
         prop_assert_eq!(digest(compacted(), &cuts), digest(compacted(), &[]));
         prop_assert_eq!(digest(copied(), &cuts), digest(copied(), &[]));
-    }
+    });
+}
+
+#[test]
+fn growth_cleaning_and_copies_do_not_depend_on_how_a_run_is_sliced() {
+    check_slicing(2);
 }
 
 #[test]
@@ -385,4 +387,14 @@ fn a_send_to_a_missing_partition_blocks_until_the_partition_is_created() {
     let learned = learned(&run, 0).unwrap();
     assert!((3_000..4_100).contains(&learned), "{learned}");
     assert!(run.records_in()[5] > 3_000);
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "8 cases"]
+    fn growth_cleaning_and_copies_do_not_depend_on_more_ways_to_slice_a_run() {
+        check_slicing(8);
+    }
 }

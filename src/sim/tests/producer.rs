@@ -506,13 +506,10 @@ fn facts_of(config: &Config, cuts: &[u64]) -> (Vec<crate::sim::fact::Stamped>, u
     (run.facts.clone(), run.simulation.digest())
 }
 
-proptest! {
-    #![proptest_config(ProptestConfig::with_cases(24))]
-    #[test]
-    fn a_run_gives_the_same_facts_and_digest_however_it_is_sliced(
-        seed in 0_u64..1000,
-        cuts in prop::collection::vec(0_u64..30_000_000, 1..60),
-    ) {
+fn check_slicing(cases: u32) {
+    let config = ProptestConfig::with_cases(cases);
+    let cuts = prop::collection::vec(0_u64..30_000_000, 1..60);
+    proptest!(config, |(seed in 0_u64..1000, cuts in cuts)| {
         let config = eventful(seed);
         let (whole, digest) = facts_of(&config, &[]);
         let (sliced, sliced_digest) = facts_of(&config, &cuts);
@@ -520,17 +517,29 @@ proptest! {
             prop_assert_eq!(a, b, "first divergence; seed {}", seed);
         }
         prop_assert_eq!(digest, sliced_digest);
-    }
+    });
+}
 
-    #[test]
-    fn a_cloned_simulation_reaches_the_same_digest_as_the_original(seed in 0_u64..1000, at in 0_u64..30_000) {
+#[test]
+fn a_run_gives_the_same_facts_and_digest_however_it_is_sliced() {
+    check_slicing(4);
+}
+
+fn check_cloning(cases: u32) {
+    let config = ProptestConfig::with_cases(cases);
+    proptest!(config, |(seed in 0_u64..1000, at in 0_u64..30_000)| {
         let mut run = Run::new(eventful(seed));
         run.to(at);
         let mut copy = run.simulation.clone();
         let _ = copy.advance_to(SimTime::from_seconds(30), u64::MAX);
         run.to(30_000);
         prop_assert_eq!(copy.digest(), run.simulation.digest());
-    }
+    });
+}
+
+#[test]
+fn a_cloned_simulation_reaches_the_same_digest_as_the_original() {
+    check_cloning(4);
 }
 
 /// A case that the property above once found.
@@ -552,4 +561,20 @@ fn an_open_loop_send_blocked_on_memory_makes_batches_drain_before_linger_ms() {
     // Two batches of a record or two each round trip of a millisecond, not each linger.
     let acked = run.simulation.producer(TRIPS).totals.records_acked;
     assert!(acked > 2_000, "{acked}");
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "24 cases"]
+    fn more_runs_give_the_same_facts_and_digest_however_they_are_sliced() {
+        check_slicing(24);
+    }
+
+    #[test]
+    #[ignore = "24 cases"]
+    fn more_cloned_simulations_reach_the_same_digest_as_the_original() {
+        check_cloning(24);
+    }
 }

@@ -47,24 +47,6 @@ fn every_series_of_an_incident_exists_in_every_profile() {
 }
 
 #[test]
-#[ignore = "80 plays; .ci/extended runs it"]
-fn every_incident_pages_identically_and_is_won_in_every_naming_profile() {
-    for incident in incidents() {
-        let pages = PROFILES.map(|profile| {
-            let scenario = open(&incident, profile);
-            let mut session = Session::open(scenario.clone(), Memory::ForwardsOnly);
-            session.set_mode(Mode::Operator);
-            let played = play(&mut session, &scenario.plan.as_ref().unwrap().solution);
-            let is_won = matches!(session.verdict(), Verdict::Won { .. });
-            assert!(played.is_ok() && is_won, "{incident}, {profile}");
-            let first = session.rehearsal().unwrap().pages()[0];
-            (first.alert, first.fired)
-        });
-        assert_eq!(pages, [pages[0]; 4], "{incident}");
-    }
-}
-
-#[test]
 fn a_rule_file_selects_the_naming_profile_and_scenario_alerts_still_fire() {
     let sandbox = with_rule(MIXED_CASE);
     sandbox.write("own.toml", with_alert(&MIXED_CASE.to_lowercase()));
@@ -146,4 +128,26 @@ fn an_incident_pages_on_a_cluster_that_is_scraped_once_a_minute() {
     let mut session = Session::open(scenario, Memory::ForwardsOnly);
     play(&mut session, &[]).unwrap();
     assert!(!session.rehearsal().unwrap().pages().is_empty());
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "80 plays"]
+    fn every_incident_pages_identically_and_is_won_in_every_naming_profile() {
+        for incident in incidents() {
+            let pages = PROFILES.map(|profile| {
+                let scenario = open(&incident, profile);
+                let mut session = Session::open(scenario.clone(), Memory::ForwardsOnly);
+                session.set_mode(Mode::Operator);
+                let played = play(&mut session, &scenario.plan.as_ref().unwrap().solution);
+                let is_won = matches!(session.verdict(), Verdict::Won { .. });
+                assert!(played.is_ok() && is_won, "{incident}, {profile}");
+                let first = session.rehearsal().unwrap().pages()[0];
+                (first.alert, first.fired)
+            });
+            assert_eq!(pages, [pages[0]; 4], "{incident}");
+        }
+    }
 }

@@ -5,8 +5,8 @@ use super::EXTENDED;
 use crate::sandbox::Sandbox;
 
 /// The command that wrote the fixture `sweep.jsonl`.
-const SWEEP: &str = "sweep outage.toml --vary producer.app.config.buffer.memory=32KiB,1MiB \
-                     --seeds 2 --metric ledger.records-refused";
+pub const SWEEP: &str = "sweep outage.toml --vary producer.app.config.buffer.memory=32KiB,1MiB \
+                         --seeds 2 --metric ledger.records-refused";
 const OLD: &str = r#""version":"0.1.0""#;
 const MIXED: &str = concat!(
     "mix runs of kdrill ",

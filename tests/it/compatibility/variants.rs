@@ -1,15 +1,9 @@
 //! Backward compatibility tests for the files of release b360fd26: what-ifs, a focus, courses,
 //! saved attempts, variants and `serve`.
 
-use serde_json::Value;
-
-use super::{VARIANTS, script, table};
+use super::{VARIANTS, check_games, json, table};
 use crate::sandbox::{Sandbox, fixtures};
-
-fn json(file: &str) -> Value {
-    let text = std::fs::read_to_string(fixtures(VARIANTS).join(file)).expect("a fixture");
-    serde_json::from_str(&text).expect("JSON")
-}
+use crate::tier::Tier;
 
 #[test]
 fn a_saved_session_keeps_its_what_ifs_commands_and_focus() {
@@ -41,7 +35,7 @@ fn progress_is_read_and_a_course_verifies() {
     sandbox.write("kdrill/learn.json", sandbox.read("learn.json"));
     let list = sandbox.run("learn --list", 0);
     assert_eq!(list.err, "");
-    let challenge = json("learn.json")["solved"][0]["challenge"].take();
+    let challenge = json(VARIANTS, "learn.json")["solved"][0]["challenge"].take();
     let is_solved = |line: &&str| line.split_whitespace().nth(1) == Some("solved");
     let solved: Vec<_> = list.out.lines().filter(is_solved).collect();
     assert!(
@@ -58,7 +52,7 @@ fn progress_is_read_and_a_course_verifies() {
 #[test]
 fn a_saved_attempt_keeps_its_verdict_and_score() {
     let sandbox = Sandbox::of(VARIANTS);
-    let played = &json("rehearsals.json")[0];
+    let played = &json(VARIANTS, "rehearsals.json")[0];
     let incident = "failed-checkouts --seed 1 --script last-attempt.txt";
     let line = format!("rehearse {incident} --mode operator --format json");
     let replayed = sandbox.run(&line, 0).json();
@@ -68,31 +62,9 @@ fn a_saved_attempt_keeps_its_verdict_and_score() {
     sandbox.run(&format!("record {incident} --fps 5 --size 80x24"), 0);
 }
 
-/// A variant takes five runs, so only the first is played without `KDRILL_ALL_CASES`.
 #[test]
-fn variants_keep_their_victims_verdicts_and_scores() {
-    let file = table(&format!("{VARIANTS}/variant-scripts.toml"));
-    let scripts = file["script"].as_array().unwrap();
-    assert_eq!(scripts.len(), 20);
-    let is_all = std::env::var_os("KDRILL_ALL_CASES").is_some();
-    let sandbox = Sandbox::of(VARIANTS);
-    for released in &scripts[..if is_all { scripts.len() } else { 1 }] {
-        sandbox.write("script.txt", script(&released["lines"]));
-        let released = serde_json::json!(released);
-        let incident = released["incident"].as_str().unwrap();
-        let variant = &released["variant"];
-        let line = format!(
-            "rehearse {incident} --variant {variant} --mode operator --script script.txt \
-             --format json"
-        );
-        let debrief = sandbox.run(&line, 0).json();
-        let faults = debrief["faults"].as_array().unwrap().iter();
-        let faults: Value = faults.map(|fault| fault["text"].clone()).collect();
-        assert_eq!(faults, released["faults"], "{incident}");
-        for key in ["verdict", "score"] {
-            assert_eq!(debrief[key], released[key], "{incident}: {key}");
-        }
-    }
+fn the_first_variant_keeps_its_victims_verdict_and_score() {
+    check_games(VARIANTS, "variant-scripts.toml", 20, Tier::Sample);
 }
 
 #[cfg(unix)]
@@ -120,4 +92,14 @@ fn a_report_of_serve_keeps_its_fields() {
     });
     let missing: Vec<_> = released.difference(&current).collect();
     assert!(missing.is_empty(), "{missing:#?}");
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "19 variants of five runs each"]
+    fn the_other_variants_keep_their_victims_verdicts_and_scores() {
+        check_games(VARIANTS, "variant-scripts.toml", 20, Tier::Rest);
+    }
 }

@@ -39,9 +39,15 @@ fn times(episode: &Episode) -> BTreeSet<u64> {
     episode.steps.iter().map(|step| step.at_ms).collect()
 }
 
-/// For each case of a seed: `Err` with a description unless the first chain ends at a command of
+/// A case whose first chain does not end at the harmful fault.
+struct Miss {
+    seed: u64,
+    description: String,
+}
+
+/// For each case of a seed: a miss unless the first chain ends at a command of
 /// the harmful fault.
-fn cases(sandbox: &Sandbox, seed: u64) -> Vec<Result<(), String>> {
+fn cases(sandbox: &Sandbox, seed: u64) -> Vec<Result<(), Miss>> {
     let plan = draw(seed);
     if plan.episodes.len() < 2 || is_harmed(&reports(sandbox, &plan, &[Vec::new()])[0]) {
         return Vec::new();
@@ -75,18 +81,19 @@ fn cases(sandbox: &Sandbox, seed: u64) -> Vec<Result<(), String>> {
                 .map(|it| format!("{} {}", it.at_ms, it.line))
                 .collect::<Vec<_>>()
         };
-        Err(format!(
+        let description = format!(
             "seed {seed}: {:?}, decoy {:?}\n{}",
             lines(pair[0]),
             lines(pair[1]),
             chain(first)
-        ))
+        );
+        Err(Miss { seed, description })
     };
     together.filter(|it| is_harmed(&it.1)).map(judge).collect()
 }
 
 /// The misses among `count` cases, half from even and half from odd seeds.
-fn misses(count: usize) -> Vec<String> {
+fn misses(count: usize) -> Vec<Miss> {
     let half = |first: u64| {
         let sandbox = Sandbox::of("warnings");
         let all = (first..).step_by(2).flat_map(|seed| cases(&sandbox, seed));
@@ -96,29 +103,43 @@ fn misses(count: usize) -> Vec<String> {
     };
     std::thread::scope(|scope| {
         let odd = scope.spawn(|| half(10_001));
-        [half(10_000), odd.join().expect("no panic")].concat()
+        let mut all = half(10_000);
+        all.extend(odd.join().expect("no panic"));
+        all
     })
 }
 
-/// At a true rate of 95%, more than 4 misses in 20 have a probability of 0.3%.
+fn describe(misses: &[Miss]) -> String {
+    let descriptions: Vec<_> = misses.iter().map(|it| it.description.as_str()).collect();
+    descriptions.join("\n\n")
+}
+
+/// Asserts that exactly these seeds miss. After an improvement, take its seed off the list.
+fn assert_misses(count: usize, known: &[u64]) {
+    let misses = misses(count);
+    let seeds: Vec<_> = misses.iter().map(|it| it.seed).collect();
+    assert_eq!(seeds, known, "{}", describe(&misses));
+}
+
 #[test]
 fn a_sample_of_diagnoses_names_the_harmful_fault() {
-    let misses = misses(20);
-    assert!(misses.len() <= 4, "{}", misses.join("\n\n"));
+    assert_misses(4, &[]);
 }
 
-/// At a true rate of 95%, more than 19 misses in 200 have a probability of 0.3%.
-#[test]
-#[ignore = "about 1,400 runs; .ci/extended runs it"]
-fn a_large_sample_of_diagnoses_names_the_harmful_fault() {
-    let misses = misses(200);
-    assert!(misses.len() <= 19, "{}", misses.join("\n\n"));
-}
+mod slow {
+    use super::*;
 
-#[test]
-#[ignore = "about 7,000 runs; run it after a change to the diagnosis"]
-fn the_diagnosis_names_the_harmful_fault_in_950_of_1000_runs() {
-    let misses = misses(1_000);
-    println!("{}\n\n{} misses", misses.join("\n\n"), misses.len());
-    assert!(misses.len() <= 50);
+    #[test]
+    #[ignore = "about 1,400 runs"]
+    fn a_large_sample_of_diagnoses_names_the_harmful_fault_except_in_known_seeds() {
+        assert_misses(200, &[]);
+    }
+
+    #[test]
+    #[ignore = "about 7,000 runs"]
+    fn the_diagnosis_names_the_harmful_fault_in_950_of_1000_runs() {
+        let misses = misses(1_000);
+        println!("{}\n\n{} misses", describe(&misses), misses.len());
+        assert!(misses.len() <= 50);
+    }
 }

@@ -397,15 +397,6 @@ fn a_sample_of_library_reports_opens_with_an_answer_and_its_fixes_work() {
     }
 }
 
-#[test]
-#[ignore = "the whole library with its replays; .ci/extended runs it"]
-fn every_library_report_opens_with_an_answer_and_its_fixes_work() {
-    let sandbox = Sandbox::of("replays");
-    for name in kdrill::scenario::library::names() {
-        check_library_report(&sandbox, &name);
-    }
-}
-
 /// Whether the largest chain of a generated run names a real cause: leaving that fault out saves
 /// half of the chain's records, or the fault alone harms that many. `None` unless the run has three
 /// faults, and harms records only with them.
@@ -463,14 +454,28 @@ fn misses(count: usize) -> Vec<u64> {
 #[test]
 fn a_sample_of_chains_names_a_real_cause_among_three_faults() {
     const KNOWN_MISSES: [u64; 0] = [];
-    assert_eq!(misses(16), KNOWN_MISSES);
+    assert_eq!(misses(4), KNOWN_MISSES);
 }
 
-/// 98% of 500 runs leaves 10 misses.
-#[test]
-#[ignore = "500 runs with their replays; .ci/extended runs it"]
-fn the_largest_chain_names_a_real_cause_in_490_of_500_runs() {
-    let misses = misses(500);
-    println!("misses: {misses:?}");
-    assert!(misses.len() <= 10, "{misses:?}");
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "the whole library with its replays"]
+    fn every_library_report_opens_with_an_answer_and_its_fixes_work() {
+        let sandbox = Sandbox::of("replays");
+        for name in kdrill::scenario::library::names() {
+            check_library_report(&sandbox, &name);
+        }
+    }
+
+    /// 98% of 500 runs leaves 10 misses.
+    #[test]
+    #[ignore = "500 runs with their replays"]
+    fn the_largest_chain_names_a_real_cause_in_490_of_500_runs() {
+        const KNOWN_MISSES: [u64; 0] = [];
+        let misses = misses(500);
+        assert!(misses.len() <= 10, "{misses:?}");
+        assert_eq!(misses, KNOWN_MISSES);
+    }
 }

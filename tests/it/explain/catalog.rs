@@ -13,6 +13,7 @@ use regex::{Captures, Regex};
 use serde_json::Value;
 
 use super::{column, errors, explained, kdrill};
+use crate::tier::Tier;
 
 fn read(text: &str) -> Value {
     toml::from_str(text).expect("TOML")
@@ -136,8 +137,7 @@ fn is_in(error: &Value, lines: &[String], recognized: &[Value]) -> bool {
     parts.any(|it| has(&explained(it)))
 }
 
-#[test]
-fn each_listed_scenario_produces_its_error_and_names_its_cause() {
+fn check_listed_scenarios(tier: Tier) {
     let catalog = entries();
     let causes = causes();
     let entries = library::list();
@@ -162,7 +162,7 @@ fn each_listed_scenario_produces_its_error_and_names_its_cause() {
         }
     }
     let mut wrong = Vec::new();
-    for (run, (mut missing, mut unnamed)) in runs {
+    for (run, (mut missing, mut unnamed)) in tier.select(runs, 12) {
         let name = run.split(' ').next();
         let entry = entries
             .iter()
@@ -191,6 +191,11 @@ fn each_listed_scenario_produces_its_error_and_names_its_cause() {
         wrong.extend(unnamed.iter().map(|it| format!("no cause {it}: {run}")));
     }
     assert!(wrong.is_empty(), "{wrong:#?}");
+}
+
+#[test]
+fn sampled_scenarios_produce_their_errors_and_name_their_causes() {
+    check_listed_scenarios(Tier::Sample);
 }
 
 #[test]
@@ -275,9 +280,8 @@ fn a_platforms_exclusion_is_a_valid_pattern() {
     }
 }
 
-#[test]
-fn each_text_is_recognized_as_its_own_error_and_the_output_fits_80_columns() {
-    for error in catalog() {
+fn check_texts(tier: Tier) {
+    for error in tier.select(catalog(), 10) {
         let keys = ["codes", "generic-codes", "texts", "generic-texts"];
         let all = keys.iter().flat_map(|key| list(&error, key));
         let lines: Vec<_> = all
@@ -298,8 +302,12 @@ fn each_text_is_recognized_as_its_own_error_and_the_output_fits_80_columns() {
 }
 
 #[test]
-fn every_protocol_error_is_recognized_in_each_client() {
-    for code in ErrorCode::ALL {
+fn sampled_texts_are_recognized_as_their_own_errors_and_the_output_fits_80_columns() {
+    check_texts(Tier::Sample);
+}
+
+fn check_protocol_errors(tier: Tier) {
+    for code in tier.select(ErrorCode::ALL, 6) {
         let class = code.exception();
         let rdkafka = RdkafkaError::of_broker(*code);
         let mut lines = vec![
@@ -316,6 +324,11 @@ fn every_protocol_error_is_recognized_in_each_client() {
 }
 
 #[test]
+fn sampled_protocol_errors_are_recognized_in_each_client() {
+    check_protocol_errors(Tier::Sample);
+}
+
+#[test]
 fn librdkafka_has_each_setting_that_is_spelled_for_it() {
     let platforms = platforms();
     let platform = platforms.iter().find(|it| it["id"] == "librdkafka");
@@ -324,5 +337,27 @@ fn librdkafka_has_each_setting_that_is_spelled_for_it() {
     for setting in list(spelling, "keys").iter().chain(renamed).map(text) {
         let name = setting.split('=').next().unwrap_or_default();
         assert!(rdkafka::names().any(|it| it.0 == name), "{name}");
+    }
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "every run that the catalogue lists"]
+    fn the_other_scenarios_produce_their_errors_and_name_their_causes() {
+        check_listed_scenarios(Tier::Rest);
+    }
+
+    #[test]
+    #[ignore = "two processes for each error"]
+    fn the_other_texts_are_recognized_as_their_own_errors_and_the_output_fits_80_columns() {
+        check_texts(Tier::Rest);
+    }
+
+    #[test]
+    #[ignore = "a process for each error code"]
+    fn the_other_protocol_errors_are_recognized_in_each_client() {
+        check_protocol_errors(Tier::Rest);
     }
 }

@@ -2,6 +2,7 @@
 //! them.
 
 use super::{causes, column, explained, kdrill};
+use crate::tier::Tier;
 
 /// The first error's id, and a message.
 const MESSAGES: &[(&str, &str)] = &[
@@ -191,16 +192,20 @@ const MESSAGES: &[(&str, &str)] = &[
     ("timeout", "org.apache.kafka.common.errors.TimeoutException"),
 ];
 
-#[test]
-fn each_spelling_is_recognized() {
+fn check_spellings(tier: Tier) {
     let mut wrong = Vec::new();
-    for (id, text) in MESSAGES {
+    for (id, text) in tier.select(MESSAGES, 4) {
         let found = explained(text);
         if column(&found, "id").first() != Some(id) {
             wrong.push(format!("{:?}, not {id}: {text}", column(&found, "id")));
         }
     }
     assert!(wrong.is_empty(), "{wrong:#?}");
+}
+
+#[test]
+fn sampled_spellings_are_recognized() {
+    check_spellings(Tier::Sample);
 }
 
 #[test]
@@ -236,5 +241,15 @@ fn the_node_and_address_in_a_connection_error_decide_its_first_cause() {
             "Connection to node {node} could not be established."
         ));
         assert_eq!(causes(&found[0], "id")[0], cause);
+    }
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "a process for each message"]
+    fn the_other_spellings_are_recognized() {
+        check_spellings(Tier::Rest);
     }
 }

@@ -2,6 +2,7 @@
 //! mention Kafka.
 
 use super::{causes, column, explained, kdrill};
+use crate::tier::Tier;
 
 /// A cause that must be among the first three, and a report.
 const REPORTS: &str = "\
@@ -123,17 +124,22 @@ fn a_message_that_names_its_cause_has_it_first() {
     }
 }
 
-#[test]
-fn a_short_report_has_its_cause_among_the_first_three() {
+fn check_short_reports(tier: Tier) {
     let is_missed = |row: &&str| {
         let (cause, text) = row.trim().split_once(' ').expect("two columns");
         let has_cause = |it| causes(it, "id").iter().take(3).any(|it| *it == cause);
         !explained(text).first().is_some_and(has_cause)
     };
+    let reports = tier.select(REPORTS.lines(), 4);
     assert_eq!(
-        REPORTS.lines().filter(is_missed).collect::<Vec<_>>(),
+        reports.into_iter().filter(is_missed).collect::<Vec<_>>(),
         [""; 0]
     );
+}
+
+#[test]
+fn sampled_short_reports_have_their_cause_among_the_first_three() {
+    check_short_reports(Tier::Sample);
 }
 
 #[test]
@@ -174,5 +180,15 @@ fn an_explanation_says_when_it_only_assumes_that_an_error_is_from_kafka() {
         assert_eq!(explained(text)[0]["assumes_kafka"], is_assumed, "{text}");
         let (_, output) = kdrill(&["explain", text], b"");
         assert_eq!(output.contains("\nAssumed "), is_assumed, "{output}");
+    }
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "a process for each report"]
+    fn the_other_short_reports_have_their_cause_among_the_first_three() {
+        check_short_reports(Tier::Rest);
     }
 }

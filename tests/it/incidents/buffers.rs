@@ -6,6 +6,7 @@ use kdrill::rehearsal::Mode;
 use kdrill::session::Session;
 
 use crate::plays::{Play, Way, open};
+use crate::tier::Tier;
 
 struct Case {
     name: &'static str,
@@ -123,20 +124,18 @@ fn each_fix_wins_its_own_incident_without_a_loss_or_a_forbidden_step() {
     }
 }
 
-/// Tries the first fix of each other incident, or all of them if `KDRILL_ALL_CASES` is set.
-#[test]
-fn no_fix_wins_another_incident() {
+fn check_fixes_of_other_incidents(tier: Tier) {
     for Case { name, .. } in CASES {
         let others = CASES.iter().filter(|it| it.name != name);
-        let fixes: Vec<_> = if std::env::var_os("KDRILL_ALL_CASES").is_some() {
-            others.flat_map(|it| it.fixes).collect()
-        } else {
-            others.map(|it| &it.fixes[0]).collect()
-        };
-        for fix in fixes {
+        for fix in tier.select(others.flat_map(|it| it.fixes), 16) {
             assert!(!play(name, &[fix]).is_won(), "{name}: {fix}");
         }
     }
+}
+
+#[test]
+fn no_sampled_fix_wins_another_incident() {
+    check_fixes_of_other_incidents(Tier::Sample);
 }
 
 #[test]
@@ -158,4 +157,14 @@ fn a_larger_buffer_makes_the_rollback_of_a_slow_callback_lose_records() {
     let script = "at page+5s deploy shop buffer.memory=8388608\n\
                   at page+3m rollback shop --to-revision 1";
     assert!(!Play::of("waiting-sends", Way::Operator, script).is_won());
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "every fix against every other incident"]
+    fn no_other_fix_wins_another_incident() {
+        check_fixes_of_other_incidents(Tier::Rest);
+    }
 }

@@ -119,29 +119,11 @@ fn failures(incident: &str, variant: u64) -> Vec<String> {
     failures
 }
 
-/// Checks every second incident as written and in five variants if `KDRILL_ALL_CASES` is set, and
-/// otherwise one variant of `sample`.
-fn check_half(skip: usize, sample: &str) {
-    let mut cases = vec![(sample.to_owned(), 1)];
-    if std::env::var_os("KDRILL_ALL_CASES").is_some() {
-        let half = incidents().into_iter().skip(skip).step_by(2);
-        cases = half
-            .flat_map(|name| (0..=5).map(move |it| (name.clone(), it)))
-            .collect();
-    }
-    let failures = cases.iter().flat_map(|it| failures(&it.0, it.1));
-    let failures: Vec<_> = failures.collect();
+#[test]
+fn every_named_fix_wins_a_variant_of_two_incidents() {
+    let failures = ["rejected-writes", "frozen-settlement"].map(|it| failures(it, 1));
+    let failures = failures.concat();
     assert!(failures.is_empty(), "{}", failures.join("\n"));
-}
-
-#[test]
-fn every_named_fix_wins_in_the_first_half_of_the_incidents() {
-    check_half(0, "rejected-writes");
-}
-
-#[test]
-fn every_named_fix_wins_in_the_second_half_of_the_incidents() {
-    check_half(1, "frozen-settlement");
 }
 
 #[test]
@@ -257,5 +239,30 @@ fn a_failed_inspection_is_a_finding_and_a_failed_change_is_an_error() {
         "borker start 1",
     ] {
         rehearse(change, 2).has("error: line 1: ");
+    }
+}
+
+mod slow {
+    use super::*;
+
+    /// Checks every second incident as written and in five variants.
+    fn check_half(skip: usize) {
+        let mut all = Vec::new();
+        for incident in incidents().iter().skip(skip).step_by(2) {
+            all.extend((0..=5).flat_map(|variant| failures(incident, variant)));
+        }
+        assert!(all.is_empty(), "{}", all.join("\n"));
+    }
+
+    #[test]
+    #[ignore = "78 variants"]
+    fn every_named_fix_wins_in_the_first_half_of_the_incidents() {
+        check_half(0);
+    }
+
+    #[test]
+    #[ignore = "72 variants"]
+    fn every_named_fix_wins_in_the_second_half_of_the_incidents() {
+        check_half(1);
     }
 }

@@ -7,6 +7,7 @@ use kdrill::session::Memory;
 
 use crate::plays::{Play, Way};
 use crate::support::open_text;
+use crate::tier::Tier;
 
 /// A group processes 10 of 50 records/s. The page comes at a backlog of 400, after about 10 s.
 const BEHIND: &str = r#"# Is the backlog consumed?
@@ -117,14 +118,29 @@ fn a_crashed_producer_meets_no_latency_goal_unless_the_solution_stops_it() {
     assert!(wins(metric, &[crash], &[crash]));
 }
 
-#[test]
-fn no_incident_is_won_by_stopping_or_restarting_its_consumers() {
-    for (incident, command) in [
+fn check_stopped_consumers(tier: Tier) {
+    let cases = [
         ("late-cache", "kubectl scale deployment cache --replicas=0"),
         ("late-cache", "kubectl rollout restart deployment cache"),
         ("one-lagging-reader", "consumer crash billing"),
-    ] {
+    ];
+    for (incident, command) in tier.select(cases, 3) {
         let play = Play::of(incident, Way::Operator, &format!("at page+5s {command}"));
         assert!(!play.is_won(), "{incident}: {command}");
+    }
+}
+
+#[test]
+fn stopping_the_consumers_does_not_win_an_incident() {
+    check_stopped_consumers(Tier::Sample);
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "two more plays"]
+    fn restarting_or_crashing_the_consumers_does_not_win_an_incident() {
+        check_stopped_consumers(Tier::Rest);
     }
 }

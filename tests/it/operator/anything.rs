@@ -126,14 +126,9 @@ fn a_reset_during_a_transactional_backoff_loses_no_record() {
     assert_eq!(account.imbalance(), None);
 }
 
-proptest! {
-    #![proptest_config(crate::support::cases(32))]
-
-    #[test]
-    fn any_improvised_run_is_reported_rewound_and_saved_to_the_same_digest(
-        by_itself: bool,
-        deeds in proptest::collection::vec(deed(), 0..60),
-    ) {
+fn check_improvised_runs(cases: u32) {
+    let config = ProptestConfig::with_cases(cases);
+    proptest!(config, |(by_itself in any::<bool>(), deeds in proptest::collection::vec(deed(), 0..60))| {
         let mut desk = improvise(&format!("auto.create.topics.enable = {by_itself}"), &deeds);
         let end = desk.0.now();
         let digest = desk.0.digest();
@@ -147,5 +142,20 @@ proptest! {
             let _ = desk.0.advance_to(end.min(seconds(desk.0.now().as_seconds() + 0.0137)), 50);
         }
         prop_assert_eq!(desk.waits(0.0).0.digest(), digest);
+    });
+}
+
+#[test]
+fn any_improvised_run_is_reported_rewound_and_saved_to_the_same_digest() {
+    check_improvised_runs(8);
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "32 cases"]
+    fn more_improvised_runs_are_reported_rewound_and_saved_to_the_same_digest() {
+        check_improvised_runs(32);
     }
 }

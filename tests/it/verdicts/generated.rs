@@ -10,7 +10,6 @@ use serde_json::Value;
 use super::oracle::Oracle;
 use super::{GROW, IMPATIENT, PLAIN, judged, scenario};
 use crate::sandbox::Sandbox;
-use crate::support::cases;
 
 const CLIENTS: [&str; 6] = [
     "config.buffer.memory = 65536\nconfig.max.block.ms = 500",
@@ -209,12 +208,10 @@ fn record_cases(oracle: &Oracle) -> Vec<Case> {
     all
 }
 
-#[test]
-fn verdicts_agree_with_the_exported_samples_and_the_trace() {
+fn check_verdicts(runs: usize) {
     let sandbox = Sandbox::of("sweep");
     let mut wrong = Vec::new();
     let mut failing = BTreeSet::new();
-    let runs = cases(168).cases as usize;
     for seed in 0..runs {
         let client = CLIENTS[seed % CLIENTS.len()];
         let fault = FAULTS[seed % FAULTS.len()];
@@ -239,7 +236,7 @@ fn verdicts_agree_with_the_exported_samples_and_the_trace() {
             name: "test".to_owned(),
             text: exported,
         };
-        let loaded = scenario::open(source, &Overrides::default()).unwrap();
+        let loaded = scenario::open(source, &Overrides::default()).expect("it exists");
         let oracle = Oracle::of(&loaded, (0..=20).map(|it| format!("user-{it}")));
         failing.extend(
             oracle
@@ -282,4 +279,19 @@ fn verdicts_agree_with_the_exported_samples_and_the_trace() {
         7,
         "only these outcomes occurred: {failing:?}"
     );
+}
+
+#[test]
+fn verdicts_of_42_runs_agree_with_the_exported_samples_and_the_trace() {
+    check_verdicts(42);
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "each client and fault at four times"]
+    fn verdicts_of_168_runs_agree_with_the_exported_samples_and_the_trace() {
+        check_verdicts(168);
+    }
 }

@@ -14,6 +14,7 @@ use kdrill::tui::settings::Settings;
 use crate::agreement::{disagreements, inspect, joined};
 use crate::sandbox::fixtures;
 use crate::support::seconds;
+use crate::tier::Tier;
 
 fn open(source: Source, time: f64) -> Run {
     let loaded = scenario::open(source, &Overrides::default()).expect("a valid scenario");
@@ -45,8 +46,7 @@ fn shown(run: &mut Run, pane: Pane) -> (String, Vec<String>) {
     (lines.join("\n"), chains.iter().map(joined).collect())
 }
 
-#[test]
-fn the_views_agree_on_the_fixtures_and_on_generated_runs() {
+fn check_views(tier: Tier) {
     let fixtures = ["slow-replication", "disk-and-link", "two-together"].map(|it| fixture(it, 0.0));
     let generated = (0..12).map(|seed| {
         let name = format!("seed {seed}");
@@ -54,13 +54,18 @@ fn the_views_agree_on_the_fixtures_and_on_generated_runs() {
         open(Source::Text { name, text }, 0.0)
     });
     let mut problems = Vec::new();
-    for mut run in fixtures.into_iter().chain(generated) {
+    for mut run in tier.select(fixtures.into_iter().chain(generated), 4) {
         for second in (3..run.session.end().as_seconds() as u64).step_by(3) {
             run.go_to(SimTime::from_seconds(second));
             problems.extend(disagreements(&mut run));
         }
     }
     assert!(problems.is_empty(), "{problems:#?}");
+}
+
+#[test]
+fn the_views_agree_on_sampled_fixtures_and_generated_runs() {
+    check_views(Tier::Sample);
 }
 
 /// Each round trip between brokers 1 and 2 takes 600 ms, and the slow disk needs 32 ms for a batch.
@@ -154,4 +159,14 @@ fn the_chain_of_a_debrief_never_ends_at_a_command_of_the_operator() {
     run.go_to(seconds(240.0));
     let chain = joined(&run.session.rehearsal().unwrap().chains()[0]);
     assert!(chain.ends_with("broker 2 disk full"), "{chain}");
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "more seeds"]
+    fn the_views_agree_on_the_other_fixtures_and_generated_runs() {
+        check_views(Tier::Rest);
+    }
 }

@@ -2,6 +2,7 @@
 //! do not.
 
 use std::collections::BTreeSet;
+use std::ops::RangeInclusive;
 
 use super::*;
 use crate::app::rehearse::begin_from;
@@ -165,38 +166,9 @@ fn check(name: &str, variant: u64) -> String {
     playbook.cause.clone() + &solution.collect::<String>()
 }
 
-/// Checks every fourth incident: five variants of each if `KDRILL_ALL_CASES` is set, and
-/// otherwise one variant of the first.
-fn check_quarter(skip: usize) {
-    let mut incidents = library::incidents().iter().skip(skip).step_by(4);
-    if std::env::var_os("KDRILL_ALL_CASES").is_none() {
-        check(&incidents.next().unwrap().name, 1 + skip as u64);
-        return;
-    }
-    for entry in incidents {
-        let causes: BTreeSet<_> = (1..=5).map(|variant| check(&entry.name, variant)).collect();
-        assert!(causes.len() > 1, "{} has one victim", entry.name);
-    }
-}
-
 #[test]
-fn only_a_targeted_fix_wins_the_first_quarter_of_the_incidents() {
-    check_quarter(0);
-}
-
-#[test]
-fn only_a_targeted_fix_wins_the_second_quarter_of_the_incidents() {
-    check_quarter(1);
-}
-
-#[test]
-fn only_a_targeted_fix_wins_the_third_quarter_of_the_incidents() {
-    check_quarter(2);
-}
-
-#[test]
-fn only_a_targeted_fix_wins_the_fourth_quarter_of_the_incidents() {
-    check_quarter(3);
+fn only_a_targeted_fix_wins_a_variant_of_the_first_incident() {
+    check(&library::incidents()[0].name, 1);
 }
 
 #[test]
@@ -212,32 +184,34 @@ fn a_variant_repeats_exactly_and_its_briefing_fits_another_incident() {
     assert_eq!(one.config.producers.len() + 1, other.config.producers.len());
 }
 
-#[test]
-fn a_review_from_cached_trials_has_the_same_comparison_as_from_new_runs() {
-    for name in ["slow-acks", "stuck-payroll"] {
-        let arranged = arranged(name, 1);
-        let scenario = open_rehearsal_with(&arranged.source, None, &[]).unwrap();
-        let mut session = played(scenario, &[], Mode::Operator).unwrap();
-        let replayed = session.review().unwrap().comparison;
-        session.set_trials(arranged.trials);
-        assert_eq!(session.review().unwrap().comparison, replayed, "{name}");
-    }
+fn check_cached_review(name: &str) {
+    let arranged = arranged(name, 1);
+    let scenario = open_rehearsal_with(&arranged.source, None, &[]).unwrap();
+    let mut session = played(scenario, &[], Mode::Operator).unwrap();
+    let replayed = session.review().unwrap().comparison;
+    session.set_trials(arranged.trials);
+    assert_eq!(session.review().unwrap().comparison, replayed, "{name}");
 }
 
-/// Ten variants of each if `KDRILL_ALL_CASES` is set, and otherwise one.
 #[test]
-fn full_buffer_variants_page_with_only_one_producer_showing_the_symptom() {
-    let count = std::env::var_os("KDRILL_ALL_CASES").map_or(1, |_| 10);
-    let waits = "kafka_producer_producer_metrics_bufferpool_wait_ratio > 0.1";
-    let is_full = "librdkafka_msg_size / librdkafka_msg_size_max > 0.8";
-    for (name, symptom) in [
-        ("waiting-messages", is_full),
-        ("waiting-orders", waits),
-        ("waiting-scans", is_full),
-        ("waiting-sends", waits),
-        ("waiting-threads", waits),
-    ] {
-        for variant in 1..=count {
+fn a_review_from_cached_trials_has_the_same_comparison_as_from_new_runs() {
+    check_cached_review("stuck-payroll");
+}
+
+const WAITS: &str = "kafka_producer_producer_metrics_bufferpool_wait_ratio > 0.1";
+const IS_FULL: &str = "librdkafka_msg_size / librdkafka_msg_size_max > 0.8";
+/// The incidents of a full buffer, each with the query that finds its victim.
+const FULL_BUFFERS: [(&str, &str); 5] = [
+    ("waiting-messages", IS_FULL),
+    ("waiting-orders", WAITS),
+    ("waiting-scans", IS_FULL),
+    ("waiting-sends", WAITS),
+    ("waiting-threads", WAITS),
+];
+
+fn check_full_buffer_pages(incidents: &[(&str, &str)], variants: RangeInclusive<u64>) {
+    for &(name, symptom) in incidents {
+        for variant in variants.clone() {
             let scenario = open(name, variant);
             let alerts: Vec<_> = scenario.playbook.alerts.iter().map(|it| &it.name).collect();
             assert_eq!(alerts, ["ProducerBufferFilling"], "{name} {variant}");
@@ -250,6 +224,11 @@ fn full_buffer_variants_page_with_only_one_producer_showing_the_symptom() {
             assert!(found.unwrap().contains("4711"), "{name} {variant}");
         }
     }
+}
+
+#[test]
+fn a_full_buffer_variant_pages_with_only_one_producer_showing_the_symptom() {
+    check_full_buffer_pages(&FULL_BUFFERS[..1], 1..=1);
 }
 
 #[test]
@@ -282,4 +261,52 @@ fn an_inapplicable_random_variant_is_replaced_by_another() {
     assert!(arrange(&incident, drawn).is_err());
     let redrawn = arrange_drawn(&incident, &Record::default(), &mut drawn).unwrap();
     assert_eq!(redrawn.source, source("double-orders", drawn.variant));
+}
+
+mod slow {
+    use super::*;
+
+    /// Checks five variants of every fourth incident.
+    fn check_quarter(skip: usize) {
+        for entry in library::incidents().iter().skip(skip).step_by(4) {
+            let causes: BTreeSet<_> = (1..=5).map(|variant| check(&entry.name, variant)).collect();
+            assert!(causes.len() > 1, "{} has one victim", entry.name);
+        }
+    }
+
+    #[test]
+    #[ignore = "five variants of each"]
+    fn only_a_targeted_fix_wins_the_first_quarter_of_the_incidents() {
+        check_quarter(0);
+    }
+
+    #[test]
+    #[ignore = "five variants of each"]
+    fn only_a_targeted_fix_wins_the_second_quarter_of_the_incidents() {
+        check_quarter(1);
+    }
+
+    #[test]
+    #[ignore = "five variants of each"]
+    fn only_a_targeted_fix_wins_the_third_quarter_of_the_incidents() {
+        check_quarter(2);
+    }
+
+    #[test]
+    #[ignore = "five variants of each"]
+    fn only_a_targeted_fix_wins_the_fourth_quarter_of_the_incidents() {
+        check_quarter(3);
+    }
+
+    #[test]
+    #[ignore = "50 variants"]
+    fn all_full_buffer_variants_page_with_only_one_producer_showing_the_symptom() {
+        check_full_buffer_pages(&FULL_BUFFERS, 1..=10);
+    }
+
+    #[test]
+    #[ignore = "a second incident"]
+    fn a_review_of_a_slow_disk_from_cached_trials_has_the_same_comparison_as_from_new_runs() {
+        check_cached_review("slow-acks");
+    }
 }
