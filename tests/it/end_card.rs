@@ -332,17 +332,6 @@ fn a_scenario_chooses_its_panes_and_the_main_panes_stay_one_key_away() {
 }
 
 #[test]
-fn the_card_does_not_call_a_run_harmless_whose_consumers_skipped_records() {
-    let extended = "extends = 'grow-latest'\nnarration = []\nexpect = []";
-    let stage = own(extended).type_in("E");
-    stage.shows("skipped by consumers").lacks("none harmed");
-    let set = "set = ['consumer.alerts.config.auto.offset.reset=earliest']";
-    own(&format!("{extended}\n{set}"))
-        .type_in("E")
-        .lacks("skipped by consumers");
-}
-
-#[test]
 fn a_measure_is_not_reported_before_its_window_has_ended() {
     // The lesson measures from 75 s to 128 s.
     let at = |time| {
@@ -362,5 +351,17 @@ mod slow {
     #[ignore = "replays every suggestion"]
     fn the_suggestions_of_the_other_lessons_have_their_stated_effect() {
         check_promises(Tier::Rest);
+    }
+
+    #[test]
+    #[ignore = "a long lesson"]
+    fn the_card_does_not_call_a_run_harmless_whose_consumers_skipped_records() {
+        let extended = "extends = 'grow-latest'\nnarration = []\nexpect = []";
+        let stage = own(extended).type_in("E");
+        stage.shows("skipped by consumers").lacks("none harmed");
+        let set = "set = ['consumer.alerts.config.auto.offset.reset=earliest']";
+        own(&format!("{extended}\n{set}"))
+            .type_in("E")
+            .lacks("skipped by consumers");
     }
 }

@@ -67,23 +67,6 @@ fn the_rates_of_the_leaders_add_up_to_what_is_sent() {
 }
 
 #[test]
-fn the_partition_that_holds_the_pool_is_named_at_every_size_and_without_colour() {
-    for size in [(80, 24), SIZE, (200, 55)] {
-        for charset in [Charset::Unicode, Charset::Ascii] {
-            let settings = Settings::new(Colors::None, charset);
-            let stage = Stage::of(crate::support::embedded("dead-leader"), size, settings).at(76.0);
-            let stage = stage.shows("send() is blocked: events-2 holds 100% of the buffer");
-            let (bar, bar_end) = match charset {
-                Charset::Ascii => ("========", "x !no leader"),
-                Charset::Unicode => ("▓▓▓▓▓▓▓▓", "✗ ▲no leader"),
-            };
-            let row = line(&stage, bar_end);
-            assert!(row.contains("events-2") && row.contains(bar), "{row}");
-        }
-    }
-}
-
-#[test]
 fn leaders_that_do_not_fit_share_a_row_and_the_faulty_one_stays_visible() {
     let text = r#"scenario = { format = 1, title = "t", duration = "9s" }
         cluster.brokers = 30
@@ -242,4 +225,27 @@ fn captions_and_expectations_are_outdated_after_an_intervention() {
     let stage = stage.lacks("The buffer is full").shows("outdated");
     // Before the command, the run is still the scenario's.
     stage.type_in(":goto 9s").press(&[Enter]).lacks("utdated");
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "every size"]
+    fn the_partition_that_holds_the_pool_is_named_at_every_size_and_without_colour() {
+        for size in [(80, 24), SIZE, (200, 55)] {
+            for charset in [Charset::Unicode, Charset::Ascii] {
+                let settings = Settings::new(Colors::None, charset);
+                let stage =
+                    Stage::of(crate::support::embedded("dead-leader"), size, settings).at(76.0);
+                let stage = stage.shows("send() is blocked: events-2 holds 100% of the buffer");
+                let (bar, bar_end) = match charset {
+                    Charset::Ascii => ("========", "x !no leader"),
+                    Charset::Unicode => ("▓▓▓▓▓▓▓▓", "✗ ▲no leader"),
+                };
+                let row = line(&stage, bar_end);
+                assert!(row.contains("events-2") && row.contains(bar), "{row}");
+            }
+        }
+    }
 }

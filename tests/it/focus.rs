@@ -169,24 +169,6 @@ fn a_flow_stops_for_offline_partitions_and_catches_up_within_its_buffer_and_time
 }
 
 #[test]
-fn a_flow_resumes_after_a_cut_at_the_next_retransmission() {
-    let faults = at("5s", "link cut 2 *") + &at("25s", "link heal 2 *");
-    let text = fleet(&[], &faults);
-    // TCP retransmits 0.2 s × (2⁷ − 1) after the cut, at 30.4 s. Until then the clients miss the
-    // new leaders of two partitions in six, which leaves 5 s + 25 s × 2/3 = 21.7 s of records.
-    // A visit is up to 1 s late, and the keys are not quite even.
-    for mode in ["", "--exact"] {
-        let json = report(&text, &format!("--until 30s {mode}"));
-        assert_between(
-            total(&json, "mail", "records_in"),
-            (RATE * 19.0, RATE * 24.0),
-        );
-    }
-    let after = total(&report(&text, "--until 33s"), "mail", "records_in");
-    assert_between(after, (RATE * 32.0 - 6.0, RATE * 33.0 + 2.0));
-}
-
-#[test]
 fn small_requests_queue_in_the_socket_and_each_waits_for_two_replica_fetches() {
     let set = [
         "producer.mail.client='librdkafka'",
@@ -197,65 +179,6 @@ fn small_requests_queue_in_the_socket_and_each_waits_for_two_replica_fetches() {
     for mode in ["", "--exact"] {
         let records = total(&report(&fleet(&set, ""), mode), "mail", "records_in");
         assert_between(records, (65.0 * 39.0 / 1.5, 65.0 * 40.0 * 1.1));
-    }
-}
-
-#[test]
-fn partitions_that_move_to_one_leader_share_its_connection() {
-    let set = [
-        "producer.mail.client='librdkafka'",
-        "cluster.link.rtt='50ms'",
-    ];
-    let text = fleet(&set, &at("1s", "broker stop 2"));
-    for mode in ["", "--exact"] {
-        let [before, after] =
-            ["10s", "40s"].map(|it| report(&text, &format!("--until {it} {mode}")));
-        let mut by_leader = [0.0; 4];
-        for name in (0..6).map(|it| format!("mail-events-{it}")) {
-            let records = |it: &Value| it["partitions"][&name]["records_in"].as_f64().unwrap();
-            let leader = after["partitions"][&name]["leader"].as_u64().unwrap();
-            by_leader[usize::try_from(leader).unwrap()] += records(&after) - records(&before);
-        }
-        // Each leader has two saturated connections. Those of broker 3 carry four partitions
-        // instead of two, but no more requests, because its fetches are at least as slow.
-        assert!(
-            by_leader[3] > 0.0 && by_leader[3] <= by_leader[1],
-            "{by_leader:?}"
-        );
-    }
-}
-
-#[test]
-fn a_flow_retries_the_batches_that_filled_during_an_outage_after_its_backoff() {
-    let set = [
-        "topic.mail-events.replication-factor=2",
-        "producer.mail.config.retry.backoff.ms=200",
-        "producer.mail.config.retry.backoff.max.ms=200",
-    ];
-    let mut more = at("5s", "broker kill 2");
-    for time in ["25s", "35s"] {
-        for metric in [
-            "kdrill-bytes-appended",
-            "BytesInPerSec.Count",
-            "ReplicationBytesInPerSec.Count",
-        ] {
-            let keys = format!("metric = 'broker.3.{metric}'\nat = '{time}'\nabove = 0\n");
-            more.extend(["[[expect]]\n", keys.as_str()]);
-        }
-    }
-    for mode in ["", "--exact"] {
-        let json = report(&fleet(&set, &more), mode);
-        let bytes = |number: usize| -> f64 {
-            let observed = json["expectations"][number]["observed"].as_str().unwrap();
-            observed.split(' ').next().unwrap().parse().unwrap()
-        };
-        let refused = |first: usize| bytes(first) - bytes(first + 1) - bytes(first + 2);
-        // Two partitions move to broker 3, below their minimum ISR. In 10 s, two instances repeat
-        // a batch of 15 to 16.5 kB for each of them 50 times, or 47 if every retry is a tick late.
-        assert_between(
-            refused(3) - refused(0),
-            (4.0 * 15e3 * 47.0, 4.0 * 16.5e3 * 51.0),
-        );
     }
 }
 
@@ -429,5 +352,89 @@ fn a_background_client_has_no_log_file_and_cannot_be_traced() {
     sandbox.run(&trace("producer.shop-1"), 0);
     for entity in ["producer.mail-1", "consumer.mail-readers"] {
         sandbox.run(&trace(entity), 2).has("is not simulated");
+    }
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "a further fault on a fleet"]
+    fn a_flow_retries_the_batches_that_filled_during_an_outage_after_its_backoff() {
+        let set = [
+            "topic.mail-events.replication-factor=2",
+            "producer.mail.config.retry.backoff.ms=200",
+            "producer.mail.config.retry.backoff.max.ms=200",
+        ];
+        let mut more = at("5s", "broker kill 2");
+        for time in ["25s", "35s"] {
+            for metric in [
+                "kdrill-bytes-appended",
+                "BytesInPerSec.Count",
+                "ReplicationBytesInPerSec.Count",
+            ] {
+                let keys = format!("metric = 'broker.3.{metric}'\nat = '{time}'\nabove = 0\n");
+                more.extend(["[[expect]]\n", keys.as_str()]);
+            }
+        }
+        for mode in ["", "--exact"] {
+            let json = report(&fleet(&set, &more), mode);
+            let bytes = |number: usize| -> f64 {
+                let observed = json["expectations"][number]["observed"].as_str().unwrap();
+                observed.split(' ').next().unwrap().parse().unwrap()
+            };
+            let refused = |first: usize| bytes(first) - bytes(first + 1) - bytes(first + 2);
+            // Two partitions move to broker 3, below their minimum ISR. In 10 s, two instances repeat
+            // a batch of 15 to 16.5 kB for each of them 50 times, or 47 if every retry is a tick late.
+            assert_between(
+                refused(3) - refused(0),
+                (4.0 * 15e3 * 47.0, 4.0 * 16.5e3 * 51.0),
+            );
+        }
+    }
+
+    #[test]
+    #[ignore = "a further fault on a fleet"]
+    fn a_flow_resumes_after_a_cut_at_the_next_retransmission() {
+        let faults = at("5s", "link cut 2 *") + &at("25s", "link heal 2 *");
+        let text = fleet(&[], &faults);
+        // TCP retransmits 0.2 s × (2⁷ − 1) after the cut, at 30.4 s. Until then the clients miss the
+        // new leaders of two partitions in six, which leaves 5 s + 25 s × 2/3 = 21.7 s of records.
+        // A visit is up to 1 s late, and the keys are not quite even.
+        for mode in ["", "--exact"] {
+            let json = report(&text, &format!("--until 30s {mode}"));
+            assert_between(
+                total(&json, "mail", "records_in"),
+                (RATE * 19.0, RATE * 24.0),
+            );
+        }
+        let after = total(&report(&text, "--until 33s"), "mail", "records_in");
+        assert_between(after, (RATE * 32.0 - 6.0, RATE * 33.0 + 2.0));
+    }
+
+    #[test]
+    #[ignore = "a further fault on a fleet"]
+    fn partitions_that_move_to_one_leader_share_its_connection() {
+        let set = [
+            "producer.mail.client='librdkafka'",
+            "cluster.link.rtt='50ms'",
+        ];
+        let text = fleet(&set, &at("1s", "broker stop 2"));
+        for mode in ["", "--exact"] {
+            let [before, after] =
+                ["10s", "40s"].map(|it| report(&text, &format!("--until {it} {mode}")));
+            let mut by_leader = [0.0; 4];
+            for name in (0..6).map(|it| format!("mail-events-{it}")) {
+                let records = |it: &Value| it["partitions"][&name]["records_in"].as_f64().unwrap();
+                let leader = after["partitions"][&name]["leader"].as_u64().unwrap();
+                by_leader[usize::try_from(leader).unwrap()] += records(&after) - records(&before);
+            }
+            // Each leader has two saturated connections. Those of broker 3 carry four partitions
+            // instead of two, but no more requests, because its fetches are at least as slow.
+            assert!(
+                by_leader[3] > 0.0 && by_leader[3] <= by_leader[1],
+                "{by_leader:?}"
+            );
+        }
     }
 }

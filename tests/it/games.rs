@@ -9,7 +9,6 @@ use kdrill::scenario::Loaded;
 use kdrill::session::{Memory, Session};
 
 use crate::sandbox::Sandbox;
-use crate::tier::Tier;
 
 /// Each twist, an incident, and whether the incident's usual solution must fail. Then a command
 /// that shows the twist to an operator 40 s after the page, and what it must print.
@@ -47,52 +46,6 @@ fn played(game: &Loaded, lines: &[ScriptLine]) -> Debrief {
     session.set_mode(Mode::Operator);
     play(&mut session, lines).expect("valid commands");
     session.debrief().expect("a rehearsal")
-}
-
-fn check_twists(tier: Tier) {
-    for (twist, incident, is_decisive, command, shown) in tier.select(TWISTS, TWISTS.len()) {
-        let [twisted, plain] = [twist, "none"].map(|it| game(incident, it));
-        let solved = played(&twisted, &plan(&twisted).solution);
-        // The solution uses no error budget by definition, and time costs 20 points at most.
-        assert!(solved.score >= 80, "{twist}: {:?}", solved.costs);
-        let usual = &plan(&plain).solution;
-        assert_eq!(played(&twisted, usual).score < 60, is_decisive, "{twist}");
-
-        let mut session = at_page(&twisted);
-        let requests = usual.iter().filter(|it| it.command.starts_with("escalate"));
-        for line in requests.map(|it| it.command.as_str()).chain(["wait 40s"]) {
-            session.command(line).expect("a valid command");
-        }
-        let output = session.command(command).expect("a valid command");
-        assert!(output.contains(shown), "{twist}: {output}");
-    }
-}
-
-#[test]
-fn the_first_twist_can_be_seen_and_its_solution_wins_where_the_usual_one_fails() {
-    check_twists(Tier::Sample);
-}
-
-#[test]
-fn games_share_their_briefing_first_step_hint_count_and_time_limit() {
-    let first_screen = |incident, twist| {
-        let game = game(incident, twist);
-        let plan = plan(&game);
-        let page = at_page(&game).now();
-        let hints: usize = plan.steps.iter().map(|it| it.hints.len()).sum();
-        let limit = plan.deadline.expect("a deadline").since(page);
-        (
-            plan.briefing.clone(),
-            plan.steps[0].say.clone(),
-            hints,
-            limit,
-        )
-    };
-    // As variants, these last 8 and 16 minutes, and have three and four hints.
-    assert_eq!(
-        first_screen("frozen-settlement", "none"),
-        first_screen("failed-invoices", "already-fixed")
-    );
 }
 
 #[test]
@@ -148,32 +101,28 @@ fn a_diagnosis_without_changes_scores_100_if_the_incident_is_already_fixed() {
     assert_eq!(idle["score"], 100 - 30 - 5);
 }
 
-#[test]
-fn the_debrief_lists_a_process_that_still_hangs_as_left_behind() {
-    let sandbox = Sandbox::empty();
-    sandbox.write("script.txt", "at page+1s give-up");
-    for (incident, process) in [
-        ("rejected-writes", "broker"),
-        ("frozen-settlement", "producer"),
-    ] {
-        let line = format!("rehearse {incident} --variant 1 --mode operator --script script.txt");
-        let review = sandbox.run(&format!("{line} --format json"), 1).json();
-        let mut left = review["left_behind"].as_array().expect("a list").iter();
-        let hangs = |text: &str| text.starts_with(process) && text.ends_with(" hangs");
-        assert!(
-            left.any(|item| item.as_str().is_some_and(hangs)),
-            "{review}"
-        );
-    }
-}
-
 mod slow {
     use super::*;
 
     #[test]
-    #[ignore = "seven twists"]
-    fn the_other_twists_can_be_seen_and_their_solutions_win() {
-        check_twists(Tier::Rest);
+    #[ignore = "16 games"]
+    fn a_twist_can_be_seen_and_its_solution_wins_where_the_usual_one_fails() {
+        for (twist, incident, is_decisive, command, shown) in TWISTS {
+            let [twisted, plain] = [twist, "none"].map(|it| game(incident, it));
+            let solved = played(&twisted, &plan(&twisted).solution);
+            // The solution uses no error budget by definition, and time costs 20 points at most.
+            assert!(solved.score >= 80, "{twist}: {:?}", solved.costs);
+            let usual = &plan(&plain).solution;
+            assert_eq!(played(&twisted, usual).score < 60, is_decisive, "{twist}");
+
+            let mut session = at_page(&twisted);
+            let requests = usual.iter().filter(|it| it.command.starts_with("escalate"));
+            for line in requests.map(|it| it.command.as_str()).chain(["wait 40s"]) {
+                session.command(line).expect("a valid command");
+            }
+            let output = session.command(command).expect("a valid command");
+            assert!(output.contains(shown), "{twist}: {output}");
+        }
     }
 
     #[test]
@@ -205,5 +154,49 @@ mod slow {
         );
         let left = review["left_behind"].to_string();
         assert!(left.contains("have expired"), "{left}");
+    }
+
+    #[test]
+    #[ignore = "a further game"]
+    fn games_share_their_briefing_first_step_hint_count_and_time_limit() {
+        let first_screen = |incident, twist| {
+            let game = game(incident, twist);
+            let plan = plan(&game);
+            let page = at_page(&game).now();
+            let hints: usize = plan.steps.iter().map(|it| it.hints.len()).sum();
+            let limit = plan.deadline.expect("a deadline").since(page);
+            (
+                plan.briefing.clone(),
+                plan.steps[0].say.clone(),
+                hints,
+                limit,
+            )
+        };
+        // As variants, these last 8 and 16 minutes, and have three and four hints.
+        assert_eq!(
+            first_screen("frozen-settlement", "none"),
+            first_screen("failed-invoices", "already-fixed")
+        );
+    }
+
+    #[test]
+    #[ignore = "a further game"]
+    fn the_debrief_lists_a_process_that_still_hangs_as_left_behind() {
+        let sandbox = Sandbox::empty();
+        sandbox.write("script.txt", "at page+1s give-up");
+        for (incident, process) in [
+            ("rejected-writes", "broker"),
+            ("frozen-settlement", "producer"),
+        ] {
+            let line =
+                format!("rehearse {incident} --variant 1 --mode operator --script script.txt");
+            let review = sandbox.run(&format!("{line} --format json"), 1).json();
+            let mut left = review["left_behind"].as_array().expect("a list").iter();
+            let hangs = |text: &str| text.starts_with(process) && text.ends_with(" hangs");
+            assert!(
+                left.any(|item| item.as_str().is_some_and(hangs)),
+                "{review}"
+            );
+        }
     }
 }

@@ -13,6 +13,7 @@ use regex::Regex;
 use crate::docs::{pages, root};
 use crate::sandbox::{Printed, Sandbox};
 use crate::stage::Stage;
+use crate::tier::Tier;
 
 const IMPORT_PAGE: &str = "docs/how-to/import-your-cluster.md";
 
@@ -235,10 +236,11 @@ impl Reader {
     }
 }
 
-#[test]
-fn the_examples_of_every_page_work() {
+fn check_pages(tier: Tier) {
     let files = example_files();
-    let mut failed = pages();
+    let mut all = pages();
+    all.sort();
+    let mut failed = tier.select(all, 4);
     // A thread per page, one at a time, so that one failure does not hide the others.
     failed.retain(|page| {
         std::thread::scope(|scope| {
@@ -253,6 +255,11 @@ fn the_examples_of_every_page_work() {
         })
     });
     assert!(failed.is_empty(), "{failed:#?}");
+}
+
+#[test]
+fn the_examples_of_sampled_pages_work() {
+    check_pages(Tier::Sample);
 }
 
 #[test]
@@ -294,4 +301,14 @@ fn the_imported_team_example_works_in_another_folder() {
         "runbook runbook.md missing-replica --on ours.toml --seed 1",
         0,
     );
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "every page"]
+    fn the_examples_of_the_other_pages_work() {
+        check_pages(Tier::Rest);
+    }
 }

@@ -159,29 +159,6 @@ fn only_the_solution_wins_sampled_incidents_in_practice_mode() {
 }
 
 #[test]
-fn incidents_are_paged_by_real_metrics_and_share_first_pages() {
-    let mut first_pages = Vec::new();
-    for name in incidents() {
-        let scenario = open(&name, None);
-        let plan = scenario.plan.as_ref().unwrap();
-        for alert in plan.alerts.iter().map(|it| &it.sustained.words) {
-            let is_real = alert.contains("kafka_") && !alert.contains("kdrill");
-            assert!(is_real || alert.contains("up{"), "{name}: {alert}");
-        }
-        assert!(plan.steps.len() >= 3, "{name}");
-        let session = begin(&scenario, None).unwrap();
-        assert_eq!(session.mode(), Mode::Operator, "{name}");
-        let page = session.rehearsal().unwrap().pages()[0];
-        first_pages.push(plan.alerts[page.alert].name.clone());
-    }
-    first_pages.sort();
-    let shared = first_pages
-        .chunk_by(|a, b| a == b)
-        .filter(|it| it.len() >= 3);
-    assert!(shared.count() >= 2, "{first_pages:?}");
-}
-
-#[test]
 fn every_incident_is_blind_and_has_briefing_alerts_hints_and_a_cause() {
     for name in incidents() {
         let scenario = load_rehearsal(&Source::Embedded(name.clone()), None).unwrap();
@@ -370,5 +347,29 @@ mod slow {
     #[ignore = "a long incident"]
     fn a_setting_before_the_producer_starts_prevents_a_partitioner_mismatch() {
         check_early_fixes(Tier::Rest);
+    }
+
+    #[test]
+    #[ignore = "every incident"]
+    fn incidents_are_paged_by_real_metrics_and_share_first_pages() {
+        let mut first_pages = Vec::new();
+        for name in incidents() {
+            let scenario = open(&name, None);
+            let plan = scenario.plan.as_ref().unwrap();
+            for alert in plan.alerts.iter().map(|it| &it.sustained.words) {
+                let is_real = alert.contains("kafka_") && !alert.contains("kdrill");
+                assert!(is_real || alert.contains("up{"), "{name}: {alert}");
+            }
+            assert!(plan.steps.len() >= 3, "{name}");
+            let session = begin(&scenario, None).unwrap();
+            assert_eq!(session.mode(), Mode::Operator, "{name}");
+            let page = session.rehearsal().unwrap().pages()[0];
+            first_pages.push(plan.alerts[page.alert].name.clone());
+        }
+        first_pages.sort();
+        let shared = first_pages
+            .chunk_by(|a, b| a == b)
+            .filter(|it| it.len() >= 3);
+        assert!(shared.count() >= 2, "{first_pages:?}");
     }
 }

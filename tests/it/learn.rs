@@ -93,20 +93,6 @@ fn every_built_in_challenge_is_solved_by_its_solution_and_by_nothing_lazier() {
 }
 
 #[test]
-fn every_built_in_answer_is_justified_by_a_sentence() {
-    let sandbox = course();
-    for number in 1..=24 {
-        let printed = sandbox.pipe("1\n", &format!("learn {number}"), 0);
-        assert!(!printed.out.contains("Observed:"), "{}", printed.out);
-        printed.has(if number == 7 {
-            "on four partitions"
-        } else {
-            "Your prediction was"
-        });
-    }
-}
-
-#[test]
 fn an_answer_without_evidence_shows_the_observed_value() {
     attempt("").has("BufferExhaustedException events, first at");
 }
@@ -302,4 +288,23 @@ fn an_invalid_challenge_is_rejected_with_its_source_location() {
     }
     // The other challenge is still listed.
     sandbox.run("learn --list --course course", 2).has("Again");
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "every challenge"]
+    fn every_built_in_answer_is_justified_by_a_sentence() {
+        let sandbox = course();
+        for number in 1..=24 {
+            let printed = sandbox.pipe("1\n", &format!("learn {number}"), 0);
+            assert!(!printed.out.contains("Observed:"), "{}", printed.out);
+            printed.has(if number == 7 {
+                "on four partitions"
+            } else {
+                "Your prediction was"
+            });
+        }
+    }
 }

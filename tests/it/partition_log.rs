@@ -252,27 +252,6 @@ fn a_recreated_topic_has_none_of_the_old_duplicates() {
 }
 
 #[test]
-fn every_size_and_zoom_level_can_be_drawn() {
-    for (name, seconds) in [
-        ("unclean", 42.0),
-        ("grow-compacted", 51.0),
-        ("marker-cost", 3.0),
-        ("resend-after-restart", 17.0),
-        ("zombie", 0.0),
-    ] {
-        let mut stage = opened(name, seconds);
-        for key in "--++++++--".chars() {
-            stage = stage.press(&[KeyCode::Char(key), KeyCode::Left]);
-            for width in (0..42).chain([69, 70, 71, 300]) {
-                for height in [0, 1, 2, 7, 40] {
-                    drawn(&stage, width, height);
-                }
-            }
-        }
-    }
-}
-
-#[test]
 fn a_lag_label_does_not_shorten_a_followers_bar() {
     let pane = drawn(&opened("acks-1-loss", 2.2), 76, 12);
     let end = |name: &str| {
@@ -380,4 +359,30 @@ fn a_close_up_has_no_tick_beyond_the_last_record() {
     let ruler = row(&stage, "events-0", "latest batches");
     assert!(ruler.contains(&count(end - 1)), "{ruler}");
     assert!(!ruler.contains(&count(end)), "{ruler}");
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "every size and zoom level"]
+    fn every_size_and_zoom_level_can_be_drawn() {
+        for (name, seconds) in [
+            ("unclean", 42.0),
+            ("grow-compacted", 51.0),
+            ("marker-cost", 3.0),
+            ("resend-after-restart", 17.0),
+            ("zombie", 0.0),
+        ] {
+            let mut stage = opened(name, seconds);
+            for key in "--++++++--".chars() {
+                stage = stage.press(&[KeyCode::Char(key), KeyCode::Left]);
+                for width in (0..42).chain([69, 70, 71, 300]) {
+                    for height in [0, 1, 2, 7, 40] {
+                        drawn(&stage, width, height);
+                    }
+                }
+            }
+        }
+    }
 }

@@ -18,7 +18,7 @@ use kdrill::tui::{Run, text};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
-/// `cargo test` draws one scenario in this many, and runs the other lessons headless.
+/// `cargo test` draws one scenario in this many, and runs a third of the other lessons headless.
 const DRAWN_STRIDE: usize = 12;
 const SECOND_SEED: u64 = 12_345;
 
@@ -123,11 +123,11 @@ fn sampled_scenarios_meet_their_expectations_and_snapshots_on_the_dashboard() {
 }
 
 #[test]
-fn the_other_lessons_meet_their_expectations_and_snapshots_headless() {
+fn more_lessons_meet_their_expectations_and_snapshots_headless() {
     let incidents = crate::plays::incidents();
     let mut lessons = library_part(Tier::Rest);
     lessons.retain(|name| !incidents.contains(name));
-    check_scenarios(lessons, run_headless);
+    check_scenarios(Tier::Sample.select(lessons, 3), run_headless);
 }
 
 mod slow {

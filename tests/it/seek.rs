@@ -149,23 +149,6 @@ fn later_marks_survive_a_rewind_until_a_new_command_is_entered() {
     assert!(session.marks().iter().all(|mark| mark.at <= seconds(2.0)));
 }
 
-#[test]
-fn a_quiet_hour_needs_few_snapshots_and_a_busy_one_has_many() {
-    let hour = |rate: u32| {
-        let text = EVENTFUL
-            .replace("\"12s\"", "\"10m\"")
-            .replace("rate = 900", &format!("rate = {rate}"))
-            .replace("append-rate = \"512KiB/s\"", "append-rate = \"512MiB/s\"");
-        let mut session = Session::new(written(&text));
-        to(&mut session, seconds(600.0));
-        assert!(session.snapshots_bytes() <= SNAPSHOT_BYTES_MAX);
-        session.snapshots_kept()
-    };
-    let quiet = hour(1);
-    let busy = hour(2_000);
-    assert!(2 * quiet < busy, "{quiet} and {busy}");
-}
-
 // === On the screen ===
 
 pub(crate) struct Stage {
@@ -351,5 +334,23 @@ mod slow {
     #[ignore = "256 cases"]
     fn more_steps_back_move_to_the_time_of_the_previous_event() {
         check_steps_back(256);
+    }
+
+    #[test]
+    #[ignore = "two simulated hours"]
+    fn a_quiet_hour_needs_few_snapshots_and_a_busy_one_has_many() {
+        let hour = |rate: u32| {
+            let text = EVENTFUL
+                .replace("\"12s\"", "\"10m\"")
+                .replace("rate = 900", &format!("rate = {rate}"))
+                .replace("append-rate = \"512KiB/s\"", "append-rate = \"512MiB/s\"");
+            let mut session = Session::new(written(&text));
+            to(&mut session, seconds(600.0));
+            assert!(session.snapshots_bytes() <= SNAPSHOT_BYTES_MAX);
+            session.snapshots_kept()
+        };
+        let quiet = hour(1);
+        let busy = hour(2_000);
+        assert!(2 * quiet < busy, "{quiet} and {busy}");
     }
 }

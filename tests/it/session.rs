@@ -329,22 +329,6 @@ fn a_warning_that_no_longer_holds_is_remembered_as_past() {
     assert!(bound.first < bound.last && bound.last < seconds(60));
 }
 
-#[test]
-fn an_hour_keeps_a_bounded_number_of_buckets() {
-    let long = BUSY
-        .replace("\"20s\"", "\"1h\"")
-        .replace("rate = 6000", "rate = 20");
-    let mut session = session_of(&long, Memory::ForwardsOnly);
-    to(&mut session, seconds(3_600));
-    let sampler = session.insight().sampler();
-    assert!(sampler.bytes() < 16 << 20, "{} bytes", sampler.bytes());
-    assert!(
-        sampler
-            .all()
-            .all(|(_, series)| series.total().count <= 36_001)
-    );
-}
-
 /// Three partitions of `events` that one producer fills.
 const GROWING: &str = r#"# What happens to keys when a topic grows?
 [scenario]
@@ -461,4 +445,25 @@ fn a_link_refusal_shorter_than_a_round_trip_causes_no_failure_or_duplicate() {
         timeline = [{ at = "3s", do = "link refuse p 1" }, { at = "3.03s", do = "link heal p 1" }]"#;
     let total = run_to_end(written(text)).insight().ledger().total();
     assert_eq!((total.failed(), total.duplicated), (0, 0));
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "a simulated hour"]
+    fn an_hour_keeps_a_bounded_number_of_buckets() {
+        let long = BUSY
+            .replace("\"20s\"", "\"1h\"")
+            .replace("rate = 6000", "rate = 20");
+        let mut session = session_of(&long, Memory::ForwardsOnly);
+        to(&mut session, seconds(3_600));
+        let sampler = session.insight().sampler();
+        assert!(sampler.bytes() < 16 << 20, "{} bytes", sampler.bytes());
+        assert!(
+            sampler
+                .all()
+                .all(|(_, series)| series.total().count <= 36_001)
+        );
+    }
 }

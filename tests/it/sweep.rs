@@ -22,39 +22,6 @@ fn column(report: &Value, field: &str) -> Value {
 }
 
 #[test]
-fn the_smallest_checkout_buffer_agrees_with_the_batch_arithmetic() {
-    let sandbox = Sandbox::empty();
-    for name in ["checkout.toml", "survive.toml"] {
-        sandbox.write(name, example_file(name));
-    }
-    let line = "sweep survive.toml --find producer.checkout.config.buffer.memory=4MiB..32MiB";
-    let report = sandbox.run(line, 0).out;
-    let found = report
-        .lines()
-        .find_map(|it| it.strip_prefix("from "))
-        .unwrap();
-    let found: u64 = found.split(' ').next().unwrap().parse().unwrap();
-
-    let batch_size = 16_384;
-    let stall_ms: u64 = (0..6).map(|nth| 200 << nth).sum();
-    // One record per millisecond, until send() may block for the rest.
-    let records = stall_ms - 1_000;
-    let full_batches = records.div_ceil((batch_size - 61) / (1_024 + 10 + 10));
-    let partial_batches = 3 * 5 * 2 + 6;
-    assert_eq!(found % batch_size, 0);
-    let batches = found / batch_size;
-    assert!(
-        (full_batches..=full_batches + partial_batches).contains(&batches),
-        "{batches}"
-    );
-
-    for (bytes, code) in [(found, 0), (found - 1, 1)] {
-        let set = format!("producer.checkout.config.buffer.memory={bytes}");
-        sandbox.run(&format!("run survive.toml --headless --set {set}"), code);
-    }
-}
-
-#[test]
 fn a_cell_summarizes_the_single_runs_of_its_seeds() {
     let sandbox = Sandbox::of("sweep");
     let options = format!("--vary {MEMORY}=32KiB,208KiB,1MiB --seeds 4 --seed 20");
@@ -296,5 +263,43 @@ fn scenarios_named_like_the_subcommands_still_run() {
         sandbox
             .run(&format!("run {name} --headless"), 0)
             .has("A short outage");
+    }
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "a search over a long lesson"]
+    fn the_smallest_checkout_buffer_agrees_with_the_batch_arithmetic() {
+        let sandbox = Sandbox::empty();
+        for name in ["checkout.toml", "survive.toml"] {
+            sandbox.write(name, example_file(name));
+        }
+        let line = "sweep survive.toml --find producer.checkout.config.buffer.memory=4MiB..32MiB";
+        let report = sandbox.run(line, 0).out;
+        let found = report
+            .lines()
+            .find_map(|it| it.strip_prefix("from "))
+            .unwrap();
+        let found: u64 = found.split(' ').next().unwrap().parse().unwrap();
+
+        let batch_size = 16_384;
+        let stall_ms: u64 = (0..6).map(|nth| 200 << nth).sum();
+        // One record per millisecond, until send() may block for the rest.
+        let records = stall_ms - 1_000;
+        let full_batches = records.div_ceil((batch_size - 61) / (1_024 + 10 + 10));
+        let partial_batches = 3 * 5 * 2 + 6;
+        assert_eq!(found % batch_size, 0);
+        let batches = found / batch_size;
+        assert!(
+            (full_batches..=full_batches + partial_batches).contains(&batches),
+            "{batches}"
+        );
+
+        for (bytes, code) in [(found, 0), (found - 1, 1)] {
+            let set = format!("producer.checkout.config.buffer.memory={bytes}");
+            sandbox.run(&format!("run survive.toml --headless --set {set}"), code);
+        }
     }
 }

@@ -17,47 +17,6 @@ fn picked(term: &str) -> Vec<String> {
 }
 
 #[test]
-fn a_report_leads_to_its_symptom_and_its_cause_is_among_the_first_three() {
-    let table = "\
-        duplicates retry-duplicates Data is duplicated when we restart the brokers
-        duplicates uncommitted-offsets The consumer gets the same message again after a rebalance
-        missing-records leader-only-ack Losing messages in a failover test
-        missing-records no-flush No duplicates, but the last few records never reach the topic
-        nothing-arrives no-flush no error, but nothing arrives
-        nothing-arrives forked-producer kafka-python doesn't send anything from a Celery task
-        nothing-arrives advertised-address Messages never reach the broker. Kafka runs in Docker.
-        nothing-arrives offset-latest My consumer doesn't get any messages
-        no-callback never-polls The delivery callback is never called
-        wrong-order several-partitions Messages are not received in the order they were sent
-        split-key key-ignored With kafka-go the same key goes to different partitions
-        uneven-partitions fixed-partition confluent-kafka-go writes everything to partition 0
-        low-throughput long-linger very slow
-        low-throughput synchronous-send We can only send 100 messages per second
-        high-latency batch-timeout Each WriteMessages call takes 1s
-        high-latency idle-drop After an idle hour, the first message takes 30 seconds
-        blocked-send unread-results Sarama's async producer blocks indefinitely
-        blocked-send cluster-unreachable producer.flush() never returns while Kafka is down
-        growing-lag hot-key Lag keeps growing on one partition
-        stuck-lag marker-lag lag is never 0
-        rebalances slow-poll The consumer group keeps rebalancing
-        growing-memory never-polls What could cause this memory growth?
-        split-key key-ignored Events with one key are not written to the same partition
-        partition-ignored partitioner-decides The SyncProducer doesn't honor the partition field
-        nothing-arrives offsets-log-missing With the Helm chart, I see no output in the consumer
-        cannot-connect advertised-address How do I produce from outside the container?
-        failed-sends idle-drop Our producer keeps timing out
-        growing-memory never-polls RSS climbs until the pod is killed. We use librdkafka.";
-    for row in table.lines() {
-        let [symptom, cause, text] = row.trim().splitn(3, ' ').collect::<Vec<_>>()[..] else {
-            panic!("{row}");
-        };
-        let found = explained(text);
-        assert_eq!(column(&found, "id"), [symptom], "{text}");
-        assert!(causes(&found[0], "id")[..3].contains(&cause), "{text}");
-    }
-}
-
-#[test]
 fn unrelated_text_negations_and_log_lines_match_no_symptom() {
     for text in [
         "my laptop is very slow",
@@ -214,5 +173,47 @@ mod slow {
     #[ignore = "a process for each symptom"]
     fn the_other_symptoms_are_found_by_their_ids_and_have_no_stop_word_in_a_phrasing() {
         check_symptoms(Tier::Rest);
+    }
+
+    #[test]
+    #[ignore = "a process for each report"]
+    fn a_report_leads_to_its_symptom_and_its_cause_is_among_the_first_three() {
+        let table = "\
+            duplicates retry-duplicates Data is duplicated when we restart the brokers
+            duplicates uncommitted-offsets The consumer gets the same message again after a rebalance
+            missing-records leader-only-ack Losing messages in a failover test
+            missing-records no-flush No duplicates, but the last few records never reach the topic
+            nothing-arrives no-flush no error, but nothing arrives
+            nothing-arrives forked-producer kafka-python doesn't send anything from a Celery task
+            nothing-arrives advertised-address Messages never reach the broker. Kafka runs in Docker.
+            nothing-arrives offset-latest My consumer doesn't get any messages
+            no-callback never-polls The delivery callback is never called
+            wrong-order several-partitions Messages are not received in the order they were sent
+            split-key key-ignored With kafka-go the same key goes to different partitions
+            uneven-partitions fixed-partition confluent-kafka-go writes everything to partition 0
+            low-throughput long-linger very slow
+            low-throughput synchronous-send We can only send 100 messages per second
+            high-latency batch-timeout Each WriteMessages call takes 1s
+            high-latency idle-drop After an idle hour, the first message takes 30 seconds
+            blocked-send unread-results Sarama's async producer blocks indefinitely
+            blocked-send cluster-unreachable producer.flush() never returns while Kafka is down
+            growing-lag hot-key Lag keeps growing on one partition
+            stuck-lag marker-lag lag is never 0
+            rebalances slow-poll The consumer group keeps rebalancing
+            growing-memory never-polls What could cause this memory growth?
+            split-key key-ignored Events with one key are not written to the same partition
+            partition-ignored partitioner-decides The SyncProducer doesn't honor the partition field
+            nothing-arrives offsets-log-missing With the Helm chart, I see no output in the consumer
+            cannot-connect advertised-address How do I produce from outside the container?
+            failed-sends idle-drop Our producer keeps timing out
+            growing-memory never-polls RSS climbs until the pod is killed. We use librdkafka.";
+        for row in table.lines() {
+            let [symptom, cause, text] = row.trim().splitn(3, ' ').collect::<Vec<_>>()[..] else {
+                panic!("{row}");
+            };
+            let found = explained(text);
+            assert_eq!(column(&found, "id"), [symptom], "{text}");
+            assert!(causes(&found[0], "id")[..3].contains(&cause), "{text}");
+        }
     }
 }

@@ -76,21 +76,6 @@ fn stalled_consumers_are_traced_to_the_hanging_transaction() {
 }
 
 #[test]
-fn a_run_in_which_nothing_is_wrong_has_nothing_to_explain() {
-    let questions = [
-        FIRST,
-        Question::Partitions,
-        Question::Transactions,
-        Question::Cluster,
-        Question::Warnings,
-        Question::Events,
-    ];
-    for question in questions {
-        assert_eq!(asked("ten-quiet-producers", 20, question), "");
-    }
-}
-
-#[test]
 fn a_digit_in_the_why_view_seeks_to_the_time_of_that_step() {
     let mut stage = Stage::of(embedded("full-buffer"));
     stage.type_in("goto 100s");
@@ -105,5 +90,25 @@ fn the_panes_that_show_lag_say_why_a_group_falls_behind() {
     for question in [Question::Partitions, Question::Transactions] {
         let said = asked("one-lagging-reader", 60, question);
         assert!(said.contains("group billing has a lag of"), "{said}");
+    }
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "long lessons"]
+    fn a_run_in_which_nothing_is_wrong_has_nothing_to_explain() {
+        let questions = [
+            FIRST,
+            Question::Partitions,
+            Question::Transactions,
+            Question::Cluster,
+            Question::Warnings,
+            Question::Events,
+        ];
+        for question in questions {
+            assert_eq!(asked("ten-quiet-producers", 20, question), "");
+        }
     }
 }

@@ -167,34 +167,39 @@ fn is_healthy(session: &Session) -> bool {
     is_prompt && is_even && is_read && is_replicated
 }
 
-#[test]
-fn a_healthy_lesson_raises_no_flag_before_its_first_fault() {
-    let mut problems = Vec::new();
-    let mut healthy = 0;
-    let command = Regex::new(r#"\[\[timeline\]\].*\nat = "([\d.]+)s""#).expect("a pattern");
-    for lesson in library::list()
-        .iter()
-        .filter(|entry| entry.category != "incidents")
-    {
-        let root = env!("CARGO_MANIFEST_DIR");
-        let name = &lesson.name;
-        let path = format!("{root}/scenarios/{}/{name}.toml", lesson.category);
-        let source = std::fs::read_to_string(path).expect("a library file");
-        let times = command
-            .captures_iter(&source)
-            .map(|it| it[1].parse().expect("a number"));
-        // A broker with a limited disk or heap may begin close to the limit.
-        let is_limited = source.contains("disk-size") || source.contains("heap-size");
-        let Some(first) = times.reduce(f64::min).filter(|_| !is_limited) else {
-            continue;
-        };
-        let mut run = on_screen(open(name, &Overrides::default()));
-        run.go_to(seconds((first - 0.3).clamp(0.0, 12.0)));
-        if is_healthy(&run.session) {
-            healthy += 1;
-            problems.extend(flags(&mut run).iter().map(|flag| format!("{name}: {flag}")));
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "every lesson"]
+    fn a_healthy_lesson_raises_no_flag_before_its_first_fault() {
+        let mut problems = Vec::new();
+        let mut healthy = 0;
+        let command = Regex::new(r#"\[\[timeline\]\].*\nat = "([\d.]+)s""#).expect("a pattern");
+        for lesson in library::list()
+            .iter()
+            .filter(|entry| entry.category != "incidents")
+        {
+            let root = env!("CARGO_MANIFEST_DIR");
+            let name = &lesson.name;
+            let path = format!("{root}/scenarios/{}/{name}.toml", lesson.category);
+            let source = std::fs::read_to_string(path).expect("a library file");
+            let times = command
+                .captures_iter(&source)
+                .map(|it| it[1].parse().expect("a number"));
+            // A broker with a limited disk or heap may begin close to the limit.
+            let is_limited = source.contains("disk-size") || source.contains("heap-size");
+            let Some(first) = times.reduce(f64::min).filter(|_| !is_limited) else {
+                continue;
+            };
+            let mut run = on_screen(open(name, &Overrides::default()));
+            run.go_to(seconds((first - 0.3).clamp(0.0, 12.0)));
+            if is_healthy(&run.session) {
+                healthy += 1;
+                problems.extend(flags(&mut run).iter().map(|flag| format!("{name}: {flag}")));
+            }
         }
+        assert!(problems.is_empty(), "{problems:#?}");
+        assert!(healthy >= 15, "only {healthy} lessons begin healthy");
     }
-    assert!(problems.is_empty(), "{problems:#?}");
-    assert!(healthy >= 15, "only {healthy} lessons begin healthy");
 }

@@ -250,20 +250,6 @@ fn a_consumer_at_latest_skips_records_in_new_partitions_that_it_discovers_late()
     assert_eq!(found.skipped_old, 0);
 }
 
-#[test]
-fn a_consumer_at_earliest_skips_nothing_in_new_partitions_that_it_discovers_late() {
-    let found = discovery(&new_partitions_case("earliest", MINUTE_AND_SIX));
-    let off = found.written_new as f64 / 240_000.0 - 1.0;
-    assert!(off.abs() < 0.01, "{}", found.written_new);
-    assert_eq!((found.skipped_old, found.skipped_new), (0, 0));
-}
-
-#[test]
-fn a_consumer_that_discovers_new_partitions_first_loses_none() {
-    let found = discovery(&new_partitions_case("latest", (363_000, 70_000)));
-    assert_eq!((found.skipped_old, found.skipped_new), (0, 0));
-}
-
 // === Compaction skips the active segment
 // https://inoio.de/blog/2024/03/05/kafka-compaction-tuning/
 
@@ -319,4 +305,24 @@ fn smaller_segments_let_compaction_keep_fewer_records() {
         "{}",
         partition.records_kept
     );
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "a further variation of the case"]
+    fn a_consumer_at_earliest_skips_nothing_in_new_partitions_that_it_discovers_late() {
+        let found = discovery(&new_partitions_case("earliest", MINUTE_AND_SIX));
+        let off = found.written_new as f64 / 240_000.0 - 1.0;
+        assert!(off.abs() < 0.01, "{}", found.written_new);
+        assert_eq!((found.skipped_old, found.skipped_new), (0, 0));
+    }
+
+    #[test]
+    #[ignore = "a further variation of the case"]
+    fn a_consumer_that_discovers_new_partitions_first_loses_none() {
+        let found = discovery(&new_partitions_case("latest", (363_000, 70_000)));
+        assert_eq!((found.skipped_old, found.skipped_new), (0, 0));
+    }
 }

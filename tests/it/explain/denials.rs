@@ -16,78 +16,6 @@ fn answer(text: &str) -> [Value; 2] {
 }
 
 #[test]
-fn a_stated_circumstance_changes_the_explanation_and_a_negated_one_does_not() {
-    let cases: [(&str, &str, &[&str]); 8] = [
-        (
-            NO_METADATA,
-            "We use gunicorn.",
-            &[
-                "We don't use gunicorn.",
-                "We don’t use uwsgi, celery or gunicorn.",
-                "Gunicorn is not involved.",
-            ],
-        ),
-        (
-            "Local: Message timed out.",
-            "It is intermittent.",
-            &["It is not intermittent.", "It isn't intermittent."],
-        ),
-        (
-            MISSING,
-            "The brokers restarted.",
-            &[
-                "The brokers did not restart.",
-                "The brokers never restarted or crashed.",
-                "There was no broker restart.",
-                "Broker restarts: none.",
-                "We ruled out disks and broker restarts.",
-            ],
-        ),
-        (
-            NOTHING,
-            "We are running in Docker.",
-            &[
-                "We are not running in Docker or Kubernetes.",
-                "We run without Docker.",
-            ],
-        ),
-        (
-            SLOW,
-            "We have a quota.",
-            &[
-                "It is not a quota.",
-                "Quotas are not configured.",
-                "We ruled out quotas.",
-                "Raising the quota did not help.",
-            ],
-        ),
-        (SLOW, "We call flush.", &["We never call .get() or flush."]),
-        (
-            "MESSAGE_TOO_LARGE",
-            "We use Sarama.",
-            &["We don't use Sarama.", "We migrated from Sarama."],
-        ),
-        (
-            "The Java producer gets MESSAGE_TOO_LARGE.",
-            "So does kafka-python.",
-            &[
-                "But kafka-python works fine.",
-                "We replaced kafka-python.",
-                "We never had this with kafka-python.",
-            ],
-        ),
-    ];
-    for (problem, circumstance, denials) in cases {
-        let with = |sentence: &str| answer(&format!("{problem} {sentence}"));
-        let plain = answer(problem);
-        assert_ne!(with(circumstance), plain, "{circumstance}");
-        for denial in denials {
-            assert_eq!(with(denial), plain, "{denial}");
-        }
-    }
-}
-
-#[test]
 fn an_unrelated_negation_near_the_evidence_does_not_cancel_it() {
     for sentence in [
         "We don't use Docker but gunicorn.",
@@ -162,4 +90,81 @@ fn a_sink_connector_gets_no_producers_tuning() {
     // Flink's sink is a producer.
     let [_, causes] = answer("Our Flink Kafka sink connector is slow");
     assert_ne!(causes[0]["id"], "sink-target");
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "a process for each text"]
+    fn a_stated_circumstance_changes_the_explanation_and_a_negated_one_does_not() {
+        let cases: [(&str, &str, &[&str]); 8] = [
+            (
+                NO_METADATA,
+                "We use gunicorn.",
+                &[
+                    "We don't use gunicorn.",
+                    "We don’t use uwsgi, celery or gunicorn.",
+                    "Gunicorn is not involved.",
+                ],
+            ),
+            (
+                "Local: Message timed out.",
+                "It is intermittent.",
+                &["It is not intermittent.", "It isn't intermittent."],
+            ),
+            (
+                MISSING,
+                "The brokers restarted.",
+                &[
+                    "The brokers did not restart.",
+                    "The brokers never restarted or crashed.",
+                    "There was no broker restart.",
+                    "Broker restarts: none.",
+                    "We ruled out disks and broker restarts.",
+                ],
+            ),
+            (
+                NOTHING,
+                "We are running in Docker.",
+                &[
+                    "We are not running in Docker or Kubernetes.",
+                    "We run without Docker.",
+                ],
+            ),
+            (
+                SLOW,
+                "We have a quota.",
+                &[
+                    "It is not a quota.",
+                    "Quotas are not configured.",
+                    "We ruled out quotas.",
+                    "Raising the quota did not help.",
+                ],
+            ),
+            (SLOW, "We call flush.", &["We never call .get() or flush."]),
+            (
+                "MESSAGE_TOO_LARGE",
+                "We use Sarama.",
+                &["We don't use Sarama.", "We migrated from Sarama."],
+            ),
+            (
+                "The Java producer gets MESSAGE_TOO_LARGE.",
+                "So does kafka-python.",
+                &[
+                    "But kafka-python works fine.",
+                    "We replaced kafka-python.",
+                    "We never had this with kafka-python.",
+                ],
+            ),
+        ];
+        for (problem, circumstance, denials) in cases {
+            let with = |sentence: &str| answer(&format!("{problem} {sentence}"));
+            let plain = answer(problem);
+            assert_ne!(with(circumstance), plain, "{circumstance}");
+            for denial in denials {
+                assert_eq!(with(denial), plain, "{denial}");
+            }
+        }
+    }
 }

@@ -258,18 +258,23 @@ const NEAR_MISSES: &str = "\
     metadata-old Adding new partitions to a topic is ignored by the producer
     charset Binary values are corrupted after going through Kafka, the image has EF BF BD bytes";
 
-#[test]
-fn the_whole_text_decides_the_first_cause() {
-    for line in NEAR_MISSES.lines() {
-        let (cause, text) = line.trim().split_once(' ').unwrap();
-        assert_eq!(first(text)["causes"][0]["id"], cause, "{text}");
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "a process for each text"]
+    fn the_whole_text_decides_the_first_cause() {
+        for line in NEAR_MISSES.lines() {
+            let (cause, text) = line.trim().split_once(' ').unwrap();
+            assert_eq!(first(text)["causes"][0]["id"], cause, "{text}");
+        }
+        let on_windows = explained("Kafka consumer on Windows gives no output");
+        assert!(!column(&on_windows, "id").contains(&"window-silent"));
+        assert_ne!(
+            first("My Kafka consumer is 3 times slower")["id"],
+            "duplicates"
+        );
+        let crash = first("Kafka broker JVM crashes with SIGSEGV in libzstd-jni");
+        assert_eq!(crash["stored"]["answer"], "maybe");
     }
-    let on_windows = explained("Kafka consumer on Windows gives no output");
-    assert!(!column(&on_windows, "id").contains(&"window-silent"));
-    assert_ne!(
-        first("My Kafka consumer is 3 times slower")["id"],
-        "duplicates"
-    );
-    let crash = first("Kafka broker JVM crashes with SIGSEGV in libzstd-jni");
-    assert_eq!(crash["stored"]["answer"], "maybe");
 }

@@ -116,14 +116,6 @@ const RAISED: &str = "\
     topic-field-missing filebeat kafka: Dropping event: no topic could be selected
     export-unsplit Exporting failed. Dropping data. error exporting to topic \"otlp_logs\": MESSAGE_TOO_LARGE";
 
-#[test]
-fn a_message_that_names_its_cause_has_it_first() {
-    for row in RAISED.lines() {
-        let (cause, text) = row.trim().split_once(' ').expect("two columns");
-        assert_eq!(causes(&explained(text)[0], "id")[0], cause, "{text}");
-    }
-}
-
 fn check_short_reports(tier: Tier) {
     let is_missed = |row: &&str| {
         let (cause, text) = row.trim().split_once(' ').expect("two columns");
@@ -190,5 +182,14 @@ mod slow {
     #[ignore = "a process for each report"]
     fn the_other_short_reports_have_their_cause_among_the_first_three() {
         check_short_reports(Tier::Rest);
+    }
+
+    #[test]
+    #[ignore = "a process for each message"]
+    fn a_message_that_names_its_cause_has_it_first() {
+        for row in RAISED.lines() {
+            let (cause, text) = row.trim().split_once(' ').expect("two columns");
+            assert_eq!(causes(&explained(text)[0], "id")[0], cause, "{text}");
+        }
     }
 }

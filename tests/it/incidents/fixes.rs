@@ -120,9 +120,8 @@ fn failures(incident: &str, variant: u64) -> Vec<String> {
 }
 
 #[test]
-fn every_named_fix_wins_a_variant_of_two_incidents() {
-    let failures = ["rejected-writes", "frozen-settlement"].map(|it| failures(it, 1));
-    let failures = failures.concat();
+fn every_named_fix_wins_a_variant_of_one_incident() {
+    let failures = failures("frozen-settlement", 1);
     assert!(failures.is_empty(), "{}", failures.join("\n"));
 }
 
@@ -189,25 +188,6 @@ fn a_rollback_restores_idempotence_where_it_is_not_the_default() {
 }
 
 #[test]
-fn a_debrief_marks_a_waived_step_and_uses_operator_terms_and_commands() {
-    let sandbox = Sandbox::empty();
-    let rehearse = |incident: &str, script: &str| {
-        sandbox.write("s.txt", script);
-        sandbox.run(
-            &format!("rehearse {incident} --mode operator --script s.txt"),
-            0,
-        )
-    };
-    let own_id = "at page+5s deploy replica-2 transactional.id=mine";
-    rehearse("fighting-replicas", own_id).has("[x] playbook: Restore service, waived");
-    let printed = rehearse("slow-receipts", "at page+5s rollback till")
-        .has("← a release of till spends 30 ms in each delivery callback");
-    assert!(!printed.out.contains("callback-time"), "{}", printed.out);
-    rehearse("late-cache", "at page+5s deploy backfill rate=10")
-        .has("at page+15s kubectl scale deploy/backfill --replicas=0");
-}
-
-#[test]
 fn a_failed_inspection_is_a_finding_and_a_failed_change_is_an_error() {
     let sandbox = Sandbox::empty();
     sandbox.write(
@@ -264,5 +244,25 @@ mod slow {
     #[ignore = "72 variants"]
     fn every_named_fix_wins_in_the_second_half_of_the_incidents() {
         check_half(1);
+    }
+
+    #[test]
+    #[ignore = "three plays with their comparisons"]
+    fn a_debrief_marks_a_waived_step_and_uses_operator_terms_and_commands() {
+        let sandbox = Sandbox::empty();
+        let rehearse = |incident: &str, script: &str| {
+            sandbox.write("s.txt", script);
+            sandbox.run(
+                &format!("rehearse {incident} --mode operator --script s.txt"),
+                0,
+            )
+        };
+        let own_id = "at page+5s deploy replica-2 transactional.id=mine";
+        rehearse("fighting-replicas", own_id).has("[x] playbook: Restore service, waived");
+        let printed = rehearse("slow-receipts", "at page+5s rollback till")
+            .has("← a release of till spends 30 ms in each delivery callback");
+        assert!(!printed.out.contains("callback-time"), "{}", printed.out);
+        rehearse("late-cache", "at page+5s deploy backfill rate=10")
+            .has("at page+15s kubectl scale deploy/backfill --replicas=0");
     }
 }

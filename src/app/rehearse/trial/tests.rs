@@ -254,15 +254,6 @@ fn a_run_that_began_during_the_trials_equals_one_that_begins_after_them() {
     }
 }
 
-#[test]
-fn an_inapplicable_random_variant_is_replaced_by_another() {
-    let incident = Source::Embedded("double-orders".to_owned());
-    let mut drawn = setting(41);
-    assert!(arrange(&incident, drawn).is_err());
-    let redrawn = arrange_drawn(&incident, &Record::default(), &mut drawn).unwrap();
-    assert_eq!(redrawn.source, source("double-orders", drawn.variant));
-}
-
 mod slow {
     use super::*;
 
@@ -308,5 +299,15 @@ mod slow {
     #[ignore = "a second incident"]
     fn a_review_of_a_slow_disk_from_cached_trials_has_the_same_comparison_as_from_new_runs() {
         check_cached_review("slow-acks");
+    }
+
+    #[test]
+    #[ignore = "draws variants until one applies"]
+    fn an_inapplicable_random_variant_is_replaced_by_another() {
+        let incident = Source::Embedded("double-orders".to_owned());
+        let mut drawn = setting(41);
+        assert!(arrange(&incident, drawn).is_err());
+        let redrawn = arrange_drawn(&incident, &Record::default(), &mut drawn).unwrap();
+        assert_eq!(redrawn.source, source("double-orders", drawn.variant));
     }
 }
