@@ -6,19 +6,31 @@
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
+use std::sync::LazyLock;
 
-use regex::Regex;
+use regex::{Regex, RegexBuilder};
 
 use super::{files, report, root};
 
+/// Compiles a pattern with ASCII words, so that the regex crate can use a DFA.
+fn ascii_regex(pattern: &str) -> Regex {
+    let pattern = pattern
+        .replace(r"\b", r"(?-u:\b)")
+        .replace(r"\w", "[[:word:]]");
+    let mut builder = RegexBuilder::new(&pattern);
+    builder.dfa_size_limit(64 << 20).build().unwrap()
+}
+
 /// The code of a file without comments, string literals, re-exports and unit tests.
 fn code(text: &str) -> String {
-    let ignored = r#"(?s)//[^\n]*|'\\?"'|"(?:\\.|[^"\\])*"|\bpub use [^;]*;|\nmod tests \{.*"#;
-    Regex::new(ignored).unwrap().replace_all(text, " ").into()
+    const PATTERN: &str =
+        r#"(?s)//[^\n]*|'\\?"'|"(?:\\.|[^"\\])*"|\bpub use [^;]*;|\nmod tests \{.*"#;
+    static IGNORED: LazyLock<Regex> = LazyLock::new(|| ascii_regex(PATTERN));
+    IGNORED.replace_all(text, " ").into()
 }
 
 fn captures(pattern: &str, code: &str) -> BTreeSet<String> {
-    let pattern = Regex::new(pattern).unwrap();
+    let pattern = ascii_regex(pattern);
     let found = pattern.captures_iter(code);
     found.map(|it| it[1].to_owned()).collect()
 }
@@ -47,7 +59,7 @@ fn uses(sources: &[(&Path, String)]) -> Vec<String> {
             }
         }
     }
-    let adapter = Regex::new(&patterns.join("|")).unwrap();
+    let adapter = ascii_regex(&patterns.join("|"));
     let mut problems = Vec::new();
     for (path, code) in live {
         let found = adapter.find_iter(code);
