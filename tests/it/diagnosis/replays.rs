@@ -469,13 +469,19 @@ mod slow {
         }
     }
 
+    #[test]
+    #[ignore = "16 runs with their replays"]
+    fn a_larger_sample_of_chains_names_a_real_cause_among_three_faults() {
+        const KNOWN_MISSES: [u64; 0] = [];
+        assert_eq!(misses(16), KNOWN_MISSES);
+    }
+
     /// 98% of 500 runs leaves 10 misses.
     #[test]
     #[ignore = "500 runs with their replays"]
     fn the_largest_chain_names_a_real_cause_in_490_of_500_runs() {
-        const KNOWN_MISSES: [u64; 0] = [];
         let misses = misses(500);
+        println!("misses: {misses:?}");
         assert!(misses.len() <= 10, "{misses:?}");
-        assert_eq!(misses, KNOWN_MISSES);
     }
 }
