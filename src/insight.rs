@@ -14,7 +14,7 @@
 //!
 //! 1. `interval`, `measure`, `names`, `placing`
 //! 2. `events`, `ledger`, `record_trace`
-//! 3. `finding`, `metrics`
+//! 3. `finding`, `outcome`, and then `metrics`
 //! 4. `exposition`, `obstacle`, `real_clients`, `transaction_history`
 //! 5. `monitor`, `pipeline`, `skew`
 //! 6. `expect`, `overview`, `warning`
@@ -37,6 +37,7 @@ pub(crate) mod metrics;
 pub(crate) mod monitor;
 pub mod names;
 pub(crate) mod obstacle;
+pub(crate) mod outcome;
 pub(crate) mod overview;
 pub(crate) mod pipeline;
 pub mod placing;

@@ -77,6 +77,8 @@ pub(crate) enum Kind {
     Payload,
     /// One of these words.
     Word(&'static [&'static str]),
+    /// Any spelling of a record outcome.
+    Outcome,
     Flag,
     /// An integer within inclusive bounds.
     Whole(i128, i128),

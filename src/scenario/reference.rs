@@ -1,6 +1,7 @@
 //! Generates the Markdown reference of the scenario file format from its schema.
 
 use crate::command::units::Quantity;
+use crate::insight::outcome::RecordOutcome;
 use crate::text::strings::{append, listed};
 
 use super::fields::{Field, Kind, Presence, ROOT, TableSpec};
@@ -105,6 +106,10 @@ fn type_name(kind: &Kind, sections: &[Section]) -> String {
 fn alternatives(kind: &Kind, sections: &[Section]) -> Vec<String> {
     let anchor = |spec| path_of(spec, sections).unwrap_or_default().replace('.', "");
     let name = match *kind {
+        Kind::Outcome => {
+            const KEYWORDS: Kind = Kind::Word(<RecordOutcome as strum::VariantNames>::VARIANTS);
+            return alternatives(&KEYWORDS, sections);
+        }
         Kind::Word(words) => return words.iter().map(|word| format!("`\"{word}\"`")).collect(),
         Kind::Either(kinds) => {
             return kinds

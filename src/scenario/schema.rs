@@ -1,8 +1,11 @@
 //! Generates the JSON Schema of the scenario file format for editors (`kdrill schema`).
 
 use serde_json::{Map, Value, json};
+use strum::VariantArray;
 
 use crate::compact::SortedMap;
+use crate::compact::SortedSet;
+use crate::insight::outcome::RecordOutcome;
 use crate::text::strings::append;
 
 use super::fields::{Field, Kind, Presence, ROOT, TableSpec};
@@ -69,6 +72,11 @@ fn kind(of: &'static Kind, definitions: &mut Definitions) -> Value {
         }
         Kind::Name => json!({ "type": "string", "pattern": "^[A-Za-z0-9._-]+$" }),
         Kind::Word(words) => json!({ "enum": words }),
+        Kind::Outcome => {
+            let outcomes = RecordOutcome::VARIANTS.iter();
+            let words: SortedSet<_> = outcomes.flat_map(|it| it.spellings()).collect();
+            json!({ "enum": words })
+        }
         Kind::Bytes(most) => {
             json!({ "type": ["integer", "string"], "minimum": 0, "maximum": most })
         }

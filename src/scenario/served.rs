@@ -9,8 +9,9 @@ use std::sync::Arc;
 use super::{Clients, Loaded, Overrides, Problems, Source, open_for};
 use crate::insight::events::kind::FactKind;
 use crate::insight::expect::expectation::{Check, EventKind, Window};
-use crate::insight::expect::spec::{Forbidden, Spec};
+use crate::insight::expect::spec::Spec;
 use crate::insight::metrics::pattern;
+use crate::insight::outcome::RecordOutcome;
 use crate::kafka::config::java;
 use crate::kafka::version::KafkaVersion;
 use crate::sim::config::environment::ClientIndex;
@@ -121,7 +122,7 @@ impl Served {
             } else if !seen.is_empty() && !unseen.is_empty() {
                 // The list's own name would claim more than is judged.
                 served.specs.push(Spec::forbidding(seen));
-                served.not_applicable.push(Forbidden::describe(&unseen));
+                served.not_applicable.push(RecordOutcome::describe(&unseen));
             } else if applies(spec, real, config) {
                 served.specs.push(spec.clone());
             } else {
@@ -131,7 +132,7 @@ impl Served {
         if !all.is_empty() && served.of_lesson.len() == all.len() {
             served.specs.push(Spec {
                 only: Some(real),
-                ..Spec::forbidding(vec![Forbidden::AcknowledgedLoss])
+                ..Spec::forbidding(vec![RecordOutcome::AcknowledgedLoss])
             });
         }
         served
@@ -315,9 +316,14 @@ fn applies(spec: &Spec, real: ProducerIndex, config: &Config) -> bool {
     }
 }
 
-const fn is_seen_by_brokers(item: Forbidden) -> bool {
+const fn is_seen_by_brokers(item: RecordOutcome) -> bool {
     !matches!(
         item,
-        Forbidden::SplitKey | Forbidden::OutOfOrderRead | Forbidden::FailedPresent
+        RecordOutcome::SplitKey
+            | RecordOutcome::OutOfOrderRead
+            | RecordOutcome::FailedPresent
+            | RecordOutcome::Failed
+            | RecordOutcome::Refused
+            | RecordOutcome::Abandoned
     )
 }

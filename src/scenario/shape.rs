@@ -3,8 +3,11 @@
 //! Each value is checked in isolation here. `lower` checks values against each other, and so does
 //! not report these errors again.
 
+use strum::VariantNames;
+
 use crate::command::units::{self, Flaw, Quantity, QuantityError};
 use crate::import::unsupported::client_advice;
+use crate::insight::outcome::RecordOutcome;
 use crate::kafka::version::KafkaVersion;
 use crate::sim::config::{DURATION_MAX, RATE_MAX};
 use crate::text::strings::{escaped, is_harmless, listed, nearest};
@@ -220,6 +223,7 @@ fn fits(kind: &Kind, value: &Value) -> bool {
         | Kind::Name
         | Kind::Payload
         | Kind::Word(_)
+        | Kind::Outcome
         | Kind::Path
         | Kind::Command
         | Kind::Call => matches!(value, Value::Text(_)),
@@ -294,6 +298,11 @@ fn scalar(name: &str, kind: &Kind, whole: &Kind, node: &Node) -> Result<(), Prob
                 Some(advice) => problem.hint(advice),
                 None => problem.maybe(nearest(text, words.iter().copied())),
             })
+        }
+        (Kind::Outcome, Value::Text(text)) if RecordOutcome::named(text).is_none() => {
+            let problem = Problem::unknown(format!("`{name}` \"{text}\""));
+            let near = RecordOutcome::suggested(text).map(RecordOutcome::keyword);
+            Err(problem.at(node.place, expected(whole)).maybe(near))
         }
         (Kind::Name, Value::Text(text)) => name_problem(name, text, node.place),
         (Kind::Text, Value::Text(text)) if !text.chars().all(is_fine_in_text) => Err(Problem::new(
@@ -414,6 +423,7 @@ pub(crate) fn described(kind: &Kind) -> String {
             listed(&quoted.iter().map(String::as_str).collect::<Vec<_>>(), "or")
         }
         Kind::Bytes(most) => format!("bytes from 0 to {most}, such as 1024 or \"1KiB\""),
+        Kind::Outcome => described(&Kind::Word(RecordOutcome::VARIANTS)),
         Kind::Flag => "true or false".to_owned(),
         Kind::Whole(least, most) if *most >= i128::from(i64::MAX) => {
             format!("an integer of at least {least}")

@@ -9,9 +9,9 @@ use super::expectation::{Check, Expectation, Harm};
 use crate::insight::events::kind::FactKind;
 use crate::insight::events::row::OccurrenceKind;
 use crate::insight::metrics::series::Bucket;
+use crate::insight::outcome::RecordOutcome;
 use crate::sim::fact::symptom::SymptomKind;
 use crate::sim::ids::ProducerIndex;
-use crate::text::strings::listed;
 
 /// One `[[expect]]` with all of its keys.
 #[derive(Clone, Debug, PartialEq)]
@@ -19,7 +19,7 @@ pub(crate) struct Spec {
     pub(crate) expectation: Expectation,
     pub(crate) options: Options,
     /// The items of a `no` list. [`Check::No`] has only the released ones.
-    pub(crate) forbidden: Vec<Forbidden>,
+    pub(crate) forbidden: Vec<RecordOutcome>,
     /// The only producer whose records the `no` list is about.
     pub(crate) only: Option<ProducerIndex>,
     /// Whether the table has `from` but no `reduce`, so that only the window's last sample counts.
@@ -28,41 +28,15 @@ pub(crate) struct Spec {
     pub(crate) is_lesson: bool,
 }
 
-/// An item of a `no` list.
-#[derive(
-    Clone, Copy, Debug, PartialEq, Eq, strum::EnumString, strum::IntoStaticStr, strum::VariantNames,
-)]
-#[strum(serialize_all = "kebab-case")]
-pub(crate) enum Forbidden {
-    AcknowledgedLoss,
-    Duplicate,
-    Reorder,
-    SplitKey,
-    OutOfOrderRead,
-    FailedPresent,
-    Unwritten,
-    OpenTransaction,
-    Aborted,
-    Repeat,
-}
-
 /// The items that [`Harm`] can express.
-const RELEASED: [(Forbidden, Harm); 6] = [
-    (Forbidden::AcknowledgedLoss, Harm::AcknowledgedLoss),
-    (Forbidden::Duplicate, Harm::Duplicate),
-    (Forbidden::Reorder, Harm::Reorder),
-    (Forbidden::SplitKey, Harm::SplitKey),
-    (Forbidden::OutOfOrderRead, Harm::OutOfOrderRead),
-    (Forbidden::FailedPresent, Harm::FailedPresent),
+const RELEASED: [(RecordOutcome, Harm); 6] = [
+    (RecordOutcome::AcknowledgedLoss, Harm::AcknowledgedLoss),
+    (RecordOutcome::Duplicate, Harm::Duplicate),
+    (RecordOutcome::Reorder, Harm::Reorder),
+    (RecordOutcome::SplitKey, Harm::SplitKey),
+    (RecordOutcome::OutOfOrderRead, Harm::OutOfOrderRead),
+    (RecordOutcome::FailedPresent, Harm::FailedPresent),
 ];
-
-impl Forbidden {
-    /// The generated name of a list: `no duplicate or reorder`.
-    pub(crate) fn describe(items: &[Self]) -> String {
-        let names: Vec<&str> = items.iter().map(Into::into).collect();
-        format!("no {}", listed(&names, "or"))
-    }
-}
 
 /// The keys that the released checks and conditions have no field for.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -116,10 +90,10 @@ impl Spec {
     }
 
     /// A `no` list under its generated name.
-    pub(crate) fn forbidding(forbidden: Vec<Forbidden>) -> Self {
-        let harm = |item: &Forbidden| Some(RELEASED.iter().find(|(it, _)| it == item)?.1);
+    pub(crate) fn forbidding(forbidden: Vec<RecordOutcome>) -> Self {
+        let harm = |item: &RecordOutcome| Some(RELEASED.iter().find(|(it, _)| it == item)?.1);
         let expectation = Expectation {
-            name: Forbidden::describe(&forbidden),
+            name: RecordOutcome::describe(&forbidden),
             check: Check::No(forbidden.iter().filter_map(harm).collect()),
         };
         Self {

@@ -10,6 +10,7 @@ use super::registry::{MetricId, Scope};
 use super::subject::{Statistics, Subject};
 use crate::compact::Sort;
 use crate::insight::names;
+use crate::insight::outcome::RecordOutcome;
 use crate::sim::config::Config;
 use crate::sim::fact::Node;
 use crate::sim::ids::{
@@ -30,6 +31,9 @@ const ROOTS: [&str; 8] = [
     "txn",
     "ledger",
 ];
+
+/// From this length, an unknown name gets the suggestion of a metric that contains it.
+const PART_CHARS_MIN: usize = 3;
 
 type Resolved = Result<MetricId, PathProblem>;
 
@@ -124,9 +128,9 @@ pub(crate) fn resolve(path: &str, config: &Config) -> Resolved {
         }
         "ledger" if rest.contains('.') => named("producer", producers, rest, |index, name| {
             let subject = Subject::ProducerLedger(ProducerIndex(index));
-            find("ledger", Scope::ProducerLedger.metrics(subject), name)
+            ledger(Scope::ProducerLedger.metrics(subject), name)
         }),
-        "ledger" => find("ledger", Scope::Ledger.metrics(Subject::Ledger), rest),
+        "ledger" => ledger(Scope::Ledger.metrics(Subject::Ledger), rest),
         _ => {
             let roots = strings::listed(&ROOTS, "or");
             let message = format!("a metric path must begin with {roots}, not `{root}`");
@@ -319,7 +323,36 @@ fn find(kind: &str, metrics: impl Iterator<Item = MetricId> + Clone, name: &str)
     let found = metrics.clone().find(|it| it.definition().name == name);
     found.ok_or_else(|| {
         let known = metrics.map(|it| it.definition().name);
-        PathProblem::new(format!("unknown {kind} metric `{name}`"), name, known)
+        let is_longer_form = |known: &&str| name.len() >= PART_CHARS_MIN && known.contains(name);
+        let longer = known
+            .clone()
+            .filter(is_longer_form)
+            .min_by_key(|it| it.len());
+        PathProblem {
+            message: format!("unknown {kind} metric `{name}`"),
+            nearest: longer
+                .or_else(|| strings::nearest(name, known))
+                .map(str::to_owned),
+        }
+    })
+}
+
+/// [`find`] for a count of the ledger, by any spelling of its record outcome.
+fn ledger(metrics: impl Iterator<Item = MetricId> + Clone, name: &str) -> Resolved {
+    let field = |outcome: RecordOutcome| Some(outcome.terms().ledger?.name());
+    let outcome = RecordOutcome::named(name);
+    find("ledger", metrics, outcome.and_then(field).unwrap_or(name)).map_err(|mut problem| {
+        let is_typo = |near: &String| strsim::osa_distance(near, name) == 1;
+        if !problem.nearest.as_ref().is_some_and(is_typo)
+            && let Some(meant) = RecordOutcome::suggested(name)
+        {
+            problem.nearest = field(meant).map(str::to_owned);
+            if problem.nearest.is_none() {
+                let hint = format!("; `no = [\"{}\"]` checks that outcome", meant.keyword());
+                problem.message.push_str(&hint);
+            }
+        }
+        problem
     })
 }
 
@@ -407,7 +440,7 @@ mod tests {
         );
         assert_eq!(
             problem("ledger.records-lost"),
-            "unknown ledger metric `records-lost`; did you mean `records-sent`?"
+            "unknown ledger metric `records-lost`; did you mean `records-lost-acknowledged`?"
         );
         assert_eq!(
             problem("consumer.g.kdrill-lag"),

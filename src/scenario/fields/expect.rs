@@ -3,7 +3,7 @@
 use strum::VariantNames;
 
 use super::{DURATION, Field, Kind, TableSpec, default, optional};
-use crate::insight::expect::spec::{Across, Forbidden};
+use crate::insight::expect::spec::Across;
 
 /// Any finite bound.
 pub(super) const ANY: Kind = Kind::Number(-1e300, 1e300);
@@ -100,11 +100,12 @@ pub(crate) static EXPECT: TableSpec = TableSpec {
         ),
         optional(
             "no",
-            Kind::List(&Kind::Word(Forbidden::VARIANTS)),
+            Kind::List(&Kind::Outcome),
             "outcomes that must not occur. failed-present is a failed record that was written, \
              split-key a key in several partitions, out-of-order-read a record consumed after a \
              later one with its key, unwritten a record that was sent but is in no log, and \
-             repeat a record that the application stored again",
+             repeat a record that the application stored again. The names that metrics and \
+             comparisons have for an outcome work too, such as lost",
         ),
     ],
 };

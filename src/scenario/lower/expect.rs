@@ -6,7 +6,8 @@ use crate::insight::events::kind::FactKind;
 use crate::insight::expect::expectation::{
     Bound, Check, EventCheck, EventKind, Expectation, MetricCheck, Reduce, Window,
 };
-use crate::insight::expect::spec::{Across, Forbidden, Options, Spec, event_kinds};
+use crate::insight::expect::spec::{Across, Options, Spec, event_kinds};
+use crate::insight::outcome::RecordOutcome;
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
 use crate::scenario::shape::{number, written};
@@ -442,9 +443,5 @@ fn no_check(world: &mut World<'_>, fields: &Fields<'_>) -> Spec {
         world.findings.note(note.at(fields.place_of("no"), ""));
     }
     let words = fields.texts("no").into_iter();
-    Spec::forbidding(
-        words
-            .filter_map(|it| it.parse::<Forbidden>().ok())
-            .collect(),
-    )
+    Spec::forbidding(words.filter_map(RecordOutcome::named).collect())
 }

@@ -1,8 +1,8 @@
 //! Converts a scenario's `[[topic]]` tables to validated topics: replica placement, start offsets,
 //! settings, and how much log history to keep.
 
-use crate::insight::expect::spec::Forbidden;
 use crate::insight::metrics::metric::{GroupFigure, TopicFigure};
+use crate::insight::outcome::RecordOutcome;
 use crate::insight::placing::placers;
 use crate::kafka::config;
 use crate::kafka::settings::TopicSettings;
@@ -321,8 +321,8 @@ fn key_patterns(root: Fields<'_>) -> Vec<&str> {
         if is_about_reads
             || words.any(|it| {
                 matches!(
-                    it.parse(),
-                    Ok(Forbidden::SplitKey | Forbidden::OutOfOrderRead)
+                    RecordOutcome::named(it),
+                    Some(RecordOutcome::SplitKey | RecordOutcome::OutOfOrderRead)
                 )
             })
         {

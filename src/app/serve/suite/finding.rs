@@ -5,28 +5,32 @@ use serde::Serialize;
 use super::baseline::Basis;
 use super::trial::Observed;
 use crate::explain;
+use crate::insight::outcome::RecordOutcome::{
+    self, Aborted, AcknowledgedLoss, Duplicate, OpenTransaction, Reorder, Repeat, Unwritten,
+};
 use crate::text::number::{count, plural};
 use crate::text::strings::listed;
 use crate::wire::traffic::{Guarantee, TopicTraffic};
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "kebab-case")]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Kind {
-    AcknowledgedLoss,
-    /// A client's own retry was stored twice.
-    Duplicate,
-    /// The application sent a stored record again.
-    Repeat,
-    Reordered,
-    /// A broker received the record, but it is in no log.
-    Unwritten,
-    OpenTransaction,
-    Aborted,
+    Records(RecordOutcome),
     /// The record is absent, and not known to have reached a broker.
     Missing,
     Hang,
     /// One of the fault's own expectations failed.
     Expectation,
+}
+
+impl Serialize for Kind {
+    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_str(match self {
+            Self::Records(outcome) => outcome.suite_kind(),
+            Self::Missing => "missing",
+            Self::Hang => "hang",
+            Self::Expectation => "expectation",
+        })
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -152,12 +156,12 @@ fn summary(kind: Kind, records: u64) -> String {
     let number = count(records);
     let noun = plural(records, "record", "records");
     match kind {
-        Kind::AcknowledgedLoss => format!("{number} acknowledged {noun} lost"),
-        Kind::Duplicate | Kind::Repeat => format!("{number} stored twice"),
-        Kind::Reordered => format!("{number} out of order"),
-        Kind::Unwritten => format!("{number} sent but not stored"),
-        Kind::OpenTransaction => format!("{number} never committed"),
-        Kind::Aborted => format!("{number} aborted"),
+        Kind::Records(AcknowledgedLoss) => format!("{number} acknowledged {noun} lost"),
+        Kind::Records(Duplicate | Repeat) => format!("{number} stored twice"),
+        Kind::Records(Reorder) => format!("{number} out of order"),
+        Kind::Records(Unwritten) => format!("{number} sent but not stored"),
+        Kind::Records(OpenTransaction) => format!("{number} never committed"),
+        Kind::Records(other) => format!("{number} {}", other.terms().description),
         Kind::Missing => format!("{number} {noun} missing"),
         Kind::Hang | Kind::Expectation => String::new(),
     }
@@ -175,25 +179,25 @@ pub(super) fn cause_of(kind: Kind, topic: Option<&str>, run: &Observed) -> Cause
     let is_output =
         run.traffic.group.is_some() && !topic.is_some_and(|it| run.traffic.fetched.contains(it));
     match kind {
-        Kind::AcknowledgedLoss if guarantee == Guarantee::Acks1 => Cause::Acks1,
-        Kind::AcknowledgedLoss if has_one_copy => Cause::TooFewReplicas,
-        Kind::AcknowledgedLoss | Kind::Expectation => Cause::Unknown,
-        Kind::Duplicate | Kind::Reordered if guarantee < Guarantee::Idempotent => {
+        Kind::Records(AcknowledgedLoss) if guarantee == Guarantee::Acks1 => Cause::Acks1,
+        Kind::Records(AcknowledgedLoss) if has_one_copy => Cause::TooFewReplicas,
+        Kind::Records(AcknowledgedLoss) | Kind::Expectation => Cause::Unknown,
+        Kind::Records(Duplicate | Reorder) if guarantee < Guarantee::Idempotent => {
             Cause::NoIdempotence
         }
-        Kind::Duplicate | Kind::Reordered => Cause::ProducerReset,
-        Kind::Repeat if is_output && !is_transactional => Cause::ReprocessedInput,
-        Kind::Repeat if run.was_restarted => Cause::Restarted,
-        Kind::Repeat => Cause::ApplicationResend,
+        Kind::Records(Duplicate | Reorder) => Cause::ProducerReset,
+        Kind::Records(Repeat) if is_output && !is_transactional => Cause::ReprocessedInput,
+        Kind::Records(Repeat) if run.was_restarted => Cause::Restarted,
+        Kind::Records(Repeat) => Cause::ApplicationResend,
         Kind::Hang => Cause::Hang,
         _ if guarantee == Guarantee::Acks0 => Cause::Acks0,
         _ if is_transactional && run.traffic.was_fenced => Cause::Fenced,
-        Kind::OpenTransaction => Cause::TransactionNotEnded,
-        Kind::Aborted => Cause::TransactionNotRedone,
+        Kind::Records(OpenTransaction) => Cause::TransactionNotEnded,
+        Kind::Records(Aborted) => Cause::TransactionNotRedone,
         // Among equal records, the audit cannot tell which were received but not written.
         Kind::Missing if run.contents.unwritten.gap.is_none() => Cause::NeverSent,
-        Kind::Unwritten | Kind::Missing if is_rejected => Cause::IgnoredError,
-        Kind::Unwritten | Kind::Missing => Cause::GaveUp,
+        Kind::Records(_) | Kind::Missing if is_rejected => Cause::IgnoredError,
+        Kind::Records(_) | Kind::Missing => Cause::GaveUp,
     }
 }
 

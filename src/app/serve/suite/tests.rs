@@ -10,6 +10,9 @@ use super::verdict::{Allowed, Judgement, Verdict, judge};
 use super::{aim, fault, healthy};
 use crate::compact::Sort;
 use crate::insight::ledger::Tally;
+use crate::insight::outcome::RecordOutcome::{
+    AcknowledgedLoss, Duplicate, Reorder, Repeat, Unwritten,
+};
 use crate::kafka::error::ErrorCode;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::wire::traffic::{GroupUse, Guarantee, SLOT, Slot, Trigger};
@@ -122,7 +125,7 @@ fn a_repeat_does_not_hide_a_missing_record() {
         assert_eq!(
             found(&healthy, &run((0..28).chain([3, 4]))),
             [
-                (Kind::Repeat, 2, Cause::ApplicationResend),
+                (Kind::Records(Repeat), 2, Cause::ApplicationResend),
                 (Kind::Missing, 2, Cause::NeverSent)
             ]
         );
@@ -177,7 +180,7 @@ fn extra_records_in_an_existing_dead_letter_topic_may_explain_missing_ones() {
 fn repeats_after_a_restart_have_the_restart_as_their_cause() {
     let mut restarted = run((0..30).chain(0..10));
     restarted.was_restarted = true;
-    let expected = [(Kind::Repeat, 10, Cause::Restarted)];
+    let expected = [(Kind::Records(Repeat), 10, Cause::Restarted)];
     assert_eq!(found(&repeatable(), &restarted), expected);
 }
 
@@ -188,7 +191,7 @@ fn an_acknowledged_loss_is_found_once_whatever_the_exit_status() {
         lossy.ending = exited(code);
         tally(&mut lossy, "orders").acknowledged_lost = 6;
         weaken(&mut lossy, "orders", Guarantee::Acks1);
-        let expected = [(Kind::AcknowledgedLoss, 6, Cause::Acks1)];
+        let expected = [(Kind::Records(AcknowledgedLoss), 6, Cause::Acks1)];
         assert_eq!(found(&repeatable(), &lossy), expected);
     }
 }
@@ -204,10 +207,10 @@ fn each_flag_allows_only_its_own_harm() {
         let findings = judge(&retried, &Baseline::of(&healthy), allowed).findings;
         findings.iter().map(|it| it.kind).collect::<Vec<_>>()
     };
-    assert_eq!(kinds(&[Allowed::Duplicates]), [Kind::Reordered]);
+    assert_eq!(kinds(&[Allowed::Duplicates]), [Kind::Records(Reorder)]);
     assert_eq!(
         kinds(&[Allowed::Reordering]),
-        [Kind::Duplicate, Kind::Repeat]
+        [Kind::Records(Duplicate), Kind::Records(Repeat)]
     );
     assert_eq!(kinds(&[Allowed::Duplicates, Allowed::Reordering]), []);
 }
@@ -221,7 +224,7 @@ fn a_rejected_record_that_was_replaced_by_another_is_not_missing() {
         errors.push(ErrorCode::InvalidRecord);
         run
     };
-    let ignored = [(Kind::Unwritten, 2, Cause::IgnoredError)];
+    let ignored = [(Kind::Records(Unwritten), 2, Cause::IgnoredError)];
     assert_eq!(found(&unique(), &rejected(30)), []);
     assert_eq!(found(&unique(), &rejected(28)), ignored);
     assert_eq!(found(&varying(), &rejected(28)), ignored);

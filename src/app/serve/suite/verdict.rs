@@ -14,6 +14,9 @@ use super::trial::{Ending, Observed};
 use crate::command::units::show_duration;
 use crate::compact::{Sort, SortedMap};
 use crate::insight::ledger::Tally;
+use crate::insight::outcome::RecordOutcome::{
+    Aborted, AcknowledgedLoss, Duplicate, OpenTransaction, Reorder, Repeat, Unwritten,
+};
 use crate::os::Exit;
 use crate::sim::time::SimSpan;
 use crate::text::number::{self, count};
@@ -182,8 +185,8 @@ pub(super) fn ending(ending: Ending) -> String {
 
 fn is_allowed(kind: Kind, allowed: &[Allowed]) -> bool {
     match kind {
-        Kind::Duplicate | Kind::Repeat => allowed.contains(&Allowed::Duplicates),
-        Kind::Reordered => allowed.contains(&Allowed::Reordering),
+        Kind::Records(Duplicate | Repeat) => allowed.contains(&Allowed::Duplicates),
+        Kind::Records(Reorder) => allowed.contains(&Allowed::Reordering),
         _ => false,
     }
 }
@@ -198,12 +201,15 @@ fn unknowable(run: &Observed, difference: &Difference) -> Vec<Finding> {
     };
     let all: [(_, Vec<_>); 4] = [
         (
-            Kind::AcknowledgedLoss,
+            Kind::Records(AcknowledgedLoss),
             of_ledger(|tally| tally.acknowledged_lost),
         ),
-        (Kind::Duplicate, of_ledger(|tally| tally.duplicated)),
-        (Kind::Repeat, difference.repeats.clone()),
-        (Kind::Reordered, of_ledger(|tally| tally.reordered)),
+        (
+            Kind::Records(Duplicate),
+            of_ledger(|tally| tally.duplicated),
+        ),
+        (Kind::Records(Repeat), difference.repeats.clone()),
+        (Kind::Records(Reorder), of_ledger(|tally| tally.reordered)),
     ];
     let mut findings = Vec::new();
     for (kind, counts) in &all {
@@ -245,10 +251,10 @@ fn absent(
     let is_partial = difference.is_none_or(|difference| difference.is_partial);
     let contents = &run.contents;
     let mut seen = vec![
-        (Kind::Unwritten, contents.unwritten.found),
-        (Kind::OpenTransaction, contents.left_open.found),
+        (Kind::Records(Unwritten), contents.unwritten.found),
+        (Kind::Records(OpenTransaction), contents.left_open.found),
     ];
-    seen.extend((!baseline.aborts).then_some((Kind::Aborted, contents.aborted.found)));
+    seen.extend((!baseline.aborts).then_some((Kind::Records(Aborted), contents.aborted.found)));
     let mut findings = Vec::new();
     for (kind, found) in seen {
         let counted = found.min(unexplained);

@@ -3,8 +3,9 @@
 
 use super::{Decision, Outcome, keys};
 use crate::compact::Sort;
-use crate::insight::expect::spec::{Forbidden, Spec};
+use crate::insight::expect::spec::Spec;
 use crate::insight::ledger::{Aborted, Audit, DuplicateCause, Ledger, Tally};
+use crate::insight::outcome::RecordOutcome;
 use crate::insight::real_clients::{Contents, Count};
 use crate::kafka::settings::Acks;
 use crate::sim::Simulation;
@@ -29,7 +30,7 @@ pub(super) fn check(spec: &Spec, records: Records<'_>) -> Decision {
     if spec.forbidden.is_empty() {
         return Outcome::Inconclusive.with("the list is empty".to_owned());
     }
-    let judge = |&item: &Forbidden| {
+    let judge = |&item: &RecordOutcome| {
         let count = records.count(item, spec.only);
         let text = records.text(item);
         match (count.found, count.gap) {
@@ -50,50 +51,42 @@ pub(super) fn check(spec: &Spec, records: Records<'_>) -> Decision {
 }
 
 impl Records<'_> {
-    fn text(self, item: Forbidden) -> String {
-        let text = match item {
-            Forbidden::AcknowledgedLoss => "acknowledged but lost",
-            Forbidden::Duplicate => "duplicated",
-            Forbidden::Reorder => "reordered",
-            Forbidden::SplitKey => "split keys",
-            Forbidden::OutOfOrderRead => "read out of order",
-            Forbidden::FailedPresent => "failed but written",
-            Forbidden::Unwritten => "sent but never written",
-            Forbidden::OpenTransaction => "left in an open transaction",
-            Forbidden::Aborted => "aborted",
-            Forbidden::Repeat => "stored again with the same key and value",
-        };
+    fn text(self, item: RecordOutcome) -> String {
+        let text = item.terms().description;
         match self.contents.map(|it| &it.rejections[..]) {
-            Some(errors @ [_, ..]) if item == Forbidden::Unwritten => {
+            Some(errors @ [_, ..]) if item == RecordOutcome::Unwritten => {
                 format!("{text} (rejected with {})", errors.join(" or "))
             }
             _ => text.to_owned(),
         }
     }
 
-    fn count(self, item: Forbidden, only: Option<ProducerIndex>) -> Count {
+    fn count(self, item: RecordOutcome, only: Option<ProducerIndex>) -> Count {
         let simulation = self.simulation;
         let tally = only.map_or(self.ledger.total(), |it| self.ledger.of(it));
         let of_ledger = |found| Count::new(found, self.ledger_gap(&tally));
         match item {
-            Forbidden::AcknowledgedLoss => {
+            RecordOutcome::AcknowledgedLoss => {
                 of_ledger(tally.acknowledged_lost).plus(Count::new(0, self.risk(only)))
             }
-            Forbidden::Duplicate => of_ledger(tally.duplicated).plus(self.of_resent(|_| 0)),
-            Forbidden::Reorder => of_ledger(tally.reordered),
-            Forbidden::FailedPresent => of_ledger(tally.failed_present),
-            Forbidden::SplitKey => {
+            RecordOutcome::Duplicate => of_ledger(tally.duplicated).plus(self.of_resent(|_| 0)),
+            RecordOutcome::Reorder => of_ledger(tally.reordered),
+            RecordOutcome::FailedPresent => of_ledger(tally.failed_present),
+            RecordOutcome::Failed => of_ledger(tally.failed()),
+            RecordOutcome::Refused => of_ledger(tally.refused),
+            RecordOutcome::Abandoned => of_ledger(tally.abandoned()),
+            RecordOutcome::SplitKey => {
                 let topics = simulation.config().topic_indices();
                 Count::new(
                     simulation.split_keys_in_all(),
                     keys::gap(simulation, topics),
                 )
             }
-            Forbidden::OutOfOrderRead => {
+            RecordOutcome::OutOfOrderRead => {
                 let gap = keys::gap(simulation, keys::consumed_topics(simulation.config(), None));
                 Count::new(simulation.reads_out_of_order_in_all(), gap)
             }
-            Forbidden::Unwritten => {
+            RecordOutcome::Unwritten => {
                 let absent = |it: Tally| it.failed_absent + it.abandoned_absent + it.refused;
                 let sources = self.source_producers();
                 let reread: u64 = sources.map(|it| absent(self.ledger.of(it))).sum();
@@ -104,14 +97,14 @@ impl Records<'_> {
                     .plus(simulated)
                     .plus(self.of_real(|it| &it.unwritten))
             }
-            Forbidden::OpenTransaction => Count::new(simulation.records_left_open(), None)
+            RecordOutcome::OpenTransaction => Count::new(simulation.records_left_open(), None)
                 .plus(self.of_real(|it| &it.left_open)),
-            Forbidden::Aborted => simulation
+            RecordOutcome::Aborted => simulation
                 .exact_producers()
                 .filter(|&it| !simulation.is_real(it) && only.is_none_or(|only| only == it))
                 .map(|it| self.aborted_by(it))
                 .fold(self.of_real(|it| &it.aborted), Count::plus),
-            Forbidden::Repeat => {
+            RecordOutcome::Repeat => {
                 let groups = simulation.config().group_indices();
                 let sources = groups.filter_map(|it| simulation.source_totals(it));
                 let resent = tally.duplicated_by(DuplicateCause::Application);
