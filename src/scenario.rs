@@ -35,6 +35,7 @@ mod shape;
 mod sources;
 #[cfg(test)]
 mod tests;
+mod timing;
 pub(crate) mod transplant;
 mod tree;
 mod vary;

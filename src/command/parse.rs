@@ -282,6 +282,10 @@ fn next_verb<'a>(
     }
 }
 
+const RATE_HAS_NO_END: &str = "a rate holds until the next `rate` command; in a scenario, a load \
+    can have steps: rate = [{ rate = 100 }, { from = \"40s\", rate = 2500 }, \
+    { from = \"70s\", rate = 100 }]";
+
 /// Converts a clap error into a kdrill message with a span.
 fn from_clap(error: &clap::Error, place: &Places<'_>) -> Problem {
     let text = |kind| match error.get(kind) {
@@ -299,7 +303,13 @@ fn from_clap(error: &clap::Error, place: &Places<'_>) -> Problem {
         }
         ErrorKind::UnknownArgument => {
             let message = format!("unexpected argument `{argument}`");
-            Problem::new(message, place.of(&argument)).hint(usage())
+            let hint = match (place.words, argument.as_str()) {
+                ([verb, ..], "--for" | "--until") if verb.text == "rate" => {
+                    RATE_HAS_NO_END.to_owned()
+                }
+                _ => usage(),
+            };
+            Problem::new(message, place.of(&argument)).hint(hint)
         }
         ErrorKind::ValueValidation | ErrorKind::InvalidValue if value.is_empty() => {
             let message = format!("{argument} needs a value");

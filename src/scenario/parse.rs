@@ -141,11 +141,33 @@ fn flatten(prefix: &str, start: Option<Place>, table: Table, flat: &mut Table) {
 
 /// The leading comment of a file, its lines joined: the question that it answers.
 pub(crate) fn question(text: &str) -> String {
-    let lines = text.lines().map_while(|line| line.trim().strip_prefix('#'));
-    lines
+    let is_blank = |line: &&str| line.is_empty();
+    let lines = text
+        .lines()
         .map(str::trim)
-        .skip_while(|line| line.is_empty())
+        .filter(|line| !is_directive(line));
+    lines
+        .skip_while(is_blank)
+        .map_while(|line| line.strip_prefix('#'))
+        .map(str::trim)
+        .skip_while(is_blank)
         .take_while(|line| !line.is_empty())
         .collect::<Vec<_>>()
         .join(" ")
+}
+
+/// Whether a comment is addressed to an editor or a shell, such as `#:schema kdrill.json`.
+fn is_directive(line: &str) -> bool {
+    const STARTS: [&str; 8] = [
+        "!/",
+        ":schema",
+        ":tombi",
+        "$schema",
+        "-*-",
+        "vim:",
+        "taplo:",
+        "yaml-language-server:",
+    ];
+    let comment = line.strip_prefix('#').unwrap_or_default().trim_start();
+    STARTS.iter().any(|start| comment.starts_with(start))
 }

@@ -77,6 +77,7 @@ fn replacement(path: &str, value: &str) -> Option<String> {
         .any(|call| value.starts_with(call));
     let safe = match path.split_once("config.") {
         Some((_, key)) => shown(key, value).to_owned(),
+        None if super::timing::is_time(field, value) && !suggests_secret(path) => return None,
         None if !path.split('.').all(is_field) => shown(misplaced_key(path), value).to_owned(),
         None if field == "set" && value.contains('=') => redact_override(value),
         None if matches!(field, "variables" | "aliases") => masked(value),

@@ -43,9 +43,10 @@ impl Shape<'_> {
                 return;
             }
             match spec.field(&entry.key) {
-                None => self
-                    .findings
-                    .problem(unknown_key(spec, &entry.key, entry.key_place)),
+                None => {
+                    self.findings
+                        .problem(unknown_key(spec, table, &entry.key, entry.key_place))
+                }
                 Some(field) => self.value(field, &field.kind, &entry.node),
             }
         }
@@ -162,10 +163,16 @@ impl Shape<'_> {
     }
 }
 
-fn unknown_key(spec: &TableSpec, key: &str, place: Place) -> Problem {
+fn unknown_key(spec: &TableSpec, table: &Table, key: &str, place: Place) -> Problem {
     let problem =
         Problem::unknown(format!("key `{key}` in {}", spec.name)).at(place, "unknown key");
-    if let Some(near) = nearest(key, spec.names()) {
+    let near = nearest(key, spec.names());
+    // `end` is near `at-end`, but only `at_end` is a way to mistype it.
+    let is_typo = near.is_some_and(|near| strsim::osa_distance(key, near) == 1);
+    if let Some(hint) = super::timing::hint(spec, table, key).filter(|_| !is_typo) {
+        return problem.hint(hint);
+    }
+    if let Some(near) = near {
         return problem.hint(format!("did you mean `{near}`?"));
     }
     let takes_kafka = spec
