@@ -18,7 +18,7 @@ use crate::tui::frontend::event_loop::{self, Cue, Library};
 use crate::tui::frontend::picker::Activity;
 use crate::tui::state::lesson::Lesson;
 use crate::tui::state::pace::Speed;
-use crate::tui::{Checklist, Launch, Outcome, Start, frontend::plain};
+use crate::tui::{Checklist, Launch, Outcome, Run, Start, frontend::plain};
 use crate::wire::ServeFrame;
 
 /// Optional inputs of the front end, which only some subcommands provide.
@@ -29,6 +29,7 @@ pub(super) struct Extras<'a> {
     pub(super) checklist: Option<Checklist>,
     pub(super) lesson: Option<Lesson>,
     pub(super) cue: Option<Cue>,
+    pub(super) observer: Option<&'a dyn Fn(&Run)>,
     /// Set if the user can go on to other scenarios.
     pub(super) library: Option<Library<'a>>,
 }
@@ -86,6 +87,7 @@ pub(super) fn browse(
         state: &State::open(home::state_folder().filter(|_| has_terminal())),
         config_file: config_file.as_deref(),
         exporter: extras.exporter,
+        observer: extras.observer.unwrap_or(&|_| {}),
     };
     if let Some(checklist) = extras.checklist {
         checklist.attach(&mut launch.settings);

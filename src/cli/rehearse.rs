@@ -1,5 +1,8 @@
 //! `kdrill rehearse`: chooses the incident, and plays it in the dashboard or from a script.
 
+mod recorder;
+
+use std::cell::RefCell;
 use std::io::{self, IsTerminal};
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -11,19 +14,20 @@ use clap::{Args, FromArgMatches, ValueEnum};
 use super::dashboard::{self, Extras, has_terminal};
 use super::{ChecklistOptions, ScreenArgs};
 use crate::app::headless::options::address;
-use crate::app::rehearse::attempts::{self, Attempt};
+use crate::app::refuse;
+use crate::app::rehearse::attempts;
 use crate::app::rehearse::record::{self, Record};
 use crate::app::rehearse::{
     self, Arranged, Detail, Format, Request, Setting, Twists, own_cluster, picker, verify,
 };
-use crate::app::{recording, refuse};
-use crate::os::{Exit, print_error, protect_inputs};
+use crate::os::{Exit, protect_inputs};
 use crate::rehearsal::Mode;
-use crate::rehearsal::debrief::Debrief;
+
 use crate::report::serve::Exporter;
 use crate::scenario::transplant::twist::Twist;
 use crate::scenario::{Source, library, select};
-use crate::tui::{Checklist, Start};
+use crate::tui::{Checklist, Run, Start};
+use recorder::Recorder;
 
 /// The bound of random seeds, which keeps them short enough to retype.
 const DRAWN_SEEDS: u64 = 1_000_000;
@@ -262,7 +266,10 @@ impl Rehearse {
             session.mark_briefed();
         }
         let own = dashboard::serve(self.serve_metrics)?;
+        let recorder = RefCell::new(Recorder::new(arguments, arranged.twist.as_deref()));
+        let record = |run: &Run| recorder.borrow_mut().follow(run);
         let extras = Extras {
+            observer: Some(&record),
             exporter: own.as_ref().or(exporter),
             checklist,
             ..Extras::default()
@@ -275,10 +282,7 @@ impl Rehearse {
         };
         let was_shown = run.model.debrief.is_some() && !screen.is_plain();
         let exit = rehearse::conclude(&review, was_shown, file, request.format);
-        recording::attempt::save(&run.session, &review, arguments);
-        if is_decided && review.is_scored {
-            remember(&review.debrief, arranged.twist.as_deref());
-        }
+        recorder.into_inner().finish(&run, &review, is_decided);
         Ok(match exit {
             Exit::Held if !is_decided => outcome.exit.code().into(),
             // Only a rehearsal that was won has a time of mitigation.
@@ -315,16 +319,4 @@ fn named_incident(wanted: &PathBuf) -> Result<Source, String> {
     let found = select::select(std::slice::from_ref(wanted)).pop();
     let found = found.ok_or("error: no incident given")?;
     found.map_err(|nothing| nothing.to_string())
-}
-
-/// Prints a comparison with the previous attempt, and stores this one.
-fn remember(debrief: &Debrief, twist: Option<&str>) {
-    let attempt = Attempt::of(debrief);
-    let Some(file) = attempts::file() else {
-        return;
-    };
-    print_error(&attempts::compared(&attempt, &attempts::read(&file)));
-    if let Err(error) = attempts::remember_with(&file, &attempt, twist) {
-        print_error(&format!("warning: {error}"));
-    }
 }

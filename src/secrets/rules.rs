@@ -224,7 +224,13 @@ impl<'a> Scan<'a> {
             }
         } else if let Some(key) = self.setting_key(label.clone(), separator) {
             let word = &rest[..bounded(rest, |c| c.is_whitespace() || c == ',')];
-            if shown(&key, word) != word {
+            // The count in `SCRAM-SHA-512=[iterations=8192,password=…]`.
+            let is_count = name == "iterations"
+                && word
+                    .trim_end_matches([']', '\'', '"'])
+                    .parse::<u16>()
+                    .is_ok();
+            if !is_count && shown(&key, word) != word {
                 let value = self.value(label.clone(), separator, at);
                 self.push(label.start, value, false);
             }

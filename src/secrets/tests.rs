@@ -38,6 +38,8 @@ fn a_command_keeps_everything_but_its_credentials() {
         "echo \"topic $t has lag=5\"; kubectl get pods -n consumer -l app=web",
         "openssl enc -k «abc» -in f",
         "x 'SCRAM-SHA-256=[password=«a»],SCRAM-SHA-512=[iterations=8192,password=«b»]' --alter",
+        "kafka-configs.sh --add-config 'SCRAM-SHA-512=[iterations=8192,password=«b»]'",
+        "kafka-configs.sh --add-config 'SCRAM-SHA-512=[password=«b»,iterations=8192]'",
         "x SCRAM-SHA-256=[password=«a,b],c=d»,iterations=8192] --alter",
         r"x 'SCRAM-SHA-256=[password=«a'\''b] c»]'",
         r#"x "SCRAM-SHA-256=[password=«'a'-b»]""#,

@@ -38,6 +38,7 @@ impl Options {
             state: &self.state,
             config_file: self.config_file.as_deref(),
             exporter: self.exporter.as_ref(),
+            observer: &|_| {},
         })
     }
 }

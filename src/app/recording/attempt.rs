@@ -23,12 +23,11 @@ pub(crate) struct Attempt {
     pub(crate) script: PathBuf,
 }
 
-/// Saves an operator-mode attempt in the state directory, and prints the command that records it.
+/// Saves an operator-mode attempt in the state directory, and returns a message with the command
+/// that records it.
 /// `incident` has the arguments that select the incident, such as `slow-acks --variant 3`.
-pub(crate) fn save(session: &Session, review: &Review, incident: &str) {
-    let Some(folder) = home::state_folder().filter(|_| session.mode() == Mode::Operator) else {
-        return;
-    };
+pub(crate) fn save(session: &Session, review: &Review, incident: &str) -> Option<String> {
+    let folder = home::state_folder().filter(|_| session.mode() == Mode::Operator)?;
     let file = folder.join("last-attempt.txt");
     let path = file.display().to_string();
     let command = escaped(&format!(
@@ -38,12 +37,12 @@ pub(crate) fn save(session: &Session, review: &Review, incident: &str) {
     let text = format!("# {command}\n{}", session.attempt_script(review));
     // A folder that cannot be created fails the write.
     let _created = std::fs::create_dir_all(&folder);
-    print_error(
-        &match Destination::file(&file).and_then(|it| it.write(&text)) {
+    Some(
+        match Destination::file(&file).and_then(|it| it.write(&text)) {
             Ok(()) => format!("To record this attempt for a review: {command}"),
             Err(error) => format!("warning: {error}"),
         },
-    );
+    )
 }
 
 /// Fails, with a message, unless the recording has the result that the saved attempt notes.

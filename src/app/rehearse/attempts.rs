@@ -128,7 +128,7 @@ fn parse(file: &Path) -> io::Result<Vec<Stored>> {
 /// Adds an attempt. A damaged file is set aside, with a warning on standard error. A file in a
 /// newer format is an error, and stays as it is.
 pub fn remember(file: &Path, attempt: &Attempt) -> Result<(), WriteError> {
-    remember_with(file, attempt, None)
+    remember_with(file, attempt, None, &mut crate::os::print_error)
 }
 
 /// [`remember`] for an attempt that may have a twist.
@@ -136,6 +136,7 @@ pub(crate) fn remember_with(
     file: &Path,
     attempt: &Attempt,
     twist: Option<&str>,
+    warn: &mut dyn FnMut(&str),
 ) -> Result<(), WriteError> {
     let failed = |cause| WriteError {
         destination: file.display().to_string(),
@@ -146,7 +147,7 @@ pub(crate) fn remember_with(
         Ok(attempts) => attempts,
         Err(cause) if cause.kind() == ErrorKind::Unsupported => return Err(failed(cause)),
         Err(cause) => {
-            crate::os::print_error(&home::set_aside(file, &cause).map_err(failed)?);
+            warn(&home::set_aside(file, &cause).map_err(failed)?);
             Vec::new()
         }
     };

@@ -32,6 +32,8 @@ pub(crate) struct Launch<'a> {
     /// Where changed settings are saved.
     pub(crate) config_file: Option<&'a Path>,
     pub(crate) exporter: Option<&'a Exporter>,
+    /// Sees the run after each input, before the result is shown.
+    pub(crate) observer: &'a dyn Fn(&Run),
 }
 
 /// The first screen to show.

@@ -411,6 +411,7 @@ impl PlainFrontEnd<'_> {
                 self.launch.remember(&self.run, &line);
             }
         }
+        (self.launch.observer)(&self.run);
     }
 
     fn pace(&mut self, msg: Msg) -> io::Result<()> {
