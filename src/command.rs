@@ -8,7 +8,7 @@
 mod compat;
 mod complete;
 mod deferred;
-mod deploy;
+pub(crate) mod deploy;
 mod faults;
 mod grammar;
 pub(crate) mod logs;

@@ -6,13 +6,16 @@
 //! consistent; no input makes this module panic; no input reaches a terminal unescaped.
 
 pub(crate) mod challenge;
+mod changes;
 pub(crate) mod check;
 mod compat;
 #[cfg_attr(docsrs, doc(hidden))]
 pub mod continued;
+pub(crate) mod document;
 mod extend;
 mod fields;
 mod instant;
+mod key_tracking;
 pub(crate) mod lesson;
 pub mod library;
 mod loaded;
@@ -32,6 +35,8 @@ pub mod select;
 pub(crate) mod served;
 mod set;
 mod shape;
+mod short_name;
+mod snapshot;
 mod sources;
 #[cfg(test)]
 mod tests;
@@ -46,11 +51,12 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use crate::command::Names;
+use crate::command::units::show_duration;
 use crate::insight::expect::expectation::Expectation;
 use crate::insight::expect::spec::Spec;
 use crate::rehearsal::plan::{Plan, Secrecy};
 use crate::sim::config::{Config, DURATION_MAX};
-use crate::sim::time::SimSpan;
+use crate::sim::time::{SimSpan, SimTime};
 
 pub use check::{Checked, Verdict, check};
 pub use compat::load;
@@ -67,6 +73,7 @@ pub(crate) use set::set_value;
 pub use sources::{FILE_BYTES_MAX, Source};
 pub(crate) use tree::quoted;
 
+use document::Document;
 use fields::ROOT;
 use problem::Findings;
 use read::Fields;
@@ -222,7 +229,11 @@ fn open_with(
     let sources = Arc::new(sources);
     let note_producers = std::mem::take(&mut findings.note_producers);
     let notes = findings.finish(&sources)?;
-    let (mut scenario, lowered) = scenario.ok_or_else(|| Problems::unexplained(&sources))?;
+    let Read {
+        mut scenario,
+        lowered,
+        whole,
+    } = scenario.ok_or_else(|| Problems::unexplained(&sources))?;
     scenario.notes = notes
         .iter()
         .map(|note| Note {
@@ -231,7 +242,19 @@ fn open_with(
             rendered: render::note(note, &sources, Paint::Plain),
         })
         .collect();
+    let overrides = &scenario.origin.overrides;
+    let seed = overrides.seed.map(|seed| format!("scenario.seed={seed}"));
+    let duration = show_duration(lowered.end.since(SimTime::ZERO));
+    let duration = overrides
+        .until
+        .map(|_| format!("scenario.duration={duration}"));
+    let flags: Vec<_> = seed.into_iter().chain(duration).collect();
+    let document = Document(whole.table).with(&flags);
     Ok(Loaded {
+        changes: whole.ancestry.changes(&document, &scenario.config),
+        document: Arc::new(document),
+        snapshot: sources.snapshot.clone(),
+        optional_history: lowered.optional_history,
         scenario: Arc::new(scenario),
         setup: lowered.setup,
         specs: lowered.expectations.into(),
@@ -249,21 +272,20 @@ fn open_with(
     })
 }
 
+/// A scenario in each of its forms, before its errors and notes are known.
+struct Read {
+    scenario: Scenario,
+    lowered: lower::Lowered,
+    whole: extend::Whole,
+}
+
 fn read(
     source: Source,
     (overrides, clients): (&Overrides, Clients),
     sources: &mut Sources,
     findings: &mut Findings,
-) -> Option<(Scenario, lower::Lowered)> {
-    if overrides
-        .until
-        .is_some_and(|until| until > DURATION_MAX || until == SimSpan::ZERO)
-    {
-        let days = DURATION_MAX.as_seconds() / 86_400.0;
-        findings.problem(Problem::new(format!(
-            "--until must be greater than 0 and at most {days} days"
-        )));
-    }
+) -> Option<Read> {
+    check_until(overrides, findings);
     let mut origin = Origin {
         source: source.clone(),
         overrides: overrides.clone(),
@@ -278,8 +300,8 @@ fn read(
     };
     let mut whole = extend::read(sources, main, findings);
     origin.drawn = vary::apply(&mut whole.table, overrides.vary, findings);
-    for set in &overrides.set {
-        set::apply(&mut whole.table, set, sources, findings);
+    for set in &mut origin.overrides.set {
+        *set = set::apply(&mut whole.table, set, sources, findings);
     }
     let place = Place::new(main, &(0..0));
     if !whole.torn.is_empty() {
@@ -299,7 +321,13 @@ fn read(
     // Before lowering opens configuration files, whose comments may hold secrets.
     let question = lower::challenge::own(root, main).and_then(|it| it.text("question"));
     let question = question.map_or_else(|| self::question(sources), str::to_owned);
-    let lowered = lower::lower(root, (overrides, clients), (sources, main), findings)?;
+    let lowered = lower::lower(
+        root,
+        &whole.ancestry,
+        (overrides, clients),
+        (sources, main),
+        findings,
+    )?;
     let scenario = root.table("scenario")?;
     let scenario = Scenario {
         name: name(sources, main),
@@ -322,7 +350,23 @@ fn read(
         },
         origin,
     };
-    Some((scenario, lowered))
+    Some(Read {
+        scenario,
+        lowered,
+        whole,
+    })
+}
+
+fn check_until(overrides: &Overrides, findings: &mut Findings) {
+    if overrides
+        .until
+        .is_some_and(|until| until > DURATION_MAX || until == SimSpan::ZERO)
+    {
+        let days = DURATION_MAX.as_seconds() / 86_400.0;
+        findings.problem(Problem::new(format!(
+            "--until must be greater than 0 and at most {days} days"
+        )));
+    }
 }
 
 /// Checks the shape of a file with syntax errors, dropping errors on the lines already reported.

@@ -8,7 +8,7 @@
 //! Invariants:
 //! - The run does not depend on how time is sliced: a sample is taken exactly once at every
 //!   multiple of the sample interval, after all events of that instant.
-//! - A run is defined by its scenario and journal: replaying the journal's lines at their times
+//! - A run is defined by its `RunSpec`: replaying the journal's lines at their times
 //!   gives the same digest. A rewind is such a replay, from a snapshot.
 //! - A command given after a rewind discards the later journal entries.
 
@@ -32,6 +32,7 @@ mod save;
 mod script;
 mod shell;
 mod snapshot;
+mod spec;
 mod trial;
 pub(crate) mod until;
 pub(crate) mod what_if;
@@ -53,8 +54,7 @@ use crate::insight::real_clients::RealClients;
 use crate::logs::Logs;
 use crate::os::interrupt;
 use crate::rehearsal::Rehearsal;
-use crate::rehearsal::attempt::Attempt;
-use crate::rehearsal::log::{Entry, Kind, Scheduled};
+use crate::rehearsal::log::{Entry, Kind};
 use crate::rehearsal::narration::Narrator;
 use crate::scenario::{Loaded, Scenario};
 use crate::secrets;
@@ -69,6 +69,7 @@ use crate::sim::{Advance, Progress, Simulation};
 use journal::Views;
 use known::Known;
 use snapshot::Snapshots;
+use spec::RunSpec;
 
 pub use save::SaveError;
 pub(crate) use script::Trials;
@@ -101,7 +102,7 @@ pub enum Memory {
 /// One run of a scenario. A clone continues independently, and shares the existing snapshots.
 #[derive(Clone, Debug)]
 pub struct Session {
-    scenario: Arc<Loaded>,
+    spec: RunSpec,
     names: Names,
     /// The metadata version at which `names` was last updated.
     names_version: u64,
@@ -114,8 +115,7 @@ pub struct Session {
     /// `None` unless the scenario is a rehearsal.
     rehearsal: Option<Rehearsal>,
     narrator: Narrator,
-    /// Holds the command log, even if the run is not a rehearsal.
-    attempt: Attempt,
+
     views: Views,
     /// How many of the log's scheduled operations have been submitted to the engine.
     given: usize,
@@ -128,10 +128,8 @@ pub struct Session {
     /// Requested metrics, which are sampled again after a rewind.
     tracked: Vec<MetricId>,
     is_finished: bool,
-    /// The what-ifs that made this scenario from the original one, oldest first.
-    what_ifs: Vec<String>,
-    /// Commands of the timeline or the log that a what-if or a replay leaves out.
-    omitted: Vec<Scheduled>,
+    /// For a changed lesson, the finished run of the unchanged one, once it has been played.
+    unchanged: Option<Box<Self>>,
     /// The debrief's comparison runs, if they have already been played in this mode.
     trials: Option<Trials>,
     /// Set once `kdrill serve` listens for real clients.
@@ -143,7 +141,16 @@ pub struct Session {
 impl Session {
     /// Starts a run, at time zero, of a scenario loaded by [`crate::scenario::open`].
     pub fn open(scenario: Loaded, memory: Memory) -> Self {
-        let scenario = Arc::new(scenario);
+        Self::start(RunSpec::new(scenario), memory)
+    }
+
+    /// Starts the run that `spec` describes. Every session begins here.
+    fn start(spec: RunSpec, memory: Memory) -> Self {
+        let scenario = &spec.scenario;
+        let mut simulation = Simulation::from_setup(&scenario.setup);
+        for command in &spec.omitted {
+            simulation.cancel(command.at, &command.operation);
+        }
         let config = Arc::clone(&scenario.config);
         let mut insight = Insight::from_specs(&config, &scenario.setup.focus, &scenario.specs);
         *insight.monitor_mut() = Monitor::new(&scenario.monitor, config.start_epoch_ms);
@@ -155,13 +162,13 @@ impl Session {
             names: Names::of(&config),
             names_version: 0,
             reconfigurations: 0,
-            simulation: Simulation::from_setup(&scenario.setup),
+            simulation,
             narrator: Narrator::new(&scenario.narration, &mut insight, &config),
             insight,
             logs: Logs::default(),
             shell: crate::shell::State::new(&scenario.shell, scenario.home()),
             rehearsal,
-            attempt: Attempt::default(),
+
             views: Views::default(),
             given: 0,
             next_sample: SimTime::ZERO,
@@ -170,12 +177,11 @@ impl Session {
 
             tracked: Vec::new(),
             is_finished: false,
-            what_ifs: Vec::new(),
-            omitted: Vec::new(),
+            unchanged: None,
             trials: None,
             real_clients: None,
             output: EventBatch::default(),
-            scenario,
+            spec,
         };
         session.keep_snapshot();
         session
@@ -185,12 +191,17 @@ impl Session {
 
     /// The scenario being run.
     pub fn scenario(&self) -> &Scenario {
-        &self.scenario
+        &self.spec.scenario
+    }
+
+    /// [`Session::scenario`] with everything that its files specify.
+    pub(crate) fn loaded(&self) -> &Loaded {
+        &self.spec.scenario
     }
 
     /// The Prometheus naming of the run's metrics.
     pub(crate) fn naming(&self) -> &Naming {
-        &self.scenario.naming
+        &self.spec.scenario.naming
     }
 
     /// The engine.
@@ -331,7 +342,7 @@ impl Session {
             self.insight.finish_with(&self.simulation, contents);
             self.narrator.fire_due(self.simulation.now());
             if let Some(rehearsal) = &mut self.rehearsal {
-                rehearsal.conclude(self.attempt.log.entries(), self.simulation.now());
+                rehearsal.conclude(self.spec.attempt.log.entries(), self.simulation.now());
             }
         }
     }
@@ -369,7 +380,7 @@ impl Session {
             command::render_action(&operation, &self.names)
         };
         self.check_real(&operation, &line)?;
-        self.focus_on_clients_of(&operation)
+        self.prepare_for(&operation)
             .map_err(|error| Problem::unsupported(error.to_string(), 0..line.len()))?;
         self.run_operation(operation, output, bootstrap, &line)
             .map_err(Problem::rejected)
@@ -553,7 +564,7 @@ impl Session {
             self.insight.sample(&self.simulation);
             self.sample_real_clients();
             if let Some(rehearsal) = &mut self.rehearsal {
-                rehearsal.evaluate(&self.insight, &self.attempt, &self.simulation);
+                rehearsal.evaluate(&self.insight, &self.spec.attempt, &self.simulation);
             }
             self.narrator.sample(
                 &self.insight,

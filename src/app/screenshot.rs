@@ -127,13 +127,16 @@ fn go_to_key(run: &mut Run, interrupted: &AtomicBool) -> Result<(), &'static str
     if !has_key && run.session.rehearsal().is_none() {
         return Err("the scenario has no [[narration]] with `key = true`");
     }
+    let _never_stopped = run.session.play_unchanged_lesson();
     let mut progress = ProgressLine::new(&run.session.scenario().name, run.session.end());
     while progress.continues(run.session.now(), interrupted) {
         let session = &run.session;
-        let key = session.captions().find(|(_, caption)| caption.is_key);
-        if let Some((_, key)) = key {
+        if session.key_moment().is_some() {
             // Another caption may have fired at the same sample.
-            if session.caption() != Some(key) {
+            let key = session.captions().find(|(_, caption)| caption.is_key);
+            if let Some((_, key)) = key
+                && session.caption() != Some(key)
+            {
                 run.send(FrontEndMsg::Caption(key.say.clone()));
             }
             return Ok(());

@@ -18,7 +18,7 @@ use super::roles::Roles;
 use super::setting::{self, ClientVersion};
 use super::units;
 
-const PRODUCER_KEYS: [(&str, &str); 5] = [
+pub(crate) const PRODUCER_KEYS: [(&str, &str); 5] = [
     ("rate", "Records per second that the application sends."),
     ("record-size", "Size of each generated value."),
     (

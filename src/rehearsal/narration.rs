@@ -25,6 +25,8 @@ pub struct Caption {
     pub focus: Option<String>,
     /// Whether it marks the scenario's key moment.
     pub is_key: bool,
+    /// Whether a lesson wrote it, so that it describes only the unchanged run.
+    pub(crate) is_of_lesson: bool,
     pub(crate) trigger: Trigger,
     pub(crate) delay: SimSpan,
 }

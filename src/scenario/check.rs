@@ -60,13 +60,10 @@ pub fn check(paths: &[PathBuf], paint: Paint) -> Checked {
 /// Loads a scenario, and again with each suggestion of its lesson.
 fn open_with_suggestions(source: &Source) -> Result<Loaded, Problems> {
     let scenario = open(source.clone(), &Overrides::default())?;
-    if !scenario.has_pipe() {
+    // A changed lesson need not accept the suggestions.
+    if scenario.lesson_changed_from().is_none() {
         for suggestion in &scenario.lesson.suggestions {
-            let overrides = Overrides {
-                set: suggestion.overrides(),
-                ..Overrides::default()
-            };
-            open(source.clone(), &overrides)?;
+            scenario.with_sets(&suggestion.overrides())?;
         }
     }
     Ok(scenario)

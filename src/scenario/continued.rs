@@ -74,25 +74,6 @@ pub(crate) fn candidates(scenario: &Loaded, typed: &[Scheduled], path: &Path) ->
     texts
 }
 
-/// The scenario with the history of each topic with keys as an override. The default depends on the
-/// timeline, which typed commands change.
-pub(crate) fn with_fixed_history(scenario: &Loaded) -> Loaded {
-    let config = &scenario.config;
-    let mut fixed = scenario.clone();
-    let overrides = &mut Arc::make_mut(&mut fixed.scenario).origin.overrides.set;
-    for (index, topic) in config.topic_indices().zip(&config.topics) {
-        let history = match topic.existing.as_ref().map(|existing| existing.history) {
-            Some(HistoryDetail::Records) => "records",
-            Some(HistoryDetail::Sums) => "sums",
-            Some(HistoryDetail::Batches) | None => continue,
-        };
-        if config.producers.iter().any(|it| it.sends_keys_to(index)) {
-            overrides.push(format!("topic.{}.history={history}", topic.name));
-        }
-    }
-    fixed
-}
-
 /// Whether `read` gives the same run as `original` plus the `typed` commands.
 pub(crate) fn continues(read: &Setup, original: &Setup, typed: &[Scheduled]) -> bool {
     // Members that the timeline adds must keep their indexes.
@@ -131,6 +112,14 @@ fn essence(setup: &Setup) -> Setup {
     config.timeline.clear();
     // The commands that add topics and producers already carry their indexes.
     config.forget_added();
+    // Record history follows from the commands, and changes no event.
+    for topic in config
+        .topics
+        .iter_mut()
+        .filter_map(|it| it.existing.as_mut())
+    {
+        topic.history = HistoryDetail::Sums;
+    }
     for producer in &mut config.producers {
         producer.curves = [].into();
     }

@@ -4,6 +4,8 @@
 //! names (`name`, `id`, `between`), or else the child's array replaces the parent's. The child's
 //! `set` lines apply last, and change single values as `--set` does.
 
+use super::changes::{Ancestry, LessonFile};
+use super::document::Document;
 use super::fields::{Kind, Merge, ROOT, TableSpec};
 use super::parse::{Parsed, parse};
 use super::problem::{Findings, Problem};
@@ -22,6 +24,7 @@ pub(crate) struct Whole {
     pub(crate) table: Table,
     /// The spans of syntax errors, and of `extends` values that could not be resolved.
     pub(crate) torn: Vec<Place>,
+    pub(super) ancestry: Ancestry,
 }
 
 /// One file of a chain of `extends`.
@@ -71,19 +74,61 @@ pub(crate) fn read(sources: &mut Sources, first: SourceId, findings: &mut Findin
             }
         }
     }
+    let (table, ancestry) = merge_chain(chain, sources, findings);
+    Whole {
+        table,
+        torn,
+        ancestry,
+    }
+}
+
+/// Merges each file over those that it extends, which follow it in `chain`.
+fn merge_chain(
+    chain: Vec<Link>,
+    sources: &mut Sources,
+    findings: &mut Findings,
+) -> (Table, Ancestry) {
     let mut merged = Table::default();
+    let mut ancestry = Ancestry::default();
     for link in chain.into_iter().rev() {
-        // A lesson's promises hold only for the run that its own file describes.
-        merged.remove("lesson");
+        let is_lesson = link.table.get("lesson").is_some();
+        let is_built_in = matches!(sources.location(link.source), Location::Library(_));
+        let is_base = is_lesson || is_built_in || is_own_scenario(&link.table);
+        if is_base {
+            // A lesson's suggestions are not meant for another scenario.
+            merged.remove("lesson");
+        }
         merge(&ROOT, &mut merged, link.table);
         for set in &link.sets {
             super::set::apply(&mut merged, set, sources, findings);
         }
+        if is_base {
+            ancestry.base = Document(merged.clone());
+        }
+        if is_lesson || is_built_in {
+            ancestry.lesson = is_lesson.then(|| LessonFile {
+                source: sources.source(link.source),
+                document: ancestry.base.clone(),
+                texts: link.source..sources.next_id(),
+            });
+        }
     }
-    Whole {
-        table: merged,
-        torn,
-    }
+    (merged, ancestry)
+}
+
+/// Whether a file has a subject of its own. Otherwise it only changes the scenario that it extends,
+/// as a saved run does.
+fn is_own_scenario(table: &Table) -> bool {
+    let scenario = table.get("scenario").and_then(Node::as_table);
+    let declares = |key| {
+        table
+            .get(key)
+            .is_some_and(|it| it.as_array().is_none_or(|items| !items.is_empty()))
+    };
+    scenario.is_some_and(|it| it.get("title").or(it.get("blind")).is_some())
+        || ["expect", "narration", "challenge", "victory"]
+            .into_iter()
+            .any(declares)
 }
 
 /// Registers a file's secrets, so that diagnostics mask them.

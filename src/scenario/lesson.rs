@@ -1,6 +1,7 @@
 //! A scenario's `[lesson]`: the measure that it is about, the changes that its end card suggests,
 //! and the lesson that follows.
 
+use super::short_name::short;
 use crate::command::prompt::table::Change;
 use crate::insight::fix;
 use crate::insight::judge::gauge::GaugeSpec;
@@ -91,23 +92,6 @@ impl Suggestion {
     }
 }
 
-/// `PATH=VALUE` without the producer, load, topic or consumer that it is about. A name may have
-/// dots.
-fn short(set: &str) -> &str {
-    let path = set.split_once('=').map_or(set, |(path, _)| path);
-    let after = |part: &str| path.find(part).map(|index| index + part.len());
-    let in_load = after(".load.").and_then(|start| Some(start + path[start..].find('.')? + 1));
-    let start = match path.split('.').next() {
-        _ if path.contains(".config.") => after(".config."),
-        _ if in_load.is_some() => in_load,
-        _ if path.contains(".script.") => path.find(".script.").map(|index| index + 1),
-        Some("producer" | "topic" | "consumer") => path.rfind('.').map(|index| index + 1),
-        Some("cluster") => after("cluster."),
-        _ => None,
-    };
-    &set[start.unwrap_or(0)..]
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -120,21 +104,5 @@ mod tests {
         assert!(shows(Effect::Keeps, 100.0, 105.0) && !shows(Effect::Keeps, 100.0, 94.0));
         assert!(shows(Effect::Removes, 3.0, 0.0) && !shows(Effect::Removes, 0.0, 0.0));
         assert!(!Effect::Removes.is_shown_by([Some(3.0), None]));
-    }
-
-    #[test]
-    fn a_setting_is_shown_without_its_table() {
-        for (set, shown) in [
-            ("producer.trips.config.linger.ms=5", "linger.ms=5"),
-            (
-                "producer.trips.load.1.throttle.above=0.01",
-                "throttle.above=0.01",
-            ),
-            ("producer.client-3.2.version=4.3", "version=4.3"),
-            ("topic.events.partitions=6", "partitions=6"),
-            ("timeline.2.at=1.5s", "timeline.2.at=1.5s"),
-        ] {
-            assert_eq!(short(set), shown);
-        }
     }
 }

@@ -5,20 +5,28 @@ use std::ops::Deref;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use crate::command::Names;
 use crate::insight::expect::spec::Spec;
 use crate::insight::exposition::Naming;
 use crate::insight::monitor;
 use crate::rehearsal::narration::Caption;
 use crate::rehearsal::playbook::Playbook;
-use crate::sim::config::Peer;
+use crate::sim::command::operation::Operation;
+use crate::sim::command::operation::meaning::Meaning;
+use crate::sim::config::{Config, Peer};
 use crate::sim::extension::Setup;
-use crate::sim::ids::ProducerIndex;
+use crate::sim::ids::{ProducerIndex, TopicIndex};
+use crate::sim::time::SimTime;
 
 use super::challenge::Challenge;
+use super::changes::Changes;
+use super::document::Document;
 use super::lesson::Lesson;
 use super::served::Served;
+use super::snapshot::FileSnapshot;
+use super::sources::Sources;
 use super::view::View;
-use super::{Scenario, Source};
+use super::{Clients, Overrides, Problems, Scenario, Source, key_tracking, open_with};
 
 /// A scenario with everything that its files specify.
 #[derive(Clone, Debug)]
@@ -45,6 +53,12 @@ pub struct Loaded {
     /// For each note, the first producer of the only table that it is about.
     pub(super) note_producers: Vec<Option<ProducerIndex>>,
     pub(super) files: Vec<PathBuf>,
+    pub(crate) snapshot: FileSnapshot,
+    /// With all overrides applied.
+    pub(crate) document: Arc<Document>,
+    pub(crate) changes: Changes,
+    /// The topics that have record history only if a command may move their keys.
+    pub(super) optional_history: Vec<TopicIndex>,
 }
 
 impl Loaded {
@@ -74,10 +88,106 @@ impl Loaded {
         &self.files
     }
 
-    /// Whether one of its files is a pipe, which cannot be read again.
-    pub(crate) fn has_pipe(&self) -> bool {
-        let is_pipe = |file: &PathBuf| !file.is_file() || file.starts_with("/dev");
-        self.files.iter().any(is_pipe)
+    /// The scenario with other overrides, from its files as they were when it was loaded.
+    pub(crate) fn reopen(&self, overrides: &Overrides) -> Result<Self, Problems> {
+        self.open_beside(&self.origin.source, overrides)
+    }
+
+    /// [`Loaded::reopen`] with further values of `--set`.
+    pub(crate) fn with_sets(&self, sets: &[String]) -> Result<Self, Problems> {
+        let mut overrides = self.origin.overrides.clone();
+        overrides.set.extend_from_slice(sets);
+        self.reopen(&overrides)
+    }
+
+    fn open_beside(&self, source: &Source, overrides: &Overrides) -> Result<Self, Problems> {
+        open_with(
+            Sources::of(&self.snapshot),
+            source.clone(),
+            (overrides, Clients::Simulated),
+        )
+    }
+
+    /// From when the run differs from the lesson that the scenario is or extends.
+    pub(crate) fn lesson_changed_from(&self) -> Option<SimTime> {
+        self.changes.lesson.as_ref()?.changed_from
+    }
+
+    /// Whether the expectations are a lesson's, which describe its fault instead of a goal.
+    pub(crate) fn has_lesson_expectations(&self) -> bool {
+        self.changes
+            .lesson
+            .as_ref()
+            .is_some_and(|it| it.has_expectations)
+    }
+
+    /// The lesson as it is written, with the end and the focus of this run.
+    pub(crate) fn unchanged_lesson(&self) -> Option<Self> {
+        let mut overrides = Overrides {
+            until: Some(self.config.duration),
+            ..Overrides::default()
+        };
+        overrides.set.push(focus_override(self.setup.focus.named()));
+        if self.setup.focus.is_partial() {
+            // They may be about clients outside the focus.
+            overrides.set.push("expect=[]".to_owned());
+        }
+        self.open_beside(&self.changes.lesson.as_ref()?.source, &overrides)
+            .ok()
+    }
+
+    /// Whether brokers, topics and clients match. Commands and panes refer to them by index.
+    pub(crate) fn has_hosts_of(&self, other: &Self) -> bool {
+        let one = Names::of(&self.config);
+        let other = Names::of(&other.config);
+        one.all() == other.all()
+            && one.brokers().eq(other.brokers())
+            && one.members().eq(other.members())
+    }
+
+    /// The scenario with the key tracking and focus that it would have with these operations in its
+    /// timeline; `None` if it has them already. `config` includes what earlier commands have added.
+    pub(crate) fn prepared_for(&self, operations: &[&Operation], config: &Config) -> Option<Self> {
+        let operations = operations.iter().copied();
+        let moved = key_tracking::moved(&self.optional_history, operations.clone(), config);
+        let tracking = (!moved.is_empty()).then(|| {
+            let mut tracking = self.clone();
+            tracking.edit_config(|config| key_tracking::track(config, &moved));
+            if self.setup.focus.is_partial() {
+                // All producers of a tracked topic must be exact.
+                tracking
+                    .setup
+                    .set_focus(self.setup.focus.named().to_vec(), &self.exact_clients());
+            }
+            tracking
+        });
+        if !self.setup.focus.is_partial() {
+            return tracking;
+        }
+        let changes = operations.filter(|it| it.meanings(config).iter().any(Meaning::is_change));
+        let hosts = self.setup.clients_named(config, changes);
+        tracking
+            .as_ref()
+            .unwrap_or(self)
+            .focused_on(&hosts)
+            .or(tracking)
+    }
+
+    /// The producers and groups that are simulated exactly.
+    pub(crate) fn exact_clients(&self) -> Vec<Peer> {
+        let focus = &self.setup.focus;
+        let producers = focus.producers(&self.config).map(Peer::Producer);
+        let groups = self
+            .config
+            .group_indices()
+            .filter(|it| focus.has_group(*it));
+        producers.chain(groups.map(Peer::Group)).collect()
+    }
+
+    /// Changes the configuration that `setup` and `scenario` share.
+    pub(crate) fn edit_config(&mut self, edit: impl FnOnce(&mut Config)) {
+        edit(Arc::make_mut(&mut self.setup.config));
+        Arc::make_mut(&mut self.scenario).config = Arc::clone(&self.setup.config);
     }
 
     /// The scenario's file, or for a generated scenario the file that it extends.
@@ -106,13 +216,7 @@ impl Loaded {
         let overrides = &mut Arc::make_mut(&mut wider.scenario).origin.overrides;
         overrides.set.push(focus_override(&named));
         // Clients that the playbook needs stay exactly simulated without being named.
-        let producers = focus.producers(&self.config).map(Peer::Producer);
-        let groups = self
-            .config
-            .group_indices()
-            .filter(|it| focus.has_group(*it));
-        let exact: Vec<_> = producers.chain(groups.map(Peer::Group)).collect();
-        wider.setup.set_focus(named, &exact);
+        wider.setup.set_focus(named, &self.exact_clients());
         Some(wider)
     }
 
@@ -120,8 +224,7 @@ impl Loaded {
     pub(crate) fn without_timeline(&self) -> Self {
         let mut healthy = self.clone();
         healthy.setup.timeline.clear();
-        Arc::make_mut(&mut healthy.setup.config).timeline.clear();
-        Arc::make_mut(&mut healthy.scenario).config = Arc::clone(&healthy.setup.config);
+        healthy.edit_config(|config| config.timeline.clear());
         healthy
     }
 }

@@ -57,12 +57,13 @@ use crate::sim::ids::{BrokerIndex, TopicIndex};
 use crate::sim::time::{SimSpan, SimTime};
 
 use super::challenge::Challenge;
+use super::changes::Ancestry;
 use super::problem::{Findings, Problem};
 use super::read::Fields;
 use super::sources::Sources;
 use super::tree::{Place, SourceId};
 use super::view::View;
-use super::{Clients, Overrides};
+use super::{Clients, Overrides, key_tracking};
 use dialect::Dialect;
 
 /// The maximum total number of record keys and sampled value sizes over all producers.
@@ -84,6 +85,8 @@ pub(crate) struct Lowered {
     pub(crate) challenge: Option<Challenge>,
     pub(crate) monitor: Arc<monitor::Setup>,
     pub(crate) naming: Naming,
+    pub(crate) optional_history: Vec<TopicIndex>,
+    pub(crate) end: SimTime,
 }
 
 /// The state shared by all lowering steps.
@@ -97,6 +100,9 @@ struct World<'w> {
     /// The default version of Java clients.
     java: KafkaVersion,
     duration: SimSpan,
+    /// The end of `duration`, or of a later `--until`.
+    end: SimTime,
+    ancestry: &'w Ancestry,
     brokers: Vec<BrokerConfig>,
     topics: Vec<TopicConfig>,
     initial_leaders: SortedMap<TopicIndex, Vec<BrokerIndex>>,
@@ -122,14 +128,16 @@ struct World<'w> {
 
 pub(crate) fn lower(
     root: Fields<'_>,
+    ancestry: &Ancestry,
     (overrides, clients): (&Overrides, Clients),
     (sources, main): (&mut Sources, SourceId),
     findings: &mut Findings,
 ) -> Option<Lowered> {
     let scenario = root.table("scenario")?;
     check_counts(root, findings)?;
-    let mut world = World::new(&scenario, (sources, main), findings, clients);
+    let mut world = World::new(&scenario, ancestry, (sources, main), findings, clients);
     let sample = world.times(&scenario);
+    world.end = SimTime::ZERO + world.duration.max(overrides.until.unwrap_or_default());
     version::brokers(&mut world, &scenario);
     version::check_features(&mut world, root);
     cluster::brokers(&mut world, root);
@@ -191,8 +199,14 @@ fn lower_run(
     let playbook = rehearsal::playbook(&mut world, root, &config, first);
     // A further warning could change the verdict of a rehearsal or a challenge.
     let is_watched = playbook.is_none() && root.table("challenge").is_none();
-    let watched = is_watched.then_some(timeline.as_slice());
-    topic::histories(&mut world, root, watched, (&mut config, declared));
+    let mut optional_history = topic::histories(&mut world, root, &mut config, declared);
+    optional_history.retain(|_| is_watched);
+    let moved = key_tracking::moved(
+        &optional_history,
+        timeline.iter().map(|(_, it)| it),
+        &config,
+    );
+    key_tracking::track(&mut config, &moved);
     let (view, narration) =
         narration::lower(&mut world, root, overrides, &config, playbook.as_ref());
     let lesson = lesson::lower(&mut world, root, overrides, &config);
@@ -210,6 +224,8 @@ fn lower_run(
     focus::lower(&mut world, root, &mut setup, playbook.as_ref());
     focus::check(&mut world, &root.tables("expect"), &expectations, &setup);
     Lowered {
+        optional_history,
+        end: world.end,
         lesson,
         challenge,
         shell,
@@ -238,6 +254,7 @@ fn check_counts(root: Fields<'_>, findings: &mut Findings) -> Option<()> {
 impl<'w> World<'w> {
     fn new(
         scenario: &Fields<'_>,
+        ancestry: &'w Ancestry,
         (sources, main): (&'w mut Sources, SourceId),
         findings: &'w mut Findings,
         clients: Clients,
@@ -250,6 +267,8 @@ impl<'w> World<'w> {
             kafka: scenario.version("kafka").unwrap_or(KafkaVersion::DEFAULT),
             java: KafkaVersion::DEFAULT,
             duration: SimSpan::ZERO,
+            end: SimTime::ZERO,
+            ancestry,
             brokers: Vec::new(),
             topics: Vec::new(),
             initial_leaders: SortedMap::new(),

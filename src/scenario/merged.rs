@@ -15,6 +15,13 @@ use super::{Loaded, Source, extend, secrets, set, tree};
 /// replace the reference to it; other paths stay as they are written.
 pub(crate) fn text(scenario: &Loaded) -> String {
     let mut root = document_with(&scenario.origin.source, &overrides(scenario));
+    if scenario.lesson_changed_from().is_some() {
+        // In one file, they would claim to describe the changed run.
+        root.remove("lesson");
+        if scenario.narration.iter().any(|it| it.is_of_lesson) {
+            root.remove("narration");
+        }
+    }
     let producers = root.get_mut("producer").and_then(Value::as_array_mut);
     for producer in producers.into_iter().flatten() {
         if let Some(producer) = producer.as_table_mut() {
@@ -127,7 +134,7 @@ fn plain_table(table: &tree::Table) -> Table {
     entries.collect()
 }
 
-fn plain(value: &tree::Value) -> Value {
+pub(super) fn plain(value: &tree::Value) -> Value {
     match value {
         tree::Value::Text(text) | tree::Value::Datetime(text) => text.as_str().into(),
         tree::Value::Integer(it) => {

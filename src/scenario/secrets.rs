@@ -233,6 +233,16 @@ pub(crate) fn redact_override(set: &str) -> String {
     let field = plain.rsplit('.').next().unwrap_or_default();
     let key = match plain.rsplit_once(".config.") {
         Some((_, key)) if !FIELDS.contains(key) || key == "key" => format!("config.{key}"),
+        // A property's short name can end in a field's name, as `ssl.keystore.key` does.
+        None if plain
+            .split_once('.')
+            .is_some_and(|(first, _)| first == "config" || !is_field(first)) =>
+        {
+            format!(
+                "config.{}",
+                harmless_key(&plain).unwrap_or(plain.trim_start_matches("config."))
+            )
+        }
         _ if field == "config" && !value.contains('{') => return format!("{path}={MASK}"),
         _ if field == "set" => "unknown".to_owned(),
         _ => harmless_key(&plain).map_or_else(|| field.to_owned(), |key| format!("config.{key}")),

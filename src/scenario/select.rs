@@ -97,7 +97,7 @@ pub(crate) fn open_until(
     overrides.until =
         until.filter(|until| *until == SimSpan::ZERO || scenario.config.duration < *until);
     match overrides.until {
-        Some(_) => open(source.clone(), &overrides),
+        Some(_) => scenario.reopen(&overrides),
         None => Ok(scenario),
     }
 }

@@ -215,6 +215,8 @@ impl Loaded {
         self.specs = served.specs(SimTime::ZERO + DURATION_MAX, self.config.duration);
         self.served = Some(Arc::new(served));
         self.setup.external = Some(producer);
+        // Tracking more keys takes a replay.
+        self.optional_history.clear();
         // Keep the principal, which can derive from security settings that are about to be removed.
         let client = ClientIndex::Producer(producer);
         let principal = self.setup.environment.principal(&self.config, client);

@@ -2,7 +2,7 @@
 //!
 //! The path is a TOML key (`producer.trips.config.linger.ms`); where the file has several tables of
 //! a kind, the next part is the name, id or number (from 1) of one. The value is parsed as TOML, or
-//! else taken as a string: `2MiB/s` needs no quotes.
+//! else taken as a string: `2MiB/s` needs no quotes. A short name can stand for the path.
 
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
@@ -11,9 +11,10 @@ use super::fields::{Kind, Merge, ROOT, TableSpec};
 use super::problem::{Findings, Problem};
 use super::read::table_spec;
 use super::secrets;
+use super::short_name;
 use super::sources::Sources;
 use super::tree::{Entry, Node, Place, SourceId, Table, Value, node};
-use crate::kafka::config::catalog::Component;
+
 use crate::text::strings::{listed, nearest};
 
 /// The file name that diagnostics show for an override.
@@ -26,8 +27,37 @@ pub(crate) struct Part {
     pub(crate) place: Place,
 }
 
-/// Applies one override to a tree. Errors point into the override's text.
-pub(crate) fn apply(root: &mut Table, set: &str, sources: &mut Sources, findings: &mut Findings) {
+/// Applies one override to a tree, and returns it with its full path. Errors point into its text.
+pub(crate) fn apply(
+    root: &mut Table,
+    set: &str,
+    sources: &mut Sources,
+    findings: &mut Findings,
+) -> String {
+    let (name, value) = set.split_once('=').unwrap_or_default();
+    let full = match &short_name::full_paths(root, name.trim())[..] {
+        [] => set.to_owned(),
+        [path] => format!("{path}={value}"),
+        paths => {
+            let problem = Problem::of_path(format!("`{}` is ambiguous in --set", name.trim()));
+            findings.problem(problem.hint(did_you_mean(paths.iter().cloned())));
+            return set.to_owned();
+        }
+    };
+    apply_full(root, &full, sources, findings);
+    full
+}
+
+fn did_you_mean(paths: impl Iterator<Item = String>) -> String {
+    let paths: Vec<_> = paths
+        .take(SUGGESTIONS_MAX)
+        .map(|path| format!("`{path}`"))
+        .collect();
+    let paths: Vec<&str> = paths.iter().map(String::as_str).collect();
+    format!("did you mean {}?", listed(&paths, "or"))
+}
+
+fn apply_full(root: &mut Table, set: &str, sources: &mut Sources, findings: &mut Findings) {
     if let Err(problem) = sources.check_capacity() {
         return findings.problem(problem);
     }
@@ -73,48 +103,20 @@ fn misplaced(root: &Table, parts: &[Part]) -> Option<Problem> {
         let (before, property) = parts.split_at(start);
         let words: Vec<&str> = property.iter().map(|part| part.text.as_str()).collect();
         let key = words.join(".");
-        let mut tables = tables_with(root, &key);
+        let mut tables = short_name::config_tables(root, &key);
         let is_in = |table: &str, part: &Part| table.split('.').any(|word| word == part.text);
         tables.retain(|table| before.iter().all(|part| is_in(table, part)));
-        let paths = tables.iter().take(SUGGESTIONS_MAX);
-        let paths: Vec<_> = paths.map(|table| format!("`{table}.{key}`")).collect();
-        let paths: Vec<&str> = paths.iter().map(String::as_str).collect();
+        let paths = tables.iter().map(|table| format!("{table}.{key}"));
         let place = Place {
             end: parts.last()?.place.end,
             ..parts.first()?.place
         };
-        (!paths.is_empty()).then(|| {
+        (!tables.is_empty()).then(|| {
             Problem::of_path(format!("the Kafka property `{key}` needs its full path"))
                 .at(place, "incomplete path")
-                .hint(format!("did you mean {}?", listed(&paths, "or")))
+                .hint(did_you_mean(paths))
         })
     })
-}
-
-/// The paths of the scenario's `config` tables that take this Kafka property.
-fn tables_with(root: &Table, key: &str) -> Vec<String> {
-    let mut paths = Vec::new();
-    for (kind, usual) in [
-        ("producer", Component::Producer),
-        ("topic", Component::Topic),
-        ("consumer", Component::Consumer),
-    ] {
-        let items = root.get(kind).and_then(Node::as_array).unwrap_or_default();
-        for (index, item) in items.iter().enumerate() {
-            let client = item.as_table().and_then(|table| table.get("client"));
-            let component = match client.and_then(Node::as_text) {
-                Some("librdkafka") => Component::Librdkafka,
-                _ => usual,
-            };
-            if component.find(key).is_some() {
-                let name = set_value(&name_of(item, index, Merge::By("name")));
-                paths.push(format!("{kind}.{name}.config"));
-            }
-        }
-    }
-    let cluster = Component::Broker.find(key);
-    paths.extend(cluster.map(|_| "cluster.config".to_owned()));
-    paths
 }
 
 /// The parts of a dotted key, as TOML reads them.
@@ -331,7 +333,7 @@ fn add_item(table: &mut Table, key: &Part, name: &Part) {
     }
 }
 
-fn name_of(item: &Node, at: usize, merge: Merge) -> String {
+pub(super) fn name_of(item: &Node, at: usize, merge: Merge) -> String {
     let key = match merge {
         Merge::By(key) => item.as_table().and_then(|table| table.get(key)),
         Merge::Replace => None,

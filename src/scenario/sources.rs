@@ -7,7 +7,9 @@
 use std::fs::{self};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
+use super::snapshot::FileSnapshot;
 use crate::compact::Sort;
 use crate::os::input::{self, FileKind};
 use crate::text::strings::{escaped, nearest};
@@ -53,7 +55,7 @@ pub(crate) enum Location {
 struct Text {
     path: String,
     /// The text that spans refer to.
-    content: String,
+    content: Arc<str>,
 
     /// The byte ranges of `content` that hold secrets, sorted and disjoint.
     secrets: Vec<Range<usize>>,
@@ -70,6 +72,7 @@ pub(crate) struct Sources {
     files: Vec<PathBuf>,
     /// Where the relative paths of a text without a file start.
     folder: Option<PathBuf>,
+    pub(super) snapshot: FileSnapshot,
 }
 
 impl Sources {
@@ -78,6 +81,19 @@ impl Sources {
             folder: Some(folder.to_owned()),
             ..Self::default()
         }
+    }
+
+    /// Sources that take the files of `snapshot` from there, and only others from the disk.
+    pub(super) fn of(snapshot: &FileSnapshot) -> Self {
+        Self {
+            snapshot: snapshot.clone(),
+            ..Self::default()
+        }
+    }
+
+    /// The id that the next text will get.
+    pub(super) fn next_id(&self) -> SourceId {
+        SourceId(self.list.len() as u16)
     }
 
     pub(crate) fn files(&self) -> Vec<PathBuf> {
@@ -109,13 +125,25 @@ impl Sources {
 
     /// All texts, in the order in which they were opened.
     pub(crate) fn texts(&self) -> impl Iterator<Item = &str> {
-        self.list.iter().map(|text| text.content.as_str())
+        self.list.iter().map(|text| &*text.content)
     }
 
     pub(crate) fn location(&self, source: SourceId) -> Location {
         self.list
             .get(usize::from(source.0))
             .map_or(Location::Given, |text| text.location.clone())
+    }
+
+    /// What opens this text as a scenario.
+    pub(super) fn source(&self, id: SourceId) -> Source {
+        match self.location(id) {
+            Location::File(path) => Source::Path(path),
+            Location::Library(_) => Source::Embedded(super::name(self, id)),
+            Location::Given => Source::Text {
+                name: self.path(id).to_owned(),
+                text: self.text(id).to_owned(),
+            },
+        }
     }
 
     /// The line and column of a span, counted from 1.
@@ -147,8 +175,7 @@ impl Sources {
     pub(crate) fn give(&mut self, path: &str, text: String) -> SourceId {
         self.add(Text {
             path: escaped(path),
-            content: text,
-
+            content: text.into(),
             secrets: Vec::new(),
             location: Location::Given,
             canonical: None,
@@ -216,14 +243,15 @@ impl Sources {
         let (path, text) = match &location {
             Location::File(path) => {
                 self.files.push(path.clone());
+                let text = self.snapshot.read(path, kind);
                 (
                     path.display().to_string(),
-                    input::read(path, kind).map_err(|error| unreadable(path, kind, &error))?,
+                    text.map_err(|error| unreadable(path, kind, &error))?,
                 )
             }
             Location::Library(path) => {
                 let text = library::text_at(path).ok_or_else(|| unknown_name(path))?;
-                (path.clone(), text.to_owned())
+                (path.clone(), text.into())
             }
             Location::Given => return Err(Problem::new("this source is not a file")),
         };

@@ -72,7 +72,7 @@ pub(crate) fn outcome(
 
 impl Session {
     pub(crate) fn challenge(&self) -> Option<&Arc<Challenge>> {
-        self.scenario.challenge.as_ref()
+        self.spec.scenario.challenge.as_ref()
     }
 
     /// The same run with these commands and what-ifs. The error names the line that was refused.
@@ -99,8 +99,7 @@ impl Session {
 
     /// Plays this run, with all of its commands, from the start to the end, and judges it.
     pub(crate) fn assess(&self, challenge: &Challenge) -> Result<Assessment, Interrupted> {
-        let mut replay = Self::open(Loaded::clone(&self.scenario), Memory::ForwardsOnly);
-        replay.attempt = self.attempt.clone();
+        let mut replay = self.rerun();
         // For each limit, the first value that broke it, or else the last one.
         let seen = RefCell::new(vec![None::<(Reading, bool)>; challenge.limits.len()]);
         let watch = |session: &Self| {
@@ -134,7 +133,7 @@ impl Session {
 
     /// Checks the constraint that only the changes allowed by the challenge were made.
     fn fairness(&self, challenge: &Challenge) -> Check {
-        let origin = &self.scenario.origin;
+        let origin = &self.spec.scenario.origin;
         let all = &origin.overrides.set;
         let (set, mut forbidden): (Vec<_>, Vec<_>) = all
             .iter()
@@ -146,8 +145,11 @@ impl Session {
         };
         // An override that was taken back has no effect.
         if !forbidden.is_empty()
-            && scenario::open(origin.source.clone(), &allowed)
-                .is_ok_and(|it| scenario::continued::is_same_run(&it, &self.scenario))
+            && self
+                .spec
+                .scenario
+                .reopen(&allowed)
+                .is_ok_and(|it| scenario::continued::is_same_run(&it, &self.spec.scenario))
         {
             forbidden.clear();
         }

@@ -5,10 +5,8 @@
 //! a run that began with this focus and got the same commands, so it rewinds and saves like any
 //! other.
 
-use super::{Memory, Session};
+use super::Session;
 use crate::os::interrupt::Interrupted;
-use crate::sim::command::operation::Operation;
-use crate::sim::command::operation::meaning::Meaning;
 use crate::sim::config::Peer;
 use crate::text::strings::{escaped, listed};
 
@@ -50,43 +48,9 @@ impl Session {
         ))
     }
 
-    pub(super) fn focus_on_clients_of(&mut self, operation: &Operation) -> Result<(), Interrupted> {
-        let setup = &self.scenario.setup;
-        let config = self.simulation.config();
-        if !setup.focus.is_partial() || !operation.meanings(config).iter().any(Meaning::is_change) {
-            return Ok(());
-        }
-        let hosts = setup.clients_named(config, [operation].into_iter());
-        self.focus_on(&hosts)
-    }
-
     /// Replays the run with `hosts` added to the focus. An interruption leaves the run unchanged.
     pub(super) fn focus_on(&mut self, hosts: &[Peer]) -> Result<(), Interrupted> {
-        let Some(scenario) = self.scenario.focused_on(hosts) else {
-            return Ok(());
-        };
-        let memory = if self.snapshots.are_kept() {
-            Memory::Snapshots
-        } else {
-            Memory::ForwardsOnly
-        };
-        let mut wider = Self::open(scenario, memory);
-        wider.attempt = self.attempt.clone();
-        wider.insight.watch_like(&self.insight);
-        for &metric in &self.tracked {
-            // Cannot fail: the original run tracked these within the same series limit.
-            let _tracked = wider.track(metric);
-        }
-        wider.restart_snapshots();
-        wider.run_to("replaying with a wider focus", self.now())?;
-        if self.is_on_call() && self.called_at().is_some() {
-            // The page may now come a little later.
-            wider.skip_to_page();
-        }
-        wider.shell = self.shell.clone();
-        wider.what_ifs = std::mem::take(&mut self.what_ifs);
-        wider.trials = self.trials.take();
-        *self = wider;
-        Ok(())
+        let wider = self.spec.scenario.focused_on(hosts);
+        wider.map_or(Ok(()), |scenario| self.replay_as(scenario))
     }
 }

@@ -21,12 +21,12 @@ pub(super) struct Views {
 impl Session {
     /// The operator's commands. After a rewind, this includes those that will be replayed.
     pub(crate) const fn command_log(&self) -> &CommandLog {
-        &self.attempt.log
+        &self.spec.attempt.log
     }
 
     pub(super) fn log_mut(&mut self) -> &mut CommandLog {
         self.views = Views::default();
-        &mut self.attempt.log
+        &mut self.spec.attempt.log
     }
 
     /// Logs an entry that does not change the run. Does nothing outside a rehearsal.
@@ -73,7 +73,7 @@ impl Session {
 
     /// The next operation for the engine.
     pub(super) fn pending(&self) -> Option<&Scheduled> {
-        self.attempt.log.schedule().get(self.given)
+        self.spec.attempt.log.schedule().get(self.given)
     }
 
     /// Submits the next operation to the engine if it is due, and returns whether it was.
@@ -86,6 +86,7 @@ impl Session {
         let operation = Operation::clone(&next.operation);
         let needs_slot = self.simulation.config().lacks_slot_for(&operation);
         let omitted = self
+            .spec
             .omitted
             .iter()
             .find(|&omitted| omitted == next)

@@ -30,7 +30,7 @@ pub(crate) const TIME_IS_REAL: &str = "real clients are connected, so time is re
 
 impl Session {
     pub(crate) fn is_live(&self) -> bool {
-        self.scenario.served.is_some()
+        self.spec.scenario.served.is_some()
     }
 
     /// The engine, for the requests of real clients. They are not in the journal.
@@ -40,7 +40,7 @@ impl Session {
 
     /// Records the bootstrap address, and starts tracking real clients.
     pub(crate) fn listen_at(&mut self, bootstrap: String) {
-        let sample = self.scenario.config.sample;
+        let sample = self.spec.scenario.config.sample;
         self.real_clients = Some(Box::new(RealClients::new(
             bootstrap,
             self.next_sample,
@@ -57,7 +57,7 @@ impl Session {
     }
 
     pub(crate) fn served(&self) -> Option<&Served> {
-        self.scenario.served.as_deref()
+        self.spec.scenario.served.as_deref()
     }
 
     /// Whether the end time has been reached. That alone does not finish a live run.
@@ -76,7 +76,7 @@ impl Session {
             return;
         };
         let now = self.simulation.now();
-        let sample = self.scenario.config.sample;
+        let sample = self.spec.scenario.config.sample;
         real.sample(now);
         if real.usage.last_record.is_some_and(|it| now <= it + sample) {
             // Traffic that stops at a fault is an outage, and not the end of a test.
@@ -105,14 +105,15 @@ impl Session {
 
     /// The scenario file and every file that it refers to.
     pub(crate) fn files(&self) -> &[PathBuf] {
-        self.scenario.files()
+        self.spec.scenario.files()
     }
 
     /// The expectations and the timeline's commands that need a simulated client.
     pub(crate) fn not_applicable(&self) -> Vec<String> {
-        let served = self.scenario.served.iter();
+        let served = self.spec.scenario.served.iter();
         let expectations = served.flat_map(|it| &it.not_applicable).cloned();
         let commands = self
+            .spec
             .scenario
             .setup
             .timeline
@@ -144,9 +145,15 @@ impl Session {
 
     /// [`Session::advance_to`]. The scenario's duration counts from the timeline's start.
     pub(crate) fn advance_live(&mut self, target: SimTime, events_max: u64) -> Advance {
-        if let Some(served) = self.scenario.served.as_ref().filter(|_| !self.is_finished) {
+        if let Some(served) = self
+            .spec
+            .scenario
+            .served
+            .as_ref()
+            .filter(|_| !self.is_finished)
+        {
             let start = self.simulation.timeline_start().unwrap_or(target);
-            let end = start + self.scenario.config.duration;
+            let end = start + self.spec.scenario.config.duration;
             let later = end
                 .max(target + LEAD)
                 .as_nanos()
@@ -191,8 +198,8 @@ impl Session {
     /// Starts the timeline and the expectations now, unless they have started.
     pub(crate) fn start_timeline(&mut self) {
         let is_waiting = self.simulation.timeline_start().is_none();
-        if let Some(served) = self.scenario.served.as_ref().filter(|_| is_waiting) {
-            let specs = served.specs(self.simulation.now(), self.scenario.config.duration);
+        if let Some(served) = self.spec.scenario.served.as_ref().filter(|_| is_waiting) {
+            let specs = served.specs(self.simulation.now(), self.spec.scenario.config.duration);
             self.insight.expect(&specs);
             self.simulation.start_timeline();
         }
@@ -203,7 +210,7 @@ impl Session {
     pub(crate) fn has_outlasted_application(&self) -> bool {
         let start = self.simulation.timeline_start();
         self.simulation.is_real_process_down()
-            && start.is_some_and(|it| it + self.scenario.config.duration <= self.now())
+            && start.is_some_and(|it| it + self.spec.scenario.config.duration <= self.now())
     }
 
     /// Applies the command of a real admin client now.

@@ -35,12 +35,12 @@ const TOOL_STRIDE: SimSpan = SimSpan::from_millis(10);
 impl Session {
     /// Chooses the mode of a rehearsal, before any command is given.
     pub fn set_mode(&mut self, mode: Mode) {
-        self.attempt.mode = mode;
+        self.spec.attempt.mode = mode;
     }
 
     /// The mode of the rehearsal.
     pub fn mode(&self) -> Mode {
-        self.attempt.mode
+        self.spec.attempt.mode
     }
 
     /// Starts interactive operator mode: begins recording the overview, and runs until the first
@@ -54,7 +54,7 @@ impl Session {
 
     /// Whether operator mode still hides what only a simulator knows.
     pub(crate) fn is_on_call(&self) -> bool {
-        self.mode() == Mode::Operator && !self.attempt.is_revealed
+        self.mode() == Mode::Operator && !self.spec.attempt.is_revealed
     }
 
     /// The clock for displaying times. Operator mode shows the time of day, as logs and tools do.
@@ -83,23 +83,23 @@ impl Session {
     }
 
     pub(crate) const fn attempt(&self) -> &Attempt {
-        &self.attempt
+        &self.spec.attempt
     }
 
     /// Leaves [`Session::completions`] and [`Session::outstanding`] out of replies, because the
     /// console displays them.
     pub(crate) const fn attach_console(&mut self) {
-        self.attempt.replies = Replies::InConsole;
+        self.spec.attempt.replies = Replies::InConsole;
     }
 
     /// Records that the cause has been shown, so that a diagnosis is no longer accepted.
     pub(crate) const fn reveal(&mut self) {
-        self.attempt.is_revealed = true;
+        self.spec.attempt.is_revealed = true;
     }
 
     /// Makes an attempt in operator mode unscored practice.
     pub(crate) fn unscore(&mut self) {
-        self.attempt.is_unscored |= self.mode() == Mode::Operator;
+        self.spec.attempt.is_unscored |= self.mode() == Mode::Operator;
     }
 
     /// When the operator was called: at the first page, or when an incident without alerts begins.
@@ -138,7 +138,7 @@ impl Session {
         // The shell reports an interruption.
         let _stopped = self.advance_until("waiting", target, Stride::Samples, &is_decided);
         let mut text = format!("waited until {}", self.clock().time(self.now()));
-        let lists = self.attempt.replies == Replies::InOutput;
+        let lists = self.spec.attempt.replies == Replies::InOutput;
         for (at, message) in self.completions().filter(|(at, _)| lists && from < *at) {
             let time = (self.mode() == Mode::Operator).then(|| self.clock().time(at) + " ");
             append(
@@ -172,7 +172,7 @@ impl Session {
 
     /// The causes that `diagnose` accepts, by name, with their descriptions.
     pub(crate) fn causes(&self) -> Vec<(&str, &str)> {
-        self.scenario.playbook.offered_causes()
+        self.spec.scenario.playbook.offered_causes()
     }
 
     pub(crate) fn causes_table(&self) -> String {
@@ -189,7 +189,7 @@ impl Session {
         words: &[&str],
         line: &str,
     ) -> Result<String, CommandProblem> {
-        if self.attempt.is_revealed {
+        if self.spec.attempt.is_revealed {
             return Err(CommandProblem::on_line(
                 "the cause has already been revealed",
                 line,
@@ -209,7 +209,7 @@ impl Session {
         };
         let cause = match names.iter().filter(fits).max_by_key(|it| it.len()) {
             Some(name) => (*name).to_owned(),
-            None if self.scenario.playbook.diagnoses.is_empty() => words.join(" "),
+            None if self.spec.scenario.playbook.diagnoses.is_empty() => words.join(" "),
             None => {
                 let unknown =
                     CommandProblem::on_line(format!("unknown cause `{}`", words.join(" ")), line);
@@ -219,7 +219,7 @@ impl Session {
         };
         self.record_read(&format!("diagnose {cause}"), Meaning::read(Verb::Diagnose));
         let reply = format!("diagnosis recorded: {}", escaped(&cause));
-        self.attempt.diagnosis = Some(cause);
+        self.spec.attempt.diagnosis = Some(cause);
         Ok(reply)
     }
 
@@ -235,8 +235,8 @@ impl Session {
         self.is_on_call()
             && self.verdict() != Verdict::UnderWay
             && !has_given_up
-            && !self.scenario.playbook.diagnoses.is_empty()
-            && self.attempt.diagnosis.is_none()
+            && !self.spec.scenario.playbook.diagnoses.is_empty()
+            && self.spec.attempt.diagnosis.is_none()
     }
 
     /// Refuses what an operator cannot do, and records the refusal.

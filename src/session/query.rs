@@ -5,7 +5,7 @@ mod render;
 
 use std::time::Duration;
 
-use super::{Memory, Session};
+use super::Session;
 use crate::command::prompt::table::{self, QueryCommand};
 use crate::command::{Kind, Problem};
 use crate::compact::SortedSet;
@@ -177,13 +177,13 @@ impl Session {
         let is_quick = !self.snapshots.are_kept()
             || self.replay_time(self.now().since(SimTime::ZERO)) <= REPLAY_TIME_MAX;
         if self.insight.monitor().scraped_since(names).is_none() && is_quick {
-            let mut replay = Self::open((*self.scenario).clone(), Memory::ForwardsOnly);
+            let mut replay = self.rerun();
             let selected = self.insight.monitor().selected_metrics().chain(names);
             replay
                 .insight
                 .monitor_mut()
                 .select_metrics(selected.cloned());
-            replay.log_mut().clone_from(self.command_log());
+
             replay.run_to(REPLAYING, self.now())?;
             std::mem::swap(self.insight.monitor_mut(), replay.insight.monitor_mut());
         }
@@ -237,6 +237,7 @@ fn times(at_ms: i64, span_ms: i64, step_ms: i64, steps: i64) -> impl Iterator<It
 mod tests {
     use super::*;
     use crate::scenario::{Overrides, Source, open};
+    use crate::session::Memory;
 
     #[test]
     fn a_prepared_query_needs_no_replay_and_gives_the_same_result() {

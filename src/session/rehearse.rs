@@ -29,29 +29,29 @@ impl Session {
 
     /// The rehearsal's playbook; empty in any other run.
     pub(crate) fn playbook(&self) -> &Playbook {
-        &self.scenario.playbook
+        &self.spec.scenario.playbook
     }
 
     /// Hides the incident's name until its cause is revealed.
     pub(crate) const fn hide_name(&mut self) {
-        self.attempt.alias = Some("incident");
+        self.spec.attempt.alias = Some("incident");
     }
 
     /// Records that the terminal already shows the briefing.
     pub(crate) const fn mark_briefed(&mut self) {
-        self.attempt.is_briefed = true;
+        self.spec.attempt.is_briefed = true;
     }
 
     /// Attributes the following entries to an input, so that the debrief can quote it.
     pub(super) fn begin_input(&mut self, text: &str) {
         if self.rehearsal.is_some() && self.secrets().learn(text, Syntax::Command).is_ok() {
-            self.attempt.log.input = Some(self.secrets().mask_command(text).trim().into());
+            self.spec.attempt.log.input = Some(self.secrets().mask_command(text).trim().into());
         }
     }
 
     /// Adds the input to the transcript. Of an interrupted one, only the commands that ran count.
     pub(super) fn end_input(&mut self, began: SimTime, text: &str) {
-        let log = &mut self.attempt.log;
+        let log = &mut self.spec.attempt.log;
         let Some(input) = log.input.take() else {
             return;
         };
@@ -82,14 +82,14 @@ impl Session {
 
     /// Sets the command with which the debrief says to replay the incident.
     pub(crate) fn set_replay(&mut self, command: Option<String>) {
-        self.attempt.replay = command;
+        self.spec.attempt.replay = command;
     }
 
     /// The scenario's name, as the player may see it.
     pub(crate) fn shown_name(&self) -> &str {
         let is_secret = self.is_on_call() || self.verdict() == Verdict::UnderWay;
-        let alias = self.attempt.alias.filter(|_| is_secret);
-        alias.unwrap_or(&self.scenario.name)
+        let alias = self.spec.attempt.alias.filter(|_| is_secret);
+        alias.unwrap_or(&self.spec.scenario.name)
     }
 
     /// The text of an alert's page at `at`. For a Prometheus rule, it is the expanded annotation.
@@ -107,7 +107,7 @@ impl Session {
 
     /// Whether the operator may read a step. On call, a forbidden action would give the cause away.
     pub(crate) fn shows_step(&self, index: usize) -> bool {
-        let terms = self.scenario.playbook.steps.get(index);
+        let terms = self.spec.scenario.playbook.steps.get(index);
         !self.is_on_call() || terms.is_none_or(|it| it.forbidden.is_empty())
     }
 
@@ -154,15 +154,15 @@ impl Session {
     fn debrief_with(&self, describe: &dyn Fn(&Operation) -> String) -> Option<Debrief> {
         let rehearsal = self.rehearsal.as_ref()?;
         let mut debrief = Debrief::new(
-            &self.scenario.name,
-            &self.scenario.title,
+            &self.spec.scenario.name,
+            &self.spec.scenario.title,
             rehearsal,
-            &self.attempt,
+            &self.spec.attempt,
             &self.insight,
             &self.simulation,
         );
         // `Config::timeline` has only the released commands.
-        let operations = self.scenario.setup.timeline.iter();
+        let operations = self.spec.scenario.setup.timeline.iter();
         let operations = operations.filter(|it| it.1.command().is_none());
         let operations = operations.map(|(at, it)| (*at, describe(it)));
         for (at, text) in operations.chain(self.late_starts()) {
@@ -172,7 +172,7 @@ impl Session {
                 debrief.faults.insert(index, Moment { at, text });
             }
         }
-        if self.attempt.mode == Mode::Operator {
+        if self.spec.attempt.mode == Mode::Operator {
             let lines = self.playbook().solution.lines.iter();
             debrief.solution = lines.map(|it| self.as_operator(it).to_string()).collect();
         }
@@ -184,7 +184,7 @@ impl Session {
         let mut line = line.clone();
         if let Ok(Parsed::Operation(operation, _)) = command::parse_line(&line.command, &self.names)
             && let Some(&Command::Producer(producer, ProducerFault::Crash)) = operation.command()
-            && let Some(service) = self.scenario.setup.focus.service_of(producer)
+            && let Some(service) = self.spec.scenario.setup.focus.service_of(producer)
             && service.producers.len() == 1
         {
             let name = shell_words::quote(&service.name);
@@ -195,7 +195,7 @@ impl Session {
 
     /// The clients that the scenario starts after time zero, with one line for each time.
     fn late_starts(&self) -> Vec<(SimTime, String)> {
-        let config = &self.scenario.config;
+        let config = &self.spec.scenario.config;
         let producers = config
             .producers
             .iter()

@@ -10,7 +10,6 @@ pub(crate) mod offers;
 
 use std::rc::Rc;
 use std::str::FromStr;
-use std::sync::Arc;
 
 use super::snapshot::Effort;
 use super::until::Stride;
@@ -20,7 +19,7 @@ use crate::insight::comparison::{Measure, Summary};
 use crate::insight::metrics::reading::{Spread, of_topic};
 use crate::insight::warning::{History, Subject, Warning, WarningKind};
 use crate::insight::why::Diagnosis;
-use crate::scenario::{self, Loaded, Source};
+use crate::scenario::Loaded;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
 pub(crate) use faults::Fault;
@@ -160,7 +159,7 @@ impl Outcome {
 enum Skipped {
     /// It exceeds the budget, or was interrupted.
     Budget,
-    /// The scenario rejects its overrides, or cannot be read again.
+    /// The scenario rejects its overrides.
     Invalid,
 }
 
@@ -219,7 +218,7 @@ impl<'a> Replayer<'a> {
         }
         let mut session = match variation.omitted.first() {
             Some(&first) if variation.seed == 0 => self.before(self.faults[first].at)?,
-            _ => self.start(self.scenario(&variation)?),
+            _ => self.start(&variation)?,
         };
         // Only replays with the same seed and settings contribute causal chains.
         if variation.seed > 0 || !variation.overrides.is_empty() {
@@ -235,47 +234,32 @@ impl<'a> Replayer<'a> {
         Ok(outcome)
     }
 
-    fn scenario(&self, variation: &Variation) -> Result<Loaded, Skipped> {
-        let mut loaded = if variation.overrides.is_empty() {
-            Loaded::clone(&self.run.scenario)
-        } else {
-            let original = &self.run.scenario;
-            let mut origin = self.run.scenario.origin.clone();
-            origin.overrides.set.extend_from_slice(&variation.overrides);
-            if original.has_pipe() {
-                if original.files().len() > 1 || original.path.is_none() {
-                    return Err(Skipped::Invalid);
-                }
-                let name = original.name.clone();
-                let text = original.text.clone();
-                origin.source = Source::Text { name, text };
-            }
-            scenario::open(origin.source, &origin.overrides)
-                .map_err(|_problems| Skipped::Invalid)?
+    fn start(&self, variation: &Variation) -> Result<Session, Skipped> {
+        let spec = &self.run.spec;
+        let mut scenario = match &variation.overrides[..] {
+            [] => Loaded::clone(&spec.scenario),
+            sets => spec
+                .scenario
+                .with_sets(sets)
+                .map_err(|_problems| Skipped::Invalid)?,
         };
         if variation.seed > 0 {
-            Arc::make_mut(&mut loaded.setup.config).seed = self.seed(variation.seed);
-            Arc::make_mut(&mut loaded.scenario).config = Arc::clone(&loaded.setup.config);
+            scenario.edit_config(|config| config.seed = self.seed(variation.seed));
         }
-        Ok(loaded)
+        Ok(Session::start(
+            spec.with_scenario(scenario),
+            Memory::ForwardsOnly,
+        ))
     }
 
     fn seed(&self, offset: u64) -> u64 {
-        self.run.scenario.config.seed.wrapping_add(offset)
-    }
-
-    fn start(&self, scenario: Loaded) -> Session {
-        let mut session = Session::open(scenario, Memory::ForwardsOnly);
-        session.attempt = self.run.attempt.clone();
-        session.omit(&self.run.omitted);
-        session
+        self.run.spec.scenario.config.seed.wrapping_add(offset)
     }
 
     /// A copy of the run from before any event at time `at`.
     fn before(&mut self, at: SimTime) -> Result<Session, Skipped> {
         if self.snapshots.is_empty() {
-            self.snapshots
-                .push(self.start(Loaded::clone(&self.run.scenario)));
+            self.snapshots.push(self.run.rerun());
         }
         let ahead = self
             .faults

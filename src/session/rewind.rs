@@ -32,7 +32,7 @@ impl Session {
         }) else {
             return is_ahead;
         };
-        self.attempt.is_unscored |= !is_ahead && self.attempt.mode == Mode::Operator;
+        self.spec.attempt.is_unscored |= !is_ahead && self.spec.attempt.mode == Mode::Operator;
         self.known.note(self.insight.log().markers());
         self.simulation.restore(&snapshot.simulation);
         self.rehearsal.clone_from(&snapshot.rehearsal);
@@ -52,7 +52,7 @@ impl Session {
     pub(crate) fn copy_near(&self, at: SimTime) -> Option<Self> {
         let mut copy = self.clone();
         let is_reachable = copy.approach(at);
-        copy.attempt.is_unscored = self.attempt.is_unscored;
+        copy.spec.attempt.is_unscored = self.spec.attempt.is_unscored;
         is_reachable.then_some(copy)
     }
 

@@ -6,12 +6,12 @@
 use std::fmt;
 use std::io::{self, ErrorKind, Write};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use tempfile::{NamedTempFile, PersistError};
 
 use crate::scenario::continued::{self};
-use crate::scenario::{Loaded, Overrides, Source, open};
-use crate::sim::command::operation::Operation;
+use crate::scenario::{Loaded, Overrides, Source, focus_override, open};
 
 use super::Session;
 
@@ -77,23 +77,20 @@ impl Session {
 
     /// A temporary file beside `path` that was read back and reproduces the run.
     fn write_verified(&self, path: &Path) -> Result<NamedTempFile, SaveError> {
-        let is_omitted = |at, operation: &Operation| {
-            self.omitted
-                .iter()
-                .any(|it| it.at == at && *it.operation == *operation)
-        };
-        let mut scenario = Loaded::clone(&self.scenario);
+        let mut scenario = Loaded::clone(&self.spec.scenario);
         scenario
             .setup
             .timeline
-            .retain(|(at, operation)| !is_omitted(*at, operation));
-        let mut typed = self.command_log().schedule().to_vec();
-        typed.retain(|command| !self.omitted.contains(command));
-        let bases = [scenario.clone(), continued::with_fixed_history(&scenario)];
-        for text in bases
-            .iter()
-            .flat_map(|base| continued::candidates(base, &typed, path))
-        {
+            .retain(|(at, operation)| !self.spec.omits(*at, operation));
+        if !self.spec.omitted.is_empty() && scenario.setup.focus.is_partial() {
+            // A client stays exact although the command that named it is left out.
+            let exact = scenario.setup.focus.names(true, &scenario.config).concat();
+            let exact: Vec<_> = exact.into_iter().map(str::to_owned).collect();
+            let overrides = &mut Arc::make_mut(&mut scenario.scenario).origin.overrides;
+            overrides.set.push(focus_override(&exact));
+        }
+        let typed: Vec<_> = self.spec.typed().cloned().collect();
+        for text in continued::candidates(&scenario, &typed, path) {
             let written = write_temporary(path, &text);
             let file = written.map_err(|cause| SaveError::Unwritten(path.to_owned(), cause))?;
             let source = Source::Path(file.path().to_owned());

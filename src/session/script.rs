@@ -23,7 +23,7 @@ pub(crate) type Trials = (Mode, Vec<(Outcome, Summary)>);
 impl Session {
     /// Plays a script until the rehearsal is won or lost, or the run is over.
     pub(crate) fn play(&mut self, lines: &[ScriptLine]) -> Result<(), ScriptProblem> {
-        let stride = Stride::Every(self.scenario.config.sample);
+        let stride = Stride::Every(self.spec.scenario.config.sample);
         self.prepare_queries(lines.iter().map(|it| it.command.as_str()));
         let mut left: Vec<&ScriptLine> = lines.iter().collect();
         while self.verdict() == Verdict::UnderWay {
@@ -55,7 +55,7 @@ impl Session {
             if let Line::Session(SessionCommand::Diagnose(_)) = self.parse_script_line(first) {
                 self.type_line(line)?;
             } else {
-                self.attempt.unplayed.push(line.number);
+                self.spec.attempt.unplayed.push(line.number);
             }
         }
         self.finish();
@@ -71,12 +71,12 @@ impl Session {
 
     /// Lets [`Session::play`] go on after an invalid line, as the operator of a saved attempt did.
     pub(crate) const fn expect_saved_attempt(&mut self) {
-        self.attempt.is_saved = true;
+        self.spec.attempt.is_saved = true;
     }
 
     /// Lets [`Session::play`] go on after an inspection that fails, and list it in the review.
     pub(crate) fn expect_failed_inspections(&mut self) {
-        self.attempt.failures = Some(Vec::new());
+        self.spec.attempt.failures = Some(Vec::new());
     }
 
     /// The time from which `after page` counts.
@@ -93,7 +93,7 @@ impl Session {
         }
         let before = self.command_log().entries().len();
         let result = self.command(line.command.trim_end());
-        let Some(problem) = result.err().filter(|_| !self.attempt.is_saved) else {
+        let Some(problem) = result.err().filter(|_| !self.spec.attempt.is_saved) else {
             return Ok(());
         };
         let logged = self
@@ -102,13 +102,13 @@ impl Session {
             .get(before..)
             .unwrap_or_default();
         let is_refused = logged.iter().any(|it| matches!(it.kind, Kind::Refused(_)));
-        let may_fail = self.attempt.failures.is_some() && !self.shell.has_failed_change;
+        let may_fail = self.spec.attempt.failures.is_some() && !self.shell.has_failed_change;
         if logged.is_empty() && !may_fail {
             let line = line.number;
             let text = problem.to_string();
             return Err(ScriptProblem { line, text });
         }
-        if let Some(failures) = self.attempt.failures.as_mut().filter(|_| !is_refused) {
+        if let Some(failures) = self.spec.attempt.failures.as_mut().filter(|_| !is_refused) {
             failures.push(format!("line {} failed: {}", line.number, problem.message));
         }
         Ok(())
@@ -135,7 +135,7 @@ impl Session {
         let solution = &self.rehearsal.as_ref()?.playbook().solution.lines;
         let reference = (!solution.is_empty()).then_some((SOLVED, &solution[..]));
         for (name, lines) in [(IDLE, &[][..])].into_iter().chain(reference) {
-            let mut other = Self::open((*self.scenario).clone(), Memory::ForwardsOnly);
+            let mut other = Self::open((*self.spec.scenario).clone(), Memory::ForwardsOnly);
             other.set_mode(self.mode());
             if other.play(lines).is_ok() {
                 review
@@ -182,11 +182,11 @@ impl Session {
     /// [`Session::review`] without the other runs.
     pub(crate) fn quick_review(&self) -> Option<Review> {
         let rehearsal = self.rehearsal.as_ref()?;
-        let mut review = Review::of(self.debrief()?, rehearsal, &self.attempt, self.clock());
+        let mut review = Review::of(self.debrief()?, rehearsal, &self.spec.attempt, self.clock());
         review.wording.faults = self.described_faults()?;
         review.focus = self.focus_note();
         review.left_behind = self.left_behind();
-        review.replay.clone_from(&self.attempt.replay);
+        review.replay.clone_from(&self.spec.attempt.replay);
         Some(review)
     }
 }

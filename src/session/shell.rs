@@ -117,7 +117,12 @@ impl Session {
     /// The credentials that the run has seen, with the current names of the cluster.
     pub(crate) fn secrets(&mut self) -> &mut Secrets {
         self.shell.secrets.set_public(&self.names.all());
-        let controls = self.scenario.challenge.iter().flat_map(|it| &it.controls);
+        let controls = self
+            .spec
+            .scenario
+            .challenge
+            .iter()
+            .flat_map(|it| &it.controls);
         self.shell
             .secrets
             .set_controls(controls.map(|it| it.name.clone()));

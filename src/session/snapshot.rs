@@ -103,7 +103,7 @@ struct Kept {
 /// All snapshots, oldest first; shared with clones of the run.
 #[derive(Clone, Debug)]
 pub(super) struct Snapshots {
-    memory: Memory,
+    pub(super) memory: Memory,
     kept: Vec<Arc<Kept>>,
     spacing: Effort,
     bytes: usize,

@@ -35,7 +35,7 @@ impl Session {
             Moment::AfterPage(_) => None,
         });
         let first = times.min();
-        let sample = trial.scenario.config.sample;
+        let sample = trial.spec.scenario.config.sample;
         let is_due = |it: &Self| {
             it.called_at().is_some() || first.is_some_and(|first| first < it.now() + sample)
         };
@@ -52,7 +52,7 @@ impl Session {
             .all(|it| is_metric(&it.predicate))
             && self.skip_to_page()
         {
-            let epoch_ms = self.scenario.config.start_epoch_ms;
+            let epoch_ms = self.spec.scenario.config.start_epoch_ms;
             *self.insight.monitor_mut() = Monitor::new(&Arc::default(), epoch_ms);
         }
         self.play(&[])
@@ -66,14 +66,14 @@ impl Session {
 
     /// Continues as `scenario`, which may differ only in its unavoidable records.
     pub(crate) fn adopt(&mut self, scenario: Loaded) {
-        self.scenario = Arc::new(scenario);
+        self.spec.scenario = Arc::new(scenario);
         self.follow_playbook();
     }
 
     /// A snapshot may be older than [`Session::adopt`].
     pub(super) fn follow_playbook(&mut self) {
         if let Some(rehearsal) = &mut self.rehearsal {
-            rehearsal.set_unavoidable(self.scenario.playbook.unavoidable);
+            rehearsal.set_unavoidable(self.spec.scenario.playbook.unavoidable);
         }
     }
 }

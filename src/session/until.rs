@@ -138,7 +138,7 @@ mod tests {
                 "{command}"
             );
             // The first checkpoint comes after one stride, which is at most one sample.
-            assert!(session.now() <= SimTime::ZERO + session.scenario.config.sample);
+            assert!(session.now() <= SimTime::ZERO + session.spec.scenario.config.sample);
             assert!(session.command_log().schedule().is_empty(), "{command}");
         }
     }

@@ -7,16 +7,15 @@ use std::sync::Arc;
 use super::replay::faults::Fault;
 use super::{Memory, Session};
 use crate::command::prompt::table::Change;
-use crate::command::{self, CommandProblem, Names};
+use crate::command::{self, CommandProblem};
 use crate::kafka::config::shown;
 use crate::kafka::settings::CompressionType;
-use crate::rehearsal::log::Scheduled;
+use crate::os::interrupt::Interrupted;
 use crate::scenario::{self, Loaded, Overrides, Problems, quoted};
 use crate::secrets::is_scenario_path;
 use crate::sim::command::deploy::{Deploy, generates_values};
 use crate::sim::config::{Call, Config, LoadConfig, Peer};
 use crate::sim::ids::{ProducerIndex, TopicIndex};
-use crate::sim::time::SimTime;
 use crate::text::strings::listed;
 
 /// The topic settings that `what-if` takes by name, each with its path within the topic's table.
@@ -51,7 +50,7 @@ impl Session {
         changes: &[Change],
         mut label: String,
     ) -> Result<Self, CommandProblem> {
-        let mut sets = self.scenario.origin.overrides.set.clone();
+        let mut sets = self.spec.scenario.origin.overrides.set.clone();
         let changes = self.choose_variants(changes, &mut sets)?.into_iter();
         let changes: Vec<_> = changes.map(|it| self.expanded(producer, it)).collect();
         let (paths, keys): (Vec<_>, Vec<_>) =
@@ -68,7 +67,7 @@ impl Session {
                 };
                 label = format!("{table}{all} {label}");
             }
-            if let Some(wider) = self.scenario.focused_on(&[Peer::Producer(producer)]) {
+            if let Some(wider) = self.spec.scenario.focused_on(&[Peer::Producer(producer)]) {
                 sets.extend(wider.origin.overrides.set.last().cloned());
             }
             self.change_producer((producer, table), keys, &mut sets)?;
@@ -79,7 +78,7 @@ impl Session {
             loaded.challenge = Some(Arc::clone(challenge));
             loaded.narration = Arc::default();
         }
-        if !has_same_hosts(&loaded.config, &self.scenario.config) {
+        if !loaded.has_hosts_of(&self.spec.scenario) {
             let text = "a what-if cannot add, remove or rename brokers, topics or clients";
             return Err(problem(text).hint("compare such runs with `kdrill diff`"));
         }
@@ -87,7 +86,9 @@ impl Session {
         let typed = typed.filter_map(|it| it.operation.command());
         loaded.config.check_buffer_limit(typed).map_err(problem)?;
 
-        Ok(self.restarted(loaded, label, &[]))
+        let mut spec = self.spec.with_scenario(loaded);
+        spec.what_ifs.push(label);
+        Ok(self.successor(spec, Memory::Snapshots))
     }
 
     /// The first topic that a producer sends to, if the scenario creates it.
@@ -117,6 +118,16 @@ impl Session {
             let topic = self.names.topic_name(topic);
             return (format!("topic.{topic}.{path}"), value.clone());
         }
+        // The producer's own settings apply to the selected producer, even if there are several.
+        let client = producer.and_then(|it| self.simulation.config().producers.get(it.index()));
+        let is_own = key == keys::KEY
+            || command::deploy::PRODUCER_KEYS
+                .iter()
+                .any(|(name, _)| name == key)
+            || client.is_some_and(|it| it.client.component().find(key).is_some());
+        if !is_own && let Some(path) = self.spec.scenario.document.full_path(key) {
+            return (path, value.clone());
+        }
         let mut classes = PARTITIONER_CLASSES
             .into_iter()
             .filter(|_| key == PARTITIONER_CLASS);
@@ -141,7 +152,7 @@ impl Session {
             deploy.settings.retain(|setting| *setting != removal);
             self.remove_partitioner((producer, table), sets)?;
         }
-        for (path, value) in overrides(&self.scenario.config, producer, &deploy)? {
+        for (path, value) in overrides(&self.spec.scenario.config, producer, &deploy)? {
             sets.push(format!("producer.{table}.{path}={value}"));
         }
         Ok(())
@@ -180,11 +191,12 @@ impl Session {
     /// A message for a what-if that gives a codec to a producer whose values do not compress.
     pub(crate) fn compression_caveat(&self, before: &Self) -> Option<String> {
         let mut producers = self
+            .spec
             .scenario
             .config
             .producers
             .iter()
-            .zip(&before.scenario.config.producers);
+            .zip(&before.spec.scenario.config.producers);
         producers.find_map(|(producer, earlier)| {
             let [codec, old] = [producer, earlier].map(|it| it.client.codec().compression.codec);
             (codec != old && codec != CompressionType::None && is_incompressible(&producer.loads))
@@ -199,34 +211,27 @@ impl Session {
 
     /// The same run from the start, without a fault.
     pub(crate) fn what_if_without(&self, fault: &Fault) -> Self {
-        let loaded = Loaded::clone(&self.scenario);
-        self.restarted(loaded, format!("without {}", fault.line), &fault.commands)
-    }
-
-    fn restarted(&self, loaded: Loaded, label: String, omitted: &[Scheduled]) -> Self {
-        let mut session = Self::open(loaded, Memory::Snapshots);
-        session.omit(&[&self.omitted, omitted].concat());
-        session.restart_snapshots();
-        session.what_ifs = [&self.what_ifs[..], &[label]].concat();
-        session.attempt = self.attempt.clone();
-        session.shell = self.shell.clone();
-        for &metric in &self.tracked {
-            // Cannot fail: the original run tracked these within the same series limit.
-            let _tracked = session.track(metric);
-        }
-        session
+        let mut spec = self.spec.clone();
+        spec.omitted.extend_from_slice(&fault.commands);
+        spec.what_ifs.push(format!("without {}", fault.line));
+        self.successor(spec, Memory::Snapshots)
     }
 
     /// A label for the what-ifs applied after those of `base`; `None` if there are none.
     pub(crate) fn what_if_label(&self, base: Option<&Self>) -> Option<String> {
         let labels = self
+            .spec
             .what_ifs
-            .get(base.map_or(0, |it| it.what_ifs.len())..)?;
+            .get(base.map_or(0, |it| it.spec.what_ifs.len())..)?;
         (!labels.is_empty()).then(|| format!("what if {}", labels.join("; ")))
     }
 
-    /// Takes over the commands of a run that differs from this one only by a what-if.
-    pub(crate) fn adopt_commands(&mut self, other: &Self) {
+    /// Takes over the commands of a run that differs from this one only by a what-if, and widens
+    /// the focus with it, so that both count the same services.
+    pub(crate) fn follow(&mut self, other: &Self) -> Result<(), Interrupted> {
+        if self.simulation.focus() != other.simulation.focus() {
+            self.focus_on(&other.spec.scenario.exact_clients())?;
+        }
         let commands = self.command_log().schedule();
         let other_commands = other.command_log().schedule();
         let common = commands
@@ -239,21 +244,16 @@ impl Session {
             .into_iter()
             .chain(other_commands.get(common));
         let Some(from) = differing.map(|it| it.at).min() else {
-            return;
+            return Ok(());
         };
+        if let Some(scenario) = other.spec.prepared(&self.spec.scenario) {
+            self.replay_as(scenario)?;
+        }
         self.snapshots.forget_after(from);
         self.known.forget_after(from);
         *self.log_mut() = other.command_log().clone();
         self.rewind_to(from);
-    }
-
-    /// The time from which the run differs from what its captions and expectations describe.
-    pub(crate) fn altered_since(&self) -> Option<SimTime> {
-        let first = self.command_log().schedule().first().map(|it| it.at);
-        let since = self.what_ifs.first().map(|_| SimTime::ZERO).or(first);
-        since.filter(|&at| {
-            at <= self.now() && self.rehearsal.is_none() && self.challenge().is_none()
-        })
+        Ok(())
     }
 
     /// Applies the changes of a challenge's controls to `sets`, and returns the other changes.
@@ -281,24 +281,22 @@ impl Session {
         Ok(others)
     }
 
-    fn reopen(&self, sets: &[String]) -> Result<Loaded, Problems> {
-        self.open_with([&self.scenario.origin.overrides.set, sets].concat())
-    }
-
     /// The scenario with these overrides in place of its own.
     fn open_with(&self, set: Vec<String>) -> Result<Loaded, Problems> {
-        let origin = &self.scenario.origin;
+        let origin = &self.spec.scenario.origin;
         let overrides = Overrides {
             set,
             ..origin.overrides.clone()
         };
-        scenario::open(origin.source.clone(), &overrides)
+        self.spec.scenario.reopen(&overrides)
     }
 
-    /// Reloads the scenario. Fails if its files changed, which would look like a what-if's effect.
+    /// The scenario as its files give it. Fails if a program has changed it since loading it, which
+    /// would look like a what-if's effect.
     fn reopen_unchanged(&self) -> Result<Loaded, CommandProblem> {
-        if let Ok(reopened) = self.reopen(&[])
-            && scenario::continued::is_same_run(&reopened, &self.scenario)
+        if let Ok(reopened) = self.spec.scenario.with_sets(&[])
+            && let reopened = self.spec.prepared(&reopened).unwrap_or(reopened)
+            && scenario::continued::is_same_run(&reopened, &self.spec.scenario)
         {
             return Ok(reopened);
         }
@@ -327,7 +325,7 @@ impl Session {
     ) -> Result<Deploy, CommandProblem> {
         let name = self.names.producer_name(producer);
         let deploy = command::parse_deploy(name, changes.iter().copied(), &self.names)?;
-        let setup = &self.scenario.setup;
+        let setup = &self.spec.scenario.setup;
         let mut config = Config::clone(&setup.config);
         let mut environment = setup.environment.clone();
         deploy
@@ -398,15 +396,6 @@ fn overrides(
         );
     }
     Ok(sets)
-}
-
-/// Whether brokers, topics and clients match. Commands and panes refer to them by index.
-fn has_same_hosts(one: &Config, other: &Config) -> bool {
-    let one = Names::of(one);
-    let other = Names::of(other);
-    one.all() == other.all()
-        && one.brokers().eq(other.brokers())
-        && one.members().eq(other.members())
 }
 
 fn problem(message: impl AsRef<str>) -> CommandProblem {

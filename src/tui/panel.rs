@@ -40,7 +40,7 @@ pub mod sheet;
 pub mod trend;
 pub mod wait;
 pub mod warnings;
-pub(super) mod what_if;
+pub(crate) mod what_if;
 pub mod why;
 
 use std::fmt::Debug;

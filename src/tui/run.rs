@@ -453,6 +453,10 @@ fn move_session(run: &mut Run, movement: impl FnOnce(&mut Session)) -> Advanced 
     let partitions = run.session.simulation().partition_count();
     movement(&mut run.session);
     fork::follow(run);
+    if run.session.is_over() && run.other.is_none() && !run.session.lesson().measures.is_empty() {
+        // An interruption leaves the comparison out.
+        let _interrupted = run.session.play_unchanged_lesson();
+    }
     if run.session.simulation().partition_count() != partitions {
         ask_for_series(&mut run.session);
     }

@@ -201,7 +201,7 @@ impl Trial {
         let source = Source::Embedded(explain::scenario_of(run).to_owned());
         let scenario = scenario::open(source, &overrides).ok()?;
         let mut session = Session::open(scenario.clone(), Memory::ForwardsOnly);
-        while session.now() < session.end() && (is_whole || session.key_moment().is_none()) {
+        while session.now() < session.end() && (is_whole || session.key_condition_met().is_none()) {
             let next = session.now() + scenario.config.sample;
             session.advance_while(next, |_| true).ok()?;
         }
@@ -209,7 +209,7 @@ impl Trial {
         let insight = session.insight();
         Some(Self {
             scenario,
-            key_moment: session.key_moment(),
+            key_moment: session.key_condition_met(),
             first_warning: insight.warnings().all().iter().map(|it| it.first).min(),
             harms: insight.diagnoses().all().iter().map(|it| it.harm).collect(),
             warnings: insight

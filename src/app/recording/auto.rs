@@ -8,6 +8,7 @@ use super::script::Action;
 use crate::compact::Sort;
 use crate::os::print_error;
 use crate::sim::time::{SimSpan, SimTime};
+use crate::tui::panel::what_if::lesson_outcome;
 use crate::tui::render::cue::{self, What};
 use crate::tui::render::scene::Scene;
 use crate::tui::state::pace::Speed;
@@ -101,6 +102,10 @@ impl Storyboard {
             );
         }
         let spacing = SimSpan::from_nanos(scene.now().since(from).as_nanos() / EVENT_SPACING);
+        let changed = session
+            .lesson_changed_since()
+            .filter(|_| session.are_captions_outdated());
+        let narrated_until = changed.unwrap_or(SimTime::NEVER);
         let mut events: Vec<SimTime> = Vec::new();
         for cue in cue::so_far(scene).iter().filter(|cue| from <= cue.at) {
             let is_event = matches!(cue.what, What::Fact(_));
@@ -111,10 +116,12 @@ impl Storyboard {
                 events.push(cue.at);
             }
             let has_time = stops.iter().map(Stop::reading_time).sum::<f64>() < GENERATED_MAX;
-            if has_time && !(is_event && session.is_narrated()) {
+            if has_time && !(is_event && session.is_narrated() && cue.at < narrated_until) {
                 stops.push(generated(cue.at, cue.words(scene)));
             }
         }
+        let outcome = lesson_outcome(session, scene.theme());
+        stops.extend(outcome.map(|text| generated(scene.now(), text)));
         stops.stable_sort_by_key(|stop| stop.at);
         Self {
             stops,

@@ -22,7 +22,6 @@ use crate::secrets::Syntax;
 use crate::session::{Memory, Session};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::keys::keymap::Context;
-use crate::tui::panel::caption::is_narrated;
 use crate::tui::render::cue::News;
 use crate::tui::render::scene::Scene;
 use crate::tui::state::input::InputMsg;
@@ -207,6 +206,7 @@ impl Director {
         let mut progress = self.progress();
         let continues = |now| progress.continues(now, interrupted);
         dry.advance_while(self.to, continues).ok()?;
+        dry.play_unchanged_lesson().ok()?;
         let scene = Scene::new(&self.run.model, &dry);
         self.script.actions = auto::script(&scene, self.run.session.now(), fps).into();
         self.style = Style::Auto;
@@ -377,10 +377,10 @@ impl Director {
         let scene = self.run.scene();
         let cues = self.news.take(&scene);
         let captions = self.news.take_captions(&scene);
-        let captions = captions.iter().filter(|_| is_narrated(scene.session));
+
         cues.iter()
             .map(|cue| cue.words(&scene))
-            .chain(captions.map(|(_, caption)| caption.say.clone()))
+            .chain(captions.iter().map(|(_, caption)| caption.say.clone()))
             .map(|label| text::visible(&label).into_owned())
             .collect()
     }

@@ -16,7 +16,7 @@ use crate::os::{input, print_error};
 use crate::report::Measured;
 use crate::scenario::secrets::redact_override;
 use crate::scenario::transplant::standalone::without_host_path;
-use crate::scenario::{self, Loaded, Overrides, Problem, Problems};
+use crate::scenario::{Loaded, Overrides, Problem, Problems};
 use crate::session::{Memory, Session};
 use crate::sim::time::SimTime;
 use crate::text::strings::escaped;
@@ -117,7 +117,7 @@ impl Subject {
         let mut overrides = self.base.origin.overrides.clone();
         overrides.set.extend(set);
         overrides.seed = Some(seed);
-        scenario::open(self.base.origin.source.clone(), &overrides)
+        self.base.reopen(&overrides)
     }
 
     /// Points across the whole grid, each of which is loaded on demand.

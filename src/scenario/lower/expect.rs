@@ -166,7 +166,7 @@ pub(super) fn window(world: &mut World<'_>, fields: &Fields<'_>) -> Option<(Wind
     } else {
         SimTime::ZERO
     };
-    let end = SimTime::ZERO + world.duration;
+    let end = world.end;
     let to = if fields.has("to") {
         world.moment(fields, "to")?
     } else {

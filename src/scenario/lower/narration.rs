@@ -210,7 +210,7 @@ fn caption(
     if fields.has("at") && fields.has("when") {
         world.problem(conflicts_with_at(fields, "when"));
     }
-    let end = SimTime::ZERO + world.duration;
+    let end = world.end;
     let trigger = match (fields.table("when"), fields.text("at")) {
         (Some(when), _) => Trigger::When(
             rehearsal::predicate(world, &when, context)?.0,
@@ -229,6 +229,7 @@ fn caption(
         say: words.join(" "),
         focus: fields.text("focus").map(str::to_owned),
         is_key: fields.flag("key"),
+        is_of_lesson: world.ancestry.is_of_lesson(fields.place_of("say").source),
         trigger,
         delay,
     })

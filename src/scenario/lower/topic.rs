@@ -3,27 +3,20 @@
 
 use crate::insight::metrics::metric::{GroupFigure, TopicFigure};
 use crate::insight::outcome::RecordOutcome;
-use crate::insight::placing::placers;
 use crate::kafka::config;
 use crate::kafka::settings::TopicSettings;
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
 use crate::scenario::tree::Node;
-use crate::sim::command::operation::Operation;
-use crate::sim::config::buffer_limit::peak_rate;
-use crate::sim::config::{Call, Config, Peer};
+use crate::sim::config::{Call, Config};
 use crate::sim::config::{
     ExistingTopic, HistoryDetail, PARTITIONS_MAX, ProducerConfig, TOPICS_MAX, TopicConfig,
 };
 use crate::sim::ids::{BrokerIndex, TopicIndex};
-use crate::sim::time::SimTime;
 use crate::text::pattern;
 
 use super::settings::Settings;
 use super::{World, too_many};
-
-/// Tracking this many records one by one takes well under a second.
-const WATCHED_RECORDS_MAX: u64 = 500_000;
 
 pub(super) fn topics(world: &mut World<'_>, root: Fields<'_>) {
     let mut partitions_left = PARTITIONS_MAX;
@@ -200,13 +193,13 @@ fn settings(world: &mut World<'_>, fields: &Fields<'_>, settings: &Settings) -> 
 }
 
 /// Turns on per-record history for topics that need it: for scripts, traced keys, compaction,
-/// expectations about logs or keys, and keys that `watched`, a timeline, may move.
+/// and expectations about logs or keys. Returns the others whose `history` is not set.
 pub(super) fn histories(
     world: &mut World<'_>,
     root: Fields<'_>,
-    watched: Option<&[(SimTime, Operation)]>,
-    (config, declared_producers): (&mut Config, usize),
-) {
+    config: &mut Config,
+    declared_producers: usize,
+) -> Vec<TopicIndex> {
     let tables = root.tables("topic");
     let sources = super::source::tables(root);
     let named: Vec<&str> = root
@@ -216,7 +209,7 @@ pub(super) fn histories(
         .map(|(topic, _)| topic)
         .collect();
     let key_patterns = key_patterns(root);
-    let moved = watched.map_or_else(Vec::new, |timeline| with_moved_keys(timeline, config));
+    let mut optional = Vec::new();
     let producers = &config.producers[..declared_producers];
     for (at, (fields, topic)) in tables.iter().zip(&mut config.topics).enumerate() {
         let is_named = named.contains(&topic.name.as_str());
@@ -231,11 +224,12 @@ pub(super) fn histories(
         };
         let needs_records = is_named
             || needs_keys
-            || moved.contains(&TopicIndex(at as u16))
             || existing.settings.cleanup_policy.compacts()
             || producers.iter().any(|producer| remembers(producer, at));
         if needs_records && !fields.has("history") {
             existing.history = HistoryDetail::Records;
+        } else if !fields.has("history") {
+            optional.push(TopicIndex(at as u16));
         }
         let compacts = existing.settings.cleanup_policy.compacts();
         let is_source = sources
@@ -256,42 +250,7 @@ pub(super) fn histories(
             }
         }
     }
-}
-
-/// The topics whose keys the timeline may move, by adding partitions or changing a partitioner.
-/// None if the run's keyed loads send more than [`WATCHED_RECORDS_MAX`] records.
-fn with_moved_keys(timeline: &[(SimTime, Operation)], config: &Config) -> Vec<TopicIndex> {
-    let loads = config.producers.iter().flat_map(|producer| &producer.loads);
-    let keyed: Vec<_> = loads.filter(|load| !load.keys.keys.is_empty()).collect();
-    let records = keyed.iter().map(|load| {
-        let unlimited = peak_rate(load) * config.duration.as_seconds();
-        load.records_max
-            .unwrap_or(u64::MAX)
-            .min(unlimited.ceil() as u64)
-    });
-    if records.fold(0, u64::saturating_add) > WATCHED_RECORDS_MAX {
-        return Vec::new();
-    }
-    let deploys = timeline
-        .iter()
-        .flat_map(|(_, operation)| operation.client_changes());
-    let repartitioned: Vec<_> = deploys
-        .filter(|deploy| {
-            deploy
-                .settings
-                .iter()
-                .any(|(key, _)| key.starts_with("partitioner"))
-        })
-        .flat_map(|deploy| deploy.target.hosts())
-        .collect();
-    let may_move = |&topic: &TopicIndex| {
-        let has_grown = config.has_grown(topic, config.partitions_planned(topic));
-        placers(config, topic).any(|placer| {
-            placer.first_key().is_some()
-                && (has_grown || repartitioned.contains(&Peer::Producer(placer.producer)))
-        })
-    };
-    config.topic_indices().filter(may_move).collect()
+    optional
 }
 
 /// Patterns for the topics whose keys an expectation, a prediction or a goal is about.

@@ -45,7 +45,7 @@ impl Session {
             verbs.any(|verb| !matches!(verb, Verb::CreateTopic | Verb::DeleteTopic))
         };
         if let (Some(real), Some(_)) = (&mut self.real_clients, start) {
-            let added = self.attempt.log.schedule().iter().skip(first);
+            let added = self.spec.attempt.log.schedule().iter().skip(first);
             let faults = added.filter(|command| is_fault(&command.operation));
             real.requested_faults
                 .extend(faults.map(|command| (command.at, Operation::clone(&command.operation))));

@@ -29,7 +29,7 @@ impl Session {
     /// The timeline's commands that change something, each with its time in the run. A deferred
     /// one that has run is there twice: as it is written, and resolved.
     fn faults(&self) -> impl Iterator<Item = (SimTime, &Operation)> {
-        let timeline = self.scenario.setup.timeline.iter();
+        let timeline = self.spec.scenario.setup.timeline.iter();
         let timeline = timeline.map(|(at, operation)| (self.after_start(*at), operation));
         let resolved = self.simulation.resolved_operations();
         let all = timeline.chain(resolved.map(|(at, operation)| (*at, operation)));

@@ -59,7 +59,7 @@ impl Session {
         let past = self.command_log().until(self.now()).iter();
         let asked = past.filter(|it| it.team() == Some(team));
         let answered = asked.filter(|it| it.request != Some(Request::Misdirected));
-        let escalations = self.scenario.playbook.escalations.iter();
+        let escalations = self.spec.scenario.playbook.escalations.iter();
         let mut own = escalations.filter(|it| it.team == team);
         let is_repeated = answered.clone().any(|it| it.line == line);
         if is_repeated || answered.count() >= own.clone().count().max(1) {
@@ -109,7 +109,7 @@ impl Session {
             names: &self.names,
             config: self.simulation.config(),
             environment: self.simulation.environment(),
-            aliases: &self.scenario.shell.hosts,
+            aliases: &self.spec.scenario.shell.hosts,
         };
         let question = || {
             let text = format!("the {team} team asks: which host, client or principal?");

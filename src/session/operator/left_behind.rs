@@ -48,7 +48,7 @@ impl Session {
                 throttled.join(", ")
             ));
         }
-        for producer in self.scenario.config.producer_indices() {
+        for producer in self.spec.scenario.config.producer_indices() {
             let state = match simulation.producer(producer).state {
                 ProcessState::Exited => "is stopped",
                 ProcessState::Paused => "hangs",
@@ -59,7 +59,7 @@ impl Session {
                 names.producer_name(producer)
             ));
         }
-        for group in (0..self.scenario.config.groups.len() as u16).map(GroupIndex) {
+        for group in (0..self.spec.scenario.config.groups.len() as u16).map(GroupIndex) {
             if simulation.members_of(group).next().is_some() && self.running_members(group) == 0 {
                 left.push(format!("group {} is stopped", names.group_name(group)));
             }

@@ -100,7 +100,7 @@ impl Session {
 
     /// The faults that are scheduled up to and including `end`, in time order.
     pub(crate) fn faults_until(&self, end: SimTime) -> Vec<Fault> {
-        let timeline = self.scenario.setup.timeline.iter();
+        let timeline = self.spec.scenario.setup.timeline.iter();
         let timeline = timeline.map(|(at, operation)| Scheduled {
             at: *at,
             line: render_action(operation, &self.names),
@@ -108,7 +108,7 @@ impl Session {
         });
         let typed = self.command_log().schedule().iter().cloned();
         let mut commands: Vec<_> = timeline.chain(typed).collect();
-        commands.retain(|command| command.at <= end && !self.omitted.contains(command));
+        commands.retain(|command| command.at <= end && !self.spec.omitted.contains(command));
         commands.stable_sort_by_key(|command| command.at);
         commands.dedup();
         let mut faults: Vec<Fault> = Vec::new();
@@ -143,10 +143,10 @@ impl Session {
     }
 
     /// Leaves out commands that are still to come.
-    pub(in crate::session) fn omit(&mut self, commands: &[Scheduled]) {
+    pub(super) fn omit(&mut self, commands: &[Scheduled]) {
         for command in commands {
             self.simulation.cancel(command.at, &command.operation);
-            self.omitted.push(command.clone());
+            self.spec.omitted.push(command.clone());
         }
     }
 }

@@ -282,7 +282,7 @@ impl<'a> Replayer<'a> {
 
     /// Each fix with the amount that it targets. Empty for real clients: their config is unknown.
     fn proposals(&self, symptom: Symptom) -> Vec<(Fix, u64)> {
-        let setup = self.run.scenario.setup();
+        let setup = self.run.spec.scenario.setup();
         let warnings = self.run.insight().warnings();
         match symptom {
             _ if self.run.is_live() => Vec::new(),

@@ -109,8 +109,11 @@ impl Replayer<'_> {
                 trial.amount = Some(outcome.amount(symptom));
                 trial.changes = changes(&original.summary, &outcome.summary);
                 trial.stuck = outcome.stuck;
-                // The expectations of a library scenario describe its fault.
-                if !matches!(self.run.scenario.origin.source, Source::Embedded(_)) {
+                // The expectations of a lesson or a library incident describe its fault.
+                let scenario = self.run.loaded();
+                if !scenario.has_lesson_expectations()
+                    && !matches!(scenario.origin.source, Source::Embedded(_))
+                {
                     trial.failed_expectations =
                         [original, outcome].map(|it| it.failed_expectations);
                 }

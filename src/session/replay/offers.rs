@@ -28,7 +28,7 @@ impl Session {
         if chains.is_empty() || self.challenge().is_some() {
             return Vec::new();
         }
-        let setup = self.scenario.setup();
+        let setup = self.spec.scenario.setup();
         let mut diagnoses = self.insight.diagnoses().all();
         diagnoses.retain(|it| only.is_none_or(|producer| it.producers.contains(&producer)));
         let is_concerned = |warning: &&Warning| match (warning.subject, only) {

@@ -52,14 +52,14 @@ impl Session {
     }
 
     fn loads_of(&self, producer: ProducerIndex) -> &[LoadConfig] {
-        let producer = self.scenario.config.producers.get(producer.index());
+        let producer = self.spec.scenario.config.producers.get(producer.index());
         producer.map_or(&[], |producer| &producer.loads)
     }
 
     /// The form by which an override has replaced a producer's keys.
     fn replaced_form(&self, producer: ProducerIndex) -> Option<&'static str> {
-        let table = &self.scenario.setup.focus.service_of(producer)?.name;
-        let sets = &self.scenario.origin.overrides.set;
+        let table = &self.spec.scenario.setup.focus.service_of(producer)?.name;
+        let sets = &self.spec.scenario.origin.overrides.set;
         let is_set = |value| sets.contains(&format!("{}={value}", path(table, 1)));
         REPLACEMENTS
             .iter()

@@ -192,6 +192,10 @@ impl PlainFrontEnd<'_> {
             return Ok(());
         };
         let mut lines = vec![format!("{}: {}", gauge.label(), gauge.shown())];
+        lines.extend(panel::what_if::lesson_outcome(
+            session,
+            &self.run.model.theme,
+        ));
         let limit = session.insight().limit_reached();
         lines.extend(limit.map(|limit| format!("This value is uncertain: {limit}.")));
         for suggestion in session.untried_suggestions() {
@@ -391,11 +395,11 @@ impl PlainFrontEnd<'_> {
             // Of what was skipped, only the current caption or the latest event is printed.
             let scene = self.run.scene();
             self.changes.take(&scene);
-            let line = if panel::caption::is_narrated(scene.session) {
+            let line = if scene.session.are_captions_outdated() {
+                panel::caption::latest_event(&scene)
+            } else {
                 let latest = scene.session.captions().next_back();
                 latest.map(|(at, caption)| format!("{at} caption: {}", caption.say))
-            } else {
-                panel::caption::latest_event(&scene)
             };
             if let Some(line) = line {
                 writeln!(self.out, "{}", text::visible(&line))?;

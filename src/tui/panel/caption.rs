@@ -44,9 +44,11 @@ pub(crate) fn height(model: &Model, session: &Session, width: u16) -> u16 {
     let rows = captions.map(|it| text::wrap(&text::visible(&it.say), text_width).len());
     let rows = match rows.max() {
         None => 0,
-        Some(longest) if is_narrated(session) => longest.min(ROWS_MAX) as u16,
+        Some(longest) if !session.are_captions_outdated() => longest.min(ROWS_MAX) as u16,
         Some(_) => u16::from(!session.insight().log().markers().is_empty()),
     };
+    let outcome = outcome(model, session).map(|it| text::wrap(&it, text_width).len());
+    let rows = outcome.map_or(rows, |lines| lines.min(ROWS_MAX) as u16);
     tour_rows(model) + reserved_rows(model, width).max(rows)
 }
 
@@ -64,9 +66,9 @@ fn reserved_rows(model: &Model, width: u16) -> u16 {
     }
 }
 
-/// Whether the scenario's captions still describe the run: the user has not changed it.
-pub(crate) fn is_narrated(session: &Session) -> bool {
-    session.altered_since().is_none()
+/// The closing caption of a changed lesson, unless a what-if's own line compares the runs.
+fn outcome(model: &Model, session: &Session) -> Option<String> {
+    super::what_if::lesson_outcome(session, &model.theme).filter(|_| model.view().what_if.is_none())
 }
 
 /// Draws the band.
@@ -156,7 +158,10 @@ fn current_text(scene: &Scene<'_>) -> (String, Style) {
     {
         return (scripted.clone(), styles.strong);
     }
-    if !is_narrated(scene.session) {
+    if let Some(outcome) = outcome(scene.model, scene.session) {
+        return (outcome, styles.strong);
+    }
+    if scene.session.are_captions_outdated() {
         return (latest_event(scene).unwrap_or_default(), styles.plain);
     }
     let cues = cue::so_far(scene);

@@ -63,7 +63,7 @@ impl<'a> Expectations<'a> {
             judgements,
             explained,
             first,
-            is_outdated: scene.session.altered_since().is_some(),
+            is_outdated: scene.session.are_expectations_outdated(),
         }
     }
 

@@ -108,7 +108,7 @@ pub(crate) fn origin(session: &Session) -> String {
     }
 }
 
-/// The focus and what the what-ifs have changed, or else that a focus would help.
+/// The focus and the changes to the scenario, or else that a focus would help.
 fn alterations(scene: &Scene<'_>) -> Option<Line<'static>> {
     let session = scene.session;
     let styles = scene.theme().styles;
@@ -120,7 +120,7 @@ fn alterations(scene: &Scene<'_>) -> Option<Line<'static>> {
     let labels: Vec<_> = serving
         .map(|it| format!("serving {it}"))
         .into_iter()
-        .chain(session.what_if_label(None))
+        .chain(session.change_label())
         .chain(focus)
         .collect();
     if labels.is_empty() {
@@ -171,7 +171,7 @@ fn run_state(scene: &Scene<'_>) -> Line<'static> {
     if let Some((worst, text)) =
         verdict(scene.session.insight().judgements()).filter(|_| shows_verdict)
     {
-        if scene.session.altered_since().is_some() {
+        if scene.session.are_expectations_outdated() {
             spans.push(scene.theme().dim(": expectations outdated"));
             return Line::from(spans);
         }

@@ -66,6 +66,33 @@ pub(crate) fn line(scene: &Scene<'_>, width: u16) -> Option<Line<'static>> {
     Some(with_effects(label, &effects, width))
 }
 
+/// What its changes did to a finished lesson: `what if acks=all: records lost 144 → 0`.
+pub(crate) fn lesson_outcome(session: &Session, theme: &Theme) -> Option<String> {
+    const EFFECTS_MAX: usize = 3;
+    const LABEL_CELLS_MAX: u16 = 70;
+    let has_outcome = session.is_over()
+        && !session.lesson().measures.is_empty()
+        && session.are_captions_outdated();
+    let before = session.unchanged_lesson().filter(|_| has_outcome)?;
+    let label = session.change_label()?;
+    let label = text::visible(&label);
+    let label = text::fit(&label, LABEL_CELLS_MAX, theme.glyphs.ellipsis);
+    // A suggestion can have a measure of its own.
+    let untried: Vec<_> = session.untried_suggestions().collect();
+    let tried = session
+        .lesson()
+        .suggestions
+        .iter()
+        .rfind(|it| !untried.contains(it));
+    let effects = differences([before, session], tried.map_or(0, |it| it.promise.measure));
+    let effects = effects
+        .iter()
+        .take(EFFECTS_MAX)
+        .map(|it| Line::from(spans(theme, it)).to_string());
+    let effects: Vec<_> = effects.collect();
+    (!effects.is_empty()).then(|| format!("{label}: {}", effects.join(", ")))
+}
+
 /// The differences between two runs: the lesson's measure of this index, and then the others that
 /// matter.
 pub(crate) fn differences(runs: [&Session; 2], measure: usize) -> Vec<Difference> {

@@ -100,7 +100,7 @@ pub fn pause_after<'a>(scene: &Scene<'a>, from: SimTime) -> Option<Cue<'a>> {
 /// The text of the first caption or cue after `from` that a presenter pauses at.
 pub(crate) fn pause_text(scene: &Scene<'_>, from: SimTime) -> Option<String> {
     let caption = scene.session.captions().find(|(at, _)| from < *at);
-    let caption = caption.filter(|_| scene.session.altered_since().is_none());
+
     caption
         .map(|(_, caption)| caption.say.clone())
         .or_else(|| pause_after(scene, from).map(|cue| cue.words(scene)))

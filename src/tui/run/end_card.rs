@@ -11,7 +11,7 @@ use crate::scenario::lesson::Promise;
 use crate::scenario::library;
 use crate::session::Session;
 use crate::sim::time::SimTime;
-use crate::tui::panel::what_if::differences;
+use crate::tui::panel::what_if::{differences, lesson_outcome};
 use crate::tui::state::end_card::{CardState, Choice, Comparison, EndCard, Step};
 use crate::tui::state::input::InputMsg;
 use crate::tui::state::msg::{Life, Msg, Scroll};
@@ -19,6 +19,7 @@ use crate::tui::state::pace::Motion;
 use crate::tui::state::update::end_card::CardMsg;
 use crate::tui::state::update::front_end::FrontEndMsg;
 use crate::tui::state::view::action::Action;
+use crate::tui::style::theme::Theme;
 
 /// The most tested fixes that a card offers.
 const FIXES_MAX: usize = 3;
@@ -53,7 +54,7 @@ pub(super) fn meaning(run: &Run, key: &KeyEvent) -> Option<InputMsg> {
 /// Opens the card of a run that is over.
 pub(super) fn open(run: &mut Run) {
     let baseline = run.baseline();
-    let mut card = of_lesson(baseline).unwrap_or_else(|| of_diagnosis(baseline));
+    let mut card = of_lesson(baseline, &run.model.theme).unwrap_or_else(|| of_diagnosis(baseline));
     card.text.extend(uncertainty(baseline));
     let next = baseline.lesson().next.as_deref();
     card.choices.push(leaving(next));
@@ -74,13 +75,13 @@ fn card(headline: String, text: Vec<String>, choices: Vec<Choice>, session: &Ses
     }
 }
 
-fn of_lesson(session: &Session) -> Option<EndCard> {
+fn of_lesson(session: &Session, theme: &Theme) -> Option<EndCard> {
     let gauge = session.insight().gauges.first()?;
-    let applied = &session.scenario().origin.overrides.set;
-    // The closing caption describes the scenario as it is written.
-    let is_as_written = session.altered_since().is_none() && applied.is_empty();
-    let closing = session.captions().next_back();
-    let closing = closing.filter(|(at, _)| is_as_written && *at == session.end());
+    let closing = session
+        .captions()
+        .next_back()
+        .filter(|(at, _)| *at == session.end());
+    let closing = closing.map(|(_, caption)| caption.say.clone());
     let choices = session.untried_suggestions().map(|suggestion| Choice {
         title: suggestion.say.clone(),
         detail: suggestion.settings(),
@@ -93,7 +94,7 @@ fn of_lesson(session: &Session) -> Option<EndCard> {
     });
     Some(card(
         format!("{}: {}", gauge.label(), gauge.shown()),
-        Vec::from_iter(closing.map(|(_, caption)| caption.say.clone())),
+        Vec::from_iter(closing.or_else(|| lesson_outcome(session, theme))),
         choices.collect(),
         session,
     ))

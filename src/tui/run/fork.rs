@@ -89,7 +89,10 @@ pub fn follow(run: &mut Run) {
     match &run.model.view().what_if {
         // The previous run waits for the what-if's replay to catch up.
         Some(what_if) if what_if.replay.is_some() && at < other.now() => return,
-        Some(_) => other.adopt_commands(&run.session),
+        Some(_) => {
+            // The next move tries again.
+            let _interrupted = other.follow(&run.session);
+        }
         None => {}
     }
     let partitions = other.simulation().partition_count();

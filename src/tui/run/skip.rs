@@ -14,7 +14,7 @@ pub(super) fn to_next_caption(run: &mut Run) -> Msg {
     }
     let session = &run.session;
     let has_captions = session.is_narrated()
-        && session.altered_since().is_none()
+        && !session.are_captions_outdated()
         && run.model.is_plain_run()
         && !run.model.view().hides_captions;
     if !has_captions {

@@ -69,10 +69,10 @@ pub fn marks(session: &Session, visibility: Told) -> Vec<Mark> {
             .timeline_start()
             .or(waiting)
             .unwrap_or(SimTime::ZERO);
-        let times = simulation.config().timeline.iter();
+        let times = session.timeline_times();
         add(
             MarkKind::Fault,
-            &mut times.map(|(at, _)| start + at.since(SimTime::ZERO)),
+            &mut times.map(|at| start + at.since(SimTime::ZERO)),
         );
     }
     add(MarkKind::Fault, &mut session.change_times().into_iter());

@@ -5,7 +5,6 @@ use crate::insight::events::kind::{Severity, severity};
 use crate::insight::events::message::sentence;
 use crate::insight::warning::Standing;
 use crate::sim::time::SimTime;
-use crate::tui::panel::caption::is_narrated;
 use crate::tui::render::cue::{News, What};
 use crate::tui::render::scene::Scene;
 use crate::tui::style::text;
@@ -38,9 +37,7 @@ impl Changes {
             changes.push((cue.at, format!("{kind}{}", cue.words(scene))));
         }
         for (at, caption) in self.news.take_captions(scene) {
-            if is_narrated(scene.session) {
-                changes.push((at, format!("caption: {}", caption.say)));
-            }
+            changes.push((at, format!("caption: {}", caption.say)));
         }
         changes
             .iter()

@@ -182,7 +182,7 @@ fn follow(model: &mut Model, session: &Session) {
         || !matches!(model.layer, Layer::None | Layer::Prompt)
         || model.view().dialog.is_some()
         || model.view().selected.is_some();
-    let are_shown = !model.view().hides_captions && session.altered_since().is_none();
+    let are_shown = !model.view().hides_captions && !session.are_captions_outdated();
     if is_new && !is_user_busy && are_shown {
         let mut names = session
             .captions()

@@ -1,0 +1,269 @@
+//! A scenario's merged TOML tree, and the differences between two of them. They are the same
+//! whether a change was a flag, a `set` entry, a table of an extending file or an edit.
+
+use std::fmt;
+
+use super::fields::Merge;
+use super::merged::plain;
+use super::problem::Findings;
+use super::secrets::redact_override;
+use super::set;
+use super::shape::written;
+use super::short_name::{full_paths, short};
+use super::sources::Sources;
+use super::tree::{Node, Table, Value};
+use crate::command::units::{duration, show_duration};
+use crate::command::{Names, parse_action, render_action};
+use crate::compact::SortedMap;
+use crate::secrets::masked;
+use crate::sim::config::Config;
+use crate::sim::time::{SimSpan, SimTime};
+
+/// The tables that determine a run, apart from its timeline.
+const SIMULATED: [&str; 9] = [
+    "scenario", "cluster", "broker", "link", "topic", "producer", "consumer", "quota", "acl",
+];
+/// The keys of `[scenario]` and `[[topic]]` that only describe or observe the run.
+const DESCRIPTIVE: [&str; 6] = [
+    "format",
+    "title",
+    "description",
+    "level",
+    "blind",
+    "history",
+];
+/// Later differences keep their full paths, because finding a short name visits every table.
+const SHORTENED_MAX: usize = 20;
+
+/// One way in which a run differs from another.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Difference {
+    pub(crate) kind: DifferenceKind,
+    /// Such as `acks=all` or `without broker kill 2`. Secrets are masked.
+    pub(crate) text: String,
+    /// The runs are the same before this time, as far as this difference goes.
+    pub(crate) from: SimTime,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum DifferenceKind {
+    /// A value or a table, or a command that is left out.
+    Setting,
+    Seed,
+    Duration,
+    Focus,
+    AddedCommand,
+}
+
+impl Difference {
+    pub(crate) fn added_command(at: SimTime, line: &str) -> Self {
+        let time = show_duration(SimSpan::from_millis(at.as_millis()));
+        Self {
+            kind: DifferenceKind::AddedCommand,
+            text: format!("{} at {time}", masked(line)),
+            from: at,
+        }
+    }
+
+    const fn setting(text: String) -> Self {
+        Self {
+            kind: DifferenceKind::Setting,
+            text,
+            from: SimTime::ZERO,
+        }
+    }
+}
+
+#[derive(Clone, Default)]
+pub(crate) struct Document(pub(super) Table);
+
+/// The values may hold secrets.
+impl fmt::Debug for Document {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Document")
+    }
+}
+
+impl Document {
+    /// The full path of a short name, if it means exactly one setting.
+    pub(crate) fn full_path(&self, name: &str) -> Option<String> {
+        let [path] = full_paths(&self.0, name).try_into().ok()?;
+        Some(path)
+    }
+
+    /// The document with these values of `--set`. Invalid ones are ignored.
+    pub(crate) fn with(mut self, sets: &[String]) -> Self {
+        for value in sets {
+            set::apply(
+                &mut self.0,
+                value,
+                &mut Sources::default(),
+                &mut Findings::default(),
+            );
+        }
+        self
+    }
+
+    /// How this document's run, which has `config`, differs from that of `before`.
+    pub(crate) fn differences(&self, before: &Self, config: &Config) -> Vec<Difference> {
+        let mut found = Vec::new();
+        for key in SIMULATED {
+            self.compare(key, before.0.get(key), self.0.get(key), &mut found);
+        }
+        let mut old = before.timeline();
+        let mut new = self.timeline();
+        if old != new {
+            // A saved run spells each command in the standard way.
+            let names = Names::planned(config);
+            for (_, line) in old.iter_mut().chain(&mut new) {
+                if let Ok(operation) = parse_action(line, &names) {
+                    *line = render_action(&operation, &names);
+                }
+            }
+            found.extend(timeline_differences(
+                &old,
+                &new,
+                SimTime::ZERO + config.duration,
+            ));
+        }
+        found
+    }
+
+    fn compare(
+        &self,
+        path: &str,
+        old: Option<&Node>,
+        new: Option<&Node>,
+        found: &mut Vec<Difference>,
+    ) {
+        if let (Some(old), Some(new)) = (children(old), children(new)) {
+            let earlier: SortedMap<_, _> = old.iter().cloned().collect();
+            let later: SortedMap<_, _> = new.iter().cloned().collect();
+            let removed = old.iter().filter(|(key, _)| !later.contains_key(key));
+            for (key, node) in new.iter().chain(removed) {
+                let is_own_key = matches!(path.split('.').next(), Some("scenario" | "topic"));
+                if is_own_key && node.as_table().is_none() && DESCRIPTIVE.contains(&key.as_str()) {
+                    continue;
+                }
+                let path = format!("{path}.{key}");
+                let is_named = node.as_table().is_some_and(|it| it.get("name").is_some());
+                match (earlier.get(key).copied(), later.get(key).copied()) {
+                    (None, _) if is_named => {
+                        found.push(Difference::setting(format!("with {path}")))
+                    }
+                    (_, None) if is_named => {
+                        found.push(Difference::setting(format!("without {path}")))
+                    }
+                    (old, new) => self.compare(&path, old, new, found),
+                }
+            }
+        } else if old.map(value_text) != new.map(value_text) {
+            let name = short(path);
+            let is_clear =
+                found.len() < SHORTENED_MAX && self.full_path(name).as_deref() == Some(path);
+            let start = if is_clear { path.len() - name.len() } else { 0 };
+            let mut difference = Difference::setting(match new {
+                Some(new) => {
+                    redact_override(&format!("{path}={}", value_text(new))).split_off(start)
+                }
+                None => format!("without {}", &path[start..]),
+            });
+            match path {
+                "scenario.seed" => difference.kind = DifferenceKind::Seed,
+                "scenario.focus" => difference.kind = DifferenceKind::Focus,
+                "scenario.duration" if time(old) == time(new) => return,
+                "scenario.duration" => {
+                    difference.kind = DifferenceKind::Duration;
+                    difference.from = time(old).min(time(new)).unwrap_or_default();
+                }
+                _ => {}
+            }
+            found.push(difference);
+        }
+    }
+
+    fn timeline(&self) -> Vec<(SimTime, String)> {
+        let entries = self
+            .0
+            .get("timeline")
+            .and_then(Node::as_array)
+            .unwrap_or_default();
+        let command = |entry: &Node| {
+            let entry = entry.as_table()?;
+            Some((
+                time(entry.get("at"))?,
+                entry.get("do")?.as_text()?.to_owned(),
+            ))
+        };
+        entries.iter().filter_map(command).collect()
+    }
+}
+
+/// The commands up to `end` that only one of the timelines has.
+fn timeline_differences(
+    old: &[(SimTime, String)],
+    new: &[(SimTime, String)],
+    end: SimTime,
+) -> Vec<Difference> {
+    let mut removed: Vec<_> = old.iter().filter(|(at, _)| *at <= end).collect();
+    let mut added = Vec::new();
+    for command in new.iter().filter(|(at, _)| *at <= end) {
+        match removed.iter().position(|it| *it == command) {
+            Some(index) => drop(removed.remove(index)),
+            None => added.push(command),
+        }
+    }
+    let mut found = Vec::new();
+    for (at, line) in added {
+        let difference = Difference::added_command(*at, line);
+        // A command that has moved, or that replaces another, is one change of the scenario.
+        match removed
+            .iter()
+            .position(|(time, other)| time == at || other == line)
+        {
+            Some(index) => {
+                removed.remove(index);
+                found.push(Difference::setting(difference.text));
+            }
+            None => found.push(difference),
+        }
+    }
+    let omitted = removed
+        .iter()
+        .map(|(_, line)| format!("without {}", masked(line)));
+    found.extend(omitted.map(Difference::setting));
+    found
+}
+
+/// The parts of a table or an array of tables, by their names in a path; `None` for a plain value.
+fn children(node: Option<&Node>) -> Option<Vec<(String, &Node)>> {
+    match node.map(|it| &it.value) {
+        None => Some(Vec::new()),
+        Some(Value::Table(table)) => Some(
+            table
+                .entries
+                .iter()
+                .map(|it| (it.key.clone(), &it.node))
+                .collect(),
+        ),
+        Some(Value::Array(items)) => {
+            let named = items.iter().enumerate().map(|(index, item)| {
+                let key = item.as_table()?.get("id").map_or("name", |_| "id");
+                Some((set::name_of(item, index, Merge::By(key)), item))
+            });
+            named.collect()
+        }
+        Some(_) => None,
+    }
+}
+
+fn value_text(node: &Node) -> String {
+    match &node.value {
+        value @ (Value::Array(_) | Value::Table(_)) => plain(value).to_string(),
+        value => written(value),
+    }
+}
+
+fn time(node: Option<&Node>) -> Option<SimTime> {
+    Some(SimTime::ZERO + duration(&written(&node?.value)).ok()?)
+}

@@ -1,0 +1,117 @@
+//! The short name of a setting, such as `acks` for `producer.trips.config.acks`. Cards and headers
+//! print it, and `--set` and `what-if` accept it where it means one setting.
+
+use super::fields::{CLUSTER, Kind, LOAD, Merge, ROOT};
+
+use super::set::{name_of, set_value};
+use super::tree::{Node, Table};
+use crate::kafka::config::catalog::Component;
+
+/// `PATH=VALUE` without the producer, load, topic or consumer that it is about. A name may have
+/// dots.
+pub(super) fn short(set: &str) -> &str {
+    let path = set.split_once('=').map_or(set, |(path, _)| path);
+    let after = |part: &str| path.find(part).map(|index| index + part.len());
+    let in_load = after(".load.").and_then(|start| Some(start + path[start..].find('.')? + 1));
+    let start = match path.split('.').next() {
+        _ if path.contains(".config.") => after(".config."),
+        _ if in_load.is_some() => in_load,
+        _ if path.contains(".script.") => path.find(".script.").map(|index| index + 1),
+        Some("producer" | "topic" | "consumer") => path.rfind('.').map(|index| index + 1),
+        // `link` alone is a table of its own.
+        Some("cluster") if !path.starts_with("cluster.link") => after("cluster."),
+        _ => None,
+    };
+    &set[start.unwrap_or(0)..]
+}
+
+/// The full paths that a short name can mean; none for a full path.
+///
+/// As in Kafka, a topic's setting is more specific than the broker's default of the same name, and
+/// a client's is more specific than both. So only the most specific ones are returned.
+pub(super) fn full_paths(root: &Table, name: &str) -> Vec<String> {
+    let first = name.split('.').next().unwrap_or(name);
+    let mut tables = config_tables(root, name);
+    if tables.is_empty() && ROOT.field(first).is_none() {
+        tables = tables_with_field(root, first);
+    }
+    let generality = |path: &String| (path.starts_with("cluster"), path.starts_with("topic"));
+    let least = tables.iter().map(generality).min();
+    tables.retain(|path| Some(generality(path)) == least);
+    tables
+        .iter()
+        .map(|table| format!("{table}.{name}"))
+        .collect()
+}
+
+/// The paths of the scenario's `config` tables that take this Kafka property.
+pub(super) fn config_tables(root: &Table, key: &str) -> Vec<String> {
+    let mut paths = Vec::new();
+    for (kind, usual) in [
+        ("producer", Component::Producer),
+        ("topic", Component::Topic),
+        ("consumer", Component::Consumer),
+    ] {
+        for (path, table) in items(root, kind) {
+            let takes_key = match table.get("client").and_then(Node::as_text) {
+                Some("librdkafka") => Component::Librdkafka.find(key),
+                // An imported file can choose either client.
+                None if kind == "producer" && table.get("config-file").is_some() => {
+                    usual.find(key).or(Component::Librdkafka.find(key))
+                }
+                _ => usual.find(key),
+            };
+            paths.extend(takes_key.map(|_| format!("{path}.config")));
+        }
+    }
+    let cluster = Component::Broker.find(key);
+    paths.extend(cluster.map(|_| "cluster.config".to_owned()));
+    paths
+}
+
+/// The paths of the clients, loads, topics and cluster whose tables can have this key.
+fn tables_with_field(root: &Table, key: &str) -> Vec<String> {
+    let mut paths = Vec::new();
+    for kind in ["producer", "topic", "consumer"] {
+        let Some(Kind::Tables(spec, _)) = ROOT.field(kind).map(|field| field.kind) else {
+            continue;
+        };
+        for (path, table) in items(root, kind) {
+            let loads = items(table, "load").filter(|_| LOAD.field(key).is_some());
+            paths.extend(loads.map(|(load, _)| format!("{path}.{load}")));
+            paths.extend(spec.field(key).map(|_| path));
+        }
+    }
+    paths.extend(CLUSTER.field(key).map(|_| "cluster".to_owned()));
+    paths
+}
+
+/// The tables of an array, each with its path from `parent`.
+fn items<'a>(parent: &'a Table, key: &'a str) -> impl Iterator<Item = (String, &'a Table)> {
+    let items = parent.get(key).and_then(Node::as_array).unwrap_or_default();
+    items.iter().enumerate().filter_map(move |(index, item)| {
+        let name = set_value(&name_of(item, index, Merge::By("name")));
+        Some((format!("{key}.{name}"), item.as_table()?))
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_setting_is_shown_without_its_table() {
+        for (set, shown) in [
+            ("producer.trips.config.linger.ms=5", "linger.ms=5"),
+            (
+                "producer.trips.load.1.throttle.above=0.01",
+                "throttle.above=0.01",
+            ),
+            ("producer.client-3.2.version=4.3", "version=4.3"),
+            ("topic.events.partitions=6", "partitions=6"),
+            ("timeline.2.at=1.5s", "timeline.2.at=1.5s"),
+        ] {
+            assert_eq!(short(set), shown);
+        }
+    }
+}

@@ -1,0 +1,129 @@
+//! `RunSpec`: the one value that describes a run. A what-if, replay, query or wider focus clones
+//! it, changes the clone and starts that, so none of them can forget a part of the run.
+
+use std::sync::Arc;
+
+use super::{Memory, Session};
+use crate::os::interrupt::Interrupted;
+use crate::rehearsal::attempt::Attempt;
+use crate::rehearsal::log::Scheduled;
+use crate::scenario::Loaded;
+use crate::scenario::document::Difference;
+use crate::sim::command::operation::Operation;
+use crate::sim::config::Config;
+use crate::sim::time::SimTime;
+
+/// A base scenario and all changes to it. Equal values give the same run.
+#[derive(Clone, Debug)]
+pub(super) struct RunSpec {
+    /// The files, with the settings, seed, duration and focus that override them.
+    pub(super) scenario: Arc<Loaded>,
+    /// The mode and the command log, even if the run is not a rehearsal.
+    pub(super) attempt: Attempt,
+    /// Commands of the timeline or the log that are left out.
+    pub(super) omitted: Vec<Scheduled>,
+    /// How the scenario differed from its base before any what-if.
+    pub(super) opened_with: Vec<Difference>,
+    /// The label of each what-if, oldest first.
+    pub(super) what_ifs: Vec<String>,
+}
+
+impl RunSpec {
+    pub(super) fn new(scenario: Loaded) -> Self {
+        Self {
+            opened_with: scenario.changes.from_base.clone(),
+            scenario: Arc::new(scenario),
+            attempt: Attempt::default(),
+            omitted: Vec::new(),
+            what_ifs: Vec::new(),
+        }
+    }
+
+    /// The same commands and omissions in another scenario, which gets the key tracking and focus
+    /// that they need.
+    pub(super) fn with_scenario(&self, scenario: Loaded) -> Self {
+        let prepared = self.prepared(&scenario);
+        Self {
+            scenario: Arc::new(prepared.unwrap_or(scenario)),
+            ..self.clone()
+        }
+    }
+
+    /// [`Loaded::prepared_for`] the typed commands.
+    pub(super) fn prepared(&self, scenario: &Loaded) -> Option<Loaded> {
+        let typed = self.attempt.log.schedule().iter();
+        let typed: Vec<_> = typed.map(|it| &*it.operation).collect();
+        if typed.is_empty() {
+            return None;
+        }
+        let mut config = Config::clone(&scenario.config);
+        for operation in &typed {
+            config.admit_action(operation);
+        }
+        scenario.prepared_for(&typed, &config)
+    }
+
+    pub(super) fn omits(&self, at: SimTime, operation: &Operation) -> bool {
+        self.omitted
+            .iter()
+            .any(|it| it.at == at && *it.operation == *operation)
+    }
+
+    /// The typed commands that are not left out.
+    pub(super) fn typed(&self) -> impl Iterator<Item = &Scheduled> {
+        let all = self.attempt.log.schedule().iter();
+        all.filter(|command| !self.omitted.contains(command))
+    }
+}
+
+impl Session {
+    /// The times of the timeline's commands that are not left out.
+    pub(crate) fn timeline_times(&self) -> impl Iterator<Item = SimTime> {
+        let timeline = self.spec.scenario.setup.timeline.iter();
+        timeline
+            .filter(|(at, operation)| !self.spec.omits(*at, operation))
+            .map(|(at, _)| *at)
+    }
+
+    /// This run at time zero, for a replay that nobody watches.
+    pub(super) fn rerun(&self) -> Self {
+        Self::start(self.spec.clone(), Memory::ForwardsOnly)
+    }
+
+    /// Starts `spec` in place of this run: with its shell, and observing what it observes.
+    pub(super) fn successor(&self, spec: RunSpec, memory: Memory) -> Self {
+        let mut next = Self::start(spec, memory);
+        next.shell = self.shell.clone();
+        next.insight.watch_like(&self.insight);
+        for &metric in &self.tracked {
+            // Cannot fail: this run tracked these within the same series limit.
+            let _tracked = next.track(metric);
+        }
+        next.restart_snapshots();
+        next
+    }
+
+    /// Gives the run the key tracking and focus that a typed command needs. It then equals a run
+    /// with that command in its timeline.
+    pub(super) fn prepare_for(&mut self, operation: &Operation) -> Result<(), Interrupted> {
+        let prepared = self
+            .spec
+            .scenario
+            .prepared_for(&[operation], self.simulation.config());
+        prepared.map_or(Ok(()), |scenario| self.replay_as(scenario))
+    }
+
+    /// Replays the run up to now in a more detailed form of its scenario. An interruption leaves
+    /// the run unchanged.
+    pub(super) fn replay_as(&mut self, scenario: Loaded) -> Result<(), Interrupted> {
+        let mut next = self.successor(self.spec.with_scenario(scenario), self.snapshots.memory);
+        next.run_to("replaying in more detail", self.now())?;
+        if self.is_on_call() && self.called_at().is_some() {
+            // The page may now come a little later.
+            next.skip_to_page();
+        }
+        next.trials = self.trials.take();
+        *self = next;
+        Ok(())
+    }
+}
