@@ -12,7 +12,7 @@
 //! The parts, from the bottom. Each imports only earlier rows; `tests/tidy/cycles.rs` rejects
 //! cycles.
 //!
-//! 1. `interval`, `measure`, `names`, `placing`
+//! 1. `caveat`, `interval`, `measure`, `names`, `placing`
 //! 2. `events`, `ledger`, `record_trace`
 //! 3. `finding`, `outcome`, and then `metrics`
 //! 4. `exposition`, `obstacle`, `real_clients`, `transaction_history`
@@ -23,6 +23,7 @@
 //!
 //! Only `why`, `comparison`, `compat` and `queries` use the whole [`Insight`].
 
+pub(crate) mod caveat;
 pub(crate) mod comparison;
 mod compat;
 pub(crate) mod events;
@@ -127,6 +128,7 @@ pub struct Insight {
     warnings: Warnings,
     evidence: Evidence,
     judge: Judge,
+    pub(crate) commands: caveat::CommandEvidence,
     /// The measures of the scenario's lesson.
     pub(crate) gauges: Vec<Gauge>,
     /// By producer: the records for which the application got an exception, by error class.
@@ -165,6 +167,7 @@ impl Insight {
             warnings: Warnings::default(),
             evidence: Evidence::new(producers),
             judge,
+            commands: caveat::CommandEvidence::default(),
             gauges: Vec::new(),
             errors: vec![BTreeMap::new(); producers],
             views: Views::default(),
@@ -217,6 +220,7 @@ impl Insight {
             self.ledger.take(flows);
             self.evidence.observe_flows(flows);
             self.latency.observe(flows);
+            self.commands.observe_flows(flows);
             self.sampler.observe(flows);
         }
         self.ledger.count();
@@ -230,6 +234,7 @@ impl Insight {
     fn observe_events(&mut self, events: &[Emitted]) {
         for event in events {
             self.history.observe(event, &self.views.partitions);
+            self.commands.observe(event);
             match event {
                 Emitted::Fact(stamped) => {
                     self.evidence.observe(stamped);

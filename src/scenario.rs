@@ -267,6 +267,7 @@ fn open_with(
         monitor: lowered.monitor,
         naming: lowered.naming,
         served: None,
+        caveats: Vec::new(),
         note_producers,
         files: sources.files(),
     })

@@ -11,7 +11,7 @@ use clap::{Args, ValueEnum};
 
 use super::batch::pool::{self, Pool};
 use super::monitor_options::MonitorOptions;
-use super::rehearse::{ClusterOptions, Skipped};
+use super::rehearse::{ClusterOptions, Placed, Skipped};
 use super::{refuse, rendered, unwritten};
 use crate::command::units;
 use crate::compact::Sort;
@@ -47,7 +47,7 @@ pub struct AlertsOptions {
     pub monitor: MonitorOptions,
     #[command(flatten)]
     cluster: ClusterOptions,
-    /// Let an incident last at most this long; a rule with a longer `for` stays pending.
+    /// Let an incident last at most this long; a rule that needs longer is undecided.
     #[arg(long, value_name = "TIME", default_value = "1h", value_parser = units::duration)]
     pub max_time: SimSpan,
     /// Override the random seed.
@@ -104,7 +104,7 @@ fn report(options: &AlertsOptions) -> Result<Exit, Exit> {
 
 /// The scenarios on the chosen cluster, and those that do not apply to it. The rules under test
 /// take no part in fitting an incident.
-fn sources(options: &AlertsOptions) -> Result<(Vec<Source>, Vec<Skipped>), String> {
+fn sources(options: &AlertsOptions) -> Result<(Vec<Placed>, Vec<Skipped>), String> {
     let sources = if options.scenarios.is_empty() {
         library::first_incidents()
             .map(|it| Source::Embedded(it.name.clone()))
@@ -122,7 +122,7 @@ fn sources(options: &AlertsOptions) -> Result<(Vec<Source>, Vec<Skipped>), Strin
 }
 
 /// Loads each scenario, extended by `--max-time`, together with its original duration.
-fn load(sources: &[Source], options: &AlertsOptions) -> Result<Vec<(Loaded, SimSpan)>, String> {
+fn load(sources: &[Placed], options: &AlertsOptions) -> Result<Vec<(Loaded, SimSpan)>, String> {
     let mut monitor = options.monitor.clone();
     monitor.rules.insert(0, options.file.clone());
     let mut set = [options.set.clone(), options.cluster.overrides()].concat();
@@ -133,16 +133,17 @@ fn load(sources: &[Source], options: &AlertsOptions) -> Result<Vec<(Loaded, SimS
             .into_iter()
             .chain(["prometheus.rules=[]".to_owned()]),
     );
-    let open = |source: &Source, until| {
+    let open = |placed: &Placed, until| {
         let overrides = Overrides {
             seed: options.seed,
             until,
             set: set.clone(),
             vary: None,
         };
-        open(source.clone(), &overrides).map_err(|it| rendered(&it))
+        let loaded = open(placed.source.clone(), &overrides).map_err(|it| rendered(&it))?;
+        Ok::<_, String>(loaded.with_caveats(&placed.caveats))
     };
-    let load = |source: &Source| {
+    let load = |source: &Placed| {
         let length = open(source, None)?.config.duration;
         Ok((
             open(source, Some((length + options.max_time).min(DURATION_MAX)))?,

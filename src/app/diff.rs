@@ -11,7 +11,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 
-use super::rehearse::ClusterOptions;
+use super::rehearse::{ClusterOptions, Placed};
 use super::{refuse, rendered, unwritten};
 use crate::insight::comparison::changes;
 use crate::os::progress::{ProgressLine, interrupt_flag};
@@ -92,9 +92,10 @@ pub(crate) fn execute(request: &Request, options: &Options) -> Result<Exit, Exit
     pair.finish();
     let comparison = compare(&pair, request);
     let changes = changes(&pair.a.summary(), &pair.b.summary());
+    let caveats = [&pair.a, &pair.b].map(Session::caveats);
     let text = match request.format {
-        Format::Text => text::render(&comparison, &changes),
-        Format::Json => comparison.json_with(&changes),
+        Format::Text => text::render(&comparison, &changes, &caveats),
+        Format::Json => comparison.json_with(&changes, &caveats),
     };
     match destination.write(&text) {
         Ok(()) if comparison.is_same() => Ok(Exit::Held),
@@ -119,10 +120,12 @@ pub(crate) fn open_sides(request: &Request, options: &Options) -> Result<(Loaded
         source(&request.b)
     };
     let until = request.until.filter(|until| *until > SimSpan::ZERO);
-    let open = |source: Result<Source, String>, own: &[String]| {
+    let open = |placed: Result<Placed, String>, own: &[String]| {
         let mut overrides = shared.clone();
         overrides.set.extend_from_slice(own);
-        select::open_until(&source?, overrides, until).map_err(|problems| rendered(&problems))
+        placed?
+            .open_until(overrides, until)
+            .map_err(|problems| rendered(&problems))
     };
     match (open(a, &request.set_a), open(b, &request.set_b)) {
         (Ok(a), Ok(b)) => Ok((a, b)),

@@ -21,13 +21,14 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use super::rehearse::Skipped;
+use super::rehearse::{Placed, Skipped};
 use super::{refuse, rendered, unwritten};
 use crate::app::headless::options::{OutputArgs, RunOptions};
+use crate::insight::judge;
 use crate::report::backfill::Backfill;
 use crate::report::trace::entity;
 use crate::report::{Details, Format, Outcome, Report, collect, render_detailed};
-use crate::scenario::{Overrides, Problems, Source};
+use crate::scenario::{Overrides, Problems};
 use crate::session::replay::Budget;
 use crate::session::{Memory, Session};
 use crate::sim::Progress;
@@ -49,7 +50,7 @@ const EVENTS_PER_SLICE: u64 = 100_000;
 /// The maximum simulated time between two checks of the interrupt flag.
 const SLICE: SimSpan = SimSpan::from_seconds(10);
 
-type Selected = Vec<Result<Source, select::NothingThere>>;
+type Selected = Vec<Result<Placed, select::NothingThere>>;
 
 /// The scenarios and options of a headless run.
 #[derive(Clone, Debug, Default)]
@@ -88,7 +89,7 @@ pub(crate) fn execute(request: &Request, options: &RunOptions) -> Result<Exit, E
     let mut all_details = Vec::new();
     for wanted in scenarios {
         let (outcome, details) = match wanted {
-            Ok(source) => one(&source, request, options, &mut outputs, &interrupted)
+            Ok(placed) => one(placed, request, options, &mut outputs, &interrupted)
                 .map_err(|stopped| exit.merge(stopped))?,
             Err(problem) => unloadable(problem.wanted.clone(), problem.to_string()),
         };
@@ -132,7 +133,8 @@ pub(crate) fn execute(request: &Request, options: &RunOptions) -> Result<Exit, E
 fn scenarios(request: &Request, options: &RunOptions) -> Result<(Selected, Vec<Skipped>), String> {
     let selected = select(&request.scenarios);
     if options.cluster.is_as_written() {
-        return Ok((selected, Vec::new()));
+        let placed = selected.into_iter().map(|it| it.map(Placed::from));
+        return Ok((placed.collect(), Vec::new()));
     }
     let sources: Result<_, _> = selected.into_iter().collect();
     let sources = sources.map_err(|nothing| nothing.to_string())?;
@@ -167,17 +169,17 @@ fn unloadable(scenario: String, problem: String) -> (Outcome, Details) {
 
 /// Runs one scenario. After an error, no further scenario runs and no report is written.
 fn one(
-    source: &Source,
+    placed: Placed,
     request: &Request,
     options: &RunOptions,
     outputs: &mut Outputs<'_>,
     interrupted: &Arc<AtomicBool>,
 ) -> Result<(Outcome, Details), Exit> {
-    let name = select::shown(source);
+    let name = select::shown(&placed.source);
     let overrides = overrides(request);
-    let source = source.clone();
+
     let until = request.until;
-    let load = move || select::open_until(&source, overrides, until);
+    let load = move || placed.open_until(overrides, until);
     let loaded = loading(&name, interrupted, load).ok_or(Exit::Interrupted)?;
     let inputs = loaded
         .as_ref()
@@ -270,14 +272,10 @@ fn finish(
 impl Exit {
     /// The exit code of one run.
     pub fn of(report: &Report) -> Self {
-        let codes = report
-            .expectations
-            .iter()
-            .map(|expected| match expected.held {
-                Some(true) => Self::Held,
-                Some(false) => Self::Failed,
-                None => Self::Inconclusive,
-            });
-        codes.fold(Self::Held, Self::merge)
+        match report.verdict() {
+            judge::Outcome::Held => Self::Held,
+            judge::Outcome::Failed => Self::Failed,
+            judge::Outcome::Inconclusive | judge::Outcome::Pending => Self::Inconclusive,
+        }
     }
 }

@@ -35,7 +35,7 @@ use crate::text::strings::escaped;
 use super::monitor_options::MonitorOptions;
 use super::{refuse, rendered, unwritten};
 
-pub(crate) use cluster_options::{ClusterOptions, Skipped};
+pub(crate) use cluster_options::{ClusterOptions, Placed, Skipped};
 pub use compat::{load_rehearsal, open_rehearsal, publish, run, run_in, run_with};
 pub(crate) use opening::Opening;
 pub(crate) use setting::{Arranged, Detail, Setting, Twists};

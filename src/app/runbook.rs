@@ -206,7 +206,8 @@ impl RunbookOptions {
         };
         let source = self
             .cluster
-            .apply(select::one(&self.scenario)?, &overrides)?;
+            .apply(select::one(&self.scenario)?, &overrides)?
+            .source;
         let open = |overrides: &Overrides| {
             scenario::open(source.clone(), overrides).map_err(|it| rendered(&it))
         };

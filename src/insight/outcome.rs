@@ -103,6 +103,28 @@ impl RecordOutcome {
             .or_else(|| name.split('-').find_map(Self::named))
     }
 
+    /// The outcomes that raise a metric or a count of events with this name.
+    pub(crate) fn counted_by(name: &str) -> Vec<Self> {
+        match name {
+            "record-error-total" | "record-error-rate" => vec![Self::Failed, Self::Refused],
+            "kdrill-records-failed" | "batch-failed" | "unassigned-failed" => vec![Self::Failed],
+            "buffer-exhausted-total"
+            | "buffer-exhausted-rate"
+            | "kdrill-refusals"
+            | "record-refused" => vec![Self::Refused],
+            "kdrill-aborts" => vec![Self::Aborted],
+            // The ledger also counts the parts of an outcome, such as `records-failed-absent`.
+            _ => {
+                let is_part = |it: &Self| {
+                    it.terms()
+                        .ledger
+                        .is_some_and(|it| name.starts_with(it.name()))
+                };
+                Vec::from_iter(Self::VARIANTS.iter().copied().find(is_part))
+            }
+        }
+    }
+
     /// The generated name of a `no` list: `no duplicate or reorder`.
     pub(crate) fn describe(items: &[Self]) -> String {
         let names: Vec<&str> = items.iter().map(Into::into).collect();

@@ -5,8 +5,10 @@ use serde_json::{Value, json};
 use super::replays::unbound;
 use super::text::COLUMNS;
 use super::{Details, Report};
+use crate::insight::caveat::CaveatKind;
 use crate::insight::comparison::Measure;
 use crate::insight::events::message::count;
+use crate::insight::monitor::and_more;
 use crate::insight::warning::WarningKind::{SkewedPartitions, StickySkew};
 use crate::insight::why::Link;
 use crate::session::replay::Symptom;
@@ -228,7 +230,22 @@ fn result(report: &Report, details: &Details) -> String {
         None if total > 0 => sentences.push(format!("{} held", count(total, "expectation"))),
         None => {}
     }
+    sentences.extend(untested(details));
     sentences.join(". ") + "."
+}
+
+/// Sentences on the commands and expectations that the run did not test.
+fn untested(details: &Details) -> impl Iterator<Item = String> {
+    let caveats = || details.caveats.iter();
+    let commands: Vec<_> = caveats().filter(|it| it.is_about_command()).collect();
+    let commands = commands
+        .first()
+        .map(|first| and_more(&first.summary, commands.len()));
+    let left_out = caveats()
+        .filter(|it| it.kind == CaveatKind::ExpectationLeftOut)
+        .count() as u64;
+    let left_out = (left_out > 0).then(|| format!("{} left out", count(left_out, "expectation")));
+    left_out.into_iter().chain(commands)
 }
 
 /// The causes of the main problem, and those of unsent records if there are more of them.

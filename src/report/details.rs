@@ -8,6 +8,7 @@ use super::focus::FocusSummary;
 use super::replays::Replays;
 use super::served::RealClients;
 use super::warnings::{self, WarningDetails};
+use crate::insight::caveat::Caveat;
 use crate::insight::{Judgement, names};
 use crate::session::Session;
 use crate::session::replay::findings::{Findings, Problem};
@@ -22,6 +23,7 @@ pub(crate) struct Details {
     pub(super) is_skipped: bool,
     pub(super) question: String,
     pub(super) findings: Findings,
+    pub(super) caveats: Vec<Caveat>,
     /// In the order in which the harm began.
     pub(super) diagnosis: Vec<Diagnosis>,
     /// Acknowledged records whose transaction was aborted.
@@ -92,6 +94,11 @@ impl Details {
             warnings: WarningDetails::of(session, &findings),
             focus: FocusSummary::of(session.simulation()),
             real_clients: RealClients::of(session),
+            caveats: session
+                .caveats()
+                .into_iter()
+                .chain(session.lesson_caveat())
+                .collect(),
             is_known: true,
             is_skipped: false,
             question: session.scenario().asks().to_owned(),
@@ -149,6 +156,9 @@ impl Details {
             {
                 expected["observed"] = json!(observed.remove(index).1);
             }
+        }
+        if !self.caveats.is_empty() {
+            report["caveats"] = json!(self.caveats);
         }
         if let Some(focus) = &self.focus {
             report["focus"] = json!(focus);

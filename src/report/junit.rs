@@ -3,6 +3,7 @@
 //! A failed expectation is a failure. An inconclusive one, or a scenario that could not be loaded,
 //! is an error. Durations are omitted, because wall-clock times are not reproducible.
 
+use crate::insight::caveat::CaveatKind;
 use crate::text::strings::escaped_lines;
 use quick_junit::{NonSuccessKind, TestCase, TestCaseStatus, TestSuite};
 
@@ -49,6 +50,14 @@ fn of_run(report: &Report, details: Option<&Details>) -> TestSuite {
     }
     let expectations = report.expectations.iter();
     suite.add_test_cases(expectations.map(|it| case(&it.name, status(it))));
+    for caveat in details.iter().flat_map(|it| &it.caveats) {
+        match caveat.kind {
+            CaveatKind::FaultRefitted | CaveatKind::LessonChanged => {
+                suite.add_property(("caveat", caveat.text().as_str()))
+            }
+            _ => suite.add_test_case(case(&caveat.summary, skipped(&caveat.detail))),
+        };
+    }
     let real = details.and_then(|it| it.real_clients.as_ref());
     for name in real.iter().flat_map(|it| &it.not_applicable) {
         let status = skipped("not applicable: it needs a simulated client");

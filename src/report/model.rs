@@ -436,3 +436,11 @@ pub(crate) fn rounded(value: f64) -> f64 {
         (value * SCALE).round() / SCALE
     }
 }
+
+impl Report {
+    /// The verdict over all expectations.
+    pub(crate) fn verdict(&self) -> Outcome {
+        let expectations = self.expectations.iter();
+        Outcome::overall(expectations.map(|it| it.held.map_or(Outcome::Inconclusive, Outcome::of)))
+    }
+}

@@ -6,6 +6,7 @@ use super::answer::Answer;
 use super::model::{Measured, RecordStory};
 use super::served::{COMMAND_IS_DOWN, RealClients};
 use super::{Details, Expected, Happening, Outcome, Report, diagnosis, warnings};
+use crate::insight::judge;
 use crate::insight::ledger::DuplicateCause;
 use crate::session::replay::Symptom;
 use crate::text::number::{self, plural};
@@ -66,6 +67,12 @@ fn of_run(text: &mut String, report: &Report, details: &Details) {
     }
     if let Some(focus) = &details.focus {
         line(text, "  ", &focus.text());
+    }
+    if !details.caveats.is_empty() {
+        text.push_str("\nCaveats\n");
+    }
+    for caveat in &details.caveats {
+        line(text, "  - ", &caveat.text());
     }
     text.push_str(&diagnosis::text(details));
     warnings::write(text, &report.warnings, details);
@@ -395,9 +402,8 @@ fn summary(text: &mut String, outcomes: &[Outcome]) {
     for outcome in outcomes {
         match outcome {
             Outcome::Ran(report) => {
-                let any = |held| report.expectations.iter().any(|e| e.held == held);
-                failed += usize::from(any(Some(false)));
-                inconclusive += usize::from(!any(Some(false)) && any(None));
+                failed += usize::from(report.verdict() == judge::Outcome::Failed);
+                inconclusive += usize::from(report.verdict() == judge::Outcome::Inconclusive);
             }
             Outcome::Unloadable { .. } => unloadable += 1,
         }

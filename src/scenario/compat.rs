@@ -121,6 +121,7 @@ impl From<Arc<Scenario>> for Loaded {
             monitor: Arc::default(),
             naming: Naming::default(),
             served: None,
+            caveats: Vec::new(),
             document: Arc::default(),
             changes: super::changes::Changes::default(),
             snapshot: super::snapshot::FileSnapshot::default(),

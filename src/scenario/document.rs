@@ -12,12 +12,12 @@ use super::shape::written;
 use super::short_name::{full_paths, short};
 use super::sources::Sources;
 use super::tree::{Node, Table, Value};
-use crate::command::units::{duration, show_duration};
+use crate::command::units::duration;
 use crate::command::{Names, parse_action, render_action};
 use crate::compact::SortedMap;
 use crate::secrets::masked;
 use crate::sim::config::Config;
-use crate::sim::time::{SimSpan, SimTime};
+use crate::sim::time::SimTime;
 
 /// The tables that determine a run, apart from its timeline.
 const SIMULATED: [&str; 9] = [
@@ -57,7 +57,7 @@ pub(crate) enum DifferenceKind {
 
 impl Difference {
     pub(crate) fn added_command(at: SimTime, line: &str) -> Self {
-        let time = show_duration(SimSpan::from_millis(at.as_millis()));
+        let time = short_time(at);
         Self {
             kind: DifferenceKind::AddedCommand,
             text: format!("{} at {time}", masked(line)),
@@ -266,4 +266,9 @@ fn value_text(node: &Node) -> String {
 
 fn time(node: Option<&Node>) -> Option<SimTime> {
     Some(SimTime::ZERO + duration(&written(&node?.value)).ok()?)
+}
+
+/// A time to the millisecond, as a timeline has it: `12.5s`.
+pub(crate) fn short_time(at: SimTime) -> String {
+    super::continued::moment(SimTime::from_millis(at.as_millis()))
 }

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use crate::command::Names;
+use crate::insight::caveat::Caveat;
 use crate::insight::expect::spec::Spec;
 use crate::insight::exposition::Naming;
 use crate::insight::monitor;
@@ -57,6 +58,8 @@ pub struct Loaded {
     /// With all overrides applied.
     pub(crate) document: Arc<Document>,
     pub(crate) changes: Changes,
+    /// What moving the scenario to another cluster has left out or changed.
+    pub(crate) caveats: Vec<Caveat>,
     /// The topics that have record history only if a command may move their keys.
     pub(super) optional_history: Vec<TopicIndex>,
 }
@@ -90,7 +93,14 @@ impl Loaded {
 
     /// The scenario with other overrides, from its files as they were when it was loaded.
     pub(crate) fn reopen(&self, overrides: &Overrides) -> Result<Self, Problems> {
-        self.open_beside(&self.origin.source, overrides)
+        Ok(self
+            .open_beside(&self.origin.source, overrides)?
+            .with_caveats(&self.caveats))
+    }
+
+    pub(crate) fn with_caveats(mut self, caveats: &[Caveat]) -> Self {
+        self.caveats = caveats.to_vec();
+        self
     }
 
     /// [`Loaded::reopen`] with further values of `--set`.

@@ -169,6 +169,8 @@ impl Served {
     pub(crate) fn specs(&self, start: SimTime, duration: SimSpan) -> Arc<[Spec]> {
         let shift = |at: &mut SimTime| *at += start.since(SimTime::ZERO);
         let shifted = |mut spec: Spec| {
+            // The real application decides when the run ends.
+            spec.end = SimTime::ZERO;
             match &mut spec.expectation.check {
                 Check::Metric(check) => {
                     if let Window::Reduced { from, .. } = &mut check.window {

@@ -16,6 +16,7 @@ use super::until::Stride;
 use super::{Memory, Session};
 use crate::insight::Outcome as Judged;
 use crate::insight::comparison::{Measure, Summary};
+use crate::insight::judge::STUCK;
 use crate::insight::metrics::reading::{Spread, of_topic};
 use crate::insight::warning::{History, Subject, Warning, WarningKind};
 use crate::insight::why::Diagnosis;
@@ -27,8 +28,6 @@ pub(crate) use faults::Fault;
 /// The most snapshots kept of the run, each from just before a fault.
 const SNAPSHOTS_MAX: usize = 16;
 
-/// A record that has waited this long beyond `linger.ms` counts as stuck.
-const STUCK: SimSpan = SimSpan::from_seconds(5);
 /// A replay is budgeted at the run's cost plus 1/N of it.
 const MARGIN_PARTS: u64 = 8;
 

@@ -104,7 +104,7 @@ impl Session {
     }
 
     /// The assumptions that the last command made.
-    pub(crate) const fn caveats(&self) -> &Caveats {
+    pub(crate) const fn input_caveats(&self) -> &Caveats {
         &self.shell.caveats
     }
 

@@ -257,6 +257,14 @@ impl Simulation {
         self.now
     }
 
+    /// A copy that can continue for `span` beyond the end of the run.
+    pub(crate) fn prolonged(&self, span: SimSpan) -> Self {
+        let mut copy = self.clone();
+        let config = Arc::make_mut(&mut copy.config);
+        config.duration = config.duration + span;
+        copy
+    }
+
     /// When the run ends.
     pub fn end(&self) -> SimTime {
         let external = self.external.as_ref();

@@ -91,7 +91,7 @@ impl Coverage {
         let mut notes = SortedSet::new();
         for run in &healthy {
             let fired: SortedSet<_> = run.monitor.firings().map(|firing| firing.rule).collect();
-            for &id in &fired {
+            for &id in fired.iter().filter(|&&id| !is_heartbeat(run, id)) {
                 let Some(key) = key(run, id) else { continue };
                 let rule = rules.entry(key).or_default();
                 match firing_doubt(run, id) {
@@ -108,7 +108,7 @@ impl Coverage {
             for (key, _) in &pages {
                 rules.entry(*key).or_default().caught.push(run.name.clone());
             }
-            notes.extend(early_averages(run));
+            notes.extend(notes_of(run));
             let pending = run.monitor.pending().filter_map(|it| key(run, it.0));
             let pending = pending.filter(|key| !pages.iter().any(|it| it.0 == *key));
             incidents.push(Incident {
@@ -163,6 +163,32 @@ impl Coverage {
     }
 }
 
+/// Whether a rule reads no series, as `vector(1)` does, so that no fault can affect it.
+fn is_heartbeat(run: &Outcome, id: RuleId) -> bool {
+    let query = run.monitor.setup().rule(id).query.as_ref();
+    query.is_ok_and(|it| it.selectors().next().is_none())
+}
+
+/// The notes on an incident's run and its rules.
+fn notes_of(run: &Outcome) -> impl Iterator<Item = String> {
+    let caveats = run
+        .caveats
+        .iter()
+        .map(|it| format!("{}: {}", run.name, it.text()));
+    let heartbeats = run
+        .monitor
+        .setup()
+        .alerts()
+        .filter(|&(id, _)| is_heartbeat(run, id));
+    let heartbeats = heartbeats.map(|(_, rule)| {
+        format!(
+            "{} reads no series, so it is neither a catch nor a false alarm",
+            rule.name
+        )
+    });
+    caveats.chain(heartbeats).chain(early_averages(run))
+}
+
 /// A note for each alert that fired before the range of its average was full.
 fn early_averages(run: &Outcome) -> impl Iterator<Item = String> {
     run.monitor.firings().filter_map(|firing| {
@@ -190,7 +216,8 @@ fn might_have_paged<'a>(run: &'a Outcome, rules: &SortedMap<Key<'a>, RuleResult>
     let setup = run.monitor.setup();
     let skipped = setup.skipped.iter().filter(|rule| rule.kind == Kind::Alert);
     let skipped = skipped.map(|rule| format!("{}: {}", rule.name, rule.reason));
-    let doubted = setup.alerts().filter_map(|(id, _)| {
+    let alerts = setup.alerts().filter(|&(id, _)| !is_heartbeat(run, id));
+    let doubted = alerts.filter_map(|(id, _)| {
         let has_fired = run.monitor.firings().any(|firing| firing.rule == id);
         let key = key(run, id)?;
         // A doubtful false alarm hides whether the incident would have set the alert off.
@@ -200,7 +227,9 @@ fn might_have_paged<'a>(run: &'a Outcome, rules: &SortedMap<Key<'a>, RuleResult>
         let doubt = doubt.or(run.doubts[&id].silence.clone())?;
         Some(format!("{}: {doubt}", key.0))
     });
-    skipped.chain(doubted).collect()
+    let untested = run.caveats.first().filter(|_| run.is_untested);
+    let untested = untested.map(|it| format!("any rule, but {}", it.summary));
+    untested.into_iter().chain(skipped).chain(doubted).collect()
 }
 
 /// Identifies a rule across runs; `None` for a scenario's own `[[alert]]`, which is not under test.
@@ -291,7 +320,7 @@ fn pages<'a>(run: &'a Outcome, healthy: &[&Outcome]) -> Vec<(Key<'a>, Page)> {
         let Some(key) = key(run, *rule).filter(|key| !pages.iter().any(|it| it.0 == *key)) else {
             continue;
         };
-        if run.doubts[rule].firing.is_some() {
+        if run.doubts[rule].firing.is_some() || is_heartbeat(run, *rule) {
             continue;
         }
         let is_new = |it: &&(Labels, String)| !noise.contains(&(Some(key), twin.map(|_| &it.0)));

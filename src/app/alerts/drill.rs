@@ -3,15 +3,19 @@
 
 use crate::command::units::show_duration;
 use crate::compact::SortedMap;
+use crate::insight::caveat::{Caveat, CaveatKind};
 use crate::insight::ledger::Tally;
-use crate::insight::monitor::{Doubt, Monitor, RuleId};
-use crate::promql::rules::Rule;
+use crate::insight::monitor::{Doubt, Monitor, RuleId, Setup};
+use crate::promql::rules::{Kind, Rule};
 use crate::scenario::Loaded;
 use crate::session::{Memory, Session};
 use crate::sim::time::{SimSpan, SimTime};
 
 /// Time for a symptom to develop, before a rule's `for` begins.
 const ONSET: SimSpan = SimSpan::from_seconds(120);
+
+/// How many recording rules are followed to find the ranges behind an alert.
+const RECORDED_DEPTH_MAX: usize = 3;
 
 pub(super) struct Drill {
     scenario: Loaded,
@@ -30,6 +34,9 @@ pub(super) struct Outcome {
     pub(super) end: SimTime,
     pub(super) ledger: Tally,
     pub(super) monitor: Monitor,
+    pub(super) caveats: Vec<Caveat>,
+    /// Whether every command was refused or came after all traffic.
+    pub(super) is_untested: bool,
     /// For every evaluated rule, the reasons to distrust its firing or its silence.
     pub(super) doubts: SortedMap<RuleId, Doubt>,
 }
@@ -43,14 +50,7 @@ impl Drill {
         let fault = first_command.or(rehearsal.map(|it| it.begins));
         let start = fault.unwrap_or(SimTime::ZERO);
         let setup = &scenario.monitor;
-        let waits = setup.alerts().map(|((group, _), rule)| {
-            let interval = setup.groups[group]
-                .interval_ms
-                .map(|it| SimSpan::from_millis(it as u64));
-            SimSpan::from_millis(rule.for_ms as u64)
-                + interval.unwrap_or(setup.evaluation_interval)
-                + setup.scrape_interval
-        });
+        let waits = setup.alerts().map(|(id, _)| reaction_time(setup, id));
         let wait = waits.filter(|it| *it <= max_time).max().unwrap_or_default();
         let end = (start + (wait + ONSET).min(max_time)).max(SimTime::ZERO + length);
         let drill = |scenario, fault| Self {
@@ -82,7 +82,14 @@ impl Drill {
                 end += monitor.setup().evaluation_interval;
             }
         }
+        session.finish();
+        let mut caveats = session.caveats();
+        // Expectations take no part in this report.
+        caveats.retain(|it| it.kind != CaveatKind::ExpectationLeftOut);
+        let ineffective = caveats.iter().filter(|it| it.is_about_command()).count();
         Some(Outcome {
+            is_untested: ineffective >= session.applied_faults().len().max(1),
+            caveats,
             name: self.scenario.name.clone(),
             title: self.scenario.title.clone(),
             fault: self.fault,
@@ -103,7 +110,8 @@ impl Drill {
             || (self.fault.is_none() && monitor.setup().alerts().any(is_filling))
     }
 
-    /// Adds the doubts that arise because a run has no samples from before its start.
+    /// Adds the doubts that arise because a run has no samples from before its start, or
+    /// after its end.
     fn doubts(&self, monitor: &Monitor, end: SimTime) -> SortedMap<RuleId, Doubt> {
         let mut doubts = monitor.doubts();
         for (id, rule) in monitor.setup().alerts() {
@@ -120,6 +128,21 @@ impl Drill {
                     .silence
                     .get_or_insert_with(|| reason("offset", spans.offset_ms));
             }
+            let needed = reaction_time(monitor.setup(), id);
+            // A condition that is false over its whole range stays false during its `for`.
+            let is_filling =
+                |fault| end.since(fault) < longest_range(monitor.setup(), rule, RECORDED_DEPTH_MAX);
+            let is_pending = monitor.pending().any(|(pending, ..)| pending == id);
+            if self
+                .fault
+                .is_some_and(|fault| is_pending || is_filling(fault))
+            {
+                let reason = format!(
+                    "it can take {} to fire; raise --max-time",
+                    show_duration(needed)
+                );
+                doubt.silence.get_or_insert(reason);
+            }
             let mut firings = monitor.firings().filter(|it| it.rule == id).peekable();
             let is_transient = firings.peek().is_some()
                 && firings.all(|it| it.at < filled_at(rule))
@@ -132,6 +155,35 @@ impl Drill {
         }
         doubts
     }
+}
+
+/// The longest time that an alert takes to fire once its symptom is there.
+fn reaction_time(setup: &Setup, id @ (group, _): RuleId) -> SimSpan {
+    let rule = setup.rule(id);
+    let interval = setup.groups[group]
+        .interval_ms
+        .map(|it| SimSpan::from_millis(it as u64));
+    longest_range(setup, rule, RECORDED_DEPTH_MAX)
+        + SimSpan::from_millis(rule.for_ms as u64)
+        + interval.unwrap_or(setup.evaluation_interval)
+        + setup.scrape_interval
+}
+
+/// How far back a rule reads, also through the recording rules that it uses.
+fn longest_range(setup: &Setup, rule: &Rule, depth: usize) -> SimSpan {
+    let Ok(query) = &rule.query else {
+        return SimSpan::ZERO;
+    };
+    let is_input = |it: &&Rule| {
+        depth > 0
+            && it.kind == Kind::Record
+            && query
+                .selectors()
+                .any(|selector| selector.matches_name(&it.name))
+    };
+    let inputs = setup.rules().map(|(_, it)| it).filter(is_input);
+    let recorded = inputs.map(|it| longest_range(setup, it, depth - 1)).max();
+    SimSpan::from_millis(query.spans().range_ms as u64) + recorded.unwrap_or_default()
 }
 
 fn is_firing(monitor: &Monitor, rule: RuleId) -> bool {

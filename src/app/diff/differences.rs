@@ -3,6 +3,7 @@
 
 use serde_json::{Map, Value, json};
 
+use crate::insight::caveat::Caveat;
 use crate::insight::comparison::Change;
 use crate::session::pair::Parting;
 
@@ -58,10 +59,17 @@ impl Comparison {
         format!("{:#}\n", self.value())
     }
 
-    /// [`Comparison::json`] with the changes from A to B.
-    pub(super) fn json_with(&self, changes: &[Change]) -> String {
+    /// [`Comparison::json`] with the changes from A to B, and the caveats of each.
+    pub(super) fn json_with(&self, changes: &[Change], caveats: &[Vec<Caveat>; 2]) -> String {
         let mut value = self.value();
         value["changes"] = json!(changes);
+        for (side, caveats) in ["a", "b"]
+            .into_iter()
+            .zip(caveats)
+            .filter(|(_, it)| !it.is_empty())
+        {
+            value[side]["caveats"] = json!(caveats);
+        }
         format!("{value:#}\n")
     }
 

@@ -3,9 +3,11 @@
 use serde_json::Value;
 
 use crate::compact::Sort;
+use crate::insight::caveat::Caveat;
 use crate::insight::comparison::Change;
 use crate::text::number::signed_count;
 use crate::text::strings::{append, escaped};
+use crate::text::wrap::labelled;
 
 use super::Side;
 use super::differences::{Comparison, leaf};
@@ -32,7 +34,11 @@ struct Row {
     numbers: Option<(f64, f64)>,
 }
 
-pub(super) fn render(comparison: &Comparison, changes: &[Change]) -> String {
+pub(super) fn render(
+    comparison: &Comparison,
+    changes: &[Change],
+    caveats: &[Vec<Caveat>; 2],
+) -> String {
     let mut text = String::new();
     for (letter, side) in [("A", &comparison.a), ("B", &comparison.b)] {
         head(&mut text, letter, side);
@@ -47,6 +53,14 @@ pub(super) fn render(comparison: &Comparison, changes: &[Change]) -> String {
             COLUMNS.saturating_sub(values.chars().count() + 2),
         );
         append(&mut text, format_args!("  {label}{values}\n"));
+    }
+    if caveats.iter().any(|it| !it.is_empty()) {
+        text.push_str("\nCaveats\n");
+    }
+    for (label, caveats) in ["  A", "  B"].into_iter().zip(caveats) {
+        for caveat in caveats {
+            labelled(&mut text, label, 5..COLUMNS, &caveat.text());
+        }
     }
     parting(&mut text, comparison);
     if comparison.is_same() {

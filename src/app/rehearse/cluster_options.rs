@@ -11,10 +11,14 @@ use super::setting::{Detail, Setting, Twists};
 use super::trial::Trial;
 use crate::app::focus_options::FocusOptions;
 use crate::app::rendered;
+use crate::insight::caveat::Caveat;
 use crate::os::progress::supervise;
 use crate::os::{output, print_error};
+use crate::scenario::transplant::standalone;
 use crate::scenario::transplant::twist::Twist;
-use crate::scenario::{self, Loaded, Overrides, Source, select};
+use crate::scenario::{self, Loaded, Overrides, Problems, Source, select};
+use crate::sim::time::SimSpan;
+use crate::text::strings::escaped;
 
 #[derive(Clone, Debug, Default, Args)]
 pub(crate) struct ClusterOptions {
@@ -54,6 +58,33 @@ pub(crate) struct Skipped {
     pub(crate) reason: String,
 }
 
+/// A scenario on the chosen cluster.
+#[derive(Clone)]
+pub(crate) struct Placed {
+    pub(crate) source: Source,
+    pub(crate) caveats: Vec<Caveat>,
+}
+
+impl From<Source> for Placed {
+    fn from(source: Source) -> Self {
+        Self {
+            source,
+            caveats: Vec::new(),
+        }
+    }
+}
+
+impl Placed {
+    /// [`select::open_until`], with the overrides for which the scenario was fitted.
+    pub(crate) fn open_until(
+        &self,
+        overrides: Overrides,
+        until: Option<SimSpan>,
+    ) -> Result<Loaded, Problems> {
+        Ok(select::open_until(&self.source, overrides, until)?.with_caveats(&self.caveats))
+    }
+}
+
 impl ClusterOptions {
     /// Whether scenarios run on the clusters of their own files.
     pub(crate) fn is_as_written(&self) -> bool {
@@ -88,12 +119,13 @@ impl ClusterOptions {
         if self.is_as_written() {
             return select::open_one(wanted, overrides);
         }
-        let source = self.apply(select::one(wanted)?, overrides)?;
-        scenario::open(source, overrides).map_err(|it| rendered(&it))
+        let placed = self.apply(select::one(wanted)?, overrides)?;
+        let loaded = scenario::open(placed.source, overrides).map_err(|it| rendered(&it))?;
+        Ok(loaded.with_caveats(&placed.caveats))
     }
 
     /// A scenario on the chosen cluster. Open it with the same overrides.
-    pub(crate) fn apply(&self, scenario: Source, overrides: &Overrides) -> Result<Source, String> {
+    pub(crate) fn apply(&self, scenario: Source, overrides: &Overrides) -> Result<Placed, String> {
         let (mut moved, _) = self.apply_all(vec![scenario], overrides)?;
         Ok(moved.remove(0))
     }
@@ -103,9 +135,12 @@ impl ClusterOptions {
         &self,
         scenarios: Vec<Source>,
         overrides: &Overrides,
-    ) -> Result<(Vec<Source>, Vec<Skipped>), String> {
+    ) -> Result<(Vec<Placed>, Vec<Skipped>), String> {
         if self.is_as_written() {
-            return Ok((scenarios, Vec::new()));
+            return Ok((
+                scenarios.into_iter().map(Placed::from).collect(),
+                Vec::new(),
+            ));
         }
         let _progress = supervise(FITTING, None);
         let trial = Trial::new(self.setting(overrides.seed, &overrides.set))?;
@@ -123,9 +158,10 @@ impl ClusterOptions {
             }
             let scenario = loaded.name.clone();
             let shown = &trial.host.shown;
+            let plain =
+                std::cell::LazyCell::new(|| unchanged.as_ref()?.fit_any(loaded.clone()).ok());
             let fitted = trial.fit_any(loaded.clone()).or_else(|why| {
-                let fitted = unchanged.as_ref().and_then(|it| it.fit_any(loaded).ok());
-                let fitted = fitted.ok_or_else(|| why.clone())?;
+                let fitted = plain.clone().ok_or_else(|| why.clone())?;
                 let why = why.lines().next().unwrap_or_default();
                 print_error(&format!(
                     "note: the fault is fitted to {shown} without your overrides; with them, {why}"
@@ -133,7 +169,22 @@ impl ClusterOptions {
                 Ok::<_, String>(fitted)
             });
             match fitted {
-                Ok(source) => moved.push(source),
+                Ok(fitted) => {
+                    if loaded.playbook.victory.is_empty() {
+                        print_error(&format!(
+                            "note: only the timeline of `{}` moves to {shown}, not its settings, \
+                             load, captions or expectations",
+                            escaped(&scenario)
+                        ));
+                    }
+                    let (source, mut caveats) = standalone::with_expectations(&fitted, &trial.host);
+                    caveats.extend(
+                        plain
+                            .as_ref()
+                            .and_then(|it| standalone::refitted(&fitted, it)),
+                    );
+                    moved.push(Placed { source, caveats });
+                }
                 Err(why) => skipped.push(Skipped {
                     reason: trial.refusal(&scenario, &why),
                     scenario,

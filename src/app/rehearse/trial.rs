@@ -7,12 +7,11 @@
 mod game;
 
 use crate::insight::events::kind::FactKind;
-use crate::os::print_error;
 use crate::os::task::Task;
 use crate::rehearsal::log::Kind;
 use crate::rehearsal::{Mode, Rehearsal, Verdict};
 use crate::scenario::transplant::twist::Twist;
-use crate::scenario::transplant::{Host, Incident, Victims, standalone};
+use crate::scenario::transplant::{Host, Incident, Victims};
 use crate::scenario::{self, Loaded, Overrides, Problem, Source};
 use crate::session::replay::Fault;
 use crate::session::{Memory, Session};
@@ -64,7 +63,7 @@ impl<'a> Trial<'a> {
         if let (Source::Text { name, .. }, variant @ 1..) = (&mut moved, self.setting.variant) {
             *name = format!("{name}-variant-{variant}");
         }
-        Ok(standalone::with_expectations(moved, &self.host))
+        Ok(moved)
     }
 
     /// A timeline applies if it has a fault, and the host accepts all its commands.
@@ -76,7 +75,7 @@ impl<'a> Trial<'a> {
                 "it is about its own settings and load, and has no fault to move".to_owned(),
             );
         }
-        let name = escaped(&scenario.name);
+
         let incident = Incident::of_timeline(scenario, &self.host)?;
         let victims = incident.victims(&self.host, self.setting.seed.unwrap_or(0))?;
         let moved = incident.timeline_on(&self.host, &victims);
@@ -94,11 +93,7 @@ impl<'a> Trial<'a> {
             let _never_stopped = session.run_to("trying the faults", *at);
             check_timeline(&session)?;
         }
-        print_error(&format!(
-            "note: only the timeline of `{name}` moves to {}, not its settings, load, captions or \
-             expectations",
-            self.host.shown
-        ));
+
         Ok(moved)
     }
 

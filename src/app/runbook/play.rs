@@ -259,7 +259,7 @@ impl Player {
             Ok(output) => {
                 line.output = shortened(output);
                 let status = self.session.exit_status();
-                let caveats = self.session.caveats();
+                let caveats = self.session.input_caveats();
                 let status = (status != 0).then(|| format!("exit status {status}"));
                 let notes = status.into_iter().chain(caveats.unknown_host.clone());
                 let note = notes.reduce(|first, second| format!("{first}\n{second}"));

@@ -4,6 +4,7 @@
 use super::plan::{Find, Plan, Point};
 use super::results::{Outcome, Results, Spread, Summary};
 use super::search::{Finding, Search};
+use crate::insight::monitor::and_more;
 use crate::text::number;
 use crate::text::strings::escaped;
 
@@ -118,8 +119,17 @@ impl<'a> Cell<'a> {
         }
     }
 
-    /// Why the expectations did not hold; with `--find`, at the failing point.
+    /// Why the expectations did not hold, and what the cell's runs did not test.
     pub(super) fn note(&self) -> String {
+        let caveats = &self.summary.caveats;
+        let mut parts = vec![self.failure()];
+        parts.extend(caveats.first().map(|first| and_more(first, caveats.len())));
+        parts.retain(|part| !part.is_empty());
+        parts.join("; ")
+    }
+
+    /// Why the expectations did not hold; with `--find`, at the failing point.
+    fn failure(&self) -> String {
         let Some((find, _)) = &self.search else {
             return self.summary.note();
         };

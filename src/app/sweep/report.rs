@@ -206,6 +206,9 @@ impl<'a> Report<'a> {
             "invalid": failing.invalid,
             "metrics": metrics,
         });
+        if !summary.caveats.is_empty() {
+            object["caveats"] = json!(summary.caveats);
+        }
         if let Some((find, search)) = &cell.search {
             let boundary = boundary(cell).map(|it| it.map(|text| typed(&text)));
             let samples = search.samples.iter().map(|(&at, outcome)| {

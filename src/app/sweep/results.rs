@@ -22,8 +22,14 @@ pub(super) enum Outcome {
     Invalid,
 }
 
-/// An outcome with the expectations that did not hold, or the scenario's problem.
-pub(super) type Verdict = (Outcome, Vec<String>);
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Verdict {
+    pub(super) outcome: Outcome,
+    /// The expectations that did not hold, or the scenario's problem.
+    pub(super) why: Vec<String>,
+    /// The summaries of the run's caveats.
+    pub(super) caveats: Vec<String>,
+}
 
 /// One line of the results file.
 #[derive(Debug, Serialize, Deserialize)]
@@ -36,6 +42,8 @@ pub(super) struct Record {
     outcome: Outcome,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     why: Vec<String>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    caveats: Vec<String>,
     /// As text, because `serde_json` may misread the last bit of a float.
     metrics: Vec<Option<Box<RawValue>>>,
 }
@@ -51,8 +59,9 @@ impl Record {
             cell: point.cell,
             at: plan.find.as_ref().map(|_| point.at),
             seed: plan.seed(nth),
-            outcome: verdict.0,
-            why: verdict.1,
+            outcome: verdict.outcome,
+            why: verdict.why,
+            caveats: verdict.caveats,
             metrics: metrics.iter().map(raw).collect(),
         }
     }
@@ -114,10 +123,11 @@ impl Results {
         if is_full && !self.points.contains_key(&point) {
             return Err("there are more runs than the sweep can have".to_owned());
         }
-        let verdict = (
-            record.outcome,
-            record.why.into_iter().map(|it| escaped(&it)).collect(),
-        );
+        let verdict = Verdict {
+            outcome: record.outcome,
+            why: record.why.iter().map(|it| escaped(it)).collect(),
+            caveats: record.caveats.iter().map(|it| escaped(it)).collect(),
+        };
         let number = *self.numbers.entry(verdict).or_insert_with_key(|verdict| {
             self.verdicts.push(verdict.clone());
             self.verdicts.len() as u32
@@ -165,7 +175,7 @@ impl Results {
     pub(super) fn outcome(&self, point: Point) -> Option<Outcome> {
         let is_complete = !self.points.get(&point)?.verdicts.contains(&0);
         self.finished(point)
-            .map(|(_, it, _)| it.0)
+            .map(|(_, it, _)| it.outcome)
             .max()
             .filter(|_| is_complete)
     }
@@ -182,7 +192,17 @@ impl Results {
     pub(super) fn summary(&self, plan: &Plan, point: Point) -> Summary {
         let mut summary = Summary::default();
         let mut values = vec![Vec::new(); plan.spec.metrics.len()];
-        for (nth, (outcome, why), metrics) in self.finished(point) {
+        for (nth, verdict, metrics) in self.finished(point) {
+            let Verdict {
+                outcome,
+                why,
+                caveats,
+            } = verdict;
+            for caveat in caveats {
+                if !summary.caveats.contains(caveat) {
+                    summary.caveats.push(caveat.clone());
+                }
+            }
             summary.runs += 1;
             match outcome {
                 Outcome::Held => summary.held += 1,
@@ -221,6 +241,8 @@ pub(super) struct Summary {
     /// The expectations that did not always hold, and in how many seeds.
     pub(super) failures: Vec<(String, u32)>,
     pub(super) first_failure: Option<u32>,
+    /// Those of any seed.
+    pub(super) caveats: Vec<String>,
     /// `None` where no seed has a value.
     pub(super) metrics: Vec<Option<Spread>>,
 }

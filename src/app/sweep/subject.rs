@@ -243,7 +243,12 @@ impl Subject {
     pub(super) fn run(&self, run: Run, stop: &AtomicBool) -> Option<Record> {
         let invalid = |why: String| {
             let metrics = vec![f64::NAN; self.plan.spec.metrics.len()];
-            Some(((Outcome::Invalid, vec![why]), metrics))
+            let verdict = Verdict {
+                outcome: Outcome::Invalid,
+                why: vec![why],
+                caveats: Vec::new(),
+            };
+            Some((verdict, metrics))
         };
         let simulate = || match self.open(run) {
             Ok(scenario) => self.simulate(scenario, stop),
@@ -285,21 +290,27 @@ impl Subject {
 }
 
 fn verdict(session: &Session) -> Verdict {
-    let names = |outcome| {
-        let judgements = session.insight().judgements().iter();
-        let mut names: Vec<_> = judgements
-            .filter(|it| it.outcome == outcome)
-            .map(|it| match outcome {
-                judge::Outcome::Failed => escaped(&it.name),
-                _ => escaped(&format!("{} ({})", it.name, it.observed)),
-            })
-            .collect();
-        names.dedup();
-        Some(names).filter(|it| !it.is_empty())
+    let judgements = session.insight().judgements();
+    let overall = judge::Outcome::overall(judgements.iter().map(|it| it.outcome));
+    let deciding = judgements.iter().filter(|it| it.outcome == overall);
+    let (outcome, mut why) = match overall {
+        judge::Outcome::Held => (Outcome::Held, Vec::new()),
+        judge::Outcome::Failed => (
+            Outcome::Failed,
+            deciding.map(|it| escaped(&it.name)).collect(),
+        ),
+        judge::Outcome::Inconclusive | judge::Outcome::Pending => {
+            let reasons = deciding.map(|it| escaped(&format!("{} ({})", it.name, it.observed)));
+            (Outcome::Inconclusive, reasons.collect())
+        }
     };
-    let failed = names(judge::Outcome::Failed).map(|it| (Outcome::Failed, it));
-    let open = || names(judge::Outcome::Inconclusive).map(|it| (Outcome::Inconclusive, it));
-    failed.or_else(open).unwrap_or((Outcome::Held, Vec::new()))
+    why.dedup();
+    let caveats = session.caveats().into_iter().map(|it| it.summary).collect();
+    Verdict {
+        outcome,
+        why,
+        caveats,
+    }
 }
 
 /// Splits `PATH:max` before the colon.

@@ -13,6 +13,9 @@ pub(crate) mod gauge;
 mod keys;
 mod log;
 mod metric;
+mod proof;
+mod settlement;
+mod track;
 mod wording;
 
 use std::sync::Arc;
@@ -24,7 +27,6 @@ use crate::insight::events::kind::FactKind;
 use crate::insight::events::message::limit_name;
 use crate::insight::metrics::sampler::Sampler;
 use crate::insight::monitor::Monitor;
-use crate::sim::Simulation;
 use crate::sim::config::Config;
 use crate::sim::fact::event_batch::Emitted;
 use crate::sim::fact::{Fact, Limit};
@@ -36,6 +38,8 @@ use event::EventState;
 pub(crate) use event::matches;
 pub(crate) use forbidden::Records;
 use metric::MetricState;
+use proof::Proof;
+pub(crate) use settlement::STUCK;
 pub(crate) use wording::quantity;
 
 /// The result of an expectation.
@@ -54,6 +58,13 @@ pub enum Outcome {
 impl Outcome {
     pub(crate) const fn of(holds: bool) -> Self {
         if holds { Self::Held } else { Self::Failed }
+    }
+
+    /// The verdict of a run whose expectations have these outcomes.
+    pub(crate) fn overall(outcomes: impl Iterator<Item = Self>) -> Self {
+        let severity =
+            |it: &Self| [Self::Failed, Self::Inconclusive, Self::Pending].map(|worse| worse == *it);
+        outcomes.max_by_key(severity).unwrap_or(Self::Held)
     }
 
     fn with(self, observed: String) -> Decision {
@@ -286,10 +297,11 @@ impl Judge {
     pub(crate) fn finish(&mut self, records: Records<'_>, monitor: &Monitor) {
         let simulation = records.simulation;
         let now = simulation.now();
-        let is_over = simulation.end() <= now;
+
         let mut diffs = SortedMap::new();
         let mut plain = SortedMap::new();
         for (index, ((spec, state), judgement)) in self.each().enumerate() {
+            let is_over = simulation.end().max(spec.end) <= now;
             let (decision, is_certain) = match (&*state, &spec.expectation.check) {
                 // A window that has closed is already decided.
                 (State::Metric(state), _) => (state.finish(now), false),
@@ -324,18 +336,20 @@ impl Judge {
                 judgement.update(Outcome::Inconclusive.with(observed), now);
             }
         }
-        self.withdraw_unfounded(simulation, monitor, &mut plain);
+        self.withdraw_unfounded(records, monitor, &mut plain);
         self.diffs = diffs;
         self.plain = plain;
     }
 
-    /// Makes an outcome inconclusive if it may be due to a limit of kdrill.
+    /// Makes an outcome inconclusive if it may be due to a limit of kdrill, or is not proved.
     fn withdraw_unfounded(
         &mut self,
-        simulation: &Simulation,
+        records: Records<'_>,
         monitor: &Monitor,
         plain: &mut SortedMap<usize, String>,
     ) {
+        let simulation = records.simulation;
+        let proof = Proof::new(records);
         let limit = self.limit;
         let key_topics = Arc::clone(&self.key_topics);
         for (index, ((spec, state), judgement)) in self.each().enumerate() {
@@ -345,7 +359,7 @@ impl Judge {
                 limit.filter(|(at, _)| !is_about_limit && Some(*at) <= judgement.decided_at);
             let reason = limit.map(limit_text);
             // Gaps in tracking matter only if nothing was observed.
-            let gap = || match state {
+            let gap = || match &*state {
                 State::Metric(state) if !state.has_seen_any() => {
                     keys::gap(simulation, topics.iter().copied())
                 }
@@ -356,7 +370,9 @@ impl Judge {
                 }
                 _ => None,
             };
-            if let Some(reason) = reason.or_else(gap) {
+            let has_held = judgement.outcome == Outcome::Held;
+            let doubt = || has_held.then(|| proof.doubt(spec, state)).flatten();
+            if let Some(reason) = reason.or_else(gap).or_else(doubt) {
                 judgement.outcome = Outcome::Inconclusive;
                 for text in plain
                     .get_mut(&index)

@@ -12,6 +12,7 @@ use crate::insight::metrics::series::Bucket;
 use crate::insight::outcome::RecordOutcome;
 use crate::sim::fact::symptom::SymptomKind;
 use crate::sim::ids::ProducerIndex;
+use crate::sim::time::SimTime;
 
 /// One `[[expect]]` with all of its keys.
 #[derive(Clone, Debug, PartialEq)]
@@ -26,6 +27,8 @@ pub(crate) struct Spec {
     pub(crate) ignores_from: bool,
     /// Whether the table belongs to a library scenario, and describes that scenario's own clients.
     pub(crate) is_lesson: bool,
+    /// The end of the scenario, which a run with an earlier `--until` does not reach.
+    pub(crate) end: SimTime,
 }
 
 /// The items that [`Harm`] can express.
@@ -86,6 +89,7 @@ impl Spec {
             only: None,
             ignores_from: false,
             is_lesson: false,
+            end: SimTime::ZERO,
         }
     }
 

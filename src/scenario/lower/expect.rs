@@ -70,6 +70,7 @@ pub(super) fn spec(world: &mut World<'_>, fields: &Fields<'_>, config: &Config) 
         name.clone_into(&mut spec.expectation.name);
     }
     spec.options = options;
+    spec.end = world.end;
     spec.ignores_from = fields.has("from") && !fields.has("reduce");
     if spec.ignores_from {
         let note = Problem::new("without `reduce`, only the last sample counts");

@@ -3,31 +3,108 @@
 
 use toml::{Table, Value};
 
+use crate::insight::caveat::{Caveat, CaveatKind};
 use crate::scenario::merged::{document, overrides};
-use crate::scenario::{Loaded, Source, secrets};
+use crate::scenario::{Loaded, Overrides, Source, open, secrets};
+use crate::secrets::masked;
 
 use super::{Host, items};
 
 /// The keys that tie an expectation to the times of the host's own timeline.
 const TIMES: [&str; 4] = ["at", "from", "to", "first-at"];
 
-/// The scenario with the host's expectations that forbid something, whenever it happens.
-pub(crate) fn with_expectations(mut moved: Source, host: &Host) -> Source {
-    let is_zero = |it: Option<&Value>| matches!(it, Some(Value::Integer(0)));
-    let forbids = |it: &&Value| {
-        let is_limit = it.get("below").is_some() && it.get("above").is_none()
-            || is_zero(it.get("equals"))
-            || is_zero(it.get("count").and_then(|it| it.get("exactly")));
-        // A client outside the focus has no metrics or events.
-        it.get("no").is_some()
-            || (is_limit && host.focus.is_none() && TIMES.iter().all(|key| it.get(key).is_none()))
+/// The scenario with those expectations of the host that apply to it, and a caveat for each other.
+pub(crate) fn with_expectations(moved: &Source, host: &Host) -> (Source, Vec<Caveat>) {
+    let expecting = |tables: Vec<Value>| {
+        let mut moved = moved.clone();
+        if let Source::Text { text, .. } = &mut moved {
+            *text = with(text, "expect", tables);
+        }
+        moved
+    };
+    let rejection = |tables| {
+        let problems = open(expecting(tables), &Overrides::default()).err()?;
+        problems.iter().next().map(|it| it.title().to_owned())
     };
     let own = document(&host.loaded.origin.source);
-    let kept: Vec<_> = items(&own, "expect").iter().filter(forbids).collect();
-    if let Source::Text { text, .. } = &mut moved {
-        *text = with(text, "expect", kept.into_iter().cloned().collect());
+    let tables = items(&own, "expect");
+    if tables.is_empty() {
+        return (expecting(Vec::new()), Vec::new());
     }
-    moved
+    let written = host.loaded.reopen(&Overrides::default()).ok();
+    let is_lesson = written
+        .as_ref()
+        .is_some_and(Loaded::has_lesson_expectations);
+    let obstacle = |table: &Value| {
+        if TIMES.iter().any(|key| table.get(key).is_some()) {
+            Some("it has a fixed time, and the timeline was replaced")
+        } else {
+            (is_lesson && !is_limit(table)).then_some("it describes the lesson's own fault")
+        }
+    };
+    // One may be about a client outside the focus, or one that the host's timeline adds.
+    let candidates = tables.iter().filter(|it| obstacle(it).is_none());
+    let has_invalid =
+        rejection(candidates.cloned().collect()).is_some() && rejection(Vec::new()).is_none();
+    let mut kept = Vec::new();
+    let mut caveats = Vec::new();
+    for (index, table) in tables.iter().enumerate() {
+        let invalid = || {
+            has_invalid
+                .then(|| rejection(vec![table.clone()]))
+                .flatten()
+        };
+        let Some(reason) = obstacle(table).map(str::to_owned).or_else(invalid) else {
+            kept.push(table.clone());
+            continue;
+        };
+        let name = match written.as_ref().and_then(|it| it.specs.get(index)) {
+            Some(spec) => format!("\"{}\"", spec.expectation.name),
+            None => format!("expectation {}", index + 1),
+        };
+        let summary = format!("{name} is left out");
+        caveats.push(Caveat::new(
+            CaveatKind::ExpectationLeftOut,
+            &summary,
+            &reason,
+        ));
+    }
+    (expecting(kept), caveats)
+}
+
+/// Whether an `[[expect]]` forbids something, instead of requiring it.
+fn is_limit(table: &Value) -> bool {
+    let is_zero = |it: Option<&Value>| matches!(it, Some(Value::Integer(0)));
+    table.get("no").is_some()
+        || table.get("below").is_some()
+        || is_zero(table.get("equals"))
+        || is_zero(table.get("count").and_then(|it| it.get("exactly")))
+}
+
+/// The caveat for a fault that `--set` has changed, given the scenario as fitted with and without.
+pub(crate) fn refitted(moved: &Source, unchanged: &Source) -> Option<Caveat> {
+    let [new, old] = [moved, unchanged].map(document);
+    let [new, old] = [&new, &old].map(|root| {
+        let entries = items(root, "timeline").iter();
+        let commands = entries.filter_map(|it| it.get("do")?.as_str());
+        commands.map(masked).collect::<Vec<_>>()
+    });
+    let only_in = |one: &[String], other: &[String]| {
+        let command = one.iter().find(|it| !other.contains(it));
+        command.map_or("nothing".to_owned(), |it| format!("`{it}`"))
+    };
+    let detail = format!(
+        "{} instead of {}; `diff --b`, `sweep --vary` and a what-if keep the fault",
+        only_in(&new, &old),
+        only_in(&old, &new)
+    );
+    (new != old).then(|| {
+        Caveat::new(
+            CaveatKind::FaultRefitted,
+            "--set changed the fault",
+            &detail,
+        )
+    })
 }
 
 /// The text of a moved scenario with its overrides, which repeats the run without any option.

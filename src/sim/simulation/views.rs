@@ -64,6 +64,11 @@ impl Simulation {
         self.producers[producer.index()].records_waiting(|taken| age < self.now.since(taken))
     }
 
+    /// The number of one producer's records from `time` or earlier that have no outcome yet.
+    pub(crate) fn records_waiting_since(&self, producer: ProducerIndex, time: SimTime) -> u64 {
+        self.producers[producer.index()].records_waiting(|taken| taken <= time)
+    }
+
     /// A snapshot of one consumer.
     pub fn consumer(&self, consumer: ConsumerIndex) -> ConsumerView {
         self.consumers[consumer.index()].view(self.now)

@@ -32,6 +32,7 @@ pub struct Expectations<'a> {
     first: u16,
     /// Whether the user has changed the run that the expectations were written for.
     is_outdated: bool,
+    caveats: Vec<String>,
 }
 
 impl<'a> Expectations<'a> {
@@ -57,12 +58,19 @@ impl<'a> Expectations<'a> {
         judgements.stable_sort_by_key(|judgement| {
             [Outcome::Failed, Outcome::Inconclusive].map(|it| it != judgement.outcome)
         });
+        let caveats = scene
+            .session
+            .caveats()
+            .into_iter()
+            .filter(|_| !scene.is_secret() && !judgements.is_empty());
+        let caveats = caveats.map(|it| it.text()).collect();
         let first = scene.model.scroll[Pane::Expectations.index()];
         Self {
             theme: scene.theme(),
             judgements,
             explained,
             first,
+            caveats,
             is_outdated: scene.session.are_expectations_outdated(),
         }
     }
@@ -133,6 +141,14 @@ impl<'a> Expectations<'a> {
                 lines.extend(text::marked((" ", tone), &observed, styles.text.dim, width));
             }
         }
+        for caveat in &self.caveats {
+            lines.extend(text::marked(
+                ("!", styles.tone.warn),
+                caveat,
+                styles.text.plain,
+                width,
+            ));
+        }
         lines
     }
 }
@@ -193,10 +209,7 @@ pub fn verdict(judgements: &[Judgement]) -> Option<(Outcome, String)> {
             .count()
     };
     let all = judgements.len();
-    let worst = [Outcome::Failed, Outcome::Inconclusive, Outcome::Pending]
-        .into_iter()
-        .find(|&outcome| count(outcome) > 0)
-        .unwrap_or(Outcome::Held);
+    let worst = Outcome::overall(judgements.iter().map(|it| it.outcome));
     let text = match (all, worst) {
         (0, _) => return None,
         (1, Outcome::Held) => "the expectation held".to_owned(),

@@ -6,6 +6,7 @@ use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
+use crate::insight::events::message::count;
 use crate::insight::expect::judge::Outcome;
 use crate::rehearsal::Mode;
 use crate::session::Session;
@@ -182,6 +183,13 @@ fn run_state(scene: &Scene<'_>) -> Line<'static> {
         };
         spans.push(Span::styled(": ", styles.text.dim));
         spans.push(Span::styled(text, style));
+        let caveats = scene.session.caveats().len() as u64;
+        if caveats > 0 && !scene.is_secret() {
+            spans.push(Span::styled(
+                format!(", {}", count(caveats, "caveat")),
+                styles.tone.warn,
+            ));
+        }
     }
     Line::from(spans)
 }

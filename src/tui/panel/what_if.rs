@@ -3,14 +3,18 @@
 use ratatui::text::{Line, Span};
 
 use super::difference::{cells, effects, with_effects};
+use crate::insight::caveat::Caveat;
 use crate::insight::comparison::{Change, Measure, brief_changes};
 use crate::insight::expect::judge::Outcome;
 use crate::insight::judge::gauge::Gauge;
+use crate::insight::monitor::and_more;
 use crate::session::Session;
 use crate::tui::render::scene::Scene;
 use crate::tui::state::end_card::Difference;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
+
+const LABEL_CELLS_MIN: u16 = 9;
 
 /// The line for this width; `None` without a what-if. The label is truncated before the effects.
 pub(crate) fn line(scene: &Scene<'_>, width: u16) -> Option<Line<'static>> {
@@ -38,6 +42,19 @@ pub(crate) fn line(scene: &Scene<'_>, width: u16) -> Option<Line<'static>> {
         if let Some(caveat) = scene.session.compression_caveat(before) {
             effects.insert(0, vec![Span::styled(caveat, theme.styles.tone.warn)]);
         }
+        if let Some(caveat) = command_caveat([before, scene.session]) {
+            let used = LABEL_CELLS_MIN + effects.first().map_or(0, |it| cells(it)) as u16;
+            let fits = cells(&[Span::raw(caveat.clone())]) <= width.saturating_sub(used).into();
+            let caveat = if fits {
+                caveat
+            } else {
+                "a command was refused or late".to_owned()
+            };
+            effects.insert(
+                effects.len().min(1),
+                vec![Span::styled(caveat, theme.styles.tone.warn)],
+            );
+        }
         if [scene.session, before]
             .iter()
             .any(|run| run.insight().limit_reached().is_some())
@@ -59,11 +76,23 @@ pub(crate) fn line(scene: &Scene<'_>, width: u16) -> Option<Line<'static>> {
     let label = format!(" {}", text::visible(&label));
     let label = text::fit(
         &label,
-        width.saturating_sub(reserved).max(9),
+        width.saturating_sub(reserved).max(LABEL_CELLS_MIN),
         theme.glyphs.ellipsis,
     );
     let label = Span::styled(label.into_owned(), theme.styles.text.accent);
     Some(with_effects(label, &effects, width))
+}
+
+/// A command that did not test the second run, or else the first. One that only the second run has
+/// comes first, because it may explain their differences.
+pub(crate) fn command_caveat(runs: [&Session; 2]) -> Option<String> {
+    let [before, after] = runs.map(|run| {
+        let caveats = run.caveats().into_iter().filter(Caveat::is_about_command);
+        caveats.map(|it| it.summary).collect::<Vec<_>>()
+    });
+    let first = after.iter().min_by_key(|it| before.contains(it));
+    let earlier = || Some(format!("before, {}", before.first()?));
+    first.map(|it| and_more(it, after.len())).or_else(earlier)
 }
 
 /// What its changes did to a finished lesson: `what if acks=all: records lost 144 → 0`.
@@ -89,7 +118,7 @@ pub(crate) fn lesson_outcome(session: &Session, theme: &Theme) -> Option<String>
         .iter()
         .take(EFFECTS_MAX)
         .map(|it| Line::from(spans(theme, it)).to_string());
-    let effects: Vec<_> = effects.collect();
+    let effects: Vec<_> = effects.chain(command_caveat([before, session])).collect();
     (!effects.is_empty()).then(|| format!("{label}: {}", effects.join(", ")))
 }
 

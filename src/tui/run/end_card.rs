@@ -11,7 +11,7 @@ use crate::scenario::lesson::Promise;
 use crate::scenario::library;
 use crate::session::Session;
 use crate::sim::time::SimTime;
-use crate::tui::panel::what_if::{differences, lesson_outcome};
+use crate::tui::panel::what_if::{command_caveat, differences, lesson_outcome};
 use crate::tui::state::end_card::{CardState, Choice, Comparison, EndCard, Step};
 use crate::tui::state::input::InputMsg;
 use crate::tui::state::msg::{Life, Msg, Scroll};
@@ -164,6 +164,7 @@ fn compare(run: &Run, choices: &[Choice]) -> Option<Comparison> {
         warning: uncertainty(after)
             .or_else(|| uncertainty(before))
             .or_else(|| broken(promise?, [before, after]))
+            .or_else(|| command_caveat([before, after]))
             .or_else(|| after.compression_caveat(before)),
     })
 }

@@ -24,7 +24,7 @@ pub(super) struct EventState {
     kind: String,
     /// The producer and message filters, as a suffix for the observed value.
     filter: String,
-    count: u64,
+    pub(super) count: u64,
     /// The times of the first and the last event.
     span: Option<(SimTime, SimTime)>,
 }

@@ -1,6 +1,7 @@
 //! Evaluates an expectation's `no` list of forbidden record outcomes, such as loss or duplicates.
 //! Each item is counted separately, and one that the run did not track is inconclusive.
 
+use super::proof::{Producers, Unsettled};
 use super::{Decision, Outcome, keys};
 use crate::compact::Sort;
 use crate::insight::expect::spec::Spec;
@@ -161,16 +162,25 @@ impl Records<'_> {
         if client.is_some_and(|it| it.acks == Acks::None) {
             return Some("with acks=0, brokers cannot know which records a client sent".to_owned());
         }
-        simulation.partitions().find_map(|partition| {
-            let counts = |producer| only.is_none_or(|it| it == producer);
-            let records = self.ledger.at_risk(simulation, partition, counts);
-            (records > 0).then(|| {
-                format!(
+        Some(
+            self.at_risk(&|producer| only.is_none_or(|it| it == producer))?
+                .reason,
+        )
+    }
+
+    /// The acknowledged records of these producers that an election can still lose.
+    pub(super) fn at_risk(self, producers: Producers<'_>) -> Option<Unsettled> {
+        let simulation = self.simulation;
+        Unsettled::sum(simulation.partitions().filter_map(|partition| {
+            let records = self.ledger.at_risk(simulation, partition, producers);
+            (records > 0).then(|| Unsettled {
+                records,
+                reason: format!(
                     "{} acknowledged records of {} were still at risk when the run ended",
                     number::count(records),
                     simulation.partition_name(partition),
-                )
+                ),
             })
-        })
+        }))
     }
 }

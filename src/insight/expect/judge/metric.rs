@@ -1,16 +1,15 @@
 //! Evaluates metric expectations: reduces the samples of a time window and checks the bound.
 
-use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
+use super::track::{Ordered, Track};
 use super::wording::{self, time};
 use super::{Decision, Outcome};
-use crate::compact::Sort;
 use crate::insight::expect::expectation::{Bound, MetricCheck, Reduce, Window};
 use crate::insight::expect::spec::{Across, Spec};
-use crate::insight::metrics::pattern;
-use crate::insight::metrics::sampler::{Sampler, Watched};
+use crate::insight::metrics::sampler::Sampler;
 use crate::insight::metrics::series::Bucket;
+use crate::insight::metrics::{MetricId, pattern};
 use crate::kafka::metric_name::MetricUnit;
 use crate::sim::config::Config;
 use crate::sim::time::{SimSpan, SimTime};
@@ -45,45 +44,13 @@ struct Traffic {
     tracks: Vec<Track>,
 }
 
-/// One series that is compared with the bound: a metric, or an aggregate of several.
-#[derive(Clone, Debug)]
-struct Track {
-    metrics: Vec<Watched>,
-    /// The metric's meaning and subject.
-    label: String,
-    unit: MetricUnit,
-    /// Says which match or aggregate of a wildcard this is.
-    path: Option<String>,
-    seen: Bucket,
-    /// The samples since the last one that had a value.
-    missing: u64,
-    /// The largest values, for the 99th percentile.
-    top: BinaryHeap<Reverse<Ordered>>,
-    top_max: usize,
-}
-
-/// An `f64` with a total order.
-#[derive(Clone, Copy, Debug)]
-struct Ordered(f64);
-
-impl PartialEq for Ordered {
-    fn eq(&self, other: &Self) -> bool {
-        self.cmp(other).is_eq()
-    }
-}
-
-impl Eq for Ordered {}
-
-impl PartialOrd for Ordered {
-    fn partial_cmp(&self, other: &Self) -> Option<std::cmp::Ordering> {
-        Some(self.cmp(other))
-    }
-}
-
-impl Ord for Ordered {
-    fn cmp(&self, other: &Self) -> std::cmp::Ordering {
-        self.0.total_cmp(&other.0)
-    }
+/// What is uncertain about a series that satisfies its bound.
+pub(super) struct Observation<'a> {
+    pub(super) metrics: &'a [MetricId],
+    /// The time of its last value, if later values could have broken the bound.
+    pub(super) missing_since: Option<SimTime>,
+    /// By how much a count may still rise, if it has an upper bound until the end of the run.
+    pub(super) headroom: Option<u64>,
 }
 
 impl MetricState {
@@ -108,17 +75,19 @@ impl MetricState {
             }
             _ => 0,
         };
-        let groups = across.groups(&watched).zip(&metrics);
+        let groups = across.groups(&watched).zip(across.groups(&metrics));
+        let groups = groups.map(|(group, ids)| (group, ids, ids[0]));
         let aggregate = |count| {
             across
                 .is_aggregate()
                 .then(|| format!("{across} of {count} series"))
         };
-        let tracks = groups.map(|(group, metric)| Track {
+        let tracks = groups.map(|(group, ids, metric)| Track {
+            ids: ids.into(),
             metrics: group.to_vec(),
             label: format!(
                 "{} ({})",
-                wording::meaning(*metric),
+                wording::meaning(metric),
                 aggregate(group.len()).unwrap_or_else(|| wording::subject(metric.subject, config))
             ),
             unit: metric.definition().unit,
@@ -252,6 +221,32 @@ impl MetricState {
             Window::Reduced { from, .. } if !self.is_closed && from <= now => now,
             Window::At(end) | Window::Reduced { to: end, .. } => end,
         }
+    }
+
+    /// The series that satisfy the bound, in a run that ends at `end`.
+    pub(super) fn observations(&self, end: SimTime) -> impl Iterator<Item = Observation<'_>> {
+        let reduce = self.reduce();
+        let (Window::At(to) | Window::Reduced { to, .. }) = self.window;
+        // An expectation about a given time says nothing about what follows.
+        let is_final = end <= to && !matches!(self.window, Window::At(_));
+        self.tracks
+            .iter()
+            .filter(|it| self.holds(it))
+            .map(move |track| {
+                let is_open = track.early_outcome(self.bound, reduce) == Outcome::Pending;
+                let value = track.reduced(reduce).unwrap_or_default();
+                let headroom = match self.bound {
+                    Bound::Above(_) => None,
+                    Bound::Below(limit) => Some((limit - value).ceil() - 1.0),
+                    Bound::Equals(limit) | Bound::Between(_, limit) => Some(limit - value),
+                };
+                Observation {
+                    metrics: &track.ids,
+                    missing_since: (is_open && track.missing > 0)
+                        .then(|| to - self.interval.times(track.missing)),
+                    headroom: headroom.filter(|_| is_open && is_final).map(|it| it as u64),
+                }
+            })
     }
 
     /// The first series, reduced over the samples so far.
@@ -446,64 +441,6 @@ impl MetricState {
                 format!("; this rounds to {expected}")
             }
             _ => String::new(),
-        }
-    }
-}
-
-impl Track {
-    fn take(&mut self, sampler: &Sampler, across: Across) {
-        let value = across.combine(self.metrics.iter().map(|&it| sampler.watched(it)));
-        self.seen.push(value);
-        self.missing = if value.is_some() { 0 } else { self.missing + 1 };
-        if let Some(value) = value
-            && 0 < self.top_max
-        {
-            self.top.push(Reverse(Ordered(value)));
-            if self.top_max < self.top.len() {
-                self.top.pop();
-            }
-        }
-    }
-
-    fn reduced(&self, reduce: Reduce) -> Option<f64> {
-        let seen = (!self.seen.is_empty()).then_some(self.seen)?;
-        match reduce {
-            Reduce::Min => Some(seen.min),
-            Reduce::Max => Some(seen.max),
-            Reduce::Mean => seen.mean(),
-            Reduce::Last => Some(seen.last),
-            Reduce::Sum => Some(seen.sum),
-            Reduce::P99 => {
-                // Nearest rank: the smallest value that 99 % of the samples do not exceed.
-                let from_top = (seen.count / 100) as usize;
-                let mut top: Vec<f64> = self.top.iter().map(|value| value.0.0).collect();
-                top.stable_sort_by(f64::total_cmp);
-                top.iter().rev().nth(from_top).or(top.first()).copied()
-            }
-        }
-    }
-
-    /// The reduced value, if it can move in only one direction.
-    fn extreme(&self, reduce: Reduce) -> Option<f64> {
-        match reduce {
-            Reduce::Min | Reduce::Max => self.reduced(reduce),
-            _ => None,
-        }
-    }
-
-    /// The outcome if no later sample can change it.
-    fn early_outcome(&self, bound: Bound, reduce: Reduce) -> Outcome {
-        let Some(value) = self.extreme(reduce) else {
-            return Outcome::Pending;
-        };
-        match (reduce, bound) {
-            (Reduce::Max, Bound::Below(limit)) if limit <= value => Outcome::Failed,
-            (Reduce::Max, Bound::Between(_, limit)) if limit < value => Outcome::Failed,
-            (Reduce::Min, Bound::Above(limit)) if value <= limit => Outcome::Failed,
-            (Reduce::Min, Bound::Between(limit, _)) if value < limit => Outcome::Failed,
-            (Reduce::Max, Bound::Above(limit)) if limit < value => Outcome::Held,
-            (Reduce::Min, Bound::Below(limit)) if value < limit => Outcome::Held,
-            _ => Outcome::Pending,
         }
     }
 }

@@ -1,0 +1,207 @@
+//! Decides whether a run proved an expectation that it did not contradict. The outcomes that the
+//! expectation limits must have settled, and its values must still have been observed at the end.
+//!
+//! The rule is the same for a `no` list, a metric and an event that count the same records.
+
+use std::cell::OnceCell;
+
+use super::metric::{MetricState, Observation};
+use super::settlement::{self, Unfinished};
+use super::{Records, State};
+use crate::insight::events::message::count;
+use crate::insight::expect::expectation::{Check, EventCheck, EventKind};
+use crate::insight::expect::spec::{Across, Spec};
+use crate::insight::metrics::MetricId;
+use crate::insight::metrics::subject::Subject;
+use crate::insight::names;
+use crate::insight::outcome::RecordOutcome;
+use crate::kafka::metric_name::MetricUnit;
+use crate::sim::config::Peer;
+use crate::sim::fact::BrokerState;
+use crate::sim::ids::ProducerIndex;
+use crate::sim::view::ProcessState;
+use crate::text::pattern;
+
+pub(super) struct Proof<'a> {
+    records: Records<'a>,
+    /// Found only if an expectation depends on it.
+    unfinished: OnceCell<Vec<Unfinished>>,
+}
+
+/// Records whose outcome the run left open.
+pub(super) struct Unsettled {
+    pub(super) records: u64,
+    pub(super) reason: String,
+}
+
+/// Selects the producers that an expectation is about.
+pub(super) type Producers<'a> = &'a dyn Fn(ProducerIndex) -> bool;
+
+impl<'a> Proof<'a> {
+    pub(super) const fn new(records: Records<'a>) -> Self {
+        Self {
+            records,
+            unfinished: OnceCell::new(),
+        }
+    }
+
+    /// Why an expectation that held is not proved, if it is not.
+    pub(super) fn doubt(&self, spec: &Spec, state: &State) -> Option<String> {
+        // Real clients cannot be continued; `serve` lets the cluster settle before it ends.
+        if self.records.simulation.external_producer().is_some() {
+            return None;
+        }
+        match (state, &spec.expectation.check) {
+            (State::Metric(state), _) => self.of_metric(state, spec.options.across),
+            (State::Event(state), Check::Event(check)) => self.of_event(spec, check, state.count),
+            _ => Some(self.unsettled(&spec.forbidden, &|_| true)?.reason),
+        }
+    }
+
+    fn of_metric(&self, state: &MetricState, across: Across) -> Option<String> {
+        let series = state.observations(self.records.simulation.end());
+        let mut doubts = series.map(|it| self.of_series(&it));
+        match across {
+            // One series without a doubt proves it.
+            Across::Any => doubts.min().flatten(),
+            _ => doubts.find_map(|doubt| doubt),
+        }
+    }
+
+    fn of_series(&self, series: &Observation<'_>) -> Option<String> {
+        if let Some(since) = series.missing_since
+            && !series.metrics.iter().all(|&it| self.is_idle(it))
+        {
+            return Some(format!(
+                "the metric was not observed after {}",
+                super::wording::time(since)
+            ));
+        }
+        let headroom = series.headroom?;
+        let definition = series.metrics.first()?.definition();
+        let config = self.records.simulation.config();
+        let is_about = |producer| {
+            let mut clients = series.metrics.iter().map(|it| it.subject.client(config));
+            clients.any(|client| client.is_none_or(|it| it == Peer::Producer(producer)))
+        };
+        let unsettled = self.unsettled(&RecordOutcome::counted_by(definition.name), &is_about)?;
+        let fits = definition.unit == MetricUnit::Records && unsettled.records <= headroom;
+        (!fits).then_some(unsettled.reason)
+    }
+
+    fn of_event(&self, spec: &Spec, check: &EventCheck, seen: u64) -> Option<String> {
+        let headroom = check.at_most?.saturating_sub(seen);
+        let outcomes = match &check.event {
+            EventKind::Exception(_) => vec![RecordOutcome::Failed, RecordOutcome::Refused],
+            EventKind::Fact(name) => RecordOutcome::counted_by(name),
+        };
+        let is_about = |producer| {
+            let name = names::producer(self.records.simulation.config(), producer);
+            check.producer.is_none_or(|it| it == producer)
+                && spec
+                    .options
+                    .producers
+                    .as_ref()
+                    .is_none_or(|it| pattern::matches(it, name))
+        };
+        let unsettled = self.unsettled(&outcomes, &is_about)?;
+        (unsettled.records > headroom).then_some(unsettled.reason)
+    }
+
+    /// Whether a metric lacks a value only because there is no more work to measure.
+    fn is_idle(&self, metric: MetricId) -> bool {
+        let simulation = self.records.simulation;
+        let is_done = |producer| {
+            let tally = self.records.ledger.of(producer);
+            let is_running = simulation.producer(producer).state == ProcessState::Running;
+            (is_running || simulation.records_unsent(producer).total() == 0)
+                && tally.failed() + tally.refused + tally.abandoned() == 0
+                && self
+                    .unsettled(&[RecordOutcome::Unwritten], &|it| it == producer)
+                    .is_none()
+        };
+        match (metric.subject, metric.subject.client(simulation.config())) {
+            (_, Some(Peer::Producer(producer))) => is_done(producer),
+            (
+                Subject::Broker(broker)
+                | Subject::BrokerTopic(broker, _)
+                | Subject::Quota(broker, _),
+                _,
+            ) => {
+                simulation.broker(broker).state == BrokerState::Running
+                    && simulation.exact_producers().all(is_done)
+            }
+            (Subject::Topic(_), _) => simulation.exact_producers().all(is_done),
+            _ => false,
+        }
+    }
+
+    /// The records of these producers that may still get one of the outcomes.
+    fn unsettled(&self, outcomes: &[RecordOutcome], producers: Producers<'_>) -> Option<Unsettled> {
+        use RecordOutcome as O;
+        let simulation = self.records.simulation;
+        let of_outcome = |&outcome: &RecordOutcome| match outcome {
+            O::AcknowledgedLoss => self.records.at_risk(producers),
+            O::Aborted => {
+                // A transaction is aborted if one of its records fails, or if it times out.
+                let is_transactional = |it| {
+                    producers(it) && simulation.client_settings(it).transactional_id().is_some()
+                };
+                self.pending(O::Failed, &is_transactional)
+                    .or_else(|| self.left_open())
+            }
+            O::SplitKey | O::OutOfOrderRead | O::OpenTransaction | O::Repeat => None,
+            _ => self.pending(outcome, producers),
+        };
+        Unsettled::sum(outcomes.iter().filter_map(of_outcome))
+    }
+
+    fn left_open(&self) -> Option<Unsettled> {
+        let records = self.records.simulation.records_left_open();
+        let reason = format!(
+            "the run ended with {} in a transaction that no client will end",
+            count(records, "record")
+        );
+        (records > 0).then_some(Unsettled { records, reason })
+    }
+
+    fn pending(&self, outcome: RecordOutcome, producers: Producers<'_>) -> Option<Unsettled> {
+        let Records {
+            simulation, ledger, ..
+        } = self.records;
+        let all = self
+            .unfinished
+            .get_or_init(|| settlement::follow(simulation, ledger));
+        let open = all
+            .iter()
+            .filter(|it| it.at_stake(outcome) > 0 && producers(it.producer));
+        let open: Vec<_> = open.collect();
+        let first = names::shown(names::producer(simulation.config(), open.first()?.producer));
+        let owners = match open.len() - 1 {
+            0 => first.to_string(),
+            more => format!("{first} and {}", count(more as u64, "other producer")),
+        };
+        let waiting = match open.iter().map(|it| it.at_end.records).sum() {
+            records @ 1.. if outcome != RecordOutcome::Refused => count(records, "pending record"),
+            _ => count(
+                open.iter().map(|it| it.at_end.calls).sum(),
+                "blocked send() call",
+            ),
+        };
+        Some(Unsettled {
+            records: open.iter().map(|it| it.at_stake(outcome)).sum(),
+            reason: format!(
+                "the run ended before {waiting} of {owners} had settled; try a later --until"
+            ),
+        })
+    }
+}
+
+impl Unsettled {
+    /// All their records, with the first reason.
+    pub(super) fn sum(mut parts: impl Iterator<Item = Self>) -> Option<Self> {
+        let mut first = parts.next()?;
+        first.records += parts.map(|it| it.records).sum::<u64>();
+        Some(first)
+    }
+}

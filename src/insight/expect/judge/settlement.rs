@@ -1,0 +1,140 @@
+//! Finds out whether the records that are pending at the end of a run will be delivered, by
+//! continuing a copy of the engine. Their number or age cannot tell: a healthy run has records in
+//! flight, and a fault may have begun just before the end.
+
+use crate::insight::ledger::{Ledger, Tally};
+use crate::insight::outcome::RecordOutcome;
+use crate::sim::Simulation;
+use crate::sim::fact::BlockedOn;
+use crate::sim::fact::event_batch::EventBatch;
+use crate::sim::ids::ProducerIndex;
+use crate::sim::time::{SimSpan, SimTime};
+use crate::sim::view::ThreadState;
+
+/// A record that has waited this long beyond `linger.ms` counts as stuck.
+pub(crate) const STUCK: SimSpan = SimSpan::from_seconds(5);
+/// The longest that the copy continues, for a backlog that keeps draining.
+const CONTINUATION_MAX: SimSpan = SimSpan::from_seconds(60);
+const STEP: SimSpan = SimSpan::from_millis(100);
+
+/// What became of the work that one producer had unfinished at the end.
+pub(super) struct Unfinished {
+    pub(super) producer: ProducerIndex,
+    pub(super) at_end: Waiting,
+    /// What still waited when the copy stopped.
+    left: Waiting,
+    /// When `left` last fell.
+    progressed: SimTime,
+    is_idempotent: bool,
+    /// The producer's outcomes at the end, and when its pending records were last observed.
+    before: Tally,
+    after: Tally,
+    /// The `send()` calls that were refused while those of `at_end` were blocked.
+    refusals: u64,
+}
+
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+pub(super) struct Waiting {
+    pub(super) records: u64,
+    /// Threads that are blocked in `send()`.
+    pub(super) calls: u64,
+}
+
+impl Waiting {
+    /// What has been waiting since `end` or earlier.
+    fn since(end: SimTime, producer: ProducerIndex, simulation: &Simulation) -> Self {
+        let threads = simulation.producer(producer).threads.into_iter();
+        let blocked = threads.filter(|thread| {
+            matches!(thread.state, ThreadState::Blocked { on: BlockedOn::Memory { .. } | BlockedOn::Metadata { .. }, since } if since <= end)
+        });
+        Self {
+            records: simulation.records_waiting_since(producer, end),
+            calls: blocked.count() as u64,
+        }
+    }
+}
+
+impl Unfinished {
+    /// How many more records than at the end have or may get this outcome.
+    pub(super) fn at_stake(&self, outcome: RecordOutcome) -> u64 {
+        use RecordOutcome as O;
+        let gained =
+            |count: fn(&Tally) -> u64| count(&self.after).saturating_sub(count(&self.before));
+        let stuck = self.left.records;
+        let unprotected = if self.is_idempotent { 0 } else { stuck };
+        match outcome {
+            O::Failed => stuck + gained(Tally::failed),
+            O::FailedPresent => stuck + gained(|it| it.failed_present),
+            O::Abandoned => gained(Tally::abandoned),
+            O::Refused => self.left.calls + self.refusals,
+            O::Unwritten => [O::Failed, O::Abandoned, O::Refused]
+                .map(|it| self.at_stake(it))
+                .iter()
+                .sum(),
+            O::Duplicate => unprotected + gained(|it| it.duplicated),
+            O::Reorder => unprotected + gained(|it| it.reordered),
+            // These concern records that were written.
+            O::AcknowledgedLoss
+            | O::SplitKey
+            | O::OutOfOrderRead
+            | O::OpenTransaction
+            | O::Aborted
+            | O::Repeat => 0,
+        }
+    }
+
+    /// Whether something waits, and has not yet stalled.
+    fn is_draining(&self, copy: &Simulation) -> bool {
+        let patience = copy.client_settings(self.producer).linger() + STUCK;
+        self.left != Waiting::default() && copy.now().since(self.progressed) < patience
+    }
+}
+
+/// Follows the unfinished work of each producer until it is done or stalls.
+pub(super) fn follow(simulation: &Simulation, ledger: &Ledger) -> Vec<Unfinished> {
+    let end = simulation.now();
+    let unfinished = |producer| {
+        let waiting = Waiting::since(end, producer, simulation);
+        (waiting != Waiting::default()).then(|| Unfinished {
+            producer,
+            at_end: waiting,
+            left: waiting,
+            progressed: end,
+            is_idempotent: simulation.client_settings(producer).is_idempotent(),
+            before: ledger.of(producer),
+            after: ledger.of(producer),
+            refusals: 0,
+        })
+    };
+    let mut all: Vec<_> = simulation
+        .exact_producers()
+        .filter_map(unfinished)
+        .collect();
+    if all.is_empty() {
+        return all;
+    }
+    let mut copy = simulation.prolonged(CONTINUATION_MAX);
+    let mut ledger = ledger.clone();
+    let mut batch = EventBatch::default();
+    let mut draining: Vec<_> = all.iter_mut().collect();
+    while !draining.is_empty() && copy.now() < end + CONTINUATION_MAX {
+        let _reached = copy.advance_to(copy.now() + STEP, u64::MAX);
+        copy.drain_batch(&mut batch);
+        ledger.begin_batch(&batch);
+        ledger.take(&batch.flows);
+        ledger.count();
+        draining.retain_mut(|it| {
+            if it.left.calls > 0 {
+                let refused = |run: &Simulation| run.producer_totals(it.producer).records_refused;
+                it.refusals = refused(&copy).saturating_sub(refused(simulation));
+            }
+            it.after = ledger.of(it.producer);
+            let left = Waiting::since(end, it.producer, &copy);
+            if std::mem::replace(&mut it.left, left) != left {
+                it.progressed = copy.now();
+            }
+            it.is_draining(&copy)
+        });
+    }
+    all
+}

@@ -1,0 +1,114 @@
+//! One series of a metric expectation, reduced over the samples of its window.
+
+use std::cmp::Reverse;
+use std::collections::BinaryHeap;
+use std::sync::Arc;
+
+use super::Outcome;
+use crate::compact::Sort;
+use crate::insight::expect::expectation::{Bound, Reduce};
+use crate::insight::expect::spec::Across;
+use crate::insight::metrics::MetricId;
+use crate::insight::metrics::sampler::{Sampler, Watched};
+use crate::insight::metrics::series::Bucket;
+use crate::kafka::metric_name::MetricUnit;
+
+/// One series that is compared with the bound: a metric, or an aggregate of several.
+#[derive(Clone, Debug)]
+pub(super) struct Track {
+    pub(super) ids: Arc<[MetricId]>,
+    pub(super) metrics: Vec<Watched>,
+    /// The metric's meaning and subject.
+    pub(super) label: String,
+    pub(super) unit: MetricUnit,
+    /// Says which match or aggregate of a wildcard this is.
+    pub(super) path: Option<String>,
+    pub(super) seen: Bucket,
+    /// The samples since the last one that had a value.
+    pub(super) missing: u64,
+    /// The largest values, for the 99th percentile.
+    pub(super) top: BinaryHeap<Reverse<Ordered>>,
+    pub(super) top_max: usize,
+}
+
+/// An `f64` with a total order.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Ordered(pub(super) f64);
+
+impl PartialEq for Ordered {
+    fn eq(&self, other: &Self) -> bool {
+        self.cmp(other).is_eq()
+    }
+}
+
+impl Eq for Ordered {}
+
+impl PartialOrd for Ordered {
+    fn partial_cmp(&self, other: &Self) -> Option<std::cmp::Ordering> {
+        Some(self.cmp(other))
+    }
+}
+
+impl Ord for Ordered {
+    fn cmp(&self, other: &Self) -> std::cmp::Ordering {
+        self.0.total_cmp(&other.0)
+    }
+}
+
+impl Track {
+    pub(super) fn take(&mut self, sampler: &Sampler, across: Across) {
+        let value = across.combine(self.metrics.iter().map(|&it| sampler.watched(it)));
+        self.seen.push(value);
+        self.missing = if value.is_some() { 0 } else { self.missing + 1 };
+        if let Some(value) = value
+            && 0 < self.top_max
+        {
+            self.top.push(Reverse(Ordered(value)));
+            if self.top_max < self.top.len() {
+                self.top.pop();
+            }
+        }
+    }
+
+    pub(super) fn reduced(&self, reduce: Reduce) -> Option<f64> {
+        let seen = (!self.seen.is_empty()).then_some(self.seen)?;
+        match reduce {
+            Reduce::Min => Some(seen.min),
+            Reduce::Max => Some(seen.max),
+            Reduce::Mean => seen.mean(),
+            Reduce::Last => Some(seen.last),
+            Reduce::Sum => Some(seen.sum),
+            Reduce::P99 => {
+                // Nearest rank: the smallest value that 99 % of the samples do not exceed.
+                let from_top = (seen.count / 100) as usize;
+                let mut top: Vec<f64> = self.top.iter().map(|value| value.0.0).collect();
+                top.stable_sort_by(f64::total_cmp);
+                top.iter().rev().nth(from_top).or(top.first()).copied()
+            }
+        }
+    }
+
+    /// The reduced value, if it can move in only one direction.
+    pub(super) fn extreme(&self, reduce: Reduce) -> Option<f64> {
+        match reduce {
+            Reduce::Min | Reduce::Max => self.reduced(reduce),
+            _ => None,
+        }
+    }
+
+    /// The outcome if no later sample can change it.
+    pub(super) fn early_outcome(&self, bound: Bound, reduce: Reduce) -> Outcome {
+        let Some(value) = self.extreme(reduce) else {
+            return Outcome::Pending;
+        };
+        match (reduce, bound) {
+            (Reduce::Max, Bound::Below(limit)) if limit <= value => Outcome::Failed,
+            (Reduce::Max, Bound::Between(_, limit)) if limit < value => Outcome::Failed,
+            (Reduce::Min, Bound::Above(limit)) if value <= limit => Outcome::Failed,
+            (Reduce::Min, Bound::Between(limit, _)) if value < limit => Outcome::Failed,
+            (Reduce::Max, Bound::Above(limit)) if limit < value => Outcome::Held,
+            (Reduce::Min, Bound::Below(limit)) if value < limit => Outcome::Held,
+            _ => Outcome::Pending,
+        }
+    }
+}

@@ -1,0 +1,97 @@
+//! The caveats of a run, which reports, comparisons, sweep cells and the dashboard all show.
+
+use super::Session;
+use crate::command::render_action;
+use crate::insight::caveat::{Caveat, CaveatKind};
+use crate::scenario::document::short_time;
+use crate::secrets::masked;
+use crate::sim::command::Command;
+use crate::sim::time::SimTime;
+
+impl Session {
+    /// The commands that were refused or came after all traffic, and then the scenario's caveats.
+    pub(crate) fn caveats(&self) -> Vec<Caveat> {
+        // The verdict of `serve` has its own account of the faults.
+        if self.is_live() {
+            return Vec::new();
+        }
+        let mut caveats: Vec<_> = self.refused_commands().collect();
+        caveats.extend(self.late_commands());
+        caveats.extend_from_slice(&self.spec.scenario.caveats);
+        caveats
+    }
+
+    /// The caveat for a report whose expectations describe a lesson that the run has changed.
+    pub(crate) fn lesson_caveat(&self) -> Option<Caveat> {
+        let label = self.change_label().map(|it| format!(" ({it})"));
+        let summary = format!("the lesson is changed{}", label.unwrap_or_default());
+        let detail = "its expectations describe the unchanged run, so a fix can fail them";
+        self.are_expectations_outdated()
+            .then(|| Caveat::new(CaveatKind::LessonChanged, &summary, detail))
+    }
+
+    fn refused_commands(&self) -> impl Iterator<Item = Caveat> {
+        // The end of a `--for` is refused if another command has already ended the fault.
+        let is_given = |at| self.has_typed_at(at) || self.timeline_times().any(|it| it == at);
+        let refusals = self.insight.commands.refusals.iter();
+        refusals.filter(move |it| is_given(it.at)).map(|refusal| {
+            let line = masked(&render_action(&refusal.operation, &self.names));
+            let summary = format!("`{line}` at {} was refused", short_time(refusal.at));
+            let reason = refusal.reason.lines().next().unwrap_or_default();
+            Caveat::new(
+                CaveatKind::CommandRefused,
+                &summary,
+                reason.trim_end_matches('.'),
+            )
+        })
+    }
+
+    /// The faults of a finished run that no record can have met.
+    fn late_commands(&self) -> Vec<Caveat> {
+        if !self.is_finished {
+            return Vec::new();
+        }
+        let evidence = &self.insight.commands;
+        // Traffic that stops with work left over is the effect of a fault.
+        let is_drained = std::cell::LazyCell::new(|| self.is_drained());
+        let is_late = |at| self.now() <= at || evidence.last_traffic < at && *is_drained;
+        let mut faults = self.applied_faults();
+        faults.retain(|fault| {
+            let command = fault.commands[0].operation.command();
+            is_late(fault.at)
+                && !matches!(command, Some(Command::SetRate { .. }))
+                && evidence.refusals.iter().all(|it| it.at != fault.at)
+        });
+        let detail = format!(
+            "no record was written or read after {}",
+            short_time(evidence.last_traffic)
+        );
+        let caveats = faults.iter().map(|fault| {
+            let summary = format!(
+                "`{}` at {} came after all traffic",
+                fault.line,
+                short_time(fault.at)
+            );
+            Caveat::new(CaveatKind::CommandAfterTraffic, &summary, &detail)
+        });
+        caveats.collect()
+    }
+
+    /// Whether no record waits to be sent, committed or read, and none was abandoned or lost.
+    fn is_drained(&self) -> bool {
+        let simulation = &self.simulation;
+        let total = self.insight.ledger().total();
+        let is_done = |it| {
+            simulation.records_waiting_since(it, SimTime::NEVER)
+                + simulation.records_unsent(it).total()
+                == 0
+        };
+        simulation.exact_producers().all(is_done)
+            && total.abandoned() + total.acknowledged_lost + simulation.records_left_open() == 0
+            && self
+                .insight
+                .groups()
+                .iter()
+                .all(|it| it.lag().unwrap_or(0) == 0)
+    }
+}
