@@ -27,6 +27,7 @@ pub mod pair;
 mod prompt;
 mod query;
 mod rehearse;
+mod reload;
 pub(crate) mod replay;
 mod rewind;
 mod save;

@@ -213,7 +213,19 @@ fn result(report: &Report, details: &Details) -> String {
         sentences.push(format!("Warned of {}", listed(&warnings, "and")));
     }
     let total = report.expectations.len() as u64;
-    let unmet = [(Some(false), "failed"), (None, "inconclusive")]
+    match unmet(report) {
+        Some(unmet) => sentences.insert(0, unmet),
+        None if total > 0 => sentences.push(format!("{} held", count(total, "expectation"))),
+        None => {}
+    }
+    sentences.extend(untested(details));
+    sentences.join(". ") + "."
+}
+
+/// The sentence on failed expectations, or else on inconclusive ones.
+fn unmet(report: &Report) -> Option<String> {
+    let total = report.expectations.len() as u64;
+    [(Some(false), "failed"), (None, "inconclusive")]
         .into_iter()
         .find_map(|(held, word)| {
             let mut unmet = report.expectations.iter().filter(|it| it.held == held);
@@ -224,14 +236,7 @@ fn result(report: &Report, details: &Details) -> String {
                 "{number} of {all} {word}: \"{name}\"{}",
                 if number > 1 { " and more" } else { "" }
             ))
-        });
-    match unmet {
-        Some(unmet) => sentences.insert(0, unmet),
-        None if total > 0 => sentences.push(format!("{} held", count(total, "expectation"))),
-        None => {}
-    }
-    sentences.extend(untested(details));
-    sentences.join(". ") + "."
+        })
 }
 
 /// Sentences on the commands and expectations that the run did not test.

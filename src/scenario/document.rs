@@ -149,10 +149,10 @@ impl Document {
                 let is_named = node.as_table().is_some_and(|it| it.get("name").is_some());
                 match (earlier.get(key).copied(), later.get(key).copied()) {
                     (None, _) if is_named => {
-                        found.push(Difference::setting(format!("with {path}")))
+                        found.push(Difference::setting(format!("with {path}")));
                     }
                     (_, None) if is_named => {
-                        found.push(Difference::setting(format!("without {path}")))
+                        found.push(Difference::setting(format!("without {path}")));
                     }
                     (old, new) => self.compare(&path, old, new, found),
                 }

@@ -45,7 +45,7 @@ impl Shape<'_> {
             match spec.field(&entry.key) {
                 None => {
                     self.findings
-                        .problem(unknown_key(spec, table, &entry.key, entry.key_place))
+                        .problem(unknown_key(spec, table, &entry.key, entry.key_place));
                 }
                 Some(field) => self.value(field, &field.kind, &entry.node),
             }

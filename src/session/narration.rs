@@ -90,7 +90,9 @@ impl Session {
             .filter(is_named)
             .map(|it| &it.text);
         let typed = typed.iter().filter(is_named).map(|it| &it.text);
-        let all = opened.chain(&self.spec.what_ifs).chain(typed);
+        let all = opened
+            .chain(&self.spec.what_ifs[self.spec.what_ifs_replaced..])
+            .chain(typed);
         Some(format!("what if {}", summarized(all.map(String::as_str))?))
     }
 

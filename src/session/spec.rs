@@ -26,6 +26,8 @@ pub(super) struct RunSpec {
     pub(super) opened_with: Vec<Difference>,
     /// The label of each what-if, oldest first.
     pub(super) what_ifs: Vec<String>,
+    /// How many of the first of them a reload has replaced.
+    pub(super) what_ifs_replaced: usize,
 }
 
 impl RunSpec {
@@ -36,6 +38,7 @@ impl RunSpec {
             attempt: Attempt::default(),
             omitted: Vec::new(),
             what_ifs: Vec::new(),
+            what_ifs_replaced: 0,
         }
     }
 
@@ -127,3 +130,6 @@ impl Session {
         Ok(())
     }
 }
+
+#[cfg(test)]
+mod tests;

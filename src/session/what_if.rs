@@ -222,7 +222,7 @@ impl Session {
         let labels = self
             .spec
             .what_ifs
-            .get(base.map_or(0, |it| it.spec.what_ifs.len())..)?;
+            .get(base.map_or(self.spec.what_ifs_replaced, |it| it.spec.what_ifs.len())..)?;
         (!labels.is_empty()).then(|| format!("what if {}", labels.join("; ")))
     }
 

@@ -260,8 +260,7 @@ impl Simulation {
     /// A copy that can continue for `span` beyond the end of the run.
     pub(crate) fn prolonged(&self, span: SimSpan) -> Self {
         let mut copy = self.clone();
-        let config = Arc::make_mut(&mut copy.config);
-        config.duration = config.duration + span;
+        Arc::make_mut(&mut copy.config).duration += span;
         copy
     }
 

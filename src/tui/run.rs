@@ -54,7 +54,6 @@ use crate::tui::state::settings::{Settings, Switch};
 use crate::tui::state::update::end_card::CardMsg;
 use crate::tui::state::update::front_end::FrontEndMsg;
 use crate::tui::state::update::lesson::LessonMsg;
-use crate::tui::state::update::panes::PanesMsg;
 use crate::tui::state::update::rehearsal::RehearsalMsg;
 use crate::tui::state::update::what_if::WhatIfMsg;
 use crate::tui::state::update::{Message, Task};
@@ -303,12 +302,16 @@ fn perform(run: &mut Run, load: &Loader<'_>, effect: Effect) -> Option<Effect> {
         Effect::Fork => fork::split(run),
         Effect::Flip => fork::flip(run),
         Effect::Command(line) => {
+            let commands = run.session.command_log().schedule().to_vec();
             if run.model.is_at_console() {
                 run.enter(&line, load);
             } else {
                 let result = prompt::execute(run, &line);
                 run.dispatch(result, load);
                 run.begin_watch();
+            }
+            if run.session.command_log().schedule() != commands {
+                what_if::after_command(run);
             }
             rehearsing::conclude(run);
             return Some(Effect::Remember(line));
@@ -488,6 +491,14 @@ fn restart(run: &mut Run, load: &Loader<'_>) -> Msg {
         None => load(&name),
     };
     match loaded {
+        Ok(scenario)
+            if run.session.is_edited_in(&scenario)
+                && run.model.is_plain_run()
+                && run.model.what_if_obstacle(&run.session).is_none()
+                && scenario.playbook.victory.is_empty() =>
+        {
+            what_if::reload(run, scenario)
+        }
         Ok(scenario) => {
             let before =
                 std::mem::replace(&mut run.session, Session::open(scenario, Memory::Snapshots));
@@ -504,16 +515,8 @@ fn restart(run: &mut Run, load: &Loader<'_>) -> Msg {
             run.other = None;
             run.open_checklist();
             ask_for_series(&mut run.session);
-            let same = before.scenario().text == run.session.scenario().text;
-            run.send(PanesMsg::Reloaded { has_changed: !same });
-            if same {
-                for metric in &run.model.view().charted {
-                    // The previous session sampled these within the same limit.
-                    let _tracked = run.session.track(*metric);
-                }
-            } else {
-                run.open_view();
-            }
+            let same = !before.is_edited_in(run.session.loaded());
+            what_if::follow_edit(run, &before);
             if has_console {
                 run.open_console();
             }

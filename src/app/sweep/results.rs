@@ -125,7 +125,7 @@ impl Results {
         }
         let verdict = Verdict {
             outcome: record.outcome,
-            why: record.why.iter().map(|it| escaped(it)).collect(),
+            why: record.why.into_iter().map(|it| escaped(&it)).collect(),
             caveats: record.caveats.iter().map(|it| escaped(it)).collect(),
         };
         let number = *self.numbers.entry(verdict).or_insert_with_key(|verdict| {

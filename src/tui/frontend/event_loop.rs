@@ -231,14 +231,14 @@ impl App<'_> {
         }
     }
 
-    /// When the next frame is due; `None` if the run is paused and nothing changed.
+    /// When the next frame or check of the files is due; `None` if only input can change anything.
     fn next_frame(&self) -> Option<Instant> {
         let drawn = self.drawn?;
         if self.server.is_some() {
             return Some(drawn.at);
         }
         let wanted = drawn.is_stale || self.is_moving();
-        wanted.then(|| drawn.at + FRAME)
+        wanted.then(|| drawn.at + FRAME).or(self.visit.file_check)
     }
 
     fn is_moving(&self) -> bool {
@@ -295,6 +295,11 @@ impl App<'_> {
             run.serve(*server, FRAME);
             self.mark_stale();
             return Ok(None);
+        }
+        if let Stage::Run(run) = &mut self.stage
+            && self.visit.check_files(run)
+        {
+            self.mark_stale();
         }
         if !self.is_moving() {
             self.clock = None;
@@ -440,6 +445,7 @@ impl App<'_> {
             picker.return_from(&run.session.scenario().name);
         }
         self.stage = Stage::Pick(picker);
+        self.visit = Visit::default();
         if let Some(name) = next {
             self.open_from_picker(name);
         }

@@ -1,5 +1,9 @@
-//! What the dashboard does only for a person at a terminal: it holds time during the tour, and
-//! records a library scenario as finished. A key script keeps its own timing and leaves no trace.
+//! What the dashboard does only for a person at a terminal: it holds time during the tour, notices
+//! edited files, and records a library scenario as finished. A key script does none of these.
+
+use std::time::Duration;
+
+use tokio::time::Instant;
 
 use crate::rehearsal::Verdict;
 use crate::scenario::Source;
@@ -9,6 +13,9 @@ use crate::tui::state::model::Notice;
 use crate::tui::state::msg::{Life, Trouble};
 use crate::tui::state::pace::Motion;
 use crate::tui::state::update::front_end::FrontEndMsg;
+use crate::tui::state::view::Files;
+
+const FILE_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The event loop's state for one run.
 #[derive(Default)]
@@ -17,6 +24,8 @@ pub(super) struct Visit {
     unfinished: Option<String>,
     /// Set during the tour: whether its end resumes the run.
     tour_resumes: Option<bool>,
+    /// When to compare the scenario's files next; `None` if there are none to reload.
+    pub(super) file_check: Option<Instant>,
 }
 
 impl Visit {
@@ -26,10 +35,29 @@ impl Visit {
             Source::Embedded(name) if origin.overrides.until.is_none() => Some(name.clone()),
             _ => None,
         };
+        let can_reload = !run.session.loaded().snapshot.is_empty() && !run.session.is_live();
         Self {
+            file_check: can_reload.then(Instant::now),
             unfinished,
             tour_resumes: None,
         }
+    }
+
+    /// Compares the scenario's files if that is due, and returns whether the header has changed.
+    pub(super) fn check_files(&mut self, run: &mut Run) -> bool {
+        let now = Instant::now();
+        let Some(due) = self.file_check.as_mut().filter(|due| **due <= now) else {
+            return false;
+        };
+        *due = now + FILE_CHECK_INTERVAL;
+        let files = if run.session.loaded().snapshot.is_outdated() {
+            Files::Edited
+        } else {
+            Files::Current
+        };
+        let is_news = run.model.view().files != files;
+        run.send(FrontEndMsg::Files(files));
+        is_news
     }
 
     /// Pauses when the tour has begun, and resumes when it has ended, unless the user has resumed

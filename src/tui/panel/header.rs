@@ -15,8 +15,9 @@ use crate::tui::panel::expectations::verdict;
 use crate::tui::panel::playbook;
 use crate::tui::render::layout::right_of;
 use crate::tui::render::scene::Scene;
-use crate::tui::state::msg::Life;
+use crate::tui::state::msg::{Life, Msg};
 use crate::tui::state::pace::{Motion, Pace, Speed};
+use crate::tui::state::view::Files;
 use crate::tui::state::zoom::TimeWindow;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
@@ -109,10 +110,14 @@ pub(crate) fn origin(session: &Session) -> String {
     }
 }
 
-/// The focus and the changes to the scenario, or else that a focus would help.
+/// That a file was edited, or the focus and the changes, or else that a focus would help.
 fn alterations(scene: &Scene<'_>) -> Option<Line<'static>> {
     let session = scene.session;
     let styles = scene.theme().styles;
+    if scene.model.view().files == Files::Edited {
+        let key = scene.model.settings.keymap.label_of(Msg::Restart);
+        return Some(Span::styled(format!("file changed: {key} reloads"), styles.tone.warn).into());
+    }
     let focus = session.focus_names().filter(|_| !scene.is_secret());
     let focus = focus.map(|it| format!("focus {}", it.join(", ")));
     let serving = session

@@ -307,7 +307,7 @@ impl Trend {
             marks: &scene.marks,
         };
         let previous = scene
-            .previous()
+            .overlaid()
             .map(|it| self.means_in(it, scene.window(), means.len()));
         let previous = previous
             .into_iter()

@@ -31,6 +31,7 @@ use crate::tui::state::listing::{Order, SortKey};
 use crate::tui::state::model::{Detail, Model};
 use crate::tui::state::pane::Pane;
 use crate::tui::state::seek::{self, Told};
+use crate::tui::state::view::Relation;
 use crate::tui::state::view::View;
 use crate::tui::state::zoom::TimeWindow;
 use crate::tui::style::theme::Theme;
@@ -169,6 +170,12 @@ impl<'a> Scene<'a> {
     /// The run before a what-if.
     pub(crate) fn previous(&self) -> Option<&'a Session> {
         self.beside.filter(|_| self.model.view().what_if.is_some())
+    }
+
+    /// [`Self::previous`], if its metrics have the same subjects.
+    pub(crate) fn overlaid(&self) -> Option<&'a Session> {
+        self.previous()
+            .filter(|_| self.model.what_if_relation() != Some(Relation::Restructured))
     }
 
     /// The pane that shows in a slot.
@@ -459,7 +466,7 @@ impl<'a> Scene<'a> {
 
     /// [`Self::samples`] of the run before a what-if; empty without one.
     pub(crate) fn previous_samples(&self, metric: Metric, cells: u16) -> Vec<Option<Sample>> {
-        let previous = self.previous();
+        let previous = self.overlaid();
         previous.map_or_else(Vec::new, |it| self.samples_in(it, metric, cells))
     }
 

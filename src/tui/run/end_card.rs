@@ -18,6 +18,7 @@ use crate::tui::state::msg::{Life, Msg, Scroll};
 use crate::tui::state::pace::Motion;
 use crate::tui::state::update::end_card::CardMsg;
 use crate::tui::state::update::front_end::FrontEndMsg;
+use crate::tui::state::view::Relation;
 use crate::tui::state::view::action::Action;
 use crate::tui::style::theme::Theme;
 
@@ -30,9 +31,16 @@ impl Run {
         self.model.view().next_scenario.as_deref()
     }
 
-    /// The run that the card describes: the one before the what-if, if there is one.
-    fn baseline(&self) -> &Session {
-        self.other.as_ref().unwrap_or(&self.session)
+    /// The run that the card describes: the one before the what-if, unless that was an edit.
+    pub(super) fn baseline(&self) -> &Session {
+        let is_edit = self
+            .model
+            .what_if_relation()
+            .is_some_and(|it| it != Relation::SameFiles);
+        self.other
+            .as_ref()
+            .filter(|_| !is_edit)
+            .unwrap_or(&self.session)
     }
 }
 

@@ -13,6 +13,7 @@ use crate::tui::run::{Run, life};
 use crate::tui::state::model::Rehearsing;
 use crate::tui::state::msg::{Branched, Msg, Trouble};
 use crate::tui::state::update::what_if::WhatIfMsg;
+use crate::tui::state::view::Relation;
 
 /// Forks the run at the current time. A continues unchanged, and B gets the focus.
 pub fn split(run: &mut Run) -> Msg {
@@ -89,11 +90,11 @@ pub fn follow(run: &mut Run) {
     match &run.model.view().what_if {
         // The previous run waits for the what-if's replay to catch up.
         Some(what_if) if what_if.replay.is_some() && at < other.now() => return,
-        Some(_) => {
+        Some(what_if) if what_if.relation != Relation::Restructured => {
             // The next move tries again.
             let _interrupted = other.follow(&run.session);
         }
-        None => {}
+        _ => {}
     }
     let partitions = other.simulation().partition_count();
     other.approach(at);

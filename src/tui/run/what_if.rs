@@ -5,6 +5,7 @@
 use super::{Run, fork, refused, seek_to};
 use crate::command::prompt::table::{Change, WhatIf};
 use crate::insight::why::Chain;
+use crate::scenario::Loaded;
 use crate::scenario::secrets::redact_override;
 use crate::secrets::is_scenario_path;
 use crate::session::Session;
@@ -15,8 +16,10 @@ use crate::tui::panel;
 use crate::tui::render::scene::ask_for_series;
 use crate::tui::state::msg::{Msg, Trouble};
 use crate::tui::state::pace::Motion;
+use crate::tui::state::update::front_end::FrontEndMsg;
+use crate::tui::state::update::panes::PanesMsg;
 use crate::tui::state::update::what_if::WhatIfMsg;
-use crate::tui::state::view::Replay;
+use crate::tui::state::view::{Files, Relation, Replay};
 
 /// The run that a what-if changes and is compared with.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -97,8 +100,10 @@ fn changed(
     run.model
         .what_if_obstacle(&run.session)
         .map_or(Ok(()), Err)?;
-    let previous = run.other.as_ref().filter(|_| base == Base::Previous);
-    let session = previous.unwrap_or(&run.session);
+    let session = match base {
+        Base::Previous => run.baseline(),
+        Base::Shown => &run.session,
+    };
     session
         .what_if(producer, changes, label)
         .map_err(Trouble::of)
@@ -127,11 +132,60 @@ fn show(
     replay.to = replay.to.min(session.end());
     let shown = std::mem::replace(&mut run.session, session);
     // A run that is still replaying cannot serve as the baseline.
-    if earlier.is_none() || (base == Base::Shown && unfinished.is_none()) {
+    if earlier.is_none_or(|it| it.relation != Relation::SameFiles)
+        || (base == Base::Shown && unfinished.is_none())
+    {
         run.other = Some(shown);
     }
-    run.send(WhatIfMsg::Began(replay, changed));
+    run.send(WhatIfMsg::Began(replay, Relation::SameFiles, changed));
     seek_to(run, replay.to)
+}
+
+/// Shows the edited scenario at the present time, compared with the run that is shown.
+pub(super) fn reload(run: &mut Run, loaded: Loaded) -> Msg {
+    let mut replay = present(run);
+    let mut session = run.session.reloaded(loaded);
+    ask_for_series(&mut session);
+    replay.to = replay.to.min(session.end());
+    let relation = if session.is_aligned_with(&run.session) {
+        Relation::Edited
+    } else {
+        Relation::Restructured
+    };
+    let before = std::mem::replace(&mut run.session, session);
+    follow_edit(run, &before);
+    run.other = Some(before);
+    run.send(WhatIfMsg::Began(replay, relation, None));
+    seek_to(run, replay.to)
+}
+
+/// Fits the view to a session that has replaced `before`, keeping the user's panes if possible.
+pub(super) fn follow_edit(run: &mut Run, before: &Session) {
+    let [old, new] = [before, &run.session].map(Session::loaded);
+    let has_partitions = |topic| old.config.partitions_of(topic) == new.config.partitions_of(topic);
+    let is_same = old.has_hosts_of(new)
+        && old.config.topic_indices().all(has_partitions)
+        && old.view == new.view;
+    run.send(PanesMsg::Reloaded {
+        has_changed: !is_same,
+    });
+    run.send(FrontEndMsg::Files(Files::Current));
+    if is_same {
+        for metric in &run.model.view().charted {
+            // The previous session sampled these within the same limit.
+            let _tracked = run.session.track(*metric);
+        }
+    } else {
+        run.open_view();
+    }
+}
+
+/// Ends a comparison of runs that cannot both take the command that was just given.
+pub(super) fn after_command(run: &mut Run) {
+    if run.model.what_if_relation() == Some(Relation::Restructured) {
+        run.other = None;
+        run.send(WhatIfMsg::Undone);
+    }
 }
 
 /// After a what-if's replay has finished or was stopped, restores the earlier play state.
@@ -162,10 +216,14 @@ pub(super) fn undo(run: &mut Run) -> Msg {
         });
     }
     let label = run.session.what_if_label(run.other.as_ref());
+    let is_edit = run.model.what_if_relation() != Some(Relation::SameFiles);
+    run.send(WhatIfMsg::Undone);
     if let Some(previous) = run.other.take() {
         let shown = std::mem::replace(&mut run.session, previous);
         run.session.inherit_from(&shown);
+        if is_edit {
+            follow_edit(run, &shown);
+        }
     }
-    run.send(WhatIfMsg::Undone);
     fork::branched(run, None, format!("undid {}", label.unwrap_or_default()))
 }

@@ -100,6 +100,7 @@ pub(crate) struct ViewState {
     /// The library scenario that the user has chosen on the end card.
     pub(crate) next_scenario: Option<String>,
     pub(crate) time: TimeSource,
+    pub(crate) files: Files,
     /// `Mode::Plain` if the front end is plain mode, which adds words to the prompt.
     pub(crate) front_end: Option<Mode>,
 }
@@ -135,6 +136,25 @@ pub(crate) enum Help {
 pub(crate) struct WhatIf {
     /// Set until the run has caught up with the previous one.
     pub(crate) replay: Option<Replay>,
+    pub(crate) relation: Relation,
+}
+
+/// How a what-if relates to the run before it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Relation {
+    SameFiles,
+    Edited,
+    /// Edited, with other hosts or commands. Charts cannot overlay the runs, and a command cannot
+    /// go to both.
+    Restructured,
+}
+
+/// Whether the scenario's files on disk are those of the run.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Files {
+    #[default]
+    Current,
+    Edited,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -178,7 +178,7 @@ impl<'a> Proof<'a> {
         let open: Vec<_> = open.collect();
         let first = names::shown(names::producer(simulation.config(), open.first()?.producer));
         let owners = match open.len() - 1 {
-            0 => first.to_string(),
+            0 => first,
             more => format!("{first} and {}", count(more as u64, "other producer")),
         };
         let waiting = match open.iter().map(|it| it.at_end.records).sum() {

@@ -191,7 +191,7 @@ bindings! {
     Dashboard Forked   [char('F')] "F" Msg::Fork, "", "";
     Dashboard Always   [char('s')] "s" Msg::Save,
         "save the run and its commands as a scenario", "save";
-    Dashboard Always   [ctrl('r')] "Ctrl+R" Msg::Restart, "reload the scenario and restart",
+    Dashboard Always   [ctrl('r')] "Ctrl+R" Msg::Restart, "restart, or compare with the edited file",
         "restart";
     Dashboard Always   [char('y')] "y" Msg::Copy, "copy the focused pane to the clipboard", "copy";
     Dashboard Always   [char('S')] "S" Msg::OpenSettings, "settings: theme, colours, charts", "settings";

@@ -12,6 +12,7 @@ use crate::tui::state::lesson::{Lesson, Page};
 use crate::tui::state::listing::Order;
 use crate::tui::state::msg::{Scroll, Trouble};
 use crate::tui::state::pane::Pane;
+use crate::tui::state::view::Relation;
 use crate::tui::state::view::selection::RowKey;
 use crate::tui::state::view::{TimeSource, View, ViewState};
 
@@ -203,6 +204,11 @@ impl Model {
             )
         };
         self.fork.map(|_| forked())
+    }
+
+    /// `None` without a what-if.
+    pub(crate) fn what_if_relation(&self) -> Option<Relation> {
+        Some(self.view().what_if.as_ref()?.relation)
     }
 
     pub(crate) const fn checklist(&self) -> Option<&Checklist> {

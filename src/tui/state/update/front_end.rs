@@ -8,7 +8,7 @@ use crate::tui::state::pane::Pane;
 use crate::tui::state::prompt::Prompt;
 use crate::tui::state::settings::Switch;
 use crate::tui::state::tour;
-use crate::tui::state::view::{TimeSource, View};
+use crate::tui::state::view::{Files, TimeSource, View};
 use crate::tui::style::theme::Charset;
 
 pub(crate) enum FrontEndMsg {
@@ -23,6 +23,7 @@ pub(crate) enum FrontEndMsg {
     Secrets(Secrets),
     /// The descriptions beside the words that the prompt offers.
     CompletionNotes(Vec<(String, String)>),
+    Files(Files),
     Speed(Speed),
     Motion(Motion),
     /// Play at this speed, and forget the frames so far.
@@ -48,6 +49,7 @@ pub(super) fn update(model: &mut Model, message: FrontEndMsg) {
         FrontEndMsg::Prompt(prompt) => model.prompt = *prompt,
         FrontEndMsg::Secrets(secrets) => model.prompt.secrets = secrets,
         FrontEndMsg::CompletionNotes(notes) => model.view_mut().completion_notes = notes,
+        FrontEndMsg::Files(files) => model.view_mut().files = files,
         FrontEndMsg::Speed(speed) => model.pace.speed = speed,
         FrontEndMsg::Motion(motion) => model.pace.motion = motion,
         FrontEndMsg::Play(speed) => model.pace = Pace::new(Motion::Running, speed),

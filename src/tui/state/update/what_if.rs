@@ -8,13 +8,13 @@ use crate::sim::ids::ProducerIndex;
 use crate::tui::state::model::{Model, Notice};
 use crate::tui::state::msg::Life;
 use crate::tui::state::pace::Motion;
-use crate::tui::state::view::{Replay, WhatIf};
+use crate::tui::state::view::{Relation, Replay, WhatIf};
 
 pub(crate) enum WhatIfMsg {
     /// The what-ifs that the open explanation offers.
     Offered(Vec<Offer>),
     /// The session is now a what-if, which may have changed one producer.
-    Began(Replay, Option<ProducerIndex>),
+    Began(Replay, Relation, Option<ProducerIndex>),
     /// The replay has arrived or was stopped.
     Settled,
     /// The comparison with the previous run, unless the controls show it.
@@ -29,10 +29,11 @@ pub(super) fn update(model: &mut Model, message: WhatIfMsg, session: &Session) {
     let view = model.view_mut();
     match message {
         WhatIfMsg::Offered(offers) => view.offers = offers,
-        WhatIfMsg::Began(replay, producer) => {
+        WhatIfMsg::Began(replay, relation, producer) => {
             view.selected = None;
             view.what_if = Some(WhatIf {
                 replay: Some(replay),
+                relation,
             });
             if let Some(producer) = producer.filter(|_| model.producers > 1) {
                 model.pin(producer.index());

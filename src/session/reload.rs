@@ -1,0 +1,102 @@
+//! Reloads an edited scenario as a what-if: the same typed commands, in the scenario as it is now.
+
+use super::narration::summarized;
+use super::spec::RunSpec;
+use super::{Memory, Session};
+use crate::command::{Names, parse_action};
+use crate::rehearsal::log::{CommandLog, Entry, Kind, Scheduled};
+use crate::scenario::Loaded;
+use crate::sim::config::Config;
+use crate::sim::time::SimTime;
+
+impl Session {
+    /// Whether `loaded` comes from other file contents than this run.
+    pub(crate) fn is_edited_in(&self, loaded: &Loaded) -> bool {
+        let own = &self.spec.scenario;
+        own.text != loaded.text || loaded.snapshot.edited_since(&own.snapshot).next().is_some()
+    }
+
+    /// A new run of the edited scenario at time zero. It drops the earlier what-ifs, which could
+    /// hide the edit, and the typed commands that no longer apply. Its label names all of that.
+    pub(crate) fn reloaded(&self, loaded: Loaded) -> Self {
+        let old = &self.spec;
+        let (log, dropped) = retyped(self.command_log().schedule(), &loaded.config);
+        let mut changes: Vec<_> = dropped
+            .iter()
+            .map(|it| format!("without {}", it.line))
+            .collect();
+        let differences = loaded
+            .document
+            .differences(&old.scenario.document, &loaded.config);
+        changes.extend(differences.into_iter().map(|it| it.text));
+        changes.extend(old.omitted.iter().map(|it| format!("with {}", it.line)));
+        let edited = loaded.snapshot.edited_since(&old.scenario.snapshot);
+        // The differences do not cover imported settings, keys and payloads.
+        let unexplained =
+            edited.filter(|it| changes.is_empty() || it.extension().is_none_or(|it| it != "toml"));
+        let files: Vec<_> = unexplained
+            .filter_map(|it| Some(format!("edited {}", it.file_name()?.display())))
+            .collect();
+        let label = summarized(changes.iter().chain(&files).map(String::as_str));
+
+        let mut spec = RunSpec::new(loaded.clone());
+        spec.attempt.log = log;
+        spec.what_ifs.clone_from(&old.what_ifs);
+        spec.what_ifs
+            .push(label.unwrap_or_else(|| "edited".to_owned()));
+        spec.what_ifs_replaced = spec.what_ifs.len();
+        let mut next = Self::start(spec.with_scenario(loaded), Memory::Snapshots);
+        next.inherit_from(self);
+        next
+    }
+
+    /// Whether the indexes in a command or a metric mean the same in both runs.
+    pub(crate) fn is_aligned_with(&self, other: &Self) -> bool {
+        self.spec.scenario.has_hosts_of(&other.spec.scenario)
+            && self.command_log().schedule() == other.command_log().schedule()
+    }
+}
+
+/// The commands, parsed again for another configuration, and those that are invalid there.
+fn retyped<'a>(commands: &'a [Scheduled], config: &Config) -> (CommandLog, Vec<&'a Scheduled>) {
+    let mut config = config.clone();
+    let mut names = Names::planned(&config);
+    let mut log = CommandLog::default();
+    let mut dropped = Vec::new();
+    for command in commands {
+        let Scheduled { at, line, .. } = command;
+        let parsed = parse_action(line, &names).ok().filter(|operation| {
+            let earlier = log
+                .schedule()
+                .iter()
+                .filter_map(|it| it.operation.command());
+            *at <= SimTime::ZERO + config.duration
+                && config
+                    .check_buffer_limit(earlier.chain(operation.command()))
+                    .is_ok()
+        });
+        let Some(operation) = parsed else {
+            dropped.push(command);
+            continue;
+        };
+        let meanings = operation.meanings(&config);
+        let growth = operation.command().filter(|it| it.growth().is_some());
+        if growth.is_some() || config.lacks_slot_for(&operation) {
+            config.admit_action(&operation);
+            config.timeline.extend(growth.map(|it| (*at, it.clone())));
+            names = Names::planned(&config);
+        }
+        names.follow_action(&operation);
+        let scheduled = Scheduled {
+            operation: operation.into(),
+            ..command.clone()
+        };
+        log.record(Entry {
+            meanings,
+            operation: Some(scheduled.operation.clone()),
+            scheduled: vec![scheduled],
+            ..Entry::new(*at, line, Kind::Change)
+        });
+    }
+    (log, dropped)
+}
