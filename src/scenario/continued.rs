@@ -17,7 +17,6 @@ use crate::command::render_action;
 use crate::compact::Sort;
 use crate::rehearsal::log::Scheduled;
 use crate::sim::command::Command;
-use crate::sim::config::HistoryDetail;
 use crate::sim::extension::{Operation, Setup};
 use crate::sim::time::{NANOS_PER_SECOND, SimTime};
 use crate::text::strings::append;
@@ -112,14 +111,7 @@ fn essence(setup: &Setup) -> Setup {
     config.timeline.clear();
     // The commands that add topics and producers already carry their indexes.
     config.forget_added();
-    // Record history follows from the commands, and changes no event.
-    for topic in config
-        .topics
-        .iter_mut()
-        .filter_map(|it| it.existing.as_mut())
-    {
-        topic.history = HistoryDetail::Sums;
-    }
+
     for producer in &mut config.producers {
         producer.curves = [].into();
     }

@@ -120,15 +120,13 @@ fn merge_chain(
 /// as a saved run does.
 fn is_own_scenario(table: &Table) -> bool {
     let scenario = table.get("scenario").and_then(Node::as_table);
-    let declares = |key| {
-        table
-            .get(key)
-            .is_some_and(|it| it.as_array().is_none_or(|items| !items.is_empty()))
-    };
+    // A saved run can clear the expectations.
+    let expectations = table.get("expect").and_then(Node::as_array);
     scenario.is_some_and(|it| it.get("title").or(it.get("blind")).is_some())
-        || ["expect", "narration", "challenge", "victory"]
-            .into_iter()
-            .any(declares)
+        || expectations.is_some_and(|it| !it.is_empty())
+        || ["narration", "challenge", "victory"]
+            .iter()
+            .any(|key| table.get(key).is_some())
 }
 
 /// Registers a file's secrets, so that diagnostics mask them.

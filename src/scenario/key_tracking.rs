@@ -1,6 +1,7 @@
 //! Turns on record history for the topics whose keys a command may move to other partitions,
 //! whether the command is in the timeline or typed.
 
+use super::Loaded;
 use crate::insight::placing::placers;
 use crate::sim::command::Command;
 use crate::sim::command::operation::Operation;
@@ -11,7 +12,7 @@ use crate::sim::ids::TopicIndex;
 /// Tracking this many records one by one takes well under a second.
 const WATCHED_RECORDS_MAX: u64 = 500_000;
 
-/// The untracked `topics` whose keys the operations may move, by adding partitions or changing a
+/// The `topics` whose keys the operations may move, by adding partitions or changing a
 /// partitioner. None if the run's keyed loads send more than [`WATCHED_RECORDS_MAX`] records.
 pub(super) fn moved<'a>(
     topics: &[TopicIndex],
@@ -41,15 +42,17 @@ pub(super) fn moved<'a>(
         return Vec::new();
     }
     let may_move = |topic: &TopicIndex| {
-        let existing = config.topics[topic.index()].existing.as_ref();
-        existing.is_some_and(|it| it.history != HistoryDetail::Records)
-            && placers(config, *topic).any(|placer| {
-                placer.first_key().is_some()
-                    && (grown.contains(topic)
-                        || repartitioned.contains(&Peer::Producer(placer.producer)))
-            })
+        placers(config, *topic).any(|placer| {
+            placer.first_key().is_some()
+                && (grown.contains(topic)
+                    || repartitioned.contains(&Peer::Producer(placer.producer)))
+        })
     };
     topics.iter().copied().filter(may_move).collect()
+}
+
+pub(super) fn history(config: &Config, topic: TopicIndex) -> Option<HistoryDetail> {
+    Some(config.topics[topic.index()].existing.as_ref()?.history)
 }
 
 pub(super) fn track(config: &mut Config, topics: &[TopicIndex]) {
@@ -70,4 +73,31 @@ fn keyed_records(config: &Config) -> u64 {
             .min(unlimited.ceil() as u64)
     });
     records.fold(0, u64::saturating_add)
+}
+
+impl Loaded {
+    /// The values of `--set` that keep this run's history where a file with these operations would
+    /// derive another, as after a command that moved keys was left out or rewound.
+    pub(crate) fn history_overrides<'a>(
+        &self,
+        operations: impl Iterator<Item = &'a Operation>,
+        config: &Config,
+    ) -> Vec<String> {
+        let topics: Vec<_> = self.config.topic_indices().collect();
+        let moved = moved(&topics, operations, config);
+        let pinned = topics.iter().filter_map(|topic| {
+            let value = match (history(config, *topic)?, moved.contains(topic)) {
+                (HistoryDetail::Records, false) if self.optional_history.contains(topic) => {
+                    "records"
+                }
+                (HistoryDetail::Sums, true) if self.plan.is_none() => "sums",
+                _ => return None,
+            };
+            Some(format!(
+                "topic.{}.history={value}",
+                config.topics[topic.index()].name
+            ))
+        });
+        pinned.collect()
+    }
 }

@@ -14,7 +14,7 @@ use crate::rehearsal::narration::Caption;
 use crate::rehearsal::playbook::Playbook;
 use crate::sim::command::operation::Operation;
 use crate::sim::command::operation::meaning::Meaning;
-use crate::sim::config::{Config, Peer};
+use crate::sim::config::{Config, HistoryDetail, Peer};
 use crate::sim::extension::Setup;
 use crate::sim::ids::{ProducerIndex, TopicIndex};
 use crate::sim::time::SimTime;
@@ -159,7 +159,8 @@ impl Loaded {
     /// timeline; `None` if it has them already. `config` includes what earlier commands have added.
     pub(crate) fn prepared_for(&self, operations: &[&Operation], config: &Config) -> Option<Self> {
         let operations = operations.iter().copied();
-        let moved = key_tracking::moved(&self.optional_history, operations.clone(), config);
+        let mut moved = key_tracking::moved(&self.optional_history, operations.clone(), config);
+        moved.retain(|&topic| key_tracking::history(config, topic) == Some(HistoryDetail::Sums));
         let tracking = (!moved.is_empty()).then(|| {
             let mut tracking = self.clone();
             tracking.edit_config(|config| key_tracking::track(config, &moved));

@@ -11,7 +11,7 @@ use std::sync::Arc;
 use tempfile::{NamedTempFile, PersistError};
 
 use crate::scenario::continued::{self};
-use crate::scenario::{Loaded, Overrides, Source, focus_override, open};
+use crate::scenario::{Loaded, Overrides, Source, open};
 
 use super::Session;
 
@@ -82,13 +82,8 @@ impl Session {
             .setup
             .timeline
             .retain(|(at, operation)| !self.spec.omits(*at, operation));
-        if !self.spec.omitted.is_empty() && scenario.setup.focus.is_partial() {
-            // A client stays exact although the command that named it is left out.
-            let exact = scenario.setup.focus.names(true, &scenario.config).concat();
-            let exact: Vec<_> = exact.into_iter().map(str::to_owned).collect();
-            let overrides = &mut Arc::make_mut(&mut scenario.scenario).origin.overrides;
-            overrides.set.push(focus_override(&exact));
-        }
+        let overrides = &mut Arc::make_mut(&mut scenario.scenario).origin.overrides;
+        overrides.set.extend(self.detail_overrides());
         let typed: Vec<_> = self.spec.typed().cloned().collect();
         for text in continued::candidates(&scenario, &typed, path) {
             let written = write_temporary(path, &text);

@@ -7,8 +7,8 @@ use super::{Memory, Session};
 use crate::os::interrupt::Interrupted;
 use crate::rehearsal::attempt::Attempt;
 use crate::rehearsal::log::Scheduled;
-use crate::scenario::Loaded;
 use crate::scenario::document::Difference;
+use crate::scenario::{Loaded, focus_override};
 use crate::sim::command::operation::Operation;
 use crate::sim::config::Config;
 use crate::sim::time::SimTime;
@@ -86,6 +86,28 @@ impl Session {
         timeline
             .filter(|(at, operation)| !self.spec.omits(*at, operation))
             .map(|(at, _)| *at)
+    }
+
+    /// The values of `--set` that keep the key tracking and the focus that were needed by commands
+    /// that the run no longer has.
+    pub(super) fn detail_overrides(&self) -> Vec<String> {
+        let scenario = &self.spec.scenario;
+        let timeline = scenario
+            .setup
+            .timeline
+            .iter()
+            .filter(|(at, it)| *at <= self.end() && !self.spec.omits(*at, it));
+        let operations = timeline
+            .map(|(_, it)| it)
+            .chain(self.spec.typed().map(|it| &*it.operation));
+        let mut sets = scenario.history_overrides(operations, self.simulation.config());
+        let focus = &scenario.setup.focus;
+        if !self.spec.omitted.is_empty() && !focus.named().is_empty() {
+            let exact = focus.names(true, &scenario.config).concat();
+            let exact: Vec<_> = exact.into_iter().map(str::to_owned).collect();
+            sets.push(focus_override(&exact));
+        }
+        sets
     }
 
     /// This run at time zero, for a replay that nobody watches.

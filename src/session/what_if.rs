@@ -294,7 +294,7 @@ impl Session {
     /// The scenario as its files give it. Fails if a program has changed it since loading it, which
     /// would look like a what-if's effect.
     fn reopen_unchanged(&self) -> Result<Loaded, CommandProblem> {
-        if let Ok(reopened) = self.spec.scenario.with_sets(&[])
+        if let Ok(reopened) = self.spec.scenario.with_sets(&self.detail_overrides())
             && let reopened = self.spec.prepared(&reopened).unwrap_or(reopened)
             && scenario::continued::is_same_run(&reopened, &self.spec.scenario)
         {

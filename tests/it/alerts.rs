@@ -136,6 +136,11 @@ fn a_query_has_the_history_of_a_metric_that_no_rule_uses() {
 #[test]
 fn alerts_reports_pages_noise_and_unusable_rules() {
     let sandbox = sandbox();
+    // Only a rule that reads a series can be a false alarm.
+    sandbox.write(
+        "rules.yml",
+        sandbox.read("rules.yml").replace("vector(1)", "count(up)"),
+    );
     let report = sandbox
         .run("alerts rules.yml stop.toml --format json", 1)
         .json();
@@ -163,8 +168,8 @@ fn an_incident_runs_long_enough_for_a_slow_rule_unless_max_time_cuts_it() {
     sandbox
         .run("alerts slow.yml stop.toml", 0)
         .has("after 10m10s");
-    let cut_short = sandbox.run("alerts slow.yml stop.toml --max-time 5m", 1);
-    cut_short.has("NOT CAUGHT").has("still pending: Down");
+    let cut_short = sandbox.run("alerts slow.yml stop.toml --max-time 5m", 3);
+    cut_short.has("raise --max-time").has("still pending: Down");
 }
 
 #[test]

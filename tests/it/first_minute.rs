@@ -200,12 +200,15 @@ fn a_misspelt_subcommand_is_suggested_with_any_options() {
 #[test]
 fn the_suggested_path_of_a_kafka_property_works() {
     for (set, path) in [
-        ("linger.ms=20", "producer.trips.config.linger.ms"),
-        ("acks=all", "producer.trips.config.acks"),
+        ("trips.linger.ms=20", "producer.trips.config.linger.ms"),
+        ("trips.acks=all", "producer.trips.config.acks"),
         ("producer.trips.acks=all", "producer.trips.config.acks"),
         ("producer.linger.ms=20", "producer.trips.config.linger.ms"),
-        ("retention.ms=60000", "topic.events.config.retention.ms"),
-        ("num.io.threads=4", "cluster.config.num.io.threads"),
+        (
+            "events.retention.ms=60000",
+            "topic.events.config.retention.ms",
+        ),
+        ("cluster.num.io.threads=4", "cluster.config.num.io.threads"),
     ] {
         let message = complaint(&format!("full-buffer --set {set}"));
         assert!(

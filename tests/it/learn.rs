@@ -253,7 +253,7 @@ fn verify_finds_each_kind_of_unsound_challenge() {
             "the solution passes",
         ),
         ("retries=5", "key=spill", "the wrong answer fails"),
-        ("at = \"1s\"", "at = \"7.9s\"", "doing nothing fails"),
+        ("at = \"1s\"", "at = \"8s\"", "doing nothing fails"),
         ("above = 200", "above = -1", "sending nothing fails"),
         ("equals = 0 } }", "above = 0 } }", "one choice is right"),
         ("rate=90", "rat=90", "every option loads"),

@@ -4,6 +4,7 @@
 mod agreement;
 mod alerts;
 mod cases;
+mod changed;
 mod charts;
 mod cli;
 mod client_tools;

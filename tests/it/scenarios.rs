@@ -86,7 +86,11 @@ fn run_on_screen(name: &str, problems: &mut Vec<String>) -> Session {
 }
 
 fn run_headless(name: &str, _problems: &mut Vec<String>) -> Session {
-    let mut session = open(name, &Overrides::default());
+    run_with(name, &Overrides::default())
+}
+
+fn run_with(name: &str, overrides: &Overrides) -> Session {
+    let mut session = open(name, overrides);
     let _ended = session.advance_to(session.end(), u64::MAX);
     session
 }
@@ -139,17 +143,28 @@ mod slow {
         check_scenarios(library_part(Tier::Rest), run_on_screen);
     }
 
+    /// The captions of a lesson, as a value of `--set`.
+    fn narration(name: &str) -> Option<String> {
+        let merged = crate::sandbox::Sandbox::empty().run(&format!("show {name} --merged"), 0);
+        let merged: toml::Table = merged.out.parse().expect("TOML");
+        Some(format!(
+            "narration={}",
+            merged.get("lesson").and(merged.get("narration"))?
+        ))
+    }
+
     #[test]
     #[ignore = "a second seed"]
     fn every_scenario_meets_its_expectations_with_a_second_seed() {
-        let overrides = Overrides {
-            seed: Some(SECOND_SEED),
-            ..Overrides::default()
-        };
         let mut failures = Vec::new();
         for name in library::names() {
-            let mut session = open(&name, &overrides);
-            let _ended = session.advance_to(session.end(), u64::MAX);
+            // Another seed withdraws a lesson's captions, but not the user's copy of them.
+            let overrides = Overrides {
+                seed: Some(SECOND_SEED),
+                set: Vec::from_iter(narration(&name)),
+                ..Overrides::default()
+            };
+            let session = run_with(&name, &overrides);
             failures.extend(caption_problems(&session));
             for result in session.insight().judgements() {
                 if result.outcome != Outcome::Held && !result.name.ends_with(SEED_SPECIFIC) {

@@ -199,6 +199,36 @@ fn attended(program: &str, arguments: &[&str]) -> Pty {
 }
 
 #[test]
+fn a_paused_dashboard_notices_an_edited_file() {
+    let sandbox = crate::sandbox::Sandbox::of("changes");
+    let mut pty = Pty::run(&[sandbox.path("shop.toml").to_str().expect("UTF-8")]);
+    pty.wait_for_dashboard();
+    sandbox.write(
+        "shop.toml",
+        sandbox.read("shop.toml").replace("rate = 20", "rate = 30"),
+    );
+    pty.wait_for("reloads");
+    pty.signal("-TERM");
+}
+
+#[test]
+fn an_attempt_is_stored_before_its_debrief_is_shown() {
+    let home = Arc::new(TempDir::new().expect("a folder"));
+    let arguments = ["rehearse", "slow-acks", "--variant", "0", "--plain"];
+    let mut pty = Pty::run_at(&home, "xterm-256color", &arguments);
+    pty.press(b"give-up\n");
+    pty.wait_for("Score");
+    pty.signal("-KILL");
+    for (file, text) in [
+        ("rehearsals.json", "slow-acks"),
+        ("last-attempt.txt", "give-up"),
+    ] {
+        let stored = std::fs::read_to_string(home.path().join("kdrill").join(file));
+        assert!(stored.expect("a stored attempt").contains(text), "{file}");
+    }
+}
+
+#[test]
 fn a_digit_in_explain_opens_the_causes_scenario_and_lists_the_applied_settings() {
     let folder = new_home();
     let file = folder.path().join("producer.properties");

@@ -3,6 +3,7 @@
 
 mod generated;
 mod oracle;
+mod proof;
 
 use kdrill::insight::Outcome::{self, Failed, Held, Inconclusive};
 use kdrill::session::Memory;

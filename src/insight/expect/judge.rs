@@ -24,13 +24,14 @@ use super::expectation::Check;
 use super::spec::Spec;
 use crate::compact::SortedMap;
 use crate::insight::events::kind::FactKind;
+use crate::insight::events::log::{exception_of, producer_of};
 use crate::insight::events::message::limit_name;
 use crate::insight::metrics::sampler::Sampler;
 use crate::insight::monitor::Monitor;
 use crate::sim::config::Config;
 use crate::sim::fact::event_batch::Emitted;
 use crate::sim::fact::{Fact, Limit};
-use crate::sim::ids::TopicIndex;
+use crate::sim::ids::{ProducerIndex, TopicIndex};
 use crate::sim::time::SimTime;
 
 pub use compat::is_event;
@@ -112,6 +113,8 @@ pub struct Judge {
     key_topics: Arc<[Vec<TopicIndex>]>,
     /// The first limit of the engine that changed the run's course.
     limit: Option<(SimTime, Limit)>,
+    /// When each producer last gave its application an error.
+    last_errors: SortedMap<ProducerIndex, SimTime>,
 }
 
 /// The observations of one expectation so far.
@@ -159,6 +162,7 @@ impl Judge {
                 .map(|spec| keys::topics(&spec.expectation.check, config))
                 .collect(),
             limit: None,
+            last_errors: SortedMap::new(),
             expectations: Arc::clone(expectations),
         };
         for (index, spec) in expectations.iter().enumerate() {
@@ -223,6 +227,11 @@ impl Judge {
             } = stamped.fact
             {
                 self.limit.get_or_insert((stamped.at, limit));
+            }
+            if let Some(producer) =
+                exception_of(&stamped.fact).and_then(|_| producer_of(&stamped.fact))
+            {
+                self.last_errors.insert(producer, stamped.at);
             }
         }
         for ((spec, state), judgement) in self.each() {
@@ -349,7 +358,7 @@ impl Judge {
         plain: &mut SortedMap<usize, String>,
     ) {
         let simulation = records.simulation;
-        let proof = Proof::new(records);
+        let proof = Proof::new(records, self.last_errors.clone());
         let limit = self.limit;
         let key_topics = Arc::clone(&self.key_topics);
         for (index, ((spec, state), judgement)) in self.each().enumerate() {

@@ -8,7 +8,8 @@ use crate::scenario::lesson::Effect;
 
 pub(super) static LESSON: TableSpec = TableSpec {
     name: "[lesson]",
-    help: "What the dashboard's end card reports and offers. It is not inherited through `extends`",
+    help: "What the dashboard's end card reports and offers. A file that `extends` it inherits it, \
+           unless that has its own title, captions or expectations",
     fields: &[
         required(
             "measure",

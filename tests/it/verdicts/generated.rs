@@ -4,7 +4,9 @@
 use std::collections::BTreeSet;
 
 use kdrill::insight::Outcome::{self, Failed, Held, Inconclusive};
-use kdrill::scenario::{self, Overrides, Source};
+use kdrill::scenario::{self, Loaded, Overrides, Source};
+use kdrill::session::{Memory, Session};
+use kdrill::sim::time::SimSpan;
 use serde_json::Value;
 
 use super::oracle::Oracle;
@@ -208,6 +210,44 @@ fn record_cases(oracle: &Oracle) -> Vec<Case> {
     all
 }
 
+/// Whether records of the run are still pending, or more are harmed, when it lasts 5 s longer.
+fn is_unsettled(loaded: &Loaded) -> bool {
+    let more = SimSpan::from_seconds(5);
+    let overrides = Overrides {
+        until: Some(loaded.config.duration + more),
+        ..Overrides::default()
+    };
+    let longer = scenario::open(loaded.origin.source.clone(), &overrides).expect("valid");
+    let mut session = Session::open(longer, Memory::ForwardsOnly);
+    let [before, after] = [session.end() - more, session.end()].map(|at| {
+        let _reached = session.advance_to(at, u64::MAX);
+        let total = session.insight().ledger().total();
+        total.failed() + total.duplicated + total.reordered
+    });
+    before < after || session.simulation().records_waiting_over(more) > 0
+}
+
+/// The verdicts that are right for a case. In an unsettled run, no absence of unwritten records is
+/// proved; whether other limits on pending records are depends on the client and the bound.
+fn allowed((keys, expected): &Case, is_unsettled: bool) -> Vec<Outcome> {
+    let is_about = |names: &[&str]| {
+        is_unsettled && *expected == Held && names.iter().any(|it| keys.contains(it))
+    };
+    if is_about(&["'unwritten'"]) {
+        vec![Inconclusive]
+    } else if is_about(&[
+        "'batch-failed', count.at-most",
+        "'batch-failed', count.exactly = 0",
+        "'failed-present'",
+        "'duplicate'",
+        "'reorder'",
+    ]) {
+        vec![Held, Inconclusive]
+    } else {
+        vec![*expected]
+    }
+}
+
 fn check_verdicts(runs: usize) {
     let sandbox = Sandbox::of("sweep");
     let mut wrong = Vec::new();
@@ -238,13 +278,8 @@ fn check_verdicts(runs: usize) {
         };
         let loaded = scenario::open(source, &Overrides::default()).expect("it exists");
         let oracle = Oracle::of(&loaded, (0..=20).map(|it| format!("user-{it}")));
-        failing.extend(
-            oracle
-                .outcomes()
-                .into_iter()
-                .filter(|it| it.1)
-                .map(|it| it.0),
-        );
+        let occurred = oracle.outcomes().into_iter().filter(|it| it.1);
+        failing.extend(occurred.map(|it| it.0));
         // Wildcards are compared before partitions are added at 3 s or later.
         let from = if fault == GROW {
             20
@@ -258,10 +293,11 @@ fn check_verdicts(runs: usize) {
             .iter()
             .map(|(keys, _)| format!("{{ {keys} }}"))
             .collect();
-        for ((keys, expected), (found, observed)) in
+        let is_unsettled = is_unsettled(&loaded);
+        for (case @ (keys, expected), (found, observed)) in
             all.iter().zip(judged(&text(&tables.join(",\n"))))
         {
-            if *expected != found {
+            if !allowed(case, is_unsettled).contains(&found) {
                 wrong.push(format!(
                     "run {seed}, {keys:.200}: {found:?}, not {expected:?}: {observed}"
                 ));

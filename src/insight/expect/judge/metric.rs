@@ -236,6 +236,8 @@ impl MetricState {
                 let is_open = track.early_outcome(self.bound, reduce) == Outcome::Pending;
                 let value = track.reduced(reduce).unwrap_or_default();
                 let headroom = match self.bound {
+                    // A bound that requires harm describes the run as far as it went.
+                    _ if !self.bound.holds(0.0) => None,
                     Bound::Above(_) => None,
                     Bound::Below(limit) => Some((limit - value).ceil() - 1.0),
                     Bound::Equals(limit) | Bound::Between(_, limit) => Some(limit - value),

@@ -8,6 +8,7 @@ use std::cell::OnceCell;
 use super::metric::{MetricState, Observation};
 use super::settlement::{self, Unfinished};
 use super::{Records, State};
+use crate::compact::SortedMap;
 use crate::insight::events::message::count;
 use crate::insight::expect::expectation::{Check, EventCheck, EventKind};
 use crate::insight::expect::spec::{Across, Spec};
@@ -15,15 +16,19 @@ use crate::insight::metrics::MetricId;
 use crate::insight::metrics::subject::Subject;
 use crate::insight::names;
 use crate::insight::outcome::RecordOutcome;
+use crate::kafka::exception::ExceptionClass;
 use crate::kafka::metric_name::MetricUnit;
+use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::sim::config::Peer;
-use crate::sim::fact::BrokerState;
+use crate::sim::fact::{BrokerState, ErrorClass};
 use crate::sim::ids::ProducerIndex;
+use crate::sim::time::SimTime;
 use crate::sim::view::ProcessState;
 use crate::text::pattern;
 
 pub(super) struct Proof<'a> {
     records: Records<'a>,
+    last_errors: SortedMap<ProducerIndex, SimTime>,
     /// Found only if an expectation depends on it.
     unfinished: OnceCell<Vec<Unfinished>>,
 }
@@ -38,9 +43,13 @@ pub(super) struct Unsettled {
 pub(super) type Producers<'a> = &'a dyn Fn(ProducerIndex) -> bool;
 
 impl<'a> Proof<'a> {
-    pub(super) const fn new(records: Records<'a>) -> Self {
+    pub(super) const fn new(
+        records: Records<'a>,
+        last_errors: SortedMap<ProducerIndex, SimTime>,
+    ) -> Self {
         Self {
             records,
+            last_errors,
             unfinished: OnceCell::new(),
         }
     }
@@ -70,7 +79,7 @@ impl<'a> Proof<'a> {
 
     fn of_series(&self, series: &Observation<'_>) -> Option<String> {
         if let Some(since) = series.missing_since
-            && !series.metrics.iter().all(|&it| self.is_idle(it))
+            && !series.metrics.iter().all(|&it| self.is_idle(it, since))
         {
             return Some(format!(
                 "the metric was not observed after {}",
@@ -90,8 +99,15 @@ impl<'a> Proof<'a> {
     }
 
     fn of_event(&self, spec: &Spec, check: &EventCheck, seen: u64) -> Option<String> {
-        let headroom = check.at_most?.saturating_sub(seen);
+        let headroom = check
+            .at_most
+            .filter(|_| check.at_least == 0)?
+            .saturating_sub(seen);
         let outcomes = match &check.event {
+            EventKind::Exception(
+                ErrorClass::Java(ExceptionClass::BufferExhausted)
+                | ErrorClass::Rdkafka(RdkafkaError::QueueFull),
+            ) => vec![RecordOutcome::Refused],
             EventKind::Exception(_) => vec![RecordOutcome::Failed, RecordOutcome::Refused],
             EventKind::Fact(name) => RecordOutcome::counted_by(name),
         };
@@ -108,14 +124,17 @@ impl<'a> Proof<'a> {
         (unsettled.records > headroom).then_some(unsettled.reason)
     }
 
-    /// Whether a metric lacks a value only because there is no more work to measure.
-    fn is_idle(&self, metric: MetricId) -> bool {
+    /// Whether a metric has had no value `since` then only because there was no work to measure.
+    fn is_idle(&self, metric: MetricId, since: SimTime) -> bool {
         let simulation = self.records.simulation;
         let is_done = |producer| {
             let tally = self.records.ledger.of(producer);
             let is_running = simulation.producer(producer).state == ProcessState::Running;
-            (is_running || simulation.records_unsent(producer).total() == 0)
-                && tally.failed() + tally.refused + tally.abandoned() == 0
+            (is_running || simulation.records_unsent(producer).total() + tally.abandoned() == 0)
+                && self
+                    .last_errors
+                    .get(&producer)
+                    .is_none_or(|&at| at <= since)
                 && self
                     .unsettled(&[RecordOutcome::Unwritten], &|it| it == producer)
                     .is_none()

@@ -129,7 +129,9 @@ pub(super) fn follow(simulation: &Simulation, ledger: &Ledger) -> Vec<Unfinished
                 it.refusals = refused(&copy).saturating_sub(refused(simulation));
             }
             it.after = ledger.of(it.producer);
-            let left = Waiting::since(end, it.producer, &copy);
+            let mut left = Waiting::since(end, it.producer, &copy);
+            // Later records join the batches that were open at the end.
+            left.records = left.records.min(it.left.records);
             if std::mem::replace(&mut it.left, left) != left {
                 it.progressed = copy.now();
             }
