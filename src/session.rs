@@ -123,6 +123,8 @@ pub struct Session {
     given: usize,
     /// The time of the next sample.
     next_sample: SimTime,
+    /// Whether a command was typed at this instant after it was sampled.
+    is_sample_stale: bool,
     snapshots: Snapshots,
     /// The furthest time reached and its markers, which survive a rewind.
     known: Known,
@@ -174,6 +176,7 @@ impl Session {
             views: Views::default(),
             given: 0,
             next_sample: SimTime::ZERO,
+            is_sample_stale: false,
             snapshots: Snapshots::new(memory),
             known: Known::default(),
 
@@ -286,12 +289,19 @@ impl Session {
         listener: &mut dyn FnMut(&Self, &EventBatch),
     ) -> Advance {
         let target = target.min(self.end());
+        if self.is_sample_stale && self.now() < target {
+            let _reached = self.advance_observing(self.now(), u64::MAX, listener);
+            self.resample();
+        }
         let mut budget = events_max;
         loop {
             let advance = self.simulation.advance_to(self.next_stop(target), budget);
             let emitted = self.observe();
             listener(self, &self.output);
             self.known.reach(self.now());
+            if self.samples_after_commands() && self.submit_due() {
+                continue;
+            }
             // The engine always completes an instant, so sampling is safe with a spent budget.
             self.sample_if_due();
             if advance.progress == Progress::BudgetSpent {

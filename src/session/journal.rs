@@ -7,7 +7,7 @@ use crate::rehearsal::log::{CommandLog, Entry, Kind, Scheduled};
 use crate::rehearsal::typed::Deed;
 use crate::sim::command::operation::Operation;
 use crate::sim::command::operation::meaning::Meaning;
-use crate::sim::time::SimSpan;
+use crate::sim::time::{SimSpan, SimTime};
 
 use super::{JournalEntry, Session};
 
@@ -53,12 +53,47 @@ impl Session {
             let problem = CommandProblem::new("the run is over", 0..entry.line.len());
             return Err(problem.hint("rewind first with `,`, `[` or `goto -10s`"));
         }
-        self.snapshots.forget_after(entry.at);
-        self.known.forget_after(entry.at);
+        self.diverge_at(entry.at);
         self.log_mut().truncate(entry.at);
         self.log_mut().record(entry);
         let _given = self.submit_due();
         Ok(())
+    }
+
+    /// Whether a sample includes the typed commands of its instant, as it does the timeline's. An
+    /// operator instead reacts to what the sample showed, and a live run cannot repeat an instant.
+    pub(super) fn samples_after_commands(&self) -> bool {
+        self.playbook().victory.is_empty() && !self.is_live()
+    }
+
+    /// Forgets what is known of the run from `at` on, where its commands have changed.
+    pub(super) fn diverge_at(&mut self, at: SimTime) {
+        let interval = self.simulation.config().sample.as_nanos();
+        let changes_sample =
+            self.samples_after_commands() && at.as_nanos().is_multiple_of(interval);
+        self.snapshots.retain(|it| {
+            if changes_sample {
+                it.next_sample <= at
+            } else {
+                it.simulation.now() <= at
+            }
+        });
+        self.known.forget_after(at);
+        self.is_sample_stale |= changes_sample && at == self.now();
+    }
+
+    /// Whether the next advance first repeats this instant, to sample it with its commands.
+    pub(crate) const fn is_sample_stale(&self) -> bool {
+        self.is_sample_stale
+    }
+
+    /// Repeats this instant from a snapshot. Without snapshots, the earlier sample stays.
+    pub(super) fn resample(&mut self) {
+        let now = self.now();
+        self.is_sample_stale = false;
+        if self.restore_before(now) {
+            let _reached = self.advance_to(now, u64::MAX);
+        }
     }
 
     /// Schedules an operation `delay` from now, with its canonical command line.

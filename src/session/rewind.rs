@@ -24,15 +24,20 @@ impl Session {
     /// past and no snapshots are kept.
     pub fn approach(&mut self, at: SimTime) -> bool {
         let is_ahead = self.now() <= at;
-        let found = self.snapshots.before(at);
         // When seeking forwards, restore only a snapshot that is later than the current time.
-        let Some(snapshot) = found.filter(|snapshot| {
-            let kept_at = snapshot.simulation.now();
-            !is_ahead || self.simulation.now() < kept_at
-        }) else {
+        let found = self.snapshots.before(at);
+        if found.is_none_or(|it| is_ahead && it.simulation.now() <= self.now()) {
             return is_ahead;
-        };
+        }
         self.spec.attempt.is_unscored |= !is_ahead && self.spec.attempt.mode == Mode::Operator;
+        self.restore_before(at)
+    }
+
+    /// Restores the latest snapshot at or before `at`, and returns whether there is one.
+    pub(super) fn restore_before(&mut self, at: SimTime) -> bool {
+        let Some(snapshot) = self.snapshots.before(at) else {
+            return false;
+        };
         self.known.note(self.insight.log().markers());
         self.simulation.restore(&snapshot.simulation);
         self.rehearsal.clone_from(&snapshot.rehearsal);
@@ -42,6 +47,7 @@ impl Session {
         self.given = snapshot.given;
         self.next_sample = snapshot.next_sample;
         self.is_finished = false;
+        self.is_sample_stale = false;
         self.follow_config();
         self.follow_playbook();
 

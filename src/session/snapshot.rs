@@ -169,11 +169,11 @@ impl Snapshots {
         self.spacing = Effort(self.spacing.0.saturating_mul(2));
     }
 
-    /// Drops the snapshots after `at`, where the run diverges.
-    pub(super) fn forget_after(&mut self, at: SimTime) {
-        self.kept.retain(|kept| kept.snapshot.now() <= at);
+    /// Keeps only the snapshots that are still states of the run.
+    pub(super) fn retain(&mut self, is_valid: impl Fn(&Snapshot) -> bool) {
+        self.kept.retain(|kept| is_valid(&kept.snapshot));
         self.bytes = self.kept.iter().map(|kept| kept.bytes).sum();
-        self.near = self.near.take().filter(|near| near.now() <= at);
+        self.near = self.near.take().filter(|near| is_valid(near));
     }
 
     /// Whether snapshots are enabled.

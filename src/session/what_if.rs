@@ -249,8 +249,7 @@ impl Session {
         if let Some(scenario) = other.spec.prepared(&self.spec.scenario) {
             self.replay_as(scenario)?;
         }
-        self.snapshots.forget_after(from);
-        self.known.forget_after(from);
+        self.diverge_at(from);
         *self.log_mut() = other.command_log().clone();
         self.rewind_to(from);
         Ok(())

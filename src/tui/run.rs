@@ -454,8 +454,12 @@ pub(super) fn next_step(now: SimTime) -> SimTime {
 fn move_session(run: &mut Run, movement: impl FnOnce(&mut Session)) -> Advanced {
     let from = run.session.now();
     let partitions = run.session.simulation().partition_count();
+    let restores_snapshot = run.session.is_sample_stale();
     movement(&mut run.session);
     fork::follow(run);
+    if restores_snapshot {
+        chart::backfill(run, chart::REPLAY_TIME_SEEKING);
+    }
     if run.session.is_over() && run.other.is_none() && !run.session.lesson().measures.is_empty() {
         // An interruption leaves the comparison out.
         let _interrupted = run.session.play_unchanged_lesson();

@@ -7,7 +7,6 @@ use rand::{Rng, SeedableRng};
 use rand_pcg::Pcg64;
 
 use super::*;
-use crate::report::Report;
 use crate::scenario::{Overrides, Source, open, quoted};
 
 const FAULTS: [&str; 7] = [
@@ -91,7 +90,8 @@ impl Values {
             equals = 0
             [[expect]]
             metric = 'ledger.shop.records-acked'
-            above = 600"
+            at = '15s'
+            above = 290"
         );
         std::fs::write(path, text).unwrap();
     }
@@ -119,11 +119,11 @@ fn load(path: &Path, overrides: &Overrides) -> Loaded {
 /// The digest, warnings, verdicts, caveats and query results of the whole run.
 fn results(mut session: Session) -> Vec<String> {
     session.run_to("", SimTime::NEVER).unwrap();
-    let report = Report::of(&session);
+
     let mut results = vec![
-        report.digest,
-        format!("{:?}", report.warnings),
-        format!("{:?}", report.expectations),
+        session.digest().to_string(),
+        format!("{:?}", session.insight().warnings().all()),
+        format!("{:?}", session.insight().judgements()),
         format!("{:?}", session.caveats()),
     ];
     results.extend(QUERIES.map(|query| session.command(query).unwrap()));
@@ -203,7 +203,7 @@ fn check_routes(seed: u64) {
     let none = Overrides::default();
     let mut typed = Session::open(load(&base, &none), Memory::Snapshots);
     for step in 1..=5 {
-        change(&mut typed, &mut values, 4 * step, &mut draw);
+        change(&mut typed, &mut values, 5 * step, &mut draw);
     }
     values.write(&edited);
     typed.save(Some(&saved)).unwrap();

@@ -45,7 +45,10 @@ impl Waiting {
     fn since(end: SimTime, producer: ProducerIndex, simulation: &Simulation) -> Self {
         let threads = simulation.producer(producer).threads.into_iter();
         let blocked = threads.filter(|thread| {
-            matches!(thread.state, ThreadState::Blocked { on: BlockedOn::Memory { .. } | BlockedOn::Metadata { .. }, since } if since <= end)
+            let ThreadState::Blocked { on, since } = thread.state else {
+                return false;
+            };
+            since <= end && matches!(on, BlockedOn::Memory { .. } | BlockedOn::Metadata { .. })
         });
         Self {
             records: simulation.records_waiting_since(producer, end),
