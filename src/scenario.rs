@@ -251,7 +251,7 @@ fn open_with(
     let flags: Vec<_> = seed.into_iter().chain(duration).collect();
     let document = Document(whole.table).with(&flags);
     Ok(Loaded {
-        changes: whole.ancestry.changes(&document, &scenario.config),
+        changes: whole.ancestry.changes(&document, &lowered.setup),
         document: Arc::new(document),
         snapshot: sources.snapshot.clone(),
         optional_history: lowered.optional_history,

@@ -8,6 +8,7 @@ mod summary;
 use serde::Serialize;
 
 use super::expect::judge::Outcome;
+use super::expect::spec::Spec;
 use super::measure::Pair;
 use crate::compact::SortedMap;
 use crate::text::strings::escaped;
@@ -220,21 +221,35 @@ fn of_measure(measure: Measure, before: &Summary, after: &Summary) -> Vec<Change
     changes
 }
 
-/// Expectations of the same name are paired in their order.
+/// Expectations are paired in their order: by name, and then unnamed ones by their subject.
 fn expectations(before: &Summary, after: &Summary) -> Vec<Change> {
     let word = |outcome: Outcome| match outcome {
         Outcome::Failed => "failed",
         other => other.word(),
     };
-    let mut later: SortedMap<&str, Vec<Outcome>> = SortedMap::new();
-    for (name, outcome) in after.expectations.iter().rev() {
-        later.entry(name).or_default().push(*outcome);
+    let mut partners = vec![None; before.specs.len()];
+    let mut unpaired: Vec<_> = after.outcomes.iter().copied().map(Some).collect();
+    let keys: [fn(&Spec) -> Option<&String>; 2] = [
+        |it| Some(&it.expectation.name),
+        |it| it.unnamed_subject.as_ref(),
+    ];
+    for key in keys {
+        let mut later: SortedMap<_, Vec<_>> = SortedMap::new();
+        for (spec, outcome) in after.specs.iter().zip(&mut unpaired).rev() {
+            if let Some(key) = outcome.and(key(spec)) {
+                later.entry(key).or_default().push(outcome);
+            }
+        }
+        for (spec, partner) in before.specs.iter().zip(&mut partners) {
+            *partner = partner.or_else(|| later.get_mut(&key(spec)?)?.pop()?.take());
+        }
     }
-    let changed = before.expectations.iter().filter_map(|(name, old)| {
-        let new = later.get_mut(&name.as_str())?.pop()?;
+    let earlier = before.specs.iter().zip(&before.outcomes);
+    let changed = earlier.zip(partners).filter_map(|((spec, old), new)| {
+        let new = new?;
         (new != *old).then(|| Change {
             name: "expectation",
-            subject: Some(name.clone()),
+            subject: Some(spec.expectation.name.clone()),
             values: Values::Expected {
                 count: 1,
                 before: word(*old),

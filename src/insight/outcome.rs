@@ -97,9 +97,19 @@ impl RecordOutcome {
         // The prefix that many names share would make all of them similar.
         let name = normalized(name);
         let name = name.trim_start_matches("records-");
-        let spellings = Self::VARIANTS.iter().flat_map(|it| it.spellings());
-        Self::named(name)
-            .or_else(|| Self::named(nearest(name, spellings)?))
+        let all = || Self::VARIANTS.iter().copied();
+        let near = nearest(name, all().flat_map(Self::spellings));
+        // Short words such as `acked` and `failed` differ in few letters.
+        let near = near.filter(|it| strsim::osa_distance(it, name) <= 1 + name.len() / 8);
+        let related = match name {
+            "failed-absent" | "abandoned-absent" | "missing" => Some(Self::Unwritten),
+            "reordering" | "out-of-order" => Some(Self::Reorder),
+            "data-loss" => Some(Self::AcknowledgedLoss),
+            _ => all().find(|it| normalized(it.terms().description) == name),
+        };
+        related
+            .or_else(|| Self::named(name))
+            .or_else(|| Self::named(near?))
             .or_else(|| name.split('-').find_map(Self::named))
     }
 
@@ -139,6 +149,23 @@ fn normalized(name: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_unknown_name_suggests_its_own_outcome_or_none() {
+        for (name, keyword) in [
+            ("records-lost", Some("acknowledged-loss")),
+            ("duplicates", Some("duplicate")),
+            ("failed but written", Some("failed-present")),
+            ("records-failed-absent", Some("unwritten")),
+            ("acked", None),
+        ] {
+            assert_eq!(
+                RecordOutcome::suggested(name).map(RecordOutcome::keyword),
+                keyword,
+                "{name}"
+            );
+        }
+    }
 
     #[test]
     fn every_spelling_names_only_its_own_outcome() {

@@ -35,7 +35,9 @@ const WARNINGS_MAX: usize = 3;
 /// Each part is escaped, and empty if there is nothing to say.
 pub(super) struct Answer {
     question: String,
-    pub(super) result: String,
+    result: String,
+    /// Continues `result`, and is never cut.
+    untested: Vec<String>,
     /// From the direct cause to the root.
     pub(super) links: Vec<String>,
     /// Sentences, the conclusion first.
@@ -50,6 +52,7 @@ impl Answer {
         Self {
             question: escaped(&question.join(" ")),
             result: result(report, details),
+            untested: untested(details).map(|it| it + ".").collect(),
             links: main.map_or_else(Vec::new, |problem| links(problem, report, details)),
             replays: main.map_or_else(Vec::new, |problem| replays(problem, details)),
             fix: main
@@ -58,18 +61,24 @@ impl Answer {
         }
     }
 
+    pub(super) fn result(&self) -> String {
+        [std::slice::from_ref(&self.result), &self.untested]
+            .concat()
+            .join(" ")
+    }
+
     pub(super) fn json(&self) -> Value {
         let part = |text: &str| (!text.is_empty()).then(|| unbound(text));
         json!({
             "question": part(&self.question),
-            "result": self.result,
+            "result": self.result(),
             "why": part(&self.links.join(" ← ")),
             "replay": part(&self.replays.join(" ")),
             "fix": part(&self.fix),
         })
     }
 
-    /// At most [`LINES_MAX`] lines. The sections of the report have what does not fit.
+    /// At most [`LINES_MAX`] lines, and those of `untested`. Later sections have the rest.
     pub(super) fn write(&self, text: &mut String) {
         let rows = |[question, result, why, replay, fix]: [usize; 5]| {
             [
@@ -84,7 +93,10 @@ impl Answer {
             .into_iter()
             .map(rows)
             .find(|rows| rows.iter().map(|(_, lines)| lines.len()).sum::<usize>() <= LINES_MAX);
-        for (label, lines) in fitting.into_iter().flatten() {
+        let mut rows = fitting.unwrap_or_default();
+        let [_, (_, result), ..] = &mut rows;
+        result.extend(clipped(&self.untested.join(" "), usize::MAX));
+        for (label, lines) in rows {
             for (index, line) in lines.iter().enumerate() {
                 let label = if index == 0 { label } else { "" };
                 let width = LABEL_COLUMNS - 2;
@@ -218,7 +230,7 @@ fn result(report: &Report, details: &Details) -> String {
         None if total > 0 => sentences.push(format!("{} held", count(total, "expectation"))),
         None => {}
     }
-    sentences.extend(untested(details));
+
     sentences.join(". ") + "."
 }
 

@@ -70,10 +70,10 @@ impl Assessment {
             .collect();
         Self {
             result: match active[..] {
-                [] => answer.result,
+                [] => answer.result(),
                 _ => format!(
                     "{} Still active at the end: {}.",
-                    answer.result,
+                    answer.result(),
                     listed(&active, "and")
                 ),
             },

@@ -9,6 +9,7 @@ use std::sync::LazyLock;
 use toml::de::DeTable;
 
 use crate::compact::SortedSet;
+use crate::kafka::config::catalog::Component;
 use crate::kafka::config::secrets::{is_plausible_key, suggests_secret};
 use crate::kafka::config::{MASK, is_secret, shown};
 use crate::secrets::masked;
@@ -233,16 +234,9 @@ pub(crate) fn redact_override(set: &str) -> String {
     let field = plain.rsplit('.').next().unwrap_or_default();
     let key = match plain.rsplit_once(".config.") {
         Some((_, key)) if !FIELDS.contains(key) || key == "key" => format!("config.{key}"),
+        None if plain.starts_with("config.") => plain.clone(),
         // A property's short name can end in a field's name, as `ssl.keystore.key` does.
-        None if plain
-            .split_once('.')
-            .is_some_and(|(first, _)| first == "config" || !is_field(first)) =>
-        {
-            format!(
-                "config.{}",
-                harmless_key(&plain).unwrap_or(plain.trim_start_matches("config."))
-            )
-        }
+        None if is_field(field) && is_property(&plain) => format!("config.{plain}"),
         _ if field == "config" && !value.contains('{') => return format!("{path}={MASK}"),
         _ if field == "set" => "unknown".to_owned(),
         _ => harmless_key(&plain).map_or_else(|| field.to_owned(), |key| format!("config.{key}")),
@@ -257,6 +251,13 @@ pub(crate) fn redact_override(set: &str) -> String {
         None => replacement(&key, value).unwrap_or_else(|| value.to_owned()),
     };
     format!("{path}={safe}")
+}
+
+fn is_property(name: &str) -> bool {
+    use Component::{Broker, Consumer, Librdkafka, Producer, Topic};
+    [Broker, Consumer, Librdkafka, Producer, Topic]
+        .iter()
+        .any(|it| it.find(name).is_some())
 }
 
 /// The part of `--set PATH=VALUE` that diagnostics must hide.

@@ -309,7 +309,13 @@ fn scalar(name: &str, kind: &Kind, whole: &Kind, node: &Node) -> Result<(), Prob
         (Kind::Outcome, Value::Text(text)) if RecordOutcome::named(text).is_none() => {
             let problem = Problem::unknown(format!("`{name}` \"{text}\""));
             let near = RecordOutcome::suggested(text).map(RecordOutcome::keyword);
-            Err(problem.at(node.place, expected(whole)).maybe(near))
+            let problem = problem.at(node.place, expected(whole));
+            Err(match near {
+                Some(_) => problem.maybe(near),
+                None => problem.hint(
+                    "limit other counts as metrics: metric = \"ledger.records-unsent\", equals = 0",
+                ),
+            })
         }
         (Kind::Name, Value::Text(text)) => name_problem(name, text, node.place),
         (Kind::Text, Value::Text(text)) if !text.chars().all(is_fine_in_text) => Err(Problem::new(

@@ -28,7 +28,8 @@ pub(super) fn short(set: &str) -> &str {
 /// The full paths that a short name can mean; none for a full path.
 ///
 /// As in Kafka, a topic's setting is more specific than the broker's default of the same name, and
-/// a client's is more specific than both. So only the most specific ones are returned.
+/// a client's is more specific than both. So only the most specific ones are returned, and any
+/// that the scenario sets, which its author may mean as well.
 pub(super) fn full_paths(root: &Table, name: &str) -> Vec<String> {
     let first = name.split('.').next().unwrap_or(name);
     let mut tables = config_tables(root, name);
@@ -37,7 +38,17 @@ pub(super) fn full_paths(root: &Table, name: &str) -> Vec<String> {
     }
     let generality = |path: &String| (path.starts_with("cluster"), path.starts_with("topic"));
     let least = tables.iter().map(generality).min();
-    tables.retain(|path| Some(generality(path)) == least);
+    let cluster = root.get("cluster").and_then(Node::as_table);
+    let owners = items(root, "topic").chain(cluster.map(|it| ("cluster".to_owned(), it)));
+    let setting = owners.filter_map(|(path, table)| {
+        table
+            .get("config")?
+            .as_table()?
+            .get(name)
+            .map(|_| format!("{path}.config"))
+    });
+    let setting: Vec<_> = setting.collect();
+    tables.retain(|path| Some(generality(path)) == least || setting.contains(path));
     tables
         .iter()
         .map(|table| format!("{table}.{name}"))
@@ -54,6 +65,12 @@ pub(super) fn config_tables(root: &Table, key: &str) -> Vec<String> {
     ] {
         for (path, table) in items(root, kind) {
             let takes_key = match table.get("client").and_then(Node::as_text) {
+                // librdkafka has one list of properties for producers and consumers.
+                Some("librdkafka")
+                    if Component::Consumer.find(key).is_some() && usual.find(key).is_none() =>
+                {
+                    None
+                }
                 Some("librdkafka") => Component::Librdkafka.find(key),
                 // An imported file can choose either client.
                 None if kind == "producer" && table.get("config-file").is_some() => {

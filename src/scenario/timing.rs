@@ -2,8 +2,9 @@
 //! expresses with rate steps and timeline entries.
 
 use super::fields::{LOAD, PRODUCER, TableSpec};
+use super::shape::written;
 use super::tree::{Entry, Table};
-use crate::command::units::{duration, record_rate, show_duration};
+use crate::command::units::{duration, record_rate, show_duration, show_millionths};
 use crate::sim::time::SimSpan;
 use crate::text::pattern::is_in;
 
@@ -47,11 +48,28 @@ pub(super) fn is_time(key: &str, value: &str) -> bool {
 
 /// The lines that do what the unknown `key` of `table` attempts, with the table's own values.
 pub(super) fn hint(spec: &TableSpec, table: &Table, key: &str) -> Option<String> {
-    let wanted = intent(key)?;
+    // All keys of a repeating load get the same answer.
+    let repeats = table
+        .entries
+        .iter()
+        .any(|it| intent(&it.key) == Some(Intent::Repeat));
+    let wanted = match intent(key)? {
+        _ if repeats && spec.name == LOAD.name => Intent::Repeat,
+        wanted => wanted,
+    };
     let time = |wanted| {
         let is_wanted = |entry: &&Entry| intent(&entry.key) == Some(wanted);
         let mut entries = table.entries.iter().filter(is_wanted);
-        entries.find_map(|entry| duration(entry.node.as_text()?).ok())
+        entries.find_map(|entry| {
+            let text = written(&entry.node.value);
+            // A bare number is taken for seconds, unless it may count repetitions.
+            let seconds = || {
+                duration(&format!("{text}s"))
+                    .ok()
+                    .filter(|_| wanted != Intent::Repeat)
+            };
+            duration(&text).ok().or_else(seconds)
+        })
     };
     let start = time(Intent::Start).or((wanted == Intent::Start).then_some(EXAMPLE));
     let start = start.unwrap_or_default();
@@ -80,9 +98,19 @@ pub(super) fn hint(spec: &TableSpec, table: &Table, key: &str) -> Option<String>
     if ![LOAD.name, PRODUCER.name].contains(&spec.name) && spec.field("ramp").is_none() {
         return None;
     }
-    let rate = table.get("rate").map(|it| super::shape::written(&it.value));
+    Some(rate_steps(wanted, table, start, length, period))
+}
+
+fn rate_steps(
+    wanted: Intent,
+    table: &Table,
+    start: SimSpan,
+    length: Option<SimSpan>,
+    period: SimSpan,
+) -> String {
+    let rate = table.get("rate").map(|it| written(&it.value));
     let rate = rate.and_then(|it| record_rate(&it).ok());
-    let rate = rate.map_or("1000".to_owned(), crate::command::units::show_millionths);
+    let rate = rate.map_or("1000".to_owned(), show_millionths);
     let step =
         |from, rate: &str| format!("{{ from = \"{}\", rate = {rate} }}", show_duration(from));
     let mut steps = vec![step(start, &rate)];
@@ -104,8 +132,23 @@ pub(super) fn hint(spec: &TableSpec, table: &Table, key: &str) -> Option<String>
             "repeat"
         }
     };
-    Some(format!(
-        "to {verb} a load, give it rate steps: rate = [{}]",
-        steps.join(", ")
-    ))
+    let has_steps = table.get("rate").is_some_and(|it| it.as_array().is_some());
+    let more = if wanted == Intent::Repeat {
+        " for each period"
+    } else {
+        ""
+    };
+    match wanted {
+        Intent::Start if has_steps => format!(
+            "to start a load later, give its first rate step from = \"{}\"",
+            show_duration(start)
+        ),
+        Intent::End | Intent::Length if has_steps => {
+            format!("to end a load, add the rate step {}", steps[1])
+        }
+        _ => format!(
+            "to {verb} a load, give it rate steps{more}: rate = [{}]",
+            steps.join(", ")
+        ),
+    }
 }

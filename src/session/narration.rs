@@ -79,6 +79,8 @@ impl Session {
         let is_named = |it: &&Difference| match it.kind {
             // The randomized values of an incident would give its cause away.
             _ if !self.playbook().victory.is_empty() || self.spec.scenario.is_blind() => false,
+            // `serve` adds its own overrides.
+            _ if self.is_live() => false,
             DifferenceKind::Setting => true,
             DifferenceKind::Focus => false,
             _ => is_lesson && it.from <= self.now(),

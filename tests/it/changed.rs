@@ -2,30 +2,18 @@
 //! file reloads as a what-if.
 
 use kdrill::scenario::{self, Overrides, Source};
-use kdrill::session::{Memory, Session};
-use kdrill::tui::model::Origin;
+use kdrill::session::Session;
 use kdrill::tui::msg::Msg;
-use kdrill::tui::pace::Speed;
-use kdrill::tui::settings::Settings;
-use kdrill::tui::{Patience, Run};
 
-use crate::end_card::lessons;
+use crate::end_card::{lessons, stage_of};
 use crate::sandbox::Sandbox;
 use crate::stage::{ENTER, MEDIUM, Stage};
 use crate::support::{rendered_rejection, seconds};
 use crate::tier::Tier;
 
 fn stage(sandbox: &Sandbox, file: &str, set: &[&str]) -> Stage {
-    let mut stage = Stage::new("acks-1-loss", MEDIUM);
-    let session = Session::open(sandbox.open(file, set), Memory::Snapshots);
-    stage.run = Run::new(
-        session,
-        Settings::default(),
-        Speed::REAL,
-        Origin::CommandLine,
-    );
-    stage.run.patience = Patience::Whole;
     let source = Source::Path(sandbox.path(file));
+    let mut stage = stage_of(source.clone(), set, MEDIUM);
     stage.load = Box::new(move |_| {
         scenario::load(source.clone(), &Overrides::default()).map_err(|it| it.to_string())
     });
@@ -156,10 +144,11 @@ fn a_short_name_sets_one_value_or_lists_the_candidates() {
     sandbox
         .run("run shop.toml --set 'producer.other={}' --set acks=1", 2)
         .has("`producer.checkout.config.acks` or `producer.other.config.acks`");
+    sandbox.run("run shop.toml --set topic.orders.config.compression.type=gzip --set compression.type=lz4", 2).has("is ambiguous");
     let secret = format!("--set ssl.keystore.key={}", crate::sandbox::SECRET);
     sandbox.run(&format!("shot shop.toml --at 1s {secret}"), 0);
     sandbox.run(
-        &format!("sweep shop.toml --vary acks=1 --metric ledger.lost {secret}"),
+        &format!("sweep shop.toml --vary acks=1 --metric ledger.*.lost {secret}"),
         0,
     );
 }

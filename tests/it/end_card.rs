@@ -18,7 +18,7 @@ use crate::tier::Tier;
 
 const BROKEN: &str = "which this run does not show";
 
-fn stage_of(source: Source, set: &[&str], size: (u16, u16)) -> Stage {
+pub fn stage_of(source: Source, set: &[&str], size: (u16, u16)) -> Stage {
     let overrides = Overrides {
         set: set.iter().map(|&it| it.to_owned()).collect(),
         ..Overrides::default()

@@ -14,8 +14,8 @@ use crate::app::rendered;
 use crate::insight::caveat::Caveat;
 use crate::os::progress::supervise;
 use crate::os::{output, print_error};
-use crate::scenario::transplant::standalone;
 use crate::scenario::transplant::twist::Twist;
+use crate::scenario::transplant::{changes_host, standalone};
 use crate::scenario::{self, Loaded, Overrides, Problems, Source, select};
 use crate::sim::time::SimSpan;
 use crate::text::strings::escaped;
@@ -147,6 +147,10 @@ impl ClusterOptions {
         // A setting that survives an incident fails its trial, but must be possible to try.
         let unchanged = (!overrides.set.is_empty()).then(|| self.setting(overrides.seed, &[]));
         let unchanged = std::cell::LazyCell::new(|| Trial::new(unchanged?).ok());
+        let may_refit = overrides
+            .set
+            .iter()
+            .any(|it| changes_host(it) && !it.starts_with("prometheus."));
         let mut moved = Vec::new();
         let mut skipped = Vec::new();
         for source in scenarios {
@@ -178,11 +182,9 @@ impl ClusterOptions {
                         ));
                     }
                     let (source, mut caveats) = standalone::with_expectations(&fitted, &trial.host);
-                    caveats.extend(
-                        plain
-                            .as_ref()
-                            .and_then(|it| standalone::refitted(&fitted, it)),
-                    );
+                    if may_refit && let Some(plain) = plain.as_ref() {
+                        caveats.extend(standalone::refitted(&fitted, plain));
+                    }
                     moved.push(Placed { source, caveats });
                 }
                 Err(why) => skipped.push(Skipped {

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use crate::compact::SortedMap;
 use crate::insight::expect::judge::Outcome;
+use crate::insight::expect::spec::Spec;
 use crate::insight::measure::{Measure, Pair};
 use crate::insight::metrics::latency::{PRODUCERS_MAX, Stage};
 use crate::insight::metrics::metric::{GroupFigure, Metric};
@@ -37,7 +38,9 @@ pub(crate) struct Summary {
     config: Arc<Config>,
     /// By measure.
     values: Vec<Vec<(Subject, Option<f64>)>>,
-    pub(super) expectations: Vec<(String, Outcome)>,
+    pub(super) specs: Arc<[Spec]>,
+    /// For each of `specs`.
+    pub(super) outcomes: Vec<Outcome>,
     pub(super) is_over: bool,
 }
 
@@ -47,7 +50,8 @@ impl Summary {
         let mut summary = Self {
             config: Arc::clone(simulation.shared_config()),
             values: vec![Vec::new(); Measure::ALL.len()],
-            expectations: judgements.map(|it| (it.name.clone(), it.outcome)).collect(),
+            specs: Arc::clone(insight.judge.specs()),
+            outcomes: judgements.map(|it| it.outcome).collect(),
             is_over: simulation.end() <= simulation.now(),
         };
         summary.add_producers(simulation, insight);

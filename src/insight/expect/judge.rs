@@ -202,6 +202,10 @@ impl Judge {
             .count()
     }
 
+    pub(crate) const fn specs(&self) -> &Arc<[Spec]> {
+        &self.expectations
+    }
+
     pub(crate) fn ignores_from(&self, index: usize) -> bool {
         self.expectations[index].ignores_from
     }

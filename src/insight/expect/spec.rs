@@ -27,6 +27,8 @@ pub(crate) struct Spec {
     pub(crate) ignores_from: bool,
     /// Whether the table belongs to a library scenario, and describes that scenario's own clients.
     pub(crate) is_lesson: bool,
+    /// The metric or event, if the name is generated. That name changes with the bound and window.
+    pub(crate) unnamed_subject: Option<String>,
     /// The end of the scenario, which a run with an earlier `--until` does not reach.
     pub(crate) end: SimTime,
 }
@@ -89,6 +91,7 @@ impl Spec {
             only: None,
             ignores_from: false,
             is_lesson: false,
+            unnamed_subject: None,
             end: SimTime::ZERO,
         }
     }

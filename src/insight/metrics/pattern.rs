@@ -17,6 +17,17 @@ pub(crate) fn expand(pattern: &str, config: &Config) -> Result<Vec<MetricId>, Pa
     if !pattern.contains('*') {
         return path::resolve(pattern, config).map(|metric| vec![metric]);
     }
+    if let Some((subject, name)) = pattern.rsplit_once('.')
+        && subject.starts_with("ledger.")
+    {
+        // The name may be another spelling of a record outcome.
+        let usual = path::resolve(&format!("ledger.{name}"), config).map(|it| it.definition().name);
+        match usual {
+            Ok(usual) if usual != name => return expand(&format!("{subject}.{usual}"), config),
+            Err(problem) if !name.contains('*') => return Err(problem),
+            _ => {}
+        }
+    }
     let found: Vec<_> = inventory::select(config, |it| pattern.ends_with(it.name))
         .filter(|metric| {
             let subject = &pattern[..pattern.len() - metric.definition().name.len()];

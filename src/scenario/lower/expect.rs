@@ -68,6 +68,11 @@ pub(super) fn spec(world: &mut World<'_>, fields: &Fields<'_>, config: &Config) 
     };
     if let Some(name) = fields.text("name") {
         name.clone_into(&mut spec.expectation.name);
+    } else {
+        spec.unnamed_subject = fields
+            .text("metric")
+            .or(fields.text("event"))
+            .map(str::to_owned);
     }
     spec.options = options;
     spec.end = world.end;

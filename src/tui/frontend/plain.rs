@@ -178,6 +178,11 @@ impl PlainFrontEnd<'_> {
                 self.renew_watch()?;
             }
             if self.run.session.is_over() && self.run.model.lesson().is_none() {
+                if !self.run.scene().is_secret() {
+                    for caveat in self.run.session.caveats() {
+                        writeln!(self.out, "caveat: {}", caveat.text())?;
+                    }
+                }
                 self.print_suggestions()?;
                 self.status()?;
             }

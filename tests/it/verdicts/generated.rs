@@ -210,8 +210,8 @@ fn record_cases(oracle: &Oracle) -> Vec<Case> {
     all
 }
 
-/// Whether records of the run are still pending, or more are harmed, when it lasts 5 s longer.
-fn is_unsettled(loaded: &Loaded) -> bool {
+/// The outcomes that grow when the run lasts 5 s longer, or whose records are still pending then.
+fn unsettled(loaded: &Loaded) -> Vec<&'static str> {
     let more = SimSpan::from_seconds(5);
     let overrides = Overrides {
         until: Some(loaded.config.duration + more),
@@ -221,30 +221,36 @@ fn is_unsettled(loaded: &Loaded) -> bool {
     let mut session = Session::open(longer, Memory::ForwardsOnly);
     let [before, after] = [session.end() - more, session.end()].map(|at| {
         let _reached = session.advance_to(at, u64::MAX);
-        let total = session.insight().ledger().total();
-        total.failed() + total.duplicated + total.reordered
+        session.insight().ledger().total()
     });
-    before < after || session.simulation().records_waiting_over(more) > 0
+    let is_stuck = session.simulation().records_waiting_over(more) > 0;
+    let may_fail = is_stuck || before.failed() < after.failed();
+    let all = [
+        ("'unwritten'", may_fail),
+        ("'failed-present'", may_fail),
+        ("'batch-failed', count.at-most", may_fail),
+        ("'batch-failed', count.exactly = 0", may_fail),
+        (
+            "'duplicate'",
+            is_stuck || before.duplicated < after.duplicated,
+        ),
+        ("'reorder'", is_stuck || before.reordered < after.reordered),
+    ];
+    all.into_iter()
+        .filter_map(|(name, is_open)| is_open.then_some(name))
+        .collect()
 }
 
 /// The verdicts that are right for a case. In an unsettled run, no absence of unwritten records is
 /// proved; whether other limits on pending records are depends on the client and the bound.
-fn allowed((keys, expected): &Case, is_unsettled: bool) -> Vec<Outcome> {
-    let is_about = |names: &[&str]| {
-        is_unsettled && *expected == Held && names.iter().any(|it| keys.contains(it))
-    };
-    if is_about(&["'unwritten'"]) {
-        vec![Inconclusive]
-    } else if is_about(&[
-        "'batch-failed', count.at-most",
-        "'batch-failed', count.exactly = 0",
-        "'failed-present'",
-        "'duplicate'",
-        "'reorder'",
-    ]) {
-        vec![Held, Inconclusive]
-    } else {
-        vec![*expected]
+fn allowed((keys, expected): &Case, unsettled: &[&str]) -> Vec<Outcome> {
+    match unsettled
+        .iter()
+        .find(|it| *expected == Held && keys.contains(**it))
+    {
+        Some(&"'unwritten'") => vec![Inconclusive],
+        Some(_) => vec![Held, Inconclusive],
+        None => vec![*expected],
     }
 }
 
@@ -293,11 +299,11 @@ fn check_verdicts(runs: usize) {
             .iter()
             .map(|(keys, _)| format!("{{ {keys} }}"))
             .collect();
-        let is_unsettled = is_unsettled(&loaded);
+        let unsettled = unsettled(&loaded);
         for (case @ (keys, expected), (found, observed)) in
             all.iter().zip(judged(&text(&tables.join(",\n"))))
         {
-            if !allowed(case, is_unsettled).contains(&found) {
+            if !allowed(case, &unsettled).contains(&found) {
                 wrong.push(format!(
                     "run {seed}, {keys:.200}: {found:?}, not {expected:?}: {observed}"
                 ));

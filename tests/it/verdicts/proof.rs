@@ -95,14 +95,47 @@ fn a_search_finds_no_timeout_that_only_postpones_failures() {
 
 #[test]
 fn the_metric_of_a_dead_producer_proves_nothing_unlike_that_of_a_finished_one() {
-    let limit = ["metric = 'producer.checkout.request-latency-avg', below = 100"];
+    let limit = [
+        "metric = 'producer.checkout.request-latency-avg', below = 100",
+        "metric = 'producer.*.record-error-total', across = 'sum', equals = 0",
+    ];
     let dead = shop("{ at = '10s', do = 'producer crash checkout' }", &limit);
-    dead.run("run s.toml --headless", 3)
+    dead.run("run s.toml --headless --set 'producer.other={}'", 3)
+        .has("2 inconclusive")
         .has("not observed after");
     shop("", &limit).run(
         "run s.toml --headless --set records=100 --set at-end=close",
         0,
     );
+}
+
+#[test]
+fn the_metric_of_a_consumer_that_has_read_everything_proves_its_limit() {
+    let limit = ["metric = 'consumer.ship.records-lag-max', reduce = 'max', below = 100"];
+    let group = r#"--set 'consumer=[{ group = "ship", topic = "orders" }]'"#;
+    shop("", &limit).run(
+        &format!("run s.toml --headless --set records=100 --until 2m {group}"),
+        0,
+    );
+}
+
+#[test]
+fn a_stuck_commit_leaves_aborts_undecided() {
+    let sandbox = shop(
+        "{ at = '30s', do = 'request delay EndTxn 100s' }",
+        &["no = ['aborted']"],
+    );
+    let command = "run s.toml --replay-budget 0 --set transactional.id=t --set transaction.timeout.ms=15000 --set transaction.records=10";
+    sandbox.run(command, 3).has("before 1 transaction");
+    sandbox.run(&format!("{command} --until 60s"), 1);
+}
+
+#[test]
+fn a_comparison_pairs_an_unnamed_expectation_whose_window_has_changed() {
+    let sandbox = shop(OUTAGE, &NO_FAILURE[2..3]);
+    sandbox
+        .run("diff s.toml --b scenario.duration=200s --headless", 1)
+        .has("inconclusive → failed");
 }
 
 #[test]

@@ -11,7 +11,7 @@ use crate::insight::metrics::sampler::Sampler;
 use crate::insight::metrics::series::Bucket;
 use crate::insight::metrics::{MetricId, pattern};
 use crate::kafka::metric_name::MetricUnit;
-use crate::sim::config::Config;
+use crate::sim::config::{Config, Peer};
 use crate::sim::time::{SimSpan, SimTime};
 
 /// The maximum values kept for a 99th percentile, which is exact up to 100 times as many samples.
@@ -47,8 +47,8 @@ struct Traffic {
 /// What is uncertain about a series that satisfies its bound.
 pub(super) struct Observation<'a> {
     pub(super) metrics: &'a [MetricId],
-    /// The time of its last value, if later values could have broken the bound.
-    pub(super) missing_since: Option<SimTime>,
+    /// Those whose missing values could have broken the bound, with the time of their last one.
+    pub(super) missing: Vec<(MetricId, SimTime)>,
     /// By how much a count may still rise, if it has an upper bound until the end of the run.
     pub(super) headroom: Option<u64>,
 }
@@ -95,6 +95,8 @@ impl MetricState {
                 .or_else(|| check.path.contains('*').then(|| metric.path(config))),
             seen: Bucket::EMPTY,
             missing: 0,
+            last_seen: vec![None; ids.len()],
+            sampled_at: SimTime::ZERO,
             top: BinaryHeap::new(),
             top_max: top_max as usize,
         });
@@ -141,7 +143,7 @@ impl MetricState {
         match self.window {
             Window::At(SimTime::NEVER) => {
                 for track in &mut tracks {
-                    track.take(sampler, self.across);
+                    track.take(sampler, self.across, now);
                 }
             }
             Window::Reduced {
@@ -197,7 +199,7 @@ impl MetricState {
         if is_in_window {
             for track in &mut self.tracks {
                 let before = track.extreme(reduce);
-                track.take(sampler, self.across);
+                track.take(sampler, self.across, now);
                 is_changed |= track.extreme(reduce) != before;
             }
         }
@@ -224,7 +226,11 @@ impl MetricState {
     }
 
     /// The series that satisfy the bound, in a run that ends at `end`.
-    pub(super) fn observations(&self, end: SimTime) -> impl Iterator<Item = Observation<'_>> {
+    pub(super) fn observations(
+        &self,
+        end: SimTime,
+        config: &Config,
+    ) -> impl Iterator<Item = Observation<'_>> {
         let reduce = self.reduce();
         let (Window::At(to) | Window::Reduced { to, .. }) = self.window;
         // An expectation about a given time says nothing about what follows.
@@ -242,10 +248,19 @@ impl MetricState {
                     Bound::Below(limit) => Some((limit - value).ceil() - 1.0),
                     Bound::Equals(limit) | Bound::Between(_, limit) => Some(limit - value),
                 };
+                // An aggregate stands without a broker or consumer, whose work others take over.
+                let counts = |metric: MetricId| {
+                    track.missing > 0
+                        || headroom.is_some()
+                            && matches!(metric.subject.client(config), Some(Peer::Producer(_)))
+                };
+                let seen = track.ids.iter().zip(&track.last_seen);
+                let missing = seen.filter_map(|(&metric, &at)| Some((metric, at?)));
                 Observation {
                     metrics: &track.ids,
-                    missing_since: (is_open && track.missing > 0)
-                        .then(|| to - self.interval.times(track.missing)),
+                    missing: missing
+                        .filter(|&(metric, at)| is_open && at < track.sampled_at && counts(metric))
+                        .collect(),
                     headroom: headroom.filter(|_| is_open && is_final).map(|it| it as u64),
                 }
             })

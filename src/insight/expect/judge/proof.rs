@@ -7,7 +7,7 @@ use std::cell::OnceCell;
 
 use super::metric::{MetricState, Observation};
 use super::settlement::{self, Unfinished};
-use super::{Records, State};
+use super::{Records, State, wording};
 use crate::compact::SortedMap;
 use crate::insight::events::message::count;
 use crate::insight::expect::expectation::{Check, EventCheck, EventKind};
@@ -68,7 +68,8 @@ impl<'a> Proof<'a> {
     }
 
     fn of_metric(&self, state: &MetricState, across: Across) -> Option<String> {
-        let series = state.observations(self.records.simulation.end());
+        let simulation = self.records.simulation;
+        let series = state.observations(simulation.end(), simulation.config());
         let mut doubts = series.map(|it| self.of_series(&it));
         match across {
             // One series without a doubt proves it.
@@ -78,17 +79,18 @@ impl<'a> Proof<'a> {
     }
 
     fn of_series(&self, series: &Observation<'_>) -> Option<String> {
-        if let Some(since) = series.missing_since
-            && !series.metrics.iter().all(|&it| self.is_idle(it, since))
-        {
-            return Some(format!(
-                "the metric was not observed after {}",
-                super::wording::time(since)
-            ));
+        let config = self.records.simulation.config();
+        for &(metric, since) in &series.missing {
+            if !self.is_idle(metric, since) {
+                let subject = wording::subject(metric.subject, config);
+                return Some(format!(
+                    "{subject} was not observed after {}",
+                    wording::time(since)
+                ));
+            }
         }
         let headroom = series.headroom?;
         let definition = series.metrics.first()?.definition();
-        let config = self.records.simulation.config();
         let is_about = |producer| {
             let mut clients = series.metrics.iter().map(|it| it.subject.client(config));
             clients.any(|client| client.is_none_or(|it| it == Peer::Producer(producer)))
@@ -150,6 +152,18 @@ impl<'a> Proof<'a> {
                 simulation.broker(broker).state == BrokerState::Running
                     && simulation.exact_producers().all(is_done)
             }
+            (
+                Subject::Group(group)
+                | Subject::GroupTopic(group, _)
+                | Subject::GroupPartition(group, _),
+                _,
+            )
+            | (_, Some(Peer::Group(group))) => {
+                let group = simulation.group(group);
+                group.members > 0
+                    && group.lag().unwrap_or(0) == 0
+                    && simulation.exact_producers().all(is_done)
+            }
             (Subject::Topic(_), _) => simulation.exact_producers().all(is_done),
             _ => false,
         }
@@ -158,17 +172,11 @@ impl<'a> Proof<'a> {
     /// The records of these producers that may still get one of the outcomes.
     fn unsettled(&self, outcomes: &[RecordOutcome], producers: Producers<'_>) -> Option<Unsettled> {
         use RecordOutcome as O;
-        let simulation = self.records.simulation;
         let of_outcome = |&outcome: &RecordOutcome| match outcome {
             O::AcknowledgedLoss => self.records.at_risk(producers),
-            O::Aborted => {
-                // A transaction is aborted if one of its records fails, or if it times out.
-                let is_transactional = |it| {
-                    producers(it) && simulation.client_settings(it).transactional_id().is_some()
-                };
-                self.pending(O::Failed, &is_transactional)
-                    .or_else(|| self.left_open())
-            }
+            O::Aborted => self
+                .pending(outcome, producers)
+                .or_else(|| self.left_open()),
             O::SplitKey | O::OutOfOrderRead | O::OpenTransaction | O::Repeat => None,
             _ => self.pending(outcome, producers),
         };
@@ -185,12 +193,10 @@ impl<'a> Proof<'a> {
     }
 
     fn pending(&self, outcome: RecordOutcome, producers: Producers<'_>) -> Option<Unsettled> {
-        let Records {
-            simulation, ledger, ..
-        } = self.records;
+        let simulation = self.records.simulation;
         let all = self
             .unfinished
-            .get_or_init(|| settlement::follow(simulation, ledger));
+            .get_or_init(|| settlement::follow(self.records));
         let open = all
             .iter()
             .filter(|it| it.at_stake(outcome) > 0 && producers(it.producer));
@@ -202,6 +208,7 @@ impl<'a> Proof<'a> {
         };
         let waiting = match open.iter().map(|it| it.at_end.records).sum() {
             records @ 1.. if outcome != RecordOutcome::Refused => count(records, "pending record"),
+            _ if outcome == RecordOutcome::Aborted => count(open.len() as u64, "transaction"),
             _ => count(
                 open.iter().map(|it| it.at_end.calls).sum(),
                 "blocked send() call",

@@ -12,6 +12,7 @@ use crate::insight::metrics::MetricId;
 use crate::insight::metrics::sampler::{Sampler, Watched};
 use crate::insight::metrics::series::Bucket;
 use crate::kafka::metric_name::MetricUnit;
+use crate::sim::time::SimTime;
 
 /// One series that is compared with the bound: a metric, or an aggregate of several.
 #[derive(Clone, Debug)]
@@ -26,6 +27,9 @@ pub(super) struct Track {
     pub(super) seen: Bucket,
     /// The samples since the last one that had a value.
     pub(super) missing: u64,
+    /// For each of `ids`, the time of its last value.
+    pub(super) last_seen: Vec<Option<SimTime>>,
+    pub(super) sampled_at: SimTime,
     /// The largest values, for the 99th percentile.
     pub(super) top: BinaryHeap<Reverse<Ordered>>,
     pub(super) top_max: usize,
@@ -56,7 +60,11 @@ impl Ord for Ordered {
 }
 
 impl Track {
-    pub(super) fn take(&mut self, sampler: &Sampler, across: Across) {
+    pub(super) fn take(&mut self, sampler: &Sampler, across: Across, now: SimTime) {
+        self.sampled_at = now;
+        for (seen, &metric) in self.last_seen.iter_mut().zip(&self.metrics) {
+            *seen = sampler.watched(metric).map(|_| now).or(*seen);
+        }
         let value = across.combine(self.metrics.iter().map(|&it| sampler.watched(it)));
         self.seen.push(value);
         self.missing = if value.is_some() { 0 } else { self.missing + 1 };
