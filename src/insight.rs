@@ -288,6 +288,7 @@ impl Insight {
         self.diagnose(simulation);
         self.sample_monitoring(simulation);
         self.judge.sample(&self.sampler, now);
+        self.judge.find_gaps(simulation);
         for gauge in &mut self.gauges {
             gauge.sample(&self.sampler, now);
         }

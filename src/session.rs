@@ -117,7 +117,6 @@ pub struct Session {
     /// `None` unless the scenario is a rehearsal.
     rehearsal: Option<Rehearsal>,
     narrator: Narrator,
-
     views: Views,
     /// How many of the log's scheduled operations have been submitted to the engine.
     given: usize,
@@ -172,7 +171,6 @@ impl Session {
             logs: Logs::default(),
             shell: crate::shell::State::new(&scenario.shell, scenario.home()),
             rehearsal,
-
             views: Views::default(),
             given: 0,
             next_sample: SimTime::ZERO,

@@ -19,7 +19,7 @@ use ratatui::layout::Rect;
 
 use super::rehearse::ClusterOptions;
 use super::{refuse, unwritten};
-use crate::os::progress::{ProgressLine, interrupt_flag};
+use crate::os::progress::{ProgressLine, interrupt_flag, supervise};
 use crate::os::{Exit, open_output};
 use crate::scenario::{Loaded, Overrides};
 use crate::session::{Memory, Session};
@@ -100,6 +100,10 @@ pub(crate) fn execute(request: &Request, options: &Options) -> Result<Exit, Exit
     let interrupted = interrupt_flag();
     let destination = open_output(request.output.as_deref(), scenario.files())?;
     let mut run = start(scenario, request);
+    if options.is_at_key || request.at.is_none() {
+        let _progress = supervise(&run.session.scenario().name, Some(interrupted.clone()));
+        run.session.play_unchanged_lesson()?;
+    }
     if options.is_at_key {
         go_to_key(&mut run, &interrupted)
             .map_err(|why| refuse(format!("error: {why}\n\ngive --at a time instead")))?;
@@ -127,7 +131,7 @@ fn go_to_key(run: &mut Run, interrupted: &AtomicBool) -> Result<(), &'static str
     if !has_key && run.session.rehearsal().is_none() {
         return Err("the scenario has no [[narration]] with `key = true`");
     }
-    let _never_stopped = run.session.play_unchanged_lesson();
+
     let mut progress = ProgressLine::new(&run.session.scenario().name, run.session.end());
     while progress.continues(run.session.now(), interrupted) {
         let session = &run.session;

@@ -136,7 +136,11 @@ impl Document {
         new: Option<&Node>,
         found: &mut Vec<Difference>,
     ) {
-        if let (Some(old), Some(new)) = (children(old), children(new)) {
+        let [old_steps, new_steps] = [old, new].map(|it| Some(it?.as_array()?.len()));
+        if path.ends_with(".script") && old_steps != new_steps {
+            // An inserted step renumbers all later ones.
+            found.push(Difference::setting(format!("with another {path}")));
+        } else if let (Some(old), Some(new)) = (children(old), children(new)) {
             let earlier: SortedMap<_, _> = old.iter().cloned().collect();
             let later: SortedMap<_, _> = new.iter().cloned().collect();
             let removed = old.iter().filter(|(key, _)| !later.contains_key(key));

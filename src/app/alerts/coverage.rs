@@ -3,15 +3,15 @@
 
 use serde::Serialize;
 
-use super::drill::Outcome;
+use super::drill::{Outcome, RECORDED_DEPTH_MAX};
 use crate::app::rehearse::Skipped;
 use crate::command::units::show_duration;
 use crate::compact::{SortedMap, SortedSet};
 use crate::insight::ledger::Tally;
-use crate::insight::monitor::{Firing, RuleId, and_more};
+use crate::insight::monitor::{Firing, RuleId, Setup, and_more};
 use crate::os::Exit;
 use crate::promql::Labels;
-use crate::promql::rules::Kind;
+use crate::promql::rules::{Kind, Rule};
 use crate::sim::time::{SimSpan, SimTime};
 
 #[derive(Debug, Serialize)]
@@ -163,10 +163,23 @@ impl Coverage {
     }
 }
 
-/// Whether a rule reads no series, as `vector(1)` does, so that no fault can affect it.
+/// Whether a rule reads no exported series, as `vector(1)` does, so that no fault can affect it.
 fn is_heartbeat(run: &Outcome, id: RuleId) -> bool {
-    let query = run.monitor.setup().rule(id).query.as_ref();
-    query.is_ok_and(|it| it.selectors().next().is_none())
+    let setup = run.monitor.setup();
+    is_constant(setup, setup.rule(id), RECORDED_DEPTH_MAX)
+}
+
+fn is_constant(setup: &Setup, rule: &Rule, depth: usize) -> bool {
+    let Ok(query) = &rule.query else {
+        return false;
+    };
+    query.selectors().all(|selector| {
+        let rules = setup.rules().map(|(_, it)| it);
+        let mut inputs = rules
+            .filter(|it| it.kind == Kind::Record && selector.matches_name(&it.name))
+            .peekable();
+        depth > 0 && inputs.peek().is_some() && inputs.all(|it| is_constant(setup, it, depth - 1))
+    }) && setup.inputs(query).is_empty()
 }
 
 /// The notes on an incident's run and its rules.

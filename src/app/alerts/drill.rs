@@ -14,8 +14,8 @@ use crate::sim::time::{SimSpan, SimTime};
 /// Time for a symptom to develop, before a rule's `for` begins.
 const ONSET: SimSpan = SimSpan::from_seconds(120);
 
-/// How many recording rules are followed to find the ranges behind an alert.
-const RECORDED_DEPTH_MAX: usize = 3;
+/// How many recording rules are followed to find what an alert reads.
+pub(super) const RECORDED_DEPTH_MAX: usize = 3;
 
 pub(super) struct Drill {
     scenario: Loaded,

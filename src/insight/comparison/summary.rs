@@ -217,12 +217,12 @@ impl Summary {
             let counts = [
                 (Measure::Repeated, source.map_or(0, |it| it.duplicates)),
                 (Measure::OutOfOrder, out_of_order.map_or(0, |it| it.records)),
-                (Measure::Lag, group.lag().unwrap_or(0)),
                 (Measure::Rebalances, group.generation.max(0) as u64),
                 (Measure::Consumed, consumed(&reading, group) as u64),
             ];
             let subject = &Subject::Group(group.index);
             self.count(subject, &counts);
+            self.add(subject, Measure::Lag, group.lag().map(|lag| lag as f64));
             let lag = insight.series(Metric::Group(group.index, GroupFigure::Lag));
             let samples = lag.map(Series::total).filter(|it| !it.is_empty());
             self.add(subject, Measure::PeakLag, samples.map(|it| it.max));

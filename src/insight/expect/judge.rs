@@ -11,6 +11,7 @@ mod event;
 mod forbidden;
 pub(crate) mod gauge;
 mod keys;
+mod liveness;
 mod log;
 mod metric;
 mod proof;
@@ -24,20 +25,21 @@ use super::expectation::Check;
 use super::spec::Spec;
 use crate::compact::SortedMap;
 use crate::insight::events::kind::FactKind;
-use crate::insight::events::log::{exception_of, producer_of};
 use crate::insight::events::message::limit_name;
 use crate::insight::metrics::sampler::Sampler;
 use crate::insight::monitor::Monitor;
+use crate::sim::Simulation;
 use crate::sim::config::Config;
 use crate::sim::fact::event_batch::Emitted;
 use crate::sim::fact::{Fact, Limit};
-use crate::sim::ids::{ProducerIndex, TopicIndex};
+use crate::sim::ids::TopicIndex;
 use crate::sim::time::SimTime;
 
 pub use compat::is_event;
 use event::EventState;
 pub(crate) use event::matches;
 pub(crate) use forbidden::Records;
+use liveness::Liveness;
 use metric::MetricState;
 use proof::Proof;
 pub(crate) use settlement::STUCK;
@@ -113,8 +115,7 @@ pub struct Judge {
     key_topics: Arc<[Vec<TopicIndex>]>,
     /// The first limit of the engine that changed the run's course.
     limit: Option<(SimTime, Limit)>,
-    /// When each producer last gave its application an error.
-    last_errors: SortedMap<ProducerIndex, SimTime>,
+    liveness: Liveness,
 }
 
 /// The observations of one expectation so far.
@@ -162,7 +163,7 @@ impl Judge {
                 .map(|spec| keys::topics(&spec.expectation.check, config))
                 .collect(),
             limit: None,
-            last_errors: SortedMap::new(),
+            liveness: Liveness::default(),
             expectations: Arc::clone(expectations),
         };
         for (index, spec) in expectations.iter().enumerate() {
@@ -232,11 +233,7 @@ impl Judge {
             {
                 self.limit.get_or_insert((stamped.at, limit));
             }
-            if let Some(producer) =
-                exception_of(&stamped.fact).and_then(|_| producer_of(&stamped.fact))
-            {
-                self.last_errors.insert(producer, stamped.at);
-            }
+            self.liveness.observe(stamped);
         }
         for ((spec, state), judgement) in self.each() {
             let (State::Event(state), Check::Event(check)) = (state, &spec.expectation.check)
@@ -306,6 +303,17 @@ impl Judge {
         }
     }
 
+    /// For each window that has just closed, finds the metrics that were no longer observed.
+    pub(crate) fn find_gaps(&mut self, simulation: &Simulation) {
+        for state in &mut self.states {
+            if let State::Metric(state) = state {
+                state.find_gaps(|metric, since| {
+                    !self.liveness.is_idle(metric.subject, since, simulation)
+                });
+            }
+        }
+    }
+
     /// Decides what is still pending and records the final observed values.
     pub(crate) fn finish(&mut self, records: Records<'_>, monitor: &Monitor) {
         let simulation = records.simulation;
@@ -349,6 +357,7 @@ impl Judge {
                 judgement.update(Outcome::Inconclusive.with(observed), now);
             }
         }
+        self.find_gaps(simulation);
         self.withdraw_unfounded(records, monitor, &mut plain);
         self.diffs = diffs;
         self.plain = plain;
@@ -362,7 +371,7 @@ impl Judge {
         plain: &mut SortedMap<usize, String>,
     ) {
         let simulation = records.simulation;
-        let proof = Proof::new(records, self.last_errors.clone());
+        let proof = Proof::new(records);
         let limit = self.limit;
         let key_topics = Arc::clone(&self.key_topics);
         for (index, ((spec, state), judgement)) in self.each().enumerate() {

@@ -24,7 +24,12 @@ pub(crate) fn with_expectations(moved: &Source, host: &Host) -> (Source, Vec<Cav
     };
     let rejection = |tables| {
         let problems = open(expecting(tables), &Overrides::default()).err()?;
-        problems.iter().next().map(|it| it.title().to_owned())
+        let first = problems.iter().next()?;
+        Some(
+            [&[first.title().to_owned()], first.hints()]
+                .concat()
+                .join("; "),
+        )
     };
     let own = document(&host.loaded.origin.source);
     let tables = items(&own, "expect");
@@ -49,11 +54,9 @@ pub(crate) fn with_expectations(moved: &Source, host: &Host) -> (Source, Vec<Cav
     let mut kept = Vec::new();
     let mut caveats = Vec::new();
     for (index, table) in tables.iter().enumerate() {
-        let invalid = || {
-            has_invalid
-                .then(|| rejection(vec![table.clone()]))
-                .flatten()
-        };
+        // A `no` list outside the focus stays an error, because clients in focus can break it.
+        let may_skip = has_invalid && table.get("no").is_none();
+        let invalid = || may_skip.then(|| rejection(vec![table.clone()])).flatten();
         let Some(reason) = obstacle(table).map(str::to_owned).or_else(invalid) else {
             kept.push(table.clone());
             continue;

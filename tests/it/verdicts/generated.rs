@@ -12,6 +12,7 @@ use serde_json::Value;
 use super::oracle::Oracle;
 use super::{GROW, IMPATIENT, PLAIN, judged, scenario};
 use crate::sandbox::Sandbox;
+use crate::support::run_text;
 
 const CLIENTS: [&str; 6] = [
     "config.buffer.memory = 65536\nconfig.max.block.ms = 500",
@@ -28,9 +29,10 @@ const FAULTS: [&str; 7] = [
     "inject NOT_ENOUGH_REPLICAS --partition t-0 --count 1",
     GROW,
     "link cut app * --for 6s",
-    "producer crash app --for 2s",
+    CRASH,
     "broker restart 2",
 ];
+const CRASH: &str = "producer crash app --for 2s";
 const METRICS: [&str; 5] = [
     "ledger.records-acked",
     "producer.app.kdrill-ack-rate",
@@ -109,7 +111,9 @@ fn bounds(keys: &str, value: Option<f64>) -> Vec<Case> {
         .collect()
 }
 
-fn metric_cases(csv: &str, from: usize, to: usize, will_grow: bool) -> Vec<Case> {
+fn metric_cases(csv: &str, from: usize, to: usize, fault: &str, fault_second: usize) -> Vec<Case> {
+    let will_grow = fault == GROW;
+    let is_dead = fault == CRASH && (fault_second..fault_second + 2).contains(&(to / 10));
     let window = format!("from = '{from}00ms', to = '{to}00ms'");
     let mut all = Vec::new();
     for path in METRICS {
@@ -125,7 +129,12 @@ fn metric_cases(csv: &str, from: usize, to: usize, will_grow: bool) -> Vec<Case>
         ));
         for reduce in ["min", "max", "mean", "p99", "sum", "last"] {
             let keys = format!("metric = '{path}', {window}, reduce = '{reduce}'");
-            all.extend(bounds(&keys, reduced(&samples[from..=to], reduce)));
+            for (keys, outcome) in bounds(&keys, reduced(&samples[from..=to], reduce)) {
+                // Without the last values, only an extreme that has passed its bound is known.
+                let is_known = keys.contains("'max', above") || keys.contains("'min', below");
+                let is_unproved = is_dead && samples[to].is_none() && outcome == Held && !is_known;
+                all.push((keys, if is_unproved { Inconclusive } else { outcome }));
+            }
         }
     }
     let ends = [0, 1].map(|it| series(csv, &format!("topic.t.{it}.LogEndOffset"))[from]);
@@ -241,16 +250,28 @@ fn unsettled(loaded: &Loaded) -> Vec<&'static str> {
         .collect()
 }
 
-/// The verdicts that are right for a case. In an unsettled run, no absence of unwritten records is
-/// proved; whether other limits on pending records are depends on the client and the bound.
-fn allowed((keys, expected): &Case, unsettled: &[&str]) -> Vec<Outcome> {
-    match unsettled
-        .iter()
-        .find(|it| *expected == Held && keys.contains(**it))
-    {
-        Some(&"'unwritten'") => vec![Inconclusive],
-        Some(_) => vec![Held, Inconclusive],
-        None => vec![*expected],
+/// Whether a record that the run has accepted fails after its end, if no further one is sent.
+fn fails_later(loaded: &Loaded) -> bool {
+    let at_end = run_text(&loaded.text);
+    let account = at_end.insight().account(at_end.simulation());
+    // The longest delivery timeout is librdkafka's, of 300 s.
+    let longer = loaded
+        .text
+        .replace("duration = '30s'", "duration = '340s', sample = '10s'");
+    let later = run_text(&longer.replace(
+        "rate = 100",
+        "rate = [{ rate = 100 }, { from = '30s', rate = 0 }]",
+    ));
+    account.tally.failed_absent < later.insight().ledger().total().failed_absent
+}
+
+/// The verdicts that are right for a case. A limit on unsettled outcomes may be inconclusive, and
+/// `unwritten` must be if one of the run's own records fails later.
+fn allowed((keys, expected): &Case, unsettled: &[&str], fails_later: bool) -> Vec<Outcome> {
+    match expected {
+        Held if fails_later && keys.contains("'unwritten'") => vec![Inconclusive],
+        Held if unsettled.iter().any(|it| keys.contains(it)) => vec![Held, Inconclusive],
+        _ => vec![*expected],
     }
 }
 
@@ -266,7 +287,8 @@ fn check_verdicts(runs: usize) {
         } else {
             ""
         };
-        let timeline = [(3 + (seed as u32 / 42) % 4, fault)];
+        let second = 3 + seed / 42 % 4;
+        let timeline = [(second as u32, fault)];
         let text = |expect: &str| {
             scenario(client, load, &timeline, expect)
                 .replace("title", &format!("seed = {seed}, title"))
@@ -292,7 +314,7 @@ fn check_verdicts(runs: usize) {
         } else {
             10 + seed * 37 % 150
         };
-        let mut all = metric_cases(&csv, from, from + 1 + seed * 53 % 140, fault == GROW);
+        let mut all = metric_cases(&csv, from, from + 1 + seed * 53 % 140, fault, second);
         all.extend(event_cases(&sandbox.read("trace.jsonl")));
         all.extend(record_cases(&oracle));
         let tables: Vec<_> = all
@@ -300,10 +322,11 @@ fn check_verdicts(runs: usize) {
             .map(|(keys, _)| format!("{{ {keys} }}"))
             .collect();
         let unsettled = unsettled(&loaded);
+        let fails_later = !unsettled.is_empty() && fails_later(&loaded);
         for (case @ (keys, expected), (found, observed)) in
             all.iter().zip(judged(&text(&tables.join(",\n"))))
         {
-            if !allowed(case, &unsettled).contains(&found) {
+            if !allowed(case, &unsettled, fails_later).contains(&found) {
                 wrong.push(format!(
                     "run {seed}, {keys:.200}: {found:?}, not {expected:?}: {observed}"
                 ));

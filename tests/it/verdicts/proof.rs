@@ -126,8 +126,22 @@ fn a_stuck_commit_leaves_aborts_undecided() {
         &["no = ['aborted']"],
     );
     let command = "run s.toml --replay-budget 0 --set transactional.id=t --set transaction.timeout.ms=15000 --set transaction.records=10";
-    sandbox.run(command, 3).has("before 1 transaction");
+    sandbox.run(command, 3).has("before the transaction of t");
     sandbox.run(&format!("{command} --until 60s"), 1);
+}
+
+#[test]
+fn an_open_transaction_proves_no_abort_only_if_it_will_commit() {
+    let sandbox = shop("", &["no = ['aborted']"]);
+    // The transaction timeout is 60 s.
+    for (every, code) in [("50s", 0), ("90s", 3)] {
+        sandbox.run(
+            &format!(
+                "run s.toml --headless --set transactional.id=t --set transaction.every={every}"
+            ),
+            code,
+        );
+    }
 }
 
 #[test]

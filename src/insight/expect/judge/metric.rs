@@ -29,6 +29,7 @@ pub(super) struct MetricState {
     tracks: Vec<Track>,
     /// Whether the last sample of the window has been taken.
     is_closed: bool,
+    are_gaps_known: bool,
     /// The window has a start, although only its last sample counts.
     ignores_from: bool,
     /// The window ends with the run, and a reading at that time counts even between two samples.
@@ -47,8 +48,8 @@ struct Traffic {
 /// What is uncertain about a series that satisfies its bound.
 pub(super) struct Observation<'a> {
     pub(super) metrics: &'a [MetricId],
-    /// Those whose missing values could have broken the bound, with the time of their last one.
-    pub(super) missing: Vec<(MetricId, SimTime)>,
+    /// One whose missing values could have broken the bound, with the time of its last value.
+    pub(super) gap: Option<(MetricId, SimTime)>,
     /// By how much a count may still rise, if it has an upper bound until the end of the run.
     pub(super) headroom: Option<u64>,
 }
@@ -97,6 +98,7 @@ impl MetricState {
             missing: 0,
             last_seen: vec![None; ids.len()],
             sampled_at: SimTime::ZERO,
+            gaps: Vec::new(),
             top: BinaryHeap::new(),
             top_max: top_max as usize,
         });
@@ -127,6 +129,7 @@ impl MetricState {
             interval: config.sample,
             tracks: tracks.collect(),
             is_closed: false,
+            are_gaps_known: false,
         })
     }
 
@@ -225,6 +228,20 @@ impl MetricState {
         }
     }
 
+    /// Once the window has closed, asks `is_gap` about each metric that has lost its value.
+    pub(super) fn find_gaps(&mut self, is_gap: impl Fn(MetricId, SimTime) -> bool) {
+        if !self.is_closed || std::mem::replace(&mut self.are_gaps_known, true) {
+            return;
+        }
+        for track in &mut self.tracks {
+            let seen = track.ids.iter().zip(&track.last_seen);
+            let seen = seen.filter_map(|(&metric, &at)| Some((metric, at?)));
+            track.gaps = seen
+                .filter(|&(metric, at)| at < track.sampled_at && is_gap(metric, at))
+                .collect();
+        }
+    }
+
     /// The series that satisfy the bound, in a run that ends at `end`.
     pub(super) fn observations(
         &self,
@@ -254,13 +271,10 @@ impl MetricState {
                         || headroom.is_some()
                             && matches!(metric.subject.client(config), Some(Peer::Producer(_)))
                 };
-                let seen = track.ids.iter().zip(&track.last_seen);
-                let missing = seen.filter_map(|(&metric, &at)| Some((metric, at?)));
+                let mut gaps = track.gaps.iter().copied();
                 Observation {
                     metrics: &track.ids,
-                    missing: missing
-                        .filter(|&(metric, at)| is_open && at < track.sampled_at && counts(metric))
-                        .collect(),
+                    gap: gaps.find(|&(metric, _)| is_open && counts(metric)),
                     headroom: headroom.filter(|_| is_open && is_final).map(|it| it as u64),
                 }
             })

@@ -4,33 +4,29 @@
 //! The rule is the same for a `no` list, a metric and an event that count the same records.
 
 use std::cell::OnceCell;
+use std::sync::Arc;
 
 use super::metric::{MetricState, Observation};
 use super::settlement::{self, Unfinished};
 use super::{Records, State, wording};
-use crate::compact::SortedMap;
 use crate::insight::events::message::count;
 use crate::insight::expect::expectation::{Check, EventCheck, EventKind};
 use crate::insight::expect::spec::{Across, Spec};
-use crate::insight::metrics::MetricId;
-use crate::insight::metrics::subject::Subject;
 use crate::insight::names;
 use crate::insight::outcome::RecordOutcome;
 use crate::kafka::exception::ExceptionClass;
 use crate::kafka::metric_name::MetricUnit;
 use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::sim::config::Peer;
-use crate::sim::fact::{BrokerState, ErrorClass};
+use crate::sim::fact::ErrorClass;
 use crate::sim::ids::ProducerIndex;
-use crate::sim::time::SimTime;
-use crate::sim::view::ProcessState;
 use crate::text::pattern;
 
 pub(super) struct Proof<'a> {
     records: Records<'a>,
-    last_errors: SortedMap<ProducerIndex, SimTime>,
-    /// Found only if an expectation depends on it.
+    /// Each is found only if an expectation depends on it.
     unfinished: OnceCell<Vec<Unfinished>>,
+    uncommitted: OnceCell<Vec<Arc<str>>>,
 }
 
 /// Records whose outcome the run left open.
@@ -43,14 +39,11 @@ pub(super) struct Unsettled {
 pub(super) type Producers<'a> = &'a dyn Fn(ProducerIndex) -> bool;
 
 impl<'a> Proof<'a> {
-    pub(super) const fn new(
-        records: Records<'a>,
-        last_errors: SortedMap<ProducerIndex, SimTime>,
-    ) -> Self {
+    pub(super) const fn new(records: Records<'a>) -> Self {
         Self {
             records,
-            last_errors,
             unfinished: OnceCell::new(),
+            uncommitted: OnceCell::new(),
         }
     }
 
@@ -80,14 +73,12 @@ impl<'a> Proof<'a> {
 
     fn of_series(&self, series: &Observation<'_>) -> Option<String> {
         let config = self.records.simulation.config();
-        for &(metric, since) in &series.missing {
-            if !self.is_idle(metric, since) {
-                let subject = wording::subject(metric.subject, config);
-                return Some(format!(
-                    "{subject} was not observed after {}",
-                    wording::time(since)
-                ));
-            }
+        if let Some((metric, since)) = series.gap {
+            let subject = wording::subject(metric.subject, config);
+            return Some(format!(
+                "{subject} was not observed after {}",
+                wording::time(since)
+            ));
         }
         let headroom = series.headroom?;
         let definition = series.metrics.first()?.definition();
@@ -126,70 +117,37 @@ impl<'a> Proof<'a> {
         (unsettled.records > headroom).then_some(unsettled.reason)
     }
 
-    /// Whether a metric has had no value `since` then only because there was no work to measure.
-    fn is_idle(&self, metric: MetricId, since: SimTime) -> bool {
-        let simulation = self.records.simulation;
-        let is_done = |producer| {
-            let tally = self.records.ledger.of(producer);
-            let is_running = simulation.producer(producer).state == ProcessState::Running;
-            (is_running || simulation.records_unsent(producer).total() + tally.abandoned() == 0)
-                && self
-                    .last_errors
-                    .get(&producer)
-                    .is_none_or(|&at| at <= since)
-                && self
-                    .unsettled(&[RecordOutcome::Unwritten], &|it| it == producer)
-                    .is_none()
-        };
-        match (metric.subject, metric.subject.client(simulation.config())) {
-            (_, Some(Peer::Producer(producer))) => is_done(producer),
-            (
-                Subject::Broker(broker)
-                | Subject::BrokerTopic(broker, _)
-                | Subject::Quota(broker, _),
-                _,
-            ) => {
-                simulation.broker(broker).state == BrokerState::Running
-                    && simulation.exact_producers().all(is_done)
-            }
-            (
-                Subject::Group(group)
-                | Subject::GroupTopic(group, _)
-                | Subject::GroupPartition(group, _),
-                _,
-            )
-            | (_, Some(Peer::Group(group))) => {
-                let group = simulation.group(group);
-                group.members > 0
-                    && group.lag().unwrap_or(0) == 0
-                    && simulation.exact_producers().all(is_done)
-            }
-            (Subject::Topic(_), _) => simulation.exact_producers().all(is_done),
-            _ => false,
-        }
-    }
-
     /// The records of these producers that may still get one of the outcomes.
     fn unsettled(&self, outcomes: &[RecordOutcome], producers: Producers<'_>) -> Option<Unsettled> {
         use RecordOutcome as O;
         let of_outcome = |&outcome: &RecordOutcome| match outcome {
-            O::AcknowledgedLoss => self.records.at_risk(producers),
-            O::Aborted => self
-                .pending(outcome, producers)
-                .or_else(|| self.left_open()),
+            O::AcknowledgedLoss => self
+                .records
+                .at_risk(producers)
+                .or_else(|| self.pending(outcome, producers)),
+            O::Aborted => self.open_transactions(producers),
             O::SplitKey | O::OutOfOrderRead | O::OpenTransaction | O::Repeat => None,
             _ => self.pending(outcome, producers),
         };
         Unsettled::sum(outcomes.iter().filter_map(of_outcome))
     }
 
-    fn left_open(&self) -> Option<Unsettled> {
-        let records = self.records.simulation.records_left_open();
-        let reason = format!(
-            "the run ended with {} in a transaction that no client will end",
-            count(records, "record")
-        );
-        (records > 0).then_some(Unsettled { records, reason })
+    /// The transactions that were open at the end and may be aborted, with any number of records.
+    fn open_transactions(&self, producers: Producers<'_>) -> Option<Unsettled> {
+        let simulation = self.records.simulation;
+        let all = self
+            .uncommitted
+            .get_or_init(|| settlement::uncommitted(simulation));
+        let owners = simulation.exact_producers().filter(|&it| producers(it));
+        let mut ids = owners.filter_map(|it| simulation.client_settings(it).transactional_id());
+        let id = ids.find(|id| all.iter().any(|it| **it == **id))?;
+        Some(Unsettled {
+            records: u32::MAX.into(),
+            reason: format!(
+                "the run ended before the transaction of {} had settled; try a later --until",
+                names::shown(id)
+            ),
+        })
     }
 
     fn pending(&self, outcome: RecordOutcome, producers: Producers<'_>) -> Option<Unsettled> {
@@ -208,7 +166,7 @@ impl<'a> Proof<'a> {
         };
         let waiting = match open.iter().map(|it| it.at_end.records).sum() {
             records @ 1.. if outcome != RecordOutcome::Refused => count(records, "pending record"),
-            _ if outcome == RecordOutcome::Aborted => count(open.len() as u64, "transaction"),
+
             _ => count(
                 open.iter().map(|it| it.at_end.calls).sum(),
                 "blocked send() call",

@@ -2,12 +2,15 @@
 //! continuing a copy of the engine. Their number or age cannot tell: a healthy run has records in
 //! flight, and a fault may have begun just before the end.
 
+use std::sync::Arc;
+
 use super::Records;
 use crate::insight::ledger::Tally;
 use crate::insight::outcome::RecordOutcome;
+use crate::kafka::transaction::TransactionState;
 use crate::sim::Simulation;
-use crate::sim::fact::BlockedOn;
 use crate::sim::fact::event_batch::EventBatch;
+use crate::sim::fact::{BlockedOn, Fact};
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::ThreadState;
@@ -27,14 +30,11 @@ pub(super) struct Unfinished {
     /// When `left` last fell.
     progressed: SimTime,
     is_idempotent: bool,
-    is_transactional: bool,
     /// The producer's outcomes at the end, and when its pending records were last observed.
     before: Tally,
     after: Tally,
     /// The `send()` calls that were refused while those of `at_end` were blocked.
     refusals: u64,
-    /// The records that were aborted while it was followed.
-    aborted: u64,
 }
 
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
@@ -42,28 +42,22 @@ pub(super) struct Waiting {
     pub(super) records: u64,
     /// Threads that are blocked in `send()`.
     pub(super) calls: u64,
-    /// Threads that are blocked in a transactional call, such as a commit.
-    pub(super) commits: u64,
 }
 
 impl Waiting {
     /// What has been waiting since `end` or earlier.
-    fn since(end: SimTime, producer: ProducerIndex, simulation: &Simulation) -> Self {
-        let mut waiting = Self {
+    pub(super) fn since(end: SimTime, producer: ProducerIndex, simulation: &Simulation) -> Self {
+        let threads = simulation.producer(producer).threads.into_iter();
+        let blocked = threads.filter(|thread| {
+            let ThreadState::Blocked { on, since } = thread.state else {
+                return false;
+            };
+            since <= end && matches!(on, BlockedOn::Memory { .. } | BlockedOn::Metadata { .. })
+        });
+        Self {
             records: simulation.records_waiting_since(producer, end),
-            ..Self::default()
-        };
-        for thread in simulation.producer(producer).threads {
-            match thread.state {
-                ThreadState::Blocked { on, since } if since <= end => match on {
-                    BlockedOn::Memory { .. } | BlockedOn::Metadata { .. } => waiting.calls += 1,
-                    BlockedOn::Transaction(_) => waiting.commits += 1,
-                    _ => {}
-                },
-                _ => {}
-            }
+            calls: blocked.count() as u64,
         }
-        waiting
     }
 }
 
@@ -86,17 +80,9 @@ impl Unfinished {
                 .sum(),
             O::Duplicate => unprotected + gained(|it| it.duplicated),
             O::Reorder => unprotected + gained(|it| it.reordered),
-            // A transaction is aborted if one of its records fails, or if it times out.
-            O::Aborted if self.is_transactional => {
-                self.at_stake(O::Failed) + self.left.commits + self.aborted
-            }
-            // These concern records that were written.
-            O::AcknowledgedLoss
-            | O::SplitKey
-            | O::OutOfOrderRead
-            | O::OpenTransaction
-            | O::Aborted
-            | O::Repeat => 0,
+            O::AcknowledgedLoss => gained(|it| it.acknowledged_lost),
+            // These do not depend on pending records.
+            O::SplitKey | O::OutOfOrderRead | O::OpenTransaction | O::Aborted | O::Repeat => 0,
         }
     }
 
@@ -121,11 +107,7 @@ pub(super) fn follow(records: Records<'_>) -> Vec<Unfinished> {
             left: waiting,
             progressed: end,
             is_idempotent: simulation.client_settings(producer).is_idempotent(),
-            is_transactional: simulation
-                .client_settings(producer)
-                .transactional_id()
-                .is_some(),
-            aborted: 0,
+
             before: ledger.of(producer),
             after: ledger.of(producer),
             refusals: 0,
@@ -140,7 +122,7 @@ pub(super) fn follow(records: Records<'_>) -> Vec<Unfinished> {
     }
     let mut copy = simulation.prolonged(CONTINUATION_MAX);
     let mut ledger = ledger.clone();
-    let mut aborted = records.aborted.clone();
+
     let mut batch = EventBatch::default();
     let mut draining: Vec<_> = all.iter_mut().collect();
     while !draining.is_empty() && copy.now() < end + CONTINUATION_MAX {
@@ -149,16 +131,14 @@ pub(super) fn follow(records: Records<'_>) -> Vec<Unfinished> {
         ledger.begin_batch(&batch);
         ledger.take(&batch.flows);
         ledger.count();
-        aborted.observe(&batch, copy.config());
+
         draining.retain_mut(|it| {
             if it.left.calls > 0 {
                 let refused = |run: &Simulation| run.producer_totals(it.producer).records_refused;
                 it.refusals = refused(&copy).saturating_sub(refused(simulation));
             }
             it.after = ledger.of(it.producer);
-            it.aborted = aborted
-                .of(it.producer)
-                .saturating_sub(records.aborted.of(it.producer));
+
             let mut left = Waiting::since(end, it.producer, &copy);
             // Later records join the batches that were open at the end.
             left.records = left.records.min(it.left.records);
@@ -169,4 +149,40 @@ pub(super) fn follow(records: Records<'_>) -> Vec<Unfinished> {
         });
     }
     all
+}
+
+/// The ids of the transactions that are open at the end, and are not then seen to commit.
+pub(super) fn uncommitted(simulation: &Simulation) -> Vec<Arc<str>> {
+    let views = simulation.transactions().into_iter();
+    let views = views.filter(|it| {
+        matches!(
+            it.state,
+            TransactionState::Ongoing | TransactionState::PrepareAbort
+        )
+    });
+    let mut open: Vec<_> = views.map(|it| it.transactional_id).collect();
+    if open.is_empty() {
+        return open;
+    }
+    let mut aborted = Vec::new();
+    let mut copy = simulation.prolonged(CONTINUATION_MAX);
+    let mut batch = EventBatch::default();
+    while !open.is_empty() && copy.now() < simulation.now() + CONTINUATION_MAX {
+        let _reached = copy.advance_to(copy.now() + STEP, u64::MAX);
+        copy.drain_batch(&mut batch);
+        for stamped in batch.facts() {
+            let Fact::TransactionChanged {
+                transactional_id,
+                state,
+                ..
+            } = &stamped.fact
+            else {
+                continue;
+            };
+            let ended = open.extract_if(.., |id| id == transactional_id && state.is_settled());
+            aborted.extend(ended.filter(|_| *state != TransactionState::CompleteCommit));
+        }
+    }
+    aborted.extend(open);
+    aborted
 }

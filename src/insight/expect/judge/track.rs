@@ -30,6 +30,8 @@ pub(super) struct Track {
     /// For each of `ids`, the time of its last value.
     pub(super) last_seen: Vec<Option<SimTime>>,
     pub(super) sampled_at: SimTime,
+    /// Those that were no longer observed when the window closed, with that time.
+    pub(super) gaps: Vec<(MetricId, SimTime)>,
     /// The largest values, for the 99th percentile.
     pub(super) top: BinaryHeap<Reverse<Ordered>>,
     pub(super) top_max: usize,
