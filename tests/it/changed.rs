@@ -112,6 +112,20 @@ fn a_changed_lesson_ends_on_its_change_and_the_difference_by_every_route() {
 }
 
 #[test]
+fn a_recording_of_a_changed_lesson_has_no_old_caption_or_expectation() {
+    let sandbox = Sandbox::empty();
+    sandbox.run(
+        "record acks-1-loss --auto --set acks=all --fps 5 -o fixed.cast",
+        0,
+    );
+    let cast = sandbox.read("fixed.cast");
+    assert!(cast.contains("broker 1 killed"));
+    for old in ["With acks=1", "never learned", "FAILED"] {
+        assert!(!cast.contains(old), "{old}");
+    }
+}
+
+#[test]
 fn own_captions_stay_under_a_flag_and_a_what_if() {
     let sandbox = Sandbox::empty();
     sandbox.write(

@@ -22,7 +22,7 @@ use crate::secrets::Syntax;
 use crate::session::{Memory, Session};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::keys::keymap::Context;
-use crate::tui::render::cue::News;
+use crate::tui::render::cue::{News, What};
 use crate::tui::render::scene::Scene;
 use crate::tui::state::input::InputMsg;
 use crate::tui::state::model::{Layer, Origin, Sheet};
@@ -375,7 +375,10 @@ impl Director {
     /// The marker labels for the cues and captions since the last frame.
     fn markers(&mut self) -> Vec<String> {
         let scene = self.run.scene();
-        let cues = self.news.take(&scene);
+        let mut cues = self.news.take(&scene);
+        if scene.session.are_expectations_outdated() {
+            cues.retain(|cue| !matches!(cue.what, What::Judged(..)));
+        }
         let captions = self.news.take_captions(&scene);
 
         cues.iter()
