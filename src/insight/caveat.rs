@@ -63,7 +63,7 @@ pub(crate) struct Refusal {
 }
 
 impl Refusal {
-    fn of(event: &Emitted) -> Option<Self> {
+    pub(crate) fn of(event: &Emitted) -> Option<Self> {
         let (operation, reason) = match event {
             Emitted::Fact(stamped) => match &stamped.fact {
                 Fact::CommandRefused { command, reason } => {

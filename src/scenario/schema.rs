@@ -3,8 +3,7 @@
 use serde_json::{Map, Value, json};
 use strum::VariantArray;
 
-use crate::compact::SortedMap;
-use crate::compact::SortedSet;
+use crate::compact::{SortedMap, SortedSet};
 use crate::insight::outcome::RecordOutcome;
 use crate::text::strings::append;
 

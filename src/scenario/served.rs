@@ -224,9 +224,8 @@ impl Loaded {
         let principal = self.setup.environment.principal(&self.config, client);
         let host = self.setup.environment.clients.entry(client);
         host.or_default().principal = principal;
-        give_way(Arc::make_mut(&mut self.setup.config), producer);
+        self.edit_config(|config| give_way(config, producer));
         let scenario = Arc::make_mut(&mut self.scenario);
-        scenario.config = Arc::clone(&self.setup.config);
         scenario.plan = None;
         // The settings of its table still hold for a service's other instances.
         let own = Service {

@@ -1,6 +1,7 @@
 //! Checks, for `kdrill serve`, that the scenario's faults were applied and affected the real
 //! clients, so that a test does not pass without testing anything.
 
+use crate::insight::caveat::Refusal;
 use crate::insight::events::row::Event;
 use crate::insight::real_clients::Usage;
 use crate::kafka::acl::ResourceType;
@@ -10,9 +11,6 @@ use crate::sim::command::operation::meaning::{Meaning, Subject};
 use crate::sim::command::operation::{Operation, Step, Validity, Verb};
 use crate::sim::command::{BrokerFault, Command, LinkFault};
 use crate::sim::config::Peer;
-use crate::sim::extension::Occurrence;
-use crate::sim::fact::Fact;
-use crate::sim::fact::event_batch::Emitted;
 use crate::sim::ids::{BrokerIndex, PartitionIndex};
 use crate::sim::time::{SimSpan, SimTime};
 
@@ -48,27 +46,17 @@ impl Session {
             return;
         }
         for emitted in &self.output.events {
-            let (event, steps) = match emitted {
-                Emitted::Fact(stamped) => match &stamped.fact {
-                    fact @ Fact::CommandRefused { command, .. } => {
-                        (Event::Fact(fact), Operation::from(Command::clone(command)))
-                    }
-                    _ => continue,
-                },
-                Emitted::Occurrence(occurred) => {
-                    match (&occurred.occurrence, &occurred.operation) {
-                        (refusal @ Occurrence::OperationRefused(..), Some(operation)) => {
-                            (Event::Occurrence(refusal), Operation::clone(operation))
-                        }
-                        _ => continue,
-                    }
-                }
+            let Some(refusal) = Refusal::of(emitted) else {
+                continue;
             };
             let is_fault = self.simulation.timeline_start().is_some()
                 && self.faults().any(|(at, _)| at == emitted.at())
-                && self.simulation.check_operation_is_simulated(&steps).is_ok();
+                && self
+                    .simulation
+                    .check_operation_is_simulated(&refusal.operation)
+                    .is_ok();
             if let Some(real) = &mut self.real_clients {
-                let text = event.text(self.simulation.config());
+                let text = Event::from(emitted).text(self.simulation.config());
                 if is_fault {
                     real.refusal.get_or_insert_with(|| text.clone());
                 }
