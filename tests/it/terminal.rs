@@ -229,6 +229,26 @@ fn an_attempt_is_stored_before_its_debrief_is_shown() {
 }
 
 #[test]
+fn each_decided_attempt_is_stored_once_across_restarts() {
+    let home = new_home();
+    let arguments = ["rehearse", "slow-acks", "--variant", "0", "--mode=practice"];
+    let mut pty = Pty::run_at(&home, "xterm-256color", &arguments);
+    pty.wait_for(ENTER_SCREEN);
+    pty.press(b"\r");
+    for _ in 0..2 {
+        pty.press(b":give-up\r");
+        pty.wait_for("Score");
+        // Enter closes the debrief, and Ctrl+R restarts.
+        pty.press(b"\r\x12");
+        pty.wait_for("restarted");
+    }
+    pty.signal("-KILL");
+    let stored = std::fs::read_to_string(home.path().join("kdrill/rehearsals.json"));
+    let stored = stored.expect("a history");
+    assert_eq!(stored.matches("slow-acks").count(), 2, "{stored}");
+}
+
+#[test]
 fn a_digit_in_explain_opens_the_causes_scenario_and_lists_the_applied_settings() {
     let folder = new_home();
     let file = folder.path().join("producer.properties");

@@ -5,13 +5,16 @@ use crate::app::rehearse::attempts::{self, Attempt};
 use crate::os::print_error;
 use crate::rehearsal::Review;
 use crate::tui::Run;
+use crate::tui::state::model::Rehearsing;
 
 pub(super) struct Recorder<'a> {
     /// The arguments that select the incident.
     arguments: &'a str,
     twist: Option<&'a str>,
-    /// Whether the history has the attempt that is on screen.
+    /// Whether the history has the attempt of the latest debrief.
     is_stored: bool,
+    /// Whether the attempt on screen was decided when it was last seen.
+    was_decided: bool,
     /// Held back until the terminal is restored.
     messages: Vec<String>,
 }
@@ -22,6 +25,7 @@ impl<'a> Recorder<'a> {
             arguments,
             twist,
             is_stored: false,
+            was_decided: false,
             messages: Vec::new(),
         }
     }
@@ -29,11 +33,14 @@ impl<'a> Recorder<'a> {
     /// Stores the run's attempt if its debrief is new.
     pub(super) fn follow(&mut self, run: &Run) {
         let review = run.model.view().shift.review.as_ref();
-        if let Some(review) = review.filter(|_| !self.is_stored) {
+        // A review outlives a restart, so it does not show that this attempt is decided.
+        let is_decided = run.model.rehearsing == Rehearsing::Decided;
+        if let Some(review) = review.filter(|_| is_decided && !self.was_decided) {
             let _repeated_on_exit = recording::attempt::save(&run.session, review, self.arguments);
             self.add_to_history(review);
+            self.is_stored = true;
         }
-        self.is_stored = review.is_some();
+        self.was_decided = is_decided;
     }
 
     /// Saves the script again, because later input can show that a value is secret, and prints the
