@@ -1,6 +1,7 @@
 //! The caveats of a run, which reports, comparisons, sweep cells and the dashboard all show.
 
 use super::Session;
+use super::replay::Fault;
 use crate::command::render_action;
 use crate::insight::caveat::{Caveat, CaveatKind};
 use crate::scenario::document::short_time;
@@ -46,8 +47,29 @@ impl Session {
         })
     }
 
+    /// Whether some fault was applied, at least in part, while records could meet it.
+    pub(crate) fn has_effective_fault(&self) -> bool {
+        let faults = self.applied_faults();
+        let late = self.late_faults();
+        // Steps are counted, because the engine reports some of them in another form.
+        let is_applied = |at| {
+            let given = faults.iter().filter(|it| it.at == at);
+            let given = given.flat_map(|it| &it.commands[0].operation.steps);
+            let refused = self
+                .insight
+                .commands
+                .refusals
+                .iter()
+                .filter(|it| it.at == at);
+            refused.flat_map(|it| &it.operation.steps).count() < given.count()
+        };
+        faults
+            .iter()
+            .any(|it| is_applied(it.at) && !late.contains(it))
+    }
+
     /// The faults of a finished run that no record can have met.
-    fn late_commands(&self) -> Vec<Caveat> {
+    fn late_faults(&self) -> Vec<Fault> {
         if !self.is_finished {
             return Vec::new();
         }
@@ -62,11 +84,15 @@ impl Session {
                 && !matches!(command, Some(Command::SetRate { .. }))
                 && evidence.refusals.iter().all(|it| it.at != fault.at)
         });
+        faults
+    }
+
+    fn late_commands(&self) -> Vec<Caveat> {
         let detail = format!(
             "no record was written or read after {}",
-            short_time(evidence.last_traffic)
+            short_time(self.insight.commands.last_traffic)
         );
-        let caveats = faults.iter().map(|fault| {
+        let caveats = self.late_faults().into_iter().map(|fault| {
             let summary = format!(
                 "`{}` at {} came after all traffic",
                 fault.line,

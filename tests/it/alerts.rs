@@ -173,6 +173,25 @@ fn an_incident_runs_long_enough_for_a_slow_rule_unless_max_time_cuts_it() {
 }
 
 #[test]
+fn a_refused_command_excuses_a_silent_rule_only_if_no_fault_was_applied() {
+    let sandbox = sandbox();
+    let rule = "groups: [{name: g, rules: [{alert: Never, expr: up == 2}]}]";
+    sandbox.write("never.yml", rule);
+    // Broker 1 is running, so it cannot be started.
+    let refused = "broker start 1";
+    sandbox.write("none.toml", CLUSTER.replace("broker stop 2", refused));
+    let both = format!("{CLUSTER}[[timeline]]\nat = '30s'\ndo = '{refused}'\n");
+    sandbox.write("both.toml", both);
+    sandbox.run("alerts never.yml stop.toml", 1);
+    sandbox
+        .run("alerts never.yml both.toml", 1)
+        .has("was refused");
+    sandbox
+        .run("alerts never.yml none.toml", 3)
+        .has("was refused");
+}
+
+#[test]
 fn a_range_of_one_scrape_interval_is_silent_and_reported() {
     let sandbox = sandbox();
     let rule =

@@ -35,7 +35,7 @@ pub(super) struct Outcome {
     pub(super) ledger: Tally,
     pub(super) monitor: Monitor,
     pub(super) caveats: Vec<Caveat>,
-    /// Whether every command was refused or came after all traffic.
+    /// Whether every fault was refused or came after all traffic.
     pub(super) is_untested: bool,
     /// For every evaluated rule, the reasons to distrust its firing or its silence.
     pub(super) doubts: SortedMap<RuleId, Doubt>,
@@ -86,9 +86,9 @@ impl Drill {
         let mut caveats = session.caveats();
         // Expectations take no part in this report.
         caveats.retain(|it| it.kind != CaveatKind::ExpectationLeftOut);
-        let ineffective = caveats.iter().filter(|it| it.is_about_command()).count();
         Some(Outcome {
-            is_untested: ineffective >= session.applied_faults().len().max(1),
+            is_untested: caveats.iter().any(Caveat::is_about_command)
+                && !session.has_effective_fault(),
             caveats,
             name: self.scenario.name.clone(),
             title: self.scenario.title.clone(),
