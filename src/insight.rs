@@ -15,7 +15,7 @@
 //! 1. `caveat`, `interval`, `measure`, `names`, `placing`
 //! 2. `events`, `ledger`, `record_trace`
 //! 3. `finding`, `outcome`, and then `metrics`
-//! 4. `exposition`, `obstacle`, `real_clients`, `transaction_history`
+//! 4. `delay`, `exposition`, `obstacle`, `real_clients`, `transaction_history`
 //! 5. `monitor`, `pipeline`, `skew`
 //! 6. `expect`, `overview`, `warning`
 //! 7. `why`
@@ -26,6 +26,7 @@
 pub(crate) mod caveat;
 pub(crate) mod comparison;
 mod compat;
+pub(crate) mod delay;
 pub(crate) mod events;
 pub(crate) mod expect;
 pub(crate) mod exposition;
@@ -223,6 +224,7 @@ impl Insight {
             self.commands.observe_flows(flows);
             self.sampler.observe(flows);
         }
+        self.latency.by_record.observe(&batch.latencies);
         self.ledger.count();
         for (&(producer, class), calls) in &batch.repeated_refusals {
             if let Some(errors) = self.errors.get_mut(producer.index()) {
@@ -261,6 +263,9 @@ impl Insight {
             self.sampler.show(shown, now, &self.config);
         }
         self.latency.roll(now);
+        self.latency
+            .by_record
+            .sample(simulation, &self.views.producers);
         let reading = Reading::new(
             simulation,
             &self.views,

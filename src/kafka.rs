@@ -19,6 +19,7 @@ pub mod custom_partitioner;
 pub mod error;
 pub mod exception;
 pub mod hash;
+pub(crate) mod histogram;
 pub(crate) mod listeners;
 pub mod message;
 pub mod metric_name;

@@ -44,8 +44,9 @@ use crate::insight::why::page::{Paged, of_page};
 use crate::sim::Simulation;
 use crate::sim::config::Config;
 use crate::sim::config::focus::Focus;
-use crate::sim::fact::Flow;
+
 use crate::sim::fact::event_batch::EventBatch;
+use crate::sim::fact::latency::RecordState;
 use crate::sim::time::{SimSpan, SimTime};
 
 use attempt::Attempt;
@@ -244,15 +245,12 @@ impl Rehearsal {
     /// Processes the engine's output since the last call.
     pub(crate) fn observe_batch(&mut self, output: &EventBatch, focus: &Focus) {
         if let Some(objective) = self.playbook.objective {
-            let late = output.flows.iter().filter_map(|flow| match flow {
-                Flow::Acknowledged(batch) if objective.within < batch.at.since(batch.created) => {
-                    focus
-                        .counts(batch.producer)
-                        .then_some(u64::from(batch.records))
-                }
-                _ => None,
+            let late = output.latencies.iter().filter(|it| {
+                it.state == RecordState::Acknowledged
+                    && objective.within < it.latency
+                    && focus.counts(it.producer)
             });
-            self.late += late.sum::<u64>();
+            self.late += late.map(|it| u64::from(it.records)).sum::<u64>();
         }
         for event in &output.events {
             self.observe_event(event.into());

@@ -16,6 +16,7 @@ mod exposition;
 mod focus;
 mod json;
 pub(crate) mod junit;
+mod latency;
 mod model;
 mod openmetrics;
 mod replays;

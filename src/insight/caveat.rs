@@ -30,6 +30,7 @@ pub(crate) enum CaveatKind {
     CommandAfterTraffic,
     ExpectationLeftOut,
     FaultRefitted,
+    LatencyByBatch,
     LessonChanged,
 }
 

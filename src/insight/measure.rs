@@ -8,7 +8,7 @@ pub(super) type Pair = [Option<f64>; 2];
 
 /// Values that differ by a smaller share of the larger one count as equal.
 const NOISE: f64 = 0.02;
-/// The same for a p99, which depends on few batches.
+/// The same for a p99, which depends on few records, and for the records beyond a limit.
 const LATENCY_NOISE: f64 = 0.1;
 /// The same for acknowledged records, which depend on how many are pending.
 const ACKED_NOISE: f64 = 0.05;
@@ -102,8 +102,10 @@ measures! {
     /// The longest time that a transaction was open, or has been so far.
     OpenTime "transaction_longest_seconds" "longest transaction" Seconds LESS 1.0;
     Acked "records_acked" "acked" Count MORE 1.0;
-    /// The p99 of the time from `send()` to the acknowledgement.
+    /// The p99 of the time from `send()` to a record's result, or to now if it has none.
     Latency "latency_p99_seconds" "p99" Seconds LESS 0.002;
+    /// Records that were acknowledged late, or are pending and already late.
+    Late "records_late" "late" Count LESS 1.0;
     /// Records without a delivery result.
     Pending "records_under_way" "pending" Count LESS 100.0;
     /// Neutral, because it includes duplicates.
@@ -156,7 +158,7 @@ impl Measure {
         let larger = pair.into_iter().flatten().fold(0.0, f64::max);
         let noise = match self {
             Self::Skew if larger <= EVEN => return false,
-            Self::Latency => LATENCY_NOISE,
+            Self::Latency | Self::Late => LATENCY_NOISE,
             Self::Acked => ACKED_NOISE,
             _ => NOISE,
         };

@@ -2,6 +2,7 @@
 //! looked up in a run's configuration, and the escaping of keys for a terminal.
 
 use crate::kafka::transaction_message::AwaitedOperation;
+use crate::sim::Simulation;
 use crate::sim::config::{ClientConfig, Config, Peer};
 use crate::sim::fact::Node;
 use crate::sim::ids::{
@@ -28,6 +29,14 @@ pub(crate) fn service(producer: &str) -> &str {
     match producer.rsplit_once('-') {
         Some((service, number)) if number.parse::<u32>().is_ok() => service,
         _ => producer,
+    }
+}
+
+/// The service of a producer. Names alone would make `linger-0` and `linger-5` instances of one.
+pub(crate) fn service_of(simulation: &Simulation, index: ProducerIndex) -> &str {
+    match simulation.focus().service_of(index) {
+        Some(it) => &it.name,
+        None => service(producer(simulation.config(), index)),
     }
 }
 

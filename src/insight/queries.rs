@@ -2,6 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use super::caveat::Caveat;
+use super::metrics::latency::by_record::Distribution;
+use super::metrics::latency::windowed::Period;
 use crate::kafka::metric_name::ProducerMetric;
 use crate::promql::Labels;
 use crate::sim::Simulation;
@@ -86,6 +89,21 @@ impl Insight {
     /// Latencies by stage.
     pub fn latency(&self) -> &Latency {
         &self.latency
+    }
+
+    /// The latency of these producers' records over the whole run.
+    pub(crate) fn record_latency(
+        &self,
+        simulation: &Simulation,
+        producers: impl IntoIterator<Item = ProducerIndex>,
+    ) -> Distribution {
+        self.latency
+            .by_record
+            .read(simulation, producers, Period::Run)
+    }
+
+    pub(crate) fn expectation_caveats(&self) -> impl Iterator<Item = Caveat> {
+        self.judge.caveats()
     }
 
     /// The ledger of record outcomes.

@@ -10,9 +10,10 @@
 
 use smallvec::SmallVec;
 
+use super::histogram::{HALF, bucket_of, largest_of, smallest_of};
+
 const LISTED_MAX: usize = 256;
-/// Buckets per power of two, which gives two significant digits.
-const HALF: u64 = 128;
+
 /// Buckets of the range 0 to 2^33 − 1.
 const BUCKETS_MAX: usize = 27 * HALF as usize;
 
@@ -64,7 +65,7 @@ impl RdkafkaWindow {
         }
         self.sum = self.sum.saturating_add(value);
         self.count += 1;
-        let bucket = bucket_of(value);
+        let bucket = bucket_of(value).min(BUCKETS_MAX - 1);
         if self.count <= LISTED_MAX as u64 {
             return self.listed.push(bucket as u16);
         }
@@ -141,26 +142,6 @@ impl RdkafkaWindow {
             .sum();
         libm::sqrt(variance / count)
     }
-}
-
-/// Exact below 256, then 128 buckets an octave.
-fn bucket_of(value: u64) -> usize {
-    let bits = 64 - value.leading_zeros();
-    let octave = u64::from(bits.saturating_sub(8));
-    ((octave * HALF + (value >> octave)) as usize).min(BUCKETS_MAX - 1)
-}
-
-const fn octave_of(bucket: u64) -> u64 {
-    (bucket / HALF).saturating_sub(1)
-}
-
-const fn smallest_of(bucket: u64) -> u64 {
-    let octave = octave_of(bucket);
-    (bucket - octave * HALF) << octave
-}
-
-const fn largest_of(bucket: u64) -> u64 {
-    smallest_of(bucket) + (1 << octave_of(bucket)) - 1
 }
 
 #[cfg(test)]

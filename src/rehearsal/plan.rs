@@ -52,7 +52,7 @@ pub enum Secrecy {
 pub struct Objective {
     /// The required share of records, in parts per million.
     pub share_ppm: u32,
-    /// The latency limit, from a batch's first record to its callback.
+    /// The latency limit, from the call of `send()` to the record's callback.
     pub within: SimSpan,
 }
 

@@ -188,8 +188,8 @@ pub(crate) struct Outcome {
 }
 
 /// Measures that an [`Outcome`] has no field for, and that can be compared between runs of unequal
-/// length. A latency percentile cannot: it omits the records that were never acknowledged, and like
-/// a topic's skew, it changes as healthy traffic goes on.
+/// length. A latency percentile cannot: like a topic's skew, it changes as
+/// healthy traffic goes on.
 const FURTHER: [Measure; 11] = [
     Measure::Aborted,
     Measure::Reordered,

@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use super::replays::unbound;
 use super::text::COLUMNS;
-use super::{Details, Report};
+use super::{Details, Report, latency};
 use crate::insight::caveat::CaveatKind;
 use crate::insight::comparison::Measure;
 use crate::insight::events::message::count;
@@ -37,7 +37,7 @@ pub(super) struct Answer {
     question: String,
     result: String,
     /// Continues `result`, and is never cut.
-    untested: Vec<String>,
+    notes: Vec<String>,
     /// From the direct cause to the root.
     pub(super) links: Vec<String>,
     /// Sentences, the conclusion first.
@@ -52,7 +52,11 @@ impl Answer {
         Self {
             question: escaped(&question.join(" ")),
             result: result(report, details),
-            untested: untested(details).map(|it| it + ".").collect(),
+            notes: latency::sentence(&details.services)
+                .into_iter()
+                .chain(untested(details))
+                .map(|it| it + ".")
+                .collect(),
             links: main.map_or_else(Vec::new, |problem| links(problem, report, details)),
             replays: main.map_or_else(Vec::new, |problem| replays(problem, details)),
             fix: main
@@ -62,7 +66,7 @@ impl Answer {
     }
 
     pub(super) fn result(&self) -> String {
-        [std::slice::from_ref(&self.result), &self.untested]
+        [std::slice::from_ref(&self.result), &self.notes]
             .concat()
             .join(" ")
     }
@@ -78,7 +82,7 @@ impl Answer {
         })
     }
 
-    /// At most [`LINES_MAX`] lines, and those of `untested`. Later sections have the rest.
+    /// At most [`LINES_MAX`] lines, and those of `notes`. Later sections have the rest.
     pub(super) fn write(&self, text: &mut String) {
         let rows = |[question, result, why, replay, fix]: [usize; 5]| {
             [
@@ -95,7 +99,7 @@ impl Answer {
             .find(|rows| rows.iter().map(|(_, lines)| lines.len()).sum::<usize>() <= LINES_MAX);
         let mut rows = fitting.unwrap_or_default();
         let [_, (_, result), ..] = &mut rows;
-        result.extend(clipped(&self.untested.join(" "), usize::MAX));
+        result.extend(clipped(&self.notes.join(" "), usize::MAX));
         for (label, lines) in rows {
             for (index, line) in lines.iter().enumerate() {
                 let label = if index == 0 { label } else { "" };
@@ -187,7 +191,7 @@ fn result(report: &Report, details: &Details) -> String {
                 ));
             }
             Symptom::Warning(kind) => warnings.push(kind.name()),
-            Symptom::Unsent | Symptom::Stuck | Symptom::Expectations => {}
+            Symptom::Unsent | Symptom::Stuck | Symptom::Late | Symptom::Expectations => {}
         }
     }
     if details.offsets_skipped > 0 {
@@ -203,7 +207,13 @@ fn result(report: &Report, details: &Details) -> String {
     )];
     // Brokers cannot see the records that a real client drops.
     if harms.is_empty() && details.real_clients.is_none() {
-        records.push("none harmed".to_owned());
+        records.push(
+            match latency::records_late(&details.services) {
+                0 => "none harmed",
+                _ => "none failed or lost",
+            }
+            .to_owned(),
+        );
     }
     records.extend(harms.iter().cloned());
     let waiting = [
@@ -262,7 +272,13 @@ fn untested(details: &Details) -> impl Iterator<Item = String> {
         .filter(|it| it.kind == CaveatKind::ExpectationLeftOut)
         .count() as u64;
     let left_out = (left_out > 0).then(|| format!("{} left out", count(left_out, "expectation")));
-    left_out.into_iter().chain(commands)
+    let by_batch: Vec<_> = caveats()
+        .filter(|it| it.kind == CaveatKind::LatencyByBatch)
+        .collect();
+    let by_batch = by_batch
+        .first()
+        .map(|first| and_more(&first.summary, by_batch.len()));
+    by_batch.into_iter().chain(left_out).chain(commands)
 }
 
 /// The causes of the main problem, and those of unsent records if there are more of them.
@@ -299,18 +315,24 @@ fn links(problem: &Problem, report: &Report, details: &Details) -> Vec<String> {
                 it.explained.links.iter().map(text_of).collect()
             });
         }
-        Symptom::Unsent | Symptom::Stuck => {
+        Symptom::Unsent | Symptom::Stuck | Symptom::Late => {
             let links = problem.explained.iter().flat_map(|it| &it.links);
             return links.map(text_of).collect();
         }
         Symptom::Warning(kind) => warnings.find(|((_, details), _)| details.kind == Some(kind)),
-        // Only a warning with the same cause explains a failed expectation.
+        // A warning explains a failed expectation only if it has the same cause.
         Symptom::Expectations => problem.causes.effects.first().and_then(|&(fault, _)| {
             warnings.find(|(_, explained)| explained.attribution.fault == Some(fault))
         }),
     };
     let Some(((warning, _), explained)) = warning else {
-        return Vec::new();
+        // Late records can also explain a failed expectation.
+        let fault = problem.causes.effects.first().map(|&(fault, _)| fault);
+        let late = details
+            .problem(Symptom::Late)
+            .and_then(|it| it.problem.explained.as_ref());
+        let late = late.filter(|it| fault.is_some() && it.attribution.fault == fault);
+        return late.iter().flat_map(|it| &it.links).map(text_of).collect();
     };
     // The text of these warnings already has the reason.
     let is_skew = matches!(

@@ -5,10 +5,12 @@ use serde_json::{Value, json};
 
 use super::diagnosis::Diagnosis;
 use super::focus::FocusSummary;
+use super::latency;
 use super::replays::Replays;
 use super::served::RealClients;
 use super::warnings::{self, WarningDetails};
 use crate::insight::caveat::Caveat;
+use crate::insight::delay::{self, ServiceLatency};
 use crate::insight::{Judgement, names};
 use crate::session::Session;
 use crate::session::replay::findings::{Findings, Problem};
@@ -30,6 +32,8 @@ pub(crate) struct Details {
     pub(super) records_aborted: u64,
     /// Offsets that consumer groups passed over without reading them.
     pub(super) offsets_skipped: u64,
+    /// Those with late records first.
+    pub(super) services: Vec<ServiceLatency>,
     /// By the name of each simulated producer.
     unsent: Vec<(String, Unsent)>,
     /// Each expectation's observed text, and the stable wording that JSON uses for it.
@@ -91,6 +95,7 @@ impl Details {
                 .collect(),
             records_aborted: insight.aborted().total(),
             offsets_skipped: offsets_skipped(session),
+            services: delay::by_service(simulation, &insight.latency().by_record),
             warnings: WarningDetails::of(session, &findings),
             focus: FocusSummary::of(session.simulation()),
             real_clients: RealClients::of(session),
@@ -137,6 +142,7 @@ impl Details {
             "problems": problems.collect::<Vec<_>>(),
         });
         report["totals"]["records_aborted_acknowledged"] = json!(self.records_aborted);
+        latency::extend_json(report, &self.services);
         let add = |object: &mut Value, unsent: Unsent| {
             object["records_unsent"] = json!(unsent.total());
             object["records_unsent_backlog"] = json!(unsent.backlog);

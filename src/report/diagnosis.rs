@@ -157,7 +157,7 @@ fn write_chain(text: &mut String, chain: &[Step], status: Status) {
     }
 }
 
-/// For each kind of harm, and for unsent and stuck records, the chains, replays and fixes.
+/// For each kind of harm, and for unsent, stuck and late records, the chains, replays and fixes.
 pub(super) fn text(details: &Details) -> String {
     let mut text = String::new();
     for problem in &details.findings.problems {
@@ -173,6 +173,7 @@ pub(super) fn text(details: &Details) -> String {
         if let Some(explained) = &problem.explained {
             let what = match problem.symptom {
                 Symptom::Stuck => "stuck: pending for over 5 s at the end",
+                Symptom::Late => "late",
                 _ => "due, but never sent",
             };
             let headline = format!("{} {what}", count(problem.amount, "record"));

@@ -63,7 +63,7 @@ impl Replays<'_> {
                 return format!("{} holds for {}", kind.name(), self.value(amount));
             }
             Symptom::Expectations => ("expectation", ["fails", "fail"].map(str::to_owned)),
-            Symptom::Unsent | Symptom::Stuck => (
+            Symptom::Unsent | Symptom::Stuck | Symptom::Late => (
                 "record",
                 ["is", "are"].map(|verb| format!("{verb} {}", self.name())),
             ),
@@ -89,6 +89,7 @@ impl Replays<'_> {
             Symptom::Records(measure) => measure.label(),
             Symptom::Unsent => Measure::Unsent.label(),
             Symptom::Stuck => "stuck",
+            Symptom::Late => Measure::Late.label(),
             Symptom::Expectations => "expectations",
             Symptom::Warning(kind) => kind.name(),
         }
@@ -259,6 +260,7 @@ impl Replays<'_> {
         let own = match self.problem.symptom {
             Symptom::Records(measure) => Some(measure),
             Symptom::Unsent => Some(Measure::Unsent),
+            Symptom::Late => Some(Measure::Late),
             Symptom::Warning(WarningKind::SkewedPartitions) => Some(Measure::Skew),
             _ => None,
         };

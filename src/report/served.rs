@@ -109,6 +109,7 @@ impl RealClients {
             forget(&mut report["consumers"][group], &["records_consumed"]);
         }
         forget(&mut report["totals"], &CLIENT_COUNTS);
+        forget(&mut report["totals"], &["records_late"]);
         forget(&mut report["ledger"]["all"], &CLIENT_COUNTS);
         forget(
             &mut report["ledger"]["producers"][&self.producer],

@@ -3,6 +3,7 @@
 use std::fmt::Write as _;
 
 use super::answer::Answer;
+use super::latency;
 use super::model::{Measured, RecordStory};
 use super::served::{COMMAND_IS_DOWN, RealClients};
 use super::{Details, Expected, Happening, Outcome, Report, diagnosis, warnings};
@@ -379,6 +380,7 @@ fn records(text: &mut String, report: &Report, details: &Details) {
     if let Some(difference) = &report.ledger.difference {
         line(text, "  ledger audit failed: ", &escaped(difference));
     }
+    latency::write(text, &details.services);
 }
 
 fn record_line(text: &mut String, what: &str, count: u64) {

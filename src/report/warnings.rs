@@ -9,7 +9,9 @@ use super::model::{Warned, rounded};
 use super::replays::{Replays, command};
 use super::text::line;
 use crate::compact::Sort;
-use crate::insight::warning::WarningKind;
+use crate::insight::events::message::count;
+use crate::insight::names;
+use crate::insight::warning::{Subject, WarningKind};
 use crate::session::Session;
 use crate::session::replay::Symptom;
 use crate::session::replay::findings::Findings;
@@ -26,8 +28,14 @@ pub(super) struct WarningDetails {
     /// The command or setting at the end of the warning's causal chain.
     cause: Option<String>,
     replay: Status,
+    /// The index of the fault that caused it.
+    #[serde(skip)]
+    fault: Option<usize>,
     #[serde(skip)]
     pub(super) kind: Option<WarningKind>,
+    /// The service of the producer that it is about.
+    #[serde(skip)]
+    service: Option<String>,
 }
 
 #[derive(Clone, Debug, Serialize)]
@@ -38,6 +46,14 @@ struct Period {
 }
 
 impl WarningDetails {
+    /// Whether both are the same warning, from the same fault, about instances of one service.
+    fn is_repeated_by(&self, other: &Self) -> bool {
+        self.kind == other.kind
+            && self.fault == other.fault
+            && self.service.is_some()
+            && self.service == other.service
+    }
+
     /// In the order of the report's warnings.
     pub(super) fn of(session: &Session, findings: &Findings) -> Vec<Self> {
         let warnings = session
@@ -66,6 +82,13 @@ impl WarningDetails {
                 Status::of(explained.attribution, Symptom::Warning(kind), findings)
             }),
             kind: warning.kind(),
+            fault: explained.attribution.fault,
+            service: match warning.subject {
+                Subject::Producer(it) => {
+                    Some(names::service_of(session.simulation(), it).to_owned())
+                }
+                _ => None,
+            },
         });
         details.collect()
     }
@@ -93,6 +116,12 @@ pub(super) fn write(text: &mut String, warnings: &[Warned], all: &Details) {
         .iter()
         .map(|&it| (cause(it).is_none(), first_with_cause(it)))
         .collect();
+    let instances = |index: usize| {
+        let own = all.warnings.get(index);
+        let others = all.warnings.iter().enumerate();
+        others.filter_map(move |(other, it)| own?.is_repeated_by(it).then_some(other))
+    };
+    order.retain(|&index| instances(index).next().is_none_or(|first| first == index));
     order.stable_sort_by_key(|&index| groups[index]);
     let has_causes = order.first().is_some_and(|&first| cause(first).is_some());
     let mut fixes = Vec::new();
@@ -113,6 +142,16 @@ pub(super) fn write(text: &mut String, warnings: &[Warned], all: &Details) {
             write_one(text, indent, &warnings[index], details);
             let Some(details) = details else { continue };
             let indent = format!("{indent}  ");
+            if let (Some(service), more @ 1..) =
+                (&details.service, instances(index).skip(1).count())
+            {
+                let more = count(more as u64, "more instance");
+                line(
+                    text,
+                    &indent,
+                    &format!("Also raised for {more} of {}.", escaped(service)),
+                );
+            }
             // A fleet has the same warning many times.
             if !fixes.contains(&details.fix) {
                 fixes.push(details.fix);

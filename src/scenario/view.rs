@@ -21,7 +21,7 @@ macro_rules! panes {
 
 panes! {
     ["fill"],
-    ["wait", "chart"],
+    ["wait", "chart", "latency"],
     ["load", "keys", "heatmap"],
     ["markers", "log", "consumers"],
     ["cluster"],

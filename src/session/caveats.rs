@@ -10,7 +10,7 @@ use crate::sim::command::Command;
 use crate::sim::time::SimTime;
 
 impl Session {
-    /// The commands that were refused or came after all traffic, and then the scenario's caveats.
+    /// The commands that were refused or came after all traffic, and then all other caveats.
     pub(crate) fn caveats(&self) -> Vec<Caveat> {
         // The verdict of `serve` has its own account of the faults.
         if self.is_live() {
@@ -18,6 +18,7 @@ impl Session {
         }
         let mut caveats: Vec<_> = self.refused_commands().collect();
         caveats.extend(self.late_commands());
+        caveats.extend(self.insight.expectation_caveats());
         caveats.extend_from_slice(&self.spec.scenario.caveats);
         caveats
     }

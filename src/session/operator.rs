@@ -73,10 +73,11 @@ impl Session {
     pub(crate) fn producer_under_pressure(&self) -> usize {
         self.board().map_or_else(
             || {
-                self.insight
-                    .sampler()
-                    .pressure()
-                    .worst(self.insight.ledger(), &self.simulation)
+                self.insight.sampler().pressure().worst(
+                    self.insight.ledger(),
+                    &self.insight.latency().by_record,
+                    &self.simulation,
+                )
             },
             |board| board.worst_first(Table::Fill).first().copied().unwrap_or(0),
         )

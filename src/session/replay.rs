@@ -76,6 +76,8 @@ pub(crate) enum Symptom {
     Stuck,
     /// The number of failed expectations.
     Expectations,
+    /// The number of late records.
+    Late,
     /// The seconds for which warnings of one kind held, at least one for each.
     Warning(WarningKind),
 }
@@ -137,6 +139,7 @@ impl Outcome {
             Symptom::Records(measure) => self.summary.value(measure).unwrap_or(0.0) as u64,
             Symptom::Unsent => self.amount(Symptom::Records(Measure::Unsent)),
             Symptom::Stuck => self.stuck,
+            Symptom::Late => self.amount(Symptom::Records(Measure::Late)),
             Symptom::Expectations => self.failed_expectations,
             Symptom::Warning(kind) => {
                 let of_kind = self

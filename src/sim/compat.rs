@@ -14,6 +14,7 @@ use super::log::transactions::lane::Run;
 use super::time::SimTime;
 use super::trace::Trace;
 use super::{Cuts, Simulation};
+use crate::sim::fact::latency::RecordLatency;
 
 /// Facts and flows since the last drain.
 #[derive(Clone, Debug, Default)]
@@ -31,7 +32,12 @@ pub struct Output {
 impl Output {
     /// A copy, for consumers of the engine's own batch.
     pub(crate) fn to_batch(&self) -> EventBatch {
+        let latencies = self.flows.iter().filter_map(|flow| match flow {
+            Flow::Acknowledged(batch) => Some(RecordLatency::of_batch(batch)),
+            _ => None,
+        });
         EventBatch {
+            latencies: latencies.collect(),
             events: self.facts.iter().cloned().map(Emitted::Fact).collect(),
             flows: self.flows.clone(),
             cuts: self.cuts,

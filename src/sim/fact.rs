@@ -8,6 +8,7 @@
 pub(crate) mod event_batch;
 pub(crate) mod exception;
 mod flow;
+pub(crate) mod latency;
 pub(crate) mod log_event;
 pub(crate) mod symptom;
 

@@ -16,10 +16,12 @@ mod deploy;
 mod dialect;
 mod inbox;
 mod java;
+mod latency;
 mod memberships;
 mod monitor;
 mod prefetch;
 mod rdkafka;
+mod send_times;
 mod source;
 mod thread_time;
 mod view;
@@ -78,6 +80,8 @@ pub struct Producer {
     given: Vec<(String, String)>,
     keys: Vec<LoadKeys>,
     start: SimTime,
+    /// When its current or last process started.
+    process_start: SimTime,
     incarnation: u16,
     /// Overrides by load index.
     work: SortedMap<usize, LoadWork>,
@@ -131,6 +135,7 @@ impl Producer {
             ended: None,
             keys,
             start: producer.start,
+            process_start: producer.start,
             incarnation: 0,
             lookahead: network.lookahead(me),
             acts_at: SimTime::ZERO,
@@ -357,6 +362,7 @@ impl Producer {
 
     fn start_process(&mut self, ctx: &mut Context<'_>) {
         self.end_demand(ctx.now);
+        self.process_start = ctx.now;
         self.state = ProcessState::Running;
         self.looks.go_on(ctx.now, monitor::From::Here);
         self.rate_set = None;
@@ -485,6 +491,7 @@ impl Producer {
     fn exit(&mut self, ctx: &mut Context<'_>, state: ProcessState, records_lost: u64) {
         self.kill_at = SimTime::NEVER;
         self.stop_source(ctx);
+        self.time_unsent(ctx);
         if let Some(application) = self.application.take() {
             self.earlier.application.add(application.counts_at(ctx.now));
             self.ended = Some(Box::new(application));
@@ -513,6 +520,7 @@ impl Producer {
 
     /// Drops the client's pending records and closes its sockets. Returns the number lost.
     fn abandon(&mut self, ctx: &mut Context<'_>) -> u64 {
+        self.time_abandoned(ctx);
         let Some(client) = &mut self.client else {
             return 0;
         };

@@ -20,6 +20,7 @@ pub(super) mod flow;
 pub mod footer;
 pub mod header;
 pub mod help;
+mod latency;
 pub mod ledger;
 pub(super) mod lesson;
 mod logs;
@@ -107,6 +108,7 @@ pub(crate) fn read_rows<'a>(scene: &'a Scene<'a>, pane: Pane, area: Rect) -> Sel
         }
         (View::Activity, _) => with_rows(activity::Activity::read(scene, area)),
         (View::Chart, _) => without_rows(MetricChart(scene)),
+        (View::Latency, _) => without_rows(latency::LatencyPane::read(scene)),
         (View::Metrics, _) => without_rows(overview::OverviewPane::read(scene)),
         (View::Logs, _) => without_rows(logs::LogsPane::read(scene, area)),
         (View::Runbook, _) => with_rows(runbook::read(scene, area)),

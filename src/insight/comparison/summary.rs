@@ -6,7 +6,6 @@ use crate::compact::SortedMap;
 use crate::insight::expect::judge::Outcome;
 use crate::insight::expect::spec::Spec;
 use crate::insight::measure::{Measure, Pair};
-use crate::insight::metrics::latency::{PRODUCERS_MAX, Stage};
 use crate::insight::metrics::metric::{GroupFigure, Metric};
 use crate::insight::metrics::reading::{Spread, of_topic};
 use crate::insight::metrics::registry::consumer::{consumed, total_unread};
@@ -16,7 +15,7 @@ use crate::sim::Simulation;
 use crate::sim::config::Config;
 use crate::sim::fact::Fact;
 use crate::sim::ids::{GroupIndex, ProducerIndex, TopicIndex};
-use crate::sim::time::SimTime;
+use crate::sim::time::{SimSpan, SimTime};
 
 /// The minimum mean records per partition for a topic's skew to count.
 const SKEW_RECORDS_MIN: u64 = 10;
@@ -25,8 +24,7 @@ const SKEW_RECORDS_MIN: u64 = 10;
 enum Subject {
     Cluster,
     Producer(ProducerIndex),
-    /// The producers beyond [`PRODUCERS_MAX`], which share a latency histogram.
-    OtherProducers,
+
     Topic(TopicIndex),
     Group(GroupIndex),
     TransactionalId(Arc<str>),
@@ -115,7 +113,7 @@ impl Summary {
             let name = match subject {
                 Subject::Cluster => "cluster",
                 Subject::Producer(producer) => names::producer(&self.config, *producer),
-                Subject::OtherProducers => "other producers",
+
                 Subject::Topic(topic) => names::topic(&self.config, *topic),
                 Subject::Group(group) => names::group(&self.config, *group),
                 Subject::TransactionalId(id) => id,
@@ -142,11 +140,7 @@ impl Summary {
                 exhausted.entry(producer).or_insert(marker.at);
             }
         }
-        let p99 = |producer| {
-            let percentiles = insight.latency().percentiles(producer, Stage::Total)?;
-            Some(percentiles.p99.as_seconds())
-        };
-        let mut other = None;
+
         for producer in simulation.exact_producers() {
             let subject = &Subject::Producer(producer);
             let totals = simulation.producer_totals(producer);
@@ -175,14 +169,13 @@ impl Summary {
             let sampled = load.and_then(|load| load.first_full);
             let full = sampled.map(|at| exhausted.get(&producer).map_or(at, |it| at.min(*it)));
             self.add(subject, Measure::BufferFull, full.map(SimTime::as_seconds));
-            if producer.index() < PRODUCERS_MAX {
-                self.add(subject, Measure::Latency, p99(producer));
-            } else {
-                other = Some(producer);
-            }
-        }
-        if let Some(producer) = other {
-            self.add(&Subject::OtherProducers, Measure::Latency, p99(producer));
+            let latency = insight.record_latency(simulation, [producer]);
+            self.add(
+                subject,
+                Measure::Latency,
+                latency.quantile(0.99).map(SimSpan::as_seconds),
+            );
+            self.count(subject, &[(Measure::Late, latency.late.records)]);
         }
     }
 

@@ -24,6 +24,7 @@ use std::sync::Arc;
 use super::expectation::Check;
 use super::spec::Spec;
 use crate::compact::SortedMap;
+use crate::insight::caveat::{Caveat, CaveatKind};
 use crate::insight::events::kind::FactKind;
 use crate::insight::events::message::limit_name;
 use crate::insight::metrics::sampler::Sampler;
@@ -251,6 +252,26 @@ impl Judge {
                 judgement.observed = state.observed();
             }
         }
+    }
+
+    /// The expectations on batch latency that would not hold by record.
+    pub(crate) fn caveats(&self) -> impl Iterator<Item = Caveat> {
+        let all = self.states.iter().zip(&self.judgements);
+        all.filter(|(_, it)| it.outcome == Outcome::Held)
+            .filter_map(|(state, judgement)| {
+                let State::Metric(state) = state else {
+                    return None;
+                };
+                let note = state
+                    .by_record()
+                    .filter(|it| it.outcome == Outcome::Failed)?;
+                let summary = format!(
+                    "\"{}\" counts batches, and fails by record with {}",
+                    judgement.name, note.value
+                );
+                let detail = format!("use {}", note.metric.definition().name);
+                Some(Caveat::new(CaveatKind::LatencyByBatch, &summary, &detail))
+            })
     }
 
     /// Real clients have produced or consumed records since the sample before `now`.

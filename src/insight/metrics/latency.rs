@@ -2,21 +2,20 @@
 //!
 //! Values are microseconds with two significant digits, so a histogram takes tens of kilobytes for
 //! any run length. Producers beyond [`PRODUCERS_MAX`] share one set, and keep only their own total.
-//! A batch counts once, however many records it holds.
+//! A batch counts once, however many records it holds; `by_record` has what records experience.
 
-use std::sync::Arc;
+pub(crate) mod by_record;
+pub(crate) mod windowed;
 
-use hdrhistogram::Histogram;
-
-use crate::sim::fact::{Acknowledged, Flow};
+use crate::kafka::histogram::Histogram;
+use crate::sim::fact::Flow;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
+use by_record::RecordLatencies;
+use windowed::{Period, WINDOW, Windowed, micros};
 
 /// The maximum number of producers with their own stage histograms.
 pub const PRODUCERS_MAX: usize = 100;
-const DIGITS: u8 = 2;
-/// Recent latencies cover between one and two of these windows.
-const WINDOW: SimSpan = SimSpan::from_seconds(5);
 
 /// A stage of a batch's life.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -77,228 +76,137 @@ pub struct Percentiles {
 /// Histograms of all stages, per producer.
 #[derive(Clone, Debug)]
 pub struct Latency {
-    /// One set per producer; the last one is shared by all further producers.
-    sets: Vec<[Histogram<u32>; 6]>,
-    /// Each producer's total latencies at the start of the previous and the current window.
-    baselines: [Vec<Arc<Histogram<u32>>>; 2],
+    /// The stages before [`Stage::Total`], by producer. All further producers share the last set.
+    sets: Vec<[Histogram; Stage::Total as usize]>,
+    /// [`Stage::Total`], by producer.
+    totals: Vec<Windowed>,
+    pub(crate) by_record: RecordLatencies,
     window_start: SimTime,
-    /// [`Stage::Total`] of each producer beyond [`PRODUCERS_MAX`].
-    further_totals: Vec<Histogram<u32>>,
 }
 
 impl Latency {
     /// Empty histograms for `producers` producers.
     pub fn new(producers: usize) -> Self {
-        let empty = std::array::from_fn(|_| empty());
-        Self {
-            sets: vec![empty; producers.min(PRODUCERS_MAX + 1)],
-            baselines: Default::default(),
+        let mut latency = Self {
+            sets: Vec::new(),
+            totals: Vec::new(),
+            by_record: RecordLatencies::default(),
             window_start: SimTime::ZERO,
-            further_totals: Vec::new(),
+        };
+        for _ in 0..producers {
+            latency.add_producer();
         }
+        latency
     }
 
     /// Adds a producer.
     pub fn add_producer(&mut self) {
         if self.sets.len() <= PRODUCERS_MAX {
-            self.sets.push(std::array::from_fn(|_| empty()));
+            self.sets.push(Default::default());
+        }
+        self.totals.push(Windowed::default());
+        self.by_record.add_producer();
+    }
+
+    /// Records the acknowledged batches among `flows`.
+    pub fn observe(&mut self, flows: &[Flow]) {
+        for flow in flows {
+            let Flow::Acknowledged(batch) = flow else {
+                continue;
+            };
+            let Some(index) = self.index_of(batch.producer) else {
+                return;
+            };
+            self.totals[index].add(batch.at.since(batch.created), 1);
+            let [accumulator, network_out, broker, replication, network_back] =
+                &mut self.sets[index.min(PRODUCERS_MAX)];
+            accumulator.add(micros(batch.drained.since(batch.created)), 1);
+            network_out.add(micros(batch.arrived.since(batch.drained)), 1);
+            broker.add(micros(batch.appended.since(batch.arrived)), 1);
+            replication.add(micros(batch.answered.since(batch.appended)), 1);
+            network_back.add(micros(batch.at.since(batch.answered)), 1);
         }
     }
 
-    /// Records the acknowledged batches among `flows`. The batches of one request are adjacent, and
-    /// differ only in their time in the accumulator.
-    pub fn observe(&mut self, flows: &[Flow]) {
-        let mut batches = flows
-            .iter()
-            .filter_map(|flow| match flow {
-                Flow::Acknowledged(batch) => Some(batch),
-                _ => None,
-            })
-            .peekable();
-        // Most of a fleet shares the last set, and its requests mostly take the same time in a
-        // stage. Equal values are counted here, by stage, and recorded together.
-        let mut repeated = [Repeated::default(); Stage::ALL.len()];
-        let last = self.sets.len().saturating_sub(1);
-        while let Some(&first) = batches.peek() {
-            let further = first.producer.index().checked_sub(PRODUCERS_MAX);
-            let mut producer_histogram = further.map(|index| {
-                if self.further_totals.len() <= index {
-                    self.further_totals.resize(index + 1, empty());
-                }
-                &mut self.further_totals[index]
-            });
-            let Some(set) = self.sets.get_mut(first.producer.index().min(last)) else {
-                return;
-            };
-            let mut together = 0;
-            while let Some(batch) = batches.next_if(|it| of_one_request(first, it)) {
-                together += 1;
-                let total = (batch.created, batch.at);
-                record(
-                    &mut set[Stage::Accumulator as usize],
-                    (batch.created, batch.drained),
-                    1,
-                );
-                record(&mut set[Stage::Total as usize], total, 1);
-                if let Some(producer_histogram) = &mut producer_histogram {
-                    record(producer_histogram, total, 1);
-                }
-            }
-            for (stage, from, to) in [
-                (Stage::NetworkOut, first.drained, first.arrived),
-                (Stage::Broker, first.arrived, first.appended),
-                (Stage::Replication, first.appended, first.answered),
-                (Stage::NetworkBack, first.answered, first.at),
-            ] {
-                let histogram = &mut set[stage as usize];
-                match further {
-                    Some(_) => repeated[stage as usize].add(histogram, micros(from, to), together),
-                    None => record(histogram, (from, to), together),
-                }
-            }
-        }
-        for (rest, histogram) in repeated
-            .iter_mut()
-            .zip(self.sets.last_mut().into_iter().flatten())
-        {
-            rest.flush(histogram);
-        }
+    /// An unknown producer counts as the last one.
+    fn index_of(&self, producer: ProducerIndex) -> Option<usize> {
+        Some(producer.index().min(self.totals.len().checked_sub(1)?))
     }
 
     /// Bytes of the histograms that a clone copies.
     pub(crate) fn bytes(&self) -> usize {
-        let all = self.sets.iter().flatten().chain(&self.further_totals);
-        all.map(|it| it.distinct_values() * size_of::<u32>()).sum()
+        let stages = self.sets.iter().flatten().map(Histogram::bytes);
+        stages
+            .chain(self.totals.iter().map(Windowed::bytes))
+            .sum::<usize>()
+            + self.by_record.bytes()
     }
 
     /// The percentiles of one producer and stage; `None` until a batch is acknowledged. Producers
-    /// beyond [`PRODUCERS_MAX`] get those of their shared histogram.
+    /// beyond [`PRODUCERS_MAX`] share all stages but the total.
     pub fn percentiles(&self, producer: ProducerIndex, stage: Stage) -> Option<Percentiles> {
-        let last = self.sets.len().saturating_sub(1);
-        let set = self.sets.get(producer.index().min(last))?;
-        percentiles_of(&set[stage as usize])
+        let index = self.index_of(producer)?;
+        match stage {
+            Stage::Total => percentiles_of(&self.totals[index].over(Period::Run)),
+            _ => percentiles_of(&self.sets[index.min(PRODUCERS_MAX)][stage as usize]),
+        }
     }
 
     /// Starts a new window of recent latencies if one is due.
     pub(crate) fn roll(&mut self, now: SimTime) {
-        if now.since(self.window_start) < WINDOW {
-            return;
-        }
-        self.window_start = now;
-        let previous = std::mem::take(&mut self.baselines[1]);
-        let totals = self.sets.iter().map(|set| &set[Stage::Total as usize]);
-        let current = totals
-            .enumerate()
-            .map(|(index, total)| match previous.get(index) {
-                Some(unchanged) if unchanged.len() == total.len() => Arc::clone(unchanged),
-                _ => Arc::new(total.clone()),
-            })
-            .collect();
-        self.baselines = [previous, current];
-    }
-
-    /// A quantile of a producer's send-to-ack latency since the start.
-    pub(super) fn quantile_ms(&self, producer: ProducerIndex, quantile: f64) -> Option<f64> {
-        match producer.index().checked_sub(PRODUCERS_MAX) {
-            Some(index) => quantile_ms(self.further_totals.get(index)?, quantile),
-            None => quantile_ms(self.total(producer)?, quantile),
+        if now.since(self.window_start) >= WINDOW {
+            self.window_start = now;
+            self.totals.iter_mut().for_each(Windowed::roll);
+            self.by_record.roll();
         }
     }
 
-    /// The same over the previous and the current window.
-    pub(super) fn recent_quantile_ms(&self, producer: ProducerIndex, quantile: f64) -> Option<f64> {
-        let mut recent = self.total(producer)?.clone();
-        if let Some(baseline) = self.baselines[0].get(producer.index()) {
-            recent.subtract(&**baseline).ok()?;
-        }
-        quantile_ms(&recent, quantile)
-    }
-
-    /// `None` for producers that share a histogram.
-    fn total(&self, producer: ProducerIndex) -> Option<&Histogram<u32>> {
-        let set = self.sets.get(producer.index())?;
-        (producer.index() < PRODUCERS_MAX).then(|| &set[Stage::Total as usize])
+    /// A quantile of the send-to-ack latency of a producer's batches.
+    pub(super) fn quantile_ms(
+        &self,
+        producer: ProducerIndex,
+        period: Period,
+        quantile: f64,
+    ) -> Option<f64> {
+        let micros = self
+            .totals
+            .get(producer.index())?
+            .over(period)
+            .quantile(quantile)?;
+        Some(micros as f64 / 1e3)
     }
 
     /// One stage over all producers; `None` while no batch was acknowledged.
     pub fn percentiles_of_all(&self, stage: Stage) -> Option<Percentiles> {
-        let mut all = empty();
-        for set in &self.sets {
-            // Both resize themselves, so adding cannot fail; a failure would only leave some out.
-            let _added = all.add(&set[stage as usize]);
+        let mut all = Histogram::default();
+        if stage == Stage::Total {
+            for total in &self.totals {
+                all.merge(&total.over(Period::Run));
+            }
+        } else {
+            for set in &self.sets {
+                all.merge(&set[stage as usize]);
+            }
         }
         percentiles_of(&all)
     }
 }
 
-fn quantile_ms(histogram: &Histogram<u32>, quantile: f64) -> Option<f64> {
-    (!histogram.is_empty()).then(|| histogram.value_at_quantile(quantile) as f64 / 1e3)
-}
-
-fn of_one_request(a: &Acknowledged, b: &Acknowledged) -> bool {
-    let trip = |batch: &Acknowledged| {
-        (
-            batch.producer,
-            batch.drained,
-            batch.arrived,
-            batch.appended,
-            batch.answered,
-            batch.at,
-        )
-    };
-    trip(a) == trip(b)
-}
-
-fn record(histogram: &mut Histogram<u32>, (from, to): (SimTime, SimTime), batches: u32) {
-    // It resizes itself to any value, so recording cannot fail.
-    let _recorded = histogram.record_n(micros(from, to), batches);
-}
-
-fn micros(from: SimTime, to: SimTime) -> u64 {
-    to.since(from).as_nanos() / 1_000
-}
-
-/// Batches of equal latency that are not yet in their histogram.
-#[derive(Clone, Copy, Default)]
-struct Repeated {
-    micros: u64,
-    batches: u32,
-}
-
-impl Repeated {
-    fn add(&mut self, histogram: &mut Histogram<u32>, micros: u64, batches: u32) {
-        if micros != self.micros {
-            self.flush(histogram);
-            self.micros = micros;
-        }
-        self.batches += batches;
-    }
-
-    fn flush(&mut self, histogram: &mut Histogram<u32>) {
-        if self.batches > 0 {
-            let _recorded = histogram.record_n(self.micros, std::mem::take(&mut self.batches));
-        }
-    }
-}
-
-fn empty() -> Histogram<u32> {
-    Histogram::new(DIGITS).expect("two significant digits are a valid precision")
-}
-
-fn percentiles_of(histogram: &Histogram<u32>) -> Option<Percentiles> {
-    let at = |quantile| SimSpan::from_micros(histogram.value_at_quantile(quantile));
-    (!histogram.is_empty()).then(|| Percentiles {
-        batches: histogram.len(),
-        p50: at(0.5),
-        p95: at(0.95),
-        p99: at(0.99),
-        max: SimSpan::from_micros(histogram.max()),
+fn percentiles_of(histogram: &Histogram) -> Option<Percentiles> {
+    let at = |quantile| histogram.quantile(quantile).map(SimSpan::from_micros);
+    Some(Percentiles {
+        batches: histogram.count(),
+        p50: at(0.5)?,
+        p95: at(0.95)?,
+        p99: at(0.99)?,
+        max: at(1.0)?,
     })
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::sim::fact::Acknowledged;
     use crate::sim::ids::PartitionIndex;
 
     fn batch(producer: u16, millis: [u64; 6]) -> Flow {

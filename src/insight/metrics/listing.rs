@@ -75,9 +75,12 @@ In a scenario, `*` matches within one name or number: `producer.*.record-error-t
 unless `across` specifies `all`, `any`, `sum`, `min`, `max` or `mean`. In `--metric`, `*` matches
 any text.
 
-Send-to-ack latency has one value per acknowledged batch, from the time `send()` accepted its first
-record to its callback. It excludes time blocked in `send()`, is accurate to 1%, and is available
-for all producers (`recent` ones for the first 100).
+For latency, use `kdrill-record-latency-*`. It has one value per record, from the call of `send()` to
+its result, and [includes records that failed or still wait](../concepts.md#latency).
+
+`kdrill-ack-latency-*` has one value per acknowledged batch, from the time `send()` accepted its first
+record to its callback. It excludes time blocked in `send()`, and is accurate to 1%. A stall puts many
+records into few batches, so these percentiles can miss it.
 ";
 
 /// The Markdown page that lists all metrics.

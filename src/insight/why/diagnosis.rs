@@ -105,6 +105,7 @@ struct Watch {
     evidence: Evidence,
     counted: Counts,
     harms: SortedMap<Harm, Ongoing>,
+    lateness: Option<Lateness>,
 }
 
 #[derive(Clone, Debug)]
@@ -114,6 +115,13 @@ struct Ongoing {
     new: Option<(i64, SimTime)>,
     /// The index of its diagnosis, and when that was made.
     diagnosis: Option<(usize, SimTime)>,
+}
+
+/// The cause of a producer's longest delay, and the age of its oldest record when that was found.
+#[derive(Clone, Debug)]
+struct Lateness {
+    age: SimSpan,
+    cause: Explanation,
 }
 
 /// The ledger's counts of harm that emits no facts, in the order of [`Counts::harms`].
@@ -151,6 +159,13 @@ impl Diagnoses {
             .collect();
         all.stable_sort_by_key(|it| it.first);
         all
+    }
+
+    /// Why a producer's records were late, if a sample saw them wait or retry.
+    pub(crate) fn of_late(&self, producer: ProducerIndex) -> Option<Explanation> {
+        let watch = self.watches.get(&producer)?;
+        let longest = watch.lateness.as_ref().map(|it| it.cause.clone());
+        longest.or_else(|| watch.evidence.latest().map(|(cause, _)| cause))
     }
 
     /// `index` is the warning's index among all warnings.
@@ -274,6 +289,38 @@ impl Diagnoses {
             }
         }
         self.explain_warnings(context);
+        self.explain_lateness(context);
+    }
+
+    /// Explains the oldest late record of one producer whose delay has doubled since its last
+    /// explanation. One per sample bounds the cost in a fleet.
+    fn explain_lateness(&mut self, context: Context<'_>) {
+        let simulation = context.simulation;
+        let due = simulation.exact_producers().filter_map(|producer| {
+            let age = context
+                .insight
+                .latency
+                .by_record
+                .producer(producer)?
+                .overdue?;
+            let known = self
+                .watches
+                .get(&producer)
+                .and_then(|it| it.lateness.as_ref());
+            known
+                .is_none_or(|it| it.age.times(2) < age)
+                .then(|| (!simulation.is_unpaced(producer), age, producer))
+        });
+        let Some((_, age, producer)) = due.max() else {
+            return;
+        };
+        let now = simulation.now();
+        let watch = self.watch(producer);
+        // A backlog outlasts its fault.
+        let fault = watch.evidence.longest_delay(now - age);
+        let cause =
+            fault.unwrap_or_else(|| context.follow(context.delay_cause(producer)).dated(now));
+        watch.lateness = Some(Lateness { age, cause });
     }
 
     fn explain_warnings(&mut self, context: Context<'_>) {

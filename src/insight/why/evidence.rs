@@ -292,7 +292,7 @@ impl Explanation {
     }
 
     /// Gives the first link the time `now` if it has none, so that the chain can be shown later.
-    fn dated(self, now: SimTime) -> Self {
+    pub(super) fn dated(self, now: SimTime) -> Self {
         let mut chain = self.chain.to_vec();
         if let Some(first) = chain.first_mut() {
             first.at.get_or_insert(now);

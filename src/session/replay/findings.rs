@@ -11,6 +11,7 @@ use super::fixes::Trial;
 use super::{Budget, Replayer, Symptom, stuck};
 use crate::compact::{Sort, SortedSet};
 use crate::insight::comparison::Measure;
+use crate::insight::delay;
 use crate::insight::events::action;
 use crate::insight::fix::{self, Fix};
 use crate::insight::warning::{Subject, WarningKind};
@@ -35,7 +36,7 @@ const ACKED_PER_STALLED: u64 = 100;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Findings {
     pub(crate) faults: Vec<Fault>,
-    /// Harmed records, failed expectations, undelivered records and warnings, in that order.
+    /// Harmed records, failed expectations, undelivered records, and then warnings and late records.
     pub(crate) problems: Vec<Problem>,
     /// In the order in which their harm began.
     pub(crate) diagnoses: Vec<Revised>,
@@ -52,7 +53,7 @@ pub(crate) struct Problem {
     pub(crate) amount: u64,
     pub(crate) causes: Causes,
     pub(crate) trials: Vec<Trial>,
-    /// For unsent and stuck records, which have no diagnosis.
+    /// For unsent, stuck and late records, which have no diagnosis.
     pub(crate) explained: Option<Explained>,
 }
 
@@ -106,7 +107,7 @@ impl Findings {
             let (causes, attributions) = replayer.causes(symptom, claims);
             let mut explained = None;
             match symptom {
-                Symptom::Unsent | Symptom::Stuck => {
+                Symptom::Unsent | Symptom::Stuck | Symptom::Late => {
                     explained = replayer
                         .stall(symptom)
                         .map(|(_, cause)| replayer.explain(&cause, attributions[0]));
@@ -185,10 +186,8 @@ impl<'a> Replayer<'a> {
             .iter()
             .map(|it| it.harm.measure())
             .collect();
-        let harms = harms.iter().map(|&measure| Symptom::Records(measure));
-        let mut warnings = WarningKind::VARIANTS.to_vec();
         // These waste resources, but delay nothing by themselves.
-        warnings.stable_sort_by_key(|it| {
+        let (wasteful, warnings): (Vec<_>, Vec<_>) = WarningKind::VARIANTS.iter().partition(|it| {
             matches!(
                 it,
                 TinyBatches | CompressedInVain | MoreMembersThanPartitions
@@ -198,11 +197,17 @@ impl<'a> Replayer<'a> {
         let mut stalls = vec![Symptom::Unsent, Symptom::Stuck];
         stalls.retain(|&stall| original.amount(stall) > least);
         stalls.stable_sort_by_key(|&stall| Reverse(original.amount(stall)));
+        // Late records need their own explanation only if none fared worse.
+        let late = (harms.is_empty() && stalls.is_empty()).then_some(Symptom::Late);
         let others = [Symptom::Expectations]
             .into_iter()
             .chain(stalls)
-            .chain(warnings.into_iter().map(Symptom::Warning));
+            .chain(warnings.into_iter().map(Symptom::Warning))
+            .chain(late)
+            .chain(wasteful.into_iter().map(Symptom::Warning));
         harms
+            .iter()
+            .map(|&measure| Symptom::Records(measure))
             .chain(others.filter(|&it| original.amount(it) > 0))
             .collect()
     }
@@ -218,10 +223,15 @@ impl<'a> Replayer<'a> {
         all.filter_map(move |(index, warning)| (warning.kind() == Some(kind)).then_some(index))
     }
 
-    /// The producer with most unsent or stuck records, and why it has them.
+    /// The producer with most unsent, stuck or late records, and why it has them.
     fn stall(&self, symptom: Symptom) -> Option<(ProducerIndex, Explanation)> {
         let simulation = self.run.simulation();
         let insight = self.run.insight();
+        if symptom == Symptom::Late {
+            let services = delay::by_service(simulation, &insight.latency().by_record);
+            let mut producers = services.first()?.producers.iter();
+            return producers.find_map(|&it| Some((it, insight.diagnoses().of_late(it)?)));
+        }
         let amount = |&producer: &ProducerIndex| match symptom {
             Symptom::Unsent => simulation.records_unsent(producer).total(),
             Symptom::Stuck => stuck(self.run, producer),
@@ -261,7 +271,7 @@ impl<'a> Replayer<'a> {
                 .diagnoses(symptom)
                 .map(|it| claim(it.records, it.last, Some(&it.cause)))
                 .collect(),
-            Symptom::Unsent | Symptom::Stuck | Symptom::Expectations => {
+            Symptom::Unsent | Symptom::Stuck | Symptom::Late | Symptom::Expectations => {
                 let cause = self.stall(symptom).map(|(_, cause)| cause);
                 vec![claim(
                     original.amount(symptom),
@@ -286,7 +296,7 @@ impl<'a> Replayer<'a> {
         let warnings = self.run.insight().warnings();
         match symptom {
             _ if self.run.is_live() => Vec::new(),
-            Symptom::Unsent | Symptom::Stuck => {
+            Symptom::Unsent | Symptom::Stuck | Symptom::Late => {
                 let stall = self.stall(symptom);
                 let amount = self.original().amount(symptom);
                 let fixes = stall.and_then(|(producer, cause)| {

@@ -147,6 +147,7 @@ fn judge(symptom: Symptom, [before, after]: [&Outcome; 2], target: u64, noise: N
                 && (increase(failure) < 0.0 || increase(Measure::Acked) <= 0.0)
         }
         Symptom::Unsent | Symptom::Stuck => 2.0 * increase(Measure::Acked) < saved as f64,
+        Symptom::Late => 2.0 * UNDELIVERED.into_iter().map(increase).sum::<f64>() >= saved as f64,
         _ => false,
     };
     if saved == 0 || 4 * saved < target {

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use crate::compact::SortedMap;
 use crate::sim::Cuts;
 use crate::sim::extension::{Occurrence, Operation, Symptom};
+use crate::sim::fact::latency::RecordLatency;
 use crate::sim::fact::log_event::LogEntry;
 use crate::sim::fact::{ErrorClass, Flow, Stamped};
 use crate::sim::ids::ProducerIndex;
@@ -20,6 +21,8 @@ pub(crate) struct EventBatch {
     /// In each entity's own order only; appends in order of time.
     pub(crate) flows: Vec<Flow>,
     pub(crate) cuts: Cuts,
+    /// The records that got their result, in each producer's own order only.
+    pub(crate) latencies: Vec<RecordLatency>,
     /// In each entity's own order only.
     pub(crate) traces: Vec<Trace>,
     /// In each process's own order only.

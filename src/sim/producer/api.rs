@@ -51,6 +51,8 @@ pub struct SendCall {
     pub value: u32,
     /// When the call began.
     pub started: SimTime,
+    /// When the first call for this record began. It is earlier if that call was refused.
+    pub first_called: SimTime,
     /// When the metadata wait ended; the rest of `max.block.ms` is for buffer memory.
     pub has_metadata: Option<SimTime>,
     /// Bytes of buffer memory granted to the thread while it waited.

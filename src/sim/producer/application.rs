@@ -400,6 +400,7 @@ impl Load {
             value: value.unwrap_or(0),
             key,
             await_ack: false,
+            called: SimTime::NEVER,
             before: None,
         }
     }

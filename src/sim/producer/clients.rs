@@ -11,9 +11,10 @@ use super::thread_time::ThreadTime;
 use super::{NextClient, Producer};
 use crate::compact::SortedMap;
 use crate::kafka::transport::ClientTransport;
+use crate::sim::config::ClientConfig;
 use crate::sim::config::environment::{ClientIndex, LoadWork};
-use crate::sim::config::{ClientConfig, Config};
 use crate::sim::fact::Fact;
+use crate::sim::fact::latency::LatencyLimit;
 use crate::sim::fact::log_event::{Failure, LogEvent, Process};
 use crate::sim::fact::symptom::Logins;
 use crate::sim::runtime::context::Context;
@@ -78,15 +79,17 @@ impl Producer {
         self.next_client == NextClient::NoneAfterFailedSend
     }
 
-    fn thread_time(&self, config: &Config, created: SimTime) -> ThreadTime {
-        let loads = &config.producers[self.me.index()].loads;
+    fn thread_time(&self, ctx: &Context<'_>) -> ThreadTime {
+        let round_trip = ctx.network.round_trip(self.me);
+        let loads = &ctx.config.producers[self.me.index()].loads;
         let times = self
             .work
             .iter()
             .map(|(&load, work)| (loads[load].topic, work.callback_time));
         ThreadTime {
             callback_times: times.filter(|(_, time)| *time > SimSpan::ZERO).collect(),
-            created,
+            created: ctx.now,
+            limit: LatencyLimit::new(self.settings.linger(), round_trip, self.process_start),
             ..ThreadTime::default()
         }
     }
@@ -110,7 +113,7 @@ impl Producer {
         }
         let parts = (
             ClientTransport::of(self.settings.component(), &self.given),
-            self.thread_time(ctx.config, ctx.now),
+            self.thread_time(ctx),
         );
         let earlier = self.client.take();
         if let Some(earlier) = &earlier {

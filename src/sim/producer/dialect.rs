@@ -9,6 +9,7 @@ use crate::kafka::metric_name::ProducerMetric;
 use crate::kafka::settings::CompressionType;
 use crate::kafka::transaction_message::AwaitedOperation;
 use crate::sim::config::Call;
+use crate::sim::fact::latency::RecordLatency;
 use crate::sim::fact::{BlockedOn, Disconnect, Exception};
 use crate::sim::ids::PartitionIndex;
 use crate::sim::producer::api::Counts;
@@ -18,6 +19,7 @@ use crate::sim::producer::application::{Application, Load};
 use crate::sim::producer::connections::Connections;
 use crate::sim::producer::java::client::Client;
 use crate::sim::producer::rdkafka::Rdkafka;
+use crate::sim::producer::send_times::Stopwatch;
 use crate::sim::producer::thread_time::ThreadTime;
 use crate::sim::protocol::request::RequestId;
 use crate::sim::runtime::context::Context;
@@ -173,6 +175,9 @@ pub trait Dialect: Sized {
 
     /// Its record and byte totals.
     fn counts(&self) -> Counts;
+
+    /// Visits the accepted records whose callbacks have not run, with their age.
+    fn waiting_records(&self, stopwatch: Stopwatch, visit: &mut dyn FnMut(RecordLatency));
 
     /// Drops all pending records and closes the sockets, as when the process dies. Returns the
     /// number of records lost.

@@ -38,6 +38,7 @@ use crate::kafka::metric_name::ProducerMetric;
 use crate::kafka::settings::{Acks, CompressionType};
 use crate::kafka::transaction_message::AwaitedOperation;
 use crate::sim::config::Call;
+use crate::sim::fact::latency::RecordLatency;
 use crate::sim::fact::{BlockedOn, Disconnect, Exception, Flow};
 use crate::sim::ids::PartitionIndex;
 use crate::sim::producer::api::Transacted;
@@ -48,6 +49,7 @@ use crate::sim::producer::connections::Connections;
 use crate::sim::producer::dialect::{Dialect, Receipt};
 use crate::sim::producer::java::batch::Stage;
 use crate::sim::producer::java::client::{Client, Woken};
+use crate::sim::producer::send_times::Stopwatch;
 use crate::sim::producer::thread_time::ThreadTime;
 use crate::sim::protocol::request::RequestId;
 use crate::sim::runtime::context::Context;
@@ -254,6 +256,7 @@ impl Dialect for Client {
                             value: 0,
                             key: None,
                             await_ack: false,
+                            called: SimTime::NEVER,
                             before: Some((queue.partition, first_ordinal)),
                         };
                         application.on_failed(ctx, &record, records);
@@ -283,6 +286,18 @@ impl Dialect for Client {
 
     fn send_codec(&self) -> CompressionType {
         self.settings.compression.codec
+    }
+
+    fn waiting_records(&self, stopwatch: Stopwatch, visit: &mut dyn FnMut(RecordLatency)) {
+        for (id, batch) in self.accumulator.batches.in_use() {
+            if batch.stage != Stage::ExpiredInFlight {
+                let (records, _) = self.accumulator.size_of(id);
+                let add = |called, records| visit(stopwatch.read(called, records));
+                batch
+                    .send_times
+                    .each_by_age(batch.created, records, stopwatch.now, add);
+            }
+        }
     }
 
     fn thread_time(&self) -> &ThreadTime {

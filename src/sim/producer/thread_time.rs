@@ -2,6 +2,7 @@
 
 use crate::kafka::compression::compression_time_ns;
 use crate::kafka::settings::CompressionType;
+use crate::sim::fact::latency::LatencyLimit;
 use crate::sim::fact::symptom::{BusyThreads, Utilization};
 use crate::sim::ids::TopicIndex;
 use crate::sim::time::{SimSpan, SimTime};
@@ -12,6 +13,8 @@ pub struct ThreadTime {
     pub(super) callback_times: Vec<(TopicIndex, SimSpan)>,
     /// When the callbacks that have started are done.
     pub(super) callbacks_until: SimTime,
+    /// When a record counts as late.
+    pub(super) limit: LatencyLimit,
     pub(super) callbacks: Utilization,
     pub(super) compression: BusyThreads,
     /// When the client was created.

@@ -67,6 +67,8 @@ pub struct Network {
     faults: Faults,
     seed: u64,
     transports: Vec<BrokerTransport>,
+    /// The highest configured latency between two brokers.
+    replication_latency: SimSpan,
     brokers: usize,
     producers: usize,
     consumers: usize,
@@ -140,6 +142,7 @@ impl Network {
             faults: Faults::Never,
             seed: config.seed,
             transports: transports.collect(),
+            replication_latency: SimSpan::ZERO,
             brokers,
             producers,
             consumers,
@@ -157,6 +160,13 @@ impl Network {
         for broker in all_brokers() {
             network.add_links(config, (Peer::Broker(broker), 1 + broker.index()));
         }
+        let between_brokers = network.links[producers * brokers..]
+            .iter()
+            .filter(|it| it.ends.0 != it.ends.1);
+        network.replication_latency = between_brokers
+            .map(|it| it.configured.latency)
+            .max()
+            .unwrap_or_default();
         network.add_links(config, (Peer::Controller, 0));
         network.first_consumer = network.links.len();
         for consumer in (0..consumers as u16).map(ConsumerIndex) {
@@ -372,6 +382,17 @@ impl Network {
             .map(|link| link.configured.latency)
             .min()
             .unwrap_or(LATENCY_MIN)
+    }
+
+    /// The longest configured round trip from a producer to a broker, or between brokers.
+    pub(crate) fn round_trip(&self, producer: ProducerIndex) -> SimSpan {
+        let first = self.client(producer, BrokerIndex(0)).0 as usize;
+        let latencies = self.links[first..first + self.brokers]
+            .iter()
+            .map(|it| it.configured.latency);
+        latencies
+            .fold(self.replication_latency, SimSpan::max)
+            .times(2)
     }
 
     /// One-way latency without load, for small messages outside the data path.

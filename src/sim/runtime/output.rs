@@ -10,6 +10,7 @@ use std::sync::Arc;
 use crate::compact::Sort;
 use crate::sim::extension::{Occurrence, Operation};
 use crate::sim::fact::event_batch::{Emitted, EventBatch, Occurred, Precedence};
+use crate::sim::fact::latency::RecordLatency;
 use crate::sim::fact::log_event::LogEntry;
 use crate::sim::fact::symptom::{Symptom, Symptoms};
 use crate::sim::fact::{ErrorClass, Fact, Flow, Stamped};
@@ -140,6 +141,12 @@ impl Outbox {
         self.pending.flows.push(flow);
     }
 
+    /// Emits the latency of records that have got their result.
+    #[inline]
+    pub(crate) fn latency(&mut self, latency: RecordLatency) {
+        self.pending.latencies.push(latency);
+    }
+
     /// Emits a truncation flow of the entity `rank`.
     pub fn cut(&mut self, rank: Rank, flow: Flow) {
         self.pending.cuts = Cuts::Some;
@@ -154,14 +161,11 @@ impl Outbox {
 
     /// Moves everything up to `now` into `out`. Later events from producers that ran ahead stay.
     pub(crate) fn drain(&mut self, now: SimTime, out: &mut EventBatch) {
-        // The end of a stall brings a burst, whose memory is needed elsewhere afterwards.
-        let usual = (4 * out.flows.len()).max(FLOWS_KEPT);
-        out.flows.clear();
-        out.flows.shrink_to(usual);
+        hand_over(&mut self.pending.flows, &mut out.flows);
+        hand_over(&mut self.pending.latencies, &mut out.latencies);
         out.traces.clear();
         out.repeated_refusals = std::mem::take(&mut self.pending.repeated_refusals);
         out.cuts = std::mem::take(&mut self.pending.cuts);
-        std::mem::swap(&mut self.pending.flows, &mut out.flows);
         std::mem::swap(&mut self.pending.traces, &mut out.traces);
         out.log = self.pending.log.extract_if(.., |it| it.at <= now).collect();
         self.drain_events(now, &mut out.events);
@@ -203,6 +207,15 @@ impl Outbox {
         }
         all.finish()
     }
+}
+
+/// Moves `pending` to `out`, and reuses the buffer of `out`.
+fn hand_over<T>(pending: &mut Vec<T>, out: &mut Vec<T>) {
+    // The end of a stall brings a burst, whose memory is needed elsewhere afterwards.
+    let usual = (4 * out.len()).max(FLOWS_KEPT);
+    out.clear();
+    out.shrink_to(usual);
+    std::mem::swap(pending, out);
 }
 
 /// A small fixed hash (multiply and fold), the same on every platform and toolchain.

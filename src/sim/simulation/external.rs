@@ -16,6 +16,7 @@ use crate::sim::command::operation::{Address, Operation, Step};
 use crate::sim::command::{Command, ProducerFault};
 use crate::sim::config::environment::ClientIndex;
 use crate::sim::config::{ClientConfig, TOPICS_MAX, TopicConfig};
+use crate::sim::fact::latency::RecordLatency;
 use crate::sim::fact::{Acknowledged, BrokerState, Flow};
 use crate::sim::ids::{BrokerIndex, ConsumerIndex, PartitionIndex, ProducerIndex, TopicIndex};
 use crate::sim::log::partition::Partition;
@@ -415,6 +416,7 @@ impl Simulation {
             };
             let rank = Rank::producer(&self.config, producer);
             self.outbox.flow(rank, Flow::Acknowledged(acknowledged));
+            self.outbox.latency(RecordLatency::of_batch(&acknowledged));
         }
     }
 

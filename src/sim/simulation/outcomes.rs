@@ -3,6 +3,7 @@
 
 use crate::sim::command::operation::RequestDelay;
 use crate::sim::config::{Call, Peer, ProducerConfig};
+use crate::sim::fact::latency::{LatencyLimit, RecordLatency};
 use crate::sim::fact::{BrokerState, LinkState};
 use crate::sim::ids::{BrokerIndex, PartitionIndex, ProducerIndex, TopicIndex};
 use crate::sim::simulation::Simulation;
@@ -14,6 +15,24 @@ impl Simulation {
     pub(crate) fn records_pending(&self, producer: ProducerIndex) -> Option<u64> {
         (self.external_producer() != Some(producer))
             .then(|| self.producers[producer.index()].records_pending(self.now))
+    }
+
+    /// Visits a producer's records that have no result yet, with their age.
+    pub(crate) fn waiting_records(
+        &self,
+        producer: ProducerIndex,
+        mut visit: impl FnMut(RecordLatency),
+    ) {
+        self.producers[producer.index()].waiting_records(self.now, &mut visit);
+    }
+
+    /// Whether a producer sends as fast as it can, and so fills its buffer even on a healthy cluster.
+    pub(crate) fn is_unpaced(&self, producer: ProducerIndex) -> bool {
+        self.producers[producer.index()].is_unpaced(self.now)
+    }
+
+    pub(crate) fn latency_limit(&self, producer: ProducerIndex) -> LatencyLimit {
+        self.producers[producer.index()].latency_limit()
     }
 
     pub(crate) fn records_unsent(&self, producer: ProducerIndex) -> Unsent {

@@ -51,7 +51,9 @@ impl Simulation {
             .map(|producer| {
                 let view = self.producer(producer);
                 let messages = view.queue.map_or(0, |queue| queue.messages as usize);
-                view.buffer.batches as usize * BATCH_BYTES + messages * MESSAGE_BYTES
+                view.buffer.batches as usize * BATCH_BYTES
+                    + messages * MESSAGE_BYTES
+                    + self.producers[producer.index()].send_times_bytes()
             })
             .sum();
         logs + buffered

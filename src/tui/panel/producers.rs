@@ -9,6 +9,7 @@ use crate::insight::metrics::sampler::pressure::Load;
 use crate::insight::names;
 use crate::sim::config::Config;
 use crate::sim::ids::ProducerIndex;
+use crate::sim::time::SimSpan;
 use crate::sim::view::ProcessState;
 use crate::text::number;
 use crate::tui::render::scene::Scene;
@@ -57,15 +58,10 @@ pub(crate) fn ranges(scene: &Scene<'_>) -> Vec<(u16, u16)> {
             .map(|it| (it, it + 1))
             .collect();
     }
-    // Names alone would make `linger-0` and `linger-5` instances of one service.
-    let focus = scene.session.simulation().focus();
-    let services = (0..)
-        .map(ProducerIndex)
-        .zip(producers)
-        .map(|(index, producer)| {
-            let table = focus.service_of(index).map(|service| service.name.as_str());
-            table.unwrap_or_else(|| names::service(&producer.name))
-        });
+    let services = scene
+        .config()
+        .producer_indices()
+        .map(|it| names::service_of(scene.session.simulation(), it));
     let services: Vec<_> = services.collect();
     let mut end = 0;
     let range = |instances: &[&str]| {
@@ -81,7 +77,7 @@ pub(super) fn read<'a>(scene: &'a Scene<'a>, area: Rect) -> (Rollup<'a>, Vec<Row
         ("fill", |row| row.max(|it| it.fill)),
         ("wait", |row| row.max(|it| it.wait_ratio)),
         ("errors/s", |row| row.sum(|it| it.error_rate)),
-        ("p99", |row| row.p99_ms().unwrap_or(0.0)),
+        ("p99", |row| row.p99().map_or(0.0, SimSpan::as_seconds)),
         ("records/s", |row| row.sum(|it| it.send_rate)),
     ];
     let producers = &scene.config().producers;
@@ -132,12 +128,18 @@ impl Row<'_> {
         self.loads.iter().map(of).sum()
     }
 
-    fn p99_ms(&self) -> Option<f64> {
-        let latency = self.scene.session.insight().latency();
+    /// Over the records of all instances.
+    fn p99(&self) -> Option<SimSpan> {
+        let session = self.scene.session;
         let producers = (self.from..self.to).map(ProducerIndex);
-        producers
-            .filter_map(|it| Load::p99_ms(latency, it))
-            .reduce(f64::max)
+        session
+            .insight()
+            .record_latency(session.simulation(), producers)
+            .quantile(0.99)
+    }
+
+    fn has_been_late(&self) -> bool {
+        (self.from..self.to).any(|it| self.scene.has_been_late(ProducerIndex(it)))
     }
 
     fn cells(&self) -> Vec<Span<'static>> {
@@ -178,14 +180,24 @@ impl Row<'_> {
             Some(ProcessState::Closed) => Span::styled("closed", styles.dim),
             _ => no_value(theme),
         };
-        let millis = |it: f64| number::seconds(it / 1e3);
+        let limit = self
+            .scene
+            .session
+            .simulation()
+            .latency_limit(ProducerIndex(self.from));
         vec![
             Span::styled(name, styles.plain),
             fill,
             cell(theme, wait, number::ratio, wait >= WAIT_HIGH),
             cell(theme, errors, number::short, errors > 0.0),
-            self.p99_ms()
-                .map_or(no_value(theme), |it| cell(theme, it, millis, false)),
+            self.p99().map_or(no_value(theme), |it| {
+                cell(
+                    theme,
+                    it.as_seconds(),
+                    number::seconds,
+                    it > limit.latency && self.has_been_late(),
+                )
+            }),
             Span::styled(format!("{up}/{}", self.to - self.from), styles.dim),
             cell(theme, self.sum(|it| it.send_rate), number::short, false),
         ]

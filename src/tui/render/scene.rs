@@ -194,8 +194,7 @@ impl<'a> Scene<'a> {
     /// Which panes are idle: they have had no content, and the scenario does not focus them.
     pub(crate) fn usage(&self) -> Usage {
         let insight = self.session.insight();
-        let captions = self.session.narration().iter().map(|it| &it.focus);
-        let mut focused = captions.chain([&self.session.view().focus]).flatten();
+
         // On call, the buffer charts show the alert thresholds before any pressure.
         let is_watched = self.session.rehearsal().is_some() && !self.config().is_transactional();
         let has_events = !insight.log().markers().is_empty()
@@ -222,7 +221,9 @@ impl<'a> Scene<'a> {
                 && !self.session.is_live()
                 && !insight.sampler().pressure().was_seen
                 && self.model.view().charted.is_empty()
-                && !focused.any(|pane| pane == "fill" || pane == "wait"),
+                && !self.is_narrated("fill")
+                && !self.is_narrated("wait")
+                && self.pane_view(Pane::Wait) != View::Latency,
             activity: if !self.is_secret() && !insight.warnings().all().is_empty() {
                 Activity::Warnings
             } else if has_events {
@@ -287,6 +288,7 @@ impl<'a> Scene<'a> {
             _ if self.pane_view(pane) == View::Producers => "Producers",
             _ if self.pane_view(pane) == View::Log => "Replicas",
             _ if self.pane_view(pane) == View::Keys => "Keys",
+            _ if self.pane_view(pane) == View::Latency => "Latency",
             _ if self.pane_view(pane) == View::Logs => "Logs",
             _ if self.pane_view(pane) == View::Activity => "Activity",
             _ if self.pane_view(pane) == View::Runbook => "Runbook",

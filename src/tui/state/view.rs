@@ -28,6 +28,8 @@ pub(crate) enum View {
     Flow,
     Activity,
     Chart,
+    /// The latency of a producer's records over time.
+    Latency,
     Topics,
     HeatMap,
     /// The replicas of a partition on one offset axis.

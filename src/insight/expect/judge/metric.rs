@@ -45,6 +45,14 @@ struct Traffic {
     tracks: Vec<Track>,
 }
 
+/// An expectation on batch latency, evaluated by record.
+pub(super) struct ByRecord {
+    pub(super) metric: MetricId,
+    /// With its unit.
+    pub(super) value: String,
+    pub(super) outcome: Outcome,
+}
+
 /// What is uncertain about a series that satisfies its bound.
 pub(super) struct Observation<'a> {
     pub(super) metrics: &'a [MetricId],
@@ -101,6 +109,7 @@ impl MetricState {
             gaps: Vec::new(),
             top: BinaryHeap::new(),
             top_max: top_max as usize,
+            by_record: None,
         });
         let is_rate = metrics.iter().any(|metric| {
             use MetricUnit::{BytesPerSecond, PerSecond, RecordsPerSecond};
@@ -127,7 +136,7 @@ impl MetricState {
             bound: check.bound,
             across,
             interval: config.sample,
-            tracks: tracks.collect(),
+            tracks: tracks.map(|it| it.with_records(sampler, config)).collect(),
             is_closed: false,
             are_gaps_known: false,
         })
@@ -387,11 +396,38 @@ impl MetricState {
                 }
             }
         };
-        self.among_all(format!(
+        let text = self.among_all(format!(
             "{value} {when}: {}{}",
             track.label,
             self.caveat(track)
-        ))
+        ));
+        match self.by_record() {
+            Some(note) => format!(
+                "{text}; by record it is {} ({})",
+                note.value,
+                note.metric.definition().name
+            ),
+            None => text,
+        }
+    }
+
+    /// The result by record, if the expectation is on a latency that counts batches.
+    pub(super) fn by_record(&self) -> Option<ByRecord> {
+        let tracks = self
+            .tracks
+            .iter()
+            .map(|it| it.by_record.as_deref().cloned());
+        let state = Self {
+            tracks: tracks.collect::<Option<_>>()?,
+            traffic: None,
+            ..*self
+        };
+        let track = state.deciding();
+        Some(ByRecord {
+            metric: track.ids[0],
+            value: wording::with_unit(&state.shown(track.reduced(state.reduce())?), track.unit),
+            outcome: state.outcome(),
+        })
     }
 
     /// The final observed value in the JSON report, whose wording is released.

@@ -12,6 +12,7 @@ use crate::insight::metrics::MetricId;
 use crate::insight::metrics::sampler::{Sampler, Watched};
 use crate::insight::metrics::series::Bucket;
 use crate::kafka::metric_name::MetricUnit;
+use crate::sim::config::Config;
 use crate::sim::time::SimTime;
 
 /// One series that is compared with the bound: a metric, or an aggregate of several.
@@ -35,6 +36,8 @@ pub(super) struct Track {
     /// The largest values, for the 99th percentile.
     pub(super) top: BinaryHeap<Reverse<Ordered>>,
     pub(super) top_max: usize,
+    /// The same series by record, for a latency that counts batches.
+    pub(super) by_record: Option<Box<Self>>,
 }
 
 /// An `f64` with a total order.
@@ -62,8 +65,24 @@ impl Ord for Ordered {
 }
 
 impl Track {
+    /// Also follows the latency by record, if this track's metrics count batches.
+    pub(super) fn with_records(mut self, sampler: &mut Sampler, config: &Config) -> Self {
+        let ids: Option<Vec<_>> = self.ids.iter().map(|it| it.by_record()).collect();
+        self.by_record = ids.map(|ids| {
+            Box::new(Self {
+                metrics: sampler.probe(&ids, config),
+                ids: ids.into(),
+                ..self.clone()
+            })
+        });
+        self
+    }
+
     pub(super) fn take(&mut self, sampler: &Sampler, across: Across, now: SimTime) {
         self.sampled_at = now;
+        if let Some(track) = &mut self.by_record {
+            track.take(sampler, across, now);
+        }
         for (seen, &metric) in self.last_seen.iter_mut().zip(&self.metrics) {
             *seen = sampler.watched(metric).map(|_| now).or(*seen);
         }

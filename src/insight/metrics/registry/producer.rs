@@ -2,6 +2,8 @@
 //! metrics that the released enum lacks.
 
 use super::{Derivation, MetricId, MetricUnit, derived, millis, rate, served, value};
+use crate::insight::metrics::latency::windowed::Period::{self, Recent, Run};
+use crate::insight::metrics::reading::Reading;
 use crate::insight::metrics::subject::Subject;
 use crate::kafka::metric_name::ProducerMetric;
 use crate::sim::config::environment::ClientIndex;
@@ -148,32 +150,68 @@ table! {
             });
         "kdrill-ack-latency-p50-ms" Milliseconds
             "Median send-to-ack latency of all batches."
-            => served(|run, it| run.latency.quantile_ms(it.index, 0.5));
+            => served(|run, it| run.latency.quantile_ms(it.index, Run, 0.5));
         "kdrill-ack-latency-p95-ms" Milliseconds
             "95th percentile send-to-ack latency of all batches."
-            => served(|run, it| run.latency.quantile_ms(it.index, 0.95));
+            => served(|run, it| run.latency.quantile_ms(it.index, Run, 0.95));
         "kdrill-ack-latency-p99-ms" Milliseconds
             "99th percentile send-to-ack latency of all batches."
-            => served(|run, it| run.latency.quantile_ms(it.index, 0.99));
+            => served(|run, it| run.latency.quantile_ms(it.index, Run, 0.99));
         "kdrill-ack-latency-p999-ms" Milliseconds
             "99.9th percentile send-to-ack latency of all batches."
-            => served(|run, it| run.latency.quantile_ms(it.index, 0.999));
+            => served(|run, it| run.latency.quantile_ms(it.index, Run, 0.999));
         "kdrill-ack-latency-max-ms" Milliseconds
             "Maximum send-to-ack latency of all batches."
-            => served(|run, it| run.latency.quantile_ms(it.index, 1.0));
+            => served(|run, it| run.latency.quantile_ms(it.index, Run, 1.0));
         "kdrill-ack-latency-recent-p50-ms" Milliseconds
             "Median send-to-ack latency of batches in the last 5 to 10 s."
-            => value(|run, it| run.latency.recent_quantile_ms(it.index, 0.5));
+            => value(|run, it| run.latency.quantile_ms(it.index, Recent, 0.5));
         "kdrill-ack-latency-recent-p95-ms" Milliseconds
             "95th percentile send-to-ack latency of batches in the last 5 to 10 s."
-            => value(|run, it| run.latency.recent_quantile_ms(it.index, 0.95));
+            => value(|run, it| run.latency.quantile_ms(it.index, Recent, 0.95));
         "kdrill-ack-latency-recent-p99-ms" Milliseconds
             "99th percentile send-to-ack latency of batches in the last 5 to 10 s."
-            => value(|run, it| run.latency.recent_quantile_ms(it.index, 0.99));
+            => value(|run, it| run.latency.quantile_ms(it.index, Recent, 0.99));
+        "kdrill-record-latency-p50-ms" Milliseconds
+            "Median latency of all records."
+            => served(|run, it| record_latency(run, it, Run, 0.5));
+        "kdrill-record-latency-p95-ms" Milliseconds
+            "95th percentile latency of all records."
+            => served(|run, it| record_latency(run, it, Run, 0.95));
+        "kdrill-record-latency-p99-ms" Milliseconds
+            "99th percentile latency of all records."
+            => served(|run, it| record_latency(run, it, Run, 0.99));
+        "kdrill-record-latency-p999-ms" Milliseconds
+            "99.9th percentile latency of all records."
+            => served(|run, it| record_latency(run, it, Run, 0.999));
+        "kdrill-record-latency-max-ms" Milliseconds
+            "Maximum latency of all records."
+            => served(|run, it| record_latency(run, it, Run, 1.0));
+        "kdrill-record-latency-recent-p50-ms" Milliseconds
+            "Median latency of records in the last 5 to 10 s."
+            => value(|run, it| record_latency(run, it, Recent, 0.5));
+        "kdrill-record-latency-recent-p95-ms" Milliseconds
+            "95th percentile latency of records in the last 5 to 10 s."
+            => value(|run, it| record_latency(run, it, Recent, 0.95));
+        "kdrill-record-latency-recent-p99-ms" Milliseconds
+            "99th percentile latency of records in the last 5 to 10 s."
+            => value(|run, it| record_latency(run, it, Recent, 0.99));
+        "kdrill-records-late" Records
+            "Records that were acknowledged late, or are pending and already late."
+            => value(|run, it| {
+                Some(run.latency.by_record.read(run.simulation, [it.index], Run).late.records as f64)
+            });
     }
 }
 
 impl MetricId {
+    /// The same percentile by record, if this one counts batches.
+    pub(crate) fn by_record(self) -> Option<Self> {
+        let suffix = self.definition().name.strip_prefix("kdrill-ack-latency-")?;
+        let mut all = self.scope.metrics(self.subject);
+        all.find(|it| it.definition().name.strip_prefix("kdrill-record-latency-") == Some(suffix))
+    }
+
     /// The producer, if this is one of its latencies or waiting times.
     pub(crate) fn timed_producer(self) -> Option<ProducerIndex> {
         match (self.subject, self.definition().unit) {
@@ -185,4 +223,17 @@ impl MetricId {
 
 fn sum(producer: &ProducerView, count: impl Fn(&ThreadView) -> u64) -> f64 {
     producer.threads.iter().map(count).sum::<u64>() as f64
+}
+
+fn record_latency(
+    run: &Reading<'_>,
+    producer: &ProducerView,
+    period: Period,
+    quantile: f64,
+) -> Option<f64> {
+    let records = run
+        .latency
+        .by_record
+        .read(run.simulation, [producer.index], period);
+    records.quantile(quantile).map(millis)
 }

@@ -6,7 +6,7 @@
 use std::cmp::Reverse;
 
 use crate::insight::ledger::Ledger;
-use crate::insight::metrics::latency::Latency;
+use crate::insight::metrics::latency::by_record::RecordLatencies;
 use crate::insight::metrics::reading::Reading;
 use crate::sim::Simulation;
 use crate::sim::fact::BlockedOn;
@@ -30,6 +30,8 @@ const NEARLY_FULL: f64 = 0.9;
 const AGE_MAX: f64 = 10.0;
 /// From this score on, present pressure outranks another producer's past harm.
 const PRESSING: f64 = 0.25;
+/// For this long, late records outrank another producer's earlier ones.
+const RECENT: SimSpan = SimSpan::from_seconds(10);
 /// Up to this many producers are compared by their applications' behaviour too.
 pub(crate) const COMPARED_MAX: usize = 8;
 
@@ -37,6 +39,12 @@ pub(crate) const COMPARED_MAX: usize = 8;
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Harm {
     None,
+    /// Its records were late although it has a rate limit. The peak latency is in powers of two, so
+    /// that producers with the same problem do not take turns.
+    Late {
+        is_recent: bool,
+        peak: u32,
+    },
     /// It has created more clients than one restart explains.
     ClientChurn,
     /// More than 1% of its load is unsent.
@@ -99,14 +107,39 @@ impl Pressure {
     }
 
     /// The producer to show: the one under pressure, or else the first with the worst harm so far.
-    pub(crate) fn worst(&self, ledger: &Ledger, simulation: &Simulation) -> usize {
-        if self
-            .loads
-            .get(self.followed)
-            .is_none_or(|load| load.score >= Some(PRESSING))
-        {
+    pub(crate) fn worst(
+        &self,
+        ledger: &Ledger,
+        latencies: &RecordLatencies,
+        simulation: &Simulation,
+    ) -> usize {
+        let Some(load) = self.loads.get(self.followed) else {
+            return self.followed;
+        };
+        let lateness = |producer| {
+            let latency = latencies.producer(producer)?;
+            let is_recent = simulation.now().since(latency.last_late?) < RECENT;
+            let peak = latency.peak.as_nanos().checked_ilog2()?;
+            (!simulation.is_unpaced(producer)).then_some(Harm::Late { is_recent, peak })
+        };
+        // A full buffer is normal without a rate limit, so the producers that it delays come first.
+        let has_victim = || {
+            load.error_rate <= 0.0
+                && simulation.is_unpaced(ProducerIndex(self.followed as u16))
+                && simulation.exact_producers().any(|it| {
+                    matches!(
+                        lateness(it),
+                        Some(Harm::Late {
+                            is_recent: true,
+                            ..
+                        })
+                    )
+                })
+        };
+        if load.score >= Some(PRESSING) && !has_victim() {
             return self.followed;
         }
+        let is_compared = self.loads.len() <= COMPARED_MAX;
         let harm = |producer: ProducerIndex| {
             let tally = ledger.of(producer);
             let sent = || simulation.producer_totals(producer).records_sent;
@@ -116,14 +149,15 @@ impl Pressure {
                 Harm::FailedOrRefused
             } else if tally.duplicated + tally.reordered > 0 {
                 Harm::DuplicatedOrReordered
-            } else if self.loads.len() > COMPARED_MAX {
-                Harm::None
-            } else if simulation.records_unsent(producer).total() > 1 + sent() / 100 {
+            } else if is_compared
+                && !simulation.is_unpaced(producer)
+                && simulation.records_unsent(producer).total() > 1 + sent() / 100
+            {
                 Harm::Behind
-            } else if simulation.clients_created(producer) > 2 {
+            } else if is_compared && simulation.clients_created(producer) > 2 {
                 Harm::ClientChurn
             } else {
-                Harm::None
+                lateness(producer).unwrap_or(Harm::None)
             }
         };
         let rank = |producer: ProducerIndex| {
@@ -149,11 +183,6 @@ impl Pressure {
 }
 
 impl Load {
-    /// A producer's p99 acknowledgement latency. It scans a histogram, so it is not sampled.
-    pub(crate) fn p99_ms(latency: &Latency, producer: ProducerIndex) -> Option<f64> {
-        latency.quantile_ms(producer, 0.99)
-    }
-
     /// The score in steps, so that noise does not reorder a table.
     pub(crate) fn severity(&self) -> u32 {
         self.score.map_or(0, |score| 1 + (score / NOISE) as u32)

@@ -5,7 +5,9 @@ use std::sync::Arc;
 
 use crate::kafka::size::payload_bytes;
 use crate::sim::config::{AtEnd, AwaitAcks, Call, OnRefused, Pacing, ScriptRecord};
+use crate::sim::fact::latency::{RecordLatency, RecordState};
 use crate::sim::fact::{BlockedOn, Exception, Fact, Flow, Limit};
+use crate::sim::ids::TopicIndex;
 use crate::sim::producer::api::{Route, SendCall, Sent};
 use crate::sim::producer::application::blocking::WORTH_SAYING;
 use crate::sim::producer::application::thread::{InHand, Thread, Waiting};
@@ -100,7 +102,10 @@ impl Application {
     fn send<C: Dialect>(&mut self, ctx: &mut Context<'_>, client: &mut C, place: usize) {
         let on_full = self.on_full(place);
         let thread = &mut self.threads[place];
-        let Some(record) = thread.in_hand else { return };
+        let Some(record) = &mut thread.in_hand else {
+            return;
+        };
+        record.called = record.called.min(ctx.now);
         let call = thread.call.get_or_insert(SendCall {
             thread: place as u32,
             topic: record.topic,
@@ -108,6 +113,7 @@ impl Application {
             payload: record.payload,
             value: record.value,
             started: ctx.now,
+            first_called: record.called,
             has_metadata: None,
             memory: None,
             chosen: None,
@@ -228,7 +234,7 @@ impl Application {
         );
         let Some(load) = thread.load.map(|at| &self.loads[at]) else {
             thread.in_hand = None;
-            self.give_up_record(ctx, topic);
+            self.drop_records(ctx, topic, call.first_called, 1);
             self.call_returned(ctx, place, Some(exception.clone()));
             return;
         };
@@ -254,10 +260,9 @@ impl Application {
         thread.waiting = Waiting::Working;
         match policy {
             OnRefused::Drop => {
-                let topic = thread.in_hand.take().map(|record| record.topic);
-                if let Some(topic) = topic {
-                    self.note_failed_send(ctx.now, topic);
-                    self.give_up_record(ctx, topic);
+                if let Some(record) = thread.in_hand.take() {
+                    self.note_failed_send(ctx.now, record.topic);
+                    self.drop_records(ctx, record.topic, record.called, 1);
                 }
                 self.call_returned(ctx, place, None);
             }
@@ -279,7 +284,7 @@ impl Application {
                             limit: Limit::SpillQueue,
                         },
                     );
-                    self.give_up_record(ctx, record.topic);
+                    self.drop_records(ctx, record.topic, record.called, 1);
                 } else if thread.from_backlog {
                     thread.backlog.push_front(record);
                 } else {
@@ -290,15 +295,30 @@ impl Application {
         }
     }
 
-    fn give_up_record(&self, ctx: &mut Context<'_>, topic: crate::sim::ids::TopicIndex) {
+    /// Gives up refused records, for which `send()` was first called at `called`.
+    pub(super) fn drop_records(
+        &self,
+        ctx: &mut Context<'_>,
+        topic: TopicIndex,
+        called: SimTime,
+        records: u32,
+    ) {
+        let producer = self.me;
         ctx.flow(
             self.rank,
             Flow::Refused {
-                producer: self.me,
+                producer,
                 topic,
-                records: 1,
+                records,
             },
         );
+        ctx.outbox.latency(RecordLatency {
+            producer,
+            records,
+            latency: ctx.now.since(called),
+            state: RecordState::Failed,
+            is_late: false,
+        });
     }
 
     /// Ends the current call and schedules the thread's next action.
@@ -499,6 +519,7 @@ fn in_hand<C: Dialect>(record: &ScriptRecord, client: &C) -> InHand {
         value: length(&record.value).unwrap_or(0),
         key: None,
         await_ack: record.await_ack != AwaitAcks::None,
+        called: SimTime::NEVER,
         before: None,
     }
 }

@@ -65,6 +65,15 @@ impl Load {
 }
 
 impl Application {
+    /// Whether a generated load has `rate = "max"` at `now`.
+    pub(in crate::sim::producer) fn is_unpaced(&self, now: SimTime) -> bool {
+        self.source.is_none()
+            && self
+                .loads
+                .iter()
+                .any(|it| it.pace.records_between(now, now).is_none())
+    }
+
     pub(in crate::sim::producer) fn unsent(&self, now: SimTime) -> Unsent {
         let mut unsent = Unsent::default();
         // These loads send what they read, so their backlog is consumer lag.

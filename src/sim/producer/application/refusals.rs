@@ -5,7 +5,7 @@
 //! the same reason. Memory that is freed meanwhile is used up to that much later.
 
 use crate::sim::config::{OnRefused, Pacing};
-use crate::sim::fact::{Exception, Flow};
+use crate::sim::fact::Exception;
 use crate::sim::producer::application::Application;
 use crate::sim::producer::application::call::BACKLOG_MAX;
 use crate::sim::producer::dialect::Dialect;
@@ -68,12 +68,8 @@ impl Application {
             .repeated_refusals(self.me, exception.class, calls);
         if drops && calls > 0 {
             load.begun += calls;
-            let flow = Flow::Refused {
-                producer: self.me,
-                topic: load.config.topic,
-                records: calls as u32,
-            };
-            ctx.flow(self.rank, flow);
+            let topic = load.config.topic;
+            self.drop_records(ctx, topic, ctx.now, calls as u32);
         }
     }
 }

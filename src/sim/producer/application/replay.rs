@@ -59,6 +59,7 @@ impl Load {
             value,
             key: None,
             await_ack: false,
+            called: SimTime::NEVER,
             before: None,
         }
     }

@@ -71,6 +71,8 @@ pub struct InHand {
     pub await_ack: bool,
     /// The partition and ordinal of the failed record that this one resends.
     pub before: Option<(PartitionIndex, u64)>,
+    /// When `send()` was first called with it; [`SimTime::NEVER`] until then.
+    pub called: SimTime,
 }
 
 /// What a thread waits for.

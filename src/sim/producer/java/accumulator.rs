@@ -11,6 +11,7 @@ use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex};
 use crate::sim::producer::compressor::Compressor;
 use crate::sim::producer::java::batch::{BatchId, Batches, LeaderOfRetry, Origin, Stage};
 use crate::sim::producer::java::retry_backoff::RetryBackoff;
+use crate::sim::producer::send_times::RESOLUTION;
 use crate::sim::runtime::sparse::IndexSet;
 use crate::sim::time::SimTime;
 
@@ -31,8 +32,8 @@ pub struct Accumulator {
     pub compressor: Compressor,
 }
 
-/// A queue's open batch: all that an append touches, in half a cache line. [`Accumulator::settle`]
-/// copies its size to the batch when that is closed or inspected.
+/// A queue's open batch: all that most appends touch. [`Accumulator::settle`] copies its size to
+/// the batch when that is closed or inspected.
 #[derive(Clone, Copy, Debug)]
 struct Tail {
     /// The open batch, or [`NO_BATCH`].
@@ -40,6 +41,8 @@ struct Tail {
     size: FillingBatch,
     payload_max: u32,
     created_ms: u64,
+    /// Until then, a record shares the send time of the one before it.
+    shared_until: SimTime,
 }
 
 /// Sentinel for an absent batch.
@@ -51,6 +54,7 @@ impl Tail {
         size: FillingBatch::NONE,
         payload_max: 0,
         created_ms: 0,
+        shared_until: SimTime::ZERO,
     };
 }
 
@@ -213,6 +217,13 @@ impl Accumulator {
             return Room::None;
         }
         tail.payload_max = tail.payload_max.max(record.payload);
+        if tail.shared_until <= now {
+            tail.shared_until = now + RESOLUTION;
+            self.batches
+                .get_mut(tail.batch)
+                .send_times
+                .push(tail.size.records() - 1, now);
+        }
         if tail.size.is_full() {
             Room::Filled
         } else {
@@ -229,6 +240,14 @@ impl Accumulator {
             return None;
         }
         Some(self.tails[queue as usize].size.written() - before)
+    }
+
+    /// Sets the send time of the record just appended to this batch, whose call had to wait.
+    pub(super) fn backdate_last(&mut self, id: BatchId, called: SimTime) {
+        let (records, _) = self.size_of(id);
+        let batch = self.batches.get_mut(id);
+        batch.send_times.push(records - 1, called);
+        self.tails[batch.queue as usize].shared_until = SimTime::ZERO;
     }
 
     /// Closes the queue's open batch, if any, to further appends.
@@ -335,6 +354,7 @@ impl Accumulator {
             size,
             payload_max: payload,
             created_ms: now.as_millis(),
+            shared_until: now + RESOLUTION,
         };
         queue.is_used = true;
         queue.deque.push_back(id);

@@ -25,6 +25,11 @@ impl Client {
     /// Calls `send()` or resumes a blocked call, and passes the result to any transaction.
     pub fn send(&mut self, ctx: &mut Context<'_>, call: &mut SendCall) -> Sent {
         let sent = self.send_record(ctx, call);
+        if call.first_called < ctx.now
+            && let Sent::Appended(batch) = sent
+        {
+            self.accumulator.backdate_last(batch, call.first_called);
+        }
         if self.transaction.is_none() {
             return sent;
         }

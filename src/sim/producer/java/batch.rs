@@ -1,6 +1,7 @@
 //! The Java producer's `ProducerBatch`, and the slab that holds all of a client's batches.
 
 use crate::kafka::size::BATCH_OVERHEAD;
+use crate::sim::producer::send_times::SendTimes;
 use crate::sim::runtime::pool::Pool;
 use crate::sim::time::SimTime;
 
@@ -53,6 +54,8 @@ pub struct Batch {
     pub payload_max: u32,
     /// Whether a retry has a newer leader, and so skips the backoff.
     pub leader: LeaderOfRetry,
+    /// The `send()` times that differ from `created`.
+    pub send_times: SendTimes,
 }
 
 const _: () = assert!(
@@ -127,7 +130,7 @@ impl Batches {
     /// A new open batch without records.
     pub fn open(&mut self, queue: u32, limit: u32, first_ordinal: u64, now: SimTime) -> BatchId {
         self.opened += 1;
-        let batch = Batch {
+        let new = |send_times| Batch {
             serial: self.opened,
             own_serial: self.opened,
             queue,
@@ -148,8 +151,12 @@ impl Batches {
             producer_id: -1,
             epoch: -1,
             origin: Origin::Appended,
+            send_times,
         };
-        self.place(batch)
+        let id = self.slots.acquire(|| new(SendTimes::default()));
+        let slot = &mut self.slots[id];
+        *slot = new(std::mem::take(&mut slot.send_times));
+        id
     }
 
     /// Adds a part of a split batch. It keeps the original's serial and age, so a wait for the
@@ -158,19 +165,16 @@ impl Batches {
         self.splits += 1;
         self.opened += 1;
         part.own_serial = self.opened;
-        self.place(part)
-    }
-
-    #[inline]
-    fn place(&mut self, batch: Batch) -> BatchId {
-        let id = self.slots.acquire(|| batch.clone());
-        self.slots[id] = batch;
+        let id = self.slots.acquire(|| part.clone());
+        self.slots[id] = part;
         id
     }
 
     /// Frees a batch's slot.
     pub fn close(&mut self, id: BatchId) {
-        self.slots[id].stage = Stage::Free;
+        let batch = &mut self.slots[id];
+        batch.stage = Stage::Free;
+        batch.send_times.clear();
         self.slots.release(id);
     }
 

@@ -3,8 +3,11 @@
 //! While they run the sender neither reads nor writes. A batch completes, and frees its memory,
 //! after its last callback. Source: `ProducerBatch.completeFutureAndFireCallbacks`.
 
+use crate::sim::fact::latency::RecordState;
+use crate::sim::producer::java::batch::BatchId;
 use crate::sim::producer::java::client::Client;
 use crate::sim::producer::java::sleep::Sleep;
+use crate::sim::producer::send_times::Stopwatch;
 use crate::sim::protocol::request::RequestId;
 use crate::sim::runtime::context::Context;
 
@@ -24,6 +27,18 @@ impl Client {
             self.time
                 .run_callbacks(ctx.now, part.partition.name().topic, part.records);
         }
+    }
+
+    /// Emits the latencies of a settled batch whose records get their result now.
+    #[inline]
+    pub(super) fn time_records(&self, ctx: &mut Context<'_>, id: BatchId, state: RecordState) {
+        let stopwatch = Stopwatch::new(self.me, self.time.limit, state, ctx.now);
+        let batch = self.accumulator.batches.get(id);
+        batch
+            .send_times
+            .each(batch.created, batch.records, |called, records| {
+                ctx.outbox.latency(stopwatch.read(called, records));
+            });
     }
 
     /// Puts the sender to sleep until its callbacks are done, and says whether any are running.

@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use crate::kafka::exception::ExceptionClass;
 use crate::kafka::message;
+use crate::sim::fact::latency::RecordState;
 use crate::sim::fact::{Exception, Fact, Flow};
 use crate::sim::producer::java::batch::{Batch, BatchId, Origin, Stage};
 use crate::sim::producer::java::client::{Client, Woken};
@@ -128,6 +129,7 @@ impl Client {
         let batch = self.accumulator.batches.get(id).clone();
         let partition = self.accumulator.queues[batch.queue as usize].partition;
         self.counts.failed += u64::from(batch.records);
+        self.time_records(ctx, id, RecordState::Failed);
         self.time
             .run_callbacks(ctx.now, partition.name().topic, batch.records);
         let producer = self.me;

@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use crate::kafka::error::ErrorCode;
 use crate::kafka::message;
+use crate::sim::fact::latency::RecordState;
 use crate::sim::fact::log_event::ProducerEvent;
 use crate::sim::fact::{Acknowledged, Exception, Fact, Flow, Node};
 use crate::sim::log::partition::next_sequence;
@@ -215,6 +216,7 @@ impl Client {
             at: ctx.now,
         };
         ctx.flow(self.rank, Flow::Acknowledged(acknowledged));
+        self.time_records(ctx, part.batch, RecordState::Acknowledged);
         self.accumulator.finish(part.batch);
         self.say_completed();
         self.release(part.batch, ctx.now);

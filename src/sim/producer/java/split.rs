@@ -17,6 +17,7 @@ use crate::sim::log::partition::next_sequence;
 use crate::sim::producer::java::accumulator::Accumulator;
 use crate::sim::producer::java::batch::{Batch, BatchId, LeaderOfRetry, Origin, Stage};
 use crate::sim::producer::java::client::Client;
+use crate::sim::producer::send_times::SendTimes;
 use crate::sim::runtime::context::Context;
 
 impl Client {
@@ -59,7 +60,13 @@ impl Accumulator {
             .into_iter()
             .map(|part| {
                 let written = self.compressor.compressed(topic, part.plain);
-                self.batches.open_part(Batch { written, ..part })
+                let first = (part.first_ordinal - whole.first_ordinal) as u32;
+                let send_times = whole.send_times.part(first..first + part.records);
+                self.batches.open_part(Batch {
+                    written,
+                    send_times,
+                    ..part
+                })
             })
             .collect();
         let queue = &mut self.queues[whole.queue as usize];
@@ -111,7 +118,8 @@ fn parts_of(whole: &Batch, target: u32) -> Vec<Batch> {
                 base => next_sequence(base, place as i32),
             },
             origin: Origin::Split,
-            ..whole.clone()
+            send_times: SendTimes::default(),
+            ..*whole
         });
         open = Some(filling);
     }

@@ -8,6 +8,7 @@ use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::kafka::settings::{Acks, CompressionType, RequiredAcks};
 use crate::kafka::transaction_message::AwaitedOperation;
 use crate::sim::config::Call;
+use crate::sim::fact::latency::RecordLatency;
 use crate::sim::fact::{BlockedOn, Disconnect, Exception};
 use crate::sim::ids::PartitionIndex;
 use crate::sim::producer::api::Transacted;
@@ -17,6 +18,7 @@ use crate::sim::producer::application::{Application, InHand, Load};
 use crate::sim::producer::connections::Connections;
 use crate::sim::producer::dialect::{Dialect, Receipt};
 use crate::sim::producer::rdkafka::{Rdkafka, Woken, exception, plain};
+use crate::sim::producer::send_times::{Stopwatch, group_by_age};
 use crate::sim::producer::thread_time::ThreadTime;
 use crate::sim::protocol::request::RequestId;
 use crate::sim::runtime::context::Context;
@@ -210,6 +212,7 @@ impl Dialect for Rdkafka {
                             value,
                             key: None,
                             await_ack: false,
+                            called: SimTime::NEVER,
                             before: first,
                         };
                         application.on_failed(ctx, &record, records);
@@ -238,6 +241,34 @@ impl Dialect for Rdkafka {
     /// Broker threads compress.
     fn send_codec(&self) -> CompressionType {
         CompressionType::None
+    }
+
+    fn waiting_records(&self, stopwatch: Stopwatch, visit: &mut dyn FnMut(RecordLatency)) {
+        let mut queue = |length: usize, called: &dyn Fn(usize) -> SimTime| {
+            group_by_age(
+                0..length,
+                stopwatch.now,
+                &called,
+                &mut |called, messages| {
+                    visit(stopwatch.read(called, messages.len() as u32));
+                },
+            );
+        };
+        for topic in self.topics.values() {
+            queue(topic.unassigned.len(), &|it| {
+                topic.unassigned[it].message.called
+            });
+        }
+        for toppar in self.active_toppars() {
+            queue(toppar.returned.len(), &|it| {
+                toppar.returned[it].message.called
+            });
+            queue(toppar.fresh.len(), &|it| toppar.fresh[it].called);
+        }
+        for batch in self.batches.in_use() {
+            queue(batch.messages.len(), &|it| batch.messages[it].called);
+        }
+        self.reports.waiting_records(stopwatch, visit);
     }
 
     fn thread_time(&self) -> &ThreadTime {

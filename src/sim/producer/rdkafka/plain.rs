@@ -73,6 +73,7 @@ impl Rdkafka {
             let drawn = is_keyed.then(|| thread.keys.draw_target());
             let message = Message {
                 enqueued: now,
+                called: now,
                 key: drawn.map_or(0, |(key, _)| thread.keys.hashed(key).length),
                 value: value.unwrap_or(0),
             };
@@ -162,6 +163,7 @@ impl Rdkafka {
         }
         let largest = Message {
             enqueued: SimTime::ZERO,
+            called: SimTime::ZERO,
             key: load.keys.table.payload_max(),
             value: load.config.values.fixed().unwrap_or(0),
         };

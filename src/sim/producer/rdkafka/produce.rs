@@ -28,6 +28,7 @@ impl Rdkafka {
     pub(super) fn produce(&mut self, ctx: &mut Context<'_>, call: &SendCall) -> Sent {
         let message = Message {
             enqueued: ctx.now,
+            called: call.first_called,
             key: key_bytes(call.payload, call.value),
             value: call.value,
         };

@@ -10,12 +10,14 @@ use std::sync::Arc;
 
 use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::kafka::settings::DeliveryReports;
+use crate::sim::fact::latency::{RecordLatency, RecordState};
 use crate::sim::fact::{Acknowledged, Exception, Fact, Flow, UnassignedEnd};
 use crate::sim::ids::{PartitionIndex, TopicIndex};
 use crate::sim::producer::api::Route;
 use crate::sim::producer::dialect::Receipt;
 use crate::sim::producer::rdkafka::toppar::Message;
 use crate::sim::producer::rdkafka::{Rdkafka, Woken, exception};
+use crate::sim::producer::send_times::{SendTimes, Stopwatch};
 use crate::sim::runtime::context::Context;
 use crate::sim::time::SimTime;
 use crate::sim::trace::TraceStep;
@@ -45,6 +47,46 @@ pub struct Report {
     pub value_bytes: u64,
     /// Their delivery result.
     pub outcome: Outcome,
+    /// When they were produced, and when they got that result.
+    pub timing: Timing,
+}
+
+/// The times from which the latencies of a report's messages follow.
+#[derive(Clone, Debug)]
+pub struct Timing {
+    first_called: SimTime,
+    send_times: SendTimes,
+    responded: SimTime,
+}
+
+impl Timing {
+    pub(super) fn of<'a>(
+        messages: impl Iterator<Item = &'a Message> + Clone,
+        now: SimTime,
+    ) -> Self {
+        let calls = messages.map(|it| it.called);
+        let first_called = calls.clone().next().unwrap_or(now);
+        Self {
+            first_called,
+            send_times: SendTimes::of(first_called, calls),
+            responded: now,
+        }
+    }
+}
+
+impl Report {
+    #[inline]
+    fn latencies(&self, mut stopwatch: Stopwatch, mut visit: impl FnMut(RecordLatency)) {
+        stopwatch.responded = self.timing.responded;
+        stopwatch.state = match self.outcome {
+            Outcome::Delivered(_) => RecordState::Acknowledged,
+            Outcome::Failed { .. } => RecordState::Failed,
+        };
+        let add = |called, records| visit(stopwatch.read(called, records));
+        self.timing
+            .send_times
+            .each(self.timing.first_called, self.records, add);
+    }
 }
 
 /// `poll()` counts operations: one for the messages of one request.
@@ -92,6 +134,17 @@ impl Reports {
     pub fn messages(&self) -> u64 {
         let records = |report: &Report| u64::from(report.records);
         self.waiting.iter().map(records).sum()
+    }
+
+    /// Visits the messages whose report waits, with their age.
+    pub(super) fn waiting_records(
+        &self,
+        stopwatch: Stopwatch,
+        visit: &mut dyn FnMut(RecordLatency),
+    ) {
+        for report in &self.waiting {
+            report.latencies(stopwatch, &mut *visit);
+        }
     }
 
     /// Whether nothing waits for `poll()`.
@@ -191,6 +244,8 @@ impl Rdkafka {
 
     fn serve_report(&mut self, ctx: &mut Context<'_>, report: Report) {
         let records = report.records;
+        let stopwatch = Stopwatch::new(self.me, self.time.limit, RecordState::Pending, ctx.now);
+        report.latencies(stopwatch, |it| ctx.outbox.latency(it));
         if let Some(at) = report.at {
             self.reports.close_tickets(at, records);
         }
@@ -297,6 +352,7 @@ impl Rdkafka {
                 operation,
                 at: Some((place, *first)),
                 records: run.len() as u32,
+                timing: Timing::of(values.clone(), ctx.now),
                 value_bytes: values.clone().map(|message| u64::from(message.value)).sum(),
                 outcome: Outcome::Failed {
                     topic,
@@ -343,6 +399,7 @@ impl Rdkafka {
             operation: Operation::Own,
             at: None,
             records: messages.len() as u32,
+            timing: Timing::of(messages.iter(), ctx.now),
             value_bytes: messages.iter().map(|m| u64::from(m.value)).sum(),
             outcome: Outcome::Failed {
                 topic,

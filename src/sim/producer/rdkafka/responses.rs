@@ -7,7 +7,7 @@ use crate::kafka::error::ErrorCode;
 use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::sim::fact::Acknowledged;
 use crate::sim::producer::rdkafka::batch::{Batch, Run};
-use crate::sim::producer::rdkafka::reports::{Operation, Outcome, Report};
+use crate::sim::producer::rdkafka::reports::{Operation, Outcome, Report, Timing};
 use crate::sim::producer::rdkafka::retry::again;
 use crate::sim::producer::rdkafka::toppar::Message;
 use crate::sim::producer::rdkafka::{Rdkafka, exception};
@@ -139,6 +139,7 @@ impl Rdkafka {
             at: Some((place, run.first)),
             records: run.count,
             value_bytes: messages.iter().map(|m| u64::from(m.value)).sum(),
+            timing: Timing::of(messages.iter(), ctx.now),
             outcome: Outcome::Delivered(acknowledged),
         };
         self.report(ctx, report);

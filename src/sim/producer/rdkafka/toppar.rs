@@ -15,6 +15,8 @@ use crate::sim::time::SimTime;
 pub struct Message {
     /// When `produce()` took it.
     pub enqueued: SimTime,
+    /// When `produce()` was first called with it. It is earlier if the queue was full.
+    pub called: SimTime,
     /// Bytes of its key.
     pub key: u32,
     /// Bytes of its value: what the queue's limit counts.
@@ -300,6 +302,7 @@ mod tests {
     fn message(millis: u64) -> Message {
         Message {
             enqueued: SimTime::from_millis(millis),
+            called: SimTime::from_millis(millis),
             key: 5,
             value: 10,
         }

@@ -1,5 +1,5 @@
-//! The latency table of the dashboard's cluster pane: percentiles of one producer's batch latency
-//! by stage.
+//! The latency table of the dashboard's cluster pane: one producer's latency by record, and that of
+//! its batches by stage.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -7,8 +7,9 @@ use ratatui::text::Span;
 use ratatui::widgets::Widget;
 
 use super::Cluster;
-use crate::insight::metrics::latency::{PRODUCERS_MAX, Percentiles, Stage};
+use crate::insight::metrics::latency::{PRODUCERS_MAX, Stage};
 use crate::insight::names;
+use crate::sim::time::SimSpan;
 use crate::text::number;
 use crate::tui::render::scene::Scene;
 use crate::tui::style::text;
@@ -17,9 +18,18 @@ use crate::tui::widget::table::{Column, Table};
 /// The width of the table.
 pub(super) const CELLS: u16 = 49;
 
-pub(super) fn read(scene: &Scene<'_>) -> Vec<(Stage, Percentiles)> {
+/// The p50, p95, p99 and maximum.
+pub(super) type Quantiles = [SimSpan; 4];
+
+pub(super) fn read(scene: &Scene<'_>) -> Vec<(Stage, Quantiles)> {
     let latency = scene.session.insight().latency();
-    let of = |stage: Stage| Some((stage, latency.percentiles(scene.producer()?, stage)?));
+    let of = |stage: Stage| {
+        if stage == Stage::Total {
+            return Some((stage, by_record(scene)?));
+        }
+        let batches = latency.percentiles(scene.producer()?, stage)?;
+        Some((stage, [batches.p50, batches.p95, batches.p99, batches.max]))
+    };
     // These two include time inside the client, which is unknown for real clients.
     let is_known = |stage: &Stage| {
         !scene.is_real_producer() || !matches!(stage, Stage::Accumulator | Stage::Total)
@@ -31,20 +41,33 @@ pub(super) fn read(scene: &Scene<'_>) -> Vec<(Stage, Percentiles)> {
         .collect()
 }
 
-/// A stalled batch is not in the table, and an old one never leaves it.
+fn by_record(scene: &Scene<'_>) -> Option<Quantiles> {
+    let latency = scene
+        .session
+        .insight()
+        .record_latency(scene.session.simulation(), scene.producer());
+    let at = |quantile| latency.quantile(quantile);
+    Some([at(0.5)?, at(0.95)?, at(0.99)?, at(1.0)?])
+}
+
+/// A stalled batch is in none of the stages, and an old one never leaves them.
 pub(super) fn scope(scene: &Scene<'_>) -> String {
-    let owner = match scene.producer() {
-        Some(it) if it.index() < PRODUCERS_MAX => names::producer(scene.config(), it),
-        _ => "several producers",
+    let Some(producer) = scene.producer() else {
+        return String::new();
     };
-    format!("{}: acknowledged batches since 0s", text::visible(owner))
+    let name = text::visible(names::producer(scene.config(), producer));
+    if producer.index() < PRODUCERS_MAX {
+        format!("{name} since 0s; stages count acked batches")
+    } else {
+        format!("{name} since 0s; stages are of many producers")
+    }
 }
 
 impl Cluster<'_> {
     /// Draws as many stages as fit into `area`.
     pub(super) fn draw_latencies(&self, area: Rect, buffer: &mut Buffer) {
         const COLUMNS: [Column; 5] = [
-            Column::words("batch latency", 13),
+            Column::words("latency", 13),
             Column::numbers("p50", 8),
             Column::numbers("p95", 8),
             Column::numbers("p99", 8),
@@ -59,16 +82,15 @@ impl Cluster<'_> {
             .enumerate()
             .filter(|(index, (stage, _))| *index < stages || *stage == Stage::Total)
             .map(|(_, (stage, latency))| {
-                let style = match stage {
-                    Stage::Total => styles.text.strong,
-                    _ => styles.text.plain,
+                let (name, style) = match stage {
+                    Stage::Total => ("all records", styles.text.strong),
+                    _ => (stage.name(), styles.text.plain),
                 };
-                let cell = |span| Span::styled(number::span(span), style);
-                let name = Span::styled(stage.name(), styles.text.dim);
-                let Percentiles {
-                    p50, p95, p99, max, ..
-                } = *latency;
-                vec![name, cell(p50), cell(p95), cell(p99), cell(max)]
+                let cells = latency.map(|it| Span::styled(number::span(it), style));
+                [Span::styled(name, styles.text.dim)]
+                    .into_iter()
+                    .chain(cells)
+                    .collect()
             })
             .collect();
         if !rows.is_empty() {

@@ -9,8 +9,8 @@ use ratatui::widgets::Widget;
 use super::Ledger;
 use crate::compact::Sort;
 use crate::insight::ledger::Account;
-use crate::insight::metrics::sampler::pressure::Load;
 use crate::sim::ids::ProducerIndex;
+use crate::sim::time::SimSpan;
 use crate::text::number;
 use crate::tui::render::scene::Scene;
 use crate::tui::style::text;
@@ -23,20 +23,23 @@ const NAME_CELLS_MAX: u16 = 24;
 pub(super) struct Application {
     unsent: u64,
     clients: u64,
-    p99_ms: Option<f64>,
+    p99: Option<SimSpan>,
 }
 
 impl Application {
     /// The latency is costly to read, and is left out unless `has_latency`.
     pub(super) fn read(scene: &Scene<'_>, producer: ProducerIndex, has_latency: bool) -> Self {
         let simulation = scene.session.simulation();
-        let latency = scene.session.insight().latency();
+        let latency = has_latency.then(|| {
+            scene
+                .session
+                .insight()
+                .record_latency(simulation, [producer])
+        });
         Self {
             unsent: simulation.records_unsent(producer).total(),
             clients: simulation.clients_created(producer),
-            p99_ms: has_latency
-                .then(|| Load::p99_ms(latency, producer))
-                .flatten(),
+            p99: latency.and_then(|it| it.quantile(0.99)),
         }
     }
 }
@@ -121,9 +124,9 @@ impl Ledger<'_> {
                 columns.push((rank, heading, cells(&count)));
             }
         }
-        if self.applications.iter().any(|of| of.p99_ms.is_some()) {
-            let latency = |index: usize| match self.applications[index].p99_ms {
-                Some(millis) => theme.plain(number::seconds(millis / 1e3)),
+        if self.applications.iter().any(|of| of.p99.is_some()) {
+            let latency = |index: usize| match self.applications[index].p99 {
+                Some(p99) => theme.plain(number::seconds(p99.as_seconds())),
                 None => theme.dim(theme.glyphs.none),
             };
             let rank = if self.is_expanded {

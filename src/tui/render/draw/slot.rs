@@ -191,8 +191,11 @@ fn value_width(outline: Rect, name: &Line<'_>) -> u16 {
 
 /// Labels for the pane's producer, longest first. The caller uses the first that fits.
 fn producer_labels(scene: &Scene<'_>, pane: Pane) -> Vec<String> {
-    let is_of_one =
-        pane.is_of_one_producer() && matches!(scene.pane_view(pane), View::Standard | View::Flow);
+    let is_of_one = pane.is_of_one_producer()
+        && matches!(
+            scene.pane_view(pane),
+            View::Standard | View::Flow | View::Latency
+        );
     let Some(producer) = scene.producer().filter(|_| is_of_one) else {
         return Vec::new();
     };

@@ -2,7 +2,7 @@
 //! a run, and which one it shows.
 
 use super::Scene;
-use crate::sim::ids::TopicIndex;
+use crate::sim::ids::{ProducerIndex, TopicIndex};
 use crate::tui::state::pane::Pane;
 use crate::tui::state::view::View;
 
@@ -14,7 +14,7 @@ const FLEET_MIN: usize = 8;
 impl Scene<'_> {
     /// The views of a pane in this run, the default first.
     pub(crate) fn views(&self, pane: Pane) -> &'static [View] {
-        use View::{Chart, Consumers, HeatMap, Keys, Log, Producers, Standard, Topics};
+        use View::{Chart, Consumers, HeatMap, Keys, Latency, Log, Producers, Standard, Topics};
         let config = self.config();
         let is_on_call = self.model.is_on_call();
         match pane {
@@ -27,7 +27,9 @@ impl Scene<'_> {
             }
             Pane::Expectations if is_on_call => &[Standard],
             _ if is_on_call => &[View::Metrics],
-            Pane::Wait if !self.model.view().charted.is_empty() => &[Standard, Chart],
+            Pane::Wait if !self.model.view().charted.is_empty() => &[Standard, Chart, Latency],
+            Pane::Wait if self.is_latency_the_problem() => &[Latency, Standard],
+            Pane::Wait if !self.is_real_producer() => &[Standard, Latency],
             Pane::Fill => &[View::Flow, Standard],
             Pane::Warnings if self.is_overview() => &[View::Activity, Standard],
             Pane::Partitions if self.rolls_up() => &[Topics, HeatMap, Standard, Keys],
@@ -61,6 +63,7 @@ impl Scene<'_> {
             View::Keys => "Key map",
             View::Activity => "Activity",
             View::Chart => "Chart",
+            View::Latency => "Record latency",
             View::HeatMap => "Partition heat map",
             View::Consumers => "Consumers",
             View::UnfoldedEvents => "Events, unfolded",
@@ -81,6 +84,44 @@ impl Scene<'_> {
     pub(crate) fn topic(&self) -> Option<TopicIndex> {
         let topic = self.model.view().topic;
         topic.filter(|it| it.index() < self.config().topics.len())
+    }
+
+    pub(crate) fn has_been_late(&self, producer: ProducerIndex) -> bool {
+        let latency = self
+            .session
+            .insight()
+            .latency()
+            .by_record
+            .producer(producer);
+        latency.is_some_and(|it| it.last_late.is_some())
+    }
+
+    /// Whether the producer's records have been late, and its wait ratio has had nothing to show.
+    /// Captions and a rehearsal's alerts can refer to that ratio, so it stays for them.
+    fn is_latency_the_problem(&self) -> bool {
+        let Some(producer) = self.producer().filter(|&it| self.has_been_late(it)) else {
+            return false;
+        };
+        let load = self
+            .session
+            .insight()
+            .sampler()
+            .pressure()
+            .loads
+            .get(producer.index());
+        load.is_some_and(|it| it.first_full.is_none())
+            && self.session.rehearsal().is_none()
+            && self.model.settings.scenario_rows().is_none()
+            && !self.is_narrated("wait")
+    }
+
+    /// Whether the scenario or one of its captions focuses the pane with this name.
+    pub(super) fn is_narrated(&self, pane: &str) -> bool {
+        let captions = self.session.narration().iter().map(|it| &it.focus);
+        captions
+            .chain([&self.session.view().focus])
+            .flatten()
+            .any(|it| it == pane)
     }
 
     /// Other presets list the events in a pane of their own.

@@ -8,6 +8,7 @@ use crate::tui::state::settings::meant;
 pub(crate) fn resolve(name: &str) -> Option<(Pane, Option<View>)> {
     let (pane, view) = match name {
         "chart" => (Pane::Wait, View::Chart),
+        "latency" => (Pane::Wait, View::Latency),
         "keys" => (Pane::Partitions, View::Keys),
         "heatmap" => (Pane::Partitions, View::HeatMap),
         "log" => (Pane::Markers, View::Log),

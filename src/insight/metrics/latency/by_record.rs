@@ -1,0 +1,199 @@
+//! The latency that records experience, from the call of `send()` to its result, and which of them
+//! were late. Records that failed or still wait count at their age.
+
+use super::windowed::{Period, Windowed, micros};
+use crate::insight::metrics::series::Series;
+use crate::kafka::histogram::Histogram;
+use crate::sim::Simulation;
+use crate::sim::fact::BlockedOn;
+use crate::sim::fact::latency::{RecordLatency, RecordState};
+use crate::sim::ids::ProducerIndex;
+use crate::sim::time::{SimSpan, SimTime};
+use crate::sim::view::{ProducerView, ThreadState};
+
+/// The buckets of all producers' charts, and the limits for one chart.
+const BUCKETS_TOTAL: usize = 32_768;
+const BUCKETS_MIN: usize = 40;
+const BUCKETS_MAX: usize = 2_048;
+
+/// By producer.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct RecordLatencies(Vec<ProducerLatency>);
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct ProducerLatency {
+    /// These three cover the records that have a result.
+    completed: Windowed,
+    late: Late,
+    max: SimSpan,
+    /// The highest latency since the last sample, and whether a record was late.
+    interval_max: SimSpan,
+    is_interval_late: bool,
+    /// For each sample, the highest latency in milliseconds of a record that has just completed or
+    /// still waits.
+    pub(crate) slowest: Option<Series>,
+    /// The age at the last sample of the oldest waiting record, if that was late.
+    pub(crate) overdue: Option<SimSpan>,
+    /// The last sample at which a record was late, and the highest latency at such a sample.
+    pub(crate) last_late: Option<SimTime>,
+    pub(crate) peak: SimSpan,
+}
+
+/// Records that were acknowledged late, or are pending and already late.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Late {
+    pub(crate) records: u64,
+    /// The part of them that is pending.
+    pub(crate) pending: u64,
+    /// Their highest latency.
+    pub(crate) max: SimSpan,
+}
+
+impl Late {
+    fn of(group: &RecordLatency) -> Self {
+        let records = group.records.into();
+        Self {
+            records,
+            pending: if group.state == RecordState::Pending {
+                records
+            } else {
+                0
+            },
+            max: group.latency,
+        }
+    }
+
+    fn add(&mut self, other: Self) {
+        self.records += other.records;
+        self.pending += other.pending;
+        self.max = self.max.max(other.max);
+    }
+}
+
+/// The latencies of some producers' records.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Distribution {
+    histogram: Histogram,
+    /// These two cover the whole run, whatever the [`Period`].
+    max: SimSpan,
+    pub(crate) late: Late,
+}
+
+impl Distribution {
+    pub(crate) fn records(&self) -> u64 {
+        self.histogram.count()
+    }
+
+    /// `None` without records.
+    pub(crate) fn quantile(&self, quantile: f64) -> Option<SimSpan> {
+        Some(SimSpan::from_micros(
+            self.histogram.quantile(quantile)?.min(micros(self.max)),
+        ))
+    }
+}
+
+impl RecordLatencies {
+    pub(super) fn add_producer(&mut self) {
+        self.0.push(ProducerLatency::default());
+    }
+
+    pub(crate) fn producer(&self, producer: ProducerIndex) -> Option<&ProducerLatency> {
+        self.0.get(producer.index())
+    }
+
+    pub(crate) fn observe(&mut self, groups: &[RecordLatency]) {
+        for group in groups {
+            let Some(producer) = self.0.get_mut(group.producer.index()) else {
+                continue;
+            };
+            producer.completed.add(group.latency, group.records);
+            producer.interval_max = producer.interval_max.max(group.latency);
+            if group.is_late {
+                producer.late.add(Late::of(group));
+                producer.is_interval_late = true;
+            }
+        }
+    }
+
+    pub(crate) fn sample(&mut self, simulation: &Simulation, views: &[ProducerView]) {
+        let now = simulation.now();
+        let buckets = BUCKETS_TOTAL / simulation.exact_producers().count().max(1);
+        let new_series = || {
+            Series::new(
+                now,
+                simulation.config().sample,
+                buckets.clamp(BUCKETS_MIN, BUCKETS_MAX),
+            )
+        };
+        for index in simulation.exact_producers() {
+            let Some(producer) = self.0.get_mut(index.index()) else {
+                continue;
+            };
+            let completed = std::mem::take(&mut producer.interval_max);
+            let waiting = oldest_age(&views[index.index()], now);
+            let slowest = completed.max(waiting.unwrap_or_default());
+            producer.max = producer.max.max(completed);
+            producer.overdue =
+                waiting.filter(|&age| simulation.latency_limit(index).is_exceeded(now - age, now));
+            if std::mem::take(&mut producer.is_interval_late) || producer.overdue.is_some() {
+                producer.last_late = Some(now);
+                producer.peak = producer.peak.max(slowest);
+            }
+            let millis = (slowest > SimSpan::ZERO).then(|| slowest.as_seconds() * 1e3);
+            producer.slowest.get_or_insert_with(new_series).push(millis);
+        }
+    }
+
+    pub(super) fn roll(&mut self) {
+        for producer in &mut self.0 {
+            producer.completed.roll();
+        }
+    }
+
+    /// The records that completed in `period`, and those that wait now. This reads each producer's
+    /// whole buffer, so it is not done at every sample.
+    pub(crate) fn read(
+        &self,
+        simulation: &Simulation,
+        producers: impl IntoIterator<Item = ProducerIndex>,
+        period: Period,
+    ) -> Distribution {
+        let mut all = Distribution::default();
+        for index in producers {
+            let Some(producer) = self.producer(index) else {
+                continue;
+            };
+            all.histogram.merge(&producer.completed.over(period));
+            all.max = all.max.max(producer.max).max(producer.interval_max);
+            all.late.add(producer.late);
+            simulation.waiting_records(index, |group| {
+                all.histogram
+                    .add(micros(group.latency), group.records.into());
+                all.max = all.max.max(group.latency);
+                if group.is_late {
+                    all.late.add(Late::of(&group));
+                }
+            });
+        }
+        all
+    }
+
+    pub(super) fn bytes(&self) -> usize {
+        let of = |it: &ProducerLatency| {
+            it.completed.bytes() + it.slowest.as_ref().map_or(0, Series::bytes_copied)
+        };
+        self.0.iter().map(of).sum::<usize>() + size_of_val(self.0.as_slice())
+    }
+}
+
+/// The age of the oldest record that is queued, in flight or in a blocked `send()`.
+fn oldest_age(view: &ProducerView, now: SimTime) -> Option<SimSpan> {
+    let blocked = view.threads.iter().filter_map(|thread| match thread.state {
+        ThreadState::Blocked {
+            on: BlockedOn::Memory { .. } | BlockedOn::Metadata { .. } | BlockedOn::Room,
+            since,
+        } => Some(now.since(since)),
+        _ => None,
+    });
+    blocked.max().max(view.oldest_age())
+}

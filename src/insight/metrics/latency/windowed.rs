@@ -1,0 +1,57 @@
+//! A histogram of latencies in microseconds that can be read for the whole run or its last seconds.
+
+use std::sync::Arc;
+
+use crate::kafka::histogram::Histogram;
+use crate::sim::time::SimSpan;
+
+pub(super) const WINDOW: SimSpan = SimSpan::from_seconds(5);
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Period {
+    Run,
+    /// The current [`WINDOW`] and the one before it.
+    Recent,
+}
+
+/// Snapshots share the windows that have ended.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Windowed {
+    current: Histogram,
+    previous: Arc<Histogram>,
+    /// All windows before the current one.
+    ended: Arc<Histogram>,
+}
+
+impl Windowed {
+    #[inline]
+    pub(super) fn add(&mut self, latency: SimSpan, count: u32) {
+        self.current.add(micros(latency), count.into());
+    }
+
+    pub(super) fn roll(&mut self) {
+        if !self.current.is_empty() {
+            Arc::make_mut(&mut self.ended).merge(&self.current);
+        }
+        self.previous = Arc::new(std::mem::take(&mut self.current));
+    }
+
+    pub(super) fn over(&self, period: Period) -> Histogram {
+        let mut all = Histogram::clone(match period {
+            Period::Run => &self.ended,
+            Period::Recent => &self.previous,
+        });
+        all.merge(&self.current);
+        all
+    }
+
+    /// Includes the shared windows, because snapshots are seldom within one window of each other.
+    pub(super) fn bytes(&self) -> usize {
+        self.current.bytes() + self.previous.bytes() + self.ended.bytes()
+    }
+}
+
+#[inline]
+pub(super) const fn micros(span: SimSpan) -> u64 {
+    span.as_nanos() / 1_000
+}

@@ -1,0 +1,90 @@
+//! The age of a producer's records that have no result yet, in the client and in the application.
+
+use super::Producer;
+use super::application::Application;
+use super::dialect::{Dialect, Library, with_client};
+use super::send_times::{Stopwatch, group_by_age};
+use crate::sim::fact::latency::{LatencyLimit, RecordLatency, RecordState};
+use crate::sim::runtime::context::Context;
+use crate::sim::time::SimTime;
+
+impl Producer {
+    /// That of its current or last client.
+    pub(crate) fn latency_limit(&self) -> LatencyLimit {
+        let of = |client: &Library| with_client!(client, client => client.thread_time().limit);
+        self.client.as_ref().map(of).unwrap_or_default()
+    }
+
+    pub(crate) fn is_unpaced(&self, now: SimTime) -> bool {
+        let application = self.application.as_ref().or(self.ended.as_deref());
+        application.is_some_and(|it| it.is_unpaced(now))
+    }
+
+    /// Visits every record for which `send()` was called, and whose result the application lacks.
+    pub(crate) fn waiting_records(&self, now: SimTime, visit: &mut dyn FnMut(RecordLatency)) {
+        self.waiting_in_client(now, visit);
+        if let Some(application) = &self.application {
+            let stopwatch = Stopwatch::new(self.me, self.latency_limit(), RecordState::Unsent, now);
+            application.waiting_records(stopwatch, visit);
+        }
+    }
+
+    fn waiting_in_client(&self, now: SimTime, visit: &mut dyn FnMut(RecordLatency)) {
+        if let Some(client) = &self.client
+            && !with_client!(client, client => client.is_closed())
+        {
+            let stopwatch =
+                Stopwatch::new(self.me, self.latency_limit(), RecordState::Pending, now);
+            with_client!(client, client => client.waiting_records(stopwatch, visit));
+        }
+    }
+
+    /// Emits the age of the records that are abandoned with the client.
+    pub(super) fn time_abandoned(&self, ctx: &mut Context<'_>) {
+        self.waiting_in_client(ctx.now, &mut |waiting| {
+            ctx.outbox.latency(RecordLatency {
+                state: RecordState::Failed,
+                is_late: false,
+                ..waiting
+            });
+        });
+    }
+
+    /// Emits the age of the records that the application still holds when it exits.
+    pub(super) fn time_unsent(&self, ctx: &mut Context<'_>) {
+        if let Some(application) = &self.application {
+            let stopwatch =
+                Stopwatch::new(self.me, self.latency_limit(), RecordState::Failed, ctx.now);
+            application.waiting_records(stopwatch, &mut |it| ctx.outbox.latency(it));
+        }
+    }
+
+    /// The memory that the Java client's send times take.
+    pub(crate) fn send_times_bytes(&self) -> usize {
+        let client = self.client.as_ref().and_then(Library::java);
+        let batches = client.iter().flat_map(|it| it.accumulator.batches.iter());
+        batches.map(|it| it.send_times.bytes()).sum()
+    }
+}
+
+impl Application {
+    fn waiting_records(&self, stopwatch: Stopwatch, visit: &mut dyn FnMut(RecordLatency)) {
+        let mut add = |called, records: usize| {
+            if called != SimTime::NEVER {
+                visit(stopwatch.read(called, records as u32));
+            }
+        };
+        for thread in &self.threads {
+            if let Some(record) = &thread.in_hand {
+                add(record.called, 1);
+            }
+            let called = |index: usize| thread.backlog[index].called;
+            group_by_age(
+                0..thread.backlog.len(),
+                stopwatch.now,
+                &called,
+                &mut |called, records| add(called, records.len()),
+            );
+        }
+    }
+}

@@ -1,0 +1,144 @@
+//! The latency view of the dashboard's second pane: a producer's percentiles by record, and its
+//! slowest record over time.
+
+use ratatui::buffer::Buffer;
+use ratatui::layout::Rect;
+use ratatui::text::{Line, Span};
+
+use super::trend::unit;
+use super::{Extent, Listing, Panel, whole};
+use crate::insight::metrics::latency::by_record::Distribution;
+use crate::kafka::metric_name::MetricUnit::Milliseconds;
+use crate::session::Session;
+use crate::text::number;
+use crate::tui::render::layout::below;
+use crate::tui::render::scene::Scene;
+use crate::tui::style::text;
+use crate::tui::widget::chart::{Chart, Extras, Layer, Sample, Shape, plot_columns};
+use crate::tui::widget::raster::DOTS_X;
+
+const CHART_HEIGHT_MIN: u16 = 3;
+
+#[derive(Debug)]
+pub(super) struct LatencyPane<'a> {
+    scene: &'a Scene<'a>,
+    latency: Distribution,
+}
+
+impl<'a> LatencyPane<'a> {
+    pub(super) fn read(scene: &'a Scene<'a>) -> Self {
+        let session = scene.session;
+        Self {
+            scene,
+            latency: session
+                .insight()
+                .record_latency(session.simulation(), scene.producer()),
+        }
+    }
+
+    fn percentiles(&self) -> Line<'static> {
+        let theme = self.scene.theme();
+        let mut line = Line::default();
+        for (name, quantile) in [("p50 ", 0.5), (" p99 ", 0.99), (" max ", 1.0)] {
+            let value = self
+                .latency
+                .quantile(quantile)
+                .map_or(theme.glyphs.none.to_owned(), number::span);
+            line.push_span(theme.dim(name));
+            line.push_span(Span::styled(value, theme.styles.text.strong));
+        }
+        line
+    }
+
+    fn legend(&self) -> Line<'static> {
+        let theme = self.scene.theme();
+        let late = match self.latency.late.records {
+            0 => theme.dim("none late"),
+            records => Span::styled(
+                format!("{}{} late", theme.glyphs.alert, number::count(records)),
+                theme.styles.tone.warn,
+            ),
+        };
+        Line::from(vec![late, theme.dim("; slowest record:")])
+    }
+
+    /// The maximum of each column, since a mean would flatten a short stall in a long run.
+    fn samples(&self, session: &Session, columns: usize) -> Vec<Option<Sample>> {
+        let window = self.scene.window();
+        let latencies = &session.insight().latency().by_record;
+        let series = self
+            .scene
+            .producer()
+            .and_then(|it| latencies.producer(it)?.slowest.as_ref());
+        let buckets = series
+            .into_iter()
+            .flat_map(|it| it.columns(window.from, window.to, columns));
+        buckets
+            .map(|it| (!it.is_empty()).then(|| Sample::of(it.max)))
+            .collect()
+    }
+
+    fn draw_chart(&self, area: Rect, buffer: &mut Buffer) {
+        let scene = self.scene;
+        let theme = scene.theme();
+        let runs = [
+            Some(scene.session),
+            scene.other().map(|it| it.session),
+            scene.overlaid(),
+        ];
+        let peaks = runs
+            .into_iter()
+            .flatten()
+            .flat_map(|it| self.samples(it, 1));
+        let top = unit::top(
+            Milliseconds,
+            peaks.flatten().map(|it| it.max).fold(1.0, f64::max),
+        );
+        let label = unit::label(Milliseconds);
+        let columns = usize::from(plot_columns(area, Chart::label_width(top, label))) * DOTS_X;
+        let layers = [Layer {
+            samples: self.samples(scene.session, columns),
+            shape: Shape::Line,
+            style: theme.styles.chart.reading,
+        }];
+        let chart = Chart {
+            theme,
+            window: scene.window(),
+            top,
+            label,
+            layers: &layers,
+            thresholds: &[],
+            marks: &scene.marks,
+        };
+        let previous = scene.overlaid().map(|it| self.samples(it, columns));
+        let extras = Extras {
+            previous: &previous.unwrap_or_default(),
+            ..Extras::default()
+        };
+        chart.draw_by(scene.clock(), &extras, area, buffer);
+    }
+}
+
+impl Panel for LatencyPane<'_> {
+    fn value(&self, _width: u16) -> Line<'static> {
+        Line::default()
+    }
+
+    fn extent(&self, area: Rect) -> Extent {
+        whole(area)
+    }
+
+    fn listing(&self) -> Listing {
+        Listing::None
+    }
+
+    fn draw(&self, area: Rect, buffer: &mut Buffer) {
+        let lines = [self.percentiles(), self.legend()];
+        let chart = below(area, lines.len() as u16);
+        if chart.height < CHART_HEIGHT_MIN {
+            return text::put_lines(buffer, area, &lines[..1]);
+        }
+        text::put_lines(buffer, area, &lines);
+        self.draw_chart(chart, buffer);
+    }
+}
