@@ -8,6 +8,7 @@ from protocol.client import (
     NOW,
     Cluster,
     Transaction,
+    alter,
     commit,
     committed,
     create,
@@ -32,6 +33,12 @@ from protocol.wire import Closed, batch
 
 Case = Callable[[Cluster], object]
 CASES: list[Case] = []
+# Topic settings that Kafka 4.0 removed, each with a value that 3.9 accepts.
+REMOVED_SETTINGS = {
+    "message.downconversion.enable": "true",
+    "message.format.version": "3.0",
+    "message.timestamp.difference.max.ms": "1000",
+}
 
 
 def case(function: Case) -> Case:
@@ -103,6 +110,18 @@ def a_full_fetch_does_not_wait_for_min_bytes(c: Cluster) -> object:
         )
     )
     return "at once" if waited < 1.5 else "after max_wait_ms"
+
+
+@case
+def max_bytes_caps_min_bytes(c: Cluster) -> object:
+    at, topic = filled(c, 10, 300)
+
+    def responds(max_bytes: int) -> str:
+        limits = {"MaxWaitMs": 2000, "MinBytes": 1 << 20, "MaxBytes": max_bytes}
+        waited = took(lambda: fetch(at, topic, 0, None, **limits))
+        return "at once" if waited < 1.5 else "after max_wait_ms"
+
+    return {"log above max_bytes": responds(4096), "log below": responds(65536)}
 
 
 @case
@@ -315,6 +334,28 @@ def a_null_configuration_value_is_refused(c: Cluster) -> object:
             c, {"Name": c.name(), "Configs": [{"Name": "retention.ms", "Value": None}]}
         )[0]
     )
+
+
+@case
+def a_topic_with_a_removed_setting_is_not_created(c: Cluster) -> object:
+    results = [
+        create(c, {"Name": c.name(), "Configs": [{"Name": key, "Value": value}]})[0]
+        for key, value in REMOVED_SETTINGS.items()
+    ]
+    return [[error(it), it["ErrorMessage"]] for it in results]
+
+
+@case
+def a_removed_setting_cannot_be_set(c: Cluster) -> object:
+    topic = c.topic()
+    results = [alter(c, topic, *it) for it in REMOVED_SETTINGS.items()]
+    return [[error(it), it["ErrorMessage"]] for it in results]
+
+
+@case
+def a_removed_setting_can_be_deleted(c: Cluster) -> object:
+    topic = c.topic()
+    return [error(alter(c, topic, key, None)) for key in REMOVED_SETTINGS]
 
 
 @case

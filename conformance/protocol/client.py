@@ -339,3 +339,11 @@ def describe(
     resource = {"ResourceType": kind, "ResourceName": name, "ConfigurationKeys": keys}
     result = at.call("DescribeConfigs", 4, Resources=[resource], **more)["Results"][0]
     return {it["Name"]: it for it in result["Configs"]}
+
+
+def alter(c: Cluster, topic: str, key: str, value: str | None) -> Message:
+    """Sets a topic's setting, or deletes it if `value` is None."""
+    change = {"Name": key, "ConfigOperation": int(value is None), "Value": value}
+    resource = {"ResourceType": 2, "ResourceName": topic, "Configs": [change]}
+    done = c.any.call("IncrementalAlterConfigs", 1, Resources=[resource])
+    return done["Responses"][0]
