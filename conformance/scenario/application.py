@@ -7,7 +7,6 @@ Its events go to a file, in the shape of kdrill's trace.
 import itertools
 import json
 import os
-import shlex
 import signal
 import sys
 import threading
@@ -19,7 +18,7 @@ from dataclasses import dataclass, field
 from functools import partial
 from typing import NoReturn
 
-from scenario import units, workload
+from scenario import timeline, units, workload
 from scenario.clients import Client, Failure, JavaClient, RdkafkaClient, Record
 from scenario.kdrill import Table
 from scenario.links import background
@@ -153,7 +152,7 @@ class Application:
     def run_script(self) -> None:
         for number, step in enumerate(self.table.get("script", [])):
             time.sleep(max(0, units.seconds(step.get("at", "0s")) - self.now()))
-            name, *words = shlex.split(step["do"])
+            name, *words = timeline.split(step["do"])
             if failure := self.call(name, words):
                 self.emit("call-returned", failure, call=number)
 

@@ -14,7 +14,7 @@ from harness import java, node
 from harness.cluster import ClusterFailed
 from harness.process import end
 
-from scenario import security, support
+from scenario import security, segments, support
 from scenario.kdrill import Table
 from scenario.links import HOST, background
 from scenario.network import Network
@@ -173,6 +173,13 @@ class Brokers(ExitStack):
         if number == signal.SIGCONT and process.poll() is None:
             self.responsive.add(broker)
 
+    def lose_tail(self, broker: int, records: int) -> None:
+        """Truncates the logs of a killed broker, as a power loss does."""
+        self.processes[broker].wait()
+        for replica in self.logs(broker).glob("*-*[0-9]"):
+            if not replica.name.startswith("__cluster_metadata"):
+                segments.lose_tail(replica, records)
+
     def kill_all(self) -> None:
         processes, self.processes = self.processes, {}
         for process in processes.values():
@@ -206,7 +213,7 @@ class Brokers(ExitStack):
 
     def argument(self, word: str) -> str:
         """kdrill takes JSON where the tools want a file."""
-        if word.startswith("{"):
+        if word.lstrip().startswith("{"):
             path = self.folder / f"argument-{time.monotonic_ns()}.json"
             path.write_text(word)
             return str(path)

@@ -39,8 +39,10 @@ class Link:
     def apply(self, verb: str, value: float | None = None) -> None:
         """`verb` is that of a `link` command; `end-VERB` undoes it."""
         with self.lock:
-            if verb in ("cut", "refuse", "heal", "end-cut", "end-refuse"):
+            if verb in ("cut", "refuse", "heal"):
                 self.is_cut, self.is_refused = verb == "cut", verb == "refuse"
+            self.is_cut &= verb != "end-cut"
+            self.is_refused &= verb != "end-refuse"
             if verb in ("delay", "heal", "end-delay"):
                 self.delay = self.configured[0] + (value or 0)
             if verb in ("limit", "heal", "end-limit"):

@@ -4,6 +4,7 @@ A host is a producer, a broker or the controller. One with a slow or faulty link
 of its own on every broker, which advertises a proxy where the link needs one.
 """
 
+import math
 from dataclasses import dataclass
 
 from harness.cluster import free_ports
@@ -12,8 +13,7 @@ from scenario import plan as plans
 from scenario import units
 from scenario.links import HOST, Link
 from scenario.plan import Plan, Producer
-
-CONTROLLER = "controller"
+from scenario.timeline import CONTROLLER
 
 
 @dataclass(frozen=True)
@@ -61,11 +61,9 @@ class Network:
         return str(node) if node in self.plan.brokers else CONTROLLER
 
     def names(self, host: str) -> set[str]:
-        """The link endpoints that include a host."""
-        names = {"*", host}
-        names |= {it.table["name"] for it in self.plan.producers if it.name == host}
-        racks = [it for it in self.plan.tables("broker") if str(it["id"]) == host]
-        return names | {f"rack:{it['rack']}" for it in racks if "rack" in it}
+        """The endpoints of a `[[link]]` that include a host. A clone has its original's."""
+        tables = {it.table["name"] for it in self.plan.producers if it.name == host}
+        return {"*", host, host.partition("-clone")[0], *tables}
 
     def joins(self, ends: list[str], source: str, target: str) -> bool:
         (a, b), sources, targets = ends, self.names(source), self.names(target)
@@ -101,7 +99,7 @@ class Network:
         delay = rtt / 2 if rtt > plans.LOOPBACK_RTT_SECONDS else 0
         limit = rate if rate < plans.LOOPBACK_BYTES_PER_SECOND else None
         faults = [it.words for it in self.plan.commands if it.words[0] == "link"]
-        is_faulty = any(self.joins(words[2:4], source, target) for words in faults)
+        is_faulty = any(affects(words[2:4], source, target) for words in faults)
         return (
             (delay, limit)
             if source != target and (delay or limit or is_faulty)
@@ -111,12 +109,12 @@ class Network:
     def apply(self, verb: str, ends: list[str], argument: str | None) -> None:
         """Carries out a `link` command. As in kdrill, `reset` affects clients only."""
         read = {"delay": units.seconds, "limit": units.amount}.get(verb)
-        value = read(argument) if read and argument and argument != "none" else None
+        value = None
+        if read and argument:
+            value = math.inf if argument == "none" else read(argument)
         clients = {producer.name for producer in self.plan.producers}
         for (source, target, _), link in self.links.items():
-            if self.joins(ends, source, target) and (
-                verb != "reset" or source in clients
-            ):
+            if affects(ends, source, target) and (verb != "reset" or source in clients):
                 link.apply(verb, value)
 
     def set_up(self, node: int, is_up: bool) -> None:
@@ -131,3 +129,9 @@ class Network:
     def close(self) -> None:
         for link in self.links.values():
             link.close()
+
+
+def affects(ends: list[str], source: str, target: str) -> bool:
+    """Whether the ends of a `link` command include the link between two hosts."""
+    a, b = (end.split(",") for end in ends)
+    return (source in a and target in b) or (source in b and target in a)

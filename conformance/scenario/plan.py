@@ -116,6 +116,10 @@ def add_producers(plan: Plan, table: Table) -> None:
     for load in table.get("load", []):
         if isinstance(load.get("value"), dict) and "sample" in load["value"]:
             load["value"]["sample"] = str(find_sample(plan, load["value"]["sample"]))
+    for step in table.get("script", []):
+        call, *words = timeline.split(step["do"])
+        if call == "send_offsets_to_transaction" and words[-1].startswith("timeout="):
+            plan.not_played.append(f"the timeout of `{step['do']}`")
     release = None
     if table.get("client", "java") == "java":
         release = release_of(table.get("version", plan.release), "2.1")
@@ -153,32 +157,66 @@ def find_sample(plan: Plan, written: str) -> Path:
 
 
 def add_commands(plan: Plan) -> None:
-    racks = {table["id"]: table.get("rack") for table in plan.tables("broker")}
-    racks = {broker: racks.get(broker) for broker in plan.brokers}
-    for entry in plan.tables("timeline"):
-        at = units.seconds(entry["at"])
-        commands = timeline.parse(at, entry["do"], racks)
-        if commands is None or any(support.sets_foreign(it.words) for it in commands):
-            commands = []
-            plan.not_played.append(f"`{entry['do']}` at {entry['at']}")
-        plan.commands += [it for it in commands if it.at < plan.duration]
+    entries = [(units.seconds(it["at"]), it) for it in plan.tables("timeline")]
+    for at, entry in sorted(entries, key=lambda it: it[0]):
+        try:
+            commands = timeline.parse(at, entry["do"], names_in(plan))
+            for command in commands:
+                prepare(plan, command)
+        except timeline.NotPlayed as reason:
+            plan.not_played.append(f"`{entry['do']}` at {entry['at']}: {reason}")
+        else:
+            plan.commands += [it for it in commands if it.at < plan.duration]
     plan.commands.sort(key=lambda command: command.at)
-    for command in plan.commands:
-        match command.words:
-            case ["producer", "clone", name]:
-                add_clone(plan, name, command.at)
-            case ["link", *_] if "controllers" in plan.cluster:
-                clients = {it.table["name"] for it in plan.producers}
-                if not clients & set(command.words[2:4]):
-                    plan.not_played.append("link faults between combined controllers")
-            case ["credentials", "expire", user]:
-                users = [it for it in plan.producers if user in ("*", it.user)]
-                if any(it.mechanism == "PLAIN" for it in users):
-                    plan.not_played.append("expired credentials without SCRAM")
+
+
+def names_in(plan: Plan) -> timeline.Names:
+    racks = {table["id"]: table.get("rack") for table in plan.tables("broker")}
+    return timeline.Names(
+        brokers={str(it): racks.get(it) for it in plan.brokers},
+        producers={it.name: it.table.get("rack") for it in plan.producers},
+        groups={table["group"] for table in plan.tables("consumer")},
+    )
+
+
+def prepare(plan: Plan, command: timeline.Command) -> None:
+    """Adds the process that a command needs, or names what is not played of it."""
+    match command.words:
+        case ["producer", "clone", name]:
+            add_clone(plan, name, command.at)
+            if has_link_fault(plan, name, command.at):
+                plan.not_played.append(
+                    f"the link faults that a clone of `{name}` inherits"
+                )
+        case ["producer", _, name]:
+            if any(it.name == name and it.start >= command.at for it in plan.producers):
+                raise timeline.NotPlayed(f"`{name}` has not started by then")
+        case ["link", _, a, b, *_] if "controllers" in plan.cluster:
+            clients = {it.name for it in plan.producers}
+            if not any(clients.issuperset(end.split(",")) for end in (a, b)):
+                plan.not_played.append("link faults between combined controllers")
+        case ["credentials", "expire", user]:
+            users = [it for it in plan.producers if login_name(user) in ("*", it.user)]
+            if any(it.mechanism == "PLAIN" for it in users):
+                plan.not_played.append("expired credentials without SCRAM")
+
+
+def has_link_fault(plan: Plan, host: str, at: float) -> bool:
+    """A fault counts until its `--for` ends, or a `heal` names the same ends."""
+    faults: set[tuple[str, ...]] = set()
+    for command in sorted(plan.commands, key=lambda it: it.at):
+        match command.words if command.at <= at else []:
+            case ["link", "heal", a, b]:
+                faults = {it for it in faults if it[1:] != (a, b)}
+            case ["link", verb, a, b, *_] if verb.startswith("end-"):
+                faults.discard((verb.removeprefix("end-"), a, b))
+            case ["link", verb, a, b, *_] if verb != "reset":
+                faults.add((verb, a, b))
+    return any(host in end.split(",") for it in faults for end in it[1:])
 
 
 def add_clone(plan: Plan, original: str, at: float) -> None:
-    clones = sum(it.name.startswith(f"{original}-clone") for it in plan.producers)
+    clones = sum(it.words == ["producer", "clone", original] for it in plan.commands)
     name = f"{original}-clone" + (f"-{clones + 1}" if clones else "")
     originals = [it for it in plan.producers if it.name == original]
     plan.producers += [replace(it, name=name, start=at) for it in originals]

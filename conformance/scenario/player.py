@@ -182,10 +182,8 @@ class Applications(ABC):
         return self.finish()
 
     def commands_for(self, producer: Producer, *verb: str) -> list[Command]:
-        targets = [[*verb, name] for name in (producer.name, producer.table["name"])]
-        is_original = "-clone" not in producer.name.removeprefix(producer.table["name"])
-        targets = targets if is_original else targets[:1]
-        return [it for it in self.plan.commands if it.words[: len(verb) + 1] in targets]
+        start = [*verb, producer.name]
+        return [it for it in self.plan.commands if it.words[: len(start)] == start]
 
     def launch(self, producer: Producer, start: float) -> None:
         settings, warm_up = self.connection(producer)
@@ -249,6 +247,8 @@ class Player(Applications):
     def __init__(self, plan: Plan, brokers: Brokers) -> None:
         super().__init__(plan, brokers, brokers.folder)
         self.brokers = brokers
+        # The brokers that had a role at a time, so that `--for` repairs the same ones.
+        self.holders: dict[tuple[str, float], list[int]] = {}
         # Tools run in order, beside the faults: one may wait long for a paused broker.
         self.operator = ThreadPoolExecutor(max_workers=1)
         brokers.callback(self.operator.shutdown, wait=False, cancel_futures=True)
@@ -261,13 +261,14 @@ class Player(Applications):
 
     def apply(self, command: Command) -> None:
         match command.words:
-            case ["broker", verb, broker]:
-                if verb != "start":
-                    self.brokers.signal(int(broker), SIGNALS[verb])
-                if verb in ("start", "restart"):
-                    self.brokers.start(int(broker))
-            case ["coordinator", "kill", transactional_id]:
-                self.brokers.signal(self.coordinator(transactional_id), signal.SIGKILL)
+            case ["broker", verb, target]:
+                for broker in self.brokers_of(target, command):
+                    if verb != "start":
+                        self.brokers.signal(broker, SIGNALS[verb])
+                    if command.lose_tail:
+                        self.brokers.lose_tail(broker, command.lose_tail)
+                    if verb in ("start", "restart"):
+                        self.brokers.start(broker)
             case ["link", verb, a, b, *value]:
                 self.brokers.network.apply(verb, [a, b], next(iter(value), None))
             case ["producer", *_]:
@@ -280,12 +281,33 @@ class Player(Applications):
             case words:
                 self.operator.submit(self.run_tool, command, words)
 
-    def coordinator(self, transactional_id: str) -> int:
+    def brokers_of(self, target: str, command: Command) -> list[int]:
+        if target.isdigit():
+            return [int(target)]
+        if command.since is not None:
+            return self.holders[target, command.since]
+        found = self.holders[target, command.at] = self.resolve(target)
+        if not found:
+            self.run.remarks.append(f"no broker was `{target}` at {command.at:g} s")
+        return found
+
+    def resolve(self, role: str) -> list[int]:
+        kind, _, name = role.partition(":")
+        if kind.endswith("coordinator"):
+            name = f"{STATE_TOPIC}-{self.state_partition(name)}"
+        topic, _, number = name.rpartition("-")
+        described = self.brokers.metadata().topics.get(topic)
+        partition = described.partitions.get(int(number)) if described else None
+        if partition is None or partition.leader < 0:
+            return []
+        followers = [it for it in partition.replicas if it != partition.leader]
+        return followers if kind == "followers" else [partition.leader]
+
+    def state_partition(self, transactional_id: str) -> int:
         code = 0
         for character in transactional_id:
             code = (31 * code + ord(character) + 2**31) % 2**32 - 2**31
-        partitions = self.brokers.metadata().topics[STATE_TOPIC].partitions
-        return int(partitions[abs(code) % state_partitions(self.plan)].leader)
+        return abs(code) % state_partitions(self.plan)
 
     def run_tool(self, command: Command, words: list[str]) -> None:
         failure, line = self.brokers.tool(words), " ".join(command.words)

@@ -9,7 +9,7 @@ from scenario.kdrill import Table
 # For each table, the keys that are played or that do not affect the compared values.
 KEYS = {
     "": "scenario cluster broker link topic producer quota acl timeline expect rehearsal alert "
-    "step escalation victory portable prometheus shell view narration",
+    "step escalation victory portable prometheus shell view narration lesson",
     "cluster": "brokers link config transaction-version next-producer-id controllers",
     "cluster.link": "rtt bandwidth",
     "broker": "id rack config",

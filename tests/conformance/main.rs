@@ -33,6 +33,7 @@ mod lost_follower;
 mod not_yet_modelled;
 mod old_brokers;
 mod partitions_added;
+mod player;
 mod protocol;
 mod rdkafka_config;
 mod rdkafka_queue;
