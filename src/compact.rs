@@ -5,10 +5,12 @@
 //! kdrill has hundreds of each. Public interfaces keep the standard types, and hot loops keep the
 //! standard sorts.
 
+mod chunks;
 mod map;
 mod set;
 mod sort;
 
+pub(crate) use chunks::Chunks;
 pub(crate) use map::SortedMap;
 pub(crate) use set::SortedSet;
 pub(crate) use sort::Sort;

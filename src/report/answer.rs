@@ -352,9 +352,9 @@ fn text_of(link: &Link) -> String {
     escaped(&link.text)
 }
 
-/// The best fix of the main problem, or else of a warning if no record was harmed.
+/// The best fix of the main problem, or else of a warning if no record was harmed or late.
 fn fix(main: &Problem, details: &Details) -> Option<String> {
-    let is_harm = matches!(main.symptom, Symptom::Records(_));
+    let is_harm = matches!(main.symptom, Symptom::Records(_) | Symptom::Late);
     let problems = details
         .findings
         .problems

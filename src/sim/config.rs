@@ -302,6 +302,12 @@ impl ClientConfig {
         }
     }
 
+    /// Whether a partition's next batch waits for a retry without idempotence. With one request in
+    /// flight the Java client mutes the partition, but librdkafka has already built the next request.
+    pub(crate) fn mutes_partitions(&self) -> bool {
+        self.java().is_some_and(|it| it.max_in_flight == 1)
+    }
+
     /// `transactional.id`, if there is one.
     pub fn transactional_id(&self) -> Option<&str> {
         match self {

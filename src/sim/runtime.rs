@@ -11,3 +11,4 @@ pub(super) mod pool;
 pub(super) mod queue;
 pub(super) mod rng;
 pub(crate) mod sparse;
+pub(crate) mod speedup;

@@ -111,6 +111,8 @@ fn creation(context: &mut Context<'_>, topic: &CreatableTopic) -> Result<NewTopi
     let defaults = &config.brokers[0].settings;
     config::topic::validate(config.kafka, &defaults.topic_defaults, &given)
         .map_err(|problems| refusal(ResponseError::InvalidConfig, problems[0].text.clone()))?;
+    config::topic::check_release(config.kafka, given.iter().map(|(key, _)| key))
+        .map_err(|text| refusal(ResponseError::InvalidConfig, text))?;
     let layout = layout(context, topic)?;
     let error = match layout {
         _ if context.simulation().colliding_topic(&name).is_some() => {

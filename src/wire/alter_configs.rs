@@ -102,6 +102,11 @@ fn alteration<'a>(
             config::topic::altered(cluster.kafka, defaults, defaults, &changes).map_err(
                 |problems| refusal(ResponseError::InvalidConfig, problems[0].text.clone()),
             )?;
+            let set = changes
+                .iter()
+                .filter_map(|(key, value)| value.as_ref().and(Some(key)));
+            config::topic::check_release(cluster.kafka, set)
+                .map_err(|text| refusal(ResponseError::InvalidConfig, text))?;
             Ok(Command::SetTopic { topic, changes })
         }
         Resource::Broker(broker) => {

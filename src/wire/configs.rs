@@ -91,7 +91,9 @@ fn topic_entries<'a>(
     own: impl Fn(&str) -> Option<&'a str>,
 ) -> impl Iterator<Item = Entry<'a>> {
     let simulation = context.simulation();
-    config::topic::table().map(move |key| {
+    let kafka = simulation.config().kafka;
+    let keys = config::topic::table().filter(move |key| config::topic::exists_in(kafka, key.name));
+    keys.map(move |key| {
         let mut values = Vec::from_iter(own(key.name).map(|it| (SOURCES[0], key.name, it)));
         let of_broker = dynamic::synonym(key.name).into_iter();
         values.extend(of_broker.flat_map(|it| synonyms(it.name, context.broker, simulation)));

@@ -54,7 +54,8 @@ fn promise(settings: &RdkafkaProducerSettings) -> Meaning {
     } else if settings.retries == 0 {
         "not idempotent, no retries except in a leader change"
     } else if settings.max_in_flight == 1 {
-        "not idempotent, one request in flight: retries can duplicate but not reorder"
+        "not idempotent: retries can duplicate and reorder, even with one request in flight; only \
+         idempotence keeps the order"
     } else {
         "not idempotent: retries can duplicate and reorder"
     };

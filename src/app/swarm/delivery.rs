@@ -124,12 +124,7 @@ impl Delivery<'_> {
     fn duplicates_and_order(&self, coverage: &mut Coverage) -> Vec<Broken> {
         let watch = &self.run.watch.producers[self.producer.index()];
         let is_idempotent = self.client.is_idempotent();
-        // With one request in flight, the Java client mutes a partition until its batch completes.
-        // librdkafka limits each connection, so a leader change can still reorder its records.
-        let is_serial = match self.client {
-            ClientConfig::Java(java) => java.max_in_flight == 1 && java.acks != Acks::None,
-            ClientConfig::Rdkafka(_) => false,
-        };
+        let is_serial = self.client.mutes_partitions() && self.client.acks() != Some(Acks::None);
         let mut last_copy = SortedMap::new();
         let mut highest = 0;
         let mut highest_by_epoch = SortedMap::new();

@@ -157,8 +157,15 @@ pub(super) fn idempotence(draft: &mut Draft<'_>) {
     draft.clients(|client| setting(client.max_in_flight() > 5, IN_FLIGHT, 5));
 }
 
+/// This keeps the order only in the Java client.
 pub(super) fn one_in_flight(draft: &mut Draft<'_>) {
-    draft.clients(|client| setting(client.max_in_flight() > 1, IN_FLIGHT, 1));
+    draft.clients(|client| {
+        setting(
+            client.java().is_some() && !client.mutes_partitions(),
+            IN_FLIGHT,
+            1,
+        )
+    });
 }
 
 pub(super) fn keep_producer_ids(draft: &mut Draft<'_>) {

@@ -4,8 +4,7 @@
 //! Memory: a partition keeps its latest [`STEPS_MAX`] steps and as many deliveries to consumers, in
 //! chunks that snapshots share.
 
-use std::sync::Arc;
-
+use crate::compact::Chunks;
 use crate::kafka::error::ErrorCode;
 use crate::sim::config::{Config, HistoryDetail};
 use crate::sim::fact::event_batch::EventBatch;
@@ -16,7 +15,6 @@ use crate::sim::trace::{Trace, TraceStep};
 
 /// The maximum steps, and the maximum deliveries to consumers, kept per partition.
 pub const STEPS_MAX: usize = 131_072;
-const CHUNK: usize = 1_024;
 
 /// One event in the history of a range of consecutive records.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -99,41 +97,6 @@ struct Page {
     deliveries: Chunks<Consumed>,
 }
 
-/// The latest entries of a list, in chunks that clones share.
-#[derive(Clone, Debug)]
-struct Chunks<T> {
-    sealed: Vec<Arc<[T]>>,
-    open: Vec<T>,
-}
-
-impl<T> Default for Chunks<T> {
-    fn default() -> Self {
-        Self {
-            sealed: Vec::new(),
-            open: Vec::new(),
-        }
-    }
-}
-
-impl<T> Chunks<T> {
-    fn push(&mut self, entry: T) {
-        self.open.push(entry);
-        if self.open.len() >= CHUNK {
-            if self.sealed.len() >= STEPS_MAX / CHUNK {
-                self.sealed.remove(0);
-            }
-            self.sealed.push(std::mem::take(&mut self.open).into());
-        }
-    }
-
-    fn iter(&self) -> impl Iterator<Item = &T> {
-        self.sealed
-            .iter()
-            .flat_map(|chunk| chunk.iter())
-            .chain(&self.open)
-    }
-}
-
 impl Diary {
     /// An empty history for a run.
     pub fn new(config: &Config) -> Self {
@@ -182,6 +145,7 @@ impl Diary {
                 Flow::Consumed(consumed) => {
                     if let Some(page) = self.page(consumed.partition) {
                         page.deliveries.push(consumed);
+                        page.deliveries.trim(STEPS_MAX);
                     }
                 }
                 _ => {}
@@ -232,6 +196,7 @@ impl Diary {
     fn note(&mut self, partition: PartitionIndex, step: Step) {
         if let Some(page) = self.page(partition) {
             page.steps.push(step);
+            page.steps.trim(STEPS_MAX);
         }
     }
 

@@ -37,7 +37,7 @@ pub(super) fn reordering_risk(producer: ProducerIndex, checkup: &Checkup<'_>) ->
     let (_, evidence, name) = checkup.producer(producer)?;
     let client = checkup.client(producer);
     let retried = evidence.increase(|counts| counts.batches_retried);
-    if retried == 0 || client.is_idempotent() || client.max_in_flight() <= 1 {
+    if retried == 0 || client.is_idempotent() || client.mutes_partitions() {
         return None;
     }
     // A thread that waits for each record has no later one that could overtake it.
@@ -50,12 +50,15 @@ pub(super) fn reordering_risk(producer: ProducerIndex, checkup: &Checkup<'_>) ->
     {
         return None;
     }
+    let in_flight = match client.max_in_flight() {
+        1 => "its next request already built".to_owned(),
+        limit => format!("up to {limit} requests in flight"),
+    };
     Some(Verdict::Raised(format!(
-        "producer {name} has retried {}{} without idempotence and with up \
-         to {} requests in flight: records may be reordered or duplicated",
+        "producer {name} has retried {}{} without idempotence and with {in_flight}: records may be \
+         reordered or duplicated",
         batches(evidence.counts.batches_retried),
         recently(retried, evidence.counts.batches_retried),
-        client.max_in_flight(),
     )))
 }
 

@@ -8,7 +8,7 @@ use crate::kafka::transaction::{ProducerIdAndEpoch, TransactionResult};
 use crate::sim::ids::{GroupIndex, PartitionIndex, TopicIndex};
 use crate::sim::time::SimSpan;
 use crate::sim::transactions::producer_states::Fate;
-use crate::sim::view::{EntryKind, PartitionView, ProcessState, TransactionView};
+use crate::sim::view::{PartitionView, ProcessState, TransactionView};
 use crate::text::number::moment;
 
 /// How long a transaction may be open before its blocked consumers raise a warning.
@@ -17,7 +17,11 @@ const OPEN_FOR: SimSpan = SimSpan::from_seconds(5);
 /// A `read_committed` group is blocked by an open transaction.
 pub(super) fn readers_wait(group: GroupIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
     let view = stuck_at(group, checkup)?;
-    let (offset, owner) = first_open(view.index, view, checkup)?;
+    let (offset, owner) = checkup
+        .simulation
+        .partition_log(view.index)
+        .transactions()?
+        .first_records_from(view.last_stable_offset)?;
     let blocker = blocking_transaction(view.index, owner, checkup)?;
     Some(Verdict::Raised(format!(
         "group {} is blocked on {} at last stable offset {offset} (high watermark {}) by \
@@ -44,20 +48,6 @@ fn stuck_at<'a>(group: GroupIndex, checkup: &Checkup<'a>) -> Option<&'a Partitio
             .is_some_and(|at| at >= view.last_stable_offset);
         (has_all && view.last_stable_offset < view.high_watermark).then_some(view)
     })
-}
-
-/// The batch at the last stable offset.
-fn first_open(
-    partition: PartitionIndex,
-    view: &PartitionView,
-    checkup: &Checkup<'_>,
-) -> Option<(u64, ProducerIdAndEpoch)> {
-    let entries = checkup.simulation.transactional_entries(partition);
-    let first = entries.iter().find(|entry| {
-        let is_records = matches!(entry.what, EntryKind::Records { .. });
-        is_records && entry.offset >= view.last_stable_offset
-    })?;
-    Some((first.offset, first.producer))
 }
 
 /// Describes the blocking transaction; `None` if it is still young or already being completed.

@@ -14,9 +14,7 @@ use crate::sim::extension::SkippedMarker;
 use crate::sim::fact::Fact;
 use crate::sim::ids::{GroupIndex, PartitionIndex, ProducerIndex};
 use crate::sim::time::SimSpan;
-use crate::sim::view::{
-    EntryKind, GroupPartitionView, GroupState, GroupView, ProcessState, TransactionView,
-};
+use crate::sim::view::{GroupPartitionView, GroupState, GroupView, ProcessState, TransactionView};
 
 /// The lag, in records, from which a group's lag is explained.
 const LAG_MIN: u64 = 100;
@@ -175,16 +173,14 @@ impl<'a> Context<'a> {
     pub(super) fn open_transaction(self, partition: PartitionIndex) -> (Link, Cause) {
         let view = self.simulation.partition_state(partition);
         let name = names::partition(self.config(), partition);
-        let entries = self.simulation.transactional_entries(partition);
-        let first = entries.iter().find(|entry| {
-            let is_records = matches!(entry.what, EntryKind::Records { .. });
-            is_records && entry.offset >= view.last_stable_offset
-        });
+        let states = self.simulation.partition_log(partition).transactions();
+        let first = states.and_then(|it| it.first_records_from(view.last_stable_offset));
+
         let held = format!(
             "read_committed consumers are blocked at offset {} of {name}",
             view.last_stable_offset
         );
-        let Some((producer_id, epoch)) = first.map(|entry| entry.producer) else {
+        let Some((_, (producer_id, epoch))) = first else {
             return (Link::now(held), Cause::Unknown);
         };
         let ids = self.simulation.transactions();

@@ -557,6 +557,11 @@ impl Context<'_> {
                 "a later batch overtook a retry (enable.idempotence=false, \
                  max.in.flight.requests.per.connection={limit})"
             ),
+            _ if !client.is_idempotent() && !client.mutes_partitions() => {
+                "a later batch overtook a retry (enable.idempotence=false; librdkafka builds the \
+                 next request while one is in flight)"
+                    .to_owned()
+            }
             _ => "a batch that the client had given up on arrived after a later one".to_owned(),
         };
         self.retry(producer, None, evidence).after(Link::now(text))

@@ -15,7 +15,7 @@ use super::super::version::KafkaVersion;
 use super::catalog::Component;
 use super::definition::{AT_LEAST_0, AT_LEAST_1, ConfigKey, Valid, ValueKind};
 use super::values::Values;
-use super::{ConfigError, ConfigProblem, Note, RaisedIn, all_but_modelled, nearest};
+use super::{ConfigError, ConfigProblem, Note, NoteKind, RaisedIn, all_but_modelled, nearest};
 
 use ValueKind::{Boolean, Double, Int, List, Long, String as Text};
 
@@ -241,6 +241,44 @@ pub fn find(name: &str) -> Option<&'static ConfigKey> {
     table().find(|key| key.name == name)
 }
 
+/// Whether a release has a key of [`table`], which holds those of all releases.
+pub(crate) fn exists_in(version: KafkaVersion, name: &str) -> bool {
+    match name {
+        "message.timestamp.before.max.ms" | "message.timestamp.after.max.ms" => {
+            version.at_least(3, 6)
+        }
+        "compression.gzip.level" | "compression.lz4.level" | "compression.zstd.level" => {
+            version.at_least(3, 8)
+        }
+        "remote.log.copy.disable" | "remote.log.delete.on.disable" => version.at_least(3, 9),
+        "message.format.version"
+        | "message.timestamp.difference.max.ms"
+        | "message.downconversion.enable" => !version.at_least(4, 0),
+        "internal.segment.bytes" => version.at_least(4, 1),
+        "errors.deadletterqueue.group.enable"
+        | "max.decompressed.message.bytes"
+        | "remote.copy.lag.bytes"
+        | "remote.copy.lag.ms" => version.at_least(4, 4),
+        _ => true,
+    }
+}
+
+/// The broker's error for a request that sets a key of another release. [`validate`] only notes
+/// such a key, because an existing topic can keep it through an upgrade.
+pub(crate) fn check_release<'a>(
+    version: KafkaVersion,
+    mut names: impl Iterator<Item = &'a String>,
+) -> Result<(), String> {
+    match names.find(|name| !exists_in(version, name)) {
+        Some(name) => Err(unknown(name)),
+        None => Ok(()),
+    }
+}
+
+fn unknown(name: &str) -> String {
+    format!("Unknown topic config name: {name}")
+}
+
 /// Validates a topic's configuration. Unset keys come from `broker_defaults`.
 ///
 /// Problems are `InvalidConfigurationException`s, as an admin tool receives them.
@@ -254,10 +292,7 @@ pub fn validate(
         pairs
             .iter()
             .filter(|(key, _)| !Component::Topic.accepts(key))
-            .map(|(key, _)| {
-                ConfigProblem::new(key, format!("Unknown topic config name: {key}"))
-                    .maybe(nearest(key, table()))
-            }),
+            .map(|(key, _)| ConfigProblem::new(key, unknown(key)).maybe(nearest(key, table()))),
     );
     for (key, list) in pairs {
         let is_list = THROTTLED_REPLICAS.contains(&key.as_str());
@@ -277,10 +312,16 @@ pub fn validate(
         };
     }
     if problems.is_empty() {
-        Ok((
-            settings(&values, broker_defaults),
-            all_but_modelled(pairs, find),
-        ))
+        let mut notes = all_but_modelled(pairs, find);
+        for (key, _) in pairs.iter().filter(|(key, _)| !exists_in(version, key)) {
+            notes.retain(|note| note.key != *key);
+            notes.push(Note {
+                key: key.clone(),
+                kind: NoteKind::Warned,
+                text: format!("Kafka {version} has no {key}, and rejects a request that sets it"),
+            });
+        }
+        Ok((settings(&values, broker_defaults), notes))
     } else {
         Err(problems)
     }

@@ -197,8 +197,15 @@ impl<'a> Replayer<'a> {
         let mut stalls = vec![Symptom::Unsent, Symptom::Stuck];
         stalls.retain(|&stall| original.amount(stall) > least);
         stalls.stable_sort_by_key(|&stall| Reverse(original.amount(stall)));
-        // Late records need their own explanation only if none fared worse.
-        let late = (harms.is_empty() && stalls.is_empty()).then_some(Symptom::Late);
+        // Late records need their own explanation only if none fared worse. For a few of them, the load
+        // is no explanation.
+        let is_notable = || {
+            original.amount(Symptom::Late) > least
+                || self
+                    .stall(Symptom::Late)
+                    .is_some_and(|(_, cause)| cause.command().is_some())
+        };
+        let late = (harms.is_empty() && stalls.is_empty() && is_notable()).then_some(Symptom::Late);
         let others = [Symptom::Expectations]
             .into_iter()
             .chain(stalls)

@@ -20,6 +20,7 @@ use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::Event;
 use crate::sim::runtime::pool::ones;
 use crate::sim::runtime::queue::{EventQueue, Rank};
+use crate::sim::runtime::speedup::Speedup;
 use crate::sim::time::{SimSpan, SimTime};
 
 use group::GroupFlow;
@@ -101,6 +102,16 @@ impl Background {
                 .filter_map(|it| GroupFlow::new(it, config, &strides))
                 .collect(),
             wakeups: BinaryHeap::new(),
+        }
+    }
+
+    /// A broker's disk has become faster.
+    pub(super) fn speed_up(&mut self, broker: BrokerIndex, speedup: &Speedup) {
+        for (position, flow) in self.services.iter_mut().enumerate() {
+            for (number, bulk) in flow.bulks_at(broker) {
+                bulk.speed_up(speedup);
+                self.wakeups.push(Reverse((bulk.done, position, number)));
+            }
         }
     }
 

@@ -18,6 +18,7 @@ use std::ops::Range;
 use std::sync::{Arc, OnceLock};
 
 use crate::compact::SortedMap;
+use crate::kafka::version::KafkaVersion;
 use crate::sim::cluster::Cluster;
 use crate::sim::cluster::broker::{Fencing, Heartbeats, Process};
 use crate::sim::cluster::controller::election::{Eligible, Retirement};
@@ -56,6 +57,7 @@ pub struct Controller {
     /// The first producer id to allocate.
     first_producer_id: i64,
     eligible: Eligible,
+    kafka: KafkaVersion,
     /// The number of partitions that each broker leads in `image`, computed lazily.
     leader_counts: OnceLock<Vec<u32>>,
     unclean_elections: u64,
@@ -75,6 +77,7 @@ impl Controller {
             blocks_given: 0,
             first_producer_id: config.transactions.next_producer_id,
             eligible: Eligible::of(config),
+            kafka: config.kafka,
             leader_counts: OnceLock::new(),
             unclean_elections: 0,
             handovers: SortedMap::new(),

@@ -146,8 +146,8 @@ pub trait Dialect: Sized {
     /// Handles a response on a current connection, and wakes the background threads.
     fn on_response(&mut self, ctx: &mut Context<'_>, id: RequestId);
 
-    /// A socket that was full takes data again.
-    fn on_writable(&mut self, ctx: &mut Context<'_>, slot: u16);
+    /// Makes the thread that serves this connection due.
+    fn wake_for(&mut self, slot: u16, now: SimTime);
 
     /// Until when it cannot read from its sockets, if it is busy at `now`.
     fn busy_until(&self, now: SimTime) -> Option<SimTime>;

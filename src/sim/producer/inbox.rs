@@ -1,11 +1,14 @@
 //! Delivers network messages to a producer's client, or queues them while it is paused or busy.
 
 use super::Producer;
+use super::connections::Connections;
 use super::dialect::{Dialect, Library, with_client};
 use crate::sim::fact::Disconnect;
+use crate::sim::ids::BrokerIndex;
 use crate::sim::protocol::request::RequestId;
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::Message;
+use crate::sim::runtime::speedup::Speedup;
 use crate::sim::time::SimTime;
 use crate::sim::view::ProcessState;
 
@@ -25,6 +28,28 @@ impl Producer {
         } else {
             self.read(ctx, message);
         }
+    }
+
+    /// The link to a broker has become faster, so a request that is being written ends sooner.
+    pub(crate) fn speed_up_writes(
+        &mut self,
+        ctx: &mut Context<'_>,
+        broker: BrokerIndex,
+        speedup: &Speedup,
+    ) {
+        let Some(client) = &mut self.client else {
+            return;
+        };
+        with_client!(client, client => {
+            for slot in [Connections::bootstrap_slot(broker), client.connections().slot_of(broker)] {
+                let writable_at = &mut client.connections_mut().get_mut(slot).writable_at;
+                if ctx.now < *writable_at {
+                    *writable_at = speedup.apply(*writable_at);
+                    client.wake_for(slot, ctx.now);
+                }
+            }
+        });
+        self.schedule(ctx);
     }
 
     /// When a running process can read the messages that wait for it.
@@ -101,6 +126,7 @@ fn read_response<C: Dialect>(client: &mut C, ctx: &mut Context<'_>, slot: u16, i
     }
     ctx.requests.release(id);
     if was_full {
-        client.on_writable(ctx, slot);
+        client.wake_for(slot, ctx.now);
+        client.run_threads(ctx);
     }
 }

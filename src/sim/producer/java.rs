@@ -274,8 +274,8 @@ impl Dialect for Client {
         Self::on_response(self, ctx, id);
     }
 
-    fn on_writable(&mut self, ctx: &mut Context<'_>, _slot: u16) {
-        self.run_sender(ctx);
+    fn wake_for(&mut self, _slot: u16, now: SimTime) {
+        self.sleep.wake_by(now);
     }
 
     #[inline]

@@ -177,7 +177,7 @@ mod tests {
     fn expanded(times: &SendTimes, first: SimTime, records: u32) -> Vec<SimTime> {
         let mut all = Vec::new();
         times.each(first, records, |called, count| {
-            all.extend(vec![called; count as usize])
+            all.extend(vec![called; count as usize]);
         });
         all
     }

@@ -80,6 +80,9 @@ pub struct Request {
     pub sent: SimTime,
     /// When the broker had received all of it.
     pub arrived: SimTime,
+    /// Produce only: when it entered the request queue, and when a handler took it.
+    pub queued: SimTime,
+    pub dequeued: SimTime,
     /// When the leader's appends were done.
     pub appended: SimTime,
     /// When the broker responded.
@@ -287,6 +290,8 @@ impl Requests {
             response_bytes: 0,
             sent: SimTime::ZERO,
             arrived: SimTime::ZERO,
+            queued: SimTime::ZERO,
+            dequeued: SimTime::ZERO,
             appended: SimTime::ZERO,
             answered: SimTime::ZERO,
             acks: 0,

@@ -34,11 +34,11 @@ use transmit::{Direction, Host};
 const FIRST_ADDED_MEMBER: usize = 1 << 30;
 
 /// A link's index in [`Network`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct LinkIndex(u32);
 
 /// A direction on a link.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Way {
     /// From the producer, from the broker with the lower index, or from the controller.
     Forth = 0,

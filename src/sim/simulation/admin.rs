@@ -4,6 +4,7 @@
 //! Simplification: requests reach the controller without network delay.
 
 use crate::kafka::config::broker::dynamic::Level;
+use crate::kafka::config::topic::check_release;
 use crate::kafka::error::ErrorCode;
 use crate::sim::cluster::{NO_CONTROLLER, ReassignFailure};
 use crate::sim::command::{Command, Layout, Placement, Reassign};
@@ -37,6 +38,13 @@ impl Simulation {
         match command {
             Command::SetBroker { broker, changes } => {
                 cluster.check_broker(config, *broker, changes)
+            }
+            Command::SetTopic { changes, .. } => {
+                let set = changes
+                    .iter()
+                    .filter_map(|(key, value)| value.as_ref().and(Some(key)));
+                check_release(config.kafka, set)
+                    .map_err(|text| format!("InvalidConfigurationException: {text}"))
             }
             Command::CreateTopic(new) => cluster.check_creation(config, new),
             Command::DeleteTopic(name, if_needless) => {

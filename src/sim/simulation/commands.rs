@@ -102,7 +102,10 @@ impl Simulation {
     fn execute(&mut self, at: SimTime, command: &Command) -> Result<(), Cow<'static, str>> {
         if matches!(
             command,
-            Command::SetBroker { .. } | Command::CreateTopic(_) | Command::DeleteTopic(..)
+            Command::SetBroker { .. }
+                | Command::SetTopic { .. }
+                | Command::CreateTopic(_)
+                | Command::DeleteTopic(..)
         ) {
             self.check_admin_at(at, command)?;
         }

@@ -224,6 +224,13 @@ impl Simulation {
         channel.broker(self.config.brokers.len())
     }
 
+    /// The direction of a link whose bandwidth a message needs; `None` for a client's own timeout.
+    pub(super) fn direction_of(&self, message: Message) -> Option<(LinkIndex, Way)> {
+        let route = self.route(message)?;
+        (!matches!(message, Message::SynTimeout(_) | Message::Refusal(_)))
+            .then_some((route.socket.link, route.way))
+    }
+
     /// `None` for a message about a call that has ended.
     #[inline]
     fn route(&self, message: Message) -> Option<Route> {

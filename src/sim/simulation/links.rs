@@ -2,18 +2,26 @@
 
 use std::sync::Arc;
 
+use crate::compact::SortedMap;
 use crate::sim::command::LinkFault;
 use crate::sim::config::Peer;
 use crate::sim::fact::{Fact, LinkState};
 use crate::sim::ids::ConsumerIndex;
 use crate::sim::runtime::event::{Event, Message};
-use crate::sim::runtime::network::{LinkChange, LinkIndex};
-use crate::sim::runtime::queue::Rank;
+use crate::sim::runtime::network::{LinkChange, LinkIndex, Way};
+use crate::sim::runtime::queue::{EventQueue, Rank};
+use crate::sim::runtime::speedup::Speedup;
 use crate::sim::simulation::Simulation;
 use crate::sim::time::{SimSpan, SimTime};
 
 /// How long a fetcher waits for a response (`replica.socket.timeout.ms`).
 const REPLICA_SOCKET_TIMEOUT: SimSpan = SimSpan::from_seconds(30);
+
+/// A direction of a link that has become faster, and the latency of the messages on it.
+struct Faster {
+    speedup: Speedup,
+    latency: SimSpan,
+}
 
 impl Simulation {
     pub(super) fn change_links(
@@ -29,7 +37,10 @@ impl Simulation {
         if change == LinkChange::Apply(LinkFault::Reset) {
             return self.reset_clients(at, &links);
         }
+        let mut faster = SortedMap::new();
+        let mut restored = Vec::new();
         for link in links {
+            let before = self.network.link_config(link);
             let was_broken = self.network.has_broken(link, at, REPLICA_SOCKET_TIMEOUT);
             let was_refusing = self.network.is_refusing(link);
             for (way, until) in self.network.change(link, change, at) {
@@ -38,6 +49,17 @@ impl Simulation {
                 }
                 self.queue
                     .push(until, Rank::CONTROLLER, Event::StallOver(link));
+            }
+            for way in [Way::Forth, Way::Back] {
+                if let Some(speedup) = self.network.speed_up(link, way, before, at) {
+                    faster.insert(
+                        (link, way),
+                        Faster {
+                            speedup,
+                            latency: before.latency,
+                        },
+                    );
+                }
             }
             if change == LinkChange::Apply(LinkFault::Refuse) {
                 self.reset_link(at, link);
@@ -49,14 +71,50 @@ impl Simulation {
                 && is_restored
                 && a < b
             {
-                let (mut ctx, cluster, _) = self.split(at);
-                cluster.on_replica_link_restored(&mut ctx, (a, b));
+                restored.push((a, b));
             }
+        }
+        // Before anything is sent at the new rate.
+        self.speed_up_messages(at, &faster);
+        for brokers in restored {
+            let (mut ctx, cluster, _) = self.split(at);
+            cluster.on_replica_link_restored(&mut ctx, brokers);
         }
         let state = self.network.state(first);
         let (mut ctx, ..) = self.split(at);
         ctx.fact(Rank::CONTROLLER, Fact::LinkChanged { a, b, state });
         Ok(())
+    }
+
+    /// Reschedules the messages in these directions, and wakes the producers that wait to write.
+    fn speed_up_messages(&mut self, now: SimTime, faster: &SortedMap<(LinkIndex, Way), Faster>) {
+        if faster.is_empty() {
+            return;
+        }
+        let mut queue = std::mem::replace(&mut self.queue, EventQueue::new(0));
+        queue.reschedule(|due, event| {
+            if let Event::Deliver(message) = event
+                && let Some((link, way)) = self.direction_of(message)
+                && let Some(Faster { speedup, latency }) = faster.get(&(link, way))
+            {
+                let arrives = speedup.apply_after(*latency, due);
+                if let Some(producer) = self.network.receiving_producer(link, way) {
+                    self.network.expected(producer, due);
+                    self.network.expect(producer, arrives);
+                }
+                return arrives;
+            }
+            due
+        });
+        self.queue = queue;
+        let (mut ctx, _, producers) = self.split(now);
+        for (&(link, way), Faster { speedup, .. }) in faster {
+            if let (Peer::Producer(producer), Peer::Broker(broker)) = ctx.network.ends(link)
+                && way == Way::Forth
+            {
+                producers[producer.index()].speed_up_writes(&mut ctx, broker, speedup);
+            }
+        }
     }
 
     /// Resets the client connections on these links, as a firewall that lost its state would. Both

@@ -112,7 +112,7 @@ impl Simulation {
             Step::RevertLink(a, b, fault) => {
                 self.change_links(at, (a, b), LinkChange::Revert(fault))?;
             }
-            Step::RevertDiskRate(broker) => cluster.revert_disk_rate(ctx.config, broker),
+            Step::RevertDiskRate(broker) => cluster.revert_disk_rate(&mut ctx, broker),
             Step::ResizeDisk(broker, size) => cluster.resize_disk(&mut ctx, broker, size),
             Step::ResizeHeap(broker, size) => cluster.resize_heap(broker, size)?,
             Step::Roll(broker) => cluster.roll(broker)?,

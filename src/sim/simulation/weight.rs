@@ -1,10 +1,11 @@
 //! Estimates the memory that a clone of the simulation takes. The estimate decides only how many
 //! earlier states of a run are kept.
 //!
-//! It counts copied data that grows with the run: kept batches, log index marks, client buffers,
-//! and events and requests in flight. The rest is a constant per actor. Shared chunks count as
-//! nothing.
+//! It counts copied data that grows with the run: kept batches, log index marks, transactional
+//! state, client buffers, and events and requests in flight. The rest is a constant per actor.
+//! Shared chunks count as nothing.
 
+use crate::sim::log::transactions::producer_states::ProducerStates;
 use crate::sim::simulation::Simulation;
 
 /// Bytes of a producer or consumer without its buffer: a fixed part, and a part per broker for
@@ -38,7 +39,13 @@ impl Simulation {
         let partitions = self.cluster.partitions();
         let logs: usize = partitions
             .iter()
-            .map(|partition| PARTITION_BYTES + partition.log.bytes_copied())
+            .map(|partition| {
+                PARTITION_BYTES
+                    + partition.log.bytes_copied()
+                    + partition
+                        .transactions()
+                        .map_or(0, ProducerStates::bytes_copied)
+            })
             .sum();
         let brokers = self.config.brokers.len();
         let actors = |count, (fixed, each): (usize, usize)| count * (fixed + each * brokers);

@@ -88,13 +88,30 @@ impl Pace {
     }
 
     /// The records that all threads together are to send between two times at the present
-    /// throttle. `None` for `rate = "max"`, which has no schedule.
+    /// throttle. `None` if the rate at `to` is `"max"`, which has no schedule.
     pub(crate) fn records_between(&self, from: SimTime, to: SimTime) -> Option<f64> {
         let Rate::Steps(steps) = &self.rate else {
             return None;
         };
+        if rate_of(steps, to).0 >= RATE_MAX * MICRO {
+            return None;
+        }
         let factor = f64::from(self.factor_ppm) / MICRO as f64;
         Some((records_until(steps, to) - records_until(steps, from)) * factor)
+    }
+
+    /// The end of the last step at `"max"` before `now`, or else time zero.
+    pub(crate) fn paced_since(&self, now: SimTime) -> SimTime {
+        let Rate::Steps(steps) = &self.rate else {
+            return SimTime::ZERO;
+        };
+        let after_max = steps
+            .windows(2)
+            .filter(|it| it[0].micro_records_per_second >= RATE_MAX * MICRO);
+        after_max
+            .map(|it| it[1].from)
+            .rfind(|&it| it <= now)
+            .unwrap_or(SimTime::ZERO)
     }
 
     /// The interval of one thread at `now`.

@@ -195,6 +195,7 @@ fn topic_keys(topic: TopicIndex, simulation: &Simulation) -> String {
     let name = config.topic_name(topic);
     let mut text = format!("All configs for topic {name} are:\n");
     let mut keys: Vec<_> = topic::table().collect();
+    keys.retain(|key| topic::exists_in(config.kafka, key.name));
     keys.stable_sort_by_key(|key| key.name);
     for key in keys {
         let all = topic_synonyms(key.name, topic, simulation);

@@ -302,6 +302,18 @@ impl ServiceFlow {
         }
     }
 
+    /// The bulks that wait at a broker, with their partition numbers.
+    pub(super) fn bulks_at(
+        &mut self,
+        broker: BrokerIndex,
+    ) -> impl Iterator<Item = (usize, &mut Bulk)> {
+        let queues = self.queues.iter_mut().enumerate();
+        queues.filter_map(move |(number, queue)| match &mut queue.stage {
+            Stage::Queued(bulk) if bulk.broker == broker => Some((number, bulk)),
+            _ => None,
+        })
+    }
+
     pub(super) fn producer(&self) -> ProducerIndex {
         self.workload.producer
     }

@@ -9,6 +9,7 @@ use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex};
 use crate::sim::log::batches::{LogBatch, Stamp};
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::network::{Side, Way};
+use crate::sim::runtime::speedup::Speedup;
 use crate::sim::time::{SimSpan, SimTime};
 
 /// A larger bulk is stored as several batches, so that fetch limits and segments still apply.
@@ -36,6 +37,16 @@ pub(in crate::sim::cluster) struct Bulk {
     pub(in crate::sim::cluster) done: SimTime,
     /// How long each of its requests waits for a handler, and then for the disk.
     waits: (SimSpan, SimSpan),
+}
+
+impl Bulk {
+    pub(in crate::sim::cluster) fn speed_up(&mut self, speedup: &Speedup) {
+        let (queue_time, local_time) = self.waits;
+        let dequeued = speedup.apply(self.sent + queue_time);
+        let handled = speedup.apply(self.sent + queue_time + local_time);
+        self.waits = (dequeued.since(self.sent), handled.since(dequeued));
+        self.done = speedup.apply(self.done);
+    }
 }
 
 impl Cluster {
@@ -116,12 +127,11 @@ impl Cluster {
                 start.since(now),
                 ready.max(broker.disk.free_at).since(start),
             ));
-            broker.disk.write(ready, written)
+            broker.disk.write(now, ready, written)
         });
         let waits = waits.unwrap_or_default();
         let requests = requests.round().max(1.0) as u32;
-        broker.meters.queue_time.record_many(waits.0, requests);
-        broker.meters.local_time.record_many(waits.1, requests);
+
         Bulk {
             broker: at,
             incarnation: broker.incarnation,
@@ -152,6 +162,15 @@ impl Cluster {
         {
             return None;
         }
+        let (queue_time, local_time) = bulk.waits;
+        broker
+            .meters
+            .queue_time
+            .record_many(queue_time, bulk.requests);
+        broker
+            .meters
+            .local_time
+            .record_many(local_time, bulk.requests);
         let traffic = broker.meters.traffic_mut(partition.topic);
         traffic.produce_requests += u64::from(bulk.batches);
         if acks == Acks::All && !partition.has_enough_in_sync(bulk.broker) {

@@ -3,17 +3,21 @@
 //! One queue takes leader and follower writes in order. Source: `LogDirFailureChannel`,
 //! `LogManager.handleLogDirFailure`, `LogLoader.recoverLog`.
 
+use std::collections::VecDeque;
+use std::ops::Range;
+
 use crate::kafka::config::catalog::Component;
 use crate::sim::cluster::Cluster;
 use crate::sim::cluster::broker::Process;
+use crate::sim::config::BrokerConfig;
 use crate::sim::config::environment::{BrokerHost, Capacity};
-use crate::sim::config::{BrokerConfig, Config};
 use crate::sim::fact::log_event::BrokerEvent;
 use crate::sim::fact::symptom::Detail;
 use crate::sim::ids::BrokerIndex;
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::Event;
 use crate::sim::runtime::queue::Rank;
+use crate::sim::runtime::speedup::Speedup;
 use crate::sim::time::{NANOS_PER_SECOND, SimSpan, SimTime};
 
 /// From the first failed write to the end of the process. Calibrated with the `disks` probe.
@@ -40,8 +44,10 @@ pub struct Disk {
     filler: Option<u64>,
     /// The total time of all writes, including queued ones.
     busy: SimSpan,
-    /// When the last uninterrupted run of writes begins.
+    /// When the last uninterrupted run of writes begins, and the earlier runs that had not ended when
+    /// it was queued.
     busy_from: SimTime,
+    earlier: VecDeque<Range<SimTime>>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -64,11 +70,12 @@ impl Disk {
             filler: None,
             busy: SimSpan::ZERO,
             busy_from: SimTime::ZERO,
+            earlier: VecDeque::new(),
         }
     }
 
     /// Queues a write that starts no earlier than `ready`, and returns its completion time.
-    pub(super) fn write(&mut self, ready: SimTime, bytes: u64) -> SimTime {
+    pub(super) fn write(&mut self, now: SimTime, ready: SimTime, bytes: u64) -> SimTime {
         self.bytes += bytes;
         let Some(rate) = self.rate else {
             // A disk without a limit reports its load against 1 GB/s.
@@ -76,6 +83,12 @@ impl Disk {
             return ready;
         };
         if self.free_at < ready {
+            if now < self.free_at {
+                while self.earlier.front().is_some_and(|it| it.end <= now) {
+                    self.earlier.pop_front();
+                }
+                self.earlier.push_back(self.busy_from..self.free_at);
+            }
             self.free_at = ready;
             self.busy_from = ready;
         }
@@ -85,15 +98,46 @@ impl Disk {
         self.free_at
     }
 
+    /// Returns how much sooner the queued writes end, if they do.
+    fn set_rate(&mut self, now: SimTime, rate: Option<u64>) -> Option<Speedup> {
+        let old_rate = std::mem::replace(&mut self.rate, rate);
+        let runs = self
+            .earlier
+            .iter()
+            .cloned()
+            .chain(Some(self.busy_from..self.free_at));
+        let speedup = Speedup::new(now, runs, old_rate, rate)?;
+        let worked = self.busy_time(now);
+        for run in &mut self.earlier {
+            *run = speedup.apply(run.start)..speedup.apply(run.end);
+        }
+        self.busy_from = speedup.apply(self.busy_from);
+        self.free_at = speedup.apply(self.free_at);
+        self.busy = worked + self.queued_time(now);
+        Some(speedup)
+    }
+
+    /// The time that the queued writes still take.
+    fn queued_time(&self, now: SimTime) -> SimSpan {
+        let earlier = self
+            .earlier
+            .iter()
+            .map(|it| it.end.since(now.max(it.start)));
+        earlier.fold(self.free_at.since(now.max(self.busy_from)), |sum, it| {
+            sum + it
+        })
+    }
+
     /// The time spent writing so far. It never decreases.
     fn busy_time(&self, now: SimTime) -> SimSpan {
-        let queued = self.free_at.since(now.max(self.busy_from));
+        let queued = self.queued_time(now);
         SimSpan::from_nanos(self.busy.as_nanos().saturating_sub(queued.as_nanos()))
     }
 
     pub(super) fn drop_queued_writes(&mut self, now: SimTime) {
         self.busy = self.busy_time(now);
         self.free_at = now;
+        self.earlier.clear();
     }
 
     pub(super) fn free(&mut self) {
@@ -221,8 +265,35 @@ impl Cluster {
         }
     }
 
-    pub(crate) fn revert_disk_rate(&mut self, config: &Config, at: BrokerIndex) {
-        self.brokers[at.index()].disk.rate = config.brokers[at.index()].append_rate;
+    pub(crate) fn revert_disk_rate(&mut self, ctx: &mut Context<'_>, at: BrokerIndex) {
+        self.set_disk_rate(ctx, at, ctx.config.brokers[at.index()].append_rate);
+    }
+
+    /// A higher rate also applies to the queued writes, and frees the handlers that wait for them.
+    pub(super) fn set_disk_rate(
+        &mut self,
+        ctx: &mut Context<'_>,
+        at: BrokerIndex,
+        rate: Option<u64>,
+    ) {
+        let broker = &mut self.brokers[at.index()];
+        let Some(speedup) = broker.disk.set_rate(ctx.now, rate) else {
+            return;
+        };
+        broker.handlers.speed_up(ctx.now, &speedup);
+        self.background.speed_up(at, &speedup);
+        ctx.queue.reschedule(|due, event| match event {
+            Event::RequestHandled {
+                broker, request, ..
+            } if broker == at => {
+                let request = ctx.requests.get_mut(request);
+                request.dequeued = speedup.apply(request.dequeued);
+                speedup.apply(due)
+            }
+            Event::CallHandled { broker, .. } if broker == at => speedup.apply(due),
+            Event::FollowerAppended(fetcher) if fetcher.follower == at => speedup.apply(due),
+            _ => due,
+        });
     }
 
     /// After an unclean shutdown every active segment is read again. One thread recovers one log.

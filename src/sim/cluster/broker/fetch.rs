@@ -84,7 +84,7 @@ impl Cluster {
             }
             part.error.is_none() && part.from == part.high_watermark
         });
-        is_refused || available >= u64::from(limits.min_bytes)
+        is_refused || available >= u64::from(limits.min_bytes.min(limits.max_bytes))
     }
 
     /// Retries the waiting fetches after the high watermark has moved or the leader has resigned.

@@ -83,11 +83,13 @@ impl Cluster {
             let fits = self.reserve_space(ctx, at, bytes);
             let broker = &mut self.brokers[at.index()];
             done = broker.disk.write(
+                ctx.now,
                 done + broker.request_time + took,
                 if fits { bytes } else { 0 },
             );
-            broker.meters.queue_time.record(start.since(ctx.now));
-            broker.meters.local_time.record(done.since(start));
+            let request = ctx.requests.get_mut(id);
+            request.queued = ctx.now;
+            request.dequeued = start;
         }
         let broker = &mut self.brokers[at.index()];
         broker.handlers.occupy(start, done);
@@ -137,7 +139,18 @@ impl Cluster {
                 Some(error) => self.reply(ctx, (at, id), TxnAnswer::Error(error)),
                 None => self.on_transactional(ctx, at, id),
             },
-            ApiKey::Produce => self.handle_produce(ctx, at, id),
+            ApiKey::Produce => {
+                let request = ctx.requests.get(id);
+                broker
+                    .meters
+                    .queue_time
+                    .record(request.dequeued.since(request.queued));
+                broker
+                    .meters
+                    .local_time
+                    .record(ctx.now.since(request.dequeued));
+                self.handle_produce(ctx, at, id);
+            }
         }
     }
 

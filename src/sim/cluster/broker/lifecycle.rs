@@ -38,11 +38,13 @@ impl Cluster {
     ) -> Result<(), &'static str> {
         let broker = &mut self.brokers[at.index()];
         match (fault, broker.process) {
-            (BrokerFault::DiskRate(rate), _) => broker.disk.rate = rate.map(|rate| rate.max(1)),
+            (BrokerFault::DiskRate(rate), _) => {
+                self.set_disk_rate(ctx, at, rate.map(|rate| rate.max(1)));
+            }
             (BrokerFault::DiskFull, _) => self.write_filler(ctx, at),
             (BrokerFault::DiskHeal, _) => {
-                broker.disk.rate = ctx.config.brokers[at.index()].append_rate;
                 broker.disk.free();
+                self.revert_disk_rate(ctx, at);
             }
             (BrokerFault::Slow(by), _) => broker.slowed_by = by,
             (BrokerFault::Start, Process::Down) => self.start(ctx, at),

@@ -6,6 +6,7 @@
 use std::cmp::Reverse;
 use std::collections::{BinaryHeap, VecDeque};
 
+use crate::sim::runtime::speedup::Speedup;
 use crate::sim::time::{SimSpan, SimTime};
 
 #[derive(Clone, Debug, Default)]
@@ -83,6 +84,19 @@ impl HandlerPool {
         self.busy_until.push(Reverse(done));
     }
 
+    pub(super) fn speed_up(&mut self, now: SimTime, speedup: &Speedup) {
+        let worked = self.busy(now);
+        self.busy_until = self
+            .busy_until
+            .iter()
+            .map(|&Reverse(done)| Reverse(speedup.apply(done)))
+            .collect();
+        for (start, _) in &mut self.queued_until {
+            *start = speedup.apply(*start);
+        }
+        self.assigned = worked + self.remaining(now);
+    }
+
     pub(super) fn pause_until(&mut self, until: SimTime) {
         self.paused_until = until;
     }
@@ -110,14 +124,21 @@ impl HandlerPool {
 
     /// The time that the average handler has worked so far.
     pub fn busy(&self, now: SimTime) -> SimSpan {
+        SimSpan::from_nanos(
+            self.assigned
+                .as_nanos()
+                .saturating_sub(self.remaining(now).as_nanos()),
+        )
+    }
+
+    fn remaining(&self, now: SimTime) -> SimSpan {
         let from = now.max(self.paused_until);
-        let left: u64 = self
-            .busy_until
-            .iter()
-            .map(|it| it.0.since(from).as_nanos())
-            .sum();
-        let left = self.per_handler(left).as_nanos();
-        SimSpan::from_nanos(self.assigned.as_nanos().saturating_sub(left))
+        self.per_handler(
+            self.busy_until
+                .iter()
+                .map(|it| it.0.since(from).as_nanos())
+                .sum(),
+        )
     }
 
     fn per_handler(&self, nanos: u64) -> SimSpan {

@@ -486,7 +486,7 @@ impl Cluster {
         let done = if bytes == 0 {
             done
         } else {
-            broker.disk.write(ctx.now, bytes)
+            broker.disk.write(ctx.now, ctx.now, bytes)
         };
         let rank = Rank::broker(fetcher.follower);
         ctx.queue.push(done, rank, Event::FollowerAppended(fetcher));

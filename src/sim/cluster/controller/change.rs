@@ -7,6 +7,7 @@
 //! Source: `PartitionChangeBuilder`, `PartitionReassignmentReplicas`.
 
 use crate::compact::Sort;
+use crate::kafka::version::KafkaVersion;
 use crate::sim::cluster::Cluster;
 use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicPartition};
 use crate::sim::log::partition::{Assignment, Replica};
@@ -48,8 +49,12 @@ pub(super) fn without(brokers: &[BrokerIndex], others: &[BrokerIndex]) -> Vec<Br
     rest.copied().collect()
 }
 
-/// The added replicas must be in sync. All target replicas must be if the replication factor falls.
-fn complete_reassignment(assignment: &mut Assignment, isr: &mut Vec<BrokerIndex>) {
+/// The added replicas must be in sync. Whether the other target replicas must be depends on the release.
+fn complete_reassignment(
+    kafka: KafkaVersion,
+    assignment: &mut Assignment,
+    isr: &mut Vec<BrokerIndex>,
+) {
     if !assignment.is_moving() {
         return;
     }
@@ -59,7 +64,7 @@ fn complete_reassignment(assignment: &mut Assignment, isr: &mut Vec<BrokerIndex>
     let are_in_sync = |brokers: &[BrokerIndex]| brokers.iter().all(|it| target_isr.contains(it));
     if !target_isr.is_empty()
         && are_in_sync(&assignment.adding)
-        && (!is_shrinking || are_in_sync(&target))
+        && (!kafka.reassignment_awaits_all_targets(is_shrinking) || are_in_sync(&target))
     {
         *assignment = target.into();
         *isr = target_isr;
@@ -116,7 +121,7 @@ impl Cluster {
         if let Some(isr) = change.isr {
             new.isr = isr;
         }
-        complete_reassignment(&mut assignment, &mut new.isr);
+        complete_reassignment(self.controller.kafka, &mut assignment, &mut new.isr);
         let tracks_elr = self.controller.tracks_elr();
         if tracks_elr && new.isr.len() < self.controller_min_isr(index) {
             new.elr.extend(without(&old.isr, &old.elr));

@@ -6,6 +6,7 @@
 //! created with `cleanup.policy=compact` is therefore compacted only if the scenario began with a
 //! compacted topic of that name.
 
+use crate::kafka::config::topic::check_release;
 use crate::sim::cluster::Cluster;
 use crate::sim::command::{IfNeedless, Layout, NewTopic};
 use crate::sim::config::{Config, PARTITIONS_MAX};
@@ -45,6 +46,7 @@ impl Cluster {
                 "Topic '{name}' collides with existing topic: {other}"
             ));
         }
+        check_release(config.kafka, new.given.iter().map(|(key, _)| key))?;
         let (partitions, factor) = self.counts(&new.layout);
         let kept = self
             .deleted

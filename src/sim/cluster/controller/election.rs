@@ -91,7 +91,7 @@ impl Cluster {
             return;
         }
         let mut away: Vec<_> = self
-            .indices()
+            .partitions_in(&self.controller.image)
             .filter(|&index| {
                 let leader = self.controller.image.partition(index).leader;
                 let preferred = self.partitions[index.index()].assignment().next();
@@ -118,7 +118,7 @@ impl Cluster {
         ctx.queue
             .push(next, Rank::CONTROLLER, Event::UncleanElection);
         let leaderless: Vec<_> = self
-            .indices()
+            .partitions_in(&self.controller.image)
             .filter(|&index| {
                 let settings = &self.partitions[index.index()].settings;
                 let leader = self.controller.image.partition(index).leader;
@@ -219,7 +219,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// All partitions that exist, in order of topics and numbers.
+    /// The partitions of all but the internal topics, in order of topics and numbers.
     pub(crate) fn indices(&self) -> impl Iterator<Item = PartitionIndex> + '_ {
         let image = &self.controller.image;
         let topics = image.topics.iter();

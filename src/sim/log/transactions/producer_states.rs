@@ -8,10 +8,9 @@
 //! Simplification: the state belongs to the latest leader's log. A stale leader rejects
 //! transactional batches.
 
-use std::collections::VecDeque;
 use std::ops::Range;
 
-use crate::compact::SortedMap;
+use crate::compact::{Chunks, SortedMap};
 use crate::kafka::error::ErrorCode;
 use crate::kafka::transaction::{ProducerIdAndEpoch, TransactionResult, TransactionVersion};
 use crate::sim::log::partition::{ProducerState, Verdict};
@@ -32,7 +31,7 @@ pub struct ProducerStates {
     base: States,
     base_end_offset: u64,
     index: TransactionIndex,
-    entries: VecDeque<Entry>,
+    entries: Chunks<Entry>,
     /// `base` and `entries` together.
     now: States,
     verifying: SortedMap<i64, Verification>,
@@ -141,6 +140,22 @@ pub enum Verifying {
 impl ProducerStates {
     pub(crate) fn producer_count(&self) -> usize {
         self.now.producers.len()
+    }
+
+    /// Bytes that a clone copies, or that the original copies when it next changes.
+    pub(crate) fn bytes_copied(&self) -> usize {
+        let producers = self.base.producers.len() + self.now.producers.len();
+        producers * size_of::<State>() + self.entries.bytes_copied() + self.index.bytes_copied()
+    }
+
+    /// The first transactional records at or after `offset`, and their producer.
+    pub(crate) fn first_records_from(&self, offset: u64) -> Option<(u64, ProducerIdAndEpoch)> {
+        self.index
+            .spans(offset..u64::MAX)
+            .find_map(|span| match span {
+                Span::Records(offsets, producer) => Some((offsets.start.max(offset), *producer)),
+                Span::Marker(_) => None,
+            })
     }
 
     /// Starts a verification if the batch needs one, and returns its precondition.
@@ -296,14 +311,14 @@ impl ProducerStates {
             self.index.abort(first_offset, marker);
         }
         self.now.enter(&entry);
-        self.entries.push_back(entry);
-        if self.entries.len() > ENTRIES_KEPT_MAX
-            && let Some(oldest) = self.entries.pop_front()
-        {
-            self.base.enter(&oldest);
+        self.entries.push(entry);
+        if let Some(removed) = self.entries.trim(ENTRIES_KEPT_MAX) {
+            for oldest in removed.iter() {
+                self.base.enter(oldest);
+                self.base_end_offset = oldest.span().offsets().end;
+            }
             // Markers this old count as replicated.
             self.base.ended.clear();
-            self.base_end_offset = oldest.span().offsets().end;
         }
     }
 
@@ -315,10 +330,7 @@ impl ProducerStates {
 
     /// Removes everything from `offset` on, and rebuilds the state.
     pub fn truncate(&mut self, offset: u64) {
-        let kept = self
-            .entries
-            .partition_point(|entry| entry.offset() < offset);
-        self.entries.truncate(kept);
+        self.entries.pop_while(|entry| offset <= entry.offset());
         self.verifying.clear();
         self.index.truncate(offset);
         if offset < self.base_end_offset {
@@ -326,7 +338,7 @@ impl ProducerStates {
             self.base_end_offset = offset;
         }
         self.now = self.base.clone();
-        for entry in &self.entries {
+        for entry in self.entries.iter() {
             self.now.enter(entry);
         }
     }

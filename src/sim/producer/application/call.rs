@@ -83,6 +83,7 @@ impl Application {
             thread.next_at = SimTime::NEVER;
             return;
         } else if load.config.records_max.is_none_or(|max| load.begun < max) {
+            load.follow_steps(ctx.now);
             load.begun += 1;
             thread.in_hand = Some(load.next(thread, client));
             thread.from_backlog = false;

@@ -19,6 +19,8 @@ pub(super) struct Demand {
     /// The records that were due by `at`.
     records: f64,
     at: SimTime,
+    /// When the rate next changes.
+    step_until: SimTime,
 }
 
 impl Demand {
@@ -26,6 +28,7 @@ impl Demand {
         Self {
             records: 0.0,
             at: start,
+            step_until: start,
         }
     }
 }
@@ -33,8 +36,33 @@ impl Demand {
 impl Load {
     /// The records that were due by `now`, if arrivals were evenly spaced.
     fn due(&self, now: SimTime) -> f64 {
-        let since = self.pace.records_between(self.demand.at, now);
-        since.map_or(self.begun as f64, |since| self.demand.records + since)
+        let demand = self.demand_at(now);
+        let since = self.pace.records_between(demand.at, now);
+        since.map_or(self.begun as f64, |since| demand.records + since)
+    }
+
+    /// After a step at `"max"`, the schedule starts again from the records begun by then.
+    fn demand_at(&self, now: SimTime) -> Demand {
+        let at = self.pace.paced_since(now);
+        if at <= self.demand.at {
+            return self.demand;
+        }
+        Demand {
+            records: self.begun as f64,
+            at,
+            ..self.demand
+        }
+    }
+
+    /// Call this before a record is begun.
+    #[inline]
+    pub(super) fn follow_steps(&mut self, now: SimTime) {
+        if self.demand.step_until <= now {
+            self.demand = Demand {
+                step_until: self.pace.step(now).until,
+                ..self.demand_at(now)
+            };
+        }
     }
 
     /// Call this before the pace changes. Each thread's current interval is excused, because the
@@ -65,13 +93,13 @@ impl Load {
 }
 
 impl Application {
-    /// Whether a generated load has `rate = "max"` at `now`.
+    /// Whether a generated load has had `rate = "max"` by `now`.
     pub(in crate::sim::producer) fn is_unpaced(&self, now: SimTime) -> bool {
         self.source.is_none()
-            && self
-                .loads
-                .iter()
-                .any(|it| it.pace.records_between(now, now).is_none())
+            && self.loads.iter().any(|it| {
+                it.pace.records_between(now, now).is_none()
+                    || it.pace.paced_since(now) > SimTime::ZERO
+            })
     }
 
     pub(in crate::sim::producer) fn unsent(&self, now: SimTime) -> Unsent {

@@ -94,6 +94,7 @@ impl Load {
     /// The interval between records at `now`, cached until it changes.
     #[inline]
     pub(in crate::sim::producer) fn step(&mut self, now: SimTime) -> Step {
+        self.follow_steps(now);
         let known = self.step.filter(|step| now < step.until);
         *self
             .step

@@ -228,9 +228,8 @@ impl Dialect for Rdkafka {
         self.run(ctx);
     }
 
-    fn on_writable(&mut self, ctx: &mut Context<'_>, slot: u16) {
-        self.wake_slot(slot, ctx.now);
-        self.run(ctx);
+    fn wake_for(&mut self, slot: u16, now: SimTime) {
+        self.wake_slot(slot, now);
     }
 
     /// Broker threads run no callbacks.

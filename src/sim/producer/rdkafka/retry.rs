@@ -180,6 +180,9 @@ impl Rdkafka {
 
     /// All messages of a batch go back into their queue, or fail. That also holds in a failed
     /// transaction, whose abort then waits until they time out.
+    ///
+    /// Without idempotence, a request that is already built stays queued and overtakes them:
+    /// `max.in.flight` limits only writing.
     pub(super) fn send_again(&mut self, ctx: &mut Context<'_>, batch: &Batch, again: Again) {
         if self.is_removed(batch.toppar) {
             return self.fail_batch(ctx, batch, &exception(RdkafkaError::Destroy));
@@ -187,9 +190,6 @@ impl Rdkafka {
         if self.settings.idempotence.is_on() {
             self.note_error(batch);
             self.drain(ctx, batch.toppar);
-        } else if self.settings.max_in_flight == 1 {
-            // The next request may be built and unsent: it must not overtake this one.
-            self.pull_back(ctx, batch.toppar);
         }
         let jitter = self.jitter_percent();
         let parts: Vec<(Run, Vec<Message>)> = batch

@@ -6,6 +6,7 @@
 
 use std::collections::VecDeque;
 
+use crate::sim::runtime::speedup::Speedup;
 use crate::sim::time::{NANOS_PER_SECOND, SimSpan, SimTime};
 
 /// Bursts with a shorter gap count as one; this absorbs rounding.
@@ -74,6 +75,15 @@ impl Stream {
             generation,
             ..Self::NEW
         };
+    }
+
+    pub(super) fn speed_up(&mut self, speedup: &Speedup, latency: SimSpan) {
+        self.written = speedup.apply(self.written);
+        self.last_arrival = speedup.apply_after(latency, self.last_arrival);
+        let earlier = self.earlier.iter_mut().flat_map(|it| &mut it.0);
+        for (freed, _) in earlier.chain([&mut self.latest]) {
+            *freed = speedup.apply_after(latency.times(2), *freed);
+        }
     }
 
     /// Removes the oldest burst if it is acknowledged by `at`, or has to be waited for.

@@ -9,6 +9,7 @@ use crate::sim::config::environment::ClientIndex;
 use crate::sim::fact::symptom::Utilization;
 use crate::sim::ids::BrokerIndex;
 use crate::sim::runtime::rng::{self, Purpose};
+use crate::sim::runtime::speedup::Speedup;
 use crate::sim::time::{SimSpan, SimTime};
 
 /// After this many consecutive losses, a message gets through.
@@ -185,6 +186,28 @@ impl Network {
             self.has_closed_windows = true;
         }
         Transit { written, arrives }
+    }
+
+    /// Sends the rest of one direction's queue sooner, if the link is now faster than `before`. The
+    /// caller applies the result to the messages in flight.
+    pub(crate) fn speed_up(
+        &mut self,
+        index: LinkIndex,
+        way: Way,
+        before: LinkConfig,
+        now: SimTime,
+    ) -> Option<Speedup> {
+        let link = &self.links[index.0 as usize];
+        let sender = &self.hosts[link.hosts[way as usize] as usize];
+        let rate = link.now.bandwidth.into_iter().chain(sender.bandwidth).min();
+        let direction = &mut self.directions[index.0 as usize * 2 + way as usize];
+        let speedup = Speedup::new(now, Some(now..direction.wire_free), before.bandwidth, rate)?;
+        direction.wire_free = speedup.apply(direction.wire_free);
+        let others = direction.rest.iter_mut().flat_map(|it| &mut it.streams);
+        for stream in others.chain([&mut direction.regular]) {
+            stream.speed_up(&speedup, before.latency);
+        }
+        Some(speedup)
     }
 
     /// Whether the receiver's bandwidth is limited. A producer receives too little to notice.

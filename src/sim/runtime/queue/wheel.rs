@@ -78,6 +78,15 @@ impl<E: Copy> Wheel<E> {
         (self.lists.len() - 1) as u16
     }
 
+    /// Removes all events, without turning.
+    pub(super) fn take_all(&mut self) -> impl Iterator<Item = Entry<E>> + use<E> {
+        let empty = Self {
+            next: self.next,
+            ..Self::new()
+        };
+        std::mem::replace(self, empty).lists.into_iter().flatten()
+    }
+
     pub(super) fn first_key(&self) -> Option<u128> {
         let list = self.slots[(self.first_occupied()? % SLOTS) as usize];
         self.lists[usize::from(list)].iter().map(|it| it.key).min()

@@ -56,6 +56,14 @@ impl TransactionIndex {
         }
     }
 
+    pub(super) fn bytes_copied(&self) -> usize {
+        let last = self
+            .chunks
+            .back()
+            .map_or(0, |it| it.capacity() * size_of::<Span>());
+        last + self.chunks.len() * size_of::<usize>() + self.aborted.len() * size_of::<[u64; 3]>()
+    }
+
     pub(super) fn abort(&mut self, first_offset: u64, marker: &Marker) {
         Arc::make_mut(&mut self.aborted).insert((marker.producer.0, marker.offset), first_offset);
     }

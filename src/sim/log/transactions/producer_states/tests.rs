@@ -158,7 +158,8 @@ fn long_log() -> ProducerStates {
         states.append(&part((P, 2), 1 + number as i32), (offset, SimTime::ZERO));
         states.recall_marker(marker(offset + 1, 2, TransactionResult::Commit));
     }
-    assert_eq!(states.entries().count(), ENTRIES_KEPT_MAX);
+    // Entries leave in chunks of 256.
+    assert!((ENTRIES_KEPT_MAX..ENTRIES_KEPT_MAX + 256).contains(&states.entries().count()));
     states
 }
 
