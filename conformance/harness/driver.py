@@ -26,6 +26,8 @@ PROBES = [
     "dead_leader",
     "sticky_live",
     "retries_live",
+    "retry_order",
+    "acks_matrix",
     "full_buffer_live",
     "dead_leader_live",
     "rdkafka_queue",

@@ -94,6 +94,10 @@ class Relay:
         response (after the broker did the work). Strikes once."""
         self.tell("reset_at", name, api, count, direction, client)
 
+    def reject(self, name: str, api: int, error: str) -> None:
+        """Responds to the next request with this error code, in place of the broker."""
+        self.tell("reject", name, api, error)
+
     def forget_faults(self, name):
         """Drops the faults that did not strike yet."""
         self.tell("forget_faults", name)

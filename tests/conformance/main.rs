@@ -6,6 +6,7 @@
 //! passing comparison. The table of `docs/explanation/conformance.md` is generated from the same
 //! comparisons: `KDRILL_UPDATE=1 cargo test --test conformance` rewrites it.
 
+mod acks_matrix;
 mod acls_tool;
 mod addresses;
 mod client_tools;
@@ -41,6 +42,7 @@ mod retries;
 mod retries_live;
 mod retries_moved;
 mod retries_reset;
+mod retry_order;
 mod sampled;
 mod scenarios;
 mod security;
@@ -68,7 +70,8 @@ use comparison::Comparison;
 use not_yet_modelled::{NOT_YET_MODELLED, matches};
 
 /// The comparison function of each probe.
-const COMPARED: [fn() -> Vec<Comparison>; 42] = [
+const COMPARED: [fn() -> Vec<Comparison>; 44] = [
+    acks_matrix::compare,
     acls_tool::compare,
     addresses::compare,
     client_tools::compare,
@@ -96,6 +99,7 @@ const COMPARED: [fn() -> Vec<Comparison>; 42] = [
     retries_live::compare,
     retries_moved::compare,
     retries_reset::compare,
+    retry_order::compare,
     scenarios::compare,
     security::compare,
     sequences::compare,

@@ -22,6 +22,10 @@ pub fn scenario(duration: &str, rest: &str) -> Arc<Config> {
         name: "conformance".to_string(),
         text: format!("{head}\nduration = \"{duration}\"\n{rest}"),
     };
+    load(source)
+}
+
+fn load(source: Source) -> Arc<Config> {
     let scenario = scenario::load(source, &Overrides::default())
         .unwrap_or_else(|problems| panic!("{}", problems.render(Paint::Plain)));
     scenario.config
@@ -59,8 +63,12 @@ pub struct Failed {
 impl Trace {
     /// A run at time zero. `rest` continues a generated `[scenario]` header.
     pub fn new(duration: &str, rest: &str) -> Self {
+        Self::of(scenario(duration, rest))
+    }
+
+    fn of(config: Arc<Config>) -> Self {
         Self {
-            simulation: Simulation::new(scenario(duration, rest)),
+            simulation: Simulation::new(config),
             appended: Vec::new(),
             acknowledged: Vec::new(),
             failed: Vec::new(),
@@ -71,10 +79,18 @@ impl Trace {
 
     /// Like `new`, but run to the end.
     pub fn to_end(duration: &str, rest: &str) -> Self {
-        let mut trace = Self::new(duration, rest);
-        let end = trace.simulation.end();
-        trace.advance_to(end);
-        trace
+        Self::new(duration, rest).finished()
+    }
+
+    /// A built-in scenario, run to the end.
+    pub fn of_built_in(name: &str) -> Self {
+        Self::of(load(Source::Embedded(name.to_owned()))).finished()
+    }
+
+    fn finished(mut self) -> Self {
+        let end = self.simulation.end();
+        self.advance_to(end);
+        self
     }
 
     /// Advances to a time, collecting the output.

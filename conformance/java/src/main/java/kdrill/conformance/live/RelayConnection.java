@@ -10,6 +10,12 @@ import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
+import org.apache.kafka.common.protocol.ByteBufferAccessor;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractRequest;
+import org.apache.kafka.common.requests.RequestHeader;
+import org.apache.kafka.common.requests.RequestUtils;
+import org.apache.kafka.common.requests.ResponseHeader;
 
 /**
  * One client connection and its twin to the broker.
@@ -112,7 +118,10 @@ final class RelayConnection {
                     continue;
                 }
                 if (strikes(false, frame)) {
-                    return;
+                    if (broker.isClosed()) {
+                        return;
+                    }
+                    continue;
                 }
                 unanswered.put(frame.request.correlationId(), frame.request);
                 out.write(frame.bytes);
@@ -129,12 +138,13 @@ final class RelayConnection {
             byte[] bytes = readFrame(in);
             link.waitWhileCut();
             int correlationId = ByteBuffer.wrap(bytes).getInt(Integer.BYTES);
-            RelayRequest request = unanswered.remove(correlationId);
+            RelayRequest request = unanswered.get(correlationId);
             if (request == null) {
                 throw new IOException("a response to no request");
             }
             long due = System.nanoTime() + link.responseDelayNanos(request.client());
             responses.add(new Frame(request, bytes, due));
+            unanswered.remove(correlationId);
         }
     }
 
@@ -167,8 +177,33 @@ final class RelayConnection {
         switch (fault.kind) {
             case SWALLOW -> swallowing = true;
             case RESET -> reset();
+            case REJECT -> reject(frame, fault.error());
         }
         return true;
+    }
+
+    /** Responses keep their order, so this one waits for those that the broker still owes. */
+    private void reject(Frame frame, Errors error) {
+        while (!unanswered.isEmpty() && !client.isClosed()) {
+            Thread.yield();
+        }
+        ByteBuffer bytes = ByteBuffer.wrap(frame.bytes).position(Integer.BYTES);
+        RequestHeader header = RequestHeader.parse(bytes);
+        short version = header.apiVersion();
+        AbstractRequest request =
+                AbstractRequest.parseRequest(header.apiKey(), version, new ByteBufferAccessor(bytes))
+                        .request;
+        ResponseHeader reply = header.toResponseHeader();
+        ByteBuffer body =
+                RequestUtils.serialize(
+                        reply.data(),
+                        reply.headerVersion(),
+                        request.getErrorResponse(error.exception()).data(),
+                        version);
+        ByteBuffer response = ByteBuffer.allocate(Integer.BYTES + body.remaining());
+        response.putInt(body.remaining()).put(body);
+        long due = System.nanoTime() + link.responseDelayNanos(frame.request.client());
+        responses.add(new Frame(frame.request, response.array(), due));
     }
 
     private static byte[] readFrame(DataInputStream in) throws IOException {

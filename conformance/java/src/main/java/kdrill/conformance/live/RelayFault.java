@@ -1,12 +1,16 @@
 package kdrill.conformance.live;
 
+import org.apache.kafka.common.protocol.Errors;
+
 /** A fault that waits for one request or response to strike, once. */
 final class RelayFault {
     enum Kind {
         /** The connection gives no response any more, from the struck one on. */
         SWALLOW,
         /** Both ends are reset before the struck frame is forwarded. */
-        RESET
+        RESET,
+        /** The relay responds with an error, and does not forward the request. */
+        REJECT
     }
 
     static final int ANY_API = -1;
@@ -16,6 +20,7 @@ final class RelayFault {
     private final boolean onResponse;
     private final String clientPrefix;
     private int left;
+    private Errors error = Errors.NONE;
 
     private RelayFault(Kind kind, int api, int strikeAt, boolean onResponse, String clientPrefix) {
         this.kind = kind;
@@ -32,6 +37,16 @@ final class RelayFault {
     static RelayFault reset(int api, int count, String direction, String clientPrefix) {
         boolean onResponse = direction.equals("response");
         return new RelayFault(Kind.RESET, api, count, onResponse, clientPrefix);
+    }
+
+    static RelayFault reject(int api, String error) {
+        RelayFault fault = new RelayFault(Kind.REJECT, api, 1, false, "");
+        fault.error = Errors.valueOf(error);
+        return fault;
+    }
+
+    Errors error() {
+        return error;
     }
 
     static boolean matches(int wanted, int api, String clientPrefix, String client) {
