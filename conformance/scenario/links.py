@@ -114,7 +114,7 @@ class Link:
         chunks: queue.Queue[tuple[float, bytes]] = queue.Queue()
         writer = background(self.write, chunks, sink)
         try:
-            while data := source.recv(65536):
+            while data := source.recv(self.chunk_bytes()):
                 time.sleep(len(data) / self.rate if self.rate else 0)
                 chunks.put((time.monotonic() + self.delay, data))
                 if not self.delay:
@@ -128,6 +128,10 @@ class Link:
         writer.join()
         with suppress(OSError):
             sink.shutdown(socket.SHUT_WR)
+
+    def chunk_bytes(self) -> int:
+        """About 10 ms of a limited link, so that a request does not wait for those behind it."""
+        return int(min(65536, max(256, self.rate / 100))) if self.rate else 65536
 
     def write(
         self, chunks: "queue.Queue[tuple[float, bytes]]", sink: socket.socket
