@@ -107,7 +107,9 @@ class Application:
 
     def replace_client(self) -> None:
         """Records of the old client get no delivery result."""
-        self.pending.clear()
+        abandoned, self.pending = self.pending, {}
+        for pending in list(abandoned.values()):
+            self.emit("record-abandoned", record=pending.record.id)
         self.client.call("close", 0)
         self.client.open(self.request["config"])
 
@@ -121,9 +123,11 @@ class Application:
     ) -> Pending | Failure:
         record_id = next(self.ids)
         pending = self.pending[record_id] = Pending(record, on_failed)
+        self.emit("send-called", record=record.id)
         failure = self.client.send(record, record_id)
         if failure:
-            self.emit("record-refused", failure)
+            self.pending.pop(record_id, None)
+            self.emit("record-refused", failure, record=record.id)
         return failure or pending
 
     def delivered(self, record_id: int, failure: Failure | None) -> None:
@@ -136,9 +140,8 @@ class Application:
         checksum = "/".join(
             str(zlib.crc32(it or b"")) for it in (record.key, record.value)
         )
-        self.emit(
-            "batch-failed" if failure else "acknowledged", failure, checksum=checksum
-        )
+        kind = "batch-failed" if failure else "acknowledged"
+        self.emit(kind, failure, checksum=checksum, record=record.id)
         pending.done.set()
         if failure and self.transactions:
             self.transactions.spoiled.set()

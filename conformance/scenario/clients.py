@@ -4,13 +4,14 @@ import base64
 import ctypes
 import json
 import os
+import random
 import re
 import socket
 import struct
 import subprocess
 import threading
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any, Protocol
 
 from harness import java, rdkafka
@@ -38,6 +39,8 @@ class Record:
     callback_seconds: float = 0
     # Whether librdkafka waits for queue space.
     blocks: bool = False
+    # Names it in the events of all processes. A copy gets its own.
+    id: int = field(init=False, default_factory=lambda: random.getrandbits(63))
 
 
 @dataclass(frozen=True)

@@ -6,6 +6,7 @@ import os
 import shutil
 import subprocess
 import tempfile
+from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -16,6 +17,7 @@ ROOT = Path(__file__).resolve().parents[2]
 # Every expectation held, one failed, or one is inconclusive.
 VERDICTS = (0, 1, 3)
 ACKNOWLEDGED = "kdrill-records-acked"
+P99 = "kdrill-record-latency-p99-ms"
 
 
 class Unplayable(Exception):
@@ -30,6 +32,8 @@ class Simulation:
     events: list[Table]
     # By producer: the start of each 0.1 s sample in which records were acknowledged.
     acknowledgements: dict[str, list[float]]
+    # By producer, at the end of the run. One without records has none.
+    p99_ms: dict[str, float]
 
 
 def binary() -> str:
@@ -55,20 +59,28 @@ def simulate(scenario: str, *flags: str) -> Simulation:
         trace = Path(folder, "trace")
         run = ("run", scenario, *flags)
         report = json.loads(output(*run, "--format=json", f"--trace={trace}"))
-        samples = output(*run, "--format=csv", f"--metric=producer.*.{ACKNOWLEDGED}")
-        return Simulation(report, read_lines(trace), acknowledgements(samples))
+        metrics = [f"--metric=producer.*.{it}" for it in (ACKNOWLEDGED, P99)]
+        samples = output(*run, "--format=csv", *metrics)
+        p99_ms = {name: value for name, _, value in rows_of(P99, samples)}
+        return Simulation(report, read_lines(trace), acknowledgements(samples), p99_ms)
+
+
+def rows_of(metric: str, samples: str) -> Iterator[tuple[str, float, float]]:
+    """The producer, the start and the last value of each sample."""
+    for row in csv.DictReader(samples.splitlines()):
+        path, _, name = row["path"].rpartition(".")
+        if name == metric:
+            producer = path.removeprefix("producer.")
+            yield producer, float(row["from_seconds"]), float(row["last"])
 
 
 def acknowledgements(samples: str) -> dict[str, list[float]]:
     times: dict[str, list[float]] = {}
     counts: dict[str, float] = {}
-    for row in csv.DictReader(samples.splitlines()):
-        path, _, metric = row["path"].rpartition(".")
-        name = path.removeprefix("producer.")
-        if metric == ACKNOWLEDGED:
-            if float(row["last"]) > counts.get(name, 0):
-                times.setdefault(name, []).append(float(row["from_seconds"]))
-            counts[name] = float(row["last"])
+    for name, at, count in rows_of(ACKNOWLEDGED, samples):
+        if count > counts.get(name, 0):
+            times.setdefault(name, []).append(at)
+        counts[name] = count
     return times
 
 

@@ -4,6 +4,7 @@ import threading
 import time
 from collections import deque
 from contextlib import nullcontext
+from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from scenario import units, workload
@@ -109,6 +110,8 @@ class Load:
             if not isinstance(result, Failure):
                 self.is_backlog_open = True
                 return result
+            if result.retriable and policy != "drop":
+                application.emit("record-kept", record=record.id)
             if not result.retriable or policy in ("drop", "spill"):
                 if result.retriable and policy == "spill":
                     self.is_backlog_open = False
@@ -131,7 +134,7 @@ class Load:
         if policy == "exit":
             self.application.exit()
         if policy in ("resend", "spill"):
-            self.backlog.append(record)
+            self.backlog.append(replace(record))
             self.is_backlog_open |= policy == "resend"
 
     def finish(self) -> None:

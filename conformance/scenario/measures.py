@@ -7,12 +7,12 @@ import re
 from collections import Counter
 from itertools import pairwise
 
-from scenario import support
+from scenario import latency, support
 from scenario.kdrill import Simulation, Table
 from scenario.plan import Plan
 from scenario.player import Run
 
-# A count, a time in seconds or None if it never happened, or a sorted list of errors.
+# A count, a time or None if it never happened, or a sorted list of errors.
 Value = float | list[str] | None
 Values = dict[str, Value]
 
@@ -20,6 +20,9 @@ SHARE = 0.15
 # The controller checks sessions every 1.125 s, at a phase that a recording cannot choose.
 TIME_SECONDS = 1.2
 GAP = "longest gap between acknowledgements, s"
+P99 = "p99 latency by record, ms"
+# Without a stall, p99 is that of a new client's first records, or of a wait for a processor.
+LATENCY_MS = 250
 # These counts depend on what is in flight at one instant, not on the duration of a fault.
 HARMS = ("duplicates", "failed but stored", "acknowledged but lost")
 HARM_RECORDS = 2
@@ -44,6 +47,7 @@ def predicted(plan: Plan, simulation: Simulation) -> Values:
         values |= of_producer(producer.name, acknowledged, events)
         times = simulation.acknowledgements.get(producer.name, [])
         values[f"{producer.name}: {GAP}"] = longest_gap(plan, times)
+        values[f"{producer.name}: {P99}"] = simulation.p99_ms.get(producer.name)
     if plan.keeps_logs:
         totals = simulation.report["totals"]
         values["duplicates"] = totals["records_duplicated"]
@@ -74,6 +78,9 @@ def recorded(plan: Plan, run: Run, reads_logs: bool = True) -> Values:
         ]
         values |= of_producer(producer.name, len(times), events)
         values[f"{producer.name}: {GAP}"] = longest_gap(plan, times)
+        own = [it for it in events if it["producer"] == producer.name]
+        latencies = latency.by_record(own, plan.duration)
+        values[f"{producer.name}: {P99}"] = latency.p99_ms(latencies)
     if not (reads_logs and plan.keeps_logs):
         return values
     logs = [log for partitions in run.logs.values() for log in partitions]
@@ -138,6 +145,8 @@ def tolerance(plan: Plan, name: str, real: Value) -> float:
         return 0
     if name in HARMS:
         return harm_tolerance(real)
+    if name.endswith(P99):
+        return round(max(SHARE * real, LATENCY_MS), 2)
     if name.endswith(GAP):
         return round(max(SHARE * real, TIME_SECONDS), 2)
     if name.endswith(", s"):

@@ -210,6 +210,18 @@ pub const KNOWN_MISSES: &[(&str, &[(&str, &str)])] = &[
         ],
     ),
     (
+        "The backoffs decide whether a batch of 75 records is acknowledged just before it expires. \
+         It is in the recordings, and with 22 of 31 seeds.",
+        &[
+            ("scenarios/move-lagging-3.8", "app: failed"),
+            ("scenarios/move-lagging-3.8", "failed but stored"),
+            ("scenarios/move-lagging-4.1", "app: failed"),
+            ("scenarios/move-lagging-4.1", "failed but stored"),
+            ("scenarios/move-lagging-4.2", "app: failed"),
+            ("scenarios/move-lagging-4.2", "failed but stored"),
+        ],
+    ),
+    (
         "A real tool takes a few tenths of a second, so the first failed message expires just after \
          a timeout scan instead of at it. With the command 0.2 s later, the simulated errors agree.",
         &[(

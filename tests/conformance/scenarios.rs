@@ -18,7 +18,7 @@ use crate::golden;
 pub const PROBE: &str = "scenarios";
 
 /// The folders of `tests/fixtures/played`, and what each compares.
-const SETS: [(&str, &str); 7] = [
+const SETS: [(&str, &str); 9] = [
     ("survey", "two mechanisms at once"),
     ("first-holdout", "two mechanisms at once"),
     ("second-holdout", "two mechanisms at once"),
@@ -26,9 +26,12 @@ const SETS: [(&str, &str); 7] = [
     ("listeners", "security protocol mismatch"),
     ("releases", "markers of a partition without a leader"),
     ("operators", "a fault and an operator's action"),
+    ("moves", "completion of a reassignment, by release"),
+    ("stalls", "latency by record in a stall"),
 ];
 
 const GAP: &str = "longest gap between acknowledgements, s";
+const P99: &str = "p99 latency by record, ms";
 /// The counts whose tolerance is 15% or two records. Older recordings have a wider one.
 const HARMS: [(&str, &str); 3] = [
     ("duplicates", "records_duplicated"),
@@ -45,9 +48,15 @@ pub fn compare() -> Vec<Comparison> {
         files.map(|(name, path)| {
             let mut simulated = simulate(&path);
             let runs = runs(&recordings[&name]);
-            let mut names = runs.iter().flat_map(|run| values(run).keys());
-            if names.any(|it| it.ends_with(GAP)) {
+            let is_recorded = |value: &str| {
+                let mut names = runs.iter().flat_map(|run| values(run).keys());
+                names.any(|it| it.ends_with(value))
+            };
+            if is_recorded(GAP) {
                 simulated.extend(longest_gaps(&path));
+            }
+            if is_recorded(P99) {
+                simulated.extend(p99_latencies(&path));
             }
             comparison(&name, mechanism, &simulated, runs)
         })
@@ -93,6 +102,27 @@ pub fn first_try() -> String {
                 "| {folder} | {client} | {count} | {in_two} | {in_all} | {missed} |"
             );
         }
+    }
+    text.push_str(&first_try_latency(&recordings));
+    text
+}
+
+fn first_try_latency(recordings: &BTreeMap<String, Value>) -> String {
+    let mut text = String::from(
+        "\nThese scenarios have a stall. The table compares the saved prediction of the p99 latency by\n\
+         record with the first real run. In that of `stall-full-buffer-java`, the player's bandwidth limit\n\
+         released requests in bursts. With that corrected, the same prediction is 7% too low.\n\n\
+         | Scenario | Predicted, ms | Recorded, ms | Difference |\n|---|---:|---:|---:|\n",
+    );
+    for name in files_in("stalls").into_keys() {
+        let p99 = |values: &Value| values[format!("app: {P99}")].as_f64().expect("a latency");
+        let predicted = p99(&recordings[&name]["first_prediction"]);
+        let real = p99(&recordings[&name]["runs"][0]["values"]);
+        let percent = (predicted / real - 1.0) * 100.0;
+        let _written = writeln!(
+            text,
+            "| {name} | {predicted:.0} | {real:.0} | {percent:+.1}% |"
+        );
     }
     text
 }
@@ -226,22 +256,38 @@ fn simulate(scenario: &Path) -> Values {
     values
 }
 
-/// For each producer, from samples of 0.1 s. The start and the end count as acknowledgements.
-fn longest_gaps(scenario: &Path) -> Values {
-    const METRIC: &str = ".kdrill-records-acked";
+/// The producer, the time and the value of each sample of a metric. A sample covers 0.1 s.
+fn samples(scenario: &Path, metric: &str) -> Vec<(String, f64, f64)> {
     let mut command = Command::new(env!("CARGO_BIN_EXE_kdrill"));
     command.arg("run").arg(scenario).arg("--format=csv");
-    let output = command.arg(format!("--metric=producer.*{METRIC}")).output();
-    let samples = String::from_utf8(output.expect("it starts").stdout).expect("text");
+    let output = command
+        .arg(format!("--metric=producer.*.{metric}"))
+        .output();
+    let text = String::from_utf8(output.expect("it starts").stdout).expect("text");
+    let sample = |row: &str| {
+        let cells: Vec<_> = row.split(',').collect();
+        let path = cells[1].strip_prefix("producer.")?;
+        let name = path.strip_suffix(metric)?.strip_suffix('.')?;
+        let [at, value] = [2, 4].map(|it| cells[it].parse::<f64>().expect("a number"));
+        Some((name.to_owned(), at, value))
+    };
+    text.lines().filter_map(sample).collect()
+}
+
+/// For each producer, from its last sample.
+fn p99_latencies(scenario: &Path) -> Values {
+    let mut values = Values::new();
+    for (name, _, p99) in samples(scenario, "kdrill-record-latency-p99-ms") {
+        values.insert(format!("{name}: {P99}"), json!(p99));
+    }
+    values
+}
+
+/// For each producer. The start and the end count as acknowledgements.
+fn longest_gaps(scenario: &Path) -> Values {
     // The count, the time of its last increase, and the longest gap.
     let mut producers = BTreeMap::<_, (f64, f64, f64)>::new();
-    for row in samples.lines() {
-        let cells: Vec<_> = row.split(',').collect();
-        let path = cells[1].strip_prefix("producer.");
-        let Some(name) = path.and_then(|it| it.strip_suffix(METRIC)) else {
-            continue;
-        };
-        let [at, count] = [2, 4].map(|it| cells[it].parse::<f64>().expect("a number"));
+    for (name, at, count) in samples(scenario, "kdrill-records-acked") {
         let (before, since, longest) = producers.entry(name).or_default();
         *longest = longest.max(at - *since);
         if count > *before {
