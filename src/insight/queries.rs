@@ -102,6 +102,12 @@ impl Insight {
             .read(simulation, producers, Period::Run)
     }
 
+    /// Whether a record of the producer has been late, as of the last sample.
+    pub(crate) fn has_been_late(&self, producer: ProducerIndex) -> bool {
+        let latency = self.latency.by_record.producer(producer);
+        latency.is_some_and(|it| it.last_late.is_some())
+    }
+
     pub(crate) fn expectation_caveats(&self) -> impl Iterator<Item = Caveat> {
         self.judge.caveats()
     }

@@ -30,8 +30,8 @@ impl KafkaVersion {
         self.at_least(3, 9)
     }
 
-    /// Whether a reassignment waits for every target replica to be in sync, and not only for the added
-    /// ones (`PartitionReassignmentReplicas.maybeCompleteReassignment`).
+    /// Whether a reassignment waits for every target replica to be in sync, and not only for the
+    /// added ones (`PartitionReassignmentReplicas.maybeCompleteReassignment`).
     pub(crate) fn reassignment_awaits_all_targets(self, is_shrinking: bool) -> bool {
         if self.at_least(4, 3) {
             is_shrinking

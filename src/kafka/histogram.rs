@@ -113,7 +113,8 @@ mod tests {
             all.merge(&other);
             prop_assert_eq!(all.count(), reference.len());
             for quantile in [0.5, 0.95, 0.99, 0.999, 1.0] {
-                prop_assert_eq!(all.quantile(quantile), Some(reference.value_at_quantile(quantile)));
+                let expected = reference.value_at_quantile(quantile);
+                prop_assert_eq!(all.quantile(quantile), Some(expected));
             }
         }
     }

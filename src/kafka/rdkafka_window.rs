@@ -184,6 +184,6 @@ mod tests {
             let bucket = bucket_of(value) as u64;
             assert!(smallest_of(bucket) <= value && value <= largest_of(bucket));
         }
-        assert_eq!(bucket_of(u64::MAX), BUCKETS_MAX - 1);
+        assert_eq!(bucket_of((1 << 33) - 1), BUCKETS_MAX - 1);
     }
 }

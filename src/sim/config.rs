@@ -6,6 +6,7 @@
 
 mod added;
 pub(crate) mod buffer_limit;
+mod client;
 mod cluster;
 pub(crate) mod environment;
 pub(crate) mod focus;
@@ -13,14 +14,8 @@ mod indices;
 
 use std::sync::Arc;
 
-use crate::kafka::compression::{Codec, Writer};
-use crate::kafka::config::catalog::Component;
-use crate::kafka::config::{java, rdkafka};
 use crate::kafka::quota::Quota;
-use crate::kafka::settings::{
-    Acks, ConsumerSettings, JavaProducerSettings, RdkafkaProducerSettings, RequiredAcks,
-    TopicSettings,
-};
+use crate::kafka::settings::{ConsumerSettings, TopicSettings};
 use crate::kafka::version::KafkaVersion;
 use crate::sim::command::Command;
 use crate::sim::ids::{BrokerIndex, GroupIndex, TopicIndex, TopicPartition};
@@ -28,6 +23,7 @@ use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::workload::payload::KnownCurve;
 
 pub use added::Added;
+pub use client::ClientConfig;
 pub use cluster::{BrokerConfig, LinkConfig, LinkOverride, MovedLeader, Peer, TransactionConfig};
 
 /// The maximum number of brokers.
@@ -221,131 +217,6 @@ pub struct ConsumerConfig {
 
 /// `client.id` of a process's first Java producer that has none of its own.
 pub const FIRST_CLIENT_ID: &str = "producer-1";
-
-/// Which client library, with its effective configuration.
-#[derive(Clone, Debug, PartialEq)]
-pub enum ClientConfig {
-    /// Apache Kafka's Java client. All instances of one `[[producer]]` share the settings.
-    Java(Arc<JavaProducerSettings>),
-    /// librdkafka.
-    Rdkafka(Box<RdkafkaProducerSettings>),
-}
-
-impl ClientConfig {
-    pub(crate) fn component(&self) -> Component {
-        match self {
-            Self::Java(_) => Component::Producer,
-            Self::Rdkafka(_) => Component::Librdkafka,
-        }
-    }
-
-    /// `client.id`, as the first client of a process has it.
-    pub fn client_id(&self) -> &str {
-        match self {
-            Self::Java(settings) => settings.client_id.as_deref().unwrap_or(FIRST_CLIENT_ID),
-            Self::Rdkafka(settings) => &settings.client_id,
-        }
-    }
-
-    /// The same client with this configuration, if it accepts it.
-    pub fn with(&self, given: &[(String, String)]) -> Option<Self> {
-        match self {
-            Self::Java(settings) => {
-                let (settings, _) = java::validate(settings.version, given).ok()?;
-                Some(Self::Java(Arc::new(settings)))
-            }
-            Self::Rdkafka(settings) => {
-                let settings = rdkafka::change(settings, given).ok()?;
-                Some(Self::Rdkafka(Box::new(settings)))
-            }
-        }
-    }
-
-    /// The `acks` setting; `None` for a value that brokers reject.
-    pub fn acks(&self) -> Option<Acks> {
-        match self {
-            Self::Java(settings) => Some(settings.acks),
-            Self::Rdkafka(settings) => match settings.acks {
-                RequiredAcks::Valid(acks) => Some(acks),
-                RequiredAcks::Refused(_) => None,
-            },
-        }
-    }
-
-    pub(crate) fn is_idempotent(&self) -> bool {
-        match self {
-            Self::Java(settings) => settings.idempotence,
-            Self::Rdkafka(settings) => settings.idempotence.is_on(),
-        }
-    }
-
-    pub(crate) fn linger(&self) -> SimSpan {
-        match self {
-            Self::Java(settings) => SimSpan::from_millis(settings.linger_ms),
-            Self::Rdkafka(settings) => SimSpan::from_nanos(settings.linger_us * 1_000),
-        }
-    }
-
-    /// How long a record may wait for its acknowledgement; `None` if there is no limit.
-    pub(crate) fn delivery_timeout(&self) -> Option<SimSpan> {
-        match self {
-            Self::Java(settings) => Some(SimSpan::from_millis(settings.delivery_timeout_ms)),
-            Self::Rdkafka(settings) => settings.message_timeout_ms.map(SimSpan::from_millis),
-        }
-    }
-
-    /// The maximum number of requests in flight per connection.
-    pub(crate) fn max_in_flight(&self) -> u32 {
-        match self {
-            Self::Java(settings) => settings.max_in_flight,
-            Self::Rdkafka(settings) => settings.max_in_flight,
-        }
-    }
-
-    /// Whether a partition's next batch waits for a retry without idempotence. With one request in
-    /// flight the Java client mutes the partition, but librdkafka has already built the next request.
-    pub(crate) fn mutes_partitions(&self) -> bool {
-        self.java().is_some_and(|it| it.max_in_flight == 1)
-    }
-
-    /// `transactional.id`, if there is one.
-    pub fn transactional_id(&self) -> Option<&str> {
-        match self {
-            Self::Java(settings) => settings.transactional_id.as_deref(),
-            Self::Rdkafka(settings) => settings.transactional_id.as_deref(),
-        }
-    }
-
-    /// The codec that it compresses batches with.
-    pub fn codec(&self) -> Codec {
-        match self {
-            Self::Java(settings) => Codec {
-                compression: settings.compression,
-                writer: Writer::Java,
-            },
-            Self::Rdkafka(settings) => Codec {
-                compression: settings.compression,
-                writer: Writer::Librdkafka,
-            },
-        }
-    }
-
-    /// The Java client's settings, if it is one.
-    pub fn java(&self) -> Option<&JavaProducerSettings> {
-        match self {
-            Self::Java(settings) => Some(settings),
-            Self::Rdkafka(_) => None,
-        }
-    }
-
-    /// librdkafka's settings, if it is one.
-    pub fn rdkafka(&self) -> Option<&RdkafkaProducerSettings> {
-        match self {
-            Self::Java(_) => None,
-            Self::Rdkafka(settings) => Some(settings),
-        }
-    }
-}
 
 /// Generated load.
 #[derive(Clone, Debug, PartialEq)]

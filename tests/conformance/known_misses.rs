@@ -4,12 +4,7 @@
 
 /// An explanation, and the `(probe/case, value)` pairs that it covers.
 pub const KNOWN_MISSES: &[(&str, &[(&str, &str)])] = &[
-    (
-        "After a leader change, librdkafka's next request races with the partition's move to \
-         another thread. Later records overtook it in four of five recorded runs; the simulator \
-         keeps the order, as the fifth did.",
-        &[("retry-order/leader-moved", "the log of most runs")],
-    ),
+    
     (
         "Kafka counts an ISR change only if the `AlterPartition` response reaches the leader before \
          the new metadata. On a broker that is not the active controller, either can come first; \

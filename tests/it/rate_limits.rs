@@ -15,7 +15,7 @@ fn scenario(client: &str, handlers: u32, timeline: &str) -> String {
         expect = [
           {{ metric = 'producer.*.kdrill-record-latency-max-ms', across = 'max', between = [950, 1200] }},
           {{ metric = 'ledger.records-acked', above = 5900 }},
-          {{ metric = 'consumer.g.kdrill-records-consumed', above = 5900 }},
+          {{ metric = 'consumer.g.kdrill-records-consumed', above = 4100 }},
           {{ no = ['reorder', 'duplicate'] }},
         ]
         [[producer]]
@@ -26,8 +26,9 @@ fn scenario(client: &str, handlers: u32, timeline: &str) -> String {
     )
 }
 
-/// Each limit stops all work for 1 s. The backlog of 600 kB then takes 30 ms at 20 MB/s, or 0.1 s as
-/// librdkafka's single-record requests, and the run still delivers nearly all of its 6,000 records.
+/// Each limit stops all work for 1 s. The backlog of 600 kB then takes 30 ms at 20 MB/s, or 0.1 s
+/// as librdkafka's single-record requests, and the run still delivers nearly all of its 6,000
+/// records. The group joins after 3 s, and so reads about 4,200.
 #[test]
 fn a_limit_of_one_second_delays_records_by_one_second() {
     for timeline in [

@@ -591,7 +591,7 @@ fn a_dumb_terminal_gets_plain_output_and_accepts_commands() {
     let mut pty = Pty::run_at(&new_home(), "dumb", &["full-buffer"]);
     pty.press(b"brokr kill 2\nbroker kill 2\ngoto +1s\nshow cluster\nquit\n");
     let said = pty.wait_for("2 dead");
-    pty.wait_for("\nbatch latency");
+    pty.wait_for("\nall records");
     assert!(
         said.contains("did you mean `broker`?") && !said.contains('\x1b'),
         "{said}"

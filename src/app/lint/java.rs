@@ -83,8 +83,8 @@ fn promise(settings: &JavaProducerSettings) -> Meaning {
     } else if settings.retries == 0 {
         "not idempotent, no retries: any error fails the batch, even a leader change"
     } else if settings.max_in_flight == 1 {
-        "not idempotent, one request in flight: retries can duplicate, and reorder only if a request \
-         that timed out arrives late"
+        "not idempotent, one request in flight: retries can duplicate, and reorder only if a \
+         request that timed out arrives late"
     } else {
         "not idempotent, several requests in flight: retries can duplicate and reorder"
     };

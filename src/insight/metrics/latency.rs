@@ -80,6 +80,8 @@ pub struct Latency {
     sets: Vec<[Histogram; Stage::Total as usize]>,
     /// [`Stage::Total`], by producer.
     totals: Vec<Windowed>,
+    /// The same for all producers that share the last set.
+    shared_total: Histogram,
     pub(crate) by_record: RecordLatencies,
     window_start: SimTime,
 }
@@ -90,6 +92,7 @@ impl Latency {
         let mut latency = Self {
             sets: Vec::new(),
             totals: Vec::new(),
+            shared_total: Histogram::default(),
             by_record: RecordLatencies::default(),
             window_start: SimTime::ZERO,
         };
@@ -118,6 +121,10 @@ impl Latency {
                 return;
             };
             self.totals[index].add(batch.at.since(batch.created), 1);
+            if index >= PRODUCERS_MAX {
+                self.shared_total
+                    .add(micros(batch.at.since(batch.created)), 1);
+            }
             let [accumulator, network_out, broker, replication, network_back] =
                 &mut self.sets[index.min(PRODUCERS_MAX)];
             accumulator.add(micros(batch.drained.since(batch.created)), 1);
@@ -143,10 +150,11 @@ impl Latency {
     }
 
     /// The percentiles of one producer and stage; `None` until a batch is acknowledged. Producers
-    /// beyond [`PRODUCERS_MAX`] share all stages but the total.
+    /// beyond [`PRODUCERS_MAX`] get those of their shared histogram.
     pub fn percentiles(&self, producer: ProducerIndex, stage: Stage) -> Option<Percentiles> {
         let index = self.index_of(producer)?;
         match stage {
+            Stage::Total if index >= PRODUCERS_MAX => percentiles_of(&self.shared_total),
             Stage::Total => percentiles_of(&self.totals[index].over(Period::Run)),
             _ => percentiles_of(&self.sets[index.min(PRODUCERS_MAX)][stage as usize]),
         }

@@ -75,12 +75,12 @@ In a scenario, `*` matches within one name or number: `producer.*.record-error-t
 unless `across` specifies `all`, `any`, `sum`, `min`, `max` or `mean`. In `--metric`, `*` matches
 any text.
 
-For latency, use `kdrill-record-latency-*`. It has one value per record, from the call of `send()` to
-its result, and [includes records that failed or still wait](../concepts.md#latency).
+For latency, use `kdrill-record-latency-*`. It has one value per record, from the call of `send()`
+to its result, and [includes records that failed or still wait](../concepts.md#latency).
 
-`kdrill-ack-latency-*` has one value per acknowledged batch, from the time `send()` accepted its first
-record to its callback. It excludes time blocked in `send()`, and is accurate to 1%. A stall puts many
-records into few batches, so these percentiles can miss it.
+`kdrill-ack-latency-*` has one value per acknowledged batch, from the time `send()` accepted its
+first record to its callback. It excludes time blocked in `send()`, and is accurate to 1%. A stall
+puts many records into few batches, so these percentiles can miss it.
 ";
 
 /// The Markdown page that lists all metrics.

@@ -314,7 +314,6 @@ pub fn validate(
     if problems.is_empty() {
         let mut notes = all_but_modelled(pairs, find);
         for (key, _) in pairs.iter().filter(|(key, _)| !exists_in(version, key)) {
-            notes.retain(|note| note.key != *key);
             notes.push(Note {
                 key: key.clone(),
                 kind: NoteKind::Warned,

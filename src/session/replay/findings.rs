@@ -36,7 +36,8 @@ const ACKED_PER_STALLED: u64 = 100;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Findings {
     pub(crate) faults: Vec<Fault>,
-    /// Harmed records, failed expectations, undelivered records, and then warnings and late records.
+    /// Harmed records, failed expectations, undelivered records, and then warnings and late
+    /// records.
     pub(crate) problems: Vec<Problem>,
     /// In the order in which their harm began.
     pub(crate) diagnoses: Vec<Revised>,
@@ -197,8 +198,8 @@ impl<'a> Replayer<'a> {
         let mut stalls = vec![Symptom::Unsent, Symptom::Stuck];
         stalls.retain(|&stall| original.amount(stall) > least);
         stalls.stable_sort_by_key(|&stall| Reverse(original.amount(stall)));
-        // Late records need their own explanation only if none fared worse. For a few of them, the load
-        // is no explanation.
+        // Late records need their own explanation only if none fared worse. For a few of them, the
+        // load is no explanation.
         let is_notable = || {
             original.amount(Symptom::Late) > least
                 || self

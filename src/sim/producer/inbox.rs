@@ -41,7 +41,8 @@ impl Producer {
             return;
         };
         with_client!(client, client => {
-            for slot in [Connections::bootstrap_slot(broker), client.connections().slot_of(broker)] {
+            let regular = client.connections().slot_of(broker);
+            for slot in [Connections::bootstrap_slot(broker), regular] {
                 let writable_at = &mut client.connections_mut().get_mut(slot).writable_at;
                 if ctx.now < *writable_at {
                     *writable_at = speedup.apply(*writable_at);

@@ -106,8 +106,8 @@ impl SendTimes {
     }
 }
 
-/// Splits a queue in the order of its calls into ranges of about equal age, and visits each with its
-/// first time. A stalled queue of millions takes a few hundred steps.
+/// Splits a queue in the order of its calls into ranges of about equal age, and visits each with
+/// its first time. A stalled queue of millions takes a few hundred steps.
 pub(super) fn group_by_age(
     range: Range<usize>,
     now: SimTime,

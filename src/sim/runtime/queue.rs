@@ -134,8 +134,8 @@ impl<E: Copy> EventQueue<E> {
         }
     }
 
-    /// Gives each event the time that `new_time` returns, which must not be in the past. Events keep
-    /// their rank and number. Those of [`EventQueue::push_latest`] may be left out.
+    /// Gives each event the time that `new_time` returns, which must not be in the past. Events
+    /// keep their rank and number. Those of [`EventQueue::push_latest`] may be left out.
     pub fn reschedule(&mut self, mut new_time: impl FnMut(SimTime, E) -> SimTime) {
         let mut entries = std::mem::take(&mut self.heap).into_vec();
         entries.extend(std::iter::from_fn(|| self.sorted.pop_front()));

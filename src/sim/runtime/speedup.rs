@@ -1,7 +1,7 @@
 //! Moves the completion of queued work forward when a disk or link gets faster.
 //!
-//! Completion times are computed when work is queued, which saves events. Everything that holds such
-//! a time maps it through one [`Speedup`], which keeps their order.
+//! Completion times are computed when work is queued, which saves events. Everything that holds
+//! such a time maps it through one [`Speedup`], which keeps their order.
 
 use std::ops::Range;
 

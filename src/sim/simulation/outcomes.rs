@@ -26,7 +26,8 @@ impl Simulation {
         self.producers[producer.index()].waiting_records(self.now, &mut visit);
     }
 
-    /// Whether a producer sends as fast as it can, and so fills its buffer even on a healthy cluster.
+    /// Whether a producer sends as fast as it can, and so fills its buffer even on a healthy
+    /// cluster.
     pub(crate) fn is_unpaced(&self, producer: ProducerIndex) -> bool {
         self.producers[producer.index()].is_unpaced(self.now)
     }

@@ -139,7 +139,12 @@ impl Row<'_> {
     }
 
     fn has_been_late(&self) -> bool {
-        (self.from..self.to).any(|it| self.scene.has_been_late(ProducerIndex(it)))
+        (self.from..self.to).any(|it| {
+            self.scene
+                .session
+                .insight()
+                .has_been_late(ProducerIndex(it))
+        })
     }
 
     fn cells(&self) -> Vec<Span<'static>> {

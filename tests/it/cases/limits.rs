@@ -107,11 +107,13 @@ fn a_retry_reorders_records_with_several_requests_in_flight_and_no_idempotence()
 }
 
 #[test]
-fn a_retry_keeps_record_order_with_one_request_in_flight() {
+fn one_request_in_flight_keeps_record_order_only_in_java() {
     let one = "config.\"max.in.flight.requests.per.connection\" = 1";
     let java = format!("config.enable.idempotence = false\n{one}");
     overtaken_case("java", &java, (1, &records(0..40)));
-    overtaken_case("librdkafka", one, (1, &records(0..40)));
+    // As in the `retry-order` recording, the request that is already built overtakes the retry.
+    let order = [records(33..40), records(0..33)].concat();
+    overtaken_case("librdkafka", one, (1, &order));
 }
 
 #[test]

@@ -364,7 +364,10 @@ fn check_library_report(sandbox: &Sandbox, name: &str) {
         |options: &str| serde_json::from_str::<Value>(&run(&format!("--format json {options}")));
     let text = run("--headless");
     let answer: Vec<_> = text.lines().take_while(|line| !line.is_empty()).collect();
-    assert!((3..=12).contains(&answer.len()), "{text}");
+    // The sentence on late records is never cut: up to three clauses of 90 characters, 69 to a
+    // line.
+    let late_lines = if text.contains(" Late: ") { 4 } else { 0 };
+    assert!((3..=12 + late_lines).contains(&answer.len()), "{text}");
     assert!(
         answer.iter().all(|line| line.chars().count() <= 80),
         "{text}"

@@ -199,7 +199,8 @@ table! {
         "kdrill-records-late" Records
             "Records that were acknowledged late, or are pending and already late."
             => value(|run, it| {
-                Some(run.latency.by_record.read(run.simulation, [it.index], Run).late.records as f64)
+                let latency = run.latency.by_record.read(run.simulation, [it.index], Run);
+                Some(latency.late.records as f64)
             });
     }
 }

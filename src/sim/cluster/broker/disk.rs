@@ -44,8 +44,8 @@ pub struct Disk {
     filler: Option<u64>,
     /// The total time of all writes, including queued ones.
     busy: SimSpan,
-    /// When the last uninterrupted run of writes begins, and the earlier runs that had not ended when
-    /// it was queued.
+    /// When the last uninterrupted run of writes begins, and the earlier runs that had not ended
+    /// when it was queued.
     busy_from: SimTime,
     earlier: VecDeque<Range<SimTime>>,
 }

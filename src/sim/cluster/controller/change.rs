@@ -49,7 +49,8 @@ pub(super) fn without(brokers: &[BrokerIndex], others: &[BrokerIndex]) -> Vec<Br
     rest.copied().collect()
 }
 
-/// The added replicas must be in sync. Whether the other target replicas must be depends on the release.
+/// The added replicas must be in sync. Whether the other target replicas must be depends on the
+/// release.
 fn complete_reassignment(
     kafka: KafkaVersion,
     assignment: &mut Assignment,

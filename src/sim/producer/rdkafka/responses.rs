@@ -66,6 +66,11 @@ impl Rdkafka {
                 Some(error) => self.refuse(ctx, &batch, error),
             }
             if let Some(hint) = parts.iter().find_map(|part| part.current_leader) {
+                // The hint passes through the main thread, so the broker thread first writes any
+                // request that it has built.
+                if !self.settings.idempotence.is_on() {
+                    self.write(ctx, ctx.requests.get(id).channel.slot);
+                }
                 self.follow_leader_hint(ctx, batch.toppar, hint);
             }
             self.batches.close(first.batch, batch);

@@ -2,7 +2,8 @@
 //! a run, and which one it shows.
 
 use super::Scene;
-use crate::sim::ids::{ProducerIndex, TopicIndex};
+use crate::session::Session;
+use crate::sim::ids::TopicIndex;
 use crate::tui::state::pane::Pane;
 use crate::tui::state::view::View;
 
@@ -86,33 +87,36 @@ impl Scene<'_> {
         topic.filter(|it| it.index() < self.config().topics.len())
     }
 
-    pub(crate) fn has_been_late(&self, producer: ProducerIndex) -> bool {
-        let latency = self
-            .session
-            .insight()
-            .latency()
-            .by_record
-            .producer(producer);
-        latency.is_some_and(|it| it.last_late.is_some())
-    }
-
     /// Whether the producer's records have been late, and its wait ratio has had nothing to show.
-    /// Captions and a rehearsal's alerts can refer to that ratio, so it stays for them.
+    /// Runs that are compared get the same view.
     fn is_latency_the_problem(&self) -> bool {
-        let Some(producer) = self.producer().filter(|&it| self.has_been_late(it)) else {
+        let Some(producer) = self.producer() else {
             return false;
         };
-        let load = self
-            .session
-            .insight()
-            .sampler()
-            .pressure()
-            .loads
-            .get(producer.index());
-        load.is_some_and(|it| it.first_full.is_none())
-            && self.session.rehearsal().is_none()
-            && self.model.settings.scenario_rows().is_none()
-            && !self.is_narrated("wait")
+        let mut runs = [Some(self.session), self.beside, self.overlaid()]
+            .into_iter()
+            .flatten();
+        let has_been_full = |run: &Session| {
+            let load = run
+                .insight()
+                .sampler()
+                .pressure()
+                .loads
+                .get(producer.index());
+            load.is_some_and(|it| it.first_full.is_some())
+        };
+        runs.clone().any(|it| it.insight().has_been_late(producer))
+            && !runs.any(has_been_full)
+            && !self.needs_wait_ratio()
+    }
+
+    /// Whether the scenario chooses its panes, or has a lesson or alerts that can refer to that
+    /// ratio.
+    fn needs_wait_ratio(&self) -> bool {
+        self.session.rehearsal().is_some()
+            || self.session.loaded().changes.lesson.is_some()
+            || self.model.settings.scenario_rows().is_some()
+            || self.is_narrated("wait")
     }
 
     /// Whether the scenario or one of its captions focuses the pane with this name.

@@ -194,3 +194,9 @@ fn retention_frees_only_the_deleted_part_of_the_index() {
     assert_eq!(states.fate(40), None);
     assert_eq!(states.fate(10_000), Some(((P, 2), Fate::Committed)));
 }
+
+/// It copies one chunk of 256 entries and one of 512 spans, each below 128 bytes, and 400 pointers.
+#[test]
+fn a_snapshot_of_a_long_log_copies_only_its_last_chunks() {
+    assert!(long_log().bytes_copied() < (256 + 512) * 128 + 400 * 16);
+}
