@@ -30,8 +30,8 @@ config.transactional.id = "checkout"
 load = [{{ topic = "orders", rate = 5, key.uniform = 50, transaction.every = "1s" }}]
 """
 READER = '{ group = "billing", topic = "orders", isolation = "read_committed" }'
-# From the run's last event.
-ENDED = b"ended"
+# A word of the end card.
+ENDED = b"another"
 SILENCE_SECONDS_MAX = 120
 ROUNDS = 5
 
